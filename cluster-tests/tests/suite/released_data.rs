@@ -1,6 +1,7 @@
 //! Promise: the data of an older release opens completely, and every resource reads as before. Its
 //! open cases can be completed and its orders refunded once the upgrade is finished, which
-//! `agora dev` does by itself. Its reports equal its ledger, before and after that.
+//! `agora dev` does by itself. Its reports equal its ledger, before and after that. Its customers
+//! can be erased.
 //!
 //! `fixtures/released/` has a folder for each release, named after its commit, with two clusters of
 //! three nodes. `stopped` was shut down, `killed` was not. The `.tar.gz` contains their configurations
@@ -20,7 +21,7 @@ use agora_cluster_tests::{
     cluster::{Killed, SETTLE_TIMEOUT},
     config::Overrides,
     dev::Dev,
-    shop::{act, list, money, read},
+    shop::{act, fund, list, money, read},
     turn::Turn,
 };
 use agora_process::reports::{ALL_SALES, BOOKED};
@@ -187,9 +188,47 @@ async fn reads_as_before(fixture: &Path) {
     refund_all_orders(&cluster.client).await;
     let config = cluster.folder.path().join("n2.toml");
     audit(&config, &[]);
+    if fixture.ends_with("stopped") {
+        erase_all_customers(&cluster.client).await;
+    }
     assert_reports_equal_the_ledger(&cluster.client).await;
     drop(cluster._nodes);
     audit(&config, &["--stopped"]);
+}
+
+/// Settles what is open, erases every customer, and searches the feed and the lists of each node.
+async fn erase_all_customers(client: &Client) {
+    let has_data = async |node| {
+        let mut all = String::new();
+        for path in ["/changes?after=0&limit=1000", "/orders?limit=200", "/accounts?limit=200"] {
+            all += &read(client, node, &Call::get(path).consistency("linearizable")).await.to_string();
+        }
+        ["李雷", "\"Buyer\"", "buyer@example.com", "1 Tea Road", "changed my mind"]
+            .into_iter()
+            .find(|mark| all.contains(mark))
+    };
+    assert!(has_data(1).await.is_some());
+    for order in list(client, 1, "/orders", "linearizable").await {
+        // Each order accepts at most some of these.
+        for step in ["cancel", "confirm-refund", "confirm-receipt", "close"] {
+            client.ask(1, &act(order["order_no"].as_str().expect("an order number"), step, json!({}))).await;
+        }
+    }
+    for account in list(client, 1, "/accounts", "linearizable").await.iter().filter(|one| one["kind"] == "customer") {
+        let id = account["id"].as_str().expect("an id");
+        if let Some(minor @ 1..) = account["wallets"][0]["available"]["amount"].as_i64() {
+            fund(client, id, -minor).await;
+        }
+        client.must(1, &Call::post(&format!("/customers/{id}/erase"), json!({})), 202).await;
+    }
+    let deadline = Instant::now() + SETTLE_TIMEOUT;
+    while list(client, 1, "/erasures", "linearizable").await.iter().any(|one| one["status"] == "RUNNING") {
+        assert!(Instant::now() < deadline, "an erasure is not completed");
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+    for node in NODES {
+        assert_eq!(has_data(node).await, None, "node {node}");
+    }
 }
 
 /// The index is fixed, so the report waits for all facts.

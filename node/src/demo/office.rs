@@ -1,4 +1,4 @@
-//! The paperwork of the demo shop: invoices, a credit note, a request for a 发票, and an order by telephone.
+//! The paperwork of the demo shop: invoices, a credit note, a request for a 发票, an order by telephone, and an erasure.
 
 use agora_load::client::Client;
 use anyhow::Context;
@@ -50,5 +50,8 @@ pub async fn create(client: &Client, customers: &[String], skus: &[(String, Stri
     client.post("/api/v2/orders/manual", "demo-manual-order", &manual).await?;
     let note = json!({"text": "Orders by telephone, and needs a fapiao each time. Deliver before 11:00."});
     client.post(&format!("/api/v2/customers/{}/notes", customers[TEAHOUSE]), "demo-customer-note", &note).await?;
+    let former = json!({"name": "Former customer", "email": "former@example.com"});
+    let former = client.post("/api/v2/customers", "demo-former-customer", &former).await?.id()?;
+    client.post(&format!("/api/v2/customers/{former}/erase"), "demo-erasure", &json!({})).await?;
     Ok(())
 }

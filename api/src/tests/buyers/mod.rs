@@ -14,6 +14,7 @@ mod notified_scenes;
 mod pages;
 mod past_orders;
 mod printed_codes;
+mod privacy;
 mod promotion_limits;
 mod restock;
 

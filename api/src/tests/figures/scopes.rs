@@ -102,7 +102,7 @@ const SCOPED: &str = "\
 const WITHOUT_SALES: &str = "\
     listBulkChanges getBulkChange listCarrierAccounts getCarrierAccount listCategories listCategoryTree getCategory \
     getAftersaleSettings getCheckoutSettings getCommissionSettings getInvoiceSettings getCustomerLevels getLook \
-    listLookLinks listLookPresets previewLook getOpeningSettings getOrderNumbering getRefundSettings \
+    listLookLinks listLookPresets previewLook getOpeningSettings getOrderNumbering getPrivacySettings getRefundSettings \
     getSignInSettings getStockSettings getTaxSettings getTradeSettings getVisitSettings exportPrices exportProducts \
     exportRedirects listFiles listUnusedFiles getFile queryGraphqlInUrl queryGraphql listImports getImport \
     getFailedRows listImportProblems previewMarkdown getMe listMyInbox readMyInbox countMyInbox changePassword \

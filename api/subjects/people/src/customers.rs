@@ -150,6 +150,7 @@ pub fn schemas() -> Value {
             ("needs_password?", boolean()),
             ("email_verified?", boolean()),
             ("invited_at?", time()),
+            ("erased_at?", about(time(), "When the erasure of the personal data was requested.")),
             ("imported?", object([("number", or_null(string())), ("customer_since", or_null(time()))])),
             ("accepts_marketing?", boolean()),
             ("accepts_sms_marketing?", boolean()),
@@ -232,6 +233,8 @@ struct CustomerPersonView {
     #[serde(skip_serializing_if = "Option::is_none")]
     invited_at: Option<Timestamp>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    erased_at: Option<Timestamp>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     imported: Option<CustomerOrigin>,
     #[serde(skip_serializing_if = "Option::is_none")]
     accepts_marketing: Option<bool>,
@@ -284,6 +287,7 @@ impl CustomerView {
             addresses,
             email_verified,
             invited_at,
+            erased_at,
             imported,
             accepts_marketing,
             accepts_sms_marketing,
@@ -307,6 +311,7 @@ impl CustomerView {
                 needs_password,
                 email_verified,
                 invited_at,
+                erased_at,
                 imported,
                 accepts_marketing,
                 accepts_sms_marketing,

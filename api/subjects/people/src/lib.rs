@@ -17,6 +17,7 @@ pub mod new_shop;
 mod oidc;
 mod password_links;
 pub mod passwords;
+pub mod privacy;
 mod report_scopes;
 mod second_factor;
 mod session_steps;
@@ -37,12 +38,14 @@ use agora_api_base::{
 };
 use serde_json::Value;
 
-pub const SUBJECT: Subject = Subject { chapter: CHAPTER, write_metrics, ..Subject::new(endpoints, schemas) };
+pub const SUBJECT: Subject =
+    Subject { chapter: CHAPTER, start: privacy::start, write_metrics, ..Subject::new(endpoints, schemas) };
 
 const CHAPTER: Chapter = Chapter {
     title: "People and keys",
     tags: &[
         ("customers", "Customers", "Accounts with their level and the number and value of their orders."),
+        ("erasures", "Erasures", "Requests to erase the personal data of a customer, and their progress."),
         ("accounts", "Accounts", "Every buyer has an account. Its id is the `user_id` of an order."),
         ("wallets", "Wallets", "The balance that an account can pay with."),
         ("wallet-credits", "Wallet credits", "Credits that wait for the approval of a second person."),
@@ -67,6 +70,7 @@ fn endpoints() -> Vec<Endpoint> {
         new_customers::endpoints(),
         customer_email::endpoints(),
         customer_notes::endpoints(),
+        privacy::endpoints(),
         buyers::endpoints(),
         identities::endpoints(),
         wallets::endpoints(),
@@ -92,6 +96,7 @@ fn schemas() -> Value {
         new_customers::schemas(),
         customer_email::schemas(),
         customer_notes::schemas(),
+        privacy::schemas(),
         buyers::schemas(),
         identities::schemas(),
         wallets::schemas(),

@@ -129,6 +129,17 @@ fn stored_fields(kind: &str, components: &Value) -> Vec<(&'static str, Value)> {
             ("page_version", about(count(), "The version of the page that has written the link.")),
             ("page", about(or_null(of("NewPage")), "The page without its bodies, if it is published here.")),
         ],
+        "redaction" => {
+            let entry = object([
+                ("index", about(count(), "The log index of the entry.")),
+                ("head", about(string(), "The head of the audit chain after the original entry.")),
+                ("hash", about(string(), "The head that its new rows give instead.")),
+            ]);
+            vec![
+                ("entries", about(array(entry), "The earlier entries that have lost personal data.")),
+                ("order_ids", about(array(id("ord_")), "The orders that have lost personal data.")),
+            ]
+        }
         "customer_session" => vec![("account_id", id("acc_"))],
         "sms_challenge" => vec![
             ("sent_at", about(time(), "When the latest code was requested.")),

@@ -34,6 +34,7 @@ const BOOKKEEPING: &[&str] = &[
     "page_link",
     "visit_count",
     "import_part",
+    "redaction",
     "feed_cursor",
     "keyring",
     "invoice_counter",

@@ -1,0 +1,280 @@
+//! Carries out erasures.
+//!
+//! No position is stored: after a change of leader, the next one finds what is left. For that, the
+//! feed is rewritten last, from the newest entry to the oldest, and the events of customers, which
+//! have the e-mail addresses, after all others.
+
+use std::{cmp::Reverse, collections::BTreeSet, mem};
+
+use agora_actors::{FeedItem, ReadView};
+use agora_api_base::{
+    documents::json_text,
+    response::problem::{ApiResult, Code, Problem},
+    state::ApiState,
+};
+use agora_domain::{
+    Change, Command, Document, OrderId, Uid,
+    annotation::{AnnotatedKind, Annotation, AnnotationChange},
+    buyers::Customer,
+    catalogue::{Import, ImportPart},
+    document::{DocumentBody, DocumentOperation, DocumentRequest, ListKey},
+    invoices::Invoice,
+    media::MediaFile,
+    privacy::{Erasure, ErasureStatus, PrivacySettings},
+    time::{DAY_MS, Timestamp},
+};
+
+use super::{
+    holdings::{ids_in, orders_of},
+    kinds::PersonalKind,
+    obstacles::first_obstacle,
+    scope::{ErasureScope, invoice_year, year_at},
+    steps::{EVENTS_AT_ONCE, StepResult, run},
+};
+
+/// Maximum number of erasures for which the feed is read once.
+const ERASURES_MAX: usize = 500;
+/// Maximum number of rounds. A round finds something only if it was written during the last one.
+const ROUNDS_MAX: usize = 10;
+/// Maximum number of ids or entries that one step checks.
+const STEP_ITEMS_MAX: usize = 200;
+/// Number of times that one step reads [`EVENTS_AT_ONCE`].
+const STEP_READS: usize = 10;
+/// The kinds of imports whose files name no buyers.
+const IMPORTS_OF_GOODS: [&str; 3] = ["PRODUCTS", "STOCK", "PRICES"];
+
+#[derive(Default)]
+struct Eraser {
+    erasures: Vec<(Document, Vec<OrderId>)>,
+    scope: ErasureScope,
+    first_kept_year: u32,
+    /// The ids that the current phase has still to check.
+    pending: Vec<Uid>,
+    /// The feed is read after the first index, at least up to the second.
+    unread: (u64, u64),
+    /// The entries to rewrite, and whether they have an event of a customer.
+    entries: BTreeSet<(bool, Reverse<u64>)>,
+    next_outcome: (u32, u128),
+    /// The files whose deletion was requested.
+    photos: BTreeSet<Uid>,
+}
+
+/// Completes the erasures that are requested, and those with an invoice whose time is over.
+///
+/// # Errors
+/// Those of reads and writes. The next call continues the work.
+pub async fn erase_due(api: &ApiState, now_ms: i64) -> ApiResult<()> {
+    let eraser = Eraser::of_due(&api.shop.read_local()?, now_ms)?;
+    if eraser.pending.is_empty() {
+        return Ok(());
+    }
+    let mut eraser = run(api, eraser, Eraser::admit).await?.0;
+    if eraser.erasures.is_empty() {
+        return Ok(());
+    }
+    eraser = run(api, eraser, Eraser::remove).await?.0;
+    eraser = run(api, eraser.reading(api, 0)?, Eraser::find_emails).await?.0;
+    eraser = run(api, eraser.reading(api, 0)?, Eraser::survey).await?.0;
+    for _ in 0..ROUNDS_MAX {
+        let mut has_written = false;
+        for phase in [Eraser::remove, Eraser::rewrite_entities, Eraser::delete_photos, Eraser::rewrite_outcomes] {
+            eraser.pending = eraser.scope.ids.iter().copied().collect();
+            let (next, wrote) = run(api, eraser, phase).await?;
+            (eraser, has_written) = (next, has_written || wrote);
+        }
+        let after = if mem::take(&mut eraser.scope.has_late_finds) { 0 } else { eraser.unread.0 };
+        eraser = run(api, eraser.reading(api, after)?, Eraser::survey).await?.0;
+        if !has_written && eraser.entries.is_empty() {
+            return run(api, eraser, Eraser::complete).await.map(drop);
+        }
+        eraser = run(api, eraser, Eraser::rewrite_entries).await?.0;
+    }
+    Err(Problem::new(Code::Overloaded, "the data of an erased customer is still being changed"))
+}
+
+fn write(document: &Document, operation: DocumentOperation) -> Command {
+    Command::Document(DocumentRequest { kind: document.kind, id: Some(document.id), if_version: None, operation })
+}
+
+/// Returns the stored files and problems of the imports that can name buyers, or `None` while one of
+/// them runs.
+fn import_parts(view: &ReadView) -> ApiResult<Option<Vec<Uid>>> {
+    let mut parts = Vec::new();
+    for id in ids_in::<Import>(view, ListKey::ALL)? {
+        let import = view.content::<Import>(id)?.filter(|import| !IMPORTS_OF_GOODS.contains(&import.kind.as_str()));
+        let Some(import) = import else { continue };
+        if import.status.is_open() {
+            return Ok(None);
+        }
+        for owner in import.parts.parse::<Uid>().into_iter().chain([id]) {
+            parts.extend(ids_in::<ImportPart>(view, ImportPart::of(owner))?);
+        }
+    }
+    Ok(Some(parts))
+}
+
+impl Eraser {
+    fn of_due(view: &ReadView, now_ms: i64) -> ApiResult<Self> {
+        let settings: PrivacySettings = view.content(PrivacySettings::KIND.only_id())?.unwrap_or_default();
+        // A day later, the year is over in every time zone.
+        let first_kept_year = settings.first_kept_year(year_at(now_ms - DAY_MS));
+        let due = view.document_ids_between::<Erasure>(Erasure::waiting_for(0), Erasure::waiting_for(first_kept_year));
+        let pending = due.take(ERASURES_MAX).collect::<Result<_, _>>()?;
+        Ok(Self { pending, first_kept_year, scope: ErasureScope::new(first_kept_year), ..Self::default() })
+    }
+
+    fn reading(self, api: &ApiState, after: u64) -> ApiResult<Self> {
+        Ok(Self { unread: (after, api.shop.read_local()?.index()), ..self })
+    }
+
+    /// An order may have been placed while its erasure was requested. That one waits.
+    fn admit(&mut self, view: &ReadView) -> StepResult {
+        let Some(id) = self.pending.pop() else {
+            match import_parts(view)? {
+                Some(parts) => self.pending = parts,
+                None => self.erasures.clear(),
+            }
+            return Ok((None, true));
+        };
+        if let Some(document) = view.document_of_any_kind(id)? {
+            let erasure: Erasure = document.read()?;
+            let own = (erasure.customer_id, erasure.last_order_at);
+            if first_obstacle(view, own)?.is_none() {
+                let orders = orders_of(view, own)?;
+                self.scope.add(&erasure, &orders);
+                self.erasures.push((document, orders));
+            }
+        }
+        Ok((None, false))
+    }
+
+    fn read_feed(&mut self, view: &ReadView, visit: impl Fn(&mut Self, &[FeedItem]) -> ApiResult<()>) -> StepResult {
+        for _ in 0..STEP_READS {
+            let items = view.feed(self.unread.0, EVENTS_AT_ONCE)?;
+            for entry in items.chunk_by(|a, b| a.index == b.index) {
+                visit(self, entry)?;
+            }
+            self.unread.0 = items.last().map_or(view.index(), |last| last.index);
+        }
+        Ok((None, self.unread.0 >= self.unread.1))
+    }
+
+    fn find_emails(&mut self, view: &ReadView) -> StepResult {
+        self.read_feed(view, |eraser, entry| {
+            for item in entry {
+                eraser.scope.learn_email(&item.fact.change);
+            }
+            Ok(())
+        })
+    }
+
+    fn survey(&mut self, view: &ReadView) -> StepResult {
+        self.read_feed(view, |eraser, entry| {
+            // The claim of a code precedes its document.
+            entry.iter().try_for_each(|item| eraser.scope.learn(view, &item.fact))?;
+            let mut has_customer = None;
+            for FeedItem { fact, .. } in entry {
+                let mut change = fact.change.clone();
+                let is_own = eraser.scope.redact_change(view, &mut change, fact.origin.map(|origin| origin.actor))?;
+                if change != fact.change || (is_own && fact.origin.is_some_and(|origin| origin.address.is_some())) {
+                    let is_customer =
+                        matches!(&change, Change::Document(_, event) if event.kind() == Customer::KIND.number);
+                    has_customer = has_customer.max(Some(is_customer));
+                }
+            }
+            if let Some(has_customer) = has_customer {
+                // A plan must not get an entry twice.
+                eraser.entries.remove(&(!has_customer, Reverse(entry[0].index)));
+                eraser.entries.insert((has_customer, Reverse(entry[0].index)));
+            }
+            Ok(())
+        })
+    }
+
+    /// Returns the first command that one of the pending documents needs.
+    fn next_write(&mut self, view: &ReadView, needed: fn(&Document) -> Option<Command>) -> StepResult {
+        for _ in 0..STEP_ITEMS_MAX {
+            let Some(id) = self.pending.pop() else { break };
+            if let Some(command) = view.document_of_any_kind(id)?.as_ref().and_then(needed) {
+                return Ok((Some(command), false));
+            }
+        }
+        Ok((None, self.pending.is_empty()))
+    }
+
+    /// Removals and external ids take the usual way, which releases their codes.
+    fn remove(&mut self, view: &ReadView) -> StepResult {
+        self.next_write(view, |document| {
+            if document.kind == ImportPart::KIND.number || PersonalKind::find(document.kind)?.0.is_removed {
+                return Some(write(document, DocumentOperation::Remove));
+            }
+            let kind = AnnotatedKind::Customer;
+            let annotation = document.read::<Annotation>().ok().filter(|own| own.external_id.is_some())?;
+            let object = annotation.object_id.strip_prefix(kind.id_prefix())?.parse().ok()?;
+            let change = AnnotationChange {
+                external_id: Some(String::new()),
+                clears_metadata: true,
+                ..AnnotationChange::none(kind)
+            };
+            Some(Command::Annotate { object, change: Box::new(change) })
+        })
+    }
+
+    /// The job of pictures completes the deletion, unless something else shows the photo.
+    fn delete_photos(&mut self, view: &ReadView) -> StepResult {
+        self.pending.retain(|id| !self.photos.contains(id));
+        let step = self.next_write(view, |document| {
+            let file = document.read::<MediaFile>().ok().filter(|file| !file.is_removed())?;
+            Some(write(document, DocumentOperation::Put(json_text(&MediaFile { is_deleting: true, ..file }))))
+        })?;
+        if let Some(Command::Document(request)) = &step.0 {
+            self.photos.extend(request.id);
+        }
+        Ok(step)
+    }
+
+    fn rewrite_entities(&mut self, view: &ReadView) -> StepResult {
+        let mut plan = view.plan_rewrite();
+        for _ in 0..STEP_ITEMS_MAX {
+            let Some(id) = self.pending.pop_if(|_| !plan.is_full()) else { break };
+            for entity in self.scope.redacted_entities(view, id)? {
+                plan.add_entity(entity);
+            }
+        }
+        Ok((plan.into_command()?, self.pending.is_empty()))
+    }
+
+    fn rewrite_outcomes(&mut self, view: &ReadView) -> StepResult {
+        let mut plan = view.plan_rewrite();
+        let next = plan.add_outcomes(self.next_outcome, &|answer| self.scope.redact_answer(view, answer))?;
+        self.next_outcome = next.unwrap_or_default();
+        Ok((plan.into_command()?, next.is_none()))
+    }
+
+    fn rewrite_entries(&mut self, view: &ReadView) -> StepResult {
+        let mut plan = view.plan_rewrite();
+        for _ in 0..STEP_ITEMS_MAX {
+            let Some(&(_, Reverse(index))) = self.entries.first() else { break };
+            if !plan.add_entry(index, &|change, actor| self.scope.redact_change(view, change, actor))? {
+                break;
+            }
+            self.entries.pop_first();
+        }
+        Ok((plan.into_command()?, self.entries.is_empty()))
+    }
+
+    fn complete(&mut self, view: &ReadView) -> StepResult {
+        let Some((document, orders)) = self.erasures.pop() else { return Ok((None, true)) };
+        let mut years = Vec::new();
+        for order in orders {
+            for id in ids_in::<Invoice>(view, Invoice::of_order(order))?.into_iter().chain([order.0]) {
+                years.extend(view.document_of_any_kind(id)?.as_ref().and_then(invoice_year));
+            }
+        }
+        let mut erasure: Erasure = document.read()?;
+        erasure.status = ErasureStatus::Completed;
+        erasure.completed_at = erasure.completed_at.or(Some(Timestamp::clamped(view.state().log_time_ms)));
+        erasure.invoice_year = years.into_iter().filter(|year| *year >= self.first_kept_year).min();
+        Ok((Some(write(&document, DocumentOperation::Put(json_text(&erasure)))), false))
+    }
+}

@@ -1,0 +1,183 @@
+//! The file with all that the shop stores about one customer.
+
+use std::io::{self, Write};
+
+use agora_actors::ReadView;
+use agora_api_base::{
+    endpoint::Call,
+    response::{
+        download::download_file,
+        money::MoneyView,
+        problem::ApiResult,
+        reply::Reply,
+        schema::{about, object, time},
+        time::Time,
+    },
+};
+use agora_domain::{
+    AccountId, Money, Order, Uid,
+    aftersales::Aftersale,
+    agents::{AgentDelivery, Withdrawal},
+    annotation::AnnotatedKind,
+    buyers::{Cart, Customer, CustomerIdentity, CustomerNote, CustomerSession, PastOrder, PastOrderList},
+    document::{DocumentBody, ListKey},
+    fulfilment::Shipment,
+    id::PrefixedId,
+    invoices::{Invoice, OrderBilling},
+    messages::{MessageRecipient, Notification, RestockRequest},
+    order::Part,
+    payments::{Payment, Refund},
+    people::SessionDocument,
+};
+use serde_json::{Value, json};
+
+use super::holdings::{ITEMS_MAX, OwnAccount, ids_in, orders_of};
+
+const PROFILE: &str = "registration email new_email email_verified phone language status level addresses accepts_marketing accepts_sms_marketing";
+const PAST_ORDER: &str = "source number email name phone placed_at payment_status shipping_status lines currency \
+    total_minor refunded_minor shipping_address billing_address payment_method parcels";
+const INVOICE: &str = "type number issued_on currency gross_minor buyer/name buyer/company buyer/address_lines";
+
+pub fn schema() -> Value {
+    let objects = |description| about(json!({"type": "array", "items": {"type": "object"}}), description);
+    object([
+        ("created_at", time()),
+        (
+            "accounts",
+            objects("The account and those of its guest orders, with profile, sign-ins, messages and past orders."),
+        ),
+        ("orders", objects("Each with its addresses, payments, parcels, refunds, cases and invoices.")),
+    ])
+}
+
+/// Orders are written one by one, so their number does not matter for memory.
+pub async fn send(call: &Call, view: ReadView, accounts: Vec<OwnAccount>) -> ApiResult<Reply> {
+    let (api, is_for_staff) = (call.api.clone(), !call.caller.is_buyer());
+    let name = format!("personal-data-{}.json", accounts[0].0);
+    download_file(call, view, name, "application/json", move |view, mut out| -> io::Result<()> {
+        let reader = ExportReader { view, is_for_staff };
+        let whole = accounts.iter().filter(|own| own.1.is_none()).map(|own| reader.account(own.0));
+        let (now, whole) = (json!(Time(api.shop.wall_ms())), whole.collect::<ApiResult<Value>>()?);
+        write!(out, "{{\"created_at\": {now},\n\"accounts\": {whole:#},\n\"orders\": [")?;
+        let mut separator = "";
+        for own in accounts {
+            for id in orders_of(view, own)? {
+                let Some(order) = view.order(id).map_err(io::Error::other)? else { continue };
+                let billing = view.content::<OrderBilling>(id.0).map_err(io::Error::other)?;
+                let mut shown = reader.order(&order)?;
+                shown["short_no"] = json!(api.shop.short_no(id));
+                shown["billing"] = json!(billing.map(|billing| billing.details));
+                write!(out, "{separator}\n{shown:#}")?;
+                separator = ",";
+            }
+        }
+        writeln!(out, "]}}")?;
+        out.flush()
+    })
+    .await
+}
+
+struct ExportReader<'a> {
+    view: &'a ReadView,
+    /// The notes of staff can name other people, so staff check them before they pass them on.
+    is_for_staff: bool,
+}
+
+impl ExportReader<'_> {
+    /// Returns some fields of a document. Naming them keeps secrets and fraud checks out of the file.
+    fn document(&self, id: Uid, paths: &str) -> ApiResult<Value> {
+        let Some(document) = self.view.document_of_any_kind(id)? else { return Ok(Value::Null) };
+        let content: Value = serde_json::from_str(&document.body).unwrap_or_default();
+        let mut shown = json!({"created_at": Time(document.created_ms)});
+        for path in paths.split_whitespace() {
+            if let Some(value) = content.pointer(&format!("/{path}")) {
+                shown[path.rsplit('/').next().unwrap_or(path)] = value.clone();
+            }
+        }
+        Ok(shown)
+    }
+
+    fn list<T: DocumentBody>(&self, key: ListKey, paths: &str) -> ApiResult<Value> {
+        ids_in::<T>(self.view, key)?.into_iter().map(|id| self.document(id, paths)).collect()
+    }
+
+    fn account(&self, id: AccountId) -> ApiResult<Value> {
+        let view = self.view;
+        let customer = view.content::<Customer>(id.0)?.unwrap_or_else(|| Customer::of_account(id));
+        let wallets = view.account(id)?.into_iter().flat_map(|account| account.wallets);
+        let wallets: Vec<_> =
+            wallets.map(|(currency, wallet)| MoneyView::from(Money::new(wallet.balance_minor, currency))).collect();
+        let (from, to) = PastOrderList::of_customer(id).keys_after(None);
+        let past = view.document_ids_between::<PastOrder>(from, to).take(ITEMS_MAX);
+        let past = past.map(|id| self.document(id?, PAST_ORDER)).collect::<ApiResult<Value>>()?;
+        let mut shown = json!({
+            "id": id.to_string(),
+            "name": view.customer_name(id)?,
+            "profile": self.document(id.0, PROFILE)?,
+            "wallets": wallets,
+            "past_orders": past,
+            "identities": self.list::<CustomerIdentity>(CustomerIdentity::of_customer(id), "kind app_id subject")?,
+            "sessions": self.list::<CustomerSession>(CustomerSession::of(id.0), "state/client state/refreshed_at")?,
+            "messages": self.list::<Notification>(Notification::of_customer(id), "scene medium status address")?,
+            "message_consents": self.document(MessageRecipient::id_of(id.0), "openid consents")?,
+        });
+        if let Some(email) = customer.email.as_ref().filter(|_| customer.email_verified || self.is_for_staff) {
+            let mailbox = RestockRequest::of_mailbox(Customer::mailbox_id(email));
+            shown["restock_requests"] = self.list::<RestockRequest>(mailbox, "sku_id email status")?;
+        }
+        if let Some(cart) = view.document_by_code::<Cart>(&id.to_string())? {
+            shown["cart"] = self.document(cart.id, "lines destination")?;
+        }
+        if let Some(agent) = customer.agent_id {
+            shown["agent"] = self.document(agent.uid(), "name tier status application")?;
+            shown["withdrawals"] =
+                self.list::<Withdrawal>(Withdrawal::of_agent(agent.uid()), "amount fee channel account status")?;
+            shown["deliveries"] =
+                self.list::<AgentDelivery>(AgentDelivery::of_agent(agent, None), "status lines note")?;
+        }
+        if self.is_for_staff {
+            shown["internal"] = json!({
+                "tags": customer.tags,
+                "note": customer.note,
+                "notes": self.list::<CustomerNote>(CustomerNote::of_customer(id), "text")?,
+                "annotation": self.document(AnnotatedKind::Customer.annotation_id(id.0), "external_id metadata")?,
+            });
+        }
+        Ok(shown)
+    }
+
+    fn order(&self, order: &Order) -> ApiResult<Value> {
+        let (id, parts) = (order.id, || order.parts.iter().map(|(_, part)| part));
+        let lines = order
+            .lines
+            .iter()
+            .map(|line| json!({"name": line.name, "quantity": line.quantity, "total": MoneyView::from(line.total)}));
+        let addresses = parts().filter_map(|part| if let Part::Address(address) = part { Some(address) } else { None });
+        let tracking = "tracking/carrier tracking/tracking_no tracking/events";
+        let mut shown = json!({
+            "order_no": id.number(),
+            "created_at": Time(order.created_ms()),
+            "status": order.status().as_str(),
+            "lines": Vec::from_iter(lines),
+            "total": MoneyView::from(order.total),
+            "note": order.note,
+            "addresses": Vec::from_iter(addresses),
+            "payments": self.list::<Payment>(Payment::of_order(id), "provider status amount_minor currency payer")?,
+            "parcels": self.list::<Shipment>(Shipment::of_order(id), tracking)?,
+            "refunds": self.list::<Refund>(Refund::of_order(id), "status amount")?,
+            "cases": self.list::<Aftersale>(Aftersale::of_order(id), "type status reason evidence amount")?,
+            "invoices": self.list::<Invoice>(Invoice::of_order(id), INVOICE)?,
+        });
+        if self.is_for_staff {
+            let notes =
+                parts().filter_map(|part| if let Part::StaffNote(note) = part { Some(&note.text) } else { None });
+            let notes = notes.chain(order.steps.iter().map(|step| &step.note)).filter(|note| !note.is_empty());
+            shown["internal"] = json!({
+                "tags": order.tags(),
+                "notes": Vec::from_iter(notes),
+                "annotation": self.document(AnnotatedKind::Order.annotation_id(id.0), "external_id metadata")?,
+            });
+        }
+        Ok(shown)
+    }
+}

@@ -1,0 +1,46 @@
+//! Personal data of buyers: its export, its erasure, and the times for which it is kept.
+//!
+//! Reading order: `kinds` and `orders` (what is personal), `scope` (whose it is), `eraser` (the steps).
+
+mod eraser;
+mod export;
+mod holdings;
+mod kinds;
+mod obstacles;
+mod old_carts;
+mod orders;
+mod routes;
+mod scope;
+mod steps;
+
+use std::time::Duration;
+
+use agora_actors::{Job, JobResult};
+use agora_api_base::state::ApiState;
+use agora_domain::time::MINUTE_MS;
+
+pub(crate) use self::routes::{endpoints, schemas};
+pub use self::{eraser::erase_due, old_carts::clear_old_carts};
+
+/// Interval at which the leader searches for erasures.
+const INTERVAL: Duration = Duration::from_secs(1);
+/// Interval at which it searches for old carts, in milliseconds.
+const CARTS_INTERVAL_MS: i64 = 10 * MINUTE_MS;
+
+pub(crate) fn start(api: &ApiState) {
+    let state = api.clone();
+    api.shop.start_job("personal data", move |job| work(state.clone(), job));
+}
+
+/// One job does both, because two rewrites at the same time would reject each other.
+async fn work(api: ApiState, job: Job) -> JobResult {
+    let mut carts_ms = job.log_time_ms() + CARTS_INTERVAL_MS;
+    loop {
+        tokio::time::sleep(INTERVAL).await;
+        let now_ms = job.log_time_ms();
+        erase_due(&api, now_ms).await.map_err(|problem| problem.detail.to_string())?;
+        if now_ms >= carts_ms && !clear_old_carts(&api, now_ms).await.map_err(|problem| problem.detail.to_string())? {
+            carts_ms = now_ms + CARTS_INTERVAL_MS;
+        }
+    }
+}

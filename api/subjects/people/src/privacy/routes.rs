@@ -1,0 +1,242 @@
+//! Export and erasure by a customer or by staff, `/erasures` and `/config/privacy`.
+
+use agora_actors::{Consistency, OrderFilter, ReadView};
+use agora_api_base::{
+    access::{auth::Access, identity::read},
+    documents::{
+        self, DocumentView,
+        forms::{
+            form::{FieldType, FormField, preset},
+            reader::Form,
+            replace,
+        },
+        json_text, show_written, sorted_page,
+    },
+    endpoint::{Call, Endpoint, written_document},
+    request::{
+        body::{Nothing, parse_or_empty},
+        headers::Reading,
+    },
+    response::{
+        page,
+        problem::{ApiResult, Code, Problem, Success},
+        reply::Reply,
+        schema::{about, body, count, id, object, one_of, or_null, string, time, union},
+    },
+    shared::approvals::approval_rules,
+};
+use agora_domain::{
+    AUDIT_LEVEL, AccountId, AccountKind, Command,
+    buyers::{Customer, CustomerAction, Registration},
+    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
+    id::PrefixedId,
+    people::Permission,
+    privacy::{Erasure, ErasureStatus, PrivacySettings},
+    time::Timestamp,
+};
+use http::Method;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::{export, holdings::OwnAccount, obstacles::first_obstacle};
+use crate::{customer_actions::ensure_customer, session_steps::confirm_customer};
+
+const SETTINGS: &str = "/api/v2/config/privacy";
+const ERASURES: &str = "/api/v2/erasures";
+
+static FORM: Form<PrivacySettings> = Form::new(fields, |settings, _| Ok(settings));
+
+fn fields() -> Vec<FormField> {
+    let defaults = PrivacySettings::default();
+    vec![
+        preset("invoice_years", FieldType::Whole(0..=50), defaults.invoice_years).about(
+            "Calendar years after that of its issue for which an invoice names an erased buyer; 0 for no time at all.",
+        ),
+        preset("cart_days", FieldType::Whole(2..=30), defaults.cart_days)
+            .about("Days after its last change at which a cart loses its e-mail address."),
+    ]
+}
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get("/api/v2/customers/{account_id}/export", Access::Shop, "exportPersonalData", export_customer)
+            .needs(Permission::CustomersRead)
+            .about("Returns a file with a customer's data and the notes of staff. Also needs `orders:read` and `payments:read`.")
+            .gives("PersonalData"),
+        Endpoint::get("/api/v2/me/export", Access::Customer, "exportOwnData", export_own)
+            .about("Returns a file with the data of the customer who has signed in.")
+            .gives("PersonalData"),
+        Endpoint::write(Method::POST, "/api/v2/customers/{account_id}/erase", "eraseCustomer", erase_customer)
+            .needs(Permission::CustomersWrite)
+            .about("Closes an account and erases its personal data for good, also from orders and the history.")
+            .may_take("Nothing")
+            .may_fail_with(&[Code::InUse])
+            .accepts("Erasure"),
+        Endpoint::write(Method::POST, "/api/v2/me/erase", "eraseOwnAccount", erase_own)
+            .requires(Access::Customer)
+            .about("Closes the customer's own account and erases its personal data for good. All sessions end.")
+            .may_take("OwnErasure")
+            .may_fail_with(&[Code::InUse])
+            .accepts("Erasure"),
+        Endpoint::get(ERASURES, Access::Shop, "listErasures", list)
+            .needs(Permission::CustomersRead)
+            .about("Lists erasures, the newest first.")
+            .reads(&["customer_id", "limit", "cursor"])
+            .describes(|name| (name == "customer_id").then(|| about(id("acc_"), "Selects those of one account.")))
+            .gives("ErasurePage"),
+        documents::read::<Erasure>("/api/v2/erasures/{erasure_id}", "getErasure")
+            .needs(Permission::CustomersRead)
+            .about("Returns the progress of an erasure.")
+            .gives("Erasure"),
+        Endpoint::get(SETTINGS, Access::Shop, "getPrivacySettings", read_settings)
+            .needs(Permission::SettingsRead)
+            .about("Returns how long invoices and carts keep personal data.")
+            .gives("PrivacySettings"),
+        Endpoint::write(Method::PUT, SETTINGS, "replacePrivacySettings", put_settings)
+            .versioned()
+            .needs(Permission::SettingsWrite)
+            .about("Sets how long invoices and carts keep personal data. Shorter times also apply to earlier erasures.")
+            .takes("NewPrivacySettings")
+            .gives("PrivacySettings"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    let erasure = object([
+        ("customer_id", id("acc_")),
+        (
+            "status",
+            about(one_of(&["RUNNING", "COMPLETED"]), "Orders and the history can have data until it is completed."),
+        ),
+        ("requested_by", about(string(), "The id of the customer, a member of staff or a key, or `shop`.")),
+        ("last_order_at", about(or_null(time()), "If set, only the guest's orders up to this time are erased.")),
+        ("completed_at", about(or_null(time()), "From then on, new backups are without the data.")),
+        ("invoice_year", about(or_null(count()), "The year of the oldest invoice that still names the buyer.")),
+    ]);
+    let password = about(string(), "Required if the customer has one. Otherwise the sign-in must be recent.");
+    let own = json!({
+        "PersonalData": export::schema(),
+        "OwnErasure": body([("current_password?", password)]),
+        "Erasure": documents::schema::<Erasure>(erasure),
+        "ErasurePage": page::schema("Erasure"),
+    });
+    union([own, replace::schemas::<PrivacySettings>("PrivacySettings", &fields())])
+}
+
+/// Returns an account, followed by those with which its customer has ordered as a guest. The present
+/// address counts if it is verified, or with `trusts_email`.
+fn own_accounts(view: &ReadView, id: AccountId, trusts_email: bool) -> ApiResult<Vec<OwnAccount>> {
+    let account = view.account(id)?.ok_or_else(|| Problem::not_found(AccountId::KIND, id.to_string()))?;
+    if account.kind == AccountKind::House {
+        return Err(Problem::new(Code::InvalidTransition, "this is the shop's own account: choose that of a customer"));
+    }
+    let customer = view.content::<Customer>(id.0)?.unwrap_or_else(|| Customer::of_account(id));
+    let mut accounts = vec![(id, None)];
+    if let Some(email) = customer.email.as_ref().filter(|_| customer.email_verified || trusts_email) {
+        let guest = view.document_by_code::<Customer>(&Registration::Guest.code(email))?;
+        accounts.extend(guest.filter(|guest| guest.id != id.0).map(|guest| (AccountId(guest.id), None)));
+    }
+    for former in customer.former_guests {
+        let (newest, _) = view.orders(OrderFilter { account: Some(former.account_id), status: None }, None, true, 1)?;
+        let is_shared = newest.items.iter().any(|order| order.id.0.time_ms() > former.last_order_at.ms());
+        if accounts.iter().all(|own| own.0 != former.account_id) {
+            accounts.push((former.account_id, is_shared.then_some(former.last_order_at)));
+        }
+    }
+    Ok(accounts)
+}
+
+async fn export_customer(call: Call) -> ApiResult<Reply> {
+    let id = call.account_id()?;
+    if !(call.caller.sees_contacts && call.may(Permission::OrdersRead) && call.may(Permission::PaymentsRead)) {
+        let detail = "the export needs orders:read, payments:read and unmasked contact data: ask an owner";
+        return Err(Problem::new(Code::Forbidden, detail));
+    }
+    export_account(&call, id).await
+}
+
+async fn export_own(call: Call) -> ApiResult<Reply> {
+    export_account(&call, AccountId(call.caller.person()?)).await
+}
+
+async fn export_account(call: &Call, id: AccountId) -> ApiResult<Reply> {
+    let view = call.view(Reading::One).await?;
+    let accounts = own_accounts(&view, id, false)?;
+    export::send(call, view, accounts).await
+}
+
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct OwnErasure {
+    current_password: Option<String>,
+}
+
+async fn erase_own(mut call: Call) -> ApiResult<Reply> {
+    let given: OwnErasure = parse_or_empty(&call.body().await?)?;
+    confirm_customer(&call, given.current_password).await?;
+    erase(&call, AccountId(call.caller.person()?)).await
+}
+
+async fn erase_customer(mut call: Call) -> ApiResult<Reply> {
+    let id = call.account_id()?;
+    let Nothing {} = parse_or_empty(&call.body().await?)?;
+    let view = read(&call.api, Consistency::Linearizable, None).await?;
+    // An erasure also removes the address to which goods were sent.
+    if approval_rules(&call, &view)?.needs_second_person() {
+        return Err(Problem::new(Code::Forbidden, "only an owner can erase a customer: ask one"));
+    }
+    erase(&call, id).await
+}
+
+/// The job checks for open business again, so an order that is placed at the same time keeps its address.
+async fn erase(call: &Call, id: AccountId) -> ApiResult<Reply> {
+    let key = call.key_of_content(id.to_string().as_bytes())?;
+    let view = read(&call.api, Consistency::Linearizable, None).await?;
+    call.require_level(AUDIT_LEVEL)?;
+    if !call.is_retry(&view)? {
+        let accounts = own_accounts(&view, id, !call.caller.is_buyer())?;
+        let find = move || accounts.into_iter().find_map(|own| first_obstacle(&view, own).transpose()).transpose();
+        if let Some(obstacle) = call.api.shop.run_blocking(find).await.map_err(Problem::storage)?? {
+            return Err(obstacle.into_problem(|order| call.api.shop.short_no(order)));
+        }
+        ensure_customer(call, id).await?;
+    }
+    let view = read(&call.api, Consistency::Linearizable, None).await?;
+    let action = json_text(&CustomerAction::Erase { at: Timestamp::clamped(call.api.shop.wall_ms()) });
+    let request = |kind, id, operation| DocumentRequest { kind, id, if_version: None, operation };
+    let mut requests = Vec::new();
+    for (customer_id, last_order_at) in own_accounts(&view, id, !call.caller.is_buyer())? {
+        let (status, requested_by) = (ErasureStatus::Running, call.requester().actor.to_string());
+        let erasure =
+            Erasure { customer_id, status, requested_by, last_order_at, completed_at: None, invoice_year: None };
+        requests.push(request(Erasure::KIND.number, None, DocumentOperation::Create(json_text(&erasure))));
+        if last_order_at.is_none() {
+            requests.push(request(
+                Customer::KIND.number,
+                Some(customer_id.0),
+                DocumentOperation::Perform(action.clone()),
+            ));
+        }
+    }
+    let written = call.write_under(key, Command::Documents(requests)).await?;
+    let document = written_document(&written)?;
+    let location = format!("{ERASURES}/{}", DocumentId::<Erasure>::from(document.id));
+    Ok(show_written::<Erasure>(&written, document, Success::Accepted)?.at(location))
+}
+
+async fn list(call: Call) -> ApiResult<Reply> {
+    let customer =
+        call.query()?.read_given("customer_id", "the id of an account", |text| AccountId::parse_prefixed(text).ok())?;
+    sorted_page::<Erasure, _>(&call, customer.map_or(ListKey::ALL, Erasure::of_customer), true, |_, document| {
+        DocumentView::<Erasure>::new(document, document.index).map(Some)
+    })
+    .await
+}
+
+async fn read_settings(call: Call) -> ApiResult<Reply> {
+    replace::show_stored::<PrivacySettings>(&call.view(Reading::One).await?, PrivacySettings::KIND.only_id(), json!({}))
+}
+
+async fn put_settings(call: Call) -> ApiResult<Reply> {
+    replace::put(&FORM, call, PrivacySettings::KIND.only_id(), |_| Ok(())).await
+}

@@ -1,0 +1,50 @@
+//! Runs long work on the rows in short steps, each on a new view and with at most one write.
+
+use std::time::Duration;
+
+use agora_actors::{ReadView, WriteRequest};
+use agora_api_base::{
+    documents::own_writes::accepted,
+    response::problem::{ApiResult, Problem},
+    state::ApiState,
+};
+use agora_domain::{
+    Command, KeyRef,
+    people::{Actor, Requester},
+};
+use tokio::time::Instant;
+
+/// Number of events that are read at a time. One may have a hundred kilobytes.
+pub const EVENTS_AT_ONCE: usize = 200;
+/// Pause after a step, which leaves the processor to orders.
+const REST: Duration = Duration::from_millis(3);
+
+/// The write of a step, and whether the work is done with it.
+pub type StepResult = ApiResult<(Option<Command>, bool)>;
+
+/// Repeats a step until it is done. Returns the state, and whether anything was written.
+pub async fn run<S: Send + 'static>(
+    api: &ApiState,
+    mut state: S,
+    step: fn(&mut S, &ReadView) -> StepResult,
+) -> ApiResult<(S, bool)> {
+    let mut has_written = false;
+    loop {
+        let view = api.shop.read_local()?;
+        let work = api.shop.run_blocking(move || step(&mut state, &view).map(|result| (state, result)));
+        let (returned, (command, is_done)) = work.await.map_err(Problem::storage)??;
+        state = returned;
+        if let Some(command) = command {
+            let deadline = Instant::now() + Duration::from_millis(api.config.request_timeout_ms);
+            // A key that is used once needs no fingerprint, and a rewrite has no JSON to make one from.
+            let key = KeyRef { hash: api.new_trace(), fingerprint: 0 };
+            let request = WriteRequest { key, trace: api.new_trace(), command, requester: Requester::of(Actor::Timer) };
+            accepted(api.shop.submit(request, deadline).await?)?;
+            has_written = true;
+        }
+        if is_done {
+            return Ok((state, has_written));
+        }
+        tokio::time::sleep(REST).await;
+    }
+}
