@@ -315,6 +315,7 @@ export function rejection({ code, detail, details = {} }) {
   if (code === 'FORBIDDEN') return t('You are not allowed to do this. Ask a manager or the shop owner.');
   if (code === 'IN_USE' && details.reason === 'BACKORDERS')
     return t('Backorders wait for a variant. Ship or cancel them before you remove it.');
+  if (code === 'IN_USE' && details.id?.startsWith('acc_') && details.reason) return openBusiness(details);
   if (code === 'IN_USE' && details.id) return inUse(details.id);
   if (details.repaired_check_id) return t('Another repair has changed the stock. Start a new check.');
   if (code === 'INVALID_TRANSITION' && details.product_id) return t('Publish the product first');
@@ -341,4 +342,16 @@ function inUse(id) {
   if (/^cpb_/.test(id)) return t('It has coupons. Set an end date instead.');
   if (/^stp_/.test(id)) return t('A shipping method uses it. Give that method another template first.');
   if (/^sku_/.test(id)) return t('A bundle can’t contain another bundle');
+}
+
+/** Says why a customer cannot be erased yet. @param {{ reason: string, order_no: string }} details */
+function openBusiness({ reason, order_no: no }) {
+  return {
+    OPEN_ORDER: t('Order {no} is not finished. Cancel it, or complete its payment and confirm its receipt.', { no }),
+    OPEN_CASE: t('Order {no} has an open after-sales case. Finish or cancel it first.', { no }),
+    OPEN_REFUND: t('Order {no} has an open refund. Pay it out or reject it first.', { no }),
+    OPEN_PAYMENT: t('Order {no} has an open or disputed payment. Wait for its result.', { no }),
+    WALLET_BALANCE: t('The wallet has money, or a credit waits for approval. Pay it out and withdraw it from the wallet first.'),
+    AGENT: t('The customer is an agent. Settle commissions, balance and stock, and deactivate the agent first.'),
+  }[reason];
 }

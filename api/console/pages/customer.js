@@ -20,6 +20,7 @@ import { Addresses } from './customer/addresses.js';
 import { AgentCard } from './customer/agent.js';
 import { Notes } from './customer/notes.js';
 import { orderColumns } from './customer/orders.js';
+import { PersonalData } from './customer/personal-data.js';
 import { Coupons, Identities, Manage, Profile } from './customer/profile.js';
 import { MessagesCard } from './notifications/card.js';
 
@@ -72,7 +73,7 @@ export default function CustomerPage({ id }) {
                 ${t('Change wallet')}
               </button>
             `}
-          ${may('customers:write') && html`<${Manage} customer=${customer} />`}
+          ${may('customers:write') && !customer.erased_at && html`<${Manage} customer=${customer} />`}
         `
       }>
       <div class="figures">
@@ -121,13 +122,14 @@ export default function CustomerPage({ id }) {
           <${Notes} customer=${customer} />
         </div>
         <aside class="stack">
-          <${Profile} customer=${customer} />
-          <${Addresses} customer=${customer} />
+          ${!customer.erased_at && html`<${Profile} customer=${customer} />`}
+          ${!customer.erased_at && html`<${Addresses} customer=${customer} />`}
           ${customer.registration === 'REGISTERED' && html`<${Identities} customer=${customer} />`}
           <${AgentCard} customer=${customer} />
           <${Annotation} of=${customer} />
           ${may('promotions:read') && html`<${Coupons} customer=${customer} />`}
           <${MessagesCard} query=${{ customer_id: id }} />
+          <${PersonalData} customer=${customer} />
         </aside>
       </div>
       ${changing && html`<${Change} customer=${customer} onClose=${() => setChanging(false)} />`}

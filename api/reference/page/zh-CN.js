@@ -129,6 +129,7 @@ export default {
   Carts: '购物车',
   'People and keys': '人员与密钥',
   Customers: '客户',
+  Erasures: '个人信息删除',
   Accounts: '账户',
   Wallets: '钱包',
   'Wallet credits': '钱包入账',

@@ -17,6 +17,7 @@ import { orderNumbers } from './order-numbers.mjs';
 import { opening } from './opening.mjs';
 import { visits } from './visits.mjs';
 import { parquet } from './parquet.mjs';
+import { privacy } from './privacy.mjs';
 import { rates } from './rates.mjs';
 import { restock } from './restock.mjs';
 import { sales } from './sales.mjs';
@@ -79,6 +80,7 @@ export async function recordTour(home, shop, picture, receiverUrl) {
   await settings(tour);
   await opening(tour);
   await visits(tour);
+  await privacy(tour);
   await rates(tour);
   await templates(tour);
   await translations(tour);

@@ -18,6 +18,7 @@ import { mailPage } from './mail-links.js';
 import { memory } from './memory.js';
 import { Messages, countUnread, unread } from './messages.js';
 import { statusOf } from './order-status.js';
+import { ERASED_HASH, Erased, OwnData } from './own-data.js';
 import { Failure, Loaded, Notice, link, starter, useAction } from './page.js';
 import { PAST_HASH, PastOrderDetails, pastOrderRow } from './past-order.js';
 import { walletBalance } from './payment.js';
@@ -173,6 +174,7 @@ function Profile() {
       </form>
     `}
     <${EmailChange} />
+    <${OwnData} />
   `;
 }
 
@@ -231,7 +233,11 @@ function Account(props) {
   useEffect(() => void (customer.value && countUnread()), [customer.value?.id]);
   const page = mailPage(shown);
   if (page) return page;
-  if (!customer.value) return html`<${SignIn} />`;
+  if (!customer.value)
+    return html`
+      ${shown === ERASED_HASH && html`<${Erased} />`}
+      <${SignIn} />
+    `;
   const tabs = [
     { hash: '#orders', label: t('Orders'), Content: Orders },
     { hash: '#messages', label: t('Messages'), count: unread.value, Content: Messages },

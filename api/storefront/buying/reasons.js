@@ -64,6 +64,15 @@ export function explain({ code, status, details, message, isTemporary }) {
   if (details.unpaid_orders && !customer.value)
     return t('There are too many unpaid orders from your network. Please pay or cancel one of yours, or sign in to order.');
   if (details.unpaid_orders) return t('You have too many unpaid orders. Please pay or cancel one first.');
+  if (details.reason === 'OPEN_ORDER')
+    return t('Order {no} is still open. Please cancel it or confirm its receipt first.', { no: details.order_no });
+  if (code === 'IN_USE' && details.order_no)
+    return t('A return, refund or payment of order {no} is still open. Please try again when it is finished.', {
+      no: details.order_no,
+    });
+  if (details.reason === 'WALLET_BALANCE')
+    return t('Your wallet still has money. Please spend it, or ask the shop to pay it out.');
+  if (details.reason === 'AGENT') return t('Please ask the shop to settle and close your agent account first.');
   if (details.reason === 'SIGN_IN_AGAIN') return t('For your security, please sign out, sign in again, and then repeat this.');
   if (status === 403 || details.reason === 'SHOP_CLOSED')
     return t('This is not possible online at the moment. Please contact the shop.');

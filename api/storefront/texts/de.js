@@ -112,6 +112,24 @@ export default {
   'Current password': 'Aktuelles Passwort',
   'New password': 'Neues Passwort',
   'Your password is changed. Other devices are signed out.': 'Ihr Passwort wurde geändert. Andere Geräte wurden abgemeldet.',
+  'Your data': 'Ihre Daten',
+  'Download my data': 'Meine Daten herunterladen',
+  'Delete my account': 'Mein Konto löschen',
+  'We will erase your name, contact details, addresses and photos, also from your orders. You lose your coupons and points, and can no longer request a return here. Invoices are kept as long as required. This cannot be undone.':
+    'Wir löschen Ihren Namen, Ihre Kontaktdaten, Adressen und Fotos, auch aus Ihren Bestellungen. Gutscheine und Punkte verfallen, und Sie können hier keine Rückgabe mehr beantragen. Rechnungen bewahren wir so lange wie vorgeschrieben auf. Das lässt sich nicht rückgängig machen.',
+  'Orders that you placed as a guest are included only if you have confirmed your e-mail address.':
+    'Gastbestellungen sind nur eingeschlossen, wenn Sie Ihre E-Mail-Adresse bestätigt haben.',
+  'Confirm with your password': 'Mit Ihrem Passwort bestätigen',
+  'Delete permanently': 'Endgültig löschen',
+  'Your account is closed, and your data is being erased.': 'Ihr Konto ist geschlossen, und Ihre Daten werden gelöscht.',
+  'Order {no} is still open. Please cancel it or confirm its receipt first.':
+    'Bestellung {no} ist noch offen. Bitte stornieren Sie sie zuerst oder bestätigen Sie den Empfang.',
+  'A return, refund or payment of order {no} is still open. Please try again when it is finished.':
+    'Zu Bestellung {no} ist noch eine Rückgabe, Erstattung oder Zahlung offen. Bitte versuchen Sie es danach erneut.',
+  'Your wallet still has money. Please spend it, or ask the shop to pay it out.':
+    'Sie haben noch Guthaben. Bitte geben Sie es aus oder lassen Sie es sich vom Shop auszahlen.',
+  'Please ask the shop to settle and close your agent account first.':
+    'Bitte lassen Sie zuerst Ihr Partnerkonto vom Shop abrechnen und schließen.',
   'Change password': 'Passwort ändern',
   '{n} point|{n} points': '{n} Punkt|{n} Punkte',
   Member: 'Mitglied',
@@ -239,8 +257,10 @@ export default {
   Sales: 'Umsatz',
   'Sales by month': 'Umsatz nach Monat',
   'Best products': 'Umsatzstärkste Produkte',
-  'Paid orders of your own buyers, less discounts and refunds, without tax and shipping.': 'Bezahlte Bestellungen Ihrer eigenen Kunden, abzüglich Rabatten und Erstattungen, ohne Steuer und Versand.',
-  'These figures are still being calculated. Please come back later.': 'Diese Zahlen werden noch berechnet. Bitte schauen Sie später wieder vorbei.',
+  'Paid orders of your own buyers, less discounts and refunds, without tax and shipping.':
+    'Bezahlte Bestellungen Ihrer eigenen Kunden, abzüglich Rabatten und Erstattungen, ohne Steuer und Versand.',
+  'These figures are still being calculated. Please come back later.':
+    'Diese Zahlen werden noch berechnet. Bitte schauen Sie später wieder vorbei.',
   Month: 'Monat',
   'Opening balance': 'Anfangssaldo',
   'Closing balance': 'Endsaldo',

@@ -113,6 +113,24 @@ export default {
   'New password': 'Nueva contraseña',
   'Your password is changed. Other devices are signed out.':
     'Se ha cambiado tu contraseña y se ha cerrado la sesión en los demás dispositivos.',
+  'Your data': 'Tus datos',
+  'Download my data': 'Descargar mis datos',
+  'Delete my account': 'Eliminar mi cuenta',
+  'We will erase your name, contact details, addresses and photos, also from your orders. You lose your coupons and points, and can no longer request a return here. Invoices are kept as long as required. This cannot be undone.':
+    'Borraremos tu nombre, datos de contacto, direcciones y fotos, también de tus pedidos. Perderás tus cupones y puntos, y ya no podrás solicitar devoluciones aquí. Las facturas se conservan el tiempo exigido. No se puede deshacer.',
+  'Orders that you placed as a guest are included only if you have confirmed your e-mail address.':
+    'Los pedidos como invitado solo se incluyen si has confirmado tu correo electrónico.',
+  'Confirm with your password': 'Confirma con tu contraseña',
+  'Delete permanently': 'Eliminar definitivamente',
+  'Your account is closed, and your data is being erased.': 'Tu cuenta está cerrada y estamos borrando tus datos.',
+  'Order {no} is still open. Please cancel it or confirm its receipt first.':
+    'El pedido {no} sigue abierto. Cancélalo o confirma su recepción primero.',
+  'A return, refund or payment of order {no} is still open. Please try again when it is finished.':
+    'El pedido {no} tiene una devolución, un reembolso o un pago pendiente. Inténtalo de nuevo cuando termine.',
+  'Your wallet still has money. Please spend it, or ask the shop to pay it out.':
+    'Aún tienes saldo. Gástalo o pide a la tienda que te lo devuelva.',
+  'Please ask the shop to settle and close your agent account first.':
+    'Pide primero a la tienda que liquide y cierre tu cuenta de agente.',
   'Change password': 'Cambiar contraseña',
   '{n} point|{n} points': '{n} punto|{n} puntos',
   Member: 'Miembro',
@@ -239,7 +257,8 @@ export default {
   Sales: 'Ventas',
   'Sales by month': 'Ventas por mes',
   'Best products': 'Mejores productos',
-  'Paid orders of your own buyers, less discounts and refunds, without tax and shipping.': 'Pedidos pagados de tus propios clientes, menos descuentos y reembolsos, sin impuestos ni envío.',
+  'Paid orders of your own buyers, less discounts and refunds, without tax and shipping.':
+    'Pedidos pagados de tus propios clientes, menos descuentos y reembolsos, sin impuestos ni envío.',
   'These figures are still being calculated. Please come back later.': 'Estas cifras aún se están calculando. Vuelve más tarde.',
   Month: 'Mes',
   'Opening balance': 'Saldo inicial',

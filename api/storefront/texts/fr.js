@@ -114,6 +114,24 @@ export default {
   'New password': 'Nouveau mot de passe',
   'Your password is changed. Other devices are signed out.':
     'Votre mot de passe a été modifié. Les autres appareils sont déconnectés.',
+  'Your data': 'Vos données',
+  'Download my data': 'Télécharger mes données',
+  'Delete my account': 'Supprimer mon compte',
+  'We will erase your name, contact details, addresses and photos, also from your orders. You lose your coupons and points, and can no longer request a return here. Invoices are kept as long as required. This cannot be undone.':
+    'Nous effacerons votre nom, vos coordonnées, vos adresses et vos photos, y compris dans vos commandes. Vous perdrez vos coupons et vos points, et ne pourrez plus demander de retour ici. Les factures sont conservées pendant la durée requise. Cette action est irréversible.',
+  'Orders that you placed as a guest are included only if you have confirmed your e-mail address.':
+    'Les commandes passées en tant qu’invité ne sont incluses que si vous avez confirmé votre adresse e-mail.',
+  'Confirm with your password': 'Confirmez avec votre mot de passe',
+  'Delete permanently': 'Supprimer définitivement',
+  'Your account is closed, and your data is being erased.': 'Votre compte est fermé et vos données sont en cours d’effacement.',
+  'Order {no} is still open. Please cancel it or confirm its receipt first.':
+    'La commande {no} est encore en cours. Veuillez d’abord l’annuler ou en confirmer la réception.',
+  'A return, refund or payment of order {no} is still open. Please try again when it is finished.':
+    'Un retour, un remboursement ou un paiement de la commande {no} est en cours. Veuillez réessayer ensuite.',
+  'Your wallet still has money. Please spend it, or ask the shop to pay it out.':
+    'Il vous reste un solde. Dépensez-le ou demandez à la boutique de vous le verser.',
+  'Please ask the shop to settle and close your agent account first.':
+    'Demandez d’abord à la boutique de solder et de fermer votre compte d’agent.',
   'Change password': 'Modifier le mot de passe',
   '{n} point|{n} points': '{n} point|{n} points',
   Member: 'Membre',
@@ -240,8 +258,10 @@ export default {
   Sales: 'Ventes',
   'Sales by month': 'Ventes par mois',
   'Best products': 'Meilleurs produits',
-  'Paid orders of your own buyers, less discounts and refunds, without tax and shipping.': 'Commandes payées de vos propres clients, moins les remises et les remboursements, hors taxes et livraison.',
-  'These figures are still being calculated. Please come back later.': 'Ces chiffres sont en cours de calcul. Veuillez revenir plus tard.',
+  'Paid orders of your own buyers, less discounts and refunds, without tax and shipping.':
+    'Commandes payées de vos propres clients, moins les remises et les remboursements, hors taxes et livraison.',
+  'These figures are still being calculated. Please come back later.':
+    'Ces chiffres sont en cours de calcul. Veuillez revenir plus tard.',
   Month: 'Mois',
   'Opening balance': 'Solde initial',
   'Closing balance': 'Solde final',

@@ -111,6 +111,24 @@ export default {
   'Current password': '現在のパスワード',
   'New password': '新しいパスワード',
   'Your password is changed. Other devices are signed out.': 'パスワードを変更しました。他の端末からはログアウトしました。',
+  'Your data': 'お客様のデータ',
+  'Download my data': 'データをダウンロード',
+  'Delete my account': 'アカウントを削除',
+  'We will erase your name, contact details, addresses and photos, also from your orders. You lose your coupons and points, and can no longer request a return here. Invoices are kept as long as required. This cannot be undone.':
+    'お名前、連絡先、住所、写真を、ご注文の記録からも消去します。クーポンとポイントは失効し、ここから返品を申請できなくなります。請求書は必要な期間保管されます。この操作は取り消せません。',
+  'Orders that you placed as a guest are included only if you have confirmed your e-mail address.':
+    'ゲストとしてのご注文は、メールアドレスを確認済みの場合のみ対象になります。',
+  'Confirm with your password': 'パスワードを入力して確認',
+  'Delete permanently': '完全に削除する',
+  'Your account is closed, and your data is being erased.': 'アカウントを閉鎖しました。データを消去しています。',
+  'Order {no} is still open. Please cancel it or confirm its receipt first.':
+    'ご注文 {no} は完了していません。先にキャンセルするか、受け取りを確認してください。',
+  'A return, refund or payment of order {no} is still open. Please try again when it is finished.':
+    'ご注文 {no} の返品、返金またはお支払いが処理中です。完了後にもう一度お試しください。',
+  'Your wallet still has money. Please spend it, or ask the shop to pay it out.':
+    '残高が残っています。使い切るか、ショップに払い戻しをご依頼ください。',
+  'Please ask the shop to settle and close your agent account first.':
+    '先に代理店アカウントの精算と閉鎖をショップにご依頼ください。',
   'Change password': 'パスワードを変更',
   '{n} point|{n} points': '{n}ポイント',
   Member: '一般会員',
@@ -236,7 +254,8 @@ export default {
   Sales: '売上',
   'Sales by month': '月別の売上',
   'Best products': '売れ筋商品',
-  'Paid orders of your own buyers, less discounts and refunds, without tax and shipping.': 'ご自身のお客様の支払い済み注文から、割引と返金を差し引いた金額です。税と送料は含みません。',
+  'Paid orders of your own buyers, less discounts and refunds, without tax and shipping.':
+    'ご自身のお客様の支払い済み注文から、割引と返金を差し引いた金額です。税と送料は含みません。',
   'These figures are still being calculated. Please come back later.': '集計中です。しばらくしてからご確認ください。',
   Month: '対象月',
   'Opening balance': '月初残高',

@@ -30,6 +30,21 @@ export default {
   'Current password': '当前密码',
   'New password': '新密码',
   'Your password is changed. Other devices are signed out.': '密码已修改，其他设备已退出登录。',
+  'Your data': '个人信息',
+  'Download my data': '下载我的个人信息',
+  'Delete my account': '注销账户',
+  'We will erase your name, contact details, addresses and photos, also from your orders. You lose your coupons and points, and can no longer request a return here. Invoices are kept as long as required. This cannot be undone.':
+    '我们将删除您的姓名、联系方式、地址和照片，包括订单中的这些信息。优惠券和成长值将失效，您也无法再在此申请售后。账单按规定期限保留。此操作无法撤销。',
+  'Orders that you placed as a guest are included only if you have confirmed your e-mail address.':
+    '只有验证邮箱后，才会包括您以游客身份下的订单。',
+  'Confirm with your password': '输入密码以确认',
+  'Delete permanently': '永久注销',
+  'Your account is closed, and your data is being erased.': '账户已注销，正在删除您的个人信息。',
+  'Order {no} is still open. Please cancel it or confirm its receipt first.': '订单 {no} 尚未完成，请先取消或确认收货。',
+  'A return, refund or payment of order {no} is still open. Please try again when it is finished.':
+    '订单 {no} 还有未完成的售后、退款或付款，请在完成后重试。',
+  'Your wallet still has money. Please spend it, or ask the shop to pay it out.': '钱包中还有余额，请先用完或联系店铺退还。',
+  'Please ask the shop to settle and close your agent account first.': '请先联系店铺结清并停用您的代理账户。',
   'Change password': '修改密码',
   '{n} point|{n} points': '成长值 {n}',
   Member: '普通会员',
@@ -151,7 +166,8 @@ export default {
   Sales: '销售',
   'Sales by month': '每月销售额',
   'Best products': '热销商品',
-  'Paid orders of your own buyers, less discounts and refunds, without tax and shipping.': '您的直属客户已付款的订单，扣除优惠和退款，不含税费和运费。',
+  'Paid orders of your own buyers, less discounts and refunds, without tax and shipping.':
+    '您的直属客户已付款的订单，扣除优惠和退款，不含税费和运费。',
   'These figures are still being calculated. Please come back later.': '数据仍在统计中，请稍后再来查看。',
   Month: '月份',
   'Opening balance': '期初余额',

@@ -28,5 +28,6 @@ const all = () => [
   ['/settings/sign-in', t('Customer sign-in'), t('WeChat, mini program, SMS')],
   ['/settings/staff-sign-in', t('Staff sign-in'), t('two-step, 2FA, single sign-on, SSO, OpenID Connect')],
   ['/settings/levels', t('Customer levels'), t('members, VIP')],
+  ['/settings/privacy', t('Data retention'), t('personal data, privacy, GDPR, erase')],
   ['/settings/visits', t('Visitor counting'), t('analytics, statistics, privacy, cookies')],
 ];

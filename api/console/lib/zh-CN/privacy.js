@@ -1,0 +1,38 @@
+// Simplified Chinese for the export and the erasure of personal data.
+
+export default {
+  'Order {no} is not finished. Cancel it, or complete its payment and confirm its receipt.':
+    '订单 {no} 尚未完成。请先取消订单，或完成收款并确认收货。',
+  'Order {no} has an open after-sales case. Finish or cancel it first.': '订单 {no} 有未结束的售后。请先处理完毕或取消。',
+  'Order {no} has an open refund. Pay it out or reject it first.': '订单 {no} 有未完成的退款。请先退款或驳回。',
+  'Order {no} has an open or disputed payment. Wait for its result.': '订单 {no} 有未完成或有争议的付款。请等待结果。',
+  'The wallet has money, or a credit waits for approval. Pay it out and withdraw it from the wallet first.':
+    '钱包中还有余额，或有待审批的入账。请先退还顾客并从钱包中扣除。',
+  'The customer is an agent. Settle commissions, balance and stock, and deactivate the agent first.':
+    '该顾客是代理。请先结清佣金、余额和库存，并停用该代理。',
+  'Personal data': '个人信息',
+  'The data is being erased. This waits for open orders and running imports.':
+    '正在删除个人信息。如有未完成的订单或进行中的导入，会等待其结束。',
+  'Personal data erased': '个人信息已删除',
+  'Invoices still name the buyer.': '账单中仍保留买家信息。',
+  'Check the internal notes before you pass the file on': '转交文件前，请先检查其中的内部备注',
+  'Download data': '下载个人信息',
+  'Erase again': '再次删除',
+  'Erase customer': '注销顾客',
+  'Data retention': '数据保留期限',
+  'Erase permanently': '永久删除',
+  'Erasure requested': '已申请删除个人信息',
+  'Name, contact details, addresses, notes and photos are removed from the account, its orders and the history, also from guest orders with the same e-mail address. This cannot be undone.':
+    '姓名、联系方式、地址、备注和照片将从账户、订单和历史记录中删除，同一邮箱的游客订单也包括在内。此操作无法撤销。',
+  'Amounts stay. Invoices name the buyer for the time that you have set.': '金额保持不变。账单中的买家信息按您设置的期限保留。',
+  'Years for which invoices name an erased customer': '账单保留已注销顾客信息的年数',
+  'From the end of the year of the invoice. Enter what your tax law requires. With 0, the buyer is removed at once.':
+    '从开具当年的年底起算，请按税法要求填写。填 0 则立即删除买家信息。',
+  'Days for which abandoned carts keep an e-mail address': '未结算的购物车保留邮箱的天数',
+  'From 2 to 30, counted from the last change of the cart.': '2 至 30 天，从购物车最后一次修改起算。',
+  'A shorter time also applies to customers who are already erased. What it removes cannot be brought back.':
+    '缩短期限同样适用于已注销的顾客，删除的信息无法恢复。',
+  'personal data, privacy, GDPR, erase': '个人信息、隐私、注销、删除',
+  'Account closed for erasure': '账户已注销',
+  'Personal data removed from the history': '已从历史记录中删除个人信息',
+};

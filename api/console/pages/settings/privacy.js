@@ -1,0 +1,33 @@
+// How long invoices and carts keep personal data.
+
+import { t } from '../../lib/i18n.js';
+import { html } from '../../lib/ui.js';
+import { Count } from '../../components/inputs.js';
+import { Card } from '../../components/page.js';
+import { Banner } from '../../components/state.js';
+import { SettingsEditor } from './frame.js';
+
+export default function Privacy() {
+  return html`<${SettingsEditor} path="/config/privacy" form=${Form} />`;
+}
+
+/** @param {import('./frame.js').Editor} editor */
+const Form = ({ field }) => html`
+  <${Card} title=${t('Data retention')}>
+    <div class="stack">
+      <${Count}
+        ...${field('invoice_years', t('Years for which invoices name an erased customer'))}
+        help=${t(
+          'From the end of the year of the invoice. Enter what your tax law requires. With 0, the buyer is removed at once.',
+        )}
+      />
+      <${Count}
+        ...${field('cart_days', t('Days for which abandoned carts keep an e-mail address'))}
+        help=${t('From 2 to 30, counted from the last change of the cart.')}
+      />
+      <${Banner}
+        text=${t('A shorter time also applies to customers who are already erased. What it removes cannot be brought back.')}
+      />
+    </div>
+  <//>
+`;
