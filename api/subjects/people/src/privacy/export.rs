@@ -13,6 +13,7 @@ use agora_api_base::{
         schema::{about, object, time},
         time::Time,
     },
+    shared::billing::revealed,
 };
 use agora_domain::{
     AccountId, Money, Order, Uid,
@@ -66,7 +67,7 @@ pub async fn send(call: &Call, view: ReadView, accounts: Vec<OwnAccount>) -> Api
                 let billing = view.content::<OrderBilling>(id.0).map_err(io::Error::other)?;
                 let mut shown = reader.order(&order)?;
                 shown["short_no"] = json!(api.shop.short_no(id));
-                shown["billing"] = json!(billing.map(|billing| billing.details));
+                shown["billing"] = json!(billing.map(|billing| revealed(&api, billing.details)));
                 write!(out, "{separator}\n{shown:#}")?;
                 separator = ",";
             }

@@ -22,7 +22,7 @@ use agora_domain::{
     people::{Actor, email_key},
     privacy::Erasure,
     rewrite::RewrittenEntity,
-    time::Timestamp,
+    time::{DAY_MS, Timestamp},
     transaction::StoredAnswer,
 };
 use agora_storage::{Error, Result};
@@ -61,9 +61,11 @@ fn year_in(date: &str) -> u32 {
 
 /// Returns the year of an invoice, or of billing data for which a 发票 was issued.
 pub fn invoice_year(document: &Document) -> Option<u32> {
+    // A change of keys also writes billing data, and must not renew its time again and again.
+    let recorded_ms = document.updated_ms.min(document.created_ms + 365 * DAY_MS);
     match document.read::<Invoice>() {
         Ok(invoice) => Some(year_in(&invoice.issued_on)),
-        Err(_) => document.read::<OrderBilling>().ok()?.fapiao_no.map(|_| year_at(document.updated_ms)),
+        Err(_) => document.read::<OrderBilling>().ok()?.fapiao_no.map(|_| year_at(recorded_ms)),
     }
 }
 
