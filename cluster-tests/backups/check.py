@@ -249,9 +249,14 @@ def heal_gap(work: pathlib.Path) -> None:
     wait_archived(node)
     node.backup("restore", "--to", index + 1, refusal="has a gap")
     last = write()
+    customer = node.api("/accounts", {"name": "Forgotten", "kind": "customer"})["id"]
+    erasure = node.api(f"/customers/{customer}/erase", {})
+    wait("the erasure", lambda: node.api(f"/erasures/{erasure['id']}")["status"] == "COMPLETED")
     node.process.terminate()
     node.process.wait()
-    assert node.backup("restore", "--to", "latest", "--yes")["index"] >= last["log_index"]
+    assert node.backup("restore", "--to", "latest", "--yes")["index"] > erasure["log_index"]
+    plan = node.backup("restore", "--to", last["log_index"], refusal="nothing was changed")
+    assert plan["lost"]["erased_customers"] == [customer]
     print("a second cluster is kept out; a long outage leaves a gap that heals; a stop loses nothing")
 
 

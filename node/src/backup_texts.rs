@@ -50,11 +50,17 @@ pub fn status_text(status: &Value) -> String {
 pub fn plan_text(plan: &Value) -> String {
     let [backup, time, archived] = ["backup", "time", "archived_at"].map(|name| text(plan, name));
     let [writes, orders, payments] = ["writes", "orders", "payments"].map(|name| text(&plan["lost"], name));
+    let erased: Vec<_> = list(&plan["lost"], "erased_customers").iter().filter_map(Value::as_str).collect();
+    let erased = if erased.is_empty() {
+        String::new()
+    } else {
+        format!("erase these customers again afterwards: {}\n", erased.join(" "))
+    };
     let bound = if plan["lost"]["is_complete"] == true { "" } else { "at least " };
     format!(
         "restores   index {}, of {time}, from {backup}\n\
          loses      {bound}{writes} archived writes, with {orders} orders and {payments} payments,\n           \
-         and anything after the end of the archive, {archived}\n",
+         and anything after the end of the archive, {archived}\n{erased}",
         plan["index"]
     )
 }

@@ -66,7 +66,7 @@ impl NewBackup<'_> {
     pub fn write(mut self, shop: &dyn LiveShop, view: &dyn RowView, header: SnapshotHeader) -> Result<Manifest> {
         // Pictures are first, because a view does not keep them from being deleted.
         let hashes = pictures(&*shop.rows())?;
-        let (mut list, mut bytes, mut failures) = (Vec::new(), 0, 0);
+        let (mut list, mut bytes, mut failures, mut has_unread_pictures) = (Vec::new(), 0, 0, false);
         for hash in &hashes {
             (self.pace)()?;
             let name = self.key.file_name(hash);
@@ -76,6 +76,7 @@ impl NewBackup<'_> {
                 None => {
                     let picture = shop.picture(*hash);
                     failures = if picture.is_ok() { 0 } else { failures + 1 };
+                    has_unread_pictures |= picture.is_err();
                     let Ok(Some(picture)) = picture else { continue };
                     self.store(&name, &picture)?
                 }
@@ -95,6 +96,7 @@ impl NewBackup<'_> {
             bytes: bytes + stats.stream_bytes,
             pictures: list.len() as u64,
             missing_pictures: (hashes.len() - list.len()) as u64,
+            has_unread_pictures,
             parts: count,
             raw_bytes: stats.raw_bytes,
             founded_ms: founded_ms(&*shop.rows())?,

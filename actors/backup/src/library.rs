@@ -210,8 +210,12 @@ impl RestorePoint {
         let names = files.into_iter().map(|(_, name)| name).chain(parts);
         out.write_all(bundle::MAGIC)?;
         for name in names.chain([file_list_name(name), manifest_name(name)]) {
-            let object = self.repository.store.get(&name).map_err(io::Error::other)?;
-            bundle::append(out, &name, &object.ok_or_else(|| io::Error::other(format!("{name} is missing")))?)?;
+            match self.repository.store.get(&name).map_err(io::Error::other)? {
+                Some(object) => bundle::append(out, &name, &object)?,
+                // The rows are still worth having. Verifying or restoring the file reports the picture.
+                None if name.starts_with("files/") => tracing::warn!(object = name, "a download lacks a picture"),
+                None => return Err(io::Error::other(format!("{name} is missing"))),
+            }
         }
         out.flush()
     }

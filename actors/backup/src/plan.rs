@@ -2,7 +2,11 @@
 
 use std::time::{Duration, Instant};
 
-use agora_domain::Change;
+use agora_domain::{
+    Change,
+    document::{DocumentBody, DocumentEvent},
+    privacy::Erasure,
+};
 use agora_storage::snapshot::SnapshotHeader;
 use jiff::{SignedDuration, Timestamp};
 use serde::Serialize;
@@ -56,11 +60,13 @@ pub struct RestorePoint {
 }
 
 /// The archived writes after a point.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct LostWrites {
     pub writes: u64,
     pub orders: u64,
     pub payments: u64,
+    /// The ids of the customers whose erasure would be undone.
+    pub erased_customers: Vec<String>,
     /// False if there may be more: the archive has a gap, or is too long to be read.
     pub is_complete: bool,
     #[serde(skip)]
@@ -210,6 +216,13 @@ impl LostWrites {
     fn count(&mut self, changes: &[Change]) {
         self.writes += u64::from(!changes.is_empty());
         for change in changes {
+            if let Change::Document(_, event) = change
+                && let DocumentEvent::Written { kind, version: 1, body, .. } = &**event
+                && *kind == Erasure::KIND.number
+                && let Ok(erasure) = serde_json::from_str::<Erasure>(body)
+            {
+                self.erased_customers.push(erasure.customer_id.to_string());
+            }
             if let Change::Order(_, event) = change {
                 self.orders += u64::from(event.is_placement());
                 self.payments += u64::from(event.is_payment());

@@ -36,6 +36,8 @@ pub struct Manifest {
     pub pictures: u64,
     /// Pictures that the rows name and no node could supply.
     pub missing_pictures: u64,
+    /// Whether a later attempt may find some of them.
+    pub(crate) has_unread_pictures: bool,
     pub(crate) parts: u64,
     pub(crate) raw_bytes: u64,
     pub(crate) founded_ms: Option<i64>,

@@ -63,7 +63,7 @@ impl Repository {
     }
 
     /// Returns why a backup is needed whatever the schedule says: the archive continues from none, the
-    /// key has changed, or a drill has found damage.
+    /// key has changed, pictures could not be read an hour ago, or a drill has found damage.
     pub fn urgent_backup(
         &self,
         head: &ArchiveHead,
@@ -75,6 +75,10 @@ impl Repository {
             && !usable.clone().any(|one| one.cause == BackupCause::Repair && one.header.created_ms >= drill.finished_ms)
         {
             return Some(BackupCause::Repair);
+        }
+        let newest = usable.clone().next_back();
+        if newest.is_some_and(|one| one.has_unread_pictures && head.end.time_ms >= one.header.created_ms + HOUR_MS) {
+            return Some(BackupCause::Schedule);
         }
         let key_id = self.keys.first().map(|key| key.id());
         (!usable.any(|one| Some(one.key_id) == key_id)).then_some(BackupCause::Schedule)

@@ -354,6 +354,11 @@ fn a_picture_that_cannot_be_read_delays_no_entry_and_follows_later() {
     let picture = shop.pictures.pop().unwrap();
     shop.archive().unwrap();
     shop.check(Latest, 2, 1);
+    shop.back_up().unwrap();
+    assert_eq!(shop.urgent(), None);
+    shop.wait(HOUR_MS);
+    shop.archive().unwrap();
+    assert_eq!(shop.urgent(), Some(BackupCause::Schedule), "a backup without the picture is repeated");
     shop.pictures.push(picture);
     shop.archive().unwrap();
     shop.check(Latest, 2, 2);

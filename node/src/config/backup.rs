@@ -4,21 +4,20 @@ use std::{collections::BTreeSet, path::Path};
 
 use agora_api::{BackupConfig, BackupPlace};
 
-use super::{KEY_DISTINCT_MIN, from_hex, media::s3, reader::ConfigReader};
+use super::{KEY_DISTINCT_MIN, RaftSettings, StorageSettings, from_hex, media::s3, reader::ConfigReader};
 
 pub const KEY_VARIABLE: &str = "AGORA_BACKUP_KEY";
 const SECRET_VARIABLE: &str = "AGORA_BACKUP_S3_SECRET";
 /// Maximum growth of the log between two rounds of the archive, in bytes.
 const ARCHIVE_BYTES_MAX: u64 = 4 << 20;
-/// Free space that backups and drills leave for the shop, in bytes.
-const RESERVE_BYTES: u64 = 1 << 30;
 
 pub fn backup(
     reader: &mut ConfigReader<'_>,
     env: &dyn Fn(&str) -> Option<String>,
     folder: &Path,
     data_dir: Option<&str>,
-    log_bytes_max: Option<u64>,
+    raft: Option<&RaftSettings>,
+    storage: Option<&StorageSettings>,
 ) -> Option<BackupConfig> {
     let (store, dir) = (reader.text("backup", "store"), reader.text("backup", "dir"));
     let bucket = s3(reader, "backup", env(SECRET_VARIABLE), store.as_deref() == Some("s3"));
@@ -44,9 +43,10 @@ pub fn backup(
         keys: keys?,
         keep: keep?,
         archive_interval_ms,
-        archive_bytes: ARCHIVE_BYTES_MAX.min(log_bytes_max? / 8),
+        archive_bytes: ARCHIVE_BYTES_MAX.min(raft?.log_bytes_max / 8),
         drill_dir: data_dir.join("drill"),
-        reserve_bytes: RESERVE_BYTES,
+        // Backups and drills stop well before the disk guard stops the shop.
+        reserve_bytes: 2 * storage?.free_bytes_min,
         is_copy: is_copy?,
     })
 }

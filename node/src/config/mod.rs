@@ -360,7 +360,7 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
     let limits = limits::limits(reader);
     let raft = raft(reader);
     let storage = storage(reader);
-    let backup = backup::backup(reader, env, folder, data_dir.as_deref(), raft.as_ref().map(|raft| raft.log_bytes_max));
+    let backup = backup::backup(reader, env, folder, data_dir.as_deref(), raft.as_ref(), storage.as_ref());
     let media = media::media(reader, env);
     let private_webhooks = reader.text("webhooks", "private_networks").map(|choice| choice == "allow");
     let font_dirs = font_dirs(reader, folder);

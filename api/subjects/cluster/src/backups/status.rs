@@ -77,7 +77,13 @@ pub fn schemas() -> Value {
     let mut change = body(fields.clone());
     change["required"] = json!([]);
     let failure = object([("work", one_of(&WORK)), ("problem", string())]);
-    let lost = object([("writes", count()), ("orders", count()), ("payments", count()), ("is_complete", boolean())]);
+    let lost = object([
+        ("writes", count()),
+        ("orders", count()),
+        ("payments", count()),
+        ("erased_customers", json!({"type": "array", "items": string()})),
+        ("is_complete", boolean()),
+    ]);
     json!({
         "BackupSchedule": object(fields),
         "BackupScheduleChange": change,
