@@ -137,7 +137,7 @@ def sell_and_lose_everything(work: pathlib.Path) -> Buyers:
     wait_archived(nodes[0])
     buyers = Buyers(nodes)
     assert nodes[1].backup("schedule", "--keep-days", 45)["every_hours"] == 24
-    nodes[1].backup("schedule", "--keep-days", 0, refusal="keep_days")
+    nodes[1].backup("schedule", "--keep-days", 0, refusal="from 1 to 366")
     OUTAGE.set()
     wait_failure(nodes[0], "'archive'")
     buyers.sell(45)

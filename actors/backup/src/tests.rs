@@ -146,7 +146,7 @@ impl TestShop {
 
     fn write(&mut self, number: u64, is_deleted: bool) {
         self.wait(1_000);
-        let (id, picture) = (Uid(number.into()), Bytes::from(format!("secret picture {number}")));
+        let (id, picture) = (Uid(u128::from(number) << 80), Bytes::from(format!("secret picture {number}")));
         let file = MediaFile {
             hash: blake3::hash(&picture).to_string(),
             name: "secret.png".to_owned(),
