@@ -98,6 +98,8 @@ pub struct RaftConfig {
     /// Maximum size of the log on disk, in bytes; beyond it, the oldest applied entries are purged.
     /// Up to twice as much is kept while a peer needs the entries to catch up.
     pub log_bytes_max: u64,
+    /// Age from which entries are purged whatever the size of the log, in milliseconds.
+    pub log_age_ms_max: u64,
     /// Size of the log cache in memory, in bytes. It saves replication and apply from reading the
     /// disk.
     pub log_cache_bytes_max: usize,
@@ -152,6 +154,7 @@ impl Default for RaftConfig {
             queue_count_max: 32_768,
             queue_bytes_max: 64 * 1024 * 1024,
             log_bytes_max: 256 * 1024 * 1024,
+            log_age_ms_max: 7 * 24 * 3_600_000,
             log_cache_bytes_max: 32 * 1024 * 1024,
             snapshot_log_bytes: 64 * 1024 * 1024,
             snapshot_age_ms: 60_000,

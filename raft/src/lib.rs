@@ -54,6 +54,7 @@ mod journal;
 mod levels;
 mod lineage;
 mod local;
+mod log_age;
 mod log_store;
 mod machine;
 mod membership;

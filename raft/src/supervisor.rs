@@ -17,6 +17,7 @@ use futures_util::stream::FuturesUnordered;
 use crate::core::Core;
 use crate::divergence::{Verdict, compare_as_member};
 use crate::hand_over::hand_over;
+use crate::log_age::expired_upto;
 use crate::membership::{Joint, reconcile};
 use crate::ping::{ping, request_reached};
 use crate::reach::{Logged, ReachChange};
@@ -41,6 +42,9 @@ const HOUSE_INTERVAL: Duration = Duration::from_millis(500);
 /// Maximum size of the log while peers need it to catch up, as a multiple of `log_bytes_max`.
 /// Beyond that, it is purged anyway.
 const LOG_HARD_FACTOR: u64 = 2;
+/// Number of searches for old entries within `log_age_ms_max`. Until the first one, the peers and the
+/// archive of a node that was stopped for long can catch up.
+const AGE_SEARCHES: u64 = 1_000;
 /// Interval between two checks whether a checkpoint is due.
 const CHECKPOINT_INTERVAL: Duration = Duration::from_millis(50);
 /// Time for which two differing states wait for the report of a third node, in milliseconds.
@@ -397,6 +401,7 @@ pub(crate) async fn checkpoints(core: Arc<Core>) {
 pub(crate) async fn keep_house(core: Arc<Core>) {
     let mut written = core.counters.log_bytes_written.get();
     let mut synced_ms = core.pulse.now_ms();
+    let mut searched_ms = synced_ms;
     let mut joint = Joint::default();
     loop {
         tokio::time::sleep(HOUSE_INTERVAL).await;
@@ -423,7 +428,14 @@ pub(crate) async fn keep_house(core: Arc<Core>) {
             applied,
             synced,
         };
-        if let Some(upto) = purge_target(&log, core.sender.log_needed_after())
+        let needed_after = core.sender.log_needed_after();
+        let mut target = purge_target(&log, needed_after);
+        if target.is_none() && now.saturating_sub(searched_ms) >= core.config.log_age_ms_max / AGE_SEARCHES {
+            searched_ms = now;
+            let expired = expired_upto(&core, log.purged, synced.min(needed_after.unwrap_or(u64::MAX)));
+            target = (expired > log.purged).then_some(expired);
+        }
+        if let Some(upto) = target
             && core.raft.trigger().purge_log(upto - 1).await.is_ok()
         {
             tracing::debug!(event = "log_purged", upto, "purging the log");

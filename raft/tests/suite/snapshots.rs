@@ -192,3 +192,22 @@ async fn a_snapshot_file_is_complete_and_listed() {
     tokio::time::timeout(PATIENCE, cluster.shutdown()).await.unwrap();
     tokio::time::sleep(Duration::from_millis(1)).await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_quiet_cluster_purges_old_entries_and_loses_nothing() {
+    fn short_lived_log(config: &mut RaftConfig) {
+        (config.log_age_ms_max, config.snapshot_age_ms) = (1_500, 100);
+    }
+    let mut cluster = Cluster::tuned(3, short_lived_log).await;
+    let began = std::time::Instant::now();
+    cluster.write("old").await;
+    cluster.settled().await;
+    let written = cluster.node(1).status().applied;
+    eventually("the purge", || cluster.nodes.values().all(|node| node.status().purged >= written).then_some(())).await;
+    assert!(began.elapsed() >= Duration::from_millis(1_400));
+    cluster.kill(2).await;
+    cluster.restart(2).await;
+    cluster.write("new").await;
+    assert_eq!(cluster.settled().await.len(), 2);
+    cluster.shutdown().await;
+}
