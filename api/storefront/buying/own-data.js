@@ -54,7 +54,7 @@ function Erase() {
     <form class="stack" ...${form.submits(erase)}>
       <p>
         ${t(
-          'We will erase your name, contact details, addresses and photos, also from your orders. You lose your coupons and points, and can no longer request a return here. Invoices are kept as long as required. This cannot be undone.',
+          'We will erase your name, contact details, addresses and photos, also from your orders. You lose your coupons and points, and can no longer request a return here. Invoices and recent card orders are kept as long as required. This cannot be undone.',
         )}
       </p>
       ${!customer.value.needs_password && html`

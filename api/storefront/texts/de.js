@@ -115,8 +115,8 @@ export default {
   'Your data': 'Ihre Daten',
   'Download my data': 'Meine Daten herunterladen',
   'Delete my account': 'Mein Konto löschen',
-  'We will erase your name, contact details, addresses and photos, also from your orders. You lose your coupons and points, and can no longer request a return here. Invoices are kept as long as required. This cannot be undone.':
-    'Wir löschen Ihren Namen, Ihre Kontaktdaten, Adressen und Fotos, auch aus Ihren Bestellungen. Gutscheine und Punkte verfallen, und Sie können hier keine Rückgabe mehr beantragen. Rechnungen bewahren wir so lange wie vorgeschrieben auf. Das lässt sich nicht rückgängig machen.',
+  'We will erase your name, contact details, addresses and photos, also from your orders. You lose your coupons and points, and can no longer request a return here. Invoices and recent card orders are kept as long as required. This cannot be undone.':
+    'Wir löschen Ihren Namen, Ihre Kontaktdaten, Adressen und Fotos, auch aus Ihren Bestellungen. Gutscheine und Punkte verfallen, und Sie können hier keine Rückgabe mehr beantragen. Rechnungen und jüngere Bestellungen mit Kartenzahlung bewahren wir so lange wie nötig auf. Das lässt sich nicht rückgängig machen.',
   'Orders that you placed as a guest are included only if you have confirmed your e-mail address.':
     'Gastbestellungen sind nur eingeschlossen, wenn Sie Ihre E-Mail-Adresse bestätigt haben.',
   'Confirm with your password': 'Mit Ihrem Passwort bestätigen',

@@ -116,8 +116,8 @@ export default {
   'Your data': 'Tus datos',
   'Download my data': 'Descargar mis datos',
   'Delete my account': 'Eliminar mi cuenta',
-  'We will erase your name, contact details, addresses and photos, also from your orders. You lose your coupons and points, and can no longer request a return here. Invoices are kept as long as required. This cannot be undone.':
-    'Borraremos tu nombre, datos de contacto, direcciones y fotos, también de tus pedidos. Perderás tus cupones y puntos, y ya no podrás solicitar devoluciones aquí. Las facturas se conservan el tiempo exigido. No se puede deshacer.',
+  'We will erase your name, contact details, addresses and photos, also from your orders. You lose your coupons and points, and can no longer request a return here. Invoices and recent card orders are kept as long as required. This cannot be undone.':
+    'Borraremos tu nombre, datos de contacto, direcciones y fotos, también de tus pedidos. Perderás tus cupones y puntos, y ya no podrás solicitar devoluciones aquí. Las facturas y los pedidos recientes con tarjeta se conservan el tiempo exigido. No se puede deshacer.',
   'Orders that you placed as a guest are included only if you have confirmed your e-mail address.':
     'Los pedidos como invitado solo se incluyen si has confirmado tu correo electrónico.',
   'Confirm with your password': 'Confirma con tu contraseña',

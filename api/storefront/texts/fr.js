@@ -117,8 +117,8 @@ export default {
   'Your data': 'Vos données',
   'Download my data': 'Télécharger mes données',
   'Delete my account': 'Supprimer mon compte',
-  'We will erase your name, contact details, addresses and photos, also from your orders. You lose your coupons and points, and can no longer request a return here. Invoices are kept as long as required. This cannot be undone.':
-    'Nous effacerons votre nom, vos coordonnées, vos adresses et vos photos, y compris dans vos commandes. Vous perdrez vos coupons et vos points, et ne pourrez plus demander de retour ici. Les factures sont conservées pendant la durée requise. Cette action est irréversible.',
+  'We will erase your name, contact details, addresses and photos, also from your orders. You lose your coupons and points, and can no longer request a return here. Invoices and recent card orders are kept as long as required. This cannot be undone.':
+    'Nous effacerons votre nom, vos coordonnées, vos adresses et vos photos, y compris dans vos commandes. Vous perdrez vos coupons et vos points, et ne pourrez plus demander de retour ici. Les factures et les commandes récentes par carte sont conservées pendant la durée requise. Cette action est irréversible.',
   'Orders that you placed as a guest are included only if you have confirmed your e-mail address.':
     'Les commandes passées en tant qu’invité ne sont incluses que si vous avez confirmé votre adresse e-mail.',
   'Confirm with your password': 'Confirmez avec votre mot de passe',

@@ -114,8 +114,8 @@ export default {
   'Your data': 'お客様のデータ',
   'Download my data': 'データをダウンロード',
   'Delete my account': 'アカウントを削除',
-  'We will erase your name, contact details, addresses and photos, also from your orders. You lose your coupons and points, and can no longer request a return here. Invoices are kept as long as required. This cannot be undone.':
-    'お名前、連絡先、住所、写真を、ご注文の記録からも消去します。クーポンとポイントは失効し、ここから返品を申請できなくなります。請求書は必要な期間保管されます。この操作は取り消せません。',
+  'We will erase your name, contact details, addresses and photos, also from your orders. You lose your coupons and points, and can no longer request a return here. Invoices and recent card orders are kept as long as required. This cannot be undone.':
+    'お名前、連絡先、住所、写真を、ご注文の記録からも消去します。クーポンとポイントは失効し、ここから返品を申請できなくなります。請求書と最近のカード払いのご注文は必要な期間保管されます。この操作は取り消せません。',
   'Orders that you placed as a guest are included only if you have confirmed your e-mail address.':
     'ゲストとしてのご注文は、メールアドレスを確認済みの場合のみ対象になります。',
   'Confirm with your password': 'パスワードを入力して確認',

@@ -33,8 +33,8 @@ export default {
   'Your data': '个人信息',
   'Download my data': '下载我的个人信息',
   'Delete my account': '注销账户',
-  'We will erase your name, contact details, addresses and photos, also from your orders. You lose your coupons and points, and can no longer request a return here. Invoices are kept as long as required. This cannot be undone.':
-    '我们将删除您的姓名、联系方式、地址和照片，包括订单中的这些信息。优惠券和成长值将失效，您也无法再在此申请售后。账单按规定期限保留。此操作无法撤销。',
+  'We will erase your name, contact details, addresses and photos, also from your orders. You lose your coupons and points, and can no longer request a return here. Invoices and recent card orders are kept as long as required. This cannot be undone.':
+    '我们将删除您的姓名、联系方式、地址和照片，包括订单中的这些信息。优惠券和成长值将失效，您也无法再在此申请售后。账单和近期的银行卡订单按必要期限保留。此操作无法撤销。',
   'Orders that you placed as a guest are included only if you have confirmed your e-mail address.':
     '只有验证邮箱后，才会包括您以游客身份下的订单。',
   'Confirm with your password': '输入密码以确认',

@@ -203,7 +203,7 @@ async fn erase_all_customers(client: &Client) {
         for path in ["/changes?after=0&limit=1000", "/orders?limit=200", "/accounts?limit=200"] {
             all += &read(client, node, &Call::get(path).consistency("linearizable")).await.to_string();
         }
-        ["李雷", "\"Buyer\"", "buyer@example.com", "1 Tea Road", "changed my mind"]
+        ["李雷", "\"Buyer\"", "buyer@example.com", r#""line1":"1 Tea Road"#, "changed my mind"]
             .into_iter()
             .find(|mark| all.contains(mark))
     };

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, ListKey, NoAction},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, Due, ListKey, NoAction},
     id::{AccountId, as_text},
     people::{AuditTopic, Permission},
     time::Timestamp,
@@ -16,6 +16,8 @@ const BY_NEXT_WORK: u8 = 2;
 #[serde(rename_all = "UPPERCASE")]
 pub enum ErasureStatus {
     Running,
+    /// Runs again at [`Erasure::resumes_at`].
+    Waiting,
     Completed,
 }
 
@@ -31,9 +33,30 @@ pub struct Erasure {
     pub completed_at: Option<Timestamp>,
     /// The year of the oldest invoice that still names the buyer.
     pub invoice_year: Option<u32>,
+    pub waits_for: Option<String>,
+    pub resumes_at: Option<Timestamp>,
 }
 
 impl Erasure {
+    pub fn new(customer_id: AccountId, last_order_at: Option<Timestamp>, requested_by: String) -> Self {
+        Self {
+            customer_id,
+            status: ErasureStatus::Running,
+            requested_by,
+            last_order_at,
+            completed_at: None,
+            invoice_year: None,
+            waits_for: None,
+            resumes_at: None,
+        }
+    }
+
+    #[must_use]
+    pub fn waiting(self, reason: &str, until_ms: i64) -> Self {
+        let (waits_for, resumes_at) = (Some(reason.to_owned()), Some(Timestamp::clamped(until_ms)));
+        Self { status: ErasureStatus::Waiting, waits_for, resumes_at, ..self }
+    }
+
     pub fn of_customer(account: AccountId) -> ListKey {
         ListKey { list: BY_CUSTOMER, value: account.0.0 }
     }
@@ -58,8 +81,20 @@ impl DocumentBody for Erasure {
     };
     type Action = NoAction;
 
+    fn due(&self) -> Option<Due> {
+        self.resumes_at.map(|at| Due::timer(at.ms()))
+    }
+
+    fn process_due(self, _now_ms: i64) -> (Self, &'static str) {
+        (Self { status: ErasureStatus::Running, waits_for: None, resumes_at: None, ..self }, "changed")
+    }
+
     fn list_keys(&self) -> Vec<ListKey> {
-        let year = if self.status == ErasureStatus::Running { Some(0) } else { self.invoice_year };
+        let year = match self.status {
+            ErasureStatus::Running => Some(0),
+            ErasureStatus::Waiting => None,
+            ErasureStatus::Completed => self.invoice_year,
+        };
         [ListKey::ALL, Self::of_customer(self.customer_id)].into_iter().chain(year.map(Self::waiting_for)).collect()
     }
 }

@@ -1,4 +1,4 @@
-//! How long the shop keeps personal data in invoices and carts.
+//! How long the shop keeps personal data in invoices, carts and orders that can be disputed.
 
 use serde::{Deserialize, Serialize};
 
@@ -16,11 +16,13 @@ pub struct PrivacySettings {
     pub invoice_years: u32,
     /// Days after a change of a cart at which that version loses its e-mail address.
     pub cart_days: u32,
+    /// Days after its shipment for which a customer's own erasure leaves an order that was paid by card.
+    pub dispute_days: u32,
 }
 
 impl Default for PrivacySettings {
     fn default() -> Self {
-        Self { invoice_years: 10, cart_days: 30 }
+        Self { invoice_years: 10, cart_days: 30, dispute_days: 120 }
     }
 }
 

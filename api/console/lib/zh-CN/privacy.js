@@ -11,8 +11,7 @@ export default {
   'The customer is an agent. Settle commissions, balance and stock, and deactivate the agent first.':
     '该顾客是代理。请先结清佣金、余额和库存，并停用该代理。',
   'Personal data': '个人信息',
-  'The data is being erased. This waits for open orders and running imports.':
-    '正在删除个人信息。如有未完成的订单或进行中的导入，会等待其结束。',
+  'The data is being erased. This waits for running imports.': '正在删除个人信息。如有进行中的导入，会等待其结束。',
   'Personal data erased': '个人信息已删除',
   'Invoices still name the buyer.': '账单中仍保留买家信息。',
   'Check the internal notes before you pass the file on': '转交文件前，请先检查其中的内部备注',
@@ -30,9 +29,16 @@ export default {
     '从开具当年的年底起算，请按税法要求填写。填 0 则立即删除买家信息。',
   'Days for which abandoned carts keep an e-mail address': '未结算的购物车保留邮箱的天数',
   'From 2 to 30, counted from the last change of the cart.': '2 至 30 天，从购物车最后一次修改起算。',
-  'A shorter time also applies to customers who are already erased. What it removes cannot be brought back.':
-    '缩短期限同样适用于已注销的顾客，删除的信息无法恢复。',
+  'A shorter time for invoices also applies to customers who are already erased. What it removes cannot be brought back.':
+    '缩短账单的保留期限同样适用于已注销的顾客，删除的信息无法恢复。',
   'personal data, privacy, GDPR, erase': '个人信息、隐私、注销、删除',
   'Account closed for erasure': '账户已注销',
   'Personal data removed from the history': '已从历史记录中删除个人信息',
+  'Card orders keep their address in case of a dispute. Erase again to remove it now.':
+    '银行卡订单暂时保留地址，以备争议举证。如需立即删除，请再次删除。',
+  'The erasure waits for open business. Erase again to see what to finish.':
+    '还有未结束的业务，删除正在等待。再次删除可查看需要先处理什么。',
+  'Days for which card orders keep their proof of delivery': '银行卡订单保留收货凭证的天数',
+  'For disputes, if customers delete their own account. Counted from the shipment.': '顾客自行注销后用于争议举证，从发货起算。',
+  'Erasure updated': '个人信息删除进度已更新',
 };

@@ -188,7 +188,7 @@ export const names = () =>
     'buyers.customer.signed_out': t('Signed out on all devices'),
     'buyers.customer.erased': t('Account closed for erasure'),
     'buyers.erasure.created': t('Erasure requested'),
-    'buyers.erasure.changed': t('Personal data erased'),
+    'buyers.erasure.changed': t('Erasure updated'),
     'shop.redaction.changed': t('Personal data removed from the history'),
     ...edits('shop.privacy_settings', t('Data retention')),
     'buyers.customer_note.created': t('Note on a customer added'),

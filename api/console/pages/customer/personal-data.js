@@ -28,8 +28,13 @@ export function PersonalData({ customer }) {
   return html`
     <${Card} title=${t('Personal data')}>
       <div class="stack">
-        ${erasure?.status === 'RUNNING' && html`
-          <p>${t('The data is being erased. This waits for open orders and running imports.')}</p>
+        ${erasure?.status === 'RUNNING' && html`<p>${t('The data is being erased. This waits for running imports.')}</p>`}
+        ${erasure?.waits_for && html`
+          <p>
+            ${erasure.waits_for === 'DISPUTE_PERIOD'
+              ? t('Card orders keep their address in case of a dispute. Erase again to remove it now.')
+              : t('The erasure waits for open business. Erase again to see what to finish.')}
+          </p>
         `}
         ${erasure?.completed_at && html`
           <p>

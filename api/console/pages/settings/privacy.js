@@ -25,8 +25,14 @@ const Form = ({ field }) => html`
         ...${field('cart_days', t('Days for which abandoned carts keep an e-mail address'))}
         help=${t('From 2 to 30, counted from the last change of the cart.')}
       />
+      <${Count}
+        ...${field('dispute_days', t('Days for which card orders keep their proof of delivery'))}
+        help=${t('For disputes, if customers delete their own account. Counted from the shipment.')}
+      />
       <${Banner}
-        text=${t('A shorter time also applies to customers who are already erased. What it removes cannot be brought back.')}
+        text=${t(
+          'A shorter time for invoices also applies to customers who are already erased. What it removes cannot be brought back.',
+        )}
       />
     </div>
   <//>

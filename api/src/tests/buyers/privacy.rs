@@ -257,6 +257,7 @@ async fn an_erasure_waits_for_an_order_that_was_placed_meanwhile_and_frees_ident
     assert_eq!(bench.write(retry).await.expect(202), first);
     erase_after(&bench, 0).await;
     assert!(ada.send("shop POST /orders/{order}/cancel {} => 200").await.contains("quixotula"));
+    ada.wait("shop GET /erasures - => 200", true, "RUNNING").await;
     erase_after(&bench, 0).await;
     assert_eq!(ada.rows(), NONE);
     sign_up().await;

@@ -127,3 +127,26 @@ async fn other_books(shop: &ProviderBench) -> Value {
     accounts.retain(|name, _| !is_provider(name));
     books
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_buyer_cannot_erase_the_proof_of_a_delivery_that_can_still_be_disputed() {
+    let shop = ProviderBench::start(Brand::Stripe).await;
+    let person = json!({"email": "ada@example.com", "password": "a long password", "name": "Ada"});
+    let session = shop.send(post("/api/v2/auth/register", person).without("authorization")).await.expect(201);
+    let own = |request: Ask| super::sign_in::with(request, &text(&session["access_token"]));
+    let buyer = text(&shop.send(own(get("/api/v2/me/profile"))).await.expect(200)["id"]);
+    let sale = Sale::of(&shop, buyer.clone(), shop.sku("TEA", 5_000, 1).await, "stripe").await;
+    sale.deliver(&shop.fake.pay(&sale.pay_no)).await;
+    for (step, body) in [("ship", json!({"note": "Signed by Ada"})), ("confirm-receipt", json!({}))] {
+        shop.write(post(&format!("{}/{step}", sale.path()), body)).await.expect(200);
+    }
+    let by_buyer = own(post("/api/v2/me/erase", json!({"current_password": "a long password"})));
+    let by_staff = post(&format!("/api/v2/customers/{buyer}/erase"), json!({}));
+    for (request, waits_for) in [(by_buyer, json!("DISPUTE_PERIOD")), (by_staff, Value::Null)] {
+        let path = format!("/api/v2/erasures/{}", text(&shop.write(request).await.expect(202)["id"]));
+        assert_eq!(shop.until(&path, |erasure| erasure["status"] != "RUNNING").await["waits_for"], waits_for);
+        let feed = shop.send(get("/api/v2/changes?after=0&limit=1000")).await.expect(200).to_string();
+        assert!(!feed.contains("ada@example.com"));
+        assert_eq!(feed.contains("Signed by Ada"), !waits_for.is_null());
+    }
+}

@@ -20,6 +20,7 @@ use agora_domain::{
     document::{DocumentBody, DocumentOperation, DocumentRequest, ListKey},
     invoices::Invoice,
     media::MediaFile,
+    people::Actor,
     privacy::{Erasure, ErasureStatus, PrivacySettings},
     time::{DAY_MS, Timestamp},
 };
@@ -27,7 +28,7 @@ use agora_domain::{
 use super::{
     holdings::{ids_in, orders_of},
     kinds::PersonalKind,
-    obstacles::first_obstacle,
+    obstacles::{disputable_until_ms, first_obstacle},
     scope::{ErasureScope, invoice_year, year_at},
     steps::{EVENTS_AT_ONCE, StepResult, run},
 };
@@ -40,12 +41,17 @@ const ROUNDS_MAX: usize = 10;
 const STEP_ITEMS_MAX: usize = 200;
 /// Number of times that one step reads [`EVENTS_AT_ONCE`].
 const STEP_READS: usize = 10;
+/// First pause of an erasure that has found open business, in milliseconds. It doubles up to a day.
+const PAUSE_MS_MIN: i64 = 1_000;
 /// The kinds of imports whose files name no buyers.
 const IMPORTS_OF_GOODS: [&str; 3] = ["PRODUCTS", "STOCK", "PRICES"];
 
 #[derive(Default)]
 struct Eraser {
-    erasures: Vec<(Document, Vec<OrderId>)>,
+    /// Each with its orders, and the time at which the next of those that it leaves is due.
+    erasures: Vec<(Document, Vec<OrderId>, Option<i64>)>,
+    now_ms: i64,
+    dispute_days: u32,
     scope: ErasureScope,
     first_kept_year: u32,
     /// The ids that the current phase has still to check.
@@ -72,8 +78,11 @@ pub async fn erase_due(api: &ApiState, now_ms: i64) -> ApiResult<()> {
     if eraser.erasures.is_empty() {
         return Ok(());
     }
-    eraser = run(api, eraser, Eraser::remove).await?.0;
     eraser = run(api, eraser.reading(api, 0)?, Eraser::find_emails).await?.0;
+    // Otherwise any visitor could take the failed rows of an import away from staff.
+    if eraser.scope.has_proven_person() {
+        eraser = run(api, eraser, Eraser::remove).await?.0;
+    }
     eraser = run(api, eraser.reading(api, 0)?, Eraser::survey).await?.0;
     for _ in 0..ROUNDS_MAX {
         let mut has_written = false;
@@ -120,7 +129,14 @@ impl Eraser {
         let first_kept_year = settings.first_kept_year(year_at(now_ms - DAY_MS));
         let due = view.document_ids_between::<Erasure>(Erasure::waiting_for(0), Erasure::waiting_for(first_kept_year));
         let pending = due.take(ERASURES_MAX).collect::<Result<_, _>>()?;
-        Ok(Self { pending, first_kept_year, scope: ErasureScope::new(first_kept_year), ..Self::default() })
+        Ok(Self {
+            pending,
+            now_ms,
+            dispute_days: settings.dispute_days,
+            first_kept_year,
+            scope: ErasureScope::new(first_kept_year),
+            ..Self::default()
+        })
     }
 
     fn reading(self, api: &ApiState, after: u64) -> ApiResult<Self> {
@@ -139,11 +155,22 @@ impl Eraser {
         if let Some(document) = view.document_of_any_kind(id)? {
             let erasure: Erasure = document.read()?;
             let own = (erasure.customer_id, erasure.last_order_at);
-            if first_obstacle(view, own)?.is_none() {
-                let orders = orders_of(view, own)?;
-                self.scope.add(&erasure, &orders);
-                self.erasures.push((document, orders));
+            if let Some(obstacle) = first_obstacle(view, own)? {
+                let pause_ms = (self.now_ms - document.created_ms).clamp(PAUSE_MS_MIN, DAY_MS);
+                let waiting = erasure.waiting(obstacle.reason(), self.now_ms + pause_ms);
+                return Ok((Some(write(&document, DocumentOperation::Put(json_text(&waiting)))), false));
             }
+            // A buyer must not be able to destroy the proof of a delivery, and then dispute it.
+            let is_by_buyer = erasure.requested_by.parse::<Actor>().is_ok_and(Actor::is_buyer);
+            let (mut orders, mut held) = (Vec::new(), Vec::new());
+            for id in orders_of(view, own)? {
+                match view.order(id)?.and_then(|order| disputable_until_ms(&order, self.dispute_days)) {
+                    Some(until_ms) if is_by_buyer && until_ms > self.now_ms => held.push(until_ms),
+                    _ => orders.push(id),
+                }
+            }
+            self.scope.add(&erasure, &orders);
+            self.erasures.push((document, orders, held.into_iter().min()));
         }
         Ok((None, false))
     }
@@ -264,7 +291,7 @@ impl Eraser {
     }
 
     fn complete(&mut self, view: &ReadView) -> StepResult {
-        let Some((document, orders)) = self.erasures.pop() else { return Ok((None, true)) };
+        let Some((document, orders, held_until_ms)) = self.erasures.pop() else { return Ok((None, true)) };
         let mut years = Vec::new();
         for order in orders {
             for id in ids_in::<Invoice>(view, Invoice::of_order(order))?.into_iter().chain([order.0]) {
@@ -272,8 +299,12 @@ impl Eraser {
             }
         }
         let mut erasure: Erasure = document.read()?;
-        erasure.status = ErasureStatus::Completed;
-        erasure.completed_at = erasure.completed_at.or(Some(Timestamp::clamped(view.state().log_time_ms)));
+        if let Some(until_ms) = held_until_ms {
+            erasure = erasure.waiting("DISPUTE_PERIOD", until_ms);
+        } else {
+            erasure.status = ErasureStatus::Completed;
+            erasure.completed_at = erasure.completed_at.or(Some(Timestamp::clamped(view.state().log_time_ms)));
+        }
         erasure.invoice_year = years.into_iter().filter(|year| *year >= self.first_kept_year).min();
         Ok((Some(write(&document, DocumentOperation::Put(json_text(&erasure)))), false))
     }

@@ -24,6 +24,8 @@ pub use self::{eraser::erase_due, old_carts::clear_old_carts};
 
 /// Interval at which the leader searches for erasures.
 const INTERVAL: Duration = Duration::from_secs(1);
+/// Ratio of the pause after erasures to the time that they took.
+const REST_RATIO: u32 = 3;
 /// Interval at which it searches for old carts, in milliseconds.
 const CARTS_INTERVAL_MS: i64 = 10 * MINUTE_MS;
 
@@ -37,8 +39,10 @@ async fn work(api: ApiState, job: Job) -> JobResult {
     let mut carts_ms = job.log_time_ms() + CARTS_INTERVAL_MS;
     loop {
         tokio::time::sleep(INTERVAL).await;
-        let now_ms = job.log_time_ms();
+        let (began, now_ms) = (tokio::time::Instant::now(), job.log_time_ms());
         erase_due(&api, now_ms).await.map_err(|problem| problem.detail.to_string())?;
+        // Anybody can register and erase an account, and each run reads the whole feed.
+        tokio::time::sleep(began.elapsed() * REST_RATIO).await;
         if now_ms >= carts_ms && !clear_old_carts(&api, now_ms).await.map_err(|problem| problem.detail.to_string())? {
             carts_ms = now_ms + CARTS_INTERVAL_MS;
         }

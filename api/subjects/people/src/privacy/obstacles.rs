@@ -9,7 +9,9 @@ use agora_domain::{
     buyers::Customer,
     document::{DocumentBody, ListKey},
     id::PrefixedId,
+    order::PaymentMethod,
     payments::{CreditStatus, Payment, Refund, RefundStatus, Reversal, WalletCredit},
+    time::DAY_MS,
 };
 use serde_json::json;
 
@@ -34,6 +36,10 @@ pub struct Obstacle {
 }
 
 impl Obstacle {
+    pub fn reason(&self) -> &'static str {
+        self.cause.0
+    }
+
     pub fn into_problem(self, short_no: impl FnOnce(OrderId) -> Option<String>) -> Box<Problem> {
         let number = self.order.map(|order| short_no(order).unwrap_or_else(|| order.number()));
         let subject = number.as_ref().map_or_else(|| "the account".to_owned(), |number| format!("order {number}"));
@@ -53,6 +59,13 @@ pub fn first_obstacle(view: &ReadView, own: OwnAccount) -> ApiResult<Option<Obst
     }
     let cause = if own.1.is_none() { of_account(view, account)? } else { None };
     Ok(cause.map(|cause| Obstacle { cause, account, order: None }))
+}
+
+/// Returns the time until which the shop may have to prove a delivery to the buyer's bank.
+pub fn disputable_until_ms(order: &Order, days: u32) -> Option<i64> {
+    let is_by_card = order.receipts().any(|(_, receipt)| receipt.method == PaymentMethod::Stripe);
+    let shipped = order.steps.iter().find(|step| step.status.is_shipped())?;
+    (is_by_card && !order.status().is_cancelled()).then(|| shipped.at_ms + i64::from(days) * DAY_MS)
 }
 
 fn any<T: DocumentBody>(view: &ReadView, key: ListKey, is_open: impl Fn(T) -> bool) -> ApiResult<bool> {

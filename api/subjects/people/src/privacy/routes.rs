@@ -31,7 +31,7 @@ use agora_domain::{
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     id::PrefixedId,
     people::Permission,
-    privacy::{Erasure, ErasureStatus, PrivacySettings},
+    privacy::{Erasure, PrivacySettings},
     time::Timestamp,
 };
 use http::Method;
@@ -54,6 +54,8 @@ fn fields() -> Vec<FormField> {
         ),
         preset("cart_days", FieldType::Whole(2..=30), defaults.cart_days)
             .about("Days after its last change at which a cart loses its e-mail address."),
+        preset("dispute_days", FieldType::Whole(0..=540), defaults.dispute_days)
+            .about("Days after its shipment for which a customer's own erasure leaves an order paid through Stripe."),
     ]
 }
 
@@ -106,10 +108,18 @@ pub fn schemas() -> Value {
         ("customer_id", id("acc_")),
         (
             "status",
-            about(one_of(&["RUNNING", "COMPLETED"]), "Orders and the history can have data until it is completed."),
+            about(
+                one_of(&["RUNNING", "WAITING", "COMPLETED"]),
+                "Orders and the history can have data until it is completed.",
+            ),
         ),
         ("requested_by", about(string(), "The id of the customer, a member of staff or a key, or `shop`.")),
         ("last_order_at", about(or_null(time()), "If set, only the guest's orders up to this time are erased.")),
+        (
+            "waits_for",
+            about(or_null(string()), "`DISPUTE_PERIOD`, or the reason of open business, such as `OPEN_ORDER`."),
+        ),
+        ("resumes_at", about(or_null(time()), "When a waiting erasure runs again.")),
         ("completed_at", about(or_null(time()), "From then on, new backups are without the data.")),
         ("invoice_year", about(or_null(count()), "The year of the oldest invoice that still names the buyer.")),
     ]);
@@ -206,9 +216,7 @@ async fn erase(call: &Call, id: AccountId) -> ApiResult<Reply> {
     let request = |kind, id, operation| DocumentRequest { kind, id, if_version: None, operation };
     let mut requests = Vec::new();
     for (customer_id, last_order_at) in own_accounts(&view, id, !call.caller.is_buyer())? {
-        let (status, requested_by) = (ErasureStatus::Running, call.requester().actor.to_string());
-        let erasure =
-            Erasure { customer_id, status, requested_by, last_order_at, completed_at: None, invoice_year: None };
+        let erasure = Erasure::new(customer_id, last_order_at, call.requester().actor.to_string());
         requests.push(request(Erasure::KIND.number, None, DocumentOperation::Create(json_text(&erasure))));
         if last_order_at.is_none() {
             requests.push(request(

@@ -49,6 +49,7 @@ pub struct ErasureScope {
     emails: BTreeMap<String, bool>,
     /// The last address of each account whose erasure somebody else has vouched for.
     vouched: BTreeMap<Uid, String>,
+    was_imported: bool,
 }
 
 pub fn year_at(time_ms: i64) -> u32 {
@@ -107,12 +108,19 @@ impl ErasureScope {
         }
     }
 
+    /// Whether more is known of somebody than an address that anybody could have entered.
+    pub fn has_proven_person(&self) -> bool {
+        !self.vouched.is_empty() || self.was_imported || self.emails.values().any(|is_verified| *is_verified)
+    }
+
     pub fn learn_email(&mut self, change: &Change) {
         if let Change::Document(id, event) = change
             && self.ids.contains(id)
             && let DocumentEvent::Written { body, .. } = event.as_ref()
-            && let Ok(Customer { email: Some(email), email_verified, .. }) = Customer::parse(body)
+            && let Ok(Customer { email, email_verified, imported, .. }) = Customer::parse(body)
         {
+            self.was_imported |= imported.is_some();
+            let Some(email) = email else { return };
             self.vouched.entry(*id).and_modify(|last| last.clone_from(&email));
             *self.emails.entry(email).or_default() |= email_verified;
         }
