@@ -29,7 +29,11 @@ export const recipientOf = order =>
  * @param {{ name: string, email?: string, phone?: string }} customer
  */
 export const customerName = ({ name, email, phone }) =>
-  name && name !== 'Customer' ? name : readableEmail(email ?? '') || phone || t('Customer');
+  name === '(erased)'
+    ? t('Erased customer')
+    : name && name !== 'Customer'
+      ? name
+      : readableEmail(email ?? '') || phone || t('Customer');
 
 /** Nothing is left to do for a past order, so its badges have no colour. @param {{ of: PastOrder }} props */
 export function PastStatus({ of }) {

@@ -233,11 +233,7 @@ function Account(props) {
   useEffect(() => void (customer.value && countUnread()), [customer.value?.id]);
   const page = mailPage(shown);
   if (page) return page;
-  if (!customer.value)
-    return html`
-      ${shown === ERASED_HASH && html`<${Erased} />`}
-      <${SignIn} />
-    `;
+  if (!customer.value) return shown === ERASED_HASH ? html`<${Erased} />` : html`<${SignIn} />`;
   const tabs = [
     { hash: '#orders', label: t('Orders'), Content: Orders },
     { hash: '#messages', label: t('Messages'), count: unread.value, Content: Messages },

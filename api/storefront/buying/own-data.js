@@ -48,6 +48,7 @@ function Erase() {
     begin(null);
     for (const slot of Object.values(memory)) slot.clear();
     location.replace(ERASED_HASH);
+    window.scrollTo(0, 0);
     location.reload();
   };
   return html`

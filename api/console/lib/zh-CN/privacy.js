@@ -16,6 +16,7 @@ export default {
   'Invoices still name the buyer.': '账单中仍保留买家信息。',
   'Check the internal notes before you pass the file on': '转交文件前，请先检查其中的内部备注',
   'Download data': '下载个人信息',
+  'Erased customer': '已注销的顾客',
   'Erase again': '再次删除',
   'Erase customer': '注销顾客',
   'Data retention': '数据保留期限',

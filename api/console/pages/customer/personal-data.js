@@ -42,9 +42,8 @@ export function PersonalData({ customer }) {
           </p>
         `}
         ${erasure?.invoice_year && html`
-          <p class="small dim">
-            ${t('Invoices still name the buyer.')} <${Retention} />
-          </p>
+          <p class="small dim">${t('Invoices still name the buyer.')}</p>
+          <${Retention} />
         `}
         <div class="line" data-wrap>
           <button
@@ -65,7 +64,12 @@ export function PersonalData({ customer }) {
   `;
 }
 
-const Retention = () => href('/settings/privacy') && html`<a href=${href('/settings/privacy')}>${t('Data retention')}</a>`;
+const Retention = () =>
+  href('/settings/privacy') && html`
+    <p>
+      <a href=${href('/settings/privacy')}>${t('Data retention')}</a>
+    </p>
+  `;
 
 /** @param {{ customer: Customer, onClose: () => void }} props */
 function Erase({ customer, onClose }) {
@@ -82,9 +86,8 @@ function Erase({ customer, onClose }) {
           'Name, contact details, addresses, notes and photos are removed from the account, its orders and the history, also from guest orders with the same e-mail address. This cannot be undone.',
         )}
       </p>
-      <p class="dim">
-        ${t('Amounts stay. Invoices name the buyer for the time that you have set.')} <${Retention} />
-      </p>
+      <p class="dim">${t('Amounts stay. Invoices name the buyer for the time that you have set.')}</p>
+      <${Retention} />
     <//>
   `;
 }
