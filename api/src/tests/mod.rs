@@ -307,12 +307,6 @@ impl Bench {
         let got = Got { status: parts.status.as_u16(), headers: parts.headers, body };
         self.check(&ask, &got);
         self.check_new_events();
-        if ask.method != Method::GET
-            && std::env::var_os("AGORA_CHECK_BOOKS").is_some()
-            && *self.state.shop.feed_wake().borrow() < 400
-        {
-            self.assert_books_agree();
-        }
         got
     }
 

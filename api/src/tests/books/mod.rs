@@ -1,6 +1,6 @@
 //! Checks of the books. Every test of the API ends with one, so a false alarm fails the test that causes it.
 
-mod planted;
+mod damaged_rows;
 
 use std::time::Duration;
 
@@ -32,7 +32,7 @@ impl Bench {
         std::mem::forget(self);
     }
 
-    pub(super) fn assert_books_agree(&self) {
+    fn assert_books_agree(&self) {
         // Some tests stop the shop or break its disk.
         let Ok(view) = ReadView::of(self.state.shop.cluster().rows().as_ref()) else { return };
         assert_eq!(view.check_books().unwrap().differences, [], "the books differ at index {}", view.index());

@@ -1,4 +1,4 @@
-//! Each rule finds a fault that is planted in a copy of a shop's rows.
+//! Each rule finds a fault that is put into a copy of a shop's rows.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -95,7 +95,7 @@ async fn trading_shop() -> CopiedRows {
 }
 
 #[tokio::test(start_paused = true)]
-async fn every_rule_finds_its_planted_difference() {
+async fn every_rule_finds_its_difference() {
     let rows = trading_shop().await;
     let set = |kind, pointer, value: Value| rows.documents(kind, Some((pointer, value)));
     let cases: Vec<(CopiedRows, &[BooksRule])> = vec![
@@ -130,8 +130,8 @@ async fn every_rule_finds_its_planted_difference() {
         (rows.with_credit(LedgerAccount::RefundsPayable), &[TrialBalance, RefundsOwed]),
     ];
     let mut tested = BTreeSet::from([AuditChain]);
-    for (case, (planted, expected)) in cases.into_iter().enumerate() {
-        let found: BTreeSet<BooksRule> = planted.differences().iter().map(|difference| difference.rule).collect();
+    for (case, (damaged, expected)) in cases.into_iter().enumerate() {
+        let found: BTreeSet<BooksRule> = damaged.differences().iter().map(|difference| difference.rule).collect();
         assert_eq!(Vec::from_iter(found), expected, "case {case}");
         tested.extend(expected);
     }
@@ -141,8 +141,8 @@ async fn every_rule_finds_its_planted_difference() {
 #[tokio::test(start_paused = true)]
 async fn any_change_of_the_feed_names_its_entry() {
     let rows = trading_shop().await;
-    let named = |planted: CopiedRows| {
-        let [difference] = &planted.differences()[..] else { panic!("not exactly one difference") };
+    let named = |damaged: CopiedRows| {
+        let [difference] = &damaged.differences()[..] else { panic!("not exactly one difference") };
         assert_eq!(difference.rule, AuditChain);
         difference.subject.as_ref().unwrap().parse::<u64>().unwrap()
     };
@@ -157,18 +157,18 @@ async fn any_change_of_the_feed_names_its_entry() {
             forgeries.extend(facts.map(|fact| Some(codec::frame(ROW_VERSION, &fact))));
         }
         for forgery in forgeries {
-            let mut planted = rows.clone();
-            planted.0.remove(place);
-            planted.0.extend(forgery.map(|row| (place.clone(), row)));
-            assert_eq!(named(planted), index, "row {sub}");
+            let mut damaged = rows.clone();
+            damaged.0.remove(place);
+            damaged.0.extend(forgery.map(|row| (place.clone(), row)));
+            assert_eq!(named(damaged), index, "row {sub}");
         }
     }
     assert!(indexes.len() > 10);
     for (at, index) in indexes.iter().enumerate() {
-        let mut planted = rows.clone();
-        planted
+        let mut damaged = rows.clone();
+        damaged
             .0
             .retain(|(space, row_key), _| *space != Keyspace::Feed || key::parse_feed(row_key).unwrap().0 != *index);
-        assert_eq!(named(planted), indexes[at.checked_sub(1).unwrap_or(1)], "without entry {index}");
+        assert_eq!(named(damaged), indexes[at.checked_sub(1).unwrap_or(1)], "without entry {index}");
     }
 }
