@@ -98,6 +98,8 @@ class Buyers(threading.Thread):
         wait("stock", lambda: nodes[0].api("/stock/receive", {"lines": [{"sku_id": sku["id"], "quantity": 10**6}]}))
         account = wait("a buyer", lambda: nodes[0].api("/accounts", {"name": "Readable Name", "kind": "customer"}))
         self.order = {"user_id": account["id"], "items": [{"sku_id": sku["id"], "quantity": 1}]}
+        guest = {"Idempotency_Key": secrets.token_hex(16), "Content_Type": "application/json"}
+        self.cart = json.loads(fetch(nodes[0].port, "/api/v2/carts", b"{}", **guest)[1])
         self.start()
 
     def run(self) -> None:
@@ -114,6 +116,9 @@ class Buyers(threading.Thread):
         wait("orders", lambda: len(self.orders) >= total)
 
     def compare(self, node: Node, index: int) -> None:
+        # A guest's token needs the keys of the lost cluster.
+        path, token = f"/api/v2/carts/{self.cart['id']}", f"Bearer {self.cart['token']}"
+        wait("the cart", lambda: fetch(node.port, path, Authorization=token)[0] == 200)
         for order in sorted(self.orders, key=lambda order: abs(order["log_index"] - index))[:100]:
             assert node.send(f"/api/v2/orders/{order['order_no']}")[0] == (200 if order["log_index"] <= index else 404)
         for picture in self.pictures:

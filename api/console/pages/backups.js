@@ -2,7 +2,7 @@
 
 import { get, send, useResource } from '../lib/api.js';
 import { download } from '../lib/browser.js';
-import { ago, fromShopTime, fullTime, number, time, zone } from '../lib/format.js';
+import { ago, fromShopTime, number, time, zone } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { may } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
@@ -75,7 +75,7 @@ export default function Backups() {
         <${Figure}
           name=${t('Log archived')}
           value=${since(status.archived_at)}
-          note=${status.restorable_from && t('Restorable from {time}', { time: time(status.restorable_from) })}
+          note=${status.restorable_from && t('Back to {time}', { time: time(status.restorable_from) })}
         />
         <${Figure}
           name=${t('Last good drill')}
@@ -96,7 +96,11 @@ export default function Backups() {
 
 /** Shows the server's own words, which have the next step. @param {{ of: any }} props */
 const Failure = ({ of }) =>
-  of?.body?.detail ? html`<${Banner} tone="bad" text=${of.body.title} detail=${of.body.detail} />` : html`<${Reason} of=${of} />`;
+  of?.body?.detail ? html`
+    <${Banner} tone="bad" text=${t('This is not possible with the backups.')} detail=${of.body.detail} />
+  ` : html`
+    <${Reason} of=${of} />
+  `;
 
 /** @param {{ status: Status }} props */
 function Warnings({ status }) {
@@ -202,10 +206,11 @@ function Plan() {
           <${Pairs}
             end
             of=${[
-              [t('Restored state'), fullTime(plan.time)],
+              [t('Restored state'), time(plan.time, { dateStyle: 'medium', timeStyle: 'medium' })],
               [t('Orders lost'), lost(plan.lost.orders)],
               [t('Payments lost'), lost(plan.lost.payments)],
               [t('All changes lost'), lost(plan.lost.writes)],
+              [t('Customers to erase again'), lost(plan.lost.erased_customers.length)],
             ]}
           />
           <p class="small dim">
@@ -256,7 +261,7 @@ function Row({ backup }) {
   };
   const save = async () => download((await get(`${path}/download`)).body, `${backup.name}.agora`);
   const facts = [
-    `${number(backup.bytes / 1e6, { maximumSignificantDigits: 3 })} MB`,
+    `${number(Math.max(0.1, backup.bytes / 1e6), { maximumFractionDigits: 1 })} MB`,
     backup.key_id ? t('{n} picture|{n} pictures', { n: backup.pictures ?? 0 }) : t('not encrypted'),
     backup.missing_pictures && t('{n} picture missing|{n} pictures missing', { n: backup.missing_pictures }),
     backup.name,

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { assertAccessible, open, page, signIn, visit } from './browser.mjs';
-import { fill, press, see } from './buyer.mjs';
+import { fill, press } from './buyer.mjs';
 import { api, run, signInApi } from './shop.mjs';
 
 test('an administrator schedules, makes and downloads a backup, and plans a restore', async () => {
@@ -17,7 +17,7 @@ test('an administrator schedules, makes and downloads a backup, and plans a rest
   await press('Edit');
   await fill('Days to keep', '45');
   await press('Save');
-  await see('Saved');
+  await page.getByText('Saved', { exact: true }).waitFor();
   assert.equal((await api('GET', '/cluster/backup-schedule')).keep_days, 45);
 
   await press('Back up now');

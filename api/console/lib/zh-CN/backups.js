@@ -7,7 +7,7 @@ export default {
   'Last backup': '最近备份',
   'Next: {time}': '下次：{time}',
   'Log archived': '日志归档',
-  'Restorable from {time}': '最早可恢复到 {time}',
+  'Back to {time}': '最早 {time}',
   'Last good drill': '最近通过的演练',
   'Restored and checked in {n} s': '恢复并校验用时 {n} 秒',
   'This is a copy from a backup. It can only be read.': '这是从备份恢复的副本，只能查看。',
@@ -35,6 +35,8 @@ export default {
   'All changes lost': '丢失的全部变更',
   'Changes that are not archived yet are lost too. The operator restores with this command:':
     '尚未归档的变更也会丢失。运维人员可用以下命令恢复：',
+  'Customers to erase again': '需再次删除数据的顾客',
+  'This is not possible with the backups.': '备份无法完成此操作。',
   'All backups': '全部备份',
   'No backups yet.': '还没有备份。',
   '{n} picture|{n} pictures': '{n} 张图片',

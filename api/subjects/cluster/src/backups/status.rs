@@ -126,7 +126,7 @@ pub fn schemas() -> Value {
 /// Returns the index and the time up to which the shop can be restored.
 fn archived(api: &ApiState, overview: &BackupOverview) -> Option<(u64, i64)> {
     let head = overview.own_head(api).filter(|head| overview.backups.iter().any(|one| head.continues(one)))?;
-    Some((head.end.index, head.end.time_ms))
+    Some((head.end.index, head.end.time_ms.max(overview.last_backup_ms(api)?)))
 }
 
 fn drill_view(report: &DrillReport) -> Value {
