@@ -46,7 +46,9 @@ fn fenced(config: &Config) -> anyhow::Error {
 pub fn restart_promoted(config: &Config, own: &Member) -> anyhow::Result<()> {
     write(config, PROMOTED_FILE, &serde_json::to_vec(own)?).context("cannot store the promotion")?;
     diagnostics::flush();
-    let error = Command::new(env::current_exe()?).args(env::args_os().skip(1)).exec();
+    // The file of this program may have been replaced since it was started.
+    let program = env::current_exe().ok().filter(|path| path.exists()).unwrap_or_else(|| "/proc/self/exe".into());
+    let error = Command::new(program).args(env::args_os().skip(1)).exec();
     Err(error).context("cannot restart: start this node to complete its promotion")
 }
 

@@ -124,6 +124,9 @@ fn check_members(status: &Status) -> Result<&MemberStatus, String> {
     if let Some(refusal) = &status.refused {
         return Err(format!("the first region is alive, and this standby is {refusal}"));
     }
+    if status.disks.is_paused {
+        return Err(format!("the disk of node {node} is full, and its data may be old: free space first"));
+    }
     match status.members.iter().find(|other| other.is_reached() && other.last_log > own.last_log) {
         Some(other) => Err(format!("node {} has more of the log than node {node}: promote that one", other.id)),
         None => Ok(own),
