@@ -48,6 +48,9 @@ impl FakeBucket {
             } else if request.method() == Method::PUT {
                 objects.insert(path, request.extensions().get::<Bytes>().cloned().unwrap_or_default());
                 object(&[])
+            } else if let Some(query) = request.uri().query().filter(|query| may_list && query.contains("list-type=2"))
+            {
+                list(&objects, &path, query)
             } else {
                 match objects.get(&path) {
                     Some(content) => object(content),
@@ -81,6 +84,18 @@ impl FakeBucket {
     pub fn url(&self) -> &str {
         &self.server.url
     }
+}
+
+/// Lists the objects with the prefix of the query, on one page. None is old enough to expire.
+fn list(objects: &BTreeMap<String, Bytes>, bucket_path: &str, query: &str) -> Response {
+    let root = format!("{}/", bucket_path.trim_end_matches('/'));
+    let prefix = query.split('&').find_map(|pair| pair.strip_prefix("prefix=")).unwrap_or("").replace("%2F", "/");
+    let time = "<LastModified>2100-01-01T00:00:00Z</LastModified>";
+    let items = objects.iter().filter_map(|(path, content)| {
+        let key = path.strip_prefix(root.as_str()).filter(|key| key.starts_with(prefix.as_str()))?;
+        Some(format!("<Contents><Key>{key}</Key><Size>{}</Size>{time}</Contents>", content.len()))
+    });
+    response(200, "application/xml", format!("<ListBucketResult>{}</ListBucketResult>", items.collect::<String>()))
 }
 
 fn object(content: &[u8]) -> Response {

@@ -25,6 +25,8 @@ pub enum Command {
     Corruption(CorruptionArgs),
     /// Fill the disks of a standby, a leader and a majority under load, and free them (needs root)
     FullDisks(Program),
+    /// Change the peer key and the CA under load, while nodes are killed and the backup store fails
+    Rotation(Program),
     /// List the scenarios: promises, attacks and the checkers that judge them
     Scenarios,
     /// Check a history that was kept, or that another program wrote in the same format

@@ -15,6 +15,7 @@ mod enough;
 mod figures;
 mod full_disks;
 mod real;
+mod rotation;
 mod simulated;
 mod verdict;
 
@@ -54,6 +55,9 @@ pub fn main() -> ExitCode {
         Command::Corruption(args) => real::inside(|inside| async move { real::corruption(inside, &args).await }),
         Command::FullDisks(args) => {
             real::inside(|_| async move { Ok(tokio::spawn(full_disks::attack(real::program(&args)?)).await.is_ok()) })
+        }
+        Command::Rotation(args) => {
+            real::on_threads(async move { Ok(tokio::spawn(rotation::attack(real::program(&args)?)).await.is_ok()) })
         }
         Command::Figures(args) => figures::publish(&args).map(|()| true),
         Command::CrashPoints(args) => real::inside(|inside| async move { real::crash_points(inside, &args).await }),

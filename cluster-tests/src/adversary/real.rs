@@ -30,7 +30,7 @@ pub fn inside<F: Future<Output = Result<bool, String>>>(work: impl FnOnce(Inside
     on_threads(work(inside))
 }
 
-fn on_threads<T>(work: impl Future<Output = Result<T, String>>) -> Result<T, String> {
+pub fn on_threads<T>(work: impl Future<Output = Result<T, String>>) -> Result<T, String> {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(THREADS).enable_all().build();
     runtime.map_err(|error| format!("cannot start a runtime: {error}"))?.block_on(work)
 }
