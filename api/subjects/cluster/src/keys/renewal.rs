@@ -41,7 +41,7 @@ pub async fn run(api: &ApiState) -> ApiResult<()> {
         api.config.keyring.follow(&api.shop.read_local()?)?;
         adopt_own_key(api).await?;
         let keys = api.config.keyring.keys();
-        let secrets = pass(api, keys.version() > 0 && keys.missing().is_none()).await?;
+        let (secrets, failure) = pass(api, keys.version() > 0 && keys.missing().is_none()).await?;
         if std::mem::replace(&mut reported, secrets.unreadable) < secrets.unreadable {
             tracing::error!(
                 event = "secrets_unreadable",
@@ -56,6 +56,7 @@ pub async fn run(api: &ApiState) -> ApiResult<()> {
             _ => REPEAT_PAUSE,
         };
         board.record(keys.version(), secrets);
+        failure?;
         let _ = timeout(pause, board.changed.notified()).await;
     }
 }
@@ -85,7 +86,9 @@ async fn adopt_own_key(api: &ApiState) -> ApiResult<()> {
     Ok(())
 }
 
-async fn pass(api: &ApiState, may_write: bool) -> ApiResult<StoredSecrets> {
+/// Also returns the first write that failed, which must not keep later documents from theirs.
+async fn pass(api: &ApiState, may_write: bool) -> ApiResult<(StoredSecrets, ApiResult<()>)> {
+    let mut failure: ApiResult<()> = Ok(());
     let (vault, mut secrets) = (KeyVault::new(&api.config.keyring), StoredSecrets::default());
     for rules in KINDS.iter().filter(|rules| !rules.encrypted.is_empty()) {
         let mut after = None;
@@ -99,7 +102,7 @@ async fn pass(api: &ApiState, may_write: bool) -> ApiResult<StoredSecrets> {
                 match submit(api, Command::Documents(batch.to_vec())).await {
                     // Somebody else was faster. The next pass reads the documents again.
                     Err(problem) if problem.code == Code::VersionMismatch => {}
-                    result => result?,
+                    result => failure = failure.and(result),
                 }
             }
             if !page.more {
@@ -109,7 +112,7 @@ async fn pass(api: &ApiState, may_write: bool) -> ApiResult<StoredSecrets> {
             sleep(PAGE_PAUSE).await;
         }
     }
-    Ok(StoredSecrets { pending: if may_write { secrets.pending } else { 0 }, ..secrets })
+    Ok((StoredSecrets { pending: if may_write { secrets.pending } else { 0 }, ..secrets }, failure))
 }
 
 /// Counts the secrets of a document. Returns its next version if one of them must be encrypted again.

@@ -94,7 +94,8 @@ impl KeyChange {
         if status == KeyStage::InUse {
             return blocked(format!("key {id} is in use: install and use another key first"));
         }
-        self.check_unneeded(id, status)?;
+        // Revoking is urgent, and nodes can still decrypt with a revoked key.
+        self.check_unneeded(id, status == KeyStage::Replaced && !revokes)?;
         if status == KeyStage::Installed {
             self.next.keys.retain(|key| key.key_id != id);
         } else {
@@ -128,7 +129,7 @@ impl KeyChange {
             ));
         }
         if let Some(id) = self.next.first_with(KeyStage::Replaced) {
-            return Some(step(self.check_unneeded(id, KeyStage::Replaced), format!("retire {id}")));
+            return Some(step(self.check_unneeded(id, true), format!("retire {id}")));
         }
         self.new_key().map(|id| step(self.check_everywhere(id), "install".to_owned()))
     }
@@ -165,15 +166,15 @@ impl KeyChange {
     }
 
     /// A node that starts admits the keys of its configuration before it can read the document.
-    fn check_unneeded(&self, id: &str, status: KeyStage) -> ApiResult<()> {
+    fn check_unneeded(&self, id: &str, awaits_secrets: bool) -> ApiResult<()> {
         if let Some(nodes) = self.nodes_where(id, true) {
             let used = &self.keys.in_use().id;
             return blocked(format!(
                 "key {id} is still in the configuration of {nodes}: set keys.peer to key {used}, and empty keys.next_peer"
             ));
         }
-        if status == KeyStage::Replaced && self.members.secrets.as_ref().is_none_or(|secrets| secrets.pending > 0) {
-            return blocked("the stored secrets are still being encrypted again: wait a moment".to_owned());
+        if awaits_secrets && self.members.secrets.as_ref().is_none_or(|secrets| secrets.pending > 0) {
+            return blocked("stored secrets are still being encrypted again: wait, or see the leader's log".to_owned());
         }
         Ok(())
     }
