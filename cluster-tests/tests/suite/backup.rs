@@ -190,20 +190,21 @@ async fn running_old_nodes_are_rejected_by_a_restored_cluster() {
     let account = create_account(&client, "buyer").await;
     let backup = back_up(&cluster);
     let file = path_text(&backup);
-    let load = {
+    let load_on = |nodes: &'static [u64]| {
         let (client, body) = (cluster.client(), order_body(&account, &[(&sku, 1)]));
         tokio::spawn(async move {
             // The responses of the old nodes do not matter, because they belong to an abandoned
             // shop.
             loop {
                 let call = Call::post("/orders", body.clone());
-                for node in [2, 3] {
+                for &node in nodes {
                     let _ = client.send(node, &call).await;
                 }
                 tokio::time::sleep(Duration::from_millis(2)).await;
             }
         })
     };
+    let load = load_on(&[2, 3]);
     cluster.kill(1);
     let (succeeded, printed) = agora(&cluster, 1, &["backup", "restore", file]);
     assert!(!succeeded && printed.contains("node 2") && printed.contains("stop it first"), "{printed}");
@@ -217,6 +218,9 @@ async fn running_old_nodes_are_rejected_by_a_restored_cluster() {
     assert_eq!(lineage(&cluster, &client, 1).await, new);
     assert_ne!(lineage(&cluster, &client, 2).await, new);
 
+    // Once node 2 is restored, it would rightly accept these orders.
+    load.abort();
+    let load = load_on(&[3]);
     cluster.kill(2);
     agora_json(&cluster, 2, &["backup", "restore", file, "--restore-id", &id, "--ignore-running"]);
     cluster.start_node(2);
