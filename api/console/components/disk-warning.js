@@ -9,7 +9,7 @@ import { Banner } from './state.js';
 /** @param {{ isFull: boolean }} props */
 export default function DiskWarning({ isFull }) {
   return html`
-    <div class="disk-warning">
+    <div class="page disk-warning">
       <${Banner}
         tone=${isFull ? 'bad' : 'warn'}
         text=${isFull ? t('The disks are full, so the shop takes no new orders or changes.') : t('Disk space is running low.')}

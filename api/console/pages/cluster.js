@@ -222,7 +222,7 @@ function Node({ member, status }) {
         ]}
       />
       ${member.role === 'learner' && html`
-        <p class="small dim">
+        <p class="small dim standby-note">
           ${t('No order waits for this copy. If all voting nodes are lost, run this on its host:')}${' '}
           <code class="nowrap">agora standby promote</code>
         </p>
