@@ -365,6 +365,7 @@ async fn promote(mut call: Call) -> ApiResult<Reply> {
 
 async fn remove(call: Call) -> ApiResult<Reply> {
     let id = node_of(&call)?;
+    agora_api_pictures::check_removable(&call.api, id).await?;
     call.api.shop.cluster().remove(id).await.map_err(refused)?;
     Ok(show(&call))
 }

@@ -11,6 +11,7 @@ use crate::{
     copies::keep,
     deletion::{complete_deletions, remove_copies},
     members::NamedPicture,
+    progress,
     state::library,
 };
 
@@ -28,6 +29,7 @@ pub fn start(api: &ApiState) {
     let state = api.clone();
     api.shop.start_job("deleted pictures", move |_| complete_deletions(state.clone()));
     if !library(api).is_shared() {
+        progress::serve(api);
         let state = api.clone();
         api.shop.start_node_job("pictures", move || keep_all(state.clone()));
     }
@@ -39,6 +41,9 @@ async fn keep_all(api: ApiState) -> JobResult {
         for _ in 0..SEARCHES_PER_ROUND {
             retry(&api, &mut retries).await;
             last = keep_after(&api, last, &mut retries).await;
+            if let Some(file) = last.filter(|_| retries.is_empty()) {
+                progress::advance(&api, file);
+            }
             // After an error, the next search tries again.
             deleted_ms = remove_copies(&api, deleted_ms).await.unwrap_or(deleted_ms);
             tokio::time::sleep(INTERVAL).await;

@@ -16,13 +16,14 @@ pub mod intake;
 mod jobs;
 mod members;
 pub mod photo_links;
+mod progress;
 mod routes;
 mod state;
 mod unused;
 
 use agora_api_base::subject::{Chapter, Subject};
 
-pub use self::{copies::original, routes::router};
+pub use self::{copies::original, progress::check_removable, routes::router};
 
 pub const SUBJECT: Subject =
     Subject { chapter: CHAPTER, start: jobs::start, ..Subject::new(files::endpoints, files::schemas) };

@@ -1,0 +1,66 @@
+//! How far each node has copied the pictures, so that the only one that has them is not removed.
+
+use std::{sync::Arc, time::Duration};
+
+use agora_api_base::{
+    config::ApiConfig,
+    parts::Part,
+    response::problem::{ApiResult, Code, Problem},
+    state::ApiState,
+};
+use agora_domain::{AUDIT_LEVEL, Uid, document::ListKey, media::MediaFile, time::MINUTE_MS};
+use tokio::{sync::watch, time::Instant};
+
+const SERVICE: &str = "copied pictures";
+const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The id of the file up to which this node has copied all pictures that any member has.
+struct CopiedPictures(watch::Sender<u128>);
+
+impl Part for CopiedPictures {
+    fn new(_: &ApiConfig) -> Self {
+        Self(watch::Sender::new(0))
+    }
+}
+
+pub fn serve(api: &ApiState) {
+    let copied = api.part::<CopiedPictures>().0.subscribe();
+    api.shop.serve_as_leader(SERVICE, Arc::new(move |_: &[u8], _: i64| Some(copied.borrow().to_be_bytes().to_vec())));
+}
+
+pub fn advance(api: &ApiState, file: Uid) {
+    api.part::<CopiedPictures>().0.send_modify(|copied| *copied = file.0.max(*copied));
+}
+
+async fn copied_by(api: &ApiState, member: u64) -> Option<u128> {
+    let reply = api.shop.ask_member(member, SERVICE, &[], Instant::now() + QUERY_TIMEOUT).await?;
+    <[u8; 16]>::try_from(reply).ok().map(u128::from_be_bytes)
+}
+
+/// Checks that another voter has the pictures of a running member.
+///
+/// # Errors
+/// 503 while all of them are still copying.
+pub async fn check_removable(api: &ApiState, member: u64) -> ApiResult<()> {
+    let status = api.status();
+    let is_running = status.members.iter().any(|one| one.id == member && one.is_reached());
+    if !is_running || api.shop.cluster().journal().feature_level() < AUDIT_LEVEL {
+        return Ok(());
+    }
+    let others: Vec<u64> =
+        status.voters().filter(|one| one.id != member && one.is_reached()).map(|one| one.id).collect();
+    let mut best: Option<u128> = None;
+    for other in others {
+        best = best.max(copied_by(api, other).await);
+    }
+    let own = copied_by(api, member).await;
+    let Some(best) = best.filter(|best| Some(*best) < own) else { return Ok(()) };
+    let missing = api.shop.read_local()?.documents::<MediaFile>(ListKey::ALL, Some(Uid(best)), 1)?;
+    // A recent picture got its second copy with the upload.
+    if missing.items.iter().all(|file| file.created_ms > api.shop.wall_ms() - MINUTE_MS) {
+        return Ok(());
+    }
+    let detail =
+        format!("no other voter has copied all pictures of node {member} yet: keep it running, and repeat this later");
+    Err(Problem::new(Code::Syncing, detail).after(Duration::from_secs(5)))
+}
