@@ -96,7 +96,8 @@ start_cluster
 await_line "$work/cluster.json" "$cluster"
 read -r AGORA_EMAIL AGORA_PASSWORD < <(node -p 'const { owner } = JSON.parse(require("fs").readFileSync(0)); `${owner.email} ${owner.password}`' <"$work/cluster.json")
 AGORA_NODES=$(node -p 'JSON.stringify(JSON.parse(require("fs").readFileSync(0)).nodes)' <"$work/cluster.json")
-export AGORA="http://127.0.0.1:$port" AGORA_NODE="$agora" AGORA_EMAIL AGORA_PASSWORD AGORA_NODES AGORA_PROVIDERS
+AGORA_KEY=$(node -p 'JSON.parse(require("fs").readFileSync(0)).shop_key' <"$work/cluster.json")
+export AGORA="http://127.0.0.1:$port" AGORA_NODE="$agora" AGORA_EMAIL AGORA_PASSWORD AGORA_KEY AGORA_NODES AGORA_PROVIDERS
 if [[ -z "${AGORA_TURN:-}" ]]; then
     npm test
 else

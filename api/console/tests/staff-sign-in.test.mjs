@@ -10,13 +10,9 @@ import { CLIENT, startProvider } from './identity-provider.mjs';
 import { api, home, signInApi } from './shop.mjs';
 
 const ANY = { 'if-match': '*' };
-/** A key with an owner's permissions, which needs no second factor. */
-let key = '';
-before(async () => {
-  await signInApi();
-  const { permissions } = await api('GET', '/me');
-  key = (await api('POST', '/api-keys', { name: 'Sign-in tests', permissions })).secret;
-});
+const { AGORA_NODE, AGORA_NODES, AGORA_KEY: key } = process.env;
+const options = { skip: !(AGORA_NODE && AGORA_NODES && key) && 'set AGORA_NODE, AGORA_NODES and the shop key as AGORA_KEY' };
+before(signInApi);
 
 /** @param {string} role */
 const member = role => api('POST', '/staff', { email: newEmail(), name: newEmail().split('@')[0], role });
@@ -68,7 +64,7 @@ async function nextVisit(expected, device, path) {
   await visit({ ...device, bypassCSP: true }, path);
 }
 
-test('an owner sets up an app, requires one of everybody, and resets that of a colleague', async running => {
+test('an owner sets up an app, requires one of everybody, and resets that of a colleague', options, async running => {
   const [owner, colleague, refusals] = [await member('OWNER'), await member('SUPPORT'), /status of 40[013]/];
   running.after(() => api('PUT', '/config/staff', { require_second_factor: false }, { ...ANY, authorization: `Bearer ${key}` }));
   await visit({ bypassCSP: true }, '/console/#/me');
@@ -103,10 +99,9 @@ test('an owner sets up an app, requires one of everybody, and resets that of a c
   allow(refusals);
 });
 
-const { AGORA_NODE, AGORA_NODES } = process.env;
 test(
   'all nodes share used and wrong codes, and the command lets an owner in again',
-  { skip: !(AGORA_NODE && AGORA_NODES) },
+  options,
   async () => {
     const { email, password } = await member('OWNER');
     const nodes = JSON.parse(AGORA_NODES).map(node => node.http);

@@ -52,9 +52,10 @@ fn app_code(bench: &Bench, setup: &Value, steps: i64) -> String {
     format!("{:06}", u32::from_be_bytes(*bytes) % (1 << 31) % 1_000_000)
 }
 
-async fn staff_key(bench: &Bench) -> String {
-    let body = json!({"name": "Personnel", "permissions": ["staff:read", "staff:write"]});
-    text(&bench.write(post("/api/v2/api-keys", body)).await.expect(201)["secret"])
+/// Returns the token of a member who may read staff, but not change them.
+async fn auditor(bench: &Bench) -> String {
+    let (_, password) = bench.staff("eve@example.com", "AUDITOR").await;
+    bench.sign_in("eve@example.com", &password).await.0
 }
 
 /// Returns the feed and the audit trail.

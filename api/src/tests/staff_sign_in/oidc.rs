@@ -176,9 +176,9 @@ async fn a_provider_needs_an_owner_and_an_allowed_address() {
     for issuer in [&shop.issuer.replace("localhost", "127.0.0.1"), &format!("{}?a", shop.issuer), "office"] {
         assert_eq!(bench.write(provider(issuer)).await.expect(400)["errors"][0]["pointer"], "/issuer");
     }
-    let (key, change) = (staff_key(bench).await, patch(&path, 1, json!({"name": "Work", "client_secret": "new"})));
+    let (eve, change) = (auditor(bench).await, patch(&path, 1, json!({"name": "Work", "client_secret": "new"})));
     for request in [provider(&shop.issuer), change.clone()] {
-        bench.write(with(request, &key)).await.expect(403);
+        bench.write(with(request, &eve)).await.expect(403);
     }
     bench.write(patch(&path, 1, json!({"issuer": shop.issuer}))).await.expect(400);
     assert_eq!(bench.write(change).await.expect(200)["name"], "Work");

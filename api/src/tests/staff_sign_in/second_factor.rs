@@ -58,7 +58,8 @@ async fn a_code_works_once_and_no_record_shows_a_secret() {
         for event in ["second_factor_added", "second_factor.rejected", "recovery_code_used"] {
             assert!(record.contains(event), "{event}: {record}");
         }
-        for secret in ["encrypted_seed", "recovery_hashes", &text(&ada.setup["secret"]), &ada.recovery[0]] {
+        // The audit trail lists the names of changed secrets, without values.
+        for secret in ["encrypted_seed\":", "recovery_hashes\":", &text(&ada.setup["secret"]), &ada.recovery[0]] {
             assert!(!record.contains(secret), "{secret}: {record}");
         }
     }
@@ -156,9 +157,11 @@ async fn a_link_sets_a_password_only_together_with_a_code() {
 #[tokio::test(flavor = "multi_thread")]
 async fn only_somebody_else_with_all_permissions_of_a_member_resets_the_factor() {
     let bench = Bench::start().await;
-    let (ada, key) = (Enrolled::new(&bench).await, staff_key(&bench).await);
+    let (ada, eve) = (Enrolled::new(&bench).await, auditor(&bench).await);
+    let (admin, _) = bench.staff("bob@example.com", "CLUSTER_ADMIN").await;
+    bench.write(post(&format!("/api/v2/staff/{admin}/reset-mfa"), json!({}))).await.problem(403, "FORBIDDEN");
     let reset = |what: &str| post(&format!("/api/v2/staff/{}/reset-{what}", ada.id), json!({}));
-    for (request, bearer) in [(reset("mfa"), &key), (require(false), &key), (reset("mfa"), &ada.token)] {
+    for (request, bearer) in [(reset("mfa"), &eve), (require(false), &eve), (reset("mfa"), &ada.token)] {
         bench.write(with(request, bearer)).await.problem(403, "FORBIDDEN");
     }
     let step = second_step(&bench, login(ADA, &ada.password)).await;

@@ -1,5 +1,5 @@
-//! `/identity-providers`. A provider can vouch for any member, so only an owner's permissions add or
-//! change one.
+//! `/identity-providers`. A provider can vouch for any member, so changing one needs `staff:write`,
+//! which only owners and the shop's key have.
 
 use agora_actors::ReadView;
 use agora_api_base::{
@@ -28,12 +28,12 @@ use agora_domain::{
     command::NAME_CHARS_MAX,
     document::{DocumentId, DocumentOperation, ListKey},
     id::PrefixedId,
-    people::{IdentityProvider, Permission, Role},
+    people::{IdentityProvider, Permission},
 };
 use http::Method;
 use serde_json::{Value, json};
 
-use crate::{staff::check_role, staff_secrets::encrypt};
+use crate::staff_secrets::encrypt;
 
 const PATH: &str = "/api/v2/identity-providers";
 const ONE: &str = "/api/v2/identity-providers/{identity_provider_id}";
@@ -53,7 +53,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, PATH, "createIdentityProvider", create)
             .needs(Permission::StaffWrite)
-            .about("Adds an OpenID Connect provider for staff. A key needs all permissions of an owner.")
+            .about("Adds an OpenID Connect provider for staff.")
             .takes("NewIdentityProvider")
             .makes("IdentityProvider"),
         documents::list::<IdentityProvider>(PATH, "listIdentityProviders", |_| Ok(ListKey::ALL))
@@ -135,7 +135,6 @@ fn content(
 }
 
 async fn create(mut call: Call) -> ApiResult<Reply> {
-    check_role(&call, Role::Owner)?;
     let write = RuleWrite::receive(&mut call, None).await?;
     let command = |write: &RuleWrite| {
         let content = write.read(|reader| content(&call, reader, &write.given, SchemaPurpose::New))?;
@@ -152,7 +151,6 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
 }
 
 async fn patch(mut call: Call) -> ApiResult<Reply> {
-    check_role(&call, Role::Owner)?;
     let id = path_id::<IdentityProvider>(&call)?.uid();
     let write = RuleWrite::receive(&mut call, Some(id)).await?;
     let command = |write: &RuleWrite| {

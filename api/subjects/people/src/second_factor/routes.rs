@@ -31,7 +31,7 @@ use agora_domain::{
     Uid,
     document::{DocumentBody, DocumentOperation},
     id::PrefixedId,
-    people::{Permission, Role, SecondFactor, SecondFactorAction, Staff, StaffSettings},
+    people::{Permission, SecondFactor, SecondFactorAction, Staff, StaffSettings},
 };
 use http::Method;
 use serde_json::{Value, json};
@@ -81,7 +81,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .gives("StaffSettings"),
         Endpoint::write(Method::PUT, SETTINGS, "setStaffSettings", put_settings)
             .needs(Permission::StaffWrite)
-            .about("Sets whether staff need a second factor. A key needs all permissions of an owner.")
+            .about("Sets whether staff need a second factor.")
             .versioned()
             .takes("NewStaffSettings")
             .may_fail_with(&[Code::InvalidTransition])
@@ -167,7 +167,6 @@ async fn read_settings(call: Call) -> ApiResult<Reply> {
 }
 
 async fn put_settings(call: Call) -> ApiResult<Reply> {
-    check_role(&call, Role::Owner)?;
     // The requirement would end the session of the owner who sets it.
     let own = if let Principal::Staff(_) = call.principal() { own_factor(&call).map(drop) } else { Ok(()) };
     let accept = move |new: &StaffSettings| if new.require_second_factor { own.clone() } else { Ok(()) };
