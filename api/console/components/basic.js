@@ -144,6 +144,7 @@ export const OrderNo = ({ of, short }) => {
 /** @param {{ text: string, label?: string }} props */
 export const Copy = ({ text, label = t('Copy') }) => html`
   <button
+    type="button"
     class="btn"
     data-kind="quiet"
     data-size="s"

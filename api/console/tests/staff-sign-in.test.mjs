@@ -99,39 +99,35 @@ test('an owner sets up an app, requires one of everybody, and resets that of a c
   allow(refusals);
 });
 
-test(
-  'all nodes share used and wrong codes, and the command lets an owner in again',
-  options,
-  async () => {
-    const { email, password } = await member('OWNER');
-    const nodes = JSON.parse(AGORA_NODES).map(node => node.http);
-    const post = (node, path, body) =>
-      fetch(`${node}/api/v2/auth/${path}`, {
-        method: 'POST',
-        headers: { 'content-type': 'application/json' },
-        body: JSON.stringify(body),
-      });
-    const authorization = `Bearer ${(await api('POST', '/auth/login', { email, password })).access_token}`;
-    const setup = await api('POST', '/me/mfa/setup', {}, { authorization });
-    const { recovery_codes } = await api('POST', '/auth/mfa/verify', { challenge: setup.challenge, code: appCode(setup.secret) });
-    const { challenge } = (await (await post(nodes[1], 'login', { email, password })).json()).details;
-    const everywhere = async code =>
-      (await Promise.all(nodes.map(node => post(node, 'mfa/verify', { challenge, code })))).map(one => one.status).sort();
-    for (const code of [appCode(setup.secret, 1), recovery_codes[0]]) assert.deepEqual(await everywhere(code), [200, 400, 400]);
-    for (const status of [400, 429]) assert.deepEqual(await everywhere('1'), [status, status, status]);
+test('all nodes share used and wrong codes, and the command lets an owner in again', options, async () => {
+  const { email, password } = await member('OWNER');
+  const nodes = JSON.parse(AGORA_NODES).map(node => node.http);
+  const post = (node, path, body) =>
+    fetch(`${node}/api/v2/auth/${path}`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify(body),
+    });
+  const authorization = `Bearer ${(await api('POST', '/auth/login', { email, password })).access_token}`;
+  const setup = await api('POST', '/me/mfa/setup', {}, { authorization });
+  const { recovery_codes } = await api('POST', '/auth/mfa/verify', { challenge: setup.challenge, code: appCode(setup.secret) });
+  const { challenge } = (await (await post(nodes[1], 'login', { email, password })).json()).details;
+  const everywhere = async code =>
+    (await Promise.all(nodes.map(node => post(node, 'mfa/verify', { challenge, code })))).map(one => one.status).sort();
+  for (const code of [appCode(setup.secret, 1), recovery_codes[0]]) assert.deepEqual(await everywhere(code), [200, 400, 400]);
+  for (const status of [400, 429]) assert.deepEqual(await everywhere('1'), [status, status, status]);
 
-    const reset = (...words) =>
-      execFileSync(AGORA_NODE, ['owner', 'reset-password', '--json', '--endpoints', home, '--shop-key', key, ...words], {
-        stdio: 'pipe',
-      });
-    assert.throws(() => reset(), /address of an active owner/);
-    for (const [status, ...words] of [[403], [200, '--remove-second-factor']])
-      assert.equal(
-        (await post(nodes[2], 'login', { email, password: JSON.parse(reset(email, ...words)).password })).status,
-        status,
-      );
-  },
-);
+  const reset = (...words) =>
+    execFileSync(AGORA_NODE, ['owner', 'reset-password', '--json', '--endpoints', home, '--shop-key', key, ...words], {
+      stdio: 'pipe',
+    });
+  assert.throws(() => reset(), /address of an active owner/);
+  for (const [status, ...words] of [[403], [200, '--remove-second-factor']])
+    assert.equal(
+      (await post(nodes[2], 'login', { email, password: JSON.parse(reset(email, ...words)).password })).status,
+      status,
+    );
+});
 
 test('staff sign in at a provider, by their address or after linking another account', async running => {
   const { public_url = null } = await api('GET', '/settings');

@@ -44,6 +44,8 @@ const Back = () => html`
 function SecondStep() {
   const [code, setCode] = useState('');
   const [step, signedIn] = [challenge.value, enrolled.value];
+  // Browsers honour `autofocus` only once per page.
+  useEffect(() => document.querySelector('input')?.focus({ preventScroll: true }), []);
   if (signedIn)
     return html`
       <${Step}
