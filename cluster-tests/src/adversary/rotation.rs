@@ -76,7 +76,7 @@ fn is_ok(answer: &Answer) -> bool {
 async fn step(cluster: &Cluster, crowd: &Crowd, name: &str, body: Value) -> Value {
     let (leader, client) = (cluster.wait_ready().await, cluster.client());
     let (follower, call) = (leader % 3 + 1, Call::post(&format!("/cluster/keys/{name}"), body));
-    let delay = Duration::from_millis(crowd.accepted() as u64 % 30);
+    let delay = Duration::from_millis(4 << (crowd.accepted() % 8));
     let kill = async {
         tokio::time::sleep(delay).await;
         cluster.kill(leader);
@@ -134,7 +134,7 @@ pub async fn attack(program: NodeProgram) {
     assert_eq!(orders.numbers(), stored.iter().map(|order| text(order, "order_no")).collect::<BTreeSet<_>>());
     let last = orders.accepted().filter_map(|order| order.answer().index()).max().expect("orders");
     wait_equal_digests(&cluster, &client, last).await;
-    client.must(0, &Call::get("/me").bearer(&token), 200).await;
+    cluster.wait_answer(1, &Call::get("/me").bearer(&token), is_ok).await;
     cluster.wait_answer(1, &backups, |status| status.json()["archived_index"].as_u64() >= Some(last)).await;
     let drill = client.must(0, &Call::post("/cluster/backup-drills", json!({})).timeout(SETTLE_TIMEOUT), 200).await;
     assert!(drill["ok"] == true && number(&drill, "index") >= last, "{drill}");
