@@ -158,7 +158,8 @@ async fn a_link_sets_a_password_only_together_with_a_code() {
 async fn only_somebody_else_with_all_permissions_of_a_member_resets_the_factor() {
     let bench = Bench::start().await;
     let (ada, eve) = (Enrolled::new(&bench).await, auditor(&bench).await);
-    let (admin, _) = bench.staff("bob@example.com", "CLUSTER_ADMIN").await;
+    let (admin, _) = bench.staff("bob@example.com", "SUPPORT").await;
+    bench.write(with(change_member(&admin, &json!({"role": "CLUSTER_ADMIN"})), &ada.token)).await.expect(200);
     bench.write(post(&format!("/api/v2/staff/{admin}/reset-mfa"), json!({}))).await.problem(403, "FORBIDDEN");
     let reset = |what: &str| post(&format!("/api/v2/staff/{}/reset-{what}", ada.id), json!({}));
     for (request, bearer) in [(reset("mfa"), &eve), (require(false), &eve), (reset("mfa"), &ada.token)] {
