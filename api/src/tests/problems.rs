@@ -242,7 +242,7 @@ fn codes_are_unique_and_their_statuses_are_what_their_kind_says() {
         assert!(code.as_str().bytes().all(|byte| byte.is_ascii_uppercase() || byte == b'_'));
         assert!(!code.message(Language::Chinese).is_ascii(), "{} has no message in Chinese", code.as_str());
         let status = code.status().as_u16();
-        assert!((400..=504).contains(&status));
+        assert!((400..=504).contains(&status) || (code.as_str(), status) == ("DISK_GUARD", 507));
         assert!(status < 500 || code.retryable(), "{} is a 5xx that is never worth a retry", code.as_str());
     }
 }

@@ -136,6 +136,7 @@ fn a_readable_file_without_secrets_is_no_reason_for_a_warning() {
     let mut secrets = toml::Table::new();
     machine.edit(|config| {
         secrets = config.remove("keys").unwrap().as_table().unwrap().clone();
+        config["backup"].as_table_mut().unwrap().remove("key").unwrap();
         // A node warns if the system allows fewer open files than its connections need.
         config["http"].as_table_mut().unwrap().insert("connections_max".to_owned(), 100.into());
     });
