@@ -30,6 +30,7 @@ import { customer, signOut, staff } from './people.mjs';
 import { Recorder } from './recorder.mjs';
 import { aftersales, books, carts, orders, payments } from './selling.mjs';
 import { sinks } from './sinks.mjs';
+import { staffSignIn } from './staff-sign-in.mjs';
 import { webhooks } from './webhooks.mjs';
 import { team } from './team.mjs';
 import { templates } from './templates.mjs';
@@ -89,6 +90,7 @@ export async function recordTour(home, shop, picture, receiverUrl) {
   await forecast(tour);
   mailLinks(tour);
   identities(tour);
+  staffSignIn(tour);
   restock(tour);
   await tour.readTheRest();
   const deleted = ['ApiKey', 'Session', 'FlashSale', 'CouponBatch', 'Promotion', 'ShippingTemplate', 'Category', 'Location'];
