@@ -1,13 +1,14 @@
 // The sales of an agent's own buyers: by month, and the best products of a month.
 
 import { Select } from '../../console/components/fields.js';
-import { money, monthOptions, number, today } from '../../console/lib/format.js';
+import { money, monthOptions, number } from '../../console/lib/format.js';
 import { t } from '../../console/lib/i18n.js';
 import { html, useState } from '../../console/lib/ui.js';
 import { Sums } from './agent-parts.js';
 import { get } from './api.js';
 import { Loaded, Notice } from './page.js';
 
+const DAY_MS = 86_400_000;
 const MONTHS = 12;
 const BEST_PRODUCTS = 10;
 
@@ -27,10 +28,11 @@ function BestProducts({ path, period: { from, to } }) {
 
 /** @param {{ path: string, report: any, months: string[][] }} props `months` has the newest first. */
 function Report({ path, report, months }) {
-  const [month, setMonth] = useState(months[0][0]);
   const [total] = report.totals;
   const periodOf = (/** @type {string} */ wanted) => total.periods.find((/** @type {any} */ one) => one.from.startsWith(wanted));
-  const rows = months.map(([value, label]) => [label, money(periodOf(value).figures.net_sales)]);
+  const begun = months.filter(([value]) => Date.parse(periodOf(value).from) <= Date.now());
+  const [month, setMonth] = useState((begun[0] ?? months[0])[0]);
+  const rows = begun.map(([value, label]) => [label, money(periodOf(value).figures.net_sales)]);
   return html`
     ${report.building && html`<${Notice} text=${t('These figures are still being calculated. Please come back later.')} />`}
     <section class="panel">
@@ -41,7 +43,7 @@ function Report({ path, report, months }) {
     <section class="panel">
       <h2>${t('Best products')}</h2>
       <div class="narrow">
-        <${Select} label=${t('Month')} value=${month} options=${months} onInput=${setMonth} />
+        <${Select} label=${t('Month')} value=${month} options=${begun} onInput=${setMonth} />
       </div>
       <${BestProducts} key=${month} path=${path} period=${periodOf(month)} />
     </section>
@@ -50,9 +52,10 @@ function Report({ path, report, months }) {
 
 /** @param {import('./agent-parts.js').TabProps} props */
 export function Sales({ agent, currency }) {
-  const [day] = useState(today);
+  // The shop's date can be ahead of the browser's, but never more than a day ahead of UTC.
+  const [day] = useState(() => new Date(Date.now() + DAY_MS).toISOString().slice(0, 10));
   // A day earlier, because the shop's month can begin after that of UTC.
-  const since = new Date(Date.parse(agent.created_at) - 86_400_000).toISOString();
+  const since = new Date(Date.parse(agent.created_at) - DAY_MS).toISOString();
   const months = monthOptions(day.slice(0, 7), since.slice(0, 7)).slice(0, MONTHS);
   const path = `/me/agent/sales?currency=${currency}`;
   return html`
