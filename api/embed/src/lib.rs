@@ -48,7 +48,7 @@ pub fn embed_with_data(name: &str, folders: &[(&str, &[&str])], data: &[(&str, &
             // The comments of third-party code contain its licences.
             let is_own_code = path.ends_with(".js") || path.ends_with(".css");
             if is_own_code && !path.contains("vendor/") {
-                content = without_comments(&String::from_utf8(content).map_err(io::Error::other)?).into_bytes();
+                content = compacted(&String::from_utf8(content).map_err(io::Error::other)?).into_bytes();
             }
             contents.push((path, content));
         }
@@ -76,9 +76,9 @@ pub fn embed_with_data(name: &str, folders: &[(&str, &[&str])], data: &[(&str, &
     fs::write(out.join(format!("{name}.rs")), list)
 }
 
-/// Removes comments that have lines of their own, from JavaScript or CSS. The formatter never begins a
-/// line of code with them.
-fn without_comments(code: &str) -> String {
+/// Removes indentation, also within template literals, and comments that have lines of their own,
+/// from JavaScript or CSS. The formatter never begins a line of code with such a comment.
+fn compacted(code: &str) -> String {
     let mut kept = String::with_capacity(code.len());
     let mut is_comment = false;
     for line in code.lines() {
@@ -89,11 +89,11 @@ fn without_comments(code: &str) -> String {
             // Code after a comment, such as a cast.
             if begins && is_comment && text.contains("*/") {
                 is_comment = false;
-                kept.push_str(line);
+                kept.push_str(text);
                 kept.push('\n');
             }
         } else if !text.starts_with("//") && !text.is_empty() {
-            kept.push_str(line);
+            kept.push_str(text);
             kept.push('\n');
         }
     }
