@@ -15,8 +15,8 @@ export default function DiskWarning({ isFull }) {
         text=${isFull ? t('The disks are full, so the shop takes no new orders or changes.') : t('Disk space is running low.')}
         detail=${
           isFull
-            ? t('Existing orders can still be paid. Ask whoever runs the servers to free space; the shop then resumes by itself.')
-            : t('Ask whoever runs the servers to free space, before the shop has to refuse orders.')
+            ? t('Existing orders can still be paid. Ask your server administrator to free space; the shop then resumes by itself.')
+            : t('Ask your server administrator to free space, before the shop has to refuse orders.')
         }>
         ${may('cluster:read') && html`
           <a class="nowrap" href=${href('/cluster')}>

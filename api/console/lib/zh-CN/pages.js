@@ -502,9 +502,9 @@ export default {
   'Show the nodes': '查看节点',
   'Disk space is running low.': '磁盘空间即将用尽。',
   'The disks are full, so the shop takes no new orders or changes.': '磁盘已满，店铺暂不接受新订单和修改。',
-  'Existing orders can still be paid. Ask whoever runs the servers to free space; the shop then resumes by itself.':
+  'Existing orders can still be paid. Ask your server administrator to free space; the shop then resumes by itself.':
     '已有订单仍可付款。请联系服务器管理员释放空间，之后店铺会自动恢复。',
-  'Ask whoever runs the servers to free space, before the shop has to refuse orders.':
+  'Ask your server administrator to free space, before the shop has to refuse orders.':
     '请联系服务器管理员释放空间，以免店铺无法接单。',
   'Too few nodes have disk space. Data can be read, and orders can be paid.':
     '磁盘空间充足的节点太少。数据仍可查看，订单仍可付款。',
