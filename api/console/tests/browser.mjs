@@ -81,8 +81,12 @@ export async function loseResponses(path, act, failure) {
 /** Checks the page on display with axe, and that it does not scroll sideways. Needs a visit with `bypassCSP`. */
 export async function assertAccessible(address, tab = page) {
   if (await tab.evaluate(() => !globalThis.axe)) await tab.evaluate(axe);
-  // Text has less contrast while its dialog fades in.
-  await tab.waitForFunction(() => !document.querySelector('dialog[open]')?.getAnimations().length);
+  // Text has less contrast while it fades in, and a bar or a toast may appear during the check.
+  await tab.evaluate(() => {
+    const still = new CSSStyleSheet();
+    still.replaceSync('*, ::before, ::after { animation: none !important; transition: none !important }');
+    document.adoptedStyleSheets.push(still);
+  });
   const wide = await tab.evaluate(() => document.documentElement.scrollWidth - innerWidth);
   assert.ok(wide <= 0, `${address} is ${wide} pixels too wide`);
   const found = await tab.evaluate(async () =>
