@@ -25,7 +25,7 @@ use agora_domain::{
     document::{DocumentBody, DocumentOperation, DocumentRequest},
     feed_cursor::FeedCursor,
     shop::{ReportExport, ReportExportAction},
-    time::Timestamp,
+    time::{MINUTE_MS, Timestamp},
 };
 use agora_facts::{FactError, FactSeries, write_categories, write_products};
 use agora_media::bucket::BucketWriter;
@@ -52,7 +52,7 @@ const PATIENCE: Duration = Duration::from_secs(10);
 const PAUSE_MS_MIN: i64 = 250;
 const PAUSE_MS_MAX: i64 = 60_000;
 /// Time without a success after which staff are notified.
-const NOTICE_MS: i64 = 15 * 60 * 1_000;
+const NOTICE_MS: i64 = 15 * MINUTE_MS;
 
 const SERIES: [(&str, FactSeries); 2] = [("facts", FactSeries::Sales), ("steps", FactSeries::Steps)];
 const CATALOGUE: [(&str, CatalogueWriter); 2] = [("products", write_products), ("categories", write_categories)];

@@ -1,4 +1,4 @@
-//! Transfers that follow restock advice: each piece of advice makes one, whoever sends it.
+//! Transfers that follow restock advice: each piece of advice makes only one.
 //!
 //! A request finds an earlier transfer in the SKU's movements. Requests that are in flight together
 //! share an idempotency key instead.
