@@ -8,7 +8,7 @@
 # non-zero code if anything fails. The program agora-fake-providers must be next to the node: `cargo build
 # --workspace` makes both.
 #
-# With a number in AGORA_TURN, it runs half of the test files: even numbers one half, odd numbers the other.
+# With a number in AGORA_TURN, it runs a quarter of the test files: four numbers in a row run all.
 set -euo pipefail
 
 [[ "${AGORA_TURN:-0}" =~ ^[0-9]+$ ]] || { echo "AGORA_TURN must be a number, not $AGORA_TURN" >&2; exit 1; }
@@ -101,8 +101,13 @@ export AGORA="http://127.0.0.1:$port" AGORA_NODE="$agora" AGORA_EMAIL AGORA_PASS
 if [[ -z "${AGORA_TURN:-}" ]]; then
     npm test
 else
-    # The files before and after the letter m take about equally long.
-    ((10#$AGORA_TURN % 2)) && half=(tests/[m-z]*.test.mjs) || half=(tests/[a-l]*.test.mjs)
-    node --test --test-concurrency=1 "${half[@]}"
-    npm run test:last
+    # The quarters take about equally long.
+    case $((10#$AGORA_TURN % 4)) in
+    0) quarter=(tests/[a-c]*.test.mjs) ;;
+    1) quarter=(tests/[d-o]*.test.mjs) ;;
+    2) quarter=(tests/p*.test.mjs) ;;
+    3) quarter=(tests/[q-z]*.test.mjs) ;;
+    esac
+    node --test --test-concurrency=1 "${quarter[@]}"
+    ((10#$AGORA_TURN % 4 == 0)) || npm run test:last
 fi
