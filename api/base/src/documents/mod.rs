@@ -8,6 +8,7 @@
 pub mod forms;
 pub mod only_document;
 pub mod own_writes;
+pub mod row_steps;
 
 use std::collections::BTreeSet;
 

@@ -9,6 +9,7 @@ use std::{cmp::Reverse, collections::BTreeSet, mem};
 use agora_actors::{FeedItem, ReadView};
 use agora_api_base::{
     documents::json_text,
+    documents::row_steps::{EVENTS_AT_ONCE, StepResult, run},
     response::problem::{ApiResult, Code, Problem},
     state::ApiState,
 };
@@ -30,7 +31,6 @@ use super::{
     kinds::PersonalKind,
     obstacles::{disputable_until_ms, first_obstacle},
     scope::{ErasureScope, invoice_year, year_at},
-    steps::{EVENTS_AT_ONCE, StepResult, run},
 };
 
 /// Maximum number of erasures for which the feed is read once.

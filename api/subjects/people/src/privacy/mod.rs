@@ -11,7 +11,6 @@ mod old_carts;
 mod orders;
 mod routes;
 mod scope;
-mod steps;
 
 use std::time::Duration;
 

@@ -2,17 +2,18 @@
 //! of finished imports leave it in the same way.
 
 use agora_actors::ReadView;
-use agora_api_base::{response::problem::ApiResult, state::ApiState};
+use agora_api_base::{
+    documents::row_steps::{EVENTS_AT_ONCE, StepResult, run},
+    response::problem::ApiResult,
+    state::ApiState,
+};
 use agora_domain::{
     AUDIT_LEVEL, Change, Command, DocumentEvent, buyers::Cart, catalogue::ImportPart, document::DocumentBody,
     feed_cursor::FeedCursor, people::Actor, privacy::PrivacySettings, rewrite::RewrittenEntity, time::DAY_MS,
 };
 use agora_storage::Result;
 
-use super::{
-    scope::redact_content,
-    steps::{EVENTS_AT_ONCE, StepResult, run},
-};
+use super::scope::redact_content;
 
 const CONSUMER: &str = "old_carts";
 /// Number of log entries after which the position is stored. An idle shop writes nothing.

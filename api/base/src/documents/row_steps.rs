@@ -3,16 +3,17 @@
 use std::time::Duration;
 
 use agora_actors::{ReadView, WriteRequest};
-use agora_api_base::{
-    documents::own_writes::accepted,
-    response::problem::{ApiResult, Problem},
-    state::ApiState,
-};
 use agora_domain::{
     Command, KeyRef,
     people::{Actor, Requester},
 };
 use tokio::time::Instant;
+
+use crate::{
+    documents::own_writes::accepted,
+    response::problem::{ApiResult, Problem},
+    state::ApiState,
+};
 
 /// Number of events that are read at a time. One may have a hundred kilobytes.
 pub const EVENTS_AT_ONCE: usize = 200;
@@ -23,6 +24,9 @@ const REST: Duration = Duration::from_millis(3);
 pub type StepResult = ApiResult<(Option<Command>, bool)>;
 
 /// Repeats a step until it is done. Returns the state, and whether anything was written.
+///
+/// # Errors
+/// Those of the step and of its write.
 pub async fn run<S: Send + 'static>(
     api: &ApiState,
     mut state: S,
