@@ -114,7 +114,7 @@ function People({ onSecret }) {
                 <${Item} icon="pencil" onClick=${() => setEditing(one)}>
                   ${t('Edit')}
                 <//>
-                ${one.needs_password && one.status === 'ACTIVE' && html`
+                ${one.needs_password && !one.identities && one.status === 'ACTIVE' && html`
                   <${Item}
                     icon="user-plus"
                     onClick=${() => run(() => send('POST', `/staff/${one.id}/invite`, {}), t('Invitation sent'))}>

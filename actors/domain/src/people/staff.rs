@@ -79,6 +79,11 @@ impl Staff {
     /// The list of the members with [`Self::is_first_owner`].
     pub const FIRST_OWNERS: ListKey = ListKey { list: 2, value: 0 };
 
+    /// Whether the member has accepted the invitation neither with a password nor at a provider.
+    pub fn is_invited(&self) -> bool {
+        self.needs_password && self.identities.is_empty()
+    }
+
     /// Returns what the member may do.
     pub fn granted(&self) -> Permissions {
         effective(self.role.permissions(), self.report_scope.as_ref())
@@ -97,7 +102,7 @@ pub enum StaffAction {
     AddSecondFactor,
     /// Ends all sessions. The same transaction removes the [`super::SecondFactor`].
     RemoveSecondFactor,
-    /// Replaces the identity of the same issuer, or the oldest of too many.
+    /// Replaces the identity of the same issuer, or the oldest of too many. It ends an invitation.
     Link(StaffIdentity),
     /// Removes all identities, and ends all sessions.
     Unlink,
@@ -146,7 +151,7 @@ impl DocumentBody for Staff {
     type Action = StaffAction;
 
     fn perform(mut self, action: StaffAction) -> Result<(Self, &'static str), CodedRefusal> {
-        if !matches!(action, StaffAction::Link(_)) {
+        if self.is_invited() || !matches!(action, StaffAction::Link(_)) {
             self.sign_in_epoch = self.sign_in_epoch.wrapping_add(1);
         }
         match action {

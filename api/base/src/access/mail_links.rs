@@ -52,7 +52,7 @@ pub trait LinkHolder: DocumentBody {
 
 impl LinkHolder for Staff {
     fn lacks_password(&self) -> bool {
-        self.needs_password
+        self.is_invited()
     }
 
     fn link_state(&self, purpose: LinkPurpose) -> Option<String> {
@@ -139,7 +139,7 @@ fn password_ms(scene: Scene, needs_password: bool) -> Option<i64> {
 
 fn staff_link(api: &ApiState, id: Uid, staff: &Staff, message: &Notification) -> Option<String> {
     let is_own = message.address.as_ref().is_none_or(|address| *address == staff.email);
-    let for_ms = password_ms(message.scene, staff.needs_password).filter(|_| is_own)?;
+    let for_ms = password_ms(message.scene, staff.is_invited()).filter(|_| is_own)?;
     Some(format!("/console/#/password?token={}", token(api, id, staff, LinkPurpose::Password, for_ms)?))
 }
 

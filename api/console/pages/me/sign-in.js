@@ -129,6 +129,7 @@ function LinkedAccounts({ own }) {
         ${own.identities.map(one => html`
           <p key=${one.issuer}>${t('Linked to an account at {name}', { name: new URL(one.issuer).host })}</p>
         `)}
+        ${!own.has_password && html`<p>${t('You have no password. To get one, sign out and choose “Forgot your password?”.')}</p>`}
         <p class="dim">${t('A new password unlinks your accounts.')}</p>
         <div class="line" data-wrap>
           ${offered.data.map(({ id, name }) =>
@@ -146,7 +147,9 @@ function LinkedAccounts({ own }) {
               </a>
             `,
           )}
-          ${own.identities.length > 0 && html`<${Confirmed} own=${own} label=${t('Unlink')} path="/me/oidc/unlink" onDone=${begin} />`}
+          ${own.identities.length > 0 && own.has_password && html`
+            <${Confirmed} own=${own} label=${t('Unlink')} path="/me/oidc/unlink" onDone=${begin} />
+          `}
         </div>
       </div>
     <//>

@@ -9,6 +9,7 @@ use ring::{
 };
 
 use super::*;
+use crate::tests::mailbox::Mailbox;
 
 const PROVIDERS: &str = "/api/v2/identity-providers";
 const START: &str = "/api/v2/auth/oidc/start";
@@ -39,7 +40,7 @@ impl FederatedShop {
         let served = Arc::clone(&responses);
         let respond = move |uri: http::Uri, _: Bytes| std::future::ready(served.lock()[uri.path()].to_string());
         tokio::spawn(axum::serve(listener, Router::new().fallback(respond)).into_future());
-        let bench = Bench::with(ApiConfig { webhooks_reach_private_networks, ..ApiConfig::default() }).await;
+        let bench = Bench::with(ApiConfig { webhooks_reach_private_networks, ..Mailbox::config() }).await;
         let provider_id = text(&bench.write(provider(&format!(" {origin}{DISCOVERY}"))).await.expect(201)["id"]);
         bench.send(get(START)).await.problem(409, "SIGN_IN_UNAVAILABLE");
         bench.write(patch("/api/v2/settings", 1, json!({"public_url": "https://shop.example"}))).await.expect(200);
@@ -184,4 +185,27 @@ async fn a_provider_needs_an_owner_and_an_allowed_address() {
     assert_eq!(bench.write(change).await.expect(200)["name"], "Work");
     bench.write(ask(Method::DELETE, &path).header("if-match", "*")).await.expect(200);
     bench.send(get(&format!("{START}?provider_id={}", shop.provider_id))).await.expect(404);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_provider_ends_an_invitation_and_stays_linked_until_there_is_a_password() {
+    let (shop, mut mailbox) = (FederatedShop::start(true).await, Mailbox::start());
+    let bench = &shop.bench;
+    mailbox.connect(bench).await;
+    let mut next_link = async || {
+        let mail = mailbox.next_mail().await.text;
+        let token = mail.split("?token=").nth(1).unwrap().split_whitespace().next().unwrap();
+        auth("password-reset/confirm", json!({"token": token, "password": "a new password"}))
+    };
+    let member = json!({"email": ADA, "name": "Ada", "role": "SUPPORT", "invite": true});
+    let id = text(&bench.write(post("/api/v2/staff", member)).await.expect(201)["id"]);
+    let invitation = next_link().await;
+    let token = text(&shop.sign_in(json!({})).await.expect(200)["access_token"]);
+    bench.send(invitation).await.expect(410);
+    bench.write(post(&format!("/api/v2/staff/{id}/invite"), json!({}))).await.problem(409, "INVALID_TRANSITION");
+    bench.send(with(post("/api/v2/me/oidc/unlink", json!({})), &token)).await.problem(409, "INVALID_TRANSITION");
+    shop.sign_in(json!({"email": null})).await.expect(200);
+    bench.send(auth("password-reset", json!({"email": ADA}))).await.expect(202);
+    bench.send(next_link().await).await.expect(200);
+    shop.sign_in(json!({"email": null})).await.expect(401);
 }

@@ -301,6 +301,10 @@ async fn invite_again(mut call: Call) -> ApiResult<Reply> {
     let id = call.id::<DocumentId<Staff>>("staff_id")?;
     let Nothing {} = parse_or_empty::<Nothing>(&call.body().await?)?;
     let staff = below(&call, id).await?;
+    if !staff.identities.is_empty() {
+        let detail = "the member signs in at a provider, and can request a link for a password on the sign-in page";
+        return Err(Problem::new(Code::InvalidTransition, detail));
+    }
     if !staff.needs_password || staff.status != StaffStatus::Active {
         return Err(cannot_invite());
     }

@@ -158,6 +158,10 @@ async fn unlink(mut call: Call) -> ApiResult<Reply> {
     if staff.identities.is_empty() {
         return Err(Problem::new(Code::InvalidTransition, "you have no linked account"));
     }
+    if staff.needs_password {
+        let detail = "you could not sign in again: request a link for a password, which also unlinks your accounts";
+        return Err(Problem::new(Code::InvalidTransition, detail));
+    }
     let (id, staff) = (member.id, perform_on(&call, member, Some(StaffAction::Unlink)).await?);
     begin(&mut call, id, staff, Success::Ok).await
 }
