@@ -26,15 +26,23 @@ async fn it_works_after_other_staff_and_does_not_return_when_its_address_is_free
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn it_makes_an_owner_of_an_unchanged_member_with_its_address() {
+async fn it_makes_an_owner_of_an_unused_member_with_its_address() {
     let bench = new_shop().await;
     let (id, generated) = bench.staff(ADA, "SUPPORT").await;
-    let (earlier, _) = bench.sign_in(ADA, &generated).await;
     bench.send(login(ADA, "another password")).await.expect(401);
     let owner = bench.send(login(ADA, PRINTED)).await.expect(200)["staff"].clone();
     assert_eq!((&owner["id"], &owner["role"]), (&json!(id), &json!("OWNER")));
-    bench.send(with(get("/api/v2/me"), &earlier)).await.expect(401);
     bench.send(login(ADA, &generated)).await.expect(401);
     bench.write(post(&format!("/api/v2/staff/{id}/reset-password"), json!({}))).await.expect(200);
     bench.send(login(ADA, PRINTED)).await.expect(401);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn it_does_not_take_over_a_member_who_has_signed_in() {
+    let bench = new_shop().await;
+    let (_, generated) = bench.staff(ADA, "OWNER").await;
+    let (_, session) = bench.sign_in(ADA, &generated).await;
+    bench.send(with_cookie("/api/v2/auth/logout", &cookie(&session))).await.expect(200);
+    bench.send(login(ADA, PRINTED)).await.expect(401);
+    bench.sign_in(ADA, &generated).await;
 }

@@ -3,7 +3,7 @@
 //! After that, only the stored member counts. Staff are never deleted, so [`Staff::is_first_owner`]
 //! shows permanently that it has happened.
 
-use agora_actors::{Consistency, ReadView};
+use agora_actors::{Consistency, ReadView, read::AuditFilter};
 use agora_api_base::{
     access::identity::read,
     documents::{json_text, write_unkeyed},
@@ -79,7 +79,17 @@ fn unused_owner(call: &Call, view: &ReadView, email: &str, member: Option<&Docum
         }
     }
     let marked = oldest_in(Staff::FIRST_OWNERS)?.map(|first| (first.id, first.version));
-    Ok((marked == member.map(|member| (member.id, 1))).then(|| owner(call, email, hash.clone())))
+    let is_unused = match member {
+        Some(member) => marked == Some((member.id, 1)) && !has_signed_in(view, member.id)?,
+        None => marked.is_none(),
+    };
+    Ok(is_unused.then(|| owner(call, email, hash.clone())))
+}
+
+/// Sessions are deleted, but the audit trail keeps their beginning.
+fn has_signed_in(view: &ReadView, member: Uid) -> ApiResult<bool> {
+    let filter = AuditFilter { actor: Some(Actor::Staff(member)), ..AuditFilter::default() };
+    Ok(!view.audit_trail(&filter, (view.index(), u32::MAX), 1)?.0.items.is_empty())
 }
 
 pub fn owner(call: &Call, email: &str, password_hash: String) -> Staff {
