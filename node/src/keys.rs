@@ -104,6 +104,9 @@ fn keyring_text(keyring: &Value) -> String {
         ),
         format!("stored secrets ({}): {counts}", text(keyring, "cipher")),
     ];
+    if keyring["history_pending"] == true {
+        lines.push("the secrets in the audit trail are being encrypted again".to_owned());
+    }
     lines.extend(list(secrets, "unreadable_in").iter().filter_map(Value::as_str).map(|id| format!("unreadable: {id}")));
     lines.extend(nodes.iter().filter_map(|node| node["problem"].as_str().map(str::to_owned)));
     lines.extend(keyring["next_step"].as_str().map(|step| format!("next: {step}")));

@@ -48,7 +48,7 @@ impl KeyVault {
         key.encrypt(cipher, plain)
     }
 
-    /// Retired keys are tried too, because stored responses keep their texts.
+    /// Retired keys are tried too, because the history keeps their texts for a while.
     fn open(&self, text: &str) -> Option<Vec<u8>> {
         self.0.keys().keys.iter().find_map(|key| key.decrypt(text))
     }

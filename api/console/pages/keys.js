@@ -55,6 +55,9 @@ export default function Keys() {
           detail=${keyring.secrets.unreadable_in.join(', ')}
         />
       `}
+      ${keyring.history_pending && html`
+        <${Banner} text=${t('The secrets in the history are being encrypted again. Until then, a retired key opens them.')} />
+      `}
       <div class="beside">
         <${Card} title=${t('Keys')} flush>
           ${[...keyring.keys].reverse().map(key => html`

@@ -1,6 +1,6 @@
 //! The keyring: its steps, what survives them, and what a retired key can no longer do.
 
-use std::{sync::Mutex, time::Duration};
+use std::{ops::Bound, sync::Mutex, time::Duration};
 
 use agora_api_base::{
     access::{
@@ -125,6 +125,53 @@ fn named(key: &str) -> Value {
     json!({"key_id": key_id(key)})
 }
 
+/// Returns the number of texts in all rows that a keyring decrypts.
+fn texts_opened_by(bench: &Bench, keyring: &Keyring) -> usize {
+    let (view, vault) = (bench.state.shop.cluster().rows().view().unwrap(), KeyVault::new(keyring));
+    let mut count = 0;
+    for keyspace in view.keyspaces() {
+        for row in view.scan(keyspace, Bound::Unbounded, Bound::Unbounded, false) {
+            count += String::from_utf8_lossy(&row.unwrap().1).split('"').filter_map(|text| vault.renewed(text)).count();
+        }
+    }
+    count
+}
+
+/// Replaces the default key of a shop and revokes it at once. Checks that it then opens nothing.
+pub async fn change_key(bench: &Bench) {
+    let (keyring, old) = (&bench.state.config.keyring, Keyring::of(""));
+    let before = texts_opened_by(bench, &old);
+    for (keys, step, body) in [
+        (&["", NEW][..], "install", json!({})),
+        (&["", NEW], "use", named(NEW)),
+        (&[NEW], "retire", json!({"key_id": key_id(""), "revoke": true})),
+    ] {
+        keyring.configure(keys.iter().map(|key| (*key).to_owned()).collect()).unwrap();
+        bench.send(post(&format!("{KEYS}/{step}"), body)).await.expect(200);
+    }
+    bench.until(KEYS, |keyring| keyring["history_pending"] == false).await;
+    assert_eq!(texts_opened_by(bench, &old), 0);
+    assert!(before > 0 && texts_opened_by(bench, &Keyring::of(NEW)) >= before);
+    assert_eq!(bench.send(post("/api/v2/cluster/audit-chain/verify", json!({}))).await.expect(200)["ok"], true);
+}
+
+/// AGWA/git-crypt#61: a new key must not break the history. More entries than fit into one rewrite.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_retired_key_opens_no_earlier_version_of_a_deleted_secret() {
+    let bench = Bench::start().await;
+    let provider = json!({"name": "Office", "issuer": "https://id.test", "client_id": "a", "client_secret": "0"});
+    let id = text(&bench.write(post("/api/v2/identity-providers", provider)).await.expect(201)["id"]);
+    let path = format!("/api/v2/identity-providers/{id}");
+    for version in 1..=110_u64 {
+        bench.write(patch(&path, version, json!({"client_secret": version.to_string()}))).await.expect(200);
+    }
+    bench.write(ask(Method::DELETE, &path).header("if-match", "*")).await.expect(200);
+    let trail = async || bench.send(get(&format!("/api/v2/audit?object={id}"))).await.expect(200)["data"].take();
+    let before = trail().await;
+    change_key(&bench).await;
+    assert_eq!(trail().await, before);
+}
+
 /// mosamlife/wpmgr#215: a key that was simply replaced locked everybody out.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_step_is_refused_until_it_is_safe() {
@@ -240,7 +287,8 @@ async fn secrets_and_tax_numbers_are_encrypted_again_and_retries_keep_their_resp
     let before = shop.documents();
 
     shop.change(OLD, NEW).await;
-    assert_eq!((shop.opens_channel(OLD), shop.opens_channel(NEW)), (false, true));
+    bench.until(KEYS, |keyring| keyring["history_pending"] == false).await;
+    assert_eq!((texts_opened_by(bench, &Keyring::of(OLD)), shop.opens_channel(NEW)), (0, true));
     shop.step("cipher", json!({"cipher": "SM4_GCM"})).await.expect(200);
     assert_eq!(
         shop.settled().await["secrets"],

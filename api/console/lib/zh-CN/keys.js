@@ -29,6 +29,8 @@ export default {
   'Stored secrets': '已存储的机密数据',
   Cipher: '加密算法',
   'Found in the last check': '上次检查的数量',
+  'The secrets in the history are being encrypted again. Until then, a retired key opens them.':
+    '正在重新加密历史记录中的机密。完成前，已停用的密钥仍可解密它们。',
   'To encrypt again': '待重新加密',
   Unreadable: '无法解密',
   'This node prevents a change of keys.': '此节点导致暂时无法更换密钥。',

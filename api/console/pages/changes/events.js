@@ -189,7 +189,7 @@ export const names = () =>
     'buyers.customer.erased': t('Account closed for erasure'),
     'buyers.erasure.created': t('Erasure requested'),
     'buyers.erasure.changed': t('Erasure updated'),
-    'shop.redaction.changed': t('Personal data removed from the history'),
+    'shop.redaction.changed': t('Personal data or old secrets removed from the history'),
     ...edits('shop.privacy_settings', t('Data retention')),
     'buyers.customer_note.created': t('Note on a customer added'),
     'buyers.customer_note.deleted': t('Note on a customer deleted'),

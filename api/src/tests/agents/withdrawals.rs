@@ -11,7 +11,7 @@ use futures_util::future::join_all;
 use tokio::time::Instant;
 
 use super::*;
-use crate::tests::rules::check_fields;
+use crate::tests::{keys::change_key, rules::check_fields};
 
 const WITHDRAWALS: &str = "/api/v2/withdrawals";
 const CARD: &str = "6222020200112233445";
@@ -534,4 +534,24 @@ async fn one_refund_changes_one_balance_twice() {
     let commissions = desk.read(get(&format!("/api/v2/commissions?order_no={number}"))).await;
     let of_level = |one: &Value| ["amount", "clawback"].map(|name| minor(&one[name]));
     assert_eq!(commissions["data"].as_array().unwrap().iter().map(of_level).collect::<Vec<_>>(), [[400, 0], [30, 20]]);
+}
+
+/// interledger/rafiki#3778: stored data did not follow a new key.
+#[tokio::test(flavor = "multi_thread")]
+async fn the_account_of_a_payee_outlives_a_key() {
+    let desk = Desk::start(json!({"fee_bps": 0}), 10_000).await;
+    let paid = desk.requested(1_000, "bank_transfer").await;
+    for name in ["approve", "mark-paid"] {
+        desk.step(&paid, name).await.expect(200);
+    }
+    let open = desk.requested(2_000, "bank_transfer").await;
+    desk.step(&open, "approve").await.expect(200);
+    change_key(&desk.bench).await;
+    assert_eq!(desk.read(get(&path(&open))).await["account"]["number"], CARD);
+    desk.step(&open, "mark-paid").await.expect(200);
+    let again = json!({
+        "agent_id": desk.agent.id, "amount": money(1_000), "channel": "bank_transfer", "same_account_as": paid["id"],
+    });
+    assert_eq!(desk.bench.write(post(WITHDRAWALS, again)).await.expect(201)["payee_check"], "SAME");
+    assert_eq!(desk.bench.books().await["bank"], -3_000);
 }

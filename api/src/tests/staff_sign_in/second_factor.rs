@@ -3,7 +3,7 @@
 use futures_util::future::join_all;
 
 use super::*;
-use crate::tests::{mailbox::Mailbox, reconciliations::shiftable_world};
+use crate::tests::{keys::change_key, mailbox::Mailbox, reconciliations::shiftable_world};
 
 /// An owner with a second factor.
 struct Enrolled {
@@ -174,4 +174,16 @@ async fn only_somebody_else_with_all_permissions_of_a_member_resets_the_factor()
     assert_eq!(bench.write(reset("mfa").key("once")).await.expect(200), done);
     bench.send(with(get("/api/v2/me"), &token)).await.expect(401);
     bench.sign_in(ADA, &password).await;
+}
+
+/// devise-two-factor #162: a new key made everybody set up the app again.
+#[tokio::test(flavor = "multi_thread")]
+async fn the_app_and_the_recovery_codes_outlive_a_key() {
+    let bench = Bench::start().await;
+    let ada = Enrolled::new(&bench).await;
+    change_key(&bench).await;
+    let step = second_step(&bench, login(ADA, &ada.password)).await;
+    for code in [&app_code(&bench, &ada.setup, 1), &ada.recovery[0]] {
+        bench.send(verify(&step, code)).await.expect(200);
+    }
 }

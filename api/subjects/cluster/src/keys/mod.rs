@@ -1,5 +1,6 @@
 //! `/cluster/keys`: changes the keys of a running cluster. See [`agora_api_base::keyring`].
 
+mod history;
 mod members;
 mod renewal;
 mod routes;
@@ -26,7 +27,8 @@ pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     page.gauge("agora_key_missing", "1 if this node lacks the cluster's key in use.", keys.missing().is_some().into());
     let unfinished =
         [KeyStage::Installed, KeyStage::Replaced].iter().any(|one| keys.state().first_with(*one).is_some());
-    page.gauge("agora_key_change_unfinished", "1 while a key waits to be used or retired.", unfinished.into());
+    let unfinished = unfinished || matches!(history::SecretSweep::unfinished(api), Ok(Some(_)));
+    page.gauge("agora_key_change_unfinished", "1 while a change of the peer key is in progress.", unfinished.into());
     page.counter(
         "agora_secret_read_failures_total",
         "Uses of a stored secret that no key opens.",

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use agora_api_base::{
     documents::own_writes::{accepted, write_once},
-    response::problem::{ApiResult, Code, Problem},
+    response::problem::{ApiResult, Code},
     state::ApiState,
     vault::KeyVault,
 };
@@ -18,6 +18,7 @@ use serde_json::Value;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{
+    history::SecretSweep,
     members::{KeyBoard, StoredSecrets},
     steps::KeyChange,
 };
@@ -55,8 +56,20 @@ pub async fn run(api: &ApiState) -> ApiResult<()> {
             (0, _) => UNREADABLE_PAUSE,
             _ => REPEAT_PAUSE,
         };
+        // A retirement during the pass needs another pass first.
+        let sweep = SecretSweep::unfinished(api)?.filter(|_| {
+            secrets.pending == 0 && keys.missing().is_none() && api.config.keyring.keys().version() == keys.version()
+        });
         board.record(keys.version(), secrets);
         failure?;
+        if let Some(sweep) = sweep {
+            // The next change of keys must not wait for a long history.
+            tokio::select! {
+                biased;
+                () = board.changed.notified() => continue,
+                result = sweep.finish(api) => result?,
+            }
+        }
         let _ = timeout(pause, board.changed.notified()).await;
     }
 }
@@ -122,33 +135,45 @@ fn renewed(
     document: &Document,
     secrets: &mut StoredSecrets,
 ) -> ApiResult<Option<DocumentRequest>> {
-    let mut content: Value = serde_json::from_str(&document.body).map_err(Problem::storage)?;
-    let (pending, unreadable) = (secrets.pending, secrets.unreadable);
-    for pointer in rules.encrypted {
-        if let Some(field) = content.pointer_mut(pointer) {
-            renew(vault, field, secrets);
-        }
-    }
+    let unreadable = secrets.unreadable;
+    let body = renewed_body(vault, rules, &document.body, secrets)?;
     if secrets.unreadable > unreadable && secrets.unreadable_in.len() < NAMED_MAX {
         secrets.unreadable_in.push(rules.id_text(document.id));
     }
-    Ok((secrets.pending > pending).then(|| DocumentRequest {
+    Ok(body.map(|body| DocumentRequest {
         kind: document.kind,
         id: Some(document.id),
         if_version: Some(document.version),
-        operation: DocumentOperation::Put(content.to_string()),
+        operation: DocumentOperation::Put(body),
     }))
 }
 
-fn renew(vault: &KeyVault, field: &mut Value, secrets: &mut StoredSecrets) {
+/// Counts the secrets of a content, and returns it if any of them changes. All other bytes stay.
+pub fn renewed_body(
+    vault: &KeyVault,
+    rules: &DocumentRules,
+    body: &str,
+    secrets: &mut StoredSecrets,
+) -> agora_storage::Result<Option<String>> {
+    let content: Value =
+        serde_json::from_str(body).map_err(|error| agora_storage::Error::corrupt(error.to_string()))?;
+    let mut new = body.to_owned();
+    for field in rules.encrypted.iter().filter_map(|pointer| content.pointer(pointer)) {
+        renew(vault, field, &mut new, secrets);
+    }
+    Ok((new != body).then_some(new))
+}
+
+fn renew(vault: &KeyVault, field: &Value, body: &mut String, secrets: &mut StoredSecrets) {
     match field {
-        Value::Array(items) => items.iter_mut().for_each(|item| renew(vault, item, secrets)),
-        Value::Object(fields) => fields.values_mut().for_each(|item| renew(vault, item, secrets)),
+        Value::Array(items) => items.iter().for_each(|item| renew(vault, item, body, secrets)),
+        Value::Object(fields) => fields.values().for_each(|item| renew(vault, item, body, secrets)),
         Value::String(text) if !text.is_empty() => {
             secrets.stored += 1;
             if let Some(new) = vault.renewed(text) {
                 secrets.pending += u64::from(new != *text);
-                *text = new;
+                // JSON escapes no character of base64.
+                *body = body.replace(text.as_str(), &new);
             } else {
                 secrets.unreadable += 1;
             }

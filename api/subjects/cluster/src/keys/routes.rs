@@ -22,7 +22,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
-use super::steps::KeyChange;
+use super::{history::SecretSweep, steps::KeyChange};
 
 pub fn endpoints() -> Vec<Endpoint> {
     let steps = [
@@ -57,6 +57,7 @@ pub fn schemas() -> Value {
             ("keys", list("KeyringKey")),
             ("nodes", list("NodeKeys")),
             ("secrets", or_null(of("StoredSecrets"))),
+            ("history_pending", boolean()),
             ("next_step", or_null(string())),
         ]),
         "KeyringKey": object([
@@ -114,6 +115,7 @@ async fn show(call: Call) -> ApiResult<Reply> {
         "keys": if now.next.keys.is_empty() { only() } else { json!(now.next.keys) },
         "nodes": now.members.nodes,
         "secrets": now.members.secrets,
+        "history_pending": SecretSweep::unfinished(&call.api)?.is_some(),
         "next_step": now.next_step(),
     });
     Ok(Reply::json(Success::Ok, &body))
