@@ -20,6 +20,7 @@ export default function CertificatePage() {
     status,
     issued,
     next_attempt_at: next,
+    renewable_at: renewable,
     last_error: reason,
   } = /** @type {import('../types').PublicCertificate} */ (data);
   const [tone, text] = {
@@ -30,7 +31,7 @@ export default function CertificatePage() {
   }[status];
   const renew = {
     path: 'renew',
-    when: status === 'VALID' || status === 'FAILING',
+    when: !renewable && (status === 'VALID' || status === 'FAILING'),
     main: true,
     icon: 'shield-check',
     label: t('Renew now'),
@@ -42,6 +43,7 @@ export default function CertificatePage() {
     issued && [t('Certificate authority'), new URL(issued.terms.directory).hostname],
     issued && [t('Valid until'), time(issued.expires_at)],
     next && [t('Next renewal'), time(next)],
+    renewable && [t('Manual renewal from'), time(renewable)],
   ];
   return html`
     <${Page}

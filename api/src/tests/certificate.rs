@@ -36,24 +36,36 @@ async fn acme_is_off_without_domains() {
     bench.send(renew()).await.problem(409, "INVALID_TRANSITION");
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_busy_authority_gets_the_pause_that_it_demands() {
+async fn with_busy_authority(pause: &'static str) -> Bench {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let directory = format!("http://{}/dir", listener.local_addr().unwrap());
-    let busy = Router::new().fallback(async || (StatusCode::TOO_MANY_REQUESTS, [("retry-after", "7200")], "slow down"));
+    let busy = Router::new()
+        .fallback(move || async move { (StatusCode::TOO_MANY_REQUESTS, [("retry-after", pause)], "slow down") });
     tokio::spawn(axum::serve(listener, busy).into_future());
     let terms = CertificateTerms { directory, domains: vec!["shop.test".to_owned()] };
     let acme = Some(AcmeConfig { terms, email: None, port: Arc::new(UnusedPort) });
-    let bench = Bench::with(ApiConfig { acme, ..ApiConfig::default() }).await;
-    for attempts in 1..=3 {
-        if attempts > 1 {
-            bench.send(renew()).await.expect(202);
-        }
+    Bench::with(ApiConfig { acme, ..ApiConfig::default() }).await
+}
+
+/// `icing/mod_md#318`: the time that the authority had named was ignored.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_busy_authority_gets_the_pause_that_it_demands() {
+    let bench = with_busy_authority("7200").await;
+    let state = bench.until(CERTIFICATE, |state| state["status"] == "FAILING").await;
+    let next: Timestamp = serde_json::from_value(state["next_attempt_at"].clone()).unwrap();
+    assert!(next.ms() > bench.state.shop.wall_ms() + HOUR_MS, "{state}");
+    assert_eq!(state["renewable_at"], state["next_attempt_at"]);
+    bench.send(renew()).await.problem(429, "RATE_LIMITED");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn requests_end_the_pause_until_five_attempts_have_failed() {
+    let bench = with_busy_authority("0").await;
+    for attempts in 1..=5 {
         let state = bench.until(CERTIFICATE, |state| state["status"] == "FAILING").await;
         assert!(state["attempts"] == attempts && text(&state["last_error"]).contains("slow down"), "{state}");
-        let next: Timestamp = serde_json::from_value(state["next_attempt_at"].clone()).unwrap();
-        assert!(next.ms() > bench.state.shop.wall_ms() + HOUR_MS, "{state}");
+        bench.send(renew()).await.expect(if attempts < 5 { 202 } else { 429 });
     }
     let feed = bench.state.shop.read_local().unwrap().feed(0, 100).unwrap();
-    assert_eq!(format!("{feed:?}").matches("shop.certificate.failing").count(), 1);
+    assert_eq!(format!("{feed:?}").matches("shop.certificate.failing").count(), 3);
 }

@@ -16,6 +16,14 @@ const PAUSE_MS_MIN: i64 = 2 * MINUTE_MS;
 const PAUSE_MS_MAX: i64 = 6 * HOUR_MS;
 /// Longest pause that an authority can demand, in milliseconds.
 const DEMANDED_PAUSE_MS_MAX: i64 = 2 * DAY_MS;
+/// Number of failed attempts from which a request must wait for [`REQUEST_PAUSE_MS`]. Let's Encrypt
+/// allows five failed validations in an hour.
+const FREE_ATTEMPTS: u32 = 5;
+const REQUEST_PAUSE_MS: i64 = 15 * MINUTE_MS;
+/// Number of certificates that can be requested in a row, and the time in milliseconds that gives one
+/// back. Let's Encrypt has five and 34 hours, which leaves room for the regular renewal.
+const REQUESTS_MAX: i64 = 3;
+const REQUEST_REFILL_MS: i64 = 2 * DAY_MS;
 /// Number of failed attempts from which staff are warned.
 const WARNING_ATTEMPTS: u32 = 3;
 const ERROR_CHARS_MAX: usize = 1_000;
@@ -63,6 +71,10 @@ pub struct PublicCertificate {
     pub retry_at: Option<Timestamp>,
     pub last_error: Option<String>,
     pub renewal_requested: bool,
+    /// The end of that part of the pause which no request shortens.
+    pub held_until_ms: i64,
+    /// The time at which all requested certificates have been given back.
+    pub refilled_ms: i64,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -85,13 +97,20 @@ impl PublicCertificate {
         needed_ms.max(self.retry_at.filter(|_| self.attempted == *wanted).map_or(0, Timestamp::ms))
     }
 
+    /// Returns the time from which a renewal can be requested. A failed one can be repeated even if no
+    /// further certificate could be requested.
+    pub fn renewable_ms(&self) -> i64 {
+        if self.attempts > 0 { self.held_until_ms } else { self.refilled_ms - (REQUESTS_MAX - 1) * REQUEST_REFILL_MS }
+    }
+
     pub fn begin_attempt(&mut self, wanted: &CertificateTerms, now_ms: i64) {
         if self.attempted != *wanted {
             (self.attempted, self.attempts) = (wanted.clone(), 0);
             self.forget_order();
         }
         (self.attempts, self.last_error) = (self.attempts.saturating_add(1), None);
-        self.pause(now_ms, 0);
+        // A request during the attempt would make its next write fail, and lose a new account.
+        self.pause(now_ms, PAUSE_MS_MIN);
     }
 
     /// Continuing an order makes no new one, so the next leader need not wait.
@@ -109,6 +128,9 @@ impl PublicCertificate {
     }
 
     pub fn issue(&mut self, issued: IssuedCertificate, chain: String, now_ms: i64) {
+        if self.renewal_requested {
+            self.refilled_ms = self.refilled_ms.max(now_ms) + REQUEST_REFILL_MS;
+        }
         if issued.renew_ms() > now_ms {
             (self.attempts, self.retry_at) = (0, None);
         } else {
@@ -120,8 +142,10 @@ impl PublicCertificate {
 
     fn pause(&mut self, now_ms: i64, demanded_ms: i64) {
         let own_ms = PAUSE_MS_MIN.saturating_mul(2_i64.saturating_pow(self.attempts.saturating_sub(1)));
-        let pause_ms = own_ms.min(PAUSE_MS_MAX).max(demanded_ms.min(DEMANDED_PAUSE_MS_MAX));
-        self.retry_at = Some(Timestamp::clamped(now_ms + pause_ms));
+        let least_ms = if self.attempts < FREE_ATTEMPTS { 0 } else { REQUEST_PAUSE_MS };
+        let held_ms = demanded_ms.clamp(least_ms, DEMANDED_PAUSE_MS_MAX);
+        self.held_until_ms = now_ms + held_ms;
+        self.retry_at = Some(Timestamp::clamped(now_ms + own_ms.min(PAUSE_MS_MAX).max(held_ms)));
     }
 }
 
@@ -137,8 +161,16 @@ impl DocumentBody for PublicCertificate {
         level: AUDIT_LEVEL,
         additions: &[],
     };
-    const SECRETS: &'static [&'static str] =
-        &["encrypted_keys", "chain", "attempted", "order_url", "challenges", "retry_at"];
+    const SECRETS: &'static [&'static str] = &[
+        "encrypted_keys",
+        "chain",
+        "attempted",
+        "order_url",
+        "challenges",
+        "retry_at",
+        "held_until_ms",
+        "refilled_ms",
+    ];
     const ENCRYPTED: &'static [&'static str] = &["/encrypted_keys"];
     type Action = CertificateAction;
 
@@ -174,6 +206,7 @@ mod tests {
         certificate
     }
 
+    /// acmesh-official/acme.sh#3344, Dstack-TEE/dstack-examples#81: the certificate of the staging authority stayed.
     #[test]
     fn a_certificate_is_renewed_by_its_lifetime_for_a_new_name_and_for_another_authority() {
         let both = terms("staging", &["a", "b"]);
@@ -184,6 +217,20 @@ mod tests {
         assert_eq!(certificate.next_attempt_ms(&terms("production", &["a", "b"])), 0);
     }
 
+    /// hlandau/acme.t#4, hiddify/Hiddify-Manager#3558: needless renewals used up the authority's limit.
+    #[test]
+    fn three_certificates_can_be_requested_at_once_and_then_one_in_two_days() {
+        let mut certificate = issued(&terms("ca", &["a"]), 90, 0);
+        let days = [(); 5].map(|()| {
+            let now_ms = certificate.renewable_ms().max(0);
+            certificate.renewal_requested = true;
+            certificate.issue(certificate.issued.clone().unwrap(), "pem".into(), now_ms);
+            now_ms / DAY_MS
+        });
+        assert_eq!(days, [0, 0, 0, 2, 4]);
+    }
+
+    /// nixpkgs #174172, #266155: the retries after a wrong configuration used up the authority's limit.
     #[test]
     fn attempts_become_rare_even_if_none_of_them_reports_a_result() {
         let (wanted, mut certificate) = (terms("ca", &["a"]), PublicCertificate::default());

@@ -368,7 +368,7 @@ fn stored_contents_are_read_and_written_unchanged() {
             r#"{"status":"DIFFERENCES","started_by":"shop","result":{"as_of_index":90,"checked":{"orders":1,"skus":1,"payments":1,"refunds":0,"coupons":0,"commissions":0,"ledger_accounts":2,"audit_entries":7},"difference_count":1,"differences":[{"area":"LEDGER","rule":"REVENUE","subject":null,"related":null,"currency":"CNY","found":1,"expected":2}]},"error":null}"#,
         ]),
         check::<PublicCertificate>(&[
-            r#"{"issued":{"terms":{"directory":"https://ca.example/dir","domains":["shop.example"]},"valid_from":"2026-11-10T16:00:00.000Z","expires_at":"2027-02-08T16:00:00.000Z"},"chain":"pem","encrypted_keys":"AAAA","attempted":{"directory":"https://ca.example/dir","domains":["shop.example"]},"order_url":"https://ca.example/1","challenges":["a.b"],"attempts":1,"retry_at":"2027-01-10T16:00:00.000Z","last_error":"timed out","renewal_requested":false}"#,
+            r#"{"issued":{"terms":{"directory":"https://ca.example/dir","domains":["shop.example"]},"valid_from":"2026-11-10T16:00:00.000Z","expires_at":"2027-02-08T16:00:00.000Z"},"chain":"pem","encrypted_keys":"AAAA","attempted":{"directory":"https://ca.example/dir","domains":["shop.example"]},"order_url":"https://ca.example/1","challenges":["a.b"],"attempts":1,"retry_at":"2027-01-10T16:00:00.000Z","last_error":"timed out","renewal_requested":false,"held_until_ms":1000,"refilled_ms":2000}"#,
         ]),
         check::<AgentStock>(&[
             r#"{"agent_id":"agt_01m7vzb9ad0000000100000005","sku_id":"sku_01m7vzb9ad0000000100000006","on_hand":5,"reserved":2,"movement_count":2,"last_movement_id":"amv_01m7vzb9ad0000000100000007"}"#,

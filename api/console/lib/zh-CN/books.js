@@ -48,6 +48,7 @@ export default {
     '颁发机构会限制申请次数。新证书签发前，继续使用当前证书。',
   'Host names': '域名',
   'Certificate authority': '颁发机构',
+  'Manual renewal from': '可手动续期时间',
   'Next renewal': '下次续期',
   'Certificate issued': '证书已签发',
   'Order of the certificate updated': '证书申请已更新',

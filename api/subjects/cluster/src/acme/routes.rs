@@ -1,5 +1,8 @@
 //! `/cluster/certificate`: the state of the public certificate, and its renewal on request.
 
+use std::time::Duration;
+
+use agora_actors::Consistency;
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint, written_document},
@@ -18,13 +21,14 @@ use agora_api_base::{
     state::ApiState,
 };
 use agora_domain::{
+    AUDIT_LEVEL,
     people::Permission,
     shop::{CertificateAction, PublicCertificate},
 };
 use http::Method;
 use serde_json::{Value, json};
 
-use super::stored::{command, content};
+use super::stored::{StoredCertificate, command, content};
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -34,9 +38,11 @@ pub fn endpoints() -> Vec<Endpoint> {
             .gives("PublicCertificate"),
         Endpoint::act(Method::POST, "/api/v2/cluster/certificate/renew", "renewPublicCertificate", renew)
             .needs(Permission::ClusterWrite)
-            .about("Orders a certificate with a new key now, also during the pause after a failure.")
+            .about(
+                "Orders a certificate with a new key now, unless an order is open. Before `renewable_at`, it gets 429.",
+            )
             .may_take("Nothing")
-            .may_fail_with(&[Code::InvalidTransition])
+            .may_fail_with(&[Code::InvalidTransition, Code::RateLimited])
             .accepts("PublicCertificate"),
     ]
 }
@@ -47,6 +53,7 @@ pub fn schemas() -> Value {
         ("status", one_of(&["OFF", "ORDERING", "VALID", "FAILING"])),
         ("issued", or_null(object([("terms", terms), ("valid_from", time()), ("expires_at", time())]))),
         ("next_attempt_at", or_null(time())),
+        ("renewable_at", or_null(time())),
         ("attempts", count()),
         ("last_error", or_null(string())),
         ("renewal_requested", boolean()),
@@ -75,16 +82,35 @@ async fn read(call: Call) -> ApiResult<Reply> {
 
 async fn renew(mut call: Call) -> ApiResult<Reply> {
     parse_or_empty::<Nothing>(&call.body().await?)?;
-    if call.api.config.acme.is_none() {
+    let Some(config) = &call.api.config.acme else {
         let detail = "this node orders no certificate: set acme.domains on all nodes, and restart them";
         return Err(Problem::new(Code::InvalidTransition, detail));
+    };
+    call.require_level(AUDIT_LEVEL)?;
+    call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
+    let (stored, now_ms) = (StoredCertificate::read(&call.api)?, call.api.shop.wall_ms());
+    if stored.content.next_attempt_ms(&config.terms) <= now_ms {
+        return Ok(Reply::json(Success::Accepted, &shown(&call.api, stored.content)));
     }
-    let written = call.write_once(command(&CertificateAction::RenewNow, None)).await?;
+    let wait_ms = stored.content.renewable_ms() - now_ms;
+    if wait_ms > 0 {
+        return Err(too_early(wait_ms));
+    }
+    let written = call.write_once(command(&CertificateAction::RenewNow, stored.version)).await;
+    let written =
+        written.map_err(|problem| if problem.code == Code::VersionMismatch { too_early(1) } else { problem })?;
     Ok(Reply::json(Success::Accepted, &shown(&call.api, written_document(&written)?.read()?)))
+}
+
+fn too_early(wait_ms: i64) -> Box<Problem> {
+    let wait = Duration::from_millis(wait_ms.unsigned_abs());
+    let detail = format!("authorities limit orders: request the next one in {} min", wait.as_secs() / 60 + 1);
+    Problem::new(Code::RateLimited, detail).after(wait)
 }
 
 fn shown(api: &ApiState, mut stored: PublicCertificate) -> Value {
     let (wanted, now_ms) = (api.config.acme.as_ref().map(|config| &config.terms), api.shop.wall_ms());
+    let renewable_ms = stored.renewable_ms();
     if wanted != Some(&stored.attempted) {
         (stored.attempts, stored.last_error) = (0, None);
     }
@@ -99,6 +125,7 @@ fn shown(api: &ApiState, mut stored: PublicCertificate) -> Value {
         "status": status,
         "issued": stored.issued,
         "next_attempt_at": next_ms.map(Time),
+        "renewable_at": (renewable_ms > now_ms).then_some(Time(renewable_ms)),
         "attempts": stored.attempts,
         "last_error": stored.last_error,
         "renewal_requested": stored.renewal_requested,

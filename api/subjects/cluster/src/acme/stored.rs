@@ -32,7 +32,7 @@ pub struct StoredCertificate {
     pub content: PublicCertificate,
     /// Empty if another secret has encrypted them.
     pub keys: ProviderKeys,
-    version: u64,
+    pub version: u64,
 }
 
 impl StoredCertificate {
@@ -48,7 +48,7 @@ impl StoredCertificate {
     /// Fails if the document has changed since it was read, so a former leader overwrites nothing.
     pub async fn write(&mut self, api: &ApiState) -> ApiResult<()> {
         self.content.encrypted_keys = vault(api).encrypt(&self.keys);
-        let command = command(&CertificateAction::Record(Box::new(self.content.clone())), Some(self.version));
+        let command = command(&CertificateAction::Record(Box::new(self.content.clone())), self.version);
         let written = accepted(api.shop.submit(write_once(api, command), Instant::now() + WRITE_TIMEOUT).await?)?;
         self.version = written_document(&written)?.version;
         Ok(())
@@ -59,9 +59,14 @@ pub fn content(view: &ReadView) -> ApiResult<PublicCertificate> {
     Ok(view.content(PublicCertificate::KIND.only_id())?.unwrap_or_default())
 }
 
-pub fn command(action: &CertificateAction, if_version: Option<u64>) -> Command {
+pub fn command(action: &CertificateAction, version: u64) -> Command {
     let (kind, operation) = (PublicCertificate::KIND, DocumentOperation::Perform(json_text(action)));
-    Command::Document(DocumentRequest { kind: kind.number, id: Some(kind.only_id()), if_version, operation })
+    Command::Document(DocumentRequest {
+        kind: kind.number,
+        id: Some(kind.only_id()),
+        if_version: Some(version),
+        operation,
+    })
 }
 
 fn vault(api: &ApiState) -> KeyVault {
