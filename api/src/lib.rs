@@ -28,8 +28,8 @@ pub use agora_api_base::{
         tokens::readable_password,
     },
     config::{
-        AcmeConfig, ApiConfig, BackupConfig, BackupPlace, ConfiguredKeys, FirstOwner, MediaConfig, NotificationsConfig,
-        ReadKeys, ServiceUrls,
+        AccountBinding, AcmeConfig, ApiConfig, BackupConfig, BackupPlace, ConfiguredKeys, FirstOwner, MediaConfig,
+        NotificationsConfig, ReadKeys, ServiceUrls,
     },
     cors::{is_origin, is_secure_origin},
     https::{Expiry, HANDSHAKE, Https, PublicPort},

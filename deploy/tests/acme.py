@@ -10,6 +10,7 @@ import http.client
 import json
 import os
 import re
+import secrets
 import shutil
 import socket
 import ssl
@@ -36,6 +37,8 @@ NAMES = ["shop.test", "www.shop.test"]
 NODES = [1, 2, 3]
 CERTIFICATE = "/cluster/certificate"
 SHORT_LIFETIME_S = 36
+# djc/instant-acme#72, acmephp/acmephp#212: the key was used without being decoded.
+BINDING = {"eab_key_id": "customer-7", "eab_hmac_key": secrets.token_urlsafe(32)}
 running: dict[str, subprocess.Popen[bytes]] = {}
 
 
@@ -123,6 +126,8 @@ def start_authority(challenge_port: int, lifetime_s: int) -> None:
         "privateKey": "n1.key",
         "httpPort": challenge_port,
         "certificateValidityPeriod": lifetime_s,
+        "externalAccountBindingRequired": True,
+        "externalAccountMACKeys": {BINDING["eab_key_id"]: BINDING["eab_hmac_key"]},
     }
     Path("pebble.json").write_text(json.dumps({"pebble": settings}))
     steady = {"PEBBLE_VA_NOSLEEP": "1", "PEBBLE_WFE_NONCEREJECT": "0", "PEBBLE_VA_ALWAYS_VALID": "0"}
@@ -138,14 +143,21 @@ def start_node(node: int) -> None:
     start(f"n{node}", AGORA, "start", "--config", f"n{node}.toml")
 
 
-def start_cluster() -> None:
-    settings = {"domains": ", ".join(NAMES), "directory": f"https://{HOST}:{DIRECTORY}/dir", "ca_file": "ca.crt"}
+def configure(section: str, settings: dict[str, str]) -> None:
     for node in NODES:
         file = Path(f"n{node}.toml")
+        before, title, rest = file.read_text().partition(f"\n[{section}]\n")
         for key, value in settings.items():
-            file.write_text(re.sub(f"(?m)^{key} = .*", f'{key} = "{value}"', file.read_text()))
-        # The default is a real authority.
-        assert tomllib.loads(file.read_text())["acme"]["directory"] == settings["directory"]
+            rest = re.sub(f"(?m)^{key} = .*", f'{key} = "{value}"', rest, count=1)
+        file.write_text(before + title + rest)
+        # The default of acme.directory is a real authority.
+        assert settings.items() <= tomllib.loads(file.read_text())[section].items()
+
+
+def start_cluster() -> None:
+    configure("acme", {"domains": ", ".join(NAMES), "directory": f"https://{HOST}:{DIRECTORY}/dir"} | BINDING)
+    configure("outbound", {"ca_file": "ca.crt"})
+    for node in NODES:
         start_node(node)
     until("the nodes", lambda: all(get(connect(FIRST + node - 1), "/readyz")[0] == 200 for node in NODES))
 
@@ -212,8 +224,25 @@ def the_next_leader_completes_the_order_of_a_closed_shop() -> str:
     start_node(leader)
     assert next_serial("") == first and orders_at_authority() == 2
     assert api(leader, CERTIFICATE)["status"] == "VALID" and 'certificate="acme"' in api(leader, "/metrics")
-    subprocess.run([AGORA, "audit", "verify", "--config", "n1.toml"], check=True)
     return first
+
+
+def the_certificate_outlives_a_key(first: str) -> None:
+    key = secrets.token_hex(32)
+    configure("keys", {"next_peer": key})
+    old, new = ({"key_id": one["key_id"]} for one in api(1, "/cluster/keys/install", {})["keys"])
+    api(1, "/cluster/keys/use", new)
+    configure("keys", {"peer": key, "next_peer": ""})
+    done = {"stored": 1, "pending": 0, "unreadable": 0, "unreadable_in": []}
+    until("the secrets", lambda: api(1, "/cluster/keys")["secrets"] == done)
+    api(1, "/cluster/keys/retire", old)
+    until("the history", lambda: not api(1, "/cluster/keys")["history_pending"])
+    _, follower = roles()
+    kill(f"n{follower}")
+    start_node(follower)
+    assert next_serial("") == first and orders_at_authority() == 2
+    assert api(follower, CERTIFICATE)["status"] == "VALID"
+    subprocess.run([AGORA, "audit", "verify", "--config", "n1.toml"], check=True)
 
 
 def renewals_fail_no_request(first: str, challenge_port: int) -> None:
@@ -261,7 +290,9 @@ def main() -> None:
     start_cluster()
     Balancer.may_respond.set()
     a_pause_outlives_its_leader()
-    renewals_fail_no_request(the_next_leader_completes_the_order_of_a_closed_shop(), balancer.server_port)
+    first = the_next_leader_completes_the_order_of_a_closed_shop()
+    the_certificate_outlives_a_key(first)
+    renewals_fail_no_request(first, balancer.server_port)
     a_node_restarts_alone_with_the_certificate()
     print("ACME works with pebble")
 

@@ -1,6 +1,6 @@
 //! Settings of the API.
 
-use std::{path::PathBuf, sync::Arc};
+use std::{fmt, path::PathBuf, sync::Arc};
 
 use agora_connectors::OutboundClient;
 use agora_domain::shop::CertificateTerms;
@@ -11,6 +11,7 @@ use agora_media::{
     worker::PictureProgram,
 };
 use agora_raft::{Net, TcpNet};
+use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 
 use crate::{
     access::limits::LimitsConfig,
@@ -160,7 +161,30 @@ pub struct ServiceUrls {
 pub struct AcmeConfig {
     pub terms: CertificateTerms,
     pub email: Option<String>,
+    pub binding: Option<AccountBinding>,
     pub port: Arc<dyn PublicPort>,
+}
+
+/// The key that ties a new ACME account to a customer of the authority (RFC 8555, 7.3.4).
+#[derive(Clone, PartialEq, Eq)]
+pub struct AccountBinding {
+    pub key_id: String,
+    pub hmac_key: Vec<u8>,
+}
+
+impl AccountBinding {
+    /// Accepts both alphabets of base64, with or without padding and line breaks.
+    pub fn read(key_id: &str, hmac_key: &str) -> Option<Self> {
+        let text = hmac_key.split_whitespace().collect::<String>().replace('+', "-").replace('/', "_");
+        let hmac_key = URL_SAFE_NO_PAD.decode(text.trim_end_matches('=')).ok().filter(|key| !key.is_empty())?;
+        Some(Self { key_id: key_id.trim().to_owned(), hmac_key })
+    }
+}
+
+impl fmt::Debug for AccountBinding {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("AccountBinding").field("key_id", &self.key_id).finish_non_exhaustive()
+    }
 }
 
 /// The channels that a node allows.

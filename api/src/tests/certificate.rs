@@ -43,7 +43,7 @@ async fn with_busy_authority(pause: &'static str) -> Bench {
         .fallback(move || async move { (StatusCode::TOO_MANY_REQUESTS, [("retry-after", pause)], "slow down") });
     tokio::spawn(axum::serve(listener, busy).into_future());
     let terms = CertificateTerms { directory, domains: vec!["shop.test".to_owned()] };
-    let acme = Some(AcmeConfig { terms, email: None, port: Arc::new(UnusedPort) });
+    let acme = Some(AcmeConfig { terms, email: None, binding: None, port: Arc::new(UnusedPort) });
     Bench::with(ApiConfig { acme, ..ApiConfig::default() }).await
 }
 

@@ -1,5 +1,6 @@
 //! Section `[acme]`: the names for which the cluster orders a public certificate.
 
+use agora_api::AccountBinding;
 use agora_domain::shop::CertificateTerms;
 use rustls::pki_types::DnsName;
 
@@ -13,10 +14,12 @@ const DOMAINS_MAX: usize = 25;
 pub struct AcmeSettings {
     pub terms: CertificateTerms,
     pub email: Option<String>,
+    pub binding: Option<AccountBinding>,
 }
 
 pub fn acme(reader: &mut ConfigReader<'_>, tls: Option<&TlsSettings>) -> Option<AcmeSettings> {
     let before = reader.problem_count();
+    let binding = binding(reader);
     let [domains, email, directory] = ["domains", "email", "directory"].map(|name| reader.text("acme", name));
     let (domains, email, directory) = (domains?, email?.trim().to_owned(), directory?.trim().to_owned());
     let names = domains.split(|one: char| one == ',' || one.is_whitespace()).filter(|name| !name.is_empty());
@@ -55,5 +58,21 @@ pub fn acme(reader: &mut ConfigReader<'_>, tls: Option<&TlsSettings>) -> Option<
         ));
     }
     let email = Some(email).filter(|email| !email.is_empty());
-    (reader.problem_count() == before).then_some(AcmeSettings { terms: CertificateTerms { directory, domains }, email })
+    (reader.problem_count() == before).then_some(AcmeSettings {
+        terms: CertificateTerms { directory, domains },
+        email,
+        binding,
+    })
+}
+
+fn binding(reader: &mut ConfigReader<'_>) -> Option<AccountBinding> {
+    let [key_id, hmac_key] = ["eab_key_id", "eab_hmac_key"].map(|name| reader.text("acme", name));
+    let (key_id, hmac_key) = (key_id?, hmac_key?);
+    let (binding, has_key) = (AccountBinding::read(&key_id, &hmac_key), !hmac_key.trim().is_empty());
+    if has_key == key_id.trim().is_empty() {
+        reader.problem("only one of acme.eab_key_id and acme.eab_hmac_key is set: give both, or none");
+    } else if has_key && binding.is_none() {
+        reader.problem("acme.eab_hmac_key is not base64: copy the whole key as the authority shows it");
+    }
+    binding
 }

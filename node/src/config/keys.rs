@@ -258,6 +258,13 @@ pub const KEYS: &[Key] = &[
         "ACME directory of the authority, which is called as [outbound] says.",
     ),
     key(
+        "acme",
+        "eab_key_id",
+        Rule::Text { default: "" },
+        "Key id for external account binding, if the authority requires it.",
+    ),
+    key("acme", "eab_hmac_key", Rule::OptionalSecret, "The HMAC key with that id, in base64."),
+    key(
         "keys",
         "shop",
         Rule::Secret,

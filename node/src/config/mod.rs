@@ -371,6 +371,7 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
     let log_level = log_level(reader);
     let has_secrets = keys::names("keys").any(|name| reader.holds_secret("keys", name))
         || ["key", "old_keys", "secret"].iter().any(|name| reader.holds_secret("backup", name))
+        || reader.holds_secret("acme", "eab_hmac_key")
         || reader.holds_secret("media", "secret");
     let data_dir = folder.join(data_dir?);
     Some(Config {

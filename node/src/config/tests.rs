@@ -244,11 +244,24 @@ fn names_for_acme_are_normalised_or_refused_with_advice() {
         ("domains = 'https://shop.test'", "without https://"),
         ("domains = '127.0.0.1'", "give a public host name"),
         ("domains = '茶.test'", "xn--"),
+        ("eab_key_id = 'kid'", "give both, or none"),
+        ("eab_hmac_key = 'AAAA'", "give both, or none"),
+        ("eab_key_id = 'kid'\neab_hmac_key = 'AAAA…'", "copy the whole key"),
         ("email = 'nobody'", "give one e-mail address"),
         ("directory = 'http://127.0.0.1/dir'", "give the https:// address"),
     ] {
         let refusal = format!("{:?}", parse(&format!("{}[acme]\n{keys}\n", good())).unwrap_err());
         assert!(refusal.contains(advice), "{refusal}");
+    }
+}
+
+/// cert-manager/cert-manager#2897, acmesh-official/acme.sh#4082: a valid key could not be decoded.
+#[test]
+fn the_key_of_an_external_account_is_read_in_every_form_of_base64() {
+    for key in ["-_8", "-_8=", "+/8=", " -_\\r\\n8 "] {
+        let text = format!("{}[acme]\neab_key_id = 'kid '\neab_hmac_key = \"{key}\"\n", good());
+        let binding = parse(&text).unwrap().acme.binding.unwrap();
+        assert_eq!((binding.key_id.as_str(), binding.hmac_key), ("kid", vec![0xfb, 0xff]), "{key}");
     }
 }
 

@@ -47,7 +47,12 @@ impl NodeTls {
     /// Returns `None` if the node orders no public certificate.
     pub fn acme(&self, settings: &AcmeSettings) -> Option<AcmeConfig> {
         let port = self.https.as_ref().filter(|_| !settings.terms.domains.is_empty())?.public.clone();
-        Some(AcmeConfig { terms: settings.terms.clone(), email: settings.email.clone(), port })
+        Some(AcmeConfig {
+            terms: settings.terms.clone(),
+            email: settings.email.clone(),
+            binding: settings.binding.clone(),
+            port,
+        })
     }
 
     /// Keeps reading files that change. Must be called within a runtime.

@@ -13,15 +13,15 @@ use agora_domain::{
     time::{MINUTE_MS, Timestamp},
 };
 use instant_acme::{
-    Account, AuthorizationStatus, ChallengeStatus, ChallengeType, Error, Identifier, NewAccount, NewOrder, Order,
-    OrderStatus, RetryPolicy,
+    Account, AuthorizationStatus, ChallengeStatus, ChallengeType, Error, ExternalAccountKey, Identifier, NewAccount,
+    NewOrder, Order, OrderStatus, RetryPolicy,
 };
 use rcgen::{CertificateParams, DistinguishedName, KeyPair};
 use tokio::time::timeout;
 
 use super::{
     authority::AcmeClient,
-    stored::{ACCOUNT, CERTIFICATE_KEY, ORDER_KEY, StoredCertificate},
+    stored::{ACCOUNT, BINDING_ID, CERTIFICATE_KEY, ORDER_KEY, StoredCertificate},
 };
 
 /// Limits the wait for the validation, and that for the signature.
@@ -87,14 +87,26 @@ impl Renewal<'_> {
 
     async fn account(&mut self) -> Result<Account, Error> {
         let builder = Account::builder_with_http(Box::new(self.client.clone()));
-        if let Some(credentials) = self.stored.keys.0.get(ACCOUNT) {
+        let binding = self.config.binding.as_ref();
+        // A binding may work only once, so its account stays when it leaves the configuration.
+        if binding.is_none_or(|binding| self.stored.keys.0.get(BINDING_ID) == Some(&binding.key_id))
+            && let Some(credentials) = self.stored.keys.0.get(ACCOUNT)
+        {
             return builder.from_credentials(serde_json::from_str(credentials)?).await;
         }
         let mailto = self.config.email.as_ref().map(|email| format!("mailto:{email}"));
         let contact = mailto.as_deref();
         let new =
             NewAccount { contact: contact.as_slice(), terms_of_service_agreed: true, only_return_existing: false };
-        let (account, credentials) = builder.create(&new, self.config.terms.directory.clone(), None).await?;
+        let key = binding.map(|binding| ExternalAccountKey::new(binding.key_id.clone(), &binding.hmac_key));
+        let created = builder.create(&new, self.config.terms.directory.clone(), key.as_ref()).await;
+        if key.is_none() && problem_name(&created) == Some("externalAccountRequired") {
+            return Err(Error::Other(
+                "the authority serves only its customers: set acme.eab_key_id and acme.eab_hmac_key".into(),
+            ));
+        }
+        let (account, credentials) = created?;
+        self.stored.keys.0.insert(BINDING_ID.to_owned(), binding.map(|one| one.key_id.clone()).unwrap_or_default());
         self.stored.keys.0.insert(ACCOUNT.to_owned(), serde_json::to_string(&credentials)?);
         self.stored.content.forget_order();
         Ok(account)
@@ -128,10 +140,7 @@ impl Renewal<'_> {
         let names: Vec<_> = self.config.terms.domains.iter().cloned().map(Identifier::Dns).collect();
         let order = account.new_order(&NewOrder::new(&names)).await;
         // The authority has lost or deactivated the account, so the next attempt registers again.
-        if let Err(Error::Api(problem)) = &order
-            && let Some((_, "accountDoesNotExist" | "unauthorized")) =
-                problem.r#type.as_deref().and_then(|urn| urn.rsplit_once(':'))
-        {
+        if matches!(problem_name(&order), Some("accountDoesNotExist" | "unauthorized")) {
             self.stored.keys.0.remove(ACCOUNT);
         }
         order
@@ -154,6 +163,11 @@ impl Renewal<'_> {
         self.stored.keys.0.insert(CERTIFICATE_KEY.to_owned(), key);
         Ok(())
     }
+}
+
+fn problem_name<T>(result: &Result<T, Error>) -> Option<&str> {
+    let Err(Error::Api(problem)) = result else { return None };
+    problem.r#type.as_deref()?.rsplit(':').next()
 }
 
 /// Lets the authority fetch the responses that it has not fetched yet, and waits for its verdict.

@@ -23,6 +23,7 @@ use tokio::time::Instant;
 
 /// The names in [`StoredCertificate::keys`].
 pub const ACCOUNT: &str = "account";
+pub const BINDING_ID: &str = "binding";
 pub const CERTIFICATE_KEY: &str = "certificate";
 pub const ORDER_KEY: &str = "order";
 
