@@ -50,12 +50,14 @@ async fn with_busy_authority(pause: &'static str) -> Bench {
 /// `icing/mod_md#318`: the time that the authority had named was ignored.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_busy_authority_gets_the_pause_that_it_demands() {
-    let bench = with_busy_authority("7200").await;
-    let state = bench.until(CERTIFICATE, |state| state["status"] == "FAILING").await;
-    let next: Timestamp = serde_json::from_value(state["next_attempt_at"].clone()).unwrap();
-    assert!(next.ms() > bench.state.shop.wall_ms() + HOUR_MS, "{state}");
-    assert_eq!(state["renewable_at"], state["next_attempt_at"]);
-    bench.send(renew()).await.problem(429, "RATE_LIMITED");
+    for pause in ["7200", "Fri, 01 Jan 2100 00:00:00 GMT"] {
+        let bench = with_busy_authority(pause).await;
+        let state = bench.until(CERTIFICATE, |state| state["status"] == "FAILING").await;
+        let next: Timestamp = serde_json::from_value(state["next_attempt_at"].clone()).unwrap();
+        assert!(next.ms() > bench.state.shop.wall_ms() + HOUR_MS, "{state}");
+        assert_eq!(state["renewable_at"], state["next_attempt_at"]);
+        bench.send(renew()).await.problem(429, "RATE_LIMITED");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -4,6 +4,7 @@ use agora_domain::time::{TimeSpan, Timestamp};
 use jiff::{
     SignedDuration,
     civil::Date,
+    fmt::rfc2822::DateTimeParser,
     tz::{TimeZone, TimeZoneDatabase},
 };
 use serde::{Serialize, Serializer};
@@ -17,6 +18,12 @@ impl Serialize for Time {
         let time = jiff::Timestamp::from_millisecond(self.0).unwrap_or(jiff::Timestamp::MAX);
         serializer.collect_str(&format_args!("{time:.3}"))
     }
+}
+
+/// Parses `Retry-After`: a number of seconds, or a date.
+pub fn pause_ms(retry_after: &str, now_ms: i64) -> Option<i64> {
+    let seconds = retry_after.parse::<i64>().ok().map(|seconds| seconds.saturating_mul(1_000));
+    seconds.or_else(|| Some(DateTimeParser::new().parse_timestamp(retry_after).ok()?.as_millisecond() - now_ms))
 }
 
 /// Parses a time in RFC 3339, with any offset.
@@ -134,6 +141,13 @@ impl ShopZone {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn retry_after_is_a_number_of_seconds_or_a_date() {
+        assert_eq!(pause_ms("120", 0), Some(120_000));
+        assert_eq!(pause_ms("Thu, 01 Jan 1970 00:01:00 GMT", 10_000), Some(50_000));
+        assert_eq!(pause_ms("soon", 0), None);
+    }
 
     #[test]
     fn times_have_milliseconds_and_end_in_z() {

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, time::Duration};
 use agora_actors::ReadView;
 use agora_api_base::{
     access::managers::has_manager,
-    response::{problem::ApiResult, text::Trace},
+    response::{problem::ApiResult, text::Trace, time::pause_ms},
     state::ApiState,
 };
 use agora_connectors::{TargetClient, WebhookSecret};
@@ -13,7 +13,6 @@ use agora_domain::{
     time::Timestamp,
     webhooks::{Webhook, WebhookFault},
 };
-use jiff::fmt::rfc2822::DateTimeParser;
 use serde_json::Value;
 use tokio::time::{Instant, timeout, timeout_at};
 
@@ -150,23 +149,5 @@ fn result_of(error: Option<String>, response: Option<&WebhookResponse>, now_ms: 
         (Some(410), _) => SendResult::Gone,
         (Some(429), _) | (Some(503), Some(_)) => SendResult::Throttled(pause),
         _ => SendResult::Failed(error),
-    }
-}
-
-/// Parses `Retry-After`: a number of seconds, or a date.
-fn pause_ms(retry_after: &str, now_ms: i64) -> Option<i64> {
-    let seconds = retry_after.parse::<i64>().ok().map(|seconds| seconds.saturating_mul(1_000));
-    seconds.or_else(|| Some(DateTimeParser::new().parse_timestamp(retry_after).ok()?.as_millisecond() - now_ms))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn retry_after_is_a_number_of_seconds_or_a_date() {
-        assert_eq!(pause_ms("120", 0), Some(120_000));
-        assert_eq!(pause_ms("Thu, 01 Jan 1970 00:01:00 GMT", 10_000), Some(50_000));
-        assert_eq!(pause_ms("soon", 0), None);
     }
 }

@@ -1,20 +1,15 @@
 //! HTTP to the authority, through the proxy and with the CAs of `[outbound]`.
 
-use std::{
-    error::Error as _,
-    sync::{
-        Arc,
-        atomic::{AtomicU32, Ordering},
-    },
-    time::Duration,
-};
+use std::{error::Error as _, sync::Arc, time::Duration};
 
+use agora_api_base::response::time::pause_ms;
 use agora_connectors::OutboundClient;
 use agora_raft::BoxFuture;
 use bytes::Bytes;
 use http::{Request, Response, StatusCode, header::RETRY_AFTER};
 use http_body_util::{BodyExt, Limited};
 use instant_acme::{BodyWrapper, BytesResponse, Error, HttpClient};
+use parking_lot::Mutex;
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 /// Maximum size of a response, in bytes. A chain of this size still fits into its document.
@@ -23,17 +18,17 @@ const RESPONSE_BYTES_MAX: usize = 32 * 1024;
 #[derive(Clone)]
 pub struct AcmeClient {
     client: reqwest::Client,
-    demanded_pause_s: Arc<AtomicU32>,
+    retry_after: Arc<Mutex<String>>,
 }
 
 impl AcmeClient {
     pub fn new(outbound: &OutboundClient) -> Self {
-        Self { client: outbound.get(), demanded_pause_s: Arc::default() }
+        Self { client: outbound.get(), retry_after: Arc::default() }
     }
 
     /// Returns the `Retry-After` of a busy authority, or 0.
-    pub fn demanded_pause_ms(&self) -> i64 {
-        i64::from(self.demanded_pause_s.load(Ordering::Relaxed)) * 1_000
+    pub fn demanded_pause_ms(&self, now_ms: i64) -> i64 {
+        pause_ms(&self.retry_after.lock(), now_ms).unwrap_or(0)
     }
 
     async fn send(self, request: Request<BodyWrapper<Bytes>>) -> Result<BytesResponse, Error> {
@@ -48,8 +43,8 @@ impl AcmeClient {
         let body = Limited::new(body, RESPONSE_BYTES_MAX).collect().await.map_err(Error::Other)?.to_bytes();
         // These say nothing about the order or the account, so they must not become an `Error::Api`.
         if parts.status == StatusCode::TOO_MANY_REQUESTS || parts.status.is_server_error() {
-            let seconds = parts.headers.get(RETRY_AFTER).and_then(|value| value.to_str().ok()?.parse().ok());
-            self.demanded_pause_s.store(seconds.unwrap_or(0), Ordering::Relaxed);
+            let demand = parts.headers.get(RETRY_AFTER).and_then(|value| value.to_str().ok());
+            demand.unwrap_or_default().clone_into(&mut *self.retry_after.lock());
             let text = String::from_utf8_lossy(&body);
             return Err(Error::Other(format!("{} responded {}: {text}", head.uri, parts.status).into()));
         }

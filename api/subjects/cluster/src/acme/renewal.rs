@@ -80,7 +80,8 @@ impl Renewal<'_> {
             if matches!(error, Error::Api(_) | Error::Str(_)) {
                 self.stored.content.forget_order();
             }
-            self.stored.content.fail(&error.to_string(), self.api.shop.wall_ms(), self.client.demanded_pause_ms());
+            let now_ms = self.api.shop.wall_ms();
+            self.stored.content.fail(&error.to_string(), now_ms, self.client.demanded_pause_ms(now_ms));
         }
         self.stored.write(self.api).await
     }
