@@ -63,7 +63,11 @@ export default function Keys() {
           ${[...keyring.keys].reverse().map(key => html`
             <${Key} key=${key.key_id} of=${key} />
           `)}
-          ${!may('cluster:write') && html`<p class="card-part small dim">${t('Only cluster administrators can change keys.')}</p>`}
+          ${!may('cluster:write') && html`
+            <p class="card-part small dim">
+              ${t('Only cluster administrators can change keys. An owner can add one under Staff, or run “agora keys” on a server.')}
+            </p>
+          `}
         <//>
         <${Secrets} of=${keyring} />
       </div>

@@ -362,7 +362,8 @@ async fn cursors_and_idempotency_keys_outlive_a_shop_key_and_its_sockets_do_not(
     let caller = identify(api, &headers).await.unwrap();
     for (keys, status) in [(vec![SHOP_KEY.into(), "next".into()], 200), (vec!["next".into()], 401)] {
         shop.file.lock().unwrap().shop = keys;
-        shop.step("reload", json!({})).await.expect(200);
+        let advice = shop.step("reload", json!({})).await.expect(200)["next_step"].to_string();
+        assert_eq!(advice.contains("empty keys.next_shop"), status == 200, "{advice}");
         bench.send(next.clone()).await.expect(status);
         bench.send(with(next.clone(), "next")).await.expect(200);
         assert_eq!(bench.send(with(create.clone(), "next")).await.expect(201), created);

@@ -10,7 +10,8 @@ export default {
   'These keys admit nodes, encrypt secrets, and sign sessions and guests’ links.':
     '这些密钥用于节点准入、加密机密数据，以及签署会话和访客链接。',
   'No key opens some secrets. Configure their key, or enter them again.': '部分机密数据无法解密。请配置对应的密钥，或重新录入。',
-  'Only cluster administrators can change keys.': '只有集群管理员可以更换密钥。',
+  'Only cluster administrators can change keys. An owner can add one under Staff, or run “agora keys” on a server.':
+    '只有集群管理员可以更换密钥。店主可在“员工”中添加，或在服务器上运行“agora keys”。',
   Installed: '已安装',
   'Use key': '启用密钥',
   'All secrets are encrypted again, and the previous key admits no more nodes. Sessions and links stay valid.':

@@ -55,7 +55,7 @@ export default {
   'All your other devices will be signed out.': '您的其他设备都将退出登录。',
   'Single sign-on': '单点登录',
   'Linked to an account at {name}': '已关联 {name} 的账号',
-  'You have no password. To get one, sign out and choose “Forgot your password?”.': '你还没有密码。如需设置，请退出登录后选择“忘记密码？”。',
+  'You have no password. To get one, sign out and choose “Forgot your password?”.': '您还没有密码。如需设置，请退出登录后选择“忘记密码？”。',
   'A new password unlinks your accounts.': '修改密码会解除所有关联。',
   'Link {name}': '关联 {name}',
   Unlink: '解除关联',

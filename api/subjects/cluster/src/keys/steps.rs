@@ -131,7 +131,14 @@ impl KeyChange {
         if let Some(id) = self.next.first_with(KeyStage::Replaced) {
             return Some(step(self.check_unneeded(id, true), format!("retire {id}")));
         }
-        self.new_key().map(|id| step(self.check_everywhere(id), "install".to_owned()))
+        if let Some(id) = self.new_key() {
+            return Some(step(self.check_everywhere(id), "install".to_owned()));
+        }
+        let mut bearers =
+            self.members.nodes.iter().flat_map(|node| [("shop", &node.shop_keys), ("admin", &node.admin_keys)]);
+        let (name, _) = bearers.find(|(_, ids)| ids.len() > 1)?;
+        let advice = format!("give all clients the new {name} key, make it keys.{name}, and empty keys.next_{name}");
+        Some(step(blocked(advice), "reload".to_owned()))
     }
 
     fn new_key(&self) -> Option<&str> {
