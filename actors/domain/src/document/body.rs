@@ -59,6 +59,28 @@ pub struct DocumentKind {
 }
 
 impl DocumentKind {
+    /// Returns the kind of a shop's only document with some settings, which is never created or removed.
+    pub const fn settings(
+        number: u16,
+        name: &'static str,
+        id_prefix: &'static str,
+        event_prefix: &'static str,
+        level: u32,
+    ) -> Self {
+        let (read_permission, audit_topic) = (Permission::SettingsRead, AuditTopic::Settings);
+        Self {
+            number,
+            name,
+            id_prefix,
+            event_prefix,
+            event_verbs: &["changed"],
+            read_permission,
+            audit_topic,
+            level,
+            additions: &[],
+        }
+    }
+
     /// Returns the type of an event, such as `catalog.category.created`.
     pub fn event_type(&self, verb: &str) -> String {
         if verb.contains('.') { verb.to_owned() } else { format!("{}.{verb}", self.event_prefix) }

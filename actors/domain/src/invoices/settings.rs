@@ -6,7 +6,6 @@ use super::tax_ids::vat_id;
 use crate::{
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction},
     lengths::NAME_CHARS_MAX,
-    people::{AuditTopic, Permission},
     pricing::{CheckedRule, RuleCheck, RuleFault},
 };
 
@@ -119,17 +118,7 @@ impl CheckedRule for InvoiceSettings {
 }
 
 impl DocumentBody for InvoiceSettings {
-    const KIND: DocumentKind = DocumentKind {
-        number: 84,
-        name: "invoice_settings",
-        id_prefix: "ivs_",
-        event_prefix: "billing.settings",
-        event_verbs: &["changed"],
-        read_permission: Permission::SettingsRead,
-        audit_topic: AuditTopic::Settings,
-        level: AUDIT_LEVEL,
-        additions: &[],
-    };
+    const KIND: DocumentKind = DocumentKind::settings(84, "invoice_settings", "ivs_", "billing.settings", AUDIT_LEVEL);
     type Action = NoAction;
 
     fn initial() -> Option<Self> {

@@ -2,10 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{
-    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction},
-    people::{AuditTopic, Permission},
-};
+use crate::document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction};
 
 /// There is always exactly one such document.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -34,17 +31,8 @@ impl PrivacySettings {
 }
 
 impl DocumentBody for PrivacySettings {
-    const KIND: DocumentKind = DocumentKind {
-        number: 111,
-        name: "privacy_settings",
-        id_prefix: "pvs_",
-        event_prefix: "shop.privacy_settings",
-        event_verbs: &["changed"],
-        read_permission: Permission::SettingsRead,
-        audit_topic: AuditTopic::Settings,
-        level: AUDIT_LEVEL,
-        additions: &[],
-    };
+    const KIND: DocumentKind =
+        DocumentKind::settings(111, "privacy_settings", "pvs_", "shop.privacy_settings", AUDIT_LEVEL);
     type Action = NoAction;
 
     fn initial() -> Option<Self> {

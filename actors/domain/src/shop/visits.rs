@@ -60,17 +60,7 @@ impl Default for VisitSettings {
 }
 
 impl DocumentBody for VisitSettings {
-    const KIND: DocumentKind = DocumentKind {
-        number: 91,
-        name: "visit_settings",
-        id_prefix: "vss_",
-        event_prefix: "shop.visit_settings",
-        event_verbs: &["changed"],
-        read_permission: Permission::SettingsRead,
-        audit_topic: AuditTopic::Settings,
-        level: AUDIT_LEVEL,
-        additions: &[],
-    };
+    const KIND: DocumentKind = DocumentKind::settings(91, "visit_settings", "vss_", "shop.visit_settings", AUDIT_LEVEL);
     type Action = NoAction;
 
     fn initial() -> Option<Self> {
