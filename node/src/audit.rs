@@ -91,13 +91,16 @@ fn show_chain(found: &Value, access: &ClusterAccess) -> anyhow::Result<()> {
     if access.json {
         print(&format!("{found}\n"))?;
     } else if found["ok"] == true {
-        print(&format!("the audit chain is unchanged: {entries} entries up to index {index}, head {head}\n"))?;
+        print(&format!("the audit chain is valid: {entries} entries up to index {index}, head {head}\n"))?;
+        if let Some(last) = found["last_rewrite_index"].as_u64() {
+            print(&format!("rewritten entries: {}, last attested at index {last}\n", found["rewritten"]))?;
+        }
     }
     let (changed, time) = (&found["first_changed"]["index"], text(&found["first_changed"], "time"));
     ensure!(
         found["ok"] == true,
         "entry {changed} ({time}) was changed, or entries next to it are missing; the {entries} before it are \
-         unchanged: keep these files, and verify the other nodes and a backup"
+         valid: keep these files, and verify the other nodes and a backup"
     );
     Ok(())
 }

@@ -20,6 +20,10 @@ pub struct ChainReport {
     pub entries: u64,
     /// Head of the chain after these entries.
     pub head: [u8; 32],
+    /// Number of these entries that are valid only through a [`Redaction`].
+    pub rewritten: u64,
+    /// Log index of the latest such record. It also reveals a second rewrite of the same entry.
+    pub last_rewrite_index: Option<u64>,
     pub first_changed: Option<ChangedEntry>,
 }
 
@@ -56,6 +60,8 @@ pub struct ChainCheck {
     confirmed: ChainReport,
     /// The entry that was read last. Only its successor can confirm it.
     last: Option<ChangedEntry>,
+    /// Index of the entry that attests `last`, if that was rewritten.
+    last_attested_at: Option<u64>,
 }
 
 impl ChainCheck {
@@ -81,7 +87,7 @@ impl ChainCheck {
             };
             let linked = EntryFact { prev_head: self.head, ..fact.clone() };
             let hash = feed::chain(&linked, entry.index, entry.rows.iter().map(Vec::as_slice));
-            let head = original_head(view, entry.index, hash)?;
+            let (head, attested_at) = original_head(view, entry.index, hash)?;
             if fact.prev_head != self.head {
                 // If the chain continues from the calculated head, only this entry's copy of it
                 // was changed.
@@ -91,7 +97,7 @@ impl ChainCheck {
                 return Ok(Some(self.broken_at(self.last.unwrap_or(this))));
             }
             self.confirm_last();
-            (self.head, self.last) = (head, Some(this));
+            (self.head, self.last, self.last_attested_at) = (head, Some(this), attested_at);
         }
         Ok(None)
     }
@@ -99,6 +105,8 @@ impl ChainCheck {
     fn confirm_last(&mut self) {
         self.confirmed.entries += u64::from(self.last.take().is_some());
         self.confirmed.head = self.head;
+        self.confirmed.rewritten += u64::from(self.last_attested_at.is_some());
+        self.confirmed.last_rewrite_index = self.confirmed.last_rewrite_index.max(self.last_attested_at.take());
     }
 
     fn broken_at(&self, entry: ChangedEntry) -> ChainReport {
@@ -106,12 +114,13 @@ impl ChainCheck {
     }
 }
 
-/// Returns the head that is attested for the entry `index` with the calculated `hash`, or else `hash`.
-pub(crate) fn original_head(view: &dyn RowView, index: u64, hash: [u8; 32]) -> Result<[u8; 32]> {
+/// Returns the head that is attested for the entry `index` with the calculated `hash`, and the index
+/// of the entry that attests it. Without one, the head is `hash`.
+pub(crate) fn original_head(view: &dyn RowView, index: u64, hash: [u8; 32]) -> Result<([u8; 32], Option<u64>)> {
     let attested_at =
         view.get(Keyspace::Index, &schema::redacted(index))?.and_then(|row| schema::decode::<u64>(&row).ok());
     // No entry may vouch for itself or for one that vouches for it.
-    let Some(attested_at) = attested_at.filter(|later| *later > index) else { return Ok(hash) };
+    let Some(attested_at) = attested_at.filter(|later| *later > index) else { return Ok((hash, None)) };
     let rows = read_entries(view, attested_at, 1)?.into_iter().flat_map(|entry| entry.rows);
     let hash_text = blake3::Hash::from(hash).to_string();
     for (_, fact) in rows.flat_map(|row| schema::decode_facts(&row, 1).unwrap_or_default()) {
@@ -122,10 +131,10 @@ pub(crate) fn original_head(view: &dyn RowView, index: u64, hash: [u8; 32]) -> R
             && let Some(entry) = record.entries.iter().find(|entry| entry.index == index && entry.hash == hash_text)
             && let Ok(head) = blake3::Hash::from_hex(&entry.head)
         {
-            return Ok(head.into());
+            return Ok((head.into(), Some(attested_at)));
         }
     }
-    Ok(hash)
+    Ok((hash, None))
 }
 
 struct FeedEntry {

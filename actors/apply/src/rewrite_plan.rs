@@ -66,7 +66,7 @@ impl<'a> RewritePlan<'a> {
         let hash = |rows: &[Vec<u8>]| feed::chain(&entry, index, rows.iter().map(Vec::as_slice));
         // Calculated, and not taken from the next entry: an entry that was tampered with must not
         // become valid by being rewritten.
-        let head = original_head(self.view, index, hash(&rows))?;
+        let (head, _) = original_head(self.view, index, hash(&rows))?;
         let (redacted, rows_before, mut is_whole) = (redacted_rows(&rows, redact)?, self.rewrite.feed.len(), true);
         for ((row_key, row), new) in keys.iter().zip(&mut rows).zip(redacted).filter(|((_, row), new)| **row != *new) {
             if self.is_full() {

@@ -108,6 +108,7 @@ impl BooksScan {
     fn verify_chain(&mut self, view: &ReadView) -> Result<()> {
         let Some(report) = view.chain_step(&mut self.chain)? else { return Ok(()) };
         self.tally.result.checked.audit_entries = report.entries;
+        self.tally.result.checked.rewritten_entries = report.rewritten;
         self.pass = Some(0);
         if let Some(entry) = report.first_changed {
             self.tally.result.add(BooksDifference::new(BooksRule::AuditChain, Some(entry.index.to_string()), None));

@@ -124,6 +124,20 @@ fn rows_of_every_release_are_rewritten_twice_and_keep_digest_and_chain() {
 }
 
 #[test]
+fn the_report_reveals_every_rewrite() {
+    let mut shop = shops().next().unwrap();
+    let rewrites = |shop: &Recorder| {
+        let report = verify_chain(shop.rows.view().unwrap().as_ref()).unwrap();
+        (report.rewritten, report.last_rewrite_index)
+    };
+    assert_eq!(rewrites(&shop), (0, None));
+    for name in ["nobody", "Eve"] {
+        rename(&mut shop, name);
+        assert_eq!(rewrites(&shop), (1, Some(shop.index)));
+    }
+}
+
+#[test]
 fn tampering_with_a_redacted_entry_is_detected() {
     for (mut shop, mut forged) in shops().zip(shops()) {
         rename(&mut shop, "nobody");

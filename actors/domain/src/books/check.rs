@@ -33,6 +33,7 @@ pub struct BooksCounts {
     pub commissions: u64,
     pub ledger_accounts: u64,
     pub audit_entries: u64,
+    pub rewritten_entries: u64,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

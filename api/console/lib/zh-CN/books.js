@@ -37,6 +37,7 @@ export default {
     '自检没有改动任何数据。更正金额前，请先把本页交给运维人员。',
   'Ledger accounts': '总账科目',
   'Entries of the audit trail': '审计记录条数',
+  'Rewritten for privacy or new keys': '因隐私或更换密钥而改写',
   'The shop orders no certificate. To turn this on, set acme.domains in the configuration of every node.':
     '店铺未自动申请证书。如需开启，请在每个节点的配置中设置 acme.domains。',
   'A certificate is being ordered.': '正在申请证书。',

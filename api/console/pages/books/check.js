@@ -166,6 +166,7 @@ const Checked = ({ of }) => html`
         [t('Commissions'), number(of.commissions)],
         [t('Ledger accounts'), number(of.ledger_accounts)],
         [t('Entries of the audit trail'), number(of.audit_entries)],
+        [t('Rewritten for privacy or new keys'), number(of.rewritten_entries)],
       ]}
     />
   <//>

@@ -45,10 +45,12 @@ pub fn schemas() -> Value {
     let mut head = about(hex(64), "The hash of the chain after these entries.");
     head["examples"] = json!(["3cde88d31c019e6040e7916d37fe281139c9553cea6e3a02a451fb25c1acedb9"]);
     json!({"AuditChainCheck": object([
-        ("ok", about(boolean(), "Whether the whole chain is unchanged.")),
+        ("ok", about(boolean(), "Whether every entry is unchanged or attested.")),
         ("as_of_index", count()),
         ("entries", about(count(), "The number of entries before the first changed one, or of all.")),
         ("head", head),
+        ("rewritten", about(count(), "The number of these entries whose new content a later one attests.")),
+        ("last_rewrite_index", about(or_null(count()), "The log index of the latest such attestation.")),
         ("first_changed", about(or_null(entry), "The first entry that was changed, or next to which entries are missing.")),
     ])})
 }
@@ -57,7 +59,10 @@ pub fn schemas() -> Value {
 pub fn chain_view(report: &ChainReport, index: u64) -> Value {
     let head: String = report.head.iter().map(|byte| format!("{byte:02x}")).collect();
     let changed = report.first_changed.map(|entry| json!({"index": entry.index, "time": entry.time_ms.map(Time)}));
-    json!({"ok": changed.is_none(), "as_of_index": index, "entries": report.entries, "head": head, "first_changed": changed})
+    json!({
+        "ok": changed.is_none(), "as_of_index": index, "entries": report.entries, "head": head,
+        "rewritten": report.rewritten, "last_rewrite_index": report.last_rewrite_index, "first_changed": changed,
+    })
 }
 
 async fn verify(mut call: Call) -> ApiResult<Reply> {

@@ -45,8 +45,17 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 pub fn schemas() -> Value {
-    let counts =
-        ["orders", "skus", "payments", "refunds", "coupons", "commissions", "ledger_accounts", "audit_entries"];
+    let counts = [
+        "orders",
+        "skus",
+        "payments",
+        "refunds",
+        "coupons",
+        "commissions",
+        "ledger_accounts",
+        "audit_entries",
+        "rewritten_entries",
+    ];
     json!({
         "BooksCheck": documents::schema::<BooksCheck>(object([
             ("status", one_of(&["RUNNING", "MATCHED", "DIFFERENCES", "FAILED"])),
