@@ -1,8 +1,10 @@
 //! Checks the books on one state of the rows, in short steps. It needs no running shop.
 //!
 //! An order and its documents are compared by looking each up from the other. Only sums stay in
-//! memory: some for each SKU, agent and coupon batch, and for each wallet that holds money for an order.
+//! memory: some for each SKU, agent, promotion and coupon batch, and for each wallet that holds money
+//! for an order.
 
+mod budgets;
 mod commissions;
 mod coupons;
 mod ledger;
@@ -23,12 +25,12 @@ use agora_domain::{
     books::{BooksDifference, BooksResult, BooksRule},
     document::DocumentBody,
     payments::{Payment, Refund},
-    pricing::{Coupon, CouponBatch},
+    pricing::{Coupon, CouponBatch, Promotion},
     stock::{Reservation, StockBooks, StockFigure, Transfer},
 };
 use agora_storage::{Error, Keyspace, Result};
 
-use self::{coupons::BatchCounts, tally::BooksTally};
+use self::{budgets::BudgetSums, coupons::BatchCounts, tally::BooksTally};
 use super::{ReadView, place};
 
 /// Maximum number of rows that one step scans.
@@ -61,6 +63,7 @@ pub struct BooksScan {
     stock: StockBooks,
     agent_stock: AgentStockBooks,
     batches: BatchCounts,
+    budgets: BudgetSums,
 }
 
 impl ReadView {
@@ -131,6 +134,7 @@ impl BooksScan {
     fn add_order(&mut self, view: &ReadView, order: &Order) -> Result<()> {
         self.tally.result.checked.orders += 1;
         self.stock.add_held(StockFigure::Reserved, order.reserved_at());
+        self.budgets.add_order(order);
         payments::check_order(view, order, &mut self.tally)?;
         coupons::check_order(view, order, &mut self.tally)?;
         commissions::check_order(view, order, &mut self.tally)?;
@@ -148,6 +152,8 @@ impl BooksScan {
             coupons::check_coupon(view, id, &coupon, tally)?;
         } else if document.kind == CouponBatch::KIND.number {
             self.batches.add_batch(id);
+        } else if let Some(promotion) = content::<Promotion>(document)? {
+            self.budgets.check(view, id, &promotion, &mut tally.result)?;
         } else if let Some(commission) = content::<Commission>(document)? {
             commissions::check_commission(view, id, &commission, tally)?;
         } else if let Some(balance) = content::<AgentBalance>(document)? {

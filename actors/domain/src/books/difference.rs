@@ -32,6 +32,7 @@ pub enum BooksRule {
     WalletHolds,
     CouponUse,
     CouponCount,
+    PromotionBudget,
     CommissionAmount,
     AgentEarnings,
     AgentEntries,
@@ -47,7 +48,7 @@ pub enum BooksRule {
 }
 
 impl BooksRule {
-    pub const ALL: [Self; 21] = [
+    pub const ALL: [Self; 22] = [
         Self::AuditChain,
         Self::StockMovements,
         Self::StockHolders,
@@ -57,6 +58,7 @@ impl BooksRule {
         Self::WalletHolds,
         Self::CouponUse,
         Self::CouponCount,
+        Self::PromotionBudget,
         Self::CommissionAmount,
         Self::AgentEarnings,
         Self::AgentEntries,
@@ -86,6 +88,7 @@ impl BooksRule {
             Self::WalletHolds => (Payments, "the money held in the wallet differs from its unpaid orders"),
             Self::CouponUse => (Coupons, "the coupon and the order disagree about its use"),
             Self::CouponCount => (Coupons, "the count of the batch differs from its coupons"),
+            Self::PromotionBudget => (Coupons, "the spent budget of the promotion differs from its orders"),
             Self::CommissionAmount => (Commissions, "the commission differs from what its order earns"),
             Self::AgentEarnings => (Commissions, "the agent's earnings differ from the released commissions"),
             Self::AgentEntries => (Commissions, "the agent's balance differs from its entries"),

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{kept_benefits::discount_on, state::Order};
+use super::{Part, kept_benefits::discount_on, state::Order};
 use crate::{
     id::Uid,
     pricing::{Bill, PromotionType},
@@ -116,6 +116,35 @@ impl Order {
         }
         let (_, removed_minor) = share_of_lost(bill, position, |id| self.removed_quantity(id));
         applied.amount_minor.unsigned_abs().saturating_sub(removed_minor)
+    }
+
+    /// Returns each promotion whose budget the order has used, with the least and the most that it can
+    /// still hold, in minor units. They differ where that depends on the sequence of the order's steps,
+    /// or on the release that has decided them.
+    pub fn budget_ranges(&self) -> Vec<(Uid, u64, u64)> {
+        let Some(bill) = self.bill().filter(|bill| !bill.promotions.is_empty()) else { return Vec::new() };
+        let (quotas, is_cancelled) = (self.original_holdings().quotas, self.status().is_cancelled());
+        if is_cancelled && !self.was_shipped() && self.receipts().next().is_none() {
+            return Vec::new();
+        }
+        let may_hold_nothing = is_cancelled
+            || self.is_reduced_to_nothing()
+            || self.parts.iter().any(|(_, part)| matches!(part, Part::RefundUndone(_)));
+        let mut ranges = Vec::new();
+        for (applied, position) in bill.promotions.iter().zip(0_u32..) {
+            let quota = QuotaKey::Budget(applied.id).id();
+            let Some(&(_, taken)) = quotas.iter().find(|(id, _)| *id == quota) else { continue };
+            let is_released = self.promotion_terms().is_some_and(|terms| terms.released_on_cancel.contains(&position));
+            let least = if may_hold_nothing {
+                0
+            } else if is_released || self.reductions().next().is_some() {
+                self.promotion_usage(bill, position).1.min(taken)
+            } else {
+                taken
+            };
+            ranges.push((applied.id, least, taken));
+        }
+        ranges
     }
 
     /// Returns id and amount of a quota, if it is among [`Self::used_quotas`].

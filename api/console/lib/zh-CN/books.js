@@ -10,6 +10,7 @@ export default {
   'Held money against unpaid orders': '冻结金额与未付款订单',
   'Coupon against its order': '优惠券与其订单',
   'Count of a batch against its coupons': '批次计数与其优惠券',
+  'Spent budget of a promotion against its orders': '促销已用预算与其订单',
   'Commission against its order': '佣金与其订单',
   'Agent’s earnings against commissions': '代理收入与佣金',
   'Agent’s balance against its entries': '代理余额与其明细',

@@ -78,6 +78,7 @@ const ruleName = ({ rule, subject }) =>
     WALLET_HOLDS: t('Held money against unpaid orders'),
     COUPON_USE: t('Coupon against its order'),
     COUPON_COUNT: t('Count of a batch against its coupons'),
+    PROMOTION_BUDGET: t('Spent budget of a promotion against its orders'),
     COMMISSION_AMOUNT: t('Commission against its order'),
     AGENT_EARNINGS: t('Agent’s earnings against commissions'),
     AGENT_ENTRIES: t('Agent’s balance against its entries'),
@@ -103,6 +104,7 @@ function link(id) {
     acc: [t('Customer'), `/customers/${id}`],
     agt: [t('Agent'), `/agents/${id}`],
     com: [t('Commission'), `/commissions/${id}`],
+    pro: [t('Promotion'), `/promotions/${id}`],
     cpb: [t('Coupons'), `/coupons/batches/${id}`],
   }[prefix];
   return (
