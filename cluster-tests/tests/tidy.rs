@@ -133,6 +133,7 @@ const BETWEEN_SUBJECTS: &[(&str, &[&str])] = &[
     ("agora-api-orders", &["agora-api-pricing", "agora-api-providers"]),
     ("agora-api-fulfilment", &["agora-api-orders", "agora-api-pictures", "agora-api-providers"]),
     ("agora-api-imports", &["agora-api-catalogue", "agora-api-orders", "agora-api-pictures"]),
+    ("agora-api-people", &["agora-api-imports", "agora-api-pictures"]),
     ("agora-api-feed", &["agora-api-orders", "agora-api-stock"]),
     ("agora-api-cluster", &["agora-api-pictures"]),
     ("agora-api-graphql", &["agora-api-feed"]),

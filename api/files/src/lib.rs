@@ -86,7 +86,7 @@ pub use redirects::{RedirectFileError, RedirectRow, RedirectTable, read_redirect
 pub use report::{FileReport, OrderTotals};
 pub use request::{ProductRequest, request_key};
 pub use shelf::{AmountUnit, BadAmountUnit, CODE_OPTION};
-pub use source::{PickedRows, ReadFile, pick_rows, read};
+pub use source::{PickedRows, ReadFile, any_row, pick_rows, read};
 pub use statements::{ExpectedStatement, StatementError, read_statement};
 
 /// Opens a file from its beginning. It is read several times: to recognise its encoding and format,

@@ -320,6 +320,25 @@ pub fn pick_rows<'a>(
     Ok(picked)
 }
 
+/// Whether the cells of the header or of any row match, in a file that was read before.
+///
+/// # Errors
+/// When the file cannot be read.
+pub fn any_row<'a>(
+    open: &'a OpenFile<'a>,
+    encoding: TextEncoding,
+    matches: &dyn Fn(&[String]) -> bool,
+) -> Result<bool, FileError> {
+    let input = Input { file: Container::new(open)?, encoding };
+    let Header { layout, names, .. } = any_header(&input)?;
+    for record in input.records(&layout)? {
+        if matches(&record?.cells) {
+            return Ok(true);
+        }
+    }
+    Ok(matches(&names))
+}
+
 impl ReadFile {
     /// Reports and removes the changes of SKUs that the shop does not have.
     pub fn skip_unknown_skus(&mut self, is_known: impl Fn(&str) -> bool) {

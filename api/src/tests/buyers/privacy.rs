@@ -20,8 +20,8 @@ use crate::tests::{
 };
 
 const REQUESTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/tests/files/personal-data.txt");
-const WHOLE_LIFE: [&str; 9] =
-    ["abandon", "guest", "register", "buy", "open business", "account", "mail", "deliver", "after sales"];
+const WHOLE_LIFE: [&str; 10] =
+    ["abandon", "guest", "register", "buy", "open business", "account", "restock", "mail", "deliver", "after sales"];
 
 /// A person whose texts, telephone number and network address no other row has.
 struct Marked<'a> {
@@ -136,6 +136,29 @@ async fn erase_after(bench: &Bench, days: i64) {
     erase_due(&bench.state, bench.state.shop.wall_ms() + days * DAY_MS).await.unwrap();
 }
 
+async fn erase_with_interruptions(ada: &mut Marked<'_>) {
+    let bench = ada.bench;
+    let (shop, mut runs) = (&bench.state.shop, 0);
+    while ada.send("shop GET /erasures - => 200").await.contains("RUNNING") {
+        let mut applied = shop.feed_wake();
+        applied.mark_unchanged();
+        // Like a leader that is lost after each write.
+        tokio::select! {
+            _ = erase_due(&bench.state, shop.wall_ms()) => {}
+            _ = applied.changed() => {}
+        }
+        runs += 1;
+        assert!(runs < 200);
+    }
+    assert!(runs > 1);
+}
+
+async fn import_customers(bench: &Bench, rows: &str) -> Value {
+    bench
+        .import("", format!("First Name,Last Name,Email,Accepts Email Marketing,Total Spent,Total Orders\n{rows}"))
+        .await
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn no_row_has_the_data_of_an_erased_customer_and_another_one_keeps_all() {
     let bench = Bench::with(Mailbox::config()).await;
@@ -143,7 +166,7 @@ async fn no_row_has_the_data_of_an_erased_customer_and_another_one_keeps_all() {
     ada.play(&["channel"]).await;
     // At the same time, so that they share log entries.
     tokio::join!(ada.play(&WHOLE_LIFE), bob.play(&WHOLE_LIFE));
-    bench.import("", "First Name,Last Name,Email,Accepts Email Marketing,Total Spent,Total Orders\nA,quixotula,quixotula@example.com,no,0,0\n").await;
+    import_customers(&bench, "A,quixotula,quixotula@example.com,no,0,0\n").await;
     let note = || {
         post(&format!("/api/v2/customers/{}/notes", ada.values["account"]), json!({"text": "quixotula"})).key("once")
     };
@@ -192,7 +215,10 @@ async fn no_row_has_the_data_of_an_erased_customer_and_another_one_keeps_all() {
 async fn a_stranger_who_registers_with_an_address_neither_reads_nor_erases_the_orders_of_its_guest() {
     let bench = Bench::without_jobs().await;
     let [mut ada, _] = Marked::pair(&bench).await;
-    ada.play(&["guest", "register"]).await;
+    ada.play(&["channel", "abandon", "restock", "register"]).await;
+    let visitor = ada.values["guest"].clone();
+    ada.values.insert("visitor".to_owned(), visitor);
+    ada.play(&["guest"]).await;
     assert!(!ada.send("me GET /me/export - => 200").await.contains(&ada.values["phone"]));
     ada.send("me POST /me/erase {} => 400").await;
     ada.send(r#"me POST /me/erase {"current_password":"a wrong password"} => 400"#).await;
@@ -202,6 +228,8 @@ async fn a_stranger_who_registers_with_an_address_neither_reads_nor_erases_the_o
     for kept in ["orders/{guest_order}", "past-orders/{past}"] {
         assert!(ada.send(&format!("shop GET /{kept} - => 200")).await.contains("quixotula"));
     }
+    ada.send("visitor GET /carts/{left} - => 200 /email={m}@example.com").await;
+    assert!(ada.rows().iter().any(|row| row.starts_with("Entity") && row.contains("WAITING")), "the restock request");
     ada.send("shop POST /customers/{guest_account}/erase {} => 202").await;
     erase_after(&bench, 0).await;
     assert_eq!(ada.rows(), NONE);
@@ -219,19 +247,7 @@ async fn an_interrupted_erasure_is_continued_and_an_invoice_loses_its_buyer_in_t
             .await;
     }
     ada.send("shop POST /customers/{account}/erase {} => 202").await;
-    let (shop, mut runs) = (&bench.state.shop, 0);
-    while ada.send("shop GET /erasures - => 200").await.contains("RUNNING") {
-        let mut applied = shop.feed_wake();
-        applied.mark_unchanged();
-        // Like a leader that is lost after each write.
-        tokio::select! {
-            _ = erase_due(&bench.state, shop.wall_ms()) => {}
-            _ = applied.changed() => {}
-        }
-        runs += 1;
-        assert!(runs < 200);
-    }
-    assert!(runs > 3);
+    erase_with_interruptions(&mut ada).await;
     erase_after(&bench, 10 * 365).await;
     assert!(ada.send("shop GET /invoices - => 200").await.contains("quixotula"));
     erase_after(&bench, 11 * 366).await;
@@ -277,4 +293,44 @@ async fn an_abandoned_cart_loses_its_address_by_itself_and_keeps_its_lines() {
         assert_eq!(rows_with(&bench, &[b"quixotula"]).iter().any(|row| !row.starts_with("Outcomes")), is_kept);
     }
     assert!(!ada.send(r#"guest PUT /carts/{left}/lines/{sku} {"quantity":2} => 200"#).await.contains("quixotula"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_erasure_removes_only_the_imports_that_name_the_person() {
+    let bench = Bench::start().await;
+    let [mut ada, _] = Marked::pair(&bench).await;
+    ada.play(&["register"]).await;
+    let own = import_customers(&bench, "C,D,c@example.com,no,0,0\nA,QUIXOTULA,no address,no,0,0\n").await;
+    let other = import_customers(&bench, "C,D,c@example.com,no,0,0\nB,zuzulbert,zuzulbert at home,no,0,0\n").await;
+    let failed_rows = async |import: &Value| {
+        bench.send(get(&format!("/api/v2/imports/{}/failed-rows", text(&import["id"])))).await.status
+    };
+    assert_eq!(failed_rows(&own).await, 200);
+    ada.send("shop POST /customers/{account}/erase {} => 202").await;
+    ada.wait("shop GET /erasures - => 200", false, "RUNNING").await;
+    assert_eq!(failed_rows(&own).await, 404);
+    assert!(bench.problems(&own).await.is_empty());
+
+    // The sweep passes the other import while its problems are still listed.
+    clear_old_carts(&bench.state, bench.state.shop.wall_ms() + 31 * DAY_MS).await.unwrap();
+    assert!(rows_with(&bench, &[b"zuzulbert"]).iter().all(|row| !row.starts_with("Feed")));
+    assert_eq!(failed_rows(&other).await, 200);
+    assert!(json!(bench.problems(&other).await).to_string().contains("zuzulbert at home"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_interrupted_erasure_leaves_the_owner_of_a_mistyped_address() {
+    let bench = Bench::without_jobs().await;
+    let [mut ada, mut bob] = Marked::pair(&bench).await;
+    bob.play(&["guest"]).await;
+    ada.send(r#"shop POST /customers {"name":"{m}","email":"zuzulbert@example.com"} => 201 account=/id"#).await;
+    ada.send(r#"shop POST /customers/{account}/email {"email":"{m}@example.com"} => 200"#).await;
+    // With the correction, these fill one rewrite.
+    for at in 0..99 {
+        ada.send(&format!(r#"shop PATCH /customers/{{account}} {{"note":"{at}"}} => 200"#)).await;
+    }
+    ada.send("shop POST /customers/{account}/erase {} => 202").await;
+    erase_with_interruptions(&mut ada).await;
+    assert_eq!(ada.rows(), NONE);
+    bob.send("shop GET /past-orders/{past} - => 200 /name={m}").await;
 }

@@ -14,6 +14,8 @@ use agora_api_base::{
 };
 use serde_json::Value;
 
+pub use self::imports::mentions::{can_name_buyers, matching_parts};
+
 pub const SUBJECT: Subject =
     Subject { chapter: CHAPTER, start: jobs::worker::start, ..Subject::new(endpoints, schemas) };
 

@@ -121,17 +121,17 @@ pub fn parts(view: &ReadView, owner: Uid) -> impl Iterator<Item = ApiResult<(Uid
 pub async fn stored_file(api: &ApiState, import: &Import) -> ApiResult<Option<PackedFile>> {
     let (shop, size) = (api.shop.clone(), import.bytes);
     let owner: Uid = import.parts.parse().map_err(Problem::storage)?;
-    let read = api.shop.run_blocking(move || {
-        let view = shop.read_local()?;
-        let stored: ApiResult<Vec<ImportPart>> = parts(&view, owner).map(|part| Ok(part?.1)).collect();
-        let mut stored = stored?;
-        stored.sort_by_key(|part| part.number);
-        stored.dedup_by_key(|part| part.number);
-        let mut packed = Vec::with_capacity(stored.len() * PART_BYTES);
-        for part in stored {
-            STANDARD_NO_PAD.decode_vec(part.data, &mut packed).map_err(Problem::storage)?;
-        }
-        Ok(PackedFile::from_packed(packed, size))
-    });
-    read.await.map_err(Problem::storage)?
+    api.shop.run_blocking(move || file_in(&shop.read_local()?, owner, size)).await.map_err(Problem::storage)?
+}
+
+/// Returns the file in the parts of an owner. `None` if any of them is missing.
+pub fn file_in(view: &ReadView, owner: Uid, size: u64) -> ApiResult<Option<PackedFile>> {
+    let mut stored = parts(view, owner).map(|part| Ok(part?.1)).collect::<ApiResult<Vec<ImportPart>>>()?;
+    stored.sort_by_key(|part| part.number);
+    stored.dedup_by_key(|part| part.number);
+    let mut packed = Vec::with_capacity(stored.len() * PART_BYTES);
+    for part in stored {
+        STANDARD_NO_PAD.decode_vec(part.data, &mut packed).map_err(Problem::storage)?;
+    }
+    Ok(PackedFile::from_packed(packed, size))
 }

@@ -13,6 +13,7 @@ use agora_api_base::{
     response::problem::{ApiResult, Code, Problem},
     state::ApiState,
 };
+use agora_api_imports::{can_name_buyers, matching_parts};
 use agora_domain::{
     Change, Command, Document, OrderId, Uid,
     annotation::{AnnotatedKind, Annotation, AnnotationChange},
@@ -43,8 +44,14 @@ const STEP_ITEMS_MAX: usize = 200;
 const STEP_READS: usize = 10;
 /// First pause of an erasure that has found open business, in milliseconds. It doubles up to a day.
 const PAUSE_MS_MIN: i64 = 1_000;
-/// The kinds of imports whose files name no buyers.
-const IMPORTS_OF_GOODS: [&str; 3] = ["PRODUCTS", "STOCK", "PRICES"];
+
+/// The log index of an entry to rewrite. They sort in the order of the work.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum PendingEntry {
+    Other(Reverse<u64>),
+    /// The oldest comes first, so that the next leader never takes a former address for the last one.
+    WithCustomer(u64),
+}
 
 #[derive(Default)]
 struct Eraser {
@@ -58,8 +65,9 @@ struct Eraser {
     pending: Vec<Uid>,
     /// The feed is read after the first index, at least up to the second.
     unread: (u64, u64),
-    /// The entries to rewrite, and whether they have an event of a customer.
-    entries: BTreeSet<(bool, Reverse<u64>)>,
+    /// The imports that are still to be searched.
+    imports: Vec<Uid>,
+    entries: BTreeSet<PendingEntry>,
     next_outcome: (u32, u128),
     /// The files whose deletion was requested.
     photos: BTreeSet<Uid>,
@@ -78,10 +86,10 @@ pub async fn erase_due(api: &ApiState, now_ms: i64) -> ApiResult<()> {
     if eraser.erasures.is_empty() {
         return Ok(());
     }
-    eraser = run(api, eraser.reading(api, 0)?, Eraser::find_emails).await?.0;
+    eraser = run(api, eraser.reading(api, 0)?, Eraser::find_contacts).await?.0;
     // Otherwise any visitor could take the failed rows of an import away from staff.
-    if eraser.scope.has_proven_person() {
-        eraser = run(api, eraser, Eraser::remove).await?.0;
+    if eraser.scope.has_proven_person {
+        eraser = run(api, eraser, Eraser::remove_imports).await?.0;
     }
     eraser = run(api, eraser.reading(api, 0)?, Eraser::survey).await?.0;
     for _ in 0..ROUNDS_MAX {
@@ -103,23 +111,6 @@ pub async fn erase_due(api: &ApiState, now_ms: i64) -> ApiResult<()> {
 
 fn write(document: &Document, operation: DocumentOperation) -> Command {
     Command::Document(DocumentRequest { kind: document.kind, id: Some(document.id), if_version: None, operation })
-}
-
-/// Returns the stored files and problems of the imports that can name buyers, or `None` while one of
-/// them runs.
-fn import_parts(view: &ReadView) -> ApiResult<Option<Vec<Uid>>> {
-    let mut parts = Vec::new();
-    for id in ids_in::<Import>(view, ListKey::ALL)? {
-        let import = view.content::<Import>(id)?.filter(|import| !IMPORTS_OF_GOODS.contains(&import.kind.as_str()));
-        let Some(import) = import else { continue };
-        if import.status.is_open() {
-            return Ok(None);
-        }
-        for owner in import.parts.parse::<Uid>().into_iter().chain([id]) {
-            parts.extend(ids_in::<ImportPart>(view, ImportPart::of(owner))?);
-        }
-    }
-    Ok(Some(parts))
 }
 
 impl Eraser {
@@ -146,9 +137,12 @@ impl Eraser {
     /// An order may have been placed while its erasure was requested. That one waits.
     fn admit(&mut self, view: &ReadView) -> StepResult {
         let Some(id) = self.pending.pop() else {
-            match import_parts(view)? {
-                Some(parts) => self.pending = parts,
-                None => self.erasures.clear(),
+            for id in ids_in::<Import>(view, ListKey::ALL)? {
+                match view.content::<Import>(id)?.filter(can_name_buyers) {
+                    Some(import) if import.status.is_open() => self.erasures.clear(),
+                    Some(_) => self.imports.push(id),
+                    None => {}
+                }
             }
             return Ok((None, true));
         };
@@ -164,7 +158,9 @@ impl Eraser {
             let is_by_buyer = erasure.requested_by.parse::<Actor>().is_ok_and(Actor::is_buyer);
             let (mut orders, mut held) = (Vec::new(), Vec::new());
             for id in orders_of(view, own)? {
-                match view.order(id)?.and_then(|order| disputable_until_ms(&order, self.dispute_days)) {
+                let Some(order) = view.order(id)? else { continue };
+                self.scope.learn_recipients(&order);
+                match disputable_until_ms(&order, self.dispute_days) {
                     Some(until_ms) if is_by_buyer && until_ms > self.now_ms => held.push(until_ms),
                     _ => orders.push(id),
                 }
@@ -186,13 +182,19 @@ impl Eraser {
         Ok((None, self.unread.0 >= self.unread.1))
     }
 
-    fn find_emails(&mut self, view: &ReadView) -> StepResult {
+    fn find_contacts(&mut self, view: &ReadView) -> StepResult {
         self.read_feed(view, |eraser, entry| {
-            for item in entry {
-                eraser.scope.learn_email(&item.fact.change);
-            }
-            Ok(())
+            Ok(entry.iter().try_for_each(|item| eraser.scope.learn_contacts(&item.fact.change))?)
         })
+    }
+
+    /// Problems are removed before their file, which may be the only one to tell whose they are.
+    fn remove_imports(&mut self, view: &ReadView) -> StepResult {
+        if self.pending.is_empty() {
+            let Some(import) = self.imports.pop() else { return Ok((None, true)) };
+            self.pending = matching_parts(view, import, &|cells| self.scope.marks.are_in(cells))?;
+        }
+        Ok((self.remove(view)?.0, false))
     }
 
     fn survey(&mut self, view: &ReadView) -> StepResult {
@@ -210,9 +212,10 @@ impl Eraser {
                 }
             }
             if let Some(has_customer) = has_customer {
+                let both = [PendingEntry::Other(Reverse(entry[0].index)), PendingEntry::WithCustomer(entry[0].index)];
                 // A plan must not get an entry twice.
-                eraser.entries.remove(&(!has_customer, Reverse(entry[0].index)));
-                eraser.entries.insert((has_customer, Reverse(entry[0].index)));
+                eraser.entries.remove(&both[usize::from(!has_customer)]);
+                eraser.entries.insert(both[usize::from(has_customer)]);
             }
             Ok(())
         })
@@ -281,7 +284,10 @@ impl Eraser {
     fn rewrite_entries(&mut self, view: &ReadView) -> StepResult {
         let mut plan = view.plan_rewrite();
         for _ in 0..STEP_ITEMS_MAX {
-            let Some(&(_, Reverse(index))) = self.entries.first() else { break };
+            let Some(&(PendingEntry::Other(Reverse(index)) | PendingEntry::WithCustomer(index))) = self.entries.first()
+            else {
+                break;
+            };
             if !plan.add_entry(index, &|change, actor| self.scope.redact_change(view, change, actor))? {
                 break;
             }

@@ -6,6 +6,7 @@ mod eraser;
 mod export;
 mod holdings;
 mod kinds;
+mod marks;
 mod obstacles;
 mod old_carts;
 mod orders;

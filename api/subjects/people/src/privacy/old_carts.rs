@@ -1,5 +1,5 @@
 //! Follows the feed at a distance of some days, and removes the contact data of carts from it. Files
-//! of finished imports leave it in the same way.
+//! and problems of imports leave it in the same way.
 
 use agora_actors::ReadView;
 use agora_api_base::{
@@ -46,11 +46,12 @@ pub async fn clear_old_carts(api: &ApiState, now_ms: i64) -> ApiResult<bool> {
 }
 
 /// Returns whether the event had anything to remove.
-fn redact(view: &ReadView, change: &mut Change) -> Result<bool> {
-    let Change::Document(id, event) = change else { return Ok(false) };
+fn redact(change: &mut Change) -> Result<bool> {
+    let Change::Document(_, event) = change else { return Ok(false) };
     let DocumentEvent::Written { kind, body, keys, .. } = event.as_mut() else { return Ok(false) };
     let before = body.clone();
-    if *kind == Cart::KIND.number || (*kind == ImportPart::KIND.number && view.document_of_any_kind(*id)?.is_none()) {
+    // A list of problems can outlive this time, and the sweep does not return. It is read from its row.
+    if [Cart::KIND.number, ImportPart::KIND.number].contains(kind) {
         redact_content(*kind, body, keys)?;
     }
     Ok(*body != before)
@@ -67,7 +68,7 @@ impl CartSweep {
         for entry in items.chunk_by_mut(|a, b| a.index == b.index) {
             let (index, mut has_data) = (entry[0].index, false);
             for item in entry {
-                has_data |= redact(view, &mut item.fact.change)?;
+                has_data |= redact(&mut item.fact.change)?;
                 if let Change::Document(id, event) = &item.fact.change
                     && let DocumentEvent::Written { kind, body, version, .. } = event.as_ref()
                     && *kind == Cart::KIND.number
@@ -80,9 +81,7 @@ impl CartSweep {
                     plan.add_entity(RewrittenEntity::Document(cart));
                 }
             }
-            if has_data
-                && !plan.add_entry(index, &|change, actor| Ok(redact(view, change)? && is_browsing(change, actor)))?
-            {
+            if has_data && !plan.add_entry(index, &|change, actor| Ok(redact(change)? && is_browsing(change, actor)))? {
                 break;
             }
             self.after = index;

@@ -10,8 +10,8 @@ use std::{
 
 use agora_actors::ReadView;
 use agora_domain::{
-    AccountEvent, AccountId, Change, ClaimEvent, ClaimId, Document, DocumentEvent, OrderId, Rejection, Uid,
-    buyers::{Cart, Customer, PastOrder},
+    AccountEvent, AccountId, Change, ClaimEvent, ClaimId, Document, DocumentEvent, Order, OrderId, Rejection, Uid,
+    buyers::{Cart, Customer, CustomerIdentity, PastOrder},
     catalogue::ImportPart,
     claim::{self, ORDER_RECEIPTS},
     document::{CodedRefusal, DocumentBody, ListKey, RefusalCode},
@@ -19,6 +19,7 @@ use agora_domain::{
     invoices::{Invoice, OrderBilling},
     media::MediaFile,
     messages::MessageRecipient,
+    order::Part,
     people::{Actor, email_key},
     privacy::Erasure,
     rewrite::RewrittenEntity,
@@ -26,10 +27,11 @@ use agora_domain::{
     transaction::StoredAnswer,
 };
 use agora_storage::{Error, Result};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::{
     kinds::PersonalKind,
+    marks::PersonMarks,
     orders::{erase_text, redact_event, redact_order},
 };
 
@@ -49,7 +51,9 @@ pub struct ErasureScope {
     emails: BTreeMap<String, bool>,
     /// The last address of each account whose erasure somebody else has vouched for.
     vouched: BTreeMap<Uid, String>,
-    was_imported: bool,
+    pub marks: PersonMarks,
+    /// Whether more is known of somebody than what any visitor could have entered.
+    pub has_proven_person: bool,
 }
 
 pub fn year_at(time_ms: i64) -> u32 {
@@ -104,26 +108,44 @@ impl ErasureScope {
             self.ids.extend([account.0, MessageRecipient::id_of(account.0)]);
             if erasure.requested_by != account.to_string() {
                 self.vouched.insert(account.0, String::new());
+                self.has_proven_person = true;
             }
         }
     }
 
-    /// Whether more is known of somebody than an address that anybody could have entered.
-    pub fn has_proven_person(&self) -> bool {
-        !self.vouched.is_empty() || self.was_imported || self.emails.values().any(|is_verified| *is_verified)
+    pub fn learn_recipients(&mut self, order: &Order) {
+        self.has_proven_person |= order.is_paid() || order.was_shipped();
+        for (_, part) in &order.parts {
+            if let Part::Address(address) = part {
+                self.marks.add(&json!(address));
+            }
+        }
     }
 
-    pub fn learn_email(&mut self, change: &Change) {
-        if let Change::Document(id, event) = change
-            && self.ids.contains(id)
-            && let DocumentEvent::Written { body, .. } = event.as_ref()
+    pub fn learn_contacts(&mut self, change: &Change) -> Result<()> {
+        if let Change::Account(id, AccountEvent::Created { name, .. }) = change
+            && self.ids.contains(&id.0)
+        {
+            self.marks.add_text(name);
+        }
+        let Change::Document(id, event) = change else { return Ok(()) };
+        let DocumentEvent::Written { kind, body, .. } = event.as_ref() else { return Ok(()) };
+        if [CustomerIdentity::KIND.number, PastOrder::KIND.number].contains(kind) {
+            let content = parse(body)?;
+            if content["customer_id"].as_str().and_then(id_in).is_some_and(|owner| self.ids.contains(&owner)) {
+                self.marks.add(&content);
+                self.has_proven_person = true;
+            }
+        } else if self.ids.contains(id)
             && let Ok(Customer { email, email_verified, imported, .. }) = Customer::parse(body)
         {
-            self.was_imported |= imported.is_some();
-            let Some(email) = email else { return };
+            self.marks.add(&parse(body)?);
+            self.has_proven_person |= email_verified || imported.is_some();
+            let Some(email) = email else { return Ok(()) };
             self.vouched.entry(*id).and_modify(|last| last.clone_from(&email));
             *self.emails.entry(email).or_default() |= email_verified;
         }
+        Ok(())
     }
 
     /// Adds the object of an event, if it belongs to something in the scope.
@@ -172,10 +194,10 @@ impl ErasureScope {
     fn claims(&self, kind: &PersonalKind, content: &Value) -> bool {
         self.is_owner(kind, content).unwrap_or_else(|| {
             let Some(email) = kind.email.and_then(|field| content[field].as_str()).map(email_key) else { return false };
-            // Anybody can register with any address, and must not erase its owner's orders by that.
-            self.emails.get(&email).is_some_and(|is_verified| {
-                *is_verified || kind.name != PastOrder::KIND.name || self.vouched.values().any(|last| *last == email)
-            })
+            // Anybody can register with any address, and must not erase its owner's data by that.
+            self.emails
+                .get(&email)
+                .is_some_and(|is_verified| *is_verified || self.vouched.values().any(|last| *last == email))
         })
     }
 
