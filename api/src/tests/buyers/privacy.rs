@@ -1,5 +1,7 @@
 //! Export and erasure of personal data. `files/personal-data.txt` has the requests that leave it.
 
+mod bug_reports;
+
 use std::{collections::BTreeMap, ops::Bound, time::Duration};
 
 use agora_api_base::documents::own_writes::{accepted, write_once};

@@ -1,6 +1,9 @@
 //! The file with all that the shop stores about one customer.
 
-use std::io::{self, Write};
+use std::{
+    collections::BTreeSet,
+    io::{self, Write},
+};
 
 use agora_actors::ReadView;
 use agora_api_base::{
@@ -8,15 +11,16 @@ use agora_api_base::{
     response::{
         download::download_file,
         money::MoneyView,
-        problem::ApiResult,
+        problem::{ApiResult, Problem},
         reply::Reply,
         schema::{about, object, time},
         time::Time,
     },
     shared::billing::revealed,
+    state::ApiState,
 };
 use agora_domain::{
-    AccountId, Money, Order, Uid,
+    AccountId, Money, Order, OrderId, Uid,
     aftersales::Aftersale,
     agents::{AgentDelivery, Withdrawal},
     annotation::AnnotatedKind,
@@ -25,12 +29,16 @@ use agora_domain::{
     fulfilment::Shipment,
     id::PrefixedId,
     invoices::{Invoice, OrderBilling},
+    media::MediaFile,
     messages::{MessageRecipient, Notification, RestockRequest},
     order::Part,
     payments::{Payment, Refund},
     people::SessionDocument,
+    pricing::Coupon,
 };
+use base64::{Engine, engine::general_purpose::STANDARD};
 use serde_json::{Value, json};
+use tokio::runtime::Handle;
 
 use super::holdings::{ITEMS_MAX, OwnAccount, ids_in, orders_of};
 
@@ -45,13 +53,16 @@ pub fn schema() -> Value {
         ("created_at", time()),
         (
             "accounts",
-            objects("The account and those of its guest orders, with profile, sign-ins, messages and past orders."),
+            objects(
+                "The account and those of its guest orders, with profile, sign-ins, messages, coupons and past orders.",
+            ),
         ),
         ("orders", objects("Each with its addresses, payments, parcels, refunds, cases and invoices.")),
+        ("photos", objects("Those of after-sales cases, each with its `hash`, `media_type` and bytes in `base64`.")),
     ])
 }
 
-/// Orders are written one by one, so their number does not matter for memory.
+/// Orders and photos are written one by one, so their number does not matter for memory.
 pub async fn send(call: &Call, view: ReadView, accounts: Vec<OwnAccount>) -> ApiResult<Reply> {
     let (api, is_for_staff) = (call.api.clone(), !call.caller.is_buyer());
     let name = format!("personal-data-{}.json", accounts[0].0);
@@ -60,7 +71,7 @@ pub async fn send(call: &Call, view: ReadView, accounts: Vec<OwnAccount>) -> Api
         let whole = accounts.iter().filter(|own| own.1.is_none()).map(|own| reader.account(own.0));
         let (now, whole) = (json!(Time(api.shop.wall_ms())), whole.collect::<ApiResult<Value>>()?);
         write!(out, "{{\"created_at\": {now},\n\"accounts\": {whole:#},\n\"orders\": [")?;
-        let mut separator = "";
+        let (mut separator, mut photos) = ("", BTreeSet::new());
         for own in accounts {
             for id in orders_of(view, own)? {
                 let Some(order) = view.order(id).map_err(io::Error::other)? else { continue };
@@ -70,7 +81,15 @@ pub async fn send(call: &Call, view: ReadView, accounts: Vec<OwnAccount>) -> Api
                 shown["billing"] = json!(billing.map(|billing| revealed(&api, billing.details)));
                 write!(out, "{separator}\n{shown:#}")?;
                 separator = ",";
+                photos.extend(reader.photo_ids(id)?);
             }
+        }
+        write!(out, "],\n\"photos\": [")?;
+        separator = "";
+        for id in photos {
+            let Some(photo) = reader.photo(&api, id)? else { continue };
+            write!(out, "{separator}\n{photo:#}")?;
+            separator = ",";
         }
         writeln!(out, "]}}")?;
         out.flush()
@@ -111,12 +130,15 @@ impl ExportReader<'_> {
         let (from, to) = PastOrderList::of_customer(id).keys_after(None);
         let past = view.document_ids_between::<PastOrder>(from, to).take(ITEMS_MAX);
         let past = past.map(|id| self.document(id?, PAST_ORDER)).collect::<ApiResult<Value>>()?;
+        // Staff need another permission for the codes.
+        let coupon = format!("batch promotion status ends_at order_no {}", if self.is_for_staff { "" } else { "code" });
         let mut shown = json!({
             "id": id.to_string(),
             "name": view.customer_name(id)?,
             "profile": self.document(id.0, PROFILE)?,
             "wallets": wallets,
             "past_orders": past,
+            "coupons": self.list::<Coupon>(Coupon::of_customer(id), &coupon)?,
             "identities": self.list::<CustomerIdentity>(CustomerIdentity::of_customer(id), "kind app_id subject")?,
             "sessions": self.list::<CustomerSession>(CustomerSession::of(id.0), "state/client state/refreshed_at")?,
             "messages": self.list::<Notification>(Notification::of_customer(id), "scene medium status address")?,
@@ -145,6 +167,30 @@ impl ExportReader<'_> {
             });
         }
         Ok(shown)
+    }
+
+    /// A case can also name a photo of somebody else's order, which is left out.
+    fn photo_ids(&self, order: OrderId) -> ApiResult<Vec<Uid>> {
+        let mut ids = ids_in::<MediaFile>(self.view, MediaFile::of_order(order))?;
+        for case in ids_in::<Aftersale>(self.view, Aftersale::of_order(order))? {
+            for hash in self.view.content::<Aftersale>(case)?.into_iter().flat_map(|case| case.evidence) {
+                if let Some(file) = self.view.document_by_code::<MediaFile>(&hash)?
+                    && file.read::<MediaFile>()?.order_id.is_none()
+                {
+                    ids.push(file.id);
+                }
+            }
+        }
+        Ok(ids)
+    }
+
+    /// Blocks while the photo is fetched. One that no node has any more is returned without its bytes.
+    fn photo(&self, api: &ApiState, id: Uid) -> ApiResult<Option<Value>> {
+        let Some(file) = self.view.content::<MediaFile>(id)?.filter(|file| !file.is_removed()) else { return Ok(None) };
+        let hash = blake3::Hash::from_hex(&file.hash).map_err(Problem::storage)?;
+        let bytes = Handle::current().block_on(agora_api_pictures::original(api, hash))?;
+        let encoded = bytes.map(|bytes| STANDARD.encode(bytes));
+        Ok(Some(json!({"hash": file.hash, "media_type": file.media_type, "base64": encoded})))
     }
 
     fn order(&self, order: &Order) -> ApiResult<Value> {
