@@ -8,6 +8,7 @@ mod command_line;
 mod consistency;
 mod documents;
 mod downtime;
+mod erasure;
 mod group_commit;
 mod idempotency;
 mod invoices;
