@@ -26,20 +26,20 @@ mod account;
 mod background;
 mod damage;
 mod memtables;
+mod view;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    ops::Bound,
     path::{Path, PathBuf},
     sync::{
-        Arc,
+        Arc, Weak,
         atomic::{AtomicBool, AtomicU64, Ordering},
     },
     time::{Duration, Instant},
 };
 
 use fjall::{
-    CompressionType, Database, KeyspaceCreateOptions, OwnedWriteBatch, PersistMode, Readable, Slice, Snapshot,
+    CompressionType, Database, KeyspaceCreateOptions, OwnedWriteBatch, PersistMode, Readable, Snapshot,
     config::PinningPolicy,
 };
 use parking_lot::{Mutex, RwLock};
@@ -48,6 +48,7 @@ use self::{
     account::{Accounted, account_for},
     background::{Background, sync_journal},
     damage::Damage,
+    view::{FjallView, SnapshotLease, read_row},
 };
 use crate::{
     batch::{Batch, RowChange},
@@ -56,11 +57,10 @@ use crate::{
     error::{Error, Result},
     journal_cut,
     keyspaces::{Keyspace, Keyspaces},
-    mem_rows::{owned, range_is_empty},
     overlay::{Base, Run},
-    row_format::{self, BUCKETS, CONTINUATION, MARKER, Marker, ROW, STORED_BYTES_MAX, StoredHead},
+    row_format::{self, BUCKETS, MARKER, Marker, STORED_BYTES_MAX, StoredHead},
     rows::{
-        INGEST_ROWS_MAX, Row, RowOptions, RowStats, RowView, Rows, check_bucket_count, check_buckets, check_empty,
+        INGEST_ROWS_MAX, RowOptions, RowStats, RowView, Rows, check_bucket_count, check_buckets, check_empty,
         check_next,
     },
 };
@@ -146,6 +146,7 @@ impl Drop for Dir {
 #[derive(Default)]
 struct Writer {
     ingesting: bool,
+    newest_view: Weak<SnapshotLease>,
     key: Vec<u8>,
     value: Vec<u8>,
 }
@@ -420,7 +421,10 @@ impl FjallRows {
         match row_format::parse_head(&stored)? {
             StoredHead::Whole(value) => Ok(Some(value.to_vec())),
             // Its parts may be of different batches by now, so all of it is read from one snapshot.
-            StoredHead::Split { .. } => get_at(&self.database.snapshot(), handle, key),
+            StoredHead::Split { .. } => {
+                let snapshot = self.database.snapshot();
+                read_row(key, |key| snapshot.get(&handle.keyspace, key))
+            }
         }
     }
 
@@ -440,12 +444,8 @@ impl Rows for FjallRows {
 
     fn view(&self) -> Result<Box<dyn RowView>> {
         // The lock ensures that no batch is being written.
-        let _writer = self.writer.lock();
-        let handles = self.handles.read().clone();
-        let snapshot = self.database.snapshot();
-        let version = read_marker(&snapshot, &handles.meta).map_err(|error| self.damage.note(error))?;
-        let (damage, dir) = (self.damage.clone(), self.dir.clone());
-        Ok(Box::new(FjallView { snapshot, handles, version, damage, _dir: dir }))
+        let mut writer = self.writer.lock();
+        Ok(Box::new(FjallView::new(self, &mut writer.newest_view)?))
     }
 
     fn commit(&self, batch: Batch) -> Result<()> {
@@ -579,86 +579,6 @@ impl Drop for FjallRows {
     }
 }
 
-/// One consistent state of the store.
-struct FjallView {
-    snapshot: Snapshot,
-    handles: Arc<Keyspaces<Handle>>,
-    version: u64,
-    damage: Arc<Damage>,
-    _dir: Arc<Dir>,
-}
-
-impl FjallView {
-    fn handle(&self, keyspace: Keyspace) -> Option<&Handle> {
-        self.handles.get(keyspace).filter(|handle| handle.exists_at(self.version))
-    }
-
-    fn row(&self, handle: &Handle, stored: fjall::Result<(Slice, Slice)>) -> Result<Row> {
-        self.parse(handle, stored).map_err(|error| self.damage.note(error))
-    }
-
-    fn parse(&self, handle: &Handle, stored: fjall::Result<(Slice, Slice)>) -> Result<Row> {
-        let (stored_key, stored) = stored.map_err(engine)?;
-        let key = stored_key[1..].to_vec();
-        let value = match row_format::parse_head(&stored)? {
-            StoredHead::Whole(value) => value.to_vec(),
-            StoredHead::Split { bytes, first } => {
-                row_format::join(&key, bytes, first, part_reader(&self.snapshot, handle))?
-            }
-        };
-        Ok((key, value))
-    }
-}
-
-impl RowView for FjallView {
-    fn get(&self, keyspace: Keyspace, key: &[u8]) -> Result<Option<Vec<u8>>> {
-        match self.handle(keyspace) {
-            Some(handle) => get_at(&self.snapshot, handle, key).map_err(|error| self.damage.note(error)),
-            None => Ok(None),
-        }
-    }
-
-    fn scan<'a>(
-        &'a self,
-        keyspace: Keyspace,
-        from: Bound<&[u8]>,
-        to: Bound<&[u8]>,
-        reverse: bool,
-    ) -> Box<dyn Iterator<Item = Result<Row>> + 'a> {
-        let with_prefix = |key: &[u8]| row_format::row_key(key, &mut Vec::new()).to_vec();
-        let range = (
-            match from {
-                Bound::Unbounded => Bound::Included(vec![ROW]),
-                bound => bound.map(with_prefix),
-            },
-            match to {
-                Bound::Unbounded => Bound::Excluded(vec![CONTINUATION]),
-                bound => bound.map(with_prefix),
-            },
-        );
-        let Some(handle) = self.handle(keyspace) else {
-            return Box::new(std::iter::empty());
-        };
-        if range_is_empty(&owned(from), &owned(to)) {
-            return Box::new(std::iter::empty());
-        }
-        let rows = self.snapshot.range(&handle.keyspace, range);
-        if reverse {
-            Box::new(rows.rev().map(move |guard| self.row(handle, guard.into_inner())))
-        } else {
-            Box::new(rows.map(move |guard| self.row(handle, guard.into_inner())))
-        }
-    }
-
-    fn applied(&self) -> u64 {
-        self.version.saturating_sub(1)
-    }
-
-    fn keyspaces(&self) -> Vec<Keyspace> {
-        self.handles.iter().filter(|(_, handle)| handle.exists_at(self.version)).map(|(keyspace, _)| keyspace).collect()
-    }
-}
-
 fn open_database(dir: &Path, options: &RowOptions) -> fjall::Result<Database> {
     Database::builder(dir)
         .cache_size(options.cache_bytes)
@@ -754,28 +674,6 @@ fn read_marker(snapshot: &Snapshot, handle: &Handle) -> Result<u64> {
         .and_then(|stored| row_format::parse_marker(&stored))
         .map(|marker| marker.version)
         .ok_or_else(|| Error::corrupt("the marker of the applied index is missing"))
-}
-
-fn get_at(snapshot: &Snapshot, handle: &Handle, key: &[u8]) -> Result<Option<Vec<u8>>> {
-    let mut scratch = Vec::with_capacity(key.len() + 1);
-    let stored = snapshot.get(&handle.keyspace, row_format::row_key(key, &mut scratch)).map_err(engine)?;
-    let Some(stored) = stored else {
-        return Ok(None);
-    };
-    Ok(Some(match row_format::parse_head(&stored)? {
-        StoredHead::Whole(value) => value.to_vec(),
-        StoredHead::Split { bytes, first } => row_format::join(key, bytes, first, part_reader(snapshot, handle))?,
-    }))
-}
-
-fn part_reader(snapshot: &Snapshot, handle: &Handle) -> impl FnMut(&[u8], &mut Vec<u8>) -> Result<bool> {
-    move |key, value| {
-        let part = snapshot.get(&handle.keyspace, key).map_err(engine)?;
-        if let Some(part) = &part {
-            value.extend_from_slice(part);
-        }
-        Ok(part.is_some())
-    }
 }
 
 /// Whether opening failed because the data on disk is unusable, and not because the system refused

@@ -37,8 +37,8 @@ pub trait Rows: Send + Sync + 'static {
     /// as empty.
     fn get(&self, keyspace: Keyspace, key: &[u8]) -> Result<Option<Vec<u8>>>;
 
-    /// Returns a consistent view of all keyspaces. Drop it soon, because it keeps old versions of
-    /// rows from being removed.
+    /// Returns a consistent view of all keyspaces. It keeps the files and memtables of its
+    /// state from being removed.
     fn view(&self) -> Result<Box<dyn RowView>>;
 
     /// Commits a batch atomically over all keyspaces, and stores its applied index in each of them.

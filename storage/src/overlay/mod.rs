@@ -428,7 +428,7 @@ impl<B: Base> Rows for Overlay<B> {
         check_empty(self.shared.version.load(Ordering::Acquire))?;
         self.shared.base.ingest(rows)?;
         writer.ingesting = true;
-        // fjall keeps everything in memory that was written since its oldest open view, even after
+        // fjall keeps everything in memory that was written since the newest view, even after
         // it was flushed. With the view of the empty store, this would be the whole snapshot.
         let (view, before) = (self.shared.base.view()?, self.shared.state());
         self.shared.publish_base(view.into(), before.keys.clone(), before.version);

@@ -1,0 +1,187 @@
+//! One consistent state of the store, which may be read for hours.
+//!
+//! While a snapshot is open, fjall keeps every memtable and file that is written after it. During a
+//! backup, that would be all new orders. A view therefore holds only the memtables and files of its
+//! own state, as an iterator of lsm-tree does. Such a state has no lookup by filters, so the newest
+//! view, which serves the requests, also has a snapshot.
+
+use std::{
+    collections::BTreeMap,
+    ops::Bound,
+    sync::{Arc, Weak},
+};
+
+use fjall::{Readable, Slice, Snapshot};
+use lsm_tree::{AbstractTree, InternalValue, Tree};
+use parking_lot::RwLock;
+
+use super::{Dir, FjallRows, damage::Damage, engine, read_marker};
+use crate::{
+    error::Result,
+    keyspaces::Keyspace,
+    mem_rows::{owned, range_is_empty},
+    row_format::{self, CONTINUATION, ROW, StoredHead},
+    rows::{Row, RowView},
+};
+
+/// The snapshot of a view, until the next view is taken.
+pub(super) type SnapshotLease = RwLock<Option<Snapshot>>;
+
+type StoredRange = (Bound<Vec<u8>>, Bound<Vec<u8>>);
+type StoredRows = Box<dyn DoubleEndedIterator<Item = lsm_tree::Result<InternalValue>>>;
+
+struct PinnedKeyspace {
+    /// Owns the state, whose type lsm-tree does not export.
+    scan: Box<dyn Fn(StoredRange) -> StoredRows + Send + Sync>,
+    /// Keeps the directory of a dropped bucket, and so must be dropped after the files.
+    keyspace: fjall::Keyspace,
+}
+
+impl PinnedKeyspace {
+    fn new(keyspace: &fjall::Keyspace, snapshot: &Snapshot) -> Self {
+        let seqno = snapshot.seqno();
+        let state = keyspace.tree.get_version_history_lock().get_version_for_snapshot(seqno);
+        let scan = move |range: StoredRange| -> StoredRows {
+            Box::new(Tree::create_internal_range(state.clone(), &range, seqno, None))
+        };
+        Self { scan: Box::new(scan), keyspace: keyspace.clone() }
+    }
+}
+
+pub(super) struct FjallView {
+    lease: Arc<SnapshotLease>,
+    keyspaces: BTreeMap<Keyspace, PinnedKeyspace>,
+    version: u64,
+    damage: Arc<Damage>,
+    _dir: Arc<Dir>,
+}
+
+impl FjallView {
+    /// Takes a view, which becomes the `newest`.
+    pub(super) fn new(rows: &FjallRows, newest: &mut Weak<SnapshotLease>) -> Result<Self> {
+        let handles = rows.handles.read().clone();
+        let snapshot = rows.database.snapshot();
+        let version = read_marker(&snapshot, &handles.meta).map_err(|error| rows.damage.note(error))?;
+        let existing = handles.iter().filter(|(_, handle)| handle.exists_at(version));
+        let keyspaces =
+            existing.map(|(name, handle)| (name, PinnedKeyspace::new(&handle.keyspace, &snapshot))).collect();
+        let lease = Arc::new(RwLock::new(Some(snapshot)));
+        if let Some(previous) = std::mem::replace(newest, Arc::downgrade(&lease)).upgrade() {
+            previous.write().take();
+        }
+        Ok(Self { lease, keyspaces, version, damage: rows.damage.clone(), _dir: rows.dir.clone() })
+    }
+
+    fn stored(&self, pinned: &PinnedKeyspace, key: &[u8]) -> fjall::Result<Option<Slice>> {
+        // A reader does not wait for the end of the lease, which may wait for another reader's disk.
+        if let Some(Some(snapshot)) = self.lease.try_read().as_deref() {
+            return snapshot.get(&pinned.keyspace, key);
+        }
+        let bound = Bound::Included(key.to_vec());
+        Ok((pinned.scan)((bound.clone(), bound)).next().transpose()?.map(|stored| stored.value))
+    }
+
+    fn row(&self, pinned: &PinnedKeyspace, stored: lsm_tree::Result<InternalValue>) -> Result<Row> {
+        let stored = stored.map_err(|error| engine(error.into()))?;
+        let key = stored.key.user_key[1..].to_vec();
+        let value = whole_value(&key, &stored.value, |key| self.stored(pinned, key))?;
+        Ok((key, value))
+    }
+}
+
+impl RowView for FjallView {
+    fn get(&self, keyspace: Keyspace, key: &[u8]) -> Result<Option<Vec<u8>>> {
+        let Some(pinned) = self.keyspaces.get(&keyspace) else { return Ok(None) };
+        read_row(key, |key| self.stored(pinned, key)).map_err(|error| self.damage.note(error))
+    }
+
+    fn scan<'a>(
+        &'a self,
+        keyspace: Keyspace,
+        from: Bound<&[u8]>,
+        to: Bound<&[u8]>,
+        reverse: bool,
+    ) -> Box<dyn Iterator<Item = Result<Row>> + 'a> {
+        let Some(pinned) = self.keyspaces.get(&keyspace).filter(|_| !range_is_empty(&owned(from), &owned(to))) else {
+            return Box::new(std::iter::empty());
+        };
+        let with_prefix = |key: &[u8]| row_format::row_key(key, &mut Vec::new()).to_vec();
+        let range = (
+            match from {
+                Bound::Unbounded => Bound::Included(vec![ROW]),
+                bound => bound.map(with_prefix),
+            },
+            match to {
+                Bound::Unbounded => Bound::Excluded(vec![CONTINUATION]),
+                bound => bound.map(with_prefix),
+            },
+        );
+        let rows = (pinned.scan)(range).map(|stored| self.row(pinned, stored).map_err(|error| self.damage.note(error)));
+        if reverse { Box::new(rows.rev()) } else { Box::new(rows) }
+    }
+
+    fn applied(&self) -> u64 {
+        self.version.saturating_sub(1)
+    }
+
+    fn keyspaces(&self) -> Vec<Keyspace> {
+        self.keyspaces.keys().copied().collect()
+    }
+}
+
+/// Reads a row and its continuations with `stored`, which must see one state.
+pub(super) fn read_row(key: &[u8], stored: impl Fn(&[u8]) -> fjall::Result<Option<Slice>>) -> Result<Option<Vec<u8>>> {
+    let head = stored(row_format::row_key(key, &mut Vec::with_capacity(key.len() + 1))).map_err(engine)?;
+    head.map(|head| whole_value(key, &head, stored)).transpose()
+}
+
+fn whole_value(key: &[u8], head: &[u8], stored: impl Fn(&[u8]) -> fjall::Result<Option<Slice>>) -> Result<Vec<u8>> {
+    match row_format::parse_head(head)? {
+        StoredHead::Whole(value) => Ok(value.to_vec()),
+        StoredHead::Split { bytes, first } => row_format::join(key, bytes, first, |key, value| {
+            Ok(stored(key).map_err(engine)?.inspect(|part| value.extend_from_slice(part)).is_some())
+        }),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Batch, RowOptions, Rows};
+
+    #[test]
+    fn an_old_view_keeps_its_rows_but_no_later_memtables() {
+        const ROW_BYTES: usize = 100_000;
+        let dir = tempfile::tempdir().unwrap();
+        let rows = FjallRows::create(&dir.path().join("rows-1"), &RowOptions::default()).unwrap();
+        let feed = rows.handles.read().get(Keyspace::Feed).unwrap().keyspace.clone();
+        let write = |keys: &[u8], byte: u8| {
+            let mut batch = Batch::new(rows.applied() + 1);
+            for key in keys {
+                batch.insert(Keyspace::Feed, [*key], vec![byte; ROW_BYTES]);
+            }
+            rows.commit(batch).unwrap();
+            rows.view().unwrap()
+        };
+        write(b"a", 0);
+        rows.flush(Keyspace::Feed);
+        let old = write(b"c", 0);
+        for round in 1..=30 {
+            let _newest = write(b"abc", round);
+            rows.flush(Keyspace::Feed);
+            feed.major_compact().unwrap();
+        }
+        let kept = feed.tree.get_version_history_lock().memtable_size_sum();
+        assert!(kept < 30 * ROW_BYTES as u64, "{kept} bytes of memtables");
+        let expected = [b"a", b"c"].map(|key| (key.to_vec(), vec![0; ROW_BYTES]));
+        assert!(
+            old.scan(Keyspace::Feed, Bound::Unbounded, Bound::Unbounded, false)
+                .map(Result::unwrap)
+                .eq(expected.clone())
+        );
+        for (key, value) in expected {
+            assert!(old.get(Keyspace::Feed, &key).unwrap() == Some(value));
+        }
+        assert_eq!(old.get(Keyspace::Feed, b"b").unwrap(), None);
+    }
+}
