@@ -15,6 +15,9 @@ use crate::{
     rows::RowView,
 };
 
+/// Number of rows between two chances to rest.
+const STEP_ROWS: u64 = 1_000;
+
 /// Result of a scan of all rows.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct ScrubReport {
@@ -32,11 +35,18 @@ pub struct ScrubReport {
 
 /// Reads all rows of a view, in constant memory.
 pub fn scrub(view: &dyn RowView) -> Result<ScrubReport> {
+    scrub_paced(view, &|| Ok(()))
+}
+
+fn scrub_paced(view: &dyn RowView, pace: &dyn Fn() -> Result<()>) -> Result<ScrubReport> {
     let mut report = ScrubReport { applied: view.applied(), ..ScrubReport::default() };
     for keyspace in view.keyspaces() {
         let (mut rows, mut digest) = (0, 0u128);
         for row in view.scan(keyspace, Bound::Unbounded, Bound::Unbounded, false) {
             let (key, value) = row?;
+            if rows % STEP_ROWS == 0 {
+                pace()?;
+            }
             rows += 1;
             digest = digest.wrapping_add(row_hash(keyspace, &key, &value));
             if keyspace != Keyspace::Meta {
@@ -54,7 +64,12 @@ pub fn scrub(view: &dyn RowView) -> Result<ScrubReport> {
 
 /// Reads all rows and compares their digests with those in the stored [`StateHeader`].
 pub fn verify(view: &dyn RowView) -> Result<ScrubReport> {
-    let report = scrub(view)?;
+    verify_paced(view, &|| Ok(()))
+}
+
+/// Like [`verify`], for a node that sells: `pace` may rest, and its error ends the work.
+pub fn verify_paced(view: &dyn RowView, pace: &dyn Fn() -> Result<()>) -> Result<ScrubReport> {
+    let report = scrub_paced(view, pace)?;
     let stored = view.get(Keyspace::Meta, meta::STATE)?.ok_or_else(|| Error::corrupt("rows without a state header"))?;
     let state: StateHeader = codec::decode(&stored)?;
     if state.digest != report.digest {

@@ -14,7 +14,7 @@ use crate::{
     directory::require_space,
     error::{ArchiveError, Result},
     live::Pace,
-    replay::BackupSource,
+    replay::{BackupSource, paced},
     repository::Repository,
 };
 
@@ -96,7 +96,7 @@ impl DrillReport {
         let scratch = ScratchRows::create(dir)?;
         let rows = &*scratch.rows;
         let replayed = source.replay(rows, &|| require_space(dir, reserve_bytes).and_then(|()| pace()))?;
-        let scrubbed = scrub::verify(&*rows.view()?)?;
+        let scrubbed = scrub::verify_paced(&*rows.view()?, &|| paced(pace))?;
         (self.index, self.digest, self.rows) = (scrubbed.applied, scrubbed.digest, scrubbed.rows);
         let (view, mut scan) = (ReadView::of(rows)?, BooksScan::default());
         let books = loop {

@@ -44,7 +44,7 @@ pub struct FileCounts {
     pub never_stored: u64,
 }
 
-fn paced(pace: Pace<'_>) -> agora_storage::Result<()> {
+pub(crate) fn paced(pace: Pace<'_>) -> agora_storage::Result<()> {
     pace().map_err(io::Error::other).map_err(agora_storage::Error::io("restore"))
 }
 
