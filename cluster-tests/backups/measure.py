@@ -18,11 +18,20 @@ from concurrent.futures import ThreadPoolExecutor
 from nodes import PROCESSES, Node, agora, kill, start
 
 
-def load(node: Node, rate: str, seconds: str) -> tuple[float, float]:
-    """Returns the p99 of orders in ms, and the node's highest memory so far in MB."""
-    report = agora("bench", "orders", "--config", node.file, "--rate", rate, "--seconds", seconds)
-    status = pathlib.Path(f"/proc/{node.process.pid}/status").read_text()
-    return report["p99_ms"], int(status.split("VmHWM:")[1].split()[0]) * 1024 / 1e6
+def peak_mb(node: Node) -> int:
+    """Returns the node's highest memory since the last call."""
+    process = pathlib.Path(f"/proc/{node.process.pid}")
+    status = (process / "status").read_text()
+    (process / "clear_refs").write_text("5")
+    return int(status.split("VmHWM:")[1].split()[0]) * 1024 // 10**6
+
+
+def load(nodes: list[Node], rate: str, seconds: str) -> tuple[float, int]:
+    """Returns the p99 of orders in ms, and the highest memory of a node in MB."""
+    report = agora("bench", "orders", "--config", nodes[0].file, "--rate", rate, "--seconds", seconds)
+    peaks = [peak_mb(node) for node in nodes]
+    print(f"p99 {report['p99_ms']:.1f} ms, nodes {peaks} MB", flush=True)
+    return report["p99_ms"], max(peaks)
 
 
 def main(folder: str, rate: str = "1000", seconds: str = "20") -> None:
@@ -40,7 +49,7 @@ def main(folder: str, rate: str = "1000", seconds: str = "20") -> None:
         pathlib.Path(work, "store").touch()
         start(*nodes)
         leader = nodes[nodes[0].api("/cluster/status")["leader"] - 1]
-        before = [load(leader, rate, seconds) for _ in range(4)][1:]
+        before = [load(nodes, rate, seconds) for _ in range(6)][1:]
         pathlib.Path(work, "store").unlink()
 
         def first_backup() -> float:
@@ -52,12 +61,12 @@ def main(folder: str, rate: str = "1000", seconds: str = "20") -> None:
 
         duration, during = pool.submit(first_backup), []
         while not duration.done():
-            during.append(load(leader, rate, seconds))
+            during.append(load(nodes, rate, seconds))
         backup_seconds, backup = duration.result(), leader.backup("list")["data"][-1]
         kill(*nodes)
         for name, runs in [("without a backup", before), ("during the backup", during)]:
-            each = [p99 for p99, _ in runs]
-            print(f"{name}: p99 {statistics.median(each):.1f} ms, median of {each}; leader {runs[-1][1]:.0f} MB")
+            each, peaks = zip(*runs, strict=True)
+            print(f"{name}: p99 {statistics.median(each):.1f} ms, at most {max(each):.1f}; {max(peaks)} MB")
         print(f"backup of {backup['bytes'] / 1e9:.2f} GB in {backup_seconds:.0f} s", flush=True)
         begun = time.monotonic()
         leader.backup("restore", "--to", "latest", "--into", f"{work}/copy")
