@@ -147,6 +147,28 @@ async fn every_rule_finds_its_difference() {
     assert_eq!(Vec::from_iter(tested), BooksRule::ALL);
 }
 
+/// Reports of counts that stay after a cancellation: BrainWise-DEV/POSNext#195, hasgeek/boxoffice#103,
+/// paynl/magento2-plugin#176, OpenMage/magento-lts#1031, OCA/sale-promotion#39.
+#[tokio::test(start_paused = true)]
+async fn a_budget_that_a_cancellation_has_not_released_is_a_difference() {
+    let bench = Bench::with_paused_clock().await;
+    let (tea, buyer) = (bench.sku("TEA", 1_000, 9).await, bench.account(0).await);
+    bench.write(post("/api/v2/promotions", rules::promotion(json!({})))).await.expect(201);
+    let order = || post("/api/v2/orders", json!({"user_id": buyer, "items": items(&[(&tea, 1)])}));
+    bench.write(order()).await.expect(201);
+    let number = text(&bench.write(order()).await.expect(201)["order_no"]);
+    let mut quotas = CopiedRows::of(&bench).0;
+    quotas.retain(|(space, key), _| *space == Keyspace::Entity && key[0] == Kind::Quota as u8);
+    bench.write(post(&format!("/api/v2/orders/{number}/cancel"), json!({}))).await.expect(200);
+    let mut damaged = CopiedRows::of(&bench);
+    damaged.0.extend(quotas);
+    let found: Vec<_> = damaged.differences().iter().map(|one| (one.rule, one.found, one.expected)).collect();
+    assert_eq!(found, [(PromotionBudget, Some(200), Some(100))]);
+}
+
+/// Reports of removed entries that pass: block/buzz#2620 (the oldest), LegionIO/LegionIO#149 (some in
+/// between), msaad00/agent-bom#3697 and agentrust-io/cmcp#427 (the newest),
+/// flare19/payment-reconciliation-agent-platform#18 (all).
 #[tokio::test(start_paused = true)]
 async fn any_change_of_the_feed_names_its_entry() {
     let rows = trading_shop().await;
@@ -180,4 +202,7 @@ async fn any_change_of_the_feed_names_its_entry() {
             .retain(|(space, row_key), _| *space != Keyspace::Feed || key::parse_feed(row_key).unwrap().0 != *index);
         assert_eq!(named(damaged), indexes[at.checked_sub(1).unwrap_or(1)], "without entry {index}");
     }
+    let mut emptied = rows;
+    emptied.0.retain(|(space, _), _| *space != Keyspace::Feed);
+    assert_eq!(named(emptied), 0);
 }
