@@ -67,7 +67,8 @@ export default function CustomerPage({ id }) {
       actions=${
         html`
           ${may('wallets:write') &&
-            (customer.registration !== 'GUEST' || wallets.some((/** @type {any} */ one) => one.available.amount > 0)) && html`
+            ((customer.registration !== 'GUEST' && !customer.erased_at) ||
+              wallets.some((/** @type {any} */ one) => one.available.amount > 0)) && html`
               <button type="button" class="btn" data-kind="main" onClick=${() => setChanging(true)}>
                 <${Icon} name="wallet" size="s" />
                 ${t('Change wallet')}

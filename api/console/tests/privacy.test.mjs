@@ -51,6 +51,7 @@ test('staff export a customer, learn which order is open, and erase the customer
   await api('POST', `/orders/${order_no}/cancel`, {});
   await press('Erase permanently');
   await see('Personal data erased');
+  assert.equal(await page.getByRole('button', { name: /^(Change wallet|Make an agent|Issue)$/ }).count(), 0);
   assert.ok(!JSON.stringify(await api('GET', `/orders/${order_no}`)).includes(name));
   await open('/settings/privacy');
   await see('Years for which invoices');

@@ -1,6 +1,7 @@
 // Simplified Chinese for the export and the erasure of personal data.
 
 export default {
+  '(erased)': '（已删除）',
   'Order {no} is not finished. Cancel it, or complete its payment and confirm its receipt.':
     '订单 {no} 尚未完成。请先取消订单，或完成收款并确认收货。',
   'Order {no} has an open after-sales case. Finish or cancel it first.': '订单 {no} 有未结束的售后。请先处理完毕或取消。',

@@ -93,6 +93,7 @@ function statusName(status, aggregate) {
 /** Returns a text of the API in words. @param {string} value @param {string[]} path @param {string} aggregate */
 function inWords(value, path, aggregate) {
   const field = path.at(-1) ?? '';
+  if (value === '(erased)') return t('(erased)');
   if (field === 'status' && path[0] === 'tracking') return trackingStatuses()[value]?.[0] ?? value;
   if (field === 'status') return statusName(value, aggregate);
   if (field === 'permissions') return permissionName(value);

@@ -17,7 +17,7 @@ export function AgentCard({ customer }) {
   const close = () => setDoing(null);
   const agent = useAgent(customer.agent_id);
   const above = agent && isApproved(agent) ? agent.parent_id : customer.referrer_id;
-  const mayChange = may('agents:write') && !customer.agent_id;
+  const mayChange = may('agents:write') && !customer.agent_id && !customer.erased_at;
   if (!may('agents:read') || (customer.registration === 'GUEST' && !customer.agent_id)) return null;
   return html`
     <${Card}

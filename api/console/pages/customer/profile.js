@@ -115,6 +115,7 @@ export function Coupons({ customer }) {
   const [cursor, setCursor] = useState('');
   const { data, error } = useResource('/coupons', { customer_id: customer.id, limit: 10, cursor });
   const [issuing, setIssuing] = useState(false);
+  const mayIssue = may('promotions:write') && !customer.erased_at;
   const turn = (cursor || data?.has_more) && html`
     <button type="button" class="btn" data-size="s" onClick=${() => setCursor(data?.next_cursor ?? '')}>
       ${data?.has_more ? t('Next') : t('Back to the first')}
@@ -125,7 +126,7 @@ export function Coupons({ customer }) {
       flush
       title=${t('Coupons')}
       foot=${turn}
-      end=${may('promotions:write') && html`<${AddButton} onClick=${() => setIssuing(true)}>${t('Issue')}<//>`}>
+      end=${mayIssue && html`<${AddButton} onClick=${() => setIssuing(true)}>${t('Issue')}<//>`}>
       <${Reason} of=${error} />
       ${data?.data.length === 0 && html`<p class="card-part small dim">${t('No coupons yet')}</p>`}
       ${data?.data.map((/** @type {import('../../types').Coupon} */ one) => html`
