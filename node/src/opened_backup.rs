@@ -34,6 +34,6 @@ pub fn open(backup: &str, config: Option<&Config>) -> anyhow::Result<ScratchRows
     let source = source(backup, config)?;
     let dir = std::env::temp_dir().join(format!("agora-backup-{}", crate::init::random_hex(16)?));
     let scratch = ScratchRows::create(&dir).context("cannot make a temporary directory: set TMPDIR")?;
-    source.replay(&*scratch.rows, &|| Ok(())).with_context(|| format!("backup {backup}"))?;
+    source.replay(scratch.rows.clone(), &|| Ok(())).with_context(|| format!("backup {backup}"))?;
     Ok(scratch)
 }

@@ -11,9 +11,11 @@
 
 use std::{path::PathBuf, sync::Arc};
 
+use agora_api::BackupPlace;
 use agora_apply::{ApplyFailure, Machine};
+use agora_backup::{InheritedTail, LineageOrigin};
 use agora_load::table::grouped;
-use agora_raft::{FOUNDED_GENERATION, Member, Payload, log_end, read_log, survivor, voters_of};
+use agora_raft::{FOUNDED_GENERATION, Member, Payload, log_end, read_log, succeeds, survivor, voters_of};
 use agora_storage::{
     Disk, FileDisk, Keyspace, LogPosition, LogStore, OpenedRows, Rows, StateHeader, codec,
     entry::{EntryKind, EntryReader},
@@ -110,6 +112,23 @@ pub fn continue_alone(
         ensure!(beginning.at == at, "the new cluster would begin at {:?}, expected {at:?}", beginning.at);
         beginning.commit(&*rows)?;
         rows.sync()?;
+        let origin = LineageOrigin {
+            parent: identity.lineage,
+            source: None,
+            standby: succeeds(lineage, own.id, identity.lineage).then_some(own.id),
+            committed: found.applied.index,
+            last: found.end.index,
+            digest: beginning.state.digest,
+            at,
+            reign: beginning.state.reign,
+            time_ms: now_ms()?,
+        };
+        origin.save(disk.dir())?;
+        if !matches!(config.backup.place, BackupPlace::Node)
+            && let Err(error) = InheritedTail::read(log, &*rows).and_then(|tail| tail.save(disk.dir()))
+        {
+            eprintln!("the end of the old log cannot be archived ({error}): the first backup will have it");
+        }
         Ok(())
     })?;
     Ok(aside)

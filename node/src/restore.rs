@@ -14,12 +14,15 @@ use std::{
     io::{self, Write},
     os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
+    sync::Arc,
     time::{Duration, Instant, SystemTime, UNIX_EPOCH},
 };
 
 use agora_api::{open_library, plan_view};
 use agora_apply::FEATURE_LEVEL;
-use agora_backup::{ArchiveError, BackupSource, FileCounts, RenumberedRows, RestoreTarget};
+use agora_backup::{
+    ArchiveError, BackupSource, FileCounts, LineageOrigin, RenumberedRows, RestorePoint, RestoreTarget,
+};
 use agora_load::table::grouped;
 use agora_raft::{FOUNDED_GENERATION, Member, Restore, found_node, voters_of};
 use agora_storage::{Disk, FileDisk, LogPosition, OpenedRows, Rows, backup::Successor};
@@ -69,7 +72,7 @@ fn source(args: &RestoreArgs, config: &Config) -> anyhow::Result<BackupSource> {
 /// Returns a command that restores the same state on any host, at any time.
 fn command(args: &RestoreArgs, source: &BackupSource) -> String {
     let state = match source.point().filter(|_| args.to.is_some()) {
-        Some(point) => format!("{} --to {}", point.backup.name, point.header.index),
+        Some(point) => format!("{} --to {}", point.name(), point.header.index),
         None => args.backup.clone().unwrap_or_default(),
     };
     let pictures = if args.ignore_damaged_pictures { " --ignore-damaged-pictures" } else { "" };
@@ -160,7 +163,7 @@ fn fill(
 ) -> anyhow::Result<(u64, u128, FileCounts)> {
     let mut beginning = restore.beginning.clone();
     let offset = beginning.at.index - 1 - source.header().index;
-    let rows = RenumberedRows { rows: disk.create_rows(FOUNDED_GENERATION)?, offset };
+    let rows = Arc::new(RenumberedRows { rows: disk.create_rows(FOUNDED_GENERATION)?, offset });
     let reported = Cell::new(Instant::now());
     let progress = || {
         if reported.get().elapsed() >= PROGRESS_INTERVAL {
@@ -169,10 +172,10 @@ fn fill(
         }
         Ok(())
     };
-    let replayed = source.replay(&rows, &progress)?;
+    let replayed = source.replay(rows.clone(), &progress)?;
     let (store, runtime) =
         (media::settings(config)?.store, tokio::runtime::Builder::new_current_thread().enable_all().build()?);
-    let pictures = source.pictures(&rows, &replayed, &mut |hash, picture| {
+    let pictures = source.pictures(&*rows, &replayed, &mut |hash, picture| {
         progress()?;
         runtime.block_on(store.write(&hash.to_hex(), picture.into())).map_err(ArchiveError::failed)
     })?;
@@ -186,6 +189,18 @@ fn fill(
     beginning.state.reign += skipped_reigns;
     beginning.commit(&*rows.rows)?;
     rows.sync()?;
+    let origin = LineageOrigin {
+        parent: source.header().lineage,
+        source: source.point().map(RestorePoint::name),
+        standby: None,
+        committed: source.header().index,
+        last: source.header().index,
+        digest: beginning.state.digest,
+        at: beginning.at,
+        reign: beginning.state.reign,
+        time_ms: now_ms()?,
+    };
+    origin.save(disk.dir())?;
     if let Some(keyring) = source.keyring() {
         keys::inherit(config, keyring)?;
     }

@@ -16,7 +16,7 @@ pub fn promoted_lineage(old: u128, node: u64, random: u64) -> u128 {
 }
 
 /// Whether `lineage` began with the promotion of `node` from the lineage `old`.
-pub(crate) fn succeeds(lineage: u128, node: u64, old: u128) -> bool {
+pub fn succeeds(lineage: u128, node: u64, old: u128) -> bool {
     lineage == promoted_lineage(old, node, (lineage >> 64) as u64)
 }
 

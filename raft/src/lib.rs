@@ -84,7 +84,7 @@ pub use crate::disk_space::{DiskReport, DiskState, Disks};
 pub use crate::error::{
     BarrierError, CallError, Fatal, LAG_UNKNOWN, Lost, MembershipError, Refused, StartError, Timeout,
 };
-pub use crate::fencing::{FENCED, promoted_lineage};
+pub use crate::fencing::{FENCED, promoted_lineage, succeeds};
 pub use crate::founding::{FOUNDED_GENERATION, found_node, founding_members};
 pub use crate::journal::{Journal, Pending, Placed, Reign};
 pub use crate::lineage::{Restore, RestoreId, log_end, lost_seconds, read_log, survivor, voters_of};

@@ -3,7 +3,10 @@
 //! The position is in the store, so any leader continues it, and archiving writes nothing to the log.
 //! If the log was purged meanwhile, the archive continues after a gap, and the next backup is due.
 
-use std::time::{Duration, Instant};
+use std::{
+    path::PathBuf,
+    time::{Duration, Instant},
+};
 
 use agora_actors::ReadView;
 use agora_domain::{
@@ -16,8 +19,9 @@ use blake3::Hash;
 
 use crate::{
     error::{ArchiveError, Result},
-    head::{ArchiveEnd, ArchiveHead, HEAD, foreign, predecessor},
+    head::{ArchiveEnd, ArchiveHead, HEAD, foreign, predecessor, superseded},
     live::{LiveShop, founded_ms},
+    origin::{InheritedTail, LineageOrigin},
     repository::{Repository, first_key},
     segment::{LogSegment, transactions},
 };
@@ -31,18 +35,25 @@ const PICTURES_TIME_MAX: Duration = Duration::from_secs(5);
 const PENDING_MAX: usize = 20_000;
 /// Maximum number of earlier lineages whose ends are remembered.
 const EARLIER_MAX: usize = 100;
+/// Allowance for the clocks of two clusters, in milliseconds.
+const CLOCK_SLACK_MS: i64 = 10_000;
 
 pub struct Archiver {
     interval_ms: i64,
-    /// The end that another lineage had when this node first saw it.
-    rival: Option<ArchiveEnd>,
+    data_dir: PathBuf,
     /// Whether the last round has stored pictures and left others.
     pub has_more: bool,
 }
 
 impl Archiver {
-    pub fn new(interval_ms: u64) -> Self {
-        Self { interval_ms: interval_ms.cast_signed(), rival: None, has_more: false }
+    pub fn new(interval_ms: u64, data_dir: PathBuf) -> Self {
+        Self { interval_ms: interval_ms.cast_signed(), data_dir, has_more: false }
+    }
+
+    /// Returns the time between the beginnings of two rounds. The other half of the interval is for
+    /// the upload, a failed attempt, or a change of leader.
+    pub fn period(interval: Duration) -> Duration {
+        interval / 2
     }
 
     /// Archives everything that is applied now.
@@ -71,47 +82,75 @@ impl Archiver {
                 head.end.time_ms = time_ms;
             }
             head.event_ms = ReadView::of(&*shop.rows())?.time_at(head.end.index)?;
-            head.alive_until_ms = shop.now_ms() + self.interval_ms * 3 / 2;
+            // Later than the next round, and early enough for a successor to keep the interval too.
+            head.alive_until_ms = shop.now_ms() + self.interval_ms * 3 / 4;
             repository.put_json(HEAD, &head)?;
             if is_done {
+                InheritedTail::remove(&self.data_dir);
                 return Ok(head);
             }
         }
     }
 
     /// Returns the head from which this cluster continues.
-    fn claim(&mut self, repository: &Repository, shop: &dyn LiveShop) -> Result<ArchiveHead> {
+    fn claim(&self, repository: &Repository, shop: &dyn LiveShop) -> Result<ArchiveHead> {
         let stored = repository.head_of_shop(shop)?;
         let end = ArchiveEnd { lineage: shop.lineage(), index: shop.rows().applied(), time_ms: shop.now_ms() };
         let founded_ms = founded_ms(&*shop.rows())?;
-        let mut earlier = match stored {
-            None => Vec::new(),
-            // A cluster that was started from old copies of its disks has the lineage, but not the log.
-            Some(head) if head.end.lineage == end.lineage && head.end.index > end.index => return Err(foreign()),
-            Some(head) if head.end.lineage == end.lineage => {
-                self.rival = None;
-                return Ok(ArchiveHead { founded_ms, ..head });
-            }
-            // A test copy must not take over when the real shop has an outage.
-            Some(head) if *self.rival.get_or_insert(head.end) != head.end => {
-                let advice = "another cluster of this shop writes to the backup store: give this one its own \
-                              backup.prefix or backup.dir, or stop the other and restart these nodes one by one";
-                return Err(ArchiveError::Refused(advice.to_owned()));
-            }
-            Some(head) if end.time_ms < head.alive_until_ms => return Err(predecessor()),
-            Some(head) => head.ends(),
-        };
-        earlier.retain(|other| other.lineage != end.lineage);
-        earlier.drain(..earlier.len().saturating_sub(EARLIER_MAX));
-        Ok(ArchiveHead {
+        let new = ArchiveHead {
             end,
             since: end.index,
-            earlier,
+            earlier: Vec::new(),
+            joins: Vec::new(),
             founded_ms,
             event_ms: None,
             alive_until_ms: 0,
             pending: Vec::new(),
-        })
+        };
+        match stored {
+            None => Ok(new),
+            Some(old) if old.end.lineage != end.lineage => self.take_over(repository, shop, old, new),
+            // A cluster that was started from old copies of its disks has the lineage, but not the log.
+            Some(head) if head.end.index > end.index => Err(foreign()),
+            Some(head) => Ok(ArchiveHead { founded_ms, ..head }),
+        }
+    }
+
+    /// Succeeds the lineage of the head `old`, once that is silent.
+    fn take_over(
+        &self,
+        repository: &Repository,
+        shop: &dyn LiveShop,
+        old: ArchiveHead,
+        mut head: ArchiveHead,
+    ) -> Result<ArchiveHead> {
+        let lineage = head.end.lineage;
+        let origin = LineageOrigin::load(&self.data_dir);
+        let origin = origin.filter(|_| old.earlier.iter().all(|end| end.lineage != lineage)).ok_or_else(superseded)?;
+        let standby = origin.standby.filter(|_| origin.parent == old.end.lineage);
+        // A shop that was restored beside a running one is a test, and must not take over in an outage.
+        if standby.is_none() && old.end.time_ms > origin.time_ms + CLOCK_SLACK_MS {
+            return Err(superseded());
+        }
+        if head.end.time_ms < old.alive_until_ms {
+            return Err(predecessor());
+        }
+        let join = repository.join(&old, lineage, origin)?;
+        head.earlier = old.ends();
+        head.earlier.drain(..head.earlier.len().saturating_sub(EARLIER_MAX));
+        (head.joins, head.pending) = (old.joins, old.pending);
+        head.joins.retain(|join| head.earlier.iter().any(|end| end.lineage == join.lineage));
+        let Some(join) = join else { return Ok(head) };
+        let entries = InheritedTail::load(&self.data_dir, join.until);
+        if entries.iter().map(|entry| entry.index).eq(join.until + 1..=join.origin.last) {
+            for entry in &entries {
+                head.pending.extend(new_pictures(entry)?);
+            }
+            repository.put_segment(lineage, LogSegment { entries, files: Vec::new(), keyring: shop.keyring() })?;
+            (head.since, head.end.index) = (join.origin.at.index, join.origin.at.index);
+            head.joins.push(join);
+        }
+        Ok(head)
     }
 }
 

@@ -95,7 +95,8 @@ impl DrillReport {
         require_space(dir, reserve_bytes.saturating_add(source.point().map_or(0, |point| point.backup.raw_bytes)))?;
         let scratch = ScratchRows::create(dir)?;
         let rows = &*scratch.rows;
-        let replayed = source.replay(rows, &|| require_space(dir, reserve_bytes).and_then(|()| pace()))?;
+        let replayed =
+            source.replay(Arc::clone(&scratch.rows), &|| require_space(dir, reserve_bytes).and_then(|()| pace()))?;
         let scrubbed = scrub::verify_paced(&*rows.view()?, &|| paced(pace))?;
         (self.index, self.digest, self.rows) = (scrubbed.applied, scrubbed.digest, scrubbed.rows);
         let (view, mut scan) = (ReadView::of(rows)?, BooksScan::default());

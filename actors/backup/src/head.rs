@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     error::{ArchiveError, Result},
     live::{LiveShop, founded_ms},
+    origin::{LineageJoin, LineageOrigin},
     repository::{ListedBackup, Repository},
 };
 
@@ -30,6 +31,8 @@ pub struct ArchiveHead {
     pub(crate) since: u64,
     /// The lineages that wrote here before, oldest first.
     pub(crate) earlier: Vec<ArchiveEnd>,
+    #[serde(default)]
+    pub(crate) joins: Vec<LineageJoin>,
     pub(crate) founded_ms: Option<i64>,
     /// Time of the last archived event. It differs in a cluster that runs on old copies of its disks.
     pub(crate) event_ms: Option<i64>,
@@ -46,6 +49,23 @@ impl ArchiveHead {
         header.is_ok_and(|header| header.lineage == self.end.lineage && header.index >= self.since)
     }
 
+    /// Whether the end of the archive can be restored, from one of these backups or a predecessor's.
+    pub fn is_restorable(&self, backups: &[ListedBackup]) -> bool {
+        let root = self.root_backup();
+        backups.iter().any(|one| self.continues(one) || one.manifest.is_some() && root == Some(&one.backup.name))
+    }
+
+    /// Returns the writer's join, if the archive has no gap since.
+    pub(crate) fn own_join(&self) -> Option<&LineageJoin> {
+        self.joins.last().filter(|join| join.lineage == self.end.lineage && join.origin.at.index == self.since)
+    }
+
+    /// Returns the name of the predecessor's backup from which the joins lead to the writer.
+    pub(crate) fn root_backup(&self) -> Option<&String> {
+        let from = &self.own_join()?.from;
+        Some(self.joins.iter().rfold(from, |from, join| if join.name() == *from { &join.from } else { from }))
+    }
+
     pub(crate) fn ends(&self) -> Vec<ArchiveEnd> {
         self.earlier.iter().copied().chain([self.end]).collect()
     }
@@ -59,7 +79,14 @@ pub fn foreign() -> ArchiveError {
 
 pub fn predecessor() -> ArchiveError {
     let advice = "another cluster of this shop has written to the backup store lately: if it has stopped, this one \
-                  takes over within two archive intervals";
+                  takes over within an archive interval";
+    ArchiveError::Refused(advice.to_owned())
+}
+
+pub fn superseded() -> ArchiveError {
+    let advice = "another cluster of this shop has the backup store: if that is the real shop, stop this one, or give \
+                  it its own backup.prefix or backup.dir; otherwise stop the other permanently, and delete state/head \
+                  in the store";
     ArchiveError::Refused(advice.to_owned())
 }
 
@@ -91,8 +118,25 @@ impl Repository {
     /// Refuses unless this cluster may change the store.
     pub(crate) fn require_owner(&self, shop: &dyn LiveShop) -> Result<()> {
         match self.head_of_shop(shop)? {
+            Some(head) if head.earlier.iter().any(|end| end.lineage == shop.lineage()) => Err(superseded()),
             Some(head) if head.end.lineage != shop.lineage() => Err(predecessor()),
             _ => Ok(()),
         }
+    }
+
+    /// Returns `None` if the store does not have the parent's history.
+    pub(crate) fn join(&self, head: &ArchiveHead, lineage: u128, origin: LineageOrigin) -> Result<Option<LineageJoin>> {
+        let backups = self.backups()?;
+        let names = backups.iter().map(|one| one.backup.name.clone());
+        let mut names = names.chain(head.joins.iter().map(LineageJoin::name));
+        if let Some(from) = names.find(|name| Some(name) == origin.source.as_ref()) {
+            return Ok(Some(LineageJoin { lineage, from, until: origin.last, origin }));
+        }
+        let usable = backups.iter().filter(|one| head.continues(one)).filter_map(|one| one.manifest.as_ref());
+        let joined = head.own_join().map(|join| (join.name(), join.origin.at.index));
+        let mut bases = joined.into_iter().chain(usable.map(|one| (one.name.clone(), one.header.index)));
+        let base = bases.rfind(|(_, index)| head.end.lineage == origin.parent && *index <= origin.committed);
+        let archived = head.end.index.min(origin.committed);
+        Ok(base.map(|(from, index)| LineageJoin { lineage, origin, from, until: index.max(archived) }))
     }
 }

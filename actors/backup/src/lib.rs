@@ -13,7 +13,8 @@
 //! ```
 //!
 //! Reading order: `store`, `seal` and `repository` (objects), `full` (a backup), `segment`, `head` and
-//! `archiver` (the log), `plan` and `replay` (a point in time), `retention`, `drill`, `library`.
+//! `archiver` (the log), `origin` (a new lineage), `plan` and `replay` (a point in time),
+//! `retention`, `drill`, `library`.
 
 mod archiver;
 mod bucket;
@@ -25,6 +26,7 @@ mod full;
 mod head;
 mod library;
 mod live;
+mod origin;
 mod plan;
 mod renumbered;
 mod replay;
@@ -46,6 +48,7 @@ pub use self::{
     head::ArchiveHead,
     library::BackupLibrary,
     live::{LiveShop, Pace},
+    origin::{InheritedTail, LineageOrigin},
     plan::{LostWrites, RestorePoint, RestoreTarget},
     renumbered::RenumberedRows,
     replay::{BackupSource, FileCounts},

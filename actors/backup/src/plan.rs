@@ -14,6 +14,7 @@ use serde::Serialize;
 use crate::{
     error::{ArchiveError, Result},
     head::ArchiveEnd,
+    origin::LineageJoin,
     repository::{Manifest, Repository},
     segment::{SegmentName, time_of, transactions},
 };
@@ -45,12 +46,29 @@ impl RestoreTarget {
         let index = text.replace([' ', ',', '#'], "").parse().ok().map(Self::Index);
         index.or_else(|| Some(Self::Time(text.parse::<Timestamp>().ok()?.as_millisecond())))
     }
+
+    fn includes(self, index: u64, time_ms: i64) -> bool {
+        match self {
+            Self::Latest => true,
+            Self::Index(wanted) => index <= wanted,
+            Self::Time(wanted_ms) => time_ms <= wanted_ms,
+        }
+    }
+}
+
+/// The segments that lead to the beginning of a lineage: the parent's, then the inherited tail.
+pub struct JoinedSegments {
+    pub join: LineageJoin,
+    pub parent: Vec<SegmentName>,
+    pub tail: Vec<SegmentName>,
 }
 
 /// A state that can be restored.
 pub struct RestorePoint {
     pub(crate) repository: Repository,
     pub backup: Manifest,
+    /// The way from the backup to the lineage of this point, if that is a later one.
+    pub(crate) joined: Vec<JoinedSegments>,
     pub(crate) segments: Vec<SegmentName>,
     /// The header of the backup, with the position and the time of the last entry that is replayed.
     pub header: SnapshotHeader,
@@ -77,6 +95,11 @@ fn time_text(ms: i64) -> String {
     Timestamp::from_millisecond(ms).map_or_else(|_| format!("{ms} ms"), |time| time.to_string())
 }
 
+/// Returns the place of a lineage among the writers of the store. Forgotten ones sort first.
+fn rank(ends: &[ArchiveEnd], lineage: u128) -> Option<usize> {
+    ends.iter().position(|end| end.lineage == lineage)
+}
+
 fn refused<T>(message: String) -> Result<T> {
     Err(ArchiveError::Refused(message))
 }
@@ -85,13 +108,31 @@ impl Repository {
     pub(crate) fn point_of(&self, backup: Manifest) -> RestorePoint {
         let (header, keyring) = (backup.header.clone(), backup.keyring.clone());
         let digest = Some(header.state.digest);
-        RestorePoint { repository: self.clone(), backup, segments: Vec::new(), header, digest, keyring }
+        RestorePoint {
+            repository: self.clone(),
+            backup,
+            joined: Vec::new(),
+            segments: Vec::new(),
+            header,
+            digest,
+            keyring,
+        }
     }
 
-    /// Plans the way to `target` from the backup `from`, or from the newest one before it.
+    /// Plans the way to `target` from the backup or join `from`, or from the newest one before it.
     pub fn plan(&self, from: Option<&str>, target: RestoreTarget) -> Result<RestorePoint> {
-        let ends = self.head()?.map(|head| head.ends()).unwrap_or_default();
-        let mut point = self.point_of(self.base(from, target, &ends)?);
+        let (ends, joins) = self.head()?.map(|head| (head.ends(), head.joins)).unwrap_or_default();
+        self.plan_within(from, target, &ends, &joins)
+    }
+
+    fn plan_within(
+        &self,
+        from: Option<&str>,
+        target: RestoreTarget,
+        ends: &[ArchiveEnd],
+        joins: &[LineageJoin],
+    ) -> Result<RestorePoint> {
+        let mut point = self.start(from, target, ends, joins)?;
         let SnapshotHeader { lineage, index: mut reached, created_ms: mut reached_ms, .. } = point.header;
         let segments = self.segments(lineage, reached)?;
         let is_reached = |index: u64, time_ms: i64| match target {
@@ -127,6 +168,51 @@ impl Repository {
         Ok(point)
     }
 
+    /// Returns the backup or the beginning of a lineage from which one lineage's segments lead to `target`.
+    fn start(
+        &self,
+        from: Option<&str>,
+        target: RestoreTarget,
+        ends: &[ArchiveEnd],
+        joins: &[LineageJoin],
+    ) -> Result<RestorePoint> {
+        let is_included = |join: &LineageJoin| target.includes(join.origin.at.index, join.origin.time_ms);
+        if let Some(at) = joins.iter().position(|join| from == Some(join.name().as_str())) {
+            if !is_included(&joins[at]) {
+                return refused("that point is before this lineage: omit its name".to_owned());
+            }
+            return self.beginning(&joins[at], ends, &joins[..at]);
+        }
+        let base = self.base(from, target, ends)?;
+        if from.is_some() {
+            return Ok(self.point_of(base));
+        }
+        let is_later = |join: &LineageJoin| rank(ends, join.lineage) > rank(ends, base.header.lineage);
+        let point = match joins.iter().rposition(|join| is_included(join) && is_later(join)) {
+            Some(at) => self.beginning(&joins[at], ends, &joins[..at])?,
+            None => self.point_of(base),
+        };
+        // The last lineage must not be skipped silently because its backup is lost.
+        if target == RestoreTarget::Latest && ends.last().is_some_and(|last| last.lineage != point.header.lineage) {
+            return refused(format!(
+                "the shop has no readable backup since it was last restored: return to the state before with `agora \
+                 backup restore {} --to latest`",
+                point.name()
+            ));
+        }
+        Ok(point)
+    }
+
+    fn beginning(&self, join: &LineageJoin, ends: &[ArchiveEnd], earlier: &[LineageJoin]) -> Result<RestorePoint> {
+        let mut point = self.plan_within(Some(&join.from), RestoreTarget::Index(join.until), ends, earlier)?;
+        let (origin, mut tail) = (&join.origin, self.segments(join.lineage, join.until)?);
+        tail.retain(|segment| segment.last <= origin.last);
+        point.joined.push(JoinedSegments { join: join.clone(), parent: std::mem::take(&mut point.segments), tail });
+        (point.header.lineage, point.header.created_ms) = (join.lineage, origin.time_ms);
+        (point.header.index, point.header.term, point.digest) = (origin.at.index, origin.at.term, Some(origin.digest));
+        Ok(point)
+    }
+
     fn base(&self, from: Option<&str>, target: RestoreTarget, ends: &[ArchiveEnd]) -> Result<Manifest> {
         let mut backups: Vec<Manifest> = match from {
             Some(name) => vec![self.manifest(name)?],
@@ -137,22 +223,9 @@ impl Repository {
             let empty = "the store has no backup: check backup.store, and its bucket and prefix or its dir";
             return refused(problem.unwrap_or_else(|| empty.to_owned()));
         };
-        // The last lineage must not be skipped silently because its backup is lost.
-        let last = ends.last().filter(|_| from.is_none() && target == RestoreTarget::Latest);
-        if let (Some(last), Some(newest)) = (last, backups.last())
-            && newest.header.lineage != last.lineage
-        {
-            return refused(format!(
-                "the shop has no readable backup since it was last restored: return to the state before with `agora \
-                 backup restore {} --to latest`",
-                newest.name
-            ));
-        }
-        backups.retain(|backup| match target {
-            RestoreTarget::Latest => true,
-            RestoreTarget::Index(index) => backup.header.index <= index,
-            RestoreTarget::Time(time_ms) => backup.header.created_ms <= time_ms,
-        });
+        backups.retain(|backup| target.includes(backup.header.index, backup.header.created_ms));
+        // A region that is cut off can begin a backup after its successor has begun.
+        backups.sort_by_key(|backup| rank(ends, backup.header.lineage));
         backups.pop().ok_or_else(|| {
             let (index, time) = (oldest.index, time_text(oldest.created_ms));
             let which = if from.is_some() { "this" } else { "the oldest" };
@@ -164,6 +237,11 @@ impl Repository {
 }
 
 impl RestorePoint {
+    /// Returns the name that identifies this state together with its index.
+    pub fn name(&self) -> String {
+        self.joined.last().map_or_else(|| self.backup.name.clone(), |joined| joined.join.name())
+    }
+
     /// Finds the last entry up to the target, and drops the segments after it.
     fn stop_at(&mut self, target: RestoreTarget) -> Result<()> {
         while let Some(name) = self.segments.last() {
@@ -173,7 +251,7 @@ impl RestorePoint {
                 RestoreTarget::Index(index) => entry.index <= index,
                 RestoreTarget::Time(time_ms) => time_of(entry).is_none_or(|entry_ms| entry_ms <= time_ms),
             });
-            let wanted: Vec<_> = wanted.filter(|entry| entry.index > self.backup.header.index).collect();
+            let wanted: Vec<_> = wanted.filter(|entry| entry.index > self.header.index).collect();
             if let Some(last) = wanted.last() {
                 let before = self.segments.iter().rev().skip(1).map(|earlier| earlier.last_ms);
                 let times = before.chain(wanted.iter().rev().find_map(|entry| time_of(entry)));

@@ -5,13 +5,14 @@ use std::{
     fs::File,
     io::{self, BufReader, Read},
     path::PathBuf,
+    sync::Arc,
 };
 
 use agora_apply::{FEATURE_LEVEL, Machine};
 use agora_storage::{
     LogPosition, Rows, StateHeader,
     open::check_feature_level,
-    snapshot::{SnapshotHeader, install_snapshot, verify_snapshot},
+    snapshot::{Beginning, SnapshotHeader, install_snapshot, verify_snapshot},
 };
 use blake3::Hash;
 
@@ -19,7 +20,11 @@ use crate::{
     error::{ArchiveError, Result},
     full::PartReader,
     live::{Pace, pictures},
-    plan::RestorePoint,
+    origin::LineageOrigin,
+    plan::{JoinedSegments, RestorePoint},
+    renumbered::RenumberedRows,
+    repository::Repository,
+    segment::SegmentName,
 };
 
 pub enum BackupSource {
@@ -34,6 +39,48 @@ pub struct ReplayedState {
     pub state: StateHeader,
     /// The pictures that the backup and its segments have stored.
     stored: HashSet<Hash>,
+}
+
+impl ReplayedState {
+    /// Applies the entries of some segments up to the index `until`.
+    fn apply(
+        &mut self,
+        repository: &Repository,
+        segments: &[SegmentName],
+        until: u64,
+        rows: &dyn Rows,
+        pace: Pace<'_>,
+    ) -> Result<()> {
+        let mut machine = Machine::open(rows).map_err(ArchiveError::failed)?;
+        for name in segments {
+            let segment = repository.segment(name)?;
+            self.stored.extend(segment.files.into_iter().map(Hash::from_bytes));
+            let wanted = rows.applied() + 1..=until;
+            for entry in segment.entries.iter().filter(|entry| wanted.contains(&entry.index)) {
+                pace()?;
+                let at = LogPosition { index: entry.index, term: entry.term };
+                let result = match entry.bytes.is_empty() {
+                    true => machine.apply_blank(rows, at),
+                    false => machine.apply_for(rows, at, &entry.bytes, |_| false),
+                };
+                self.state = result.map_err(ArchiveError::failed)?.state;
+                entry.digest.map_or(Ok(()), |recorded| self.compare(entry.index, recorded))?;
+            }
+        }
+        if rows.applied() != until {
+            return Err(ArchiveError::damaged(format_args!("the archive ends at index {}", rows.applied())));
+        }
+        Ok(())
+    }
+
+    fn compare(&self, index: u64, recorded: u128) -> Result<()> {
+        let digest = self.state.digest;
+        if digest != recorded {
+            let what = format!("entry {index} gives the digest {digest:032x}, {recorded:032x} was recorded");
+            return Err(ArchiveError::damaged(what));
+        }
+        Ok(())
+    }
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -88,39 +135,29 @@ impl BackupSource {
     }
 
     /// Fills empty rows, and compares their digest with each recorded one on the way.
-    pub fn replay(&self, rows: &dyn Rows, pace: Pace<'_>) -> Result<ReplayedState> {
+    pub fn replay(&self, rows: Arc<dyn Rows>, pace: Pace<'_>) -> Result<ReplayedState> {
         check_feature_level("the backup", self.header().state.feature_level, FEATURE_LEVEL)?;
-        let mut count = 0;
-        let header = install_snapshot(&mut self.stream()?, rows, &mut |stats| {
+        // Indexes leap at the beginning of a restored lineage.
+        let leap = |origin: &LineageOrigin| origin.at.index - 1 - origin.last;
+        let offset = self.point().map_or(0, |point| point.joined.iter().map(|one| leap(&one.join.origin)).sum());
+        let (mut rows, mut count) = (RenumberedRows { rows, offset }, 0);
+        let header = install_snapshot(&mut self.stream()?, &rows, &mut |stats| {
             count = stats.rows;
             paced(pace)
         })?;
         let mut replayed = ReplayedState { rows: count, state: header.state, stored: HashSet::new() };
         let Self::Point(point) = self else { return Ok(replayed) };
         replayed.stored.extend(point.repository.files_of(&point.backup)?.into_iter().map(|(hash, _)| hash));
-        let mut machine = Machine::open(rows).map_err(ArchiveError::failed)?;
-        for name in &point.segments {
-            let segment = point.repository.segment(name)?;
-            replayed.stored.extend(segment.files.into_iter().map(Hash::from_bytes));
-            let wanted = rows.applied() + 1..=point.header.index;
-            for entry in segment.entries.iter().filter(|entry| wanted.contains(&entry.index)) {
-                pace()?;
-                let at = LogPosition { index: entry.index, term: entry.term };
-                let result = match entry.bytes.is_empty() {
-                    true => machine.apply_blank(rows, at),
-                    false => machine.apply_for(rows, at, &entry.bytes, |_| false),
-                };
-                replayed.state = result.map_err(ArchiveError::failed)?.state;
-                if let Some(recorded) = entry.digest.filter(|recorded| *recorded != replayed.state.digest) {
-                    let (index, digest) = (entry.index, replayed.state.digest);
-                    let what = format!("entry {index} gives the digest {digest:032x}, {recorded:032x} was recorded");
-                    return Err(ArchiveError::damaged(what));
-                }
-            }
+        for JoinedSegments { join, parent, tail } in &point.joined {
+            replayed.apply(&point.repository, parent, join.until, &rows, pace)?;
+            replayed.apply(&point.repository, tail, join.origin.last, &rows, pace)?;
+            replayed.compare(join.origin.last, join.origin.digest)?;
+            replayed.state.reign = join.origin.reign;
+            rows.offset -= leap(&join.origin);
+            let (membership, state) = (header.membership.clone(), replayed.state.clone());
+            Beginning { at: join.origin.at, membership, state }.commit(&rows)?;
         }
-        if rows.applied() != point.header.index {
-            return Err(ArchiveError::damaged(format_args!("the archive ends at index {}", rows.applied())));
-        }
+        replayed.apply(&point.repository, &point.segments, point.header.index, &rows, pace)?;
         Ok(replayed)
     }
 

@@ -39,6 +39,10 @@ impl Repository {
         if drills.last.is_some_and(|drill| drill.is_damaged) {
             from_ms = from_ms.min(drills.last_good.and_then(|drill| time_in_name(&drill.backup)).unwrap_or(0));
         }
+        let head = self.head()?;
+        // A lineage without a backup depends on that of its predecessor.
+        let dependent = head.as_ref().filter(|head| !backups.iter().any(|one| head.continues(one)));
+        from_ms = from_ms.min(dependent.and_then(|head| time_in_name(head.root_backup()?)).unwrap_or(from_ms));
         let has_readable = backups.iter().any(|one| one.manifest.is_some());
         let (kept, expired): (Vec<&ListedBackup>, Vec<_>) =
             backups.iter().partition(|one| !has_readable || begun_ms(one) >= from_ms);
@@ -60,8 +64,13 @@ impl Repository {
         let (Some(manifests), Some(oldest)) = (manifests, kept.first()) else { return Ok(()) };
         // The archive's pictures are in no list. Each was written after the backup that precedes it.
         let unused_before_ms = begun_ms(oldest) - GRACE_MS;
+        let mut joins = head.map(|head| head.joins).unwrap_or_default();
+        joins.retain(|join| join.origin.time_ms >= begun_ms(oldest));
         sweep("log", &|object| {
             let Some(segment) = SegmentName::parse(&object.name) else { return false };
+            if joins.iter().any(|join| join.lineage == segment.lineage) {
+                return false;
+            }
             let own = manifests.iter().filter(|one| one.header.lineage == segment.lineage);
             own.map(|one| one.header.index).min().map_or(object.written_ms < unused_before_ms, |at| segment.last <= at)
         })?;

@@ -1,5 +1,7 @@
 //! A shop whose entries upload pictures, with a store in memory and a clock that the tests set.
 
+mod lineages;
+
 use std::{
     collections::BTreeMap,
     sync::{
@@ -121,8 +123,8 @@ impl LiveShop for TestShop {
 
 impl TestShop {
     fn empty(store: Arc<MemoryStore>, lineage: u128) -> Self {
-        let (rows, archiver) = (Arc::new(MemRows::new()), Mutex::new(Archiver::new(60_000)));
         let dir = tempfile::tempdir().unwrap();
+        let (rows, archiver) = (Arc::new(MemRows::new()), Mutex::new(Archiver::new(60_000, dir.path().to_owned())));
         Self { store, keys: vec![KEY], lineage, rows, log: Vec::new(), purged: 0, pictures: Vec::new(), archiver, dir }
     }
 
@@ -228,7 +230,7 @@ impl TestShop {
     fn restore(&self, target: RestoreTarget) -> Result<Self> {
         let source = BackupSource::Point(Box::new(self.repository().plan(None, target)?));
         let mut shop = Self::empty(self.store.clone(), self.lineage + 1);
-        let replayed = source.replay(&*shop.rows, &|| Ok(()))?;
+        let replayed = source.replay(shop.rows.clone(), &|| Ok(()))?;
         source.pictures(&*shop.rows, &replayed, &mut |_, picture| {
             shop.pictures.push(picture.into());
             Ok(())
@@ -377,24 +379,6 @@ fn another_shop_changes_nothing_even_with_the_same_configuration() {
         refused(other.prune(), "belongs to another cluster");
     }
     assert!(*shop.store.objects.lock() == before);
-}
-
-#[test]
-fn a_restored_shop_takes_over_from_a_dead_one_but_never_from_one_that_it_saw_running() {
-    let mut shop = TestShop::new();
-    let copy = TestShop { lineage: 7, ..shop.restore(Latest).unwrap() };
-    refused(copy.archive(), "lately");
-    shop.upload(3).archive().unwrap();
-    let mut restored = shop.restore(Index(2)).unwrap();
-    shop.wait(HOUR_MS);
-    refused(copy.archive(), "writes to the backup store");
-    restored.archive().unwrap();
-    refused(restored.restore(Latest), "since it was last restored");
-    restored.back_up().unwrap();
-    restored.upload(1).archive().unwrap();
-    restored.check(Latest, 3, 3);
-    shop.check(Time(START_MS + 4_000), 4, 4);
-    refused(shop.archive(), "lately");
 }
 
 #[test]

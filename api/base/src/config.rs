@@ -234,8 +234,8 @@ pub struct BackupConfig {
     pub archive_interval_ms: u64,
     /// Growth of the log after which it is archived earlier, in bytes.
     pub archive_bytes: u64,
-    /// The directory into which a drill restores. It is removed afterwards.
-    pub drill_dir: PathBuf,
+    /// The node's own directory, which has the origin of its lineage and the rows of a drill.
+    pub data_dir: PathBuf,
     /// Free space that backups and drills leave on a disk, in bytes.
     pub reserve_bytes: u64,
     /// Whether this node is a restored copy that is only read, and runs no job.
@@ -260,7 +260,7 @@ impl Default for BackupConfig {
             keep: 7,
             archive_interval_ms: 60_000,
             archive_bytes: u64::MAX,
-            drill_dir: PathBuf::new(),
+            data_dir: PathBuf::new(),
             reserve_bytes: 0,
             is_copy: false,
         }

@@ -10,8 +10,8 @@ use super::*;
 const BACKUPS: &str = "/api/v2/cluster/backups";
 
 async fn shop(dir: &Path, place: BackupPlace, keys: Vec<[u8; 32]>) -> Bench {
-    let (drill_dir, dir) = (dir.join("drill"), Some(dir.to_owned()));
-    let backups = BackupConfig { dir, place, keys, drill_dir, archive_interval_ms: 100, ..BackupConfig::default() };
+    let (data_dir, dir) = (dir.to_owned(), Some(dir.to_owned()));
+    let backups = BackupConfig { dir, place, keys, data_dir, archive_interval_ms: 100, ..BackupConfig::default() };
     Bench::with(ApiConfig { backups, ..ApiConfig::default() }).await
 }
 

@@ -44,7 +44,7 @@ pub fn backup(
         keep: keep?,
         archive_interval_ms,
         archive_bytes: ARCHIVE_BYTES_MAX.min(raft?.log_bytes_max / 8),
-        drill_dir: data_dir.join("drill"),
+        data_dir,
         // Backups and drills stop well before the disk guard stops the shop.
         reserve_bytes: 2 * storage?.free_bytes_min,
         is_copy: is_copy?,

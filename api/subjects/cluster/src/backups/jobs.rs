@@ -5,17 +5,17 @@ use std::{sync::Arc, time::Duration};
 
 use agora_actors::{BoxFuture, JobResult};
 use agora_api_base::state::ApiState;
-use agora_backup::{BackupCause, BackupSchedule};
+use agora_backup::{Archiver, BackupCause, BackupSchedule};
 use agora_domain::time::DAY_MS;
 use agora_raft::DIGESTS_MAX;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::state::{BackupOverview, BackupTask, BackupWorker, NodeBackups, blocking, refresh};
 
 /// Interval at which the growth of the log is checked.
 const TICK: Duration = Duration::from_millis(250);
 /// Maximum pause after a round of the archive has failed.
-const ARCHIVE_PAUSE_MAX: Duration = Duration::from_secs(5);
+const ARCHIVE_PAUSE_MAX: Duration = Duration::from_secs(2);
 /// Maximum pause after other work has failed. It doubles up to this.
 const PAUSE_MAX: Duration = Duration::from_secs(30 * 60);
 /// Maximum time by which the last round delays the stop of a node.
@@ -73,8 +73,7 @@ fn round(node: &BackupWorker) -> agora_backup::Result<bool> {
 async fn archive(api: ApiState) -> JobResult {
     let (leading, raft) = (Leading(api.part()), api.shop.cluster());
     loop {
-        // The last quarter of the interval is for the upload.
-        let due = Instant::now() + interval(&api) * 3 / 4;
+        let due = Instant::now() + Archiver::period(interval(&api));
         let due_bytes = raft.counters().log_bytes_written.get().saturating_add(api.config.backups.archive_bytes);
         let due_index = raft.applied_index() + DIGESTS_MAX as u64 / 2;
         let is_due = || {
@@ -87,7 +86,7 @@ async fn archive(api: ApiState) -> JobResult {
             continue;
         };
         while !has_more && !is_due() {
-            sleep(TICK).await;
+            sleep_until(due.min(Instant::now() + TICK)).await;
         }
     }
 }

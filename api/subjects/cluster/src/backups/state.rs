@@ -93,7 +93,7 @@ impl Part for NodeBackups {
     fn new(config: &ApiConfig) -> Self {
         Self {
             library: open_library(&config.backups),
-            archiver: Mutex::new(Archiver::new(config.backups.archive_interval_ms)),
+            archiver: Mutex::new(Archiver::new(config.backups.archive_interval_ms, config.backups.data_dir.clone())),
             archived: Notify::new(),
             overview: Mutex::default(),
             failures: Arc::default(),
@@ -218,7 +218,7 @@ impl BackupWorker {
     }
 
     pub fn drill(&self) -> Result<DrillReport> {
-        let report = self.library().drill(self, &self.api.config.backups.drill_dir, &|| self.pace())?;
+        let report = self.library().drill(self, &self.api.config.backups.data_dir.join("drill"), &|| self.pace())?;
         match report.problems.first() {
             None => tracing::info!(backup = report.backup, duration_ms = report.duration_ms, "the drill has passed"),
             Some(problem) => {

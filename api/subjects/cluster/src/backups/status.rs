@@ -125,8 +125,8 @@ pub fn schemas() -> Value {
 
 /// Returns the index and the time up to which the shop can be restored.
 fn archived(api: &ApiState, overview: &BackupOverview) -> Option<(u64, i64)> {
-    let head = overview.own_head(api).filter(|head| overview.backups.iter().any(|one| head.continues(one)))?;
-    Some((head.end.index, head.end.time_ms.max(overview.last_backup_ms(api)?)))
+    let head = overview.own_head(api).filter(|head| head.is_restorable(&overview.backups))?;
+    Some((head.end.index, head.end.time_ms.max(overview.last_backup_ms(api).unwrap_or(0))))
 }
 
 fn drill_view(report: &DrillReport) -> Value {
@@ -147,7 +147,7 @@ fn drill_view(report: &DrillReport) -> Value {
 pub fn plan_view(point: &RestorePoint) -> agora_backup::Result<Value> {
     let lost = point.lost()?;
     Ok(json!({
-        "backup": point.backup.name,
+        "backup": point.name(),
         "index": point.header.index,
         "time": Time(point.header.created_ms),
         "digest": point.digest.map(|digest| format!("{digest:032x}")),
