@@ -31,7 +31,7 @@ pub async fn promote(args: &PromoteArgs) -> anyhow::Result<()> {
     // The others are the lost nodes.
     endpoints.truncate(1);
     let client = Client::new(endpoints, Some(&key), TIMEOUT)?;
-    let body = json!({"confirm": args.yes, "ignore_open_ports": args.ignore_open_ports});
+    let body = json!({"confirm": args.yes, "ignore_open_ports": args.ignore_open_ports, "cut_off": args.cut_off});
     let sent = client.send(Method::POST, "/api/v2/cluster/standby/promote", None, Some(&body)).await;
     let plan = sent.context("the standby must run: start it, and repeat the command")?.success()?;
     let node = text(&plan.body, "node");
@@ -53,7 +53,7 @@ pub async fn promote(args: &PromoteArgs) -> anyhow::Result<()> {
     }
     if !args.access.json {
         say(&format!(
-            "node {node} is the shop: send all clients to it, back it up, and add nodes with new ids\n\
+            "node {node} is the shop: send all clients to it, check `agora backup status`, and add nodes with new ids\n\
              as after a restore, an owner must resume messages, webhooks, invoices and payouts\n"
         ));
     }

@@ -285,6 +285,11 @@ impl<A: Apply> RaftNode<A> {
         Fatal::wait(self.core().fatal.clone())
     }
 
+    /// Stops this node permanently, because its standby was promoted.
+    pub fn fence(&self) {
+        self.core().fatal.report(crate::FENCED);
+    }
+
     /// Returns the reason why the process must exit with a failure, if there is one.
     pub fn fatal_now(&self) -> Option<String> {
         self.core().fatal.get()

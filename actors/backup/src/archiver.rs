@@ -22,6 +22,7 @@ use crate::{
     head::{ArchiveEnd, ArchiveHead, HEAD, foreign, predecessor, superseded},
     live::{LiveShop, founded_ms},
     origin::{InheritedTail, LineageOrigin},
+    promotion::PromotionNotice,
     repository::{Repository, first_key},
     segment::{LogSegment, transactions},
 };
@@ -127,9 +128,14 @@ impl Archiver {
         let lineage = head.end.lineage;
         let origin = LineageOrigin::load(&self.data_dir);
         let origin = origin.filter(|_| old.earlier.iter().all(|end| end.lineage != lineage)).ok_or_else(superseded)?;
-        let standby = origin.standby.filter(|_| origin.parent == old.end.lineage);
-        // A shop that was restored beside a running one is a test, and must not take over in an outage.
-        if standby.is_none() && old.end.time_ms > origin.time_ms + CLOCK_SLACK_MS {
+        // A shop that began beside a running one is a test, and must not take over in an outage.
+        let is_successor = match origin.standby.filter(|_| origin.parent == old.end.lineage) {
+            Some(standby) => {
+                repository.announce(PromotionNotice { parent: origin.parent, lineage, standby, is_void: false })?
+            }
+            None => old.end.time_ms <= origin.time_ms + CLOCK_SLACK_MS,
+        };
+        if !is_successor {
             return Err(superseded());
         }
         if head.end.time_ms < old.alive_until_ms {

@@ -37,7 +37,7 @@ pub struct ArchiveHead {
     /// Time of the last archived event. It differs in a cluster that runs on old copies of its disks.
     pub(crate) event_ms: Option<i64>,
     /// Time until which the writer counts as running.
-    pub(crate) alive_until_ms: i64,
+    pub alive_until_ms: i64,
     /// Pictures of archived entries that are not stored yet, as hex digits.
     pub(crate) pending: Vec<String>,
 }

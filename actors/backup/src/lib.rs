@@ -9,11 +9,12 @@
 //! rows/{name}/files                     the hashes of its pictures
 //! files/{xx}/{keyed hash}               one picture, shared by all backups with that key
 //! log/{lineage}/{first}-{last}-{time}   applied entries, each with the digest after it
+//! promotions/{lineage}/{successor}      a standby has become the shop
 //! state/{head, schedule, drills}        who writes here and how far; when; the last drills
 //! ```
 //!
 //! Reading order: `store`, `seal` and `repository` (objects), `full` (a backup), `segment`, `head` and
-//! `archiver` (the log), `origin` (a new lineage), `plan` and `replay` (a point in time),
+//! `archiver` (the log), `origin` and `promotion` (a new lineage), `plan` and `replay` (a point in time),
 //! `retention`, `drill`, `library`.
 
 mod archiver;
@@ -28,6 +29,7 @@ mod library;
 mod live;
 mod origin;
 mod plan;
+mod promotion;
 mod renumbered;
 mod replay;
 mod repository;

@@ -19,6 +19,10 @@ pub struct PromoteArgs {
     /// Promote although something accepts connections at the address of a silent node, such as a proxy
     #[arg(long)]
     pub ignore_open_ports: bool,
+    /// Promote although the first region still writes to the backup store; this stops it, and loses its
+    /// orders since the cut
+    #[arg(long)]
+    pub cut_off: bool,
     #[command(flatten)]
     pub access: ClusterAccess,
 }

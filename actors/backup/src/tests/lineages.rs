@@ -131,5 +131,20 @@ fn a_shop_that_was_restored_beside_a_running_one_never_takes_over() {
     shop.archive().unwrap();
     shop.wait(DAY_MS);
     refused(copy.archive(), "has the backup store");
+    assert!(shop.repository().promotions(1).unwrap().is_empty());
     shop.archive().unwrap();
+}
+
+/// pgbackrest/pgbackrest #2239: a standby that was not meant to archive put its history into the store.
+#[test]
+fn a_void_promotion_stays_void_and_prevents_no_real_one() {
+    let shop = TestShop::new();
+    let (store, copy) = (shop.repository(), shop.successor(2, 1, Some(4)));
+    refused(copy.archive(), "lately");
+    store.void(store.promotions(1).unwrap()[0]).unwrap();
+    shop.wait(DAY_MS);
+    refused(copy.archive(), "has the backup store");
+    assert!(store.promotions(1).unwrap().is_empty());
+    shop.successor(3, 1, Some(4)).archive().unwrap();
+    assert_eq!([1, 3].map(|lineage| store.promotions(lineage).unwrap().len()), [1, 0]);
 }

@@ -5,6 +5,7 @@
 //! responses.
 
 mod jobs;
+mod regions;
 mod state;
 mod status;
 
@@ -30,6 +31,7 @@ use http::Method;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+pub(crate) use self::regions::is_cut_off;
 use self::state::{BackupTask, blocking, problem};
 pub use self::{
     jobs::{archive_before_stop, start},

@@ -24,6 +24,8 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use tokio::{sync::watch, task::JoinSet, time::timeout};
 
+use crate::backups::is_cut_off;
+
 /// Time for which no voter may have responded, in milliseconds.
 const SILENCE_MS: u64 = 5_000;
 /// Time within which the host of a voter must accept a connection to count as running.
@@ -41,7 +43,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 pub fn schemas() -> Value {
     json!({
-        "NewStandbyPromotion": body([("confirm", boolean()), ("ignore_open_ports?", boolean())]),
+        "NewStandbyPromotion": body([("confirm", boolean()), ("ignore_open_ports?", boolean()), ("cut_off?", boolean())]),
         "StandbyPromotion": object([
             ("node", count()),
             ("lineage", hex(32)),
@@ -58,6 +60,8 @@ struct NewStandbyPromotion {
     confirm: bool,
     #[serde(default)]
     ignore_open_ports: bool,
+    #[serde(default)]
+    cut_off: bool,
 }
 
 struct PromotionSignal(watch::Sender<Option<Member>>);
@@ -80,6 +84,11 @@ async fn promote(mut call: Call) -> ApiResult<Reply> {
     check_members(&api.status()).map_err(refused)?;
     if !request.ignore_open_ports {
         check_ports(api).await.map_err(refused)?;
+    }
+    if !request.cut_off && is_cut_off(api).await {
+        let reason = "the first region is alive: it still writes to the backup store; repair the network, or repeat \
+                      this with --cut-off, which stops that region and loses its orders since the cut";
+        return Err(refused(reason.to_owned()));
     }
     // A voter may have returned meanwhile.
     let status = api.status();

@@ -10,7 +10,10 @@ use agora_domain::time::DAY_MS;
 use agora_raft::DIGESTS_MAX;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
-use super::state::{BackupOverview, BackupTask, BackupWorker, NodeBackups, blocking, refresh};
+use super::{
+    regions::watch_promotions,
+    state::{BackupOverview, BackupTask, BackupWorker, NodeBackups, blocking, refresh},
+};
 
 /// Interval at which the growth of the log is checked.
 const TICK: Duration = Duration::from_millis(250);
@@ -32,6 +35,8 @@ pub fn start(api: &ApiState) {
     if api.part::<NodeBackups>().library.store().is_ok() {
         let failures = Arc::clone(&api.part::<NodeBackups>().failures);
         api.shop.serve_as_leader(SERVICE, Arc::new(move |_: &[u8], _: i64| serde_json::to_vec(&*failures.lock()).ok()));
+        let state = api.clone();
+        api.shop.start_node_job("promotions", move || watch_promotions(state.clone()));
         let state = api.clone();
         api.shop.start_job("log archive", move |_| archive(state.clone()));
         let state = api.clone();
