@@ -60,9 +60,10 @@ pub struct Call {
 }
 
 impl Call {
-    /// Creates a request; `path` begins after `/api/v2` unless it is a probe or a picture.
+    /// Creates a request; `path` begins after `/api/v2` unless it is a probe, a picture or a product's page.
     pub fn new(method: Method, path: &str) -> Call {
-        let bare = ["/livez", "/readyz", "/healthz", "/metrics", "/media/"].iter().any(|probe| path.starts_with(probe));
+        let bare =
+            ["/livez", "/readyz", "/healthz", "/metrics", "/media/", "/p/"].iter().any(|probe| path.starts_with(probe));
         let admin = path.starts_with("/cluster") || path.starts_with("/metrics");
         Call {
             method,

@@ -7,6 +7,7 @@
 //! - [`client`]: the HTTP client of a careful integrator. Every write carries a key and is repeated
 //!   under it on another node until its outcome is definite.
 //! - [`turn`]: decides which tests run at the same time.
+//! - [`certificates`]: TLS between the nodes.
 //! - [`dev`]: runs `agora dev`.
 //! - [`shop`]: the few requests that most tests make, as functions.
 //! - [`load`]: many concurrent buyers, and the results that they received.
@@ -18,6 +19,7 @@
 //! The harness shares no code with the product. It relies only on the description of the API.
 
 pub mod adversary;
+pub mod certificates;
 pub mod check;
 pub mod client;
 pub mod cluster;

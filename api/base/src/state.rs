@@ -11,7 +11,7 @@ use std::{
 
 use agora_actors::Shop;
 use agora_domain::AUDIT_LEVEL;
-use agora_raft::Status;
+use agora_raft::{Role, Status};
 use agora_views::{Follower, ShopTables};
 use http::Method;
 use tokio::sync::watch;
@@ -117,6 +117,13 @@ impl ApiState {
     /// The status of the cluster, as far as this node knows.
     pub fn status(&self) -> Status {
         consistent(self.shop.cluster().status())
+    }
+
+    /// Whether this node is a standby that has lost the first region.
+    pub fn is_lone_standby(&self) -> bool {
+        let status = Arc::clone(&self.shop.cluster().status_watch().borrow());
+        status.members.iter().any(|member| member.id == status.node && member.role == Role::Learner)
+            && status.voters_reached() < status.quorum()
     }
 
     /// Identity of the cluster's history. `None` on a joining node that does not know it yet.

@@ -214,13 +214,25 @@ pub fn product_path(slug: &str) -> String {
     format!("/p/{}", encoded(slug))
 }
 
+/// Returns the rows of `read`. A standby that has lost the first region returns its own instead:
+/// nothing can be ordered there, so an old price harms nobody.
+pub async fn or_standby_rows(api: &ApiState, read: impl Future<Output = ApiResult<ReadView>>) -> ApiResult<ReadView> {
+    if !api.is_lone_standby() {
+        let view = read.await;
+        if view.is_ok() || !api.is_lone_standby() {
+            return view;
+        }
+    }
+    Ok(api.shop.read_local()?)
+}
+
 impl StoreRows {
     /// # Errors
-    /// 503 if this node cannot reach the others, so that its rows may be old.
+    /// 503 if this voter cannot reach the others, so that its rows may be old.
     pub async fn recent_view(api: &ApiState) -> ApiResult<ReadView> {
         let deadline = Instant::now() + Duration::from_millis(api.config.read_timeout_ms);
         let consistency = Consistency::Bounded { max_staleness: ROWS_AGE_MAX };
-        Ok(api.shop.read(consistency, None, deadline).await?)
+        or_standby_rows(api, async { Ok(api.shop.read(consistency, None, deadline).await?) }).await
     }
 
     /// Blocks, because the first call after a change of the rules indexes all price lists. Prices are

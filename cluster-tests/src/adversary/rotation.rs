@@ -11,11 +11,11 @@ use agora_process::NodeProgram;
 use serde_json::{Value, json};
 
 use crate::{
+    certificates::{issue, peer_tls},
     check::wait_equal_digests,
     client::{Answer, Call},
     cluster::{Cluster, SETTLE_TIMEOUT},
     config::{Overrides, PEER_KEY},
-    environment,
     load::Crowd,
     shop::{create_account, number, orders_of, stocked_sku, text},
 };
@@ -25,12 +25,9 @@ const BACKUP_KEY: &str = "102132435465768798a9bacbdcedfe0f00112233445566778899aa
 
 fn settings(bucket: &FakeBucket) -> Overrides {
     let file = |name: &str| toml::Table::from_iter([("file".to_owned(), toml::Value::from(name))]);
-    Overrides::none()
+    peer_tls()
         .set("keys", "peer", file("secret"))
         .set("keys", "next_peer", file("next-secret"))
-        .set("tls", "ca", "ca.crt")
-        .set("tls", "peer_certificate", "node.crt")
-        .set("tls", "peer_key", "node.key")
         .set("backup", "store", "s3")
         .set("backup", "endpoint", bucket.url())
         .set("backup", "addressing", "path")
@@ -39,15 +36,6 @@ fn settings(bucket: &FakeBucket) -> Overrides {
         .set("backup", "secret", "secret-of-the-fake-bucket")
         .set("backup", "key", BACKUP_KEY)
         .set("backup", "archive_interval_ms", 1_000)
-}
-
-/// Makes a CA and a certificate. Returns the PEM of the CA, of the certificate and of its key.
-fn issue(program: &NodeProgram) -> [String; 3] {
-    let dir = tempfile::tempdir().expect("a temporary directory");
-    let words = ["certificate", "--new-ca", "--ca-key", "ca.key", "--hosts", "127.0.0.1", "--out", "node"];
-    let ended = environment::command(&program.exe).args(&program.prefix).args(words).current_dir(dir.path()).output();
-    ["ca.crt", "node.crt", "node.key"]
-        .map(|name| fs::read_to_string(dir.path().join(name)).unwrap_or_else(|_| panic!("{ended:?}")))
 }
 
 /// Writes files beside the configuration of every node.

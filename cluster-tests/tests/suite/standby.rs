@@ -1,19 +1,20 @@
 //! Promise: a distant standby delays no write, becomes the shop only after the first region is lost,
 //! and fences the old nodes. With `--nocapture`, the test prints the latencies and the time until it sells.
 
-use std::{fs, time::Duration};
+use std::{fs, path::Path, time::Duration};
 
 use agora_cluster_tests::{
+    certificates::{FILES, issue, peer_tls},
     check::wait_equal_digests,
     client::{Call, Client, Verdict},
     cluster::{Cluster, SETTLE_TIMEOUT},
-    config::Overrides,
     settings::{long, scaled},
-    shop::{create_account, order, stock, stocked_sku, text},
+    shop::{create_account, money, order, stock, stocked_sku, text},
     turn::Turn,
 };
+use agora_process::NodeProgram;
 use http::Method;
-use serde_json::json;
+use serde_json::{Value, json};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::{
@@ -24,12 +25,54 @@ use tokio::{
     time::{Instant, sleep, sleep_until},
 };
 
-use crate::BINARY;
+use crate::{
+    BINARY,
+    backup::{agora_json, path_text},
+};
 
 const STANDBY: u64 = 4;
 /// Delay in each direction of the voters' connections to the standby.
 const DELAY: Duration = Duration::from_millis(100);
 const PICTURE: &[u8] = include_bytes!("../../../node/src/demo/pictures/icon.webp");
+
+fn install(cluster: &Cluster, node: u64, certificates: &[String; 3]) {
+    for (name, content) in FILES.iter().zip(certificates) {
+        fs::write(cluster.config_path(node).with_file_name(name), content).unwrap();
+    }
+}
+
+/// Starts voters with TLS and a backup store. Returns them with their certificates.
+async fn start(voters: u64, store: &Path) -> (Cluster, [String; 3]) {
+    let settings = peer_tls()
+        .set("backup", "store", "directory")
+        .set("backup", "dir", path_text(store))
+        .set("backup", "key", "0f1e2d3c4b5a69788796a5b4c3d2e1f000112233445566778899aabbccddeeff")
+        .set("backup", "archive_interval_ms", 500);
+    let (cluster, certificates) = (Cluster::prepare(BINARY, voters, settings), issue(&NodeProgram::agora(BINARY)));
+    for node in 1..=voters {
+        install(&cluster, node, &certificates);
+        cluster.start_node(node);
+    }
+    cluster.wait_ready().await;
+    wait_archived(&cluster, 1, 1).await;
+    (cluster, certificates)
+}
+
+async fn wait_archived(cluster: &Cluster, node: u64, index: u64) {
+    let status = Call::get("/cluster/backup-status");
+    cluster.wait_answer(node, &status, |status| status.json()["archived_index"].as_u64() >= Some(index)).await;
+}
+
+/// Restores the state after an order without any backup of its lineage. The command compares the digests.
+async fn restore_from_predecessor(cluster: &Cluster, node: u64, order: &Value) -> Value {
+    let index = order["log_index"].as_u64().unwrap();
+    wait_archived(cluster, node, index).await;
+    let name = format!("lineage-{}", text(&cluster.status_of(&cluster.client(), node).await.unwrap(), "lineage"));
+    let (copy, to) = (cluster.root().join(&name), index.to_string());
+    let restored = agora_json(cluster, node, &["backup", "restore", &name, "--to", &to, "--into", path_text(&copy)]);
+    assert_eq!(restored["index"], index);
+    restored
+}
 
 /// Returns an address that leads to `target` with [`DELAY`].
 async fn distant(target: String) -> String {
@@ -105,21 +148,30 @@ async fn check_fenced(cluster: &Cluster, order: &Call) {
 }
 
 /// EnterpriseDB/repmgr #821: promoted beside a living primary. repmgr #42, ClusterLabs/PAF #180 and
-/// canonical/postgresql-operator #1152: an old primary accepted writes.
+/// canonical/postgresql-operator #1152: an old primary accepted writes. tarantool/vshard #288: reads failed
+/// until the failover.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_distant_standby_becomes_the_shop_and_fences_the_old_nodes() {
     let _turn = if long() { Turn::alone() } else { Turn::idle() };
-    let cluster = Cluster::start(BINARY, 3, Overrides::none()).await;
+    let store = tempfile::tempdir().unwrap();
+    let (cluster, certificates) = start(3, store.path()).await;
     let voters = cluster.client();
+    let product = json!({"title": "Oolong", "status": "ACTIVE", "variants": [{"code": "TEA", "price": money(100)}]});
+    voters.must(0, &Call::post("/products", product), 201).await;
     let (sku, account) = (stocked_sku(&voters, "CUP", 100, 100_000).await.id, create_account(&voters, "Ada").await);
     let new_order = || order(&account, &[(&sku, 1)]);
     let without = measure("without a standby", &voters, new_order).await;
     cluster.prepare_joiner(STANDBY);
+    install(&cluster, STANDBY, &certificates);
     cluster.add_learner(1, STANDBY, &distant(cluster.peer(STANDBY)).await).await;
     let with = measure("with a standby 100 ms away", &voters, new_order).await;
     // Beside other tests, times mean nothing. The paused standby below shows the same.
     assert!(!long() || with[0] < without[0] + DELAY, "every order has waited for the standby");
 
+    // A file in place of this folder makes the store fail, so only the standby gets the last writes.
+    let unfinished = store.path().join("unfinished");
+    let is_blocked = || fs::remove_dir_all(&unfinished).and_then(|()| fs::write(&unfinished, "")).is_ok();
+    cluster.wait_answer(1, &Call::get("/livez"), |_| is_blocked()).await;
     cluster.pause(STANDBY);
     let upload = Call::keyed(Method::POST, "/files?name=icon.webp").bytes(PICTURE);
     let hash = text(&voters.must(0, &upload, 201).await, "hash");
@@ -139,6 +191,12 @@ async fn a_distant_standby_becomes_the_shop_and_fences_the_old_nodes() {
     assert_eq!(stock(&client, STANDBY, &sku, "local").await.reserved, sold);
     let probe = Call::post("/cluster/standby/promote", json!({"confirm": false, "ignore_open_ports": true}));
     cluster.wait_answer(STANDBY, &probe, |answer| answer.status == 200).await;
+    for path in ["/p/oolong", "/storefront/products"] {
+        let page = client.ask(STANDBY, &Call::get(path)).await;
+        assert!(page.status == 200 && page.text().contains("Oolong"), "{}", page.text());
+    }
+    let fresh = Call::get("/storefront/products").consistency("bounded");
+    assert_eq!(client.ask(STANDBY, &fresh).await.status, 503);
     check_refused(&cluster, STANDBY, &["--yes"], "node 3 accepts connections");
     cluster.kill(3);
     check_refused(&cluster, STANDBY, &[], "nothing was changed");
@@ -151,6 +209,8 @@ async fn a_distant_standby_becomes_the_shop_and_fences_the_old_nodes() {
     check_refused(&cluster, STANDBY, &["--yes"], "not a standby");
 
     check_fenced(&cluster, &new_order()).await;
+    fs::remove_file(unfinished).unwrap();
+    assert_eq!(restore_from_predecessor(&cluster, STANDBY, &first).await["pictures"], 1);
     cluster.kill(STANDBY);
     check_fenced(&cluster, &new_order()).await;
     cluster.start_node(STANDBY);
@@ -158,13 +218,14 @@ async fn a_distant_standby_becomes_the_shop_and_fences_the_old_nodes() {
     assert_eq!(stock(&client, STANDBY, &sku, "linearizable").await.reserved, sold + 1);
     assert!(!fs::exists(cluster.data_dir(STANDBY).join("replaced-2")).unwrap(), "promoted twice");
     if long() {
-        return_to_three_nodes(&cluster, &picture, &new_order()).await;
+        return_to_three_nodes(&cluster, &certificates, &picture, &new_order()).await;
     }
 }
 
-async fn return_to_three_nodes(cluster: &Cluster, picture: &Call, order: &Call) {
+async fn return_to_three_nodes(cluster: &Cluster, certificates: &[String; 3], picture: &Call, order: &Call) {
     for node in 5..=7 {
         cluster.prepare_joiner(node);
+        install(cluster, node, certificates);
         cluster.add_learner(STANDBY, node, &cluster.peer(node)).await;
         cluster.wait_answer(node, picture, |answer| answer.status == 200).await;
     }
@@ -175,4 +236,36 @@ async fn return_to_three_nodes(cluster: &Cluster, picture: &Call, order: &Call) 
     cluster.kill(STANDBY);
     let placed = cluster.wait_answer(6, order, |answer| answer.status == 201).await;
     wait_equal_digests(cluster, &cluster.client(), placed.index().unwrap()).await;
+}
+
+/// opensearch-project/OpenSearch #10658: a partition left two primaries with one remote store.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_region_that_is_cut_off_is_fenced_through_the_store() {
+    let (_turn, store) = (Turn::idle(), tempfile::tempdir().unwrap());
+    let (cluster, certificates) = start(1, store.path()).await;
+    let voter = cluster.client();
+    let (sku, account) = (stocked_sku(&voter, "CUP", 100, 9).await.id, create_account(&voter, "Ada").await);
+    let place = async |node| {
+        cluster.wait_answer(node, &order(&account, &[(&sku, 1)]), |answer| answer.status == 201).await.json()
+    };
+    cluster.prepare_joiner(STANDBY);
+    install(&cluster, STANDBY, &certificates);
+    cluster.add_learner(1, STANDBY, &cluster.peer(STANDBY)).await;
+
+    // With another CA, no connection succeeds in either direction.
+    cluster.terminate(STANDBY);
+    install(&cluster, STANDBY, &issue(&NodeProgram::agora(BINARY)));
+    cluster.start_node(STANDBY);
+    place(1).await;
+    let probe = Call::post("/cluster/standby/promote", json!({"confirm": false, "ignore_open_ports": true}));
+    cluster.wait_answer(STANDBY, &probe, |answer| answer.text().contains("still writes to the backup store")).await;
+    promote(&cluster, STANDBY, &["--yes", "--ignore-open-ports", "--cut-off"]).unwrap();
+    assert!(cluster.wait_exit(1, SETTLE_TIMEOUT).is_some() && cluster.log(1).contains("is fenced"));
+    restore_from_predecessor(&cluster, STANDBY, &place(STANDBY).await).await;
+
+    cluster.kill(STANDBY);
+    agora_json(&cluster, 1, &["backup", "restore", "--to", "latest", "--yes"]);
+    cluster.start_node(1);
+    restore_from_predecessor(&cluster, 1, &place(1).await).await;
+    assert_eq!(stock(&voter, 1, &sku, "linearizable").await.reserved, 2);
 }

@@ -50,7 +50,7 @@ use crate::{
     language,
     list_choice::ListChoice,
     look_json::with_look,
-    rows::{CategoryId, StoreRows, TILES_MAX},
+    rows::{CategoryId, StoreRows, TILES_MAX, or_standby_rows},
     tiles::TilePage,
     turns,
 };
@@ -158,7 +158,9 @@ async fn answer(
 ) -> ApiResult<Reply> {
     let customer = if let Principal::Customer(account) = call.principal() { Some(account) } else { None };
     // Before the turn, because a client can make this wait with `Min-Index`.
-    let view = call.view_from(Reading::Many, index).await?;
+    let read = call.view_from(Reading::Many, index);
+    let is_strict = ["consistency", "max-staleness", "min-index"].iter().any(|name| call.headers.contains_key(*name));
+    let view = if is_strict { read.await? } else { or_standby_rows(&call.api, read).await? };
     let (index, staleness) = (view.index(), view.staleness());
     let permit = turns::wait(&call.api).await?;
     let (api, headers) = (call.api.clone(), call.headers.clone());
