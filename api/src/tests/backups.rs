@@ -48,6 +48,15 @@ async fn a_shop_with_a_store_backs_itself_up_and_passes_its_drill() {
     let made = bench.send(post(BACKUPS, json!({"keep": 1}))).await.expect(201);
     assert_eq!(made["deleted"], json!([]), "a count deletes no scheduled backup");
     bench.send(ask(Method::DELETE, &format!("{BACKUPS}/{}", text(&made["name"])))).await.expect(200);
+    for (keep_days, status) in [(7, 200), (7, 200), (0, 400)] {
+        let change = json!({"keep_days": keep_days, "hour": 2});
+        bench.send(ask(Method::PUT, "/api/v2/cluster/backup-schedule").json(&change)).await.expect(status);
+    }
+    let trail = bench.send(get("/api/v2/audit?topic_in=settings")).await.expect(200);
+    let change = |at: usize| &trail["data"][at]["changes"][0]["after"];
+    assert_eq!(change(0)["schedule_changes"], json!(["keep_days: 30 → 7"]), "{trail}");
+    assert_eq!(change(1)["deleted_backups"], json!([made["name"]]), "{trail}");
+    assert_eq!(trail["data"][0]["actor"], "shop");
 }
 
 #[tokio::test(flavor = "multi_thread")]

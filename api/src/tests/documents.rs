@@ -58,8 +58,8 @@ fn every_kind_has_a_resource_and_every_resource_a_kind() {
     let kinds = kinds.filter(|kind| !unread.contains(&kind.name));
     // A second factor has only secrets.
     let kinds = kinds.filter(|kind| kind.name != "second_factor");
-    // Only the verifier of the audit chain reads these.
-    let kinds = kinds.filter(|kind| kind.name != "redaction");
+    // Only the audit trail and the verifier of its chain read these.
+    let kinds = kinds.filter(|kind| !["backup_change", "redaction"].contains(&kind.name));
     // Staff only count the requests of buyers, and see reports to WeChat as dead letters. Links follow pages.
     for kind in kinds.filter(|kind| !["restock_request", "shipping_report", "page_link"].contains(&kind.name)) {
         let schema: String = kind.name.split('_').map(|word| word[..1].to_uppercase() + &word[1..]).collect();

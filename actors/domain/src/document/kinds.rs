@@ -39,8 +39,8 @@ use crate::{
     },
     privacy::{Erasure, PrivacySettings, Redaction},
     shop::{
-        CheckoutSettings, Export, GeneralSettings, OpeningSettings, OrderNumbering, PublicCertificate, QueuePlace,
-        Redirect, ReportExport, SalesDrop, VisitCount, VisitSettings,
+        BackupChange, CheckoutSettings, Export, GeneralSettings, OpeningSettings, OrderNumbering, PublicCertificate,
+        QueuePlace, Redirect, ReportExport, SalesDrop, VisitCount, VisitSettings,
     },
     stock::{
         AlertSettings, Location, Reservation, SafetyPolicy, SkuCost, SkuPolicy, StockAlert, StockCheck, StockSettings,
@@ -99,6 +99,7 @@ pub static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<WalletCredit>(),
     DocumentRules::of::<Reversal>(),
     DocumentRules::of::<Export>(),
+    DocumentRules::of::<BackupChange>(),
     DocumentRules::of::<Redirect>(),
     DocumentRules::of::<PastOrder>(),
     DocumentRules::of::<FeedCursor>(),

@@ -1,6 +1,7 @@
 //! What concerns the shop as a whole.
 
 mod abandoned;
+mod backup_change;
 mod checkout;
 mod export;
 mod first_rules;
@@ -20,6 +21,7 @@ mod visitors;
 mod visits;
 
 pub use abandoned::{AbandonedHolds, HeldSupply, network_holds_too_much};
+pub use backup_change::BackupChange;
 pub use checkout::CheckoutSettings;
 pub use export::Export;
 pub use first_rules::{FlatFee, HomeTax, ManualPayment};

@@ -185,6 +185,8 @@ export const otherFields = () => ({
   figure: t('Stock figure'),
   file_name: t('File'),
   filters: t('Filters'),
+  deleted_backups: t('Deleted backups'),
+  schedule_changes: t('Changes of the schedule'),
   finish_overtime: t('Close completed orders after'),
   first: t('Covers up to'),
   first_fee_minor: t('Base fee'),

@@ -4,6 +4,7 @@
 //! `/cluster/snapshots` is an older name for listing and creating backups, and keeps its shorter
 //! responses.
 
+mod audit;
 mod jobs;
 mod regions;
 mod state;
@@ -45,7 +46,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::ClusterRead)
             .about("Lists the backups in the directory of this node and in the store of the cluster, newest last.")
             .gives("Backups"),
-        Endpoint::act(Method::POST, "/api/v2/cluster/backups", "createBackup", create)
+        Endpoint::act(Method::POST, "/api/v2/cluster/backups", "createBackup", |call| audit::to_the_end(create(call)))
             .needs(Permission::ClusterWrite)
             .about("Creates a backup of the whole shop, then deletes the oldest requested backups beyond `keep`.")
             .takes("NewBackup")
@@ -61,11 +62,13 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Returns a backup with its pictures as one encrypted file.")
             .describes(parameter)
             .may_fail_with(&[Code::BackupRefused]),
-        Endpoint::act(Method::DELETE, "/api/v2/cluster/backups/{name}", "deleteBackup", delete)
-            .needs(Permission::ClusterWrite)
-            .about("Deletes a backup.")
-            .describes(parameter)
-            .gives("Backups"),
+        Endpoint::act(Method::DELETE, "/api/v2/cluster/backups/{name}", "deleteBackup", |call| {
+            audit::to_the_end(delete(call))
+        })
+        .needs(Permission::ClusterWrite)
+        .about("Deletes a backup.")
+        .describes(parameter)
+        .gives("Backups"),
         Endpoint::get("/api/v2/cluster/snapshots", Access::Admin, "listSnapshots", snapshots)
             .needs(Permission::ClusterRead)
             .about("Lists the backups with fewer fields than listBackups.")
@@ -250,6 +253,7 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
         }
     };
     let (backup, deleted) = made(&call, keep).await?;
+    audit::record_deleted(&call, &deleted).await;
     Ok(Reply::json(Success::Created, &BackupView { deleted: Some(deleted), ..BackupView::from(&backup) }))
 }
 
@@ -304,6 +308,7 @@ async fn delete(call: Call) -> ApiResult<Reply> {
         }
         None => blocking(&call.api, BackupTask::Reading, move |node| node.library().delete(node, &name)).await?,
     }
+    audit::record_deleted(&call, &[call.param("name").to_owned()]).await;
     backups(call).await
 }
 

@@ -21,13 +21,14 @@ use agora_api_base::{
     state::ApiState,
 };
 use agora_backup::{DrillReport, RestorePoint, RestoreTarget};
-use agora_domain::{AUDIT_LEVEL, people::Permission};
+use agora_domain::{AUDIT_LEVEL, people::Permission, shop::BackupChange};
 use http::Method;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tokio::time::{Instant, timeout};
 
 use super::{
+    audit,
     jobs::SERVICE,
     state::{BackupOverview, BackupTask, BackupWorker, NodeBackups, blocking, refresh},
 };
@@ -50,12 +51,14 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Returns when the cluster makes backups and drills, and how long it keeps them.")
             .may_fail_with(&[Code::BackupRefused])
             .gives("BackupSchedule"),
-        Endpoint::act(Method::PUT, "/api/v2/cluster/backup-schedule", "setBackupSchedule", set_schedule)
-            .needs(Permission::ClusterWrite)
-            .about("Changes the schedule of backups. Omitted fields keep their values.")
-            .may_fail_with(&[Code::BackupRefused])
-            .takes("BackupScheduleChange")
-            .gives("BackupSchedule"),
+        Endpoint::act(Method::PUT, "/api/v2/cluster/backup-schedule", "setBackupSchedule", |call| {
+            audit::to_the_end(set_schedule(call))
+        })
+        .needs(Permission::ClusterWrite)
+        .about("Changes the schedule of backups. Omitted fields keep their values.")
+        .may_fail_with(&[Code::BackupRefused])
+        .takes("BackupScheduleChange")
+        .gives("BackupSchedule"),
         Endpoint::act(Method::POST, "/api/v2/cluster/backup-drills", "runBackupDrill", drill)
             .needs(Permission::ClusterWrite)
             .about("Restores the latest backup and the archive aside, and checks digest, books and pictures.")
@@ -211,17 +214,23 @@ async fn set_schedule(mut call: Call) -> ApiResult<Reply> {
     let values: Vec<_> =
         given.map(|(given, (name, min, max))| check.whole(format_args!("/{name}"), given?, min, max)).collect();
     let values = check.done(Some(values))?;
-    let schedule = blocking(&call.api, BackupTask::Reading, move |node| {
+    let (schedule, schedule_changes) = blocking(&call.api, BackupTask::Reading, move |node| {
         let store = node.library().store()?;
         let mut new = store.schedule()?;
         let fields = [&mut new.every_hours, &mut new.hour, &mut new.keep_days, &mut new.drill_every_days];
-        for (field, value) in fields.into_iter().zip(values) {
-            *field = value.unwrap_or(*field);
+        let mut changes = Vec::new();
+        for ((field, value), (name, ..)) in fields.into_iter().zip(values).zip(FIELDS) {
+            if let Some(value) = value.filter(|value| *value != *field) {
+                changes.push(format!("{name}: {field} → {value}"));
+                *field = value;
+            }
         }
-        store.set_schedule(node, new).map(|()| new)
+        store.set_schedule(node, new).map(|()| (new, changes))
     })
     .await?;
-    tracing::info!(actor = %call.requester().actor, ?schedule, "the schedule of backups was changed");
+    if !schedule_changes.is_empty() {
+        audit::record(&call, BackupChange { schedule_changes, ..BackupChange::default() }).await;
+    }
     Ok(Reply::json(Success::Ok, &schedule))
 }
 

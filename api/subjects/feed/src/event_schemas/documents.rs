@@ -167,6 +167,10 @@ fn stored_fields(kind: &str, components: &Value) -> Vec<(&'static str, Value)> {
             ("expires_at", time()),
         ],
         "export" => vec![("file_name", string()), ("filters", about(string(), "The query of the request."))],
+        "backup_change" => vec![
+            ("deleted_backups", about(array(string()), "The names of the backups that the request has deleted.")),
+            ("schedule_changes", about(array(string()), "Each changed field of the schedule, with both values.")),
+        ],
         "feed_cursor" => vec![
             ("consumer", about(string(), "Such as `notifier`, or the id of a webhook or a sink.")),
             ("after", about(count(), "Log index of the last entry that was handled.")),
