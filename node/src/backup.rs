@@ -106,7 +106,9 @@ async fn request(command: &OnlineCommand) -> anyhow::Result<()> {
             let client = connect(access, BACKUP_TIMEOUT)?.first_only();
             let bytes = export::save(&client, &format!("{PATH}/{backup}/download"), output).await?;
             let saved = local(json!({"file": output.display().to_string(), "bytes": bytes}));
-            show(access, &saved, |_| format!("{} written, {} bytes\n", output.display(), grouped(bytes)))
+            let note =
+                "it has no write after that backup: `agora backup list` shows its time, `create` makes a new one";
+            show(access, &saved, |_| format!("{} written, {} bytes\n{note}\n", output.display(), grouped(bytes)))
         }
         OnlineCommand::Verify { backup, access } => {
             let client = connect(access, BACKUP_TIMEOUT)?.patient().first_only();

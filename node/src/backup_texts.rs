@@ -8,7 +8,7 @@ pub fn schedule_text(schedule: &Value) -> String {
     let [hours, hour, keep, drill] =
         ["every_hours", "hour", "keep_days", "drill_every_days"].map(|name| text(schedule, name));
     let drill = if drill == "0" { "drills only on request".to_owned() } else { format!("a drill every {drill} days") };
-    format!("a backup every {hours} hours from {hour}:00, kept for {keep} days; {drill}")
+    format!("a backup every {hours} hours from {hour}:00 in the shop's time zone, kept for {keep} days; {drill}")
 }
 
 pub fn drill_text(drill: &Value) -> String {

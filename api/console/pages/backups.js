@@ -46,7 +46,7 @@ export default function Backups() {
     <${Page}
       title=${t('Backups')}
       call=${{ path: '/cluster/backup-status' }}
-      note=${!may('cluster:write') && t('Only cluster administrators can make backups and change nodes.')}
+      note=${!may('cluster:write') && t('Changes here need the role Cluster administrator. An owner adds such a member under Staff.')}
       actions=${
         may('cluster:write') && html`
           <button type="button" class="btn" disabled=${drilling.busy} aria-busy=${drilling.busy} onClick=${runDrill}>
