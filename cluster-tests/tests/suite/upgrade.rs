@@ -8,6 +8,7 @@
 
 use std::{
     collections::BTreeSet,
+    fs,
     path::Path,
     sync::{
         Arc,
@@ -31,7 +32,10 @@ use agora_process::released::{RELEASES, Release};
 use http::Method;
 use serde_json::{Value, json};
 
-use crate::BINARY;
+use crate::{
+    BINARY,
+    backup::{agora_json, path_text},
+};
 
 const UNITS: u64 = 1_000_000;
 const PRICE: i64 = 100;
@@ -229,7 +233,31 @@ async fn a_cluster_is_upgraded_from_earlier_releases_and_downgraded_under_load()
     for release in releases {
         let binary = release.binary().unwrap_or_else(|error| panic!("{error}"));
         upgrade_and_downgrade(*release, &binary).await;
+        restore_its_backup(&binary).await;
     }
+}
+
+/// Restores a backup that an earlier release has written onto an empty disk, and sells.
+async fn restore_its_backup(release: &Path) {
+    let cluster = Cluster::prepare(BINARY, 1, Overrides::none());
+    cluster.start_node_with(1, release);
+    cluster.wait_ready().await;
+    let client = cluster.client();
+    let (sku, account) = (stocked_sku(&client, "KEPT", PRICE, 9).await.id, create_account(&client, "customer").await);
+    let ordering = order(&account, &[(&sku, 2)]);
+    let order_no = text(&client.must(0, &ordering, 201).await, "order_no");
+    let name = text(&client.must(0, &Call::post("/cluster/snapshots", json!({})), 201).await, "name");
+    cluster.kill(1);
+    let file = cluster.root().join(&name);
+    fs::rename(cluster.data_dir(1).join("snapshots").join(name), &file).expect("the backup");
+    fs::remove_dir_all(cluster.data_dir(1)).expect("a lost disk");
+    agora_json(&cluster, 1, &["backup", "restore", path_text(&file)]);
+    cluster.start_node(1);
+    cluster.wait_ready().await;
+    repeat(&client, &[(ordering, order_no)]).await;
+    place(&client, 0, &account, &[(&sku, 1)]).await;
+    assert_eq!(stock(&client, 1, &sku, "linearizable").await.reserved, 3);
+    agora_json(&cluster, 1, &["audit", "verify"]);
 }
 
 async fn upgrade_and_downgrade(release: Release, last: &Path) {
