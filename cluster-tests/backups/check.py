@@ -210,7 +210,7 @@ def restore_copies(work: pathlib.Path, node: Node, buyers: Buyers, end: int) -> 
     copy = Node(folder / "copy.toml")
     start(copy)
     buyers.compare(copy, index)
-    assert copy.send("/api/v2/orders", buyers.order)[0] == 403
+    assert copy.send("/api/v2/orders", buyers.order)[0] == 403 and copy.api("/reports/tasks")["is_copy"]
     kill(copy)
     print("20 random indexes have their recorded digests and all pictures; a copy is only read")
 

@@ -118,6 +118,7 @@ pub fn continue_alone(
             standby: succeeds(lineage, own.id, identity.lineage).then_some(own.id),
             committed: found.applied.index,
             last: found.end.index,
+            last_ms: found.end_ms,
             digest: beginning.state.digest,
             at,
             reign: beginning.state.reign,

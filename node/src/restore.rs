@@ -195,6 +195,7 @@ fn fill(
         standby: None,
         committed: source.header().index,
         last: source.header().index,
+        last_ms: source.header().created_ms,
         digest: beginning.state.digest,
         at: beginning.at,
         reign: beginning.state.reign,

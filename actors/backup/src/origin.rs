@@ -34,8 +34,9 @@ pub struct LineageOrigin {
     /// Index up to which the inherited entries are known to be committed. After it, the parent's
     /// archive may have other ones.
     pub committed: u64,
-    /// Index of the last inherited entry, and the digest after it.
+    /// Index of the last inherited entry, with the time and the digest of that state.
     pub last: u64,
+    pub last_ms: i64,
     pub digest: u128,
     /// The position, epoch and time with which the lineage begins.
     pub at: LogPosition,
@@ -49,7 +50,7 @@ impl LineageOrigin {
     }
 
     /// Returns `None` in the first lineage, and on a node that has joined later.
-    pub(crate) fn load(dir: &Path) -> Option<Self> {
+    pub fn load(dir: &Path) -> Option<Self> {
         serde_json::from_slice(&fs::read(dir.join(ORIGIN_FILE)).ok()?).ok()
     }
 }

@@ -41,6 +41,7 @@ export const Mark = () => html`
 /** @param {{ children: any }} props */
 export function Shell({ children }) {
   const { data: tasks } = useResource(may('settings:read') && '/reports/tasks');
+  const hasWarning = tasks?.disk_space || tasks?.is_copy || tasks?.restored_state_at;
   const unread = useResource('/me/inbox/unread').data?.unread;
   const unreadText = unread > 99 ? '99+' : unread;
   const open = places();
@@ -142,7 +143,7 @@ export function Shell({ children }) {
         </div>
       </header>
       <main tabindex="-1" onClick=${pass} onAuxClick=${pass}>
-        ${tasks?.disk_space && html`<${LoadedDiskWarning} key=${lang.value} isFull=${tasks.disk_space === 'full'} />`}
+        ${hasWarning && html`<${LoadedWarnings} key=${lang.value} tasks=${tasks} />`}
         ${children}
       </main>
       ${helpTopic.value !== null && html`<${LoadedManual} key=${lang.value} />`}
@@ -186,8 +187,8 @@ function LoadedManual() {
 }
 
 /** @param {object} props */
-function LoadedDiskWarning(props) {
-  const Warning = useLoaded(() => import('./disk-warning.js'));
+function LoadedWarnings(props) {
+  const Warning = useLoaded(() => import('./shop-warnings.js'));
   return Warning && html`<${Warning} ...${props} />`;
 }
 

@@ -104,7 +104,8 @@ const Failure = ({ of }) =>
 
 /** @param {{ status: Status }} props */
 function Warnings({ status }) {
-  if (status.is_copy) return html`<${Banner} tone="warn" text=${t('This is a copy from a backup. It can only be read.')} />`;
+  // With this permission, the frame shows the banner.
+  if (status.is_copy) return !may('settings:read') && html`<${Banner} tone="warn" text=${t('This is a copy from a backup. It can only be read.')} />`;
   const failing = {
     store: t('The backups cannot be read.'),
     archive: t('New orders are not being archived.'),

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { assertAccessible, open, page, signIn, visit } from './browser.mjs';
-import { fill, press } from './buyer.mjs';
+import { fill, press, see } from './buyer.mjs';
 import { api, run, signInApi } from './shop.mjs';
 
 test('an administrator schedules, makes and downloads a backup, and plans a restore', async () => {
@@ -33,4 +33,16 @@ test('an administrator schedules, makes and downloads a backup, and plans a rest
   const [file] = await Promise.all([page.waitForEvent('download'), page.getByText('Download', { exact: true }).first().click()]);
   const bytes = readFileSync(await file.path());
   assert.ok(bytes.indexOf('AGORABAK') === 0 && !bytes.includes('example.com'));
+});
+
+test('every page says that the shop is a copy, or was restored', async () => {
+  for (const [words, tasks] of Object.entries({
+    'This is a copy': { is_copy: true },
+    'The shop was restored to': { restored_state_at: '2026-03-01T06:05:00.000Z' },
+  })) {
+    await visit();
+    await page.route('**/api/v2/reports/tasks', route => route.fulfill({ json: { ...tasks, as_of_index: 1 } }));
+    await signIn();
+    await see(words);
+  }
 });

@@ -217,6 +217,8 @@ async fn a_distant_standby_becomes_the_shop_and_fences_the_old_nodes() {
     assert_eq!(cluster.wait_ready().await, STANDBY);
     assert_eq!(stock(&client, STANDBY, &sku, "linearizable").await.reserved, sold + 1);
     assert!(!fs::exists(cluster.data_dir(STANDBY).join("replaced-2")).unwrap(), "promoted twice");
+    let trail = client.ask(STANDBY, &Call::get("/audit?actor=timer")).await.expect(200).to_string();
+    assert_eq!(trail.matches("shop.backup_change.created").count(), 1, "{trail}");
     if long() {
         return_to_three_nodes(&cluster, &certificates, &picture, &new_order()).await;
     }
@@ -268,4 +270,5 @@ async fn a_region_that_is_cut_off_is_fenced_through_the_store() {
     cluster.start_node(1);
     restore_from_predecessor(&cluster, 1, &place(1).await).await;
     assert_eq!(stock(&voter, 1, &sku, "linearizable").await.reserved, 2);
+    cluster.wait_answer(1, &Call::get("/reports/tasks"), |tasks| tasks.json()["restored_state_at"].is_string()).await;
 }

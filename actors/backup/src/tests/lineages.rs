@@ -27,7 +27,8 @@ impl TestShop {
         shop.purged = at.index;
         tail.save(shop.dir.path()).unwrap();
         let parent = self.lineage;
-        let origin = LineageOrigin { parent, source, standby, committed, last, digest, at, reign, time_ms };
+        let origin =
+            LineageOrigin { parent, source, standby, committed, last, last_ms: time_ms, digest, at, reign, time_ms };
         origin.save(shop.dir.path()).unwrap();
         shop
     }

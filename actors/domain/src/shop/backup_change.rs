@@ -1,10 +1,11 @@
-//! The record of a change to the backups, which are outside the rows. It exists for the audit trail.
+//! The record of a restore or of a change to the backups, for the audit trail.
 
 use serde::{Deserialize, Serialize};
 
 use crate::{
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, ListKey, NoAction},
     people::{AuditTopic, Permission},
+    time::Timestamp,
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -13,6 +14,12 @@ pub struct BackupChange {
     pub deleted_backups: Vec<String>,
     /// Such as `keep_days: 30 → 7`.
     pub schedule_changes: Vec<String>,
+    /// The time of the state from which a restored, recovered or promoted shop has continued.
+    pub restored_state_at: Option<Timestamp>,
+}
+
+impl BackupChange {
+    pub const RESTORES: ListKey = ListKey { list: 1, value: 0 };
 }
 
 impl DocumentBody for BackupChange {
@@ -30,6 +37,6 @@ impl DocumentBody for BackupChange {
     type Action = NoAction;
 
     fn list_keys(&self) -> Vec<ListKey> {
-        Vec::new()
+        self.restored_state_at.map(|_| Self::RESTORES).into_iter().collect()
     }
 }

@@ -396,7 +396,9 @@ fn stored_contents_are_read_and_written_unchanged() {
             r#"{"object":"order","object_id":"ord_01m7vzb9ad0000000100000005","external_id":"SO-17","metadata":{"channel":"ebay"}}"#,
         ]),
         check::<Export>(&[r#"{"file_name":"orders.csv","filters":"status_in=PAID"}"#]),
-        check::<BackupChange>(&[r#"{"deleted_backups":["snapshot-1"],"schedule_changes":["hour: 2 → 3"]}"#]),
+        check::<BackupChange>(&[
+            r#"{"deleted_backups":["snapshot-1"],"schedule_changes":["hour: 2 → 3"],"restored_state_at":null}"#,
+        ]),
         check::<ReportExport>(&[
             r#"{"s3":{"endpoint":"https://s3.example.com","region":"eu-west-1","bucket":"lake","prefix":"agora/","addressing":"AUTO","key_id":"shop"},"paused":true,"secret":"c2VhbGVk","managed_by":"shop","lineage":"0123456789abcdef0123456789abcdef","failing_since":"2026-11-10T16:00:00.000Z"}"#,
         ]),

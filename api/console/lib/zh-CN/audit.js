@@ -7,7 +7,7 @@ export default {
   'Sign-ins': '登录',
   Exports: '导出记录',
   'Amount concerned': '涉及金额',
-  'Backups changed': '备份已更改',
+  'Backups changed or restored': '备份已更改或已恢复',
   'Deleted backups': '已删除的备份',
   'Changes of the schedule': '备份计划的更改',
   'File exported': '已导出文件',

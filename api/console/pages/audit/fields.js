@@ -185,6 +185,7 @@ export const otherFields = () => ({
   figure: t('Stock figure'),
   file_name: t('File'),
   filters: t('Filters'),
+  restored_state_at: t('Restored state'),
   deleted_backups: t('Deleted backups'),
   schedule_changes: t('Changes of the schedule'),
   finish_overtime: t('Close completed orders after'),

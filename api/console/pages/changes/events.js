@@ -343,7 +343,7 @@ export const names = () =>
     'billing.details.created': t('Billing details added'),
     'billing.details.changed': t('Billing details changed'),
     'agent.payout_guard.changed': t('Payouts to agents allowed'),
-    'shop.backup_change.created': t('Backups changed'),
+    'shop.backup_change.created': t('Backups changed or restored'),
     'shop.export.created': t('File exported'),
     'shop.sales_drop.began': t('Unusual drop in sales'),
     'shop.sales_drop.ended': t('Drop in sales ended'),

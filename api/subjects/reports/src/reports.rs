@@ -31,7 +31,8 @@ use agora_domain::{
     id::PrefixedId,
     payments::{CreditStatus, Refund, RefundStatus, Reversal, WalletCredit},
     people::Permission,
-    time::{DAY_MS, HOUR_MS, MINUTE_MS},
+    shop::BackupChange,
+    time::{DAY_MS, HOUR_MS, MINUTE_MS, Timestamp},
     webhooks::Webhook,
 };
 use agora_views::{
@@ -82,6 +83,8 @@ pub fn schemas() -> Value {
             ("to_ship?", count()),
             ("to_ship_since?", time()),
             ("disk_space?", one_of(&["low", "full"])),
+            ("is_copy?", boolean()),
+            ("restored_state_at?", time()),
             ("unpaid?", count()),
             ("uncollected?", count()),
             ("on_hold?", count()),
@@ -151,6 +154,10 @@ struct TasksView {
     to_ship_since: Option<Time>,
     #[serde(skip_serializing_if = "Option::is_none")]
     disk_space: Option<&'static str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    is_copy: Option<bool>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    restored_state_at: Option<Timestamp>,
     /// Orders with the status CREATED or PAYING.
     #[serde(skip_serializing_if = "Option::is_none")]
     unpaid: Option<u64>,
@@ -267,10 +274,14 @@ async fn tasks(call: Call) -> ApiResult<Reply> {
     let (has_payments, has_customers) = (call.may(Permission::PaymentsRead), call.may(Permission::CustomersRead));
     let has_agents = call.may(Permission::AgentsRead);
     let lineage = call.api.lineage().filter(|_| has_agents);
+    let restore =
+        rows.latest::<BackupChange>(BackupChange::RESTORES)?.filter(|(id, _)| now_ms() < id.time_ms() + DAY_MS);
     let body = TasksView {
         to_ship,
         to_ship_since,
         disk_space: disk_warning(&call.api),
+        is_copy: call.api.config.backups.is_copy.then_some(true),
+        restored_state_at: restore.and_then(|(_, restore)| restore.restored_state_at),
         unpaid,
         uncollected,
         on_hold,

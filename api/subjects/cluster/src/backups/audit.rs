@@ -1,17 +1,29 @@
-//! Records deleted backups and changes of their schedule in the audit trail.
+//! Records restores, deleted backups and changes of their schedule in the audit trail.
 
 use std::time::Duration;
 
+use agora_actors::JobResult;
 use agora_api_base::{
-    documents::{json_text, write_unkeyed},
+    documents::{
+        json_text,
+        own_writes::{accepted, write_once},
+        write_unkeyed,
+    },
     endpoint::Call,
     response::{
         problem::{ApiResult, Problem},
         reply::Reply,
     },
+    state::ApiState,
 };
-use agora_domain::{AUDIT_LEVEL, document::DocumentOperation, shop::BackupChange};
-use tokio::time::timeout;
+use agora_backup::LineageOrigin;
+use agora_domain::{
+    AUDIT_LEVEL, Command,
+    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    shop::BackupChange,
+    time::Timestamp,
+};
+use tokio::time::{Instant, timeout};
 
 /// Maximum time that a response waits for a record.
 const RECORD_TIMEOUT: Duration = Duration::from_secs(3);
@@ -36,4 +48,29 @@ pub async fn record_deleted(call: &Call, names: &[String]) {
     for names in names.chunks(NAMES_MAX) {
         record(call, BackupChange { deleted_backups: names.to_vec(), ..BackupChange::default() }).await;
     }
+}
+
+/// Records once that this lineage continues another.
+pub async fn record_restore(api: ApiState) -> JobResult {
+    if api.shop.cluster().journal().feature_level() < AUDIT_LEVEL {
+        return Ok(());
+    }
+    if let Some(origin) = LineageOrigin::load(&api.config.backups.data_dir) {
+        write_restore(&api, &origin).await.map_err(|problem| problem.detail.to_string())?;
+    }
+    // A job that returns begins again.
+    std::future::pending().await
+}
+
+async fn write_restore(api: &ApiState, origin: &LineageOrigin) -> ApiResult<()> {
+    let latest = api.shop.read_local()?.latest::<BackupChange>(BackupChange::RESTORES)?;
+    if latest.is_some_and(|(id, _)| id.reign() >= origin.reign) {
+        return Ok(());
+    }
+    let change =
+        BackupChange { restored_state_at: Some(Timestamp::clamped(origin.last_ms)), ..BackupChange::default() };
+    let operation = DocumentOperation::Create(json_text(&change));
+    let request = DocumentRequest { kind: BackupChange::KIND.number, id: None, if_version: None, operation };
+    let write = write_once(api, Command::Document(request));
+    accepted(api.shop.submit(write, Instant::now() + RECORD_TIMEOUT).await?).map(drop)
 }

@@ -11,6 +11,7 @@ use agora_raft::DIGESTS_MAX;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::{
+    audit::record_restore,
     regions::watch_promotions,
     state::{BackupOverview, BackupTask, BackupWorker, NodeBackups, blocking, refresh},
 };
@@ -30,6 +31,8 @@ pub fn start(api: &ApiState) {
     if api.config.backups.dir.is_none() {
         return;
     }
+    let state = api.clone();
+    api.shop.start_job("restore record", move |_| record_restore(state.clone()));
     let state = api.clone();
     api.shop.start_node_job("backup status", move || watch(state.clone()));
     if api.part::<NodeBackups>().library.store().is_ok() {

@@ -170,6 +170,7 @@ fn stored_fields(kind: &str, components: &Value) -> Vec<(&'static str, Value)> {
         "backup_change" => vec![
             ("deleted_backups", about(array(string()), "The names of the backups that the request has deleted.")),
             ("schedule_changes", about(array(string()), "Each changed field of the schedule, with both values.")),
+            ("restored_state_at", about(or_null(time()), "The time to which the shop was restored.")),
         ],
         "feed_cursor" => vec![
             ("consumer", about(string(), "Such as `notifier`, or the id of a webhook or a sink.")),

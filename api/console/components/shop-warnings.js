@@ -1,0 +1,45 @@
+// The warnings above every page: in a copy, after a restore, and while disk space is short.
+
+import { time } from '../lib/format.js';
+import { t } from '../lib/i18n.js';
+import { href } from '../lib/router.js';
+import { may } from '../lib/session.js';
+import { html } from '../lib/ui.js';
+import { Banner } from './state.js';
+
+/** @param {{ tasks: { disk_space?: string, is_copy?: boolean, restored_state_at?: string } }} props */
+export default function ShopWarnings({ tasks }) {
+  return html`
+    <div class="page shop-warnings">
+      ${tasks.is_copy && html`<${Banner} tone="warn" text=${t('This is a copy from a backup. It can only be read.')} />`}
+      ${tasks.restored_state_at && !tasks.is_copy && html`
+        <${Banner}
+          tone="warn"
+          text=${t('The shop was restored to {time}. Orders and changes between then and the restore are missing.', { time: time(tasks.restored_state_at) })}
+          detail=${t('Reconcile the payments, repeat erasures and revoked access, and resume messages, webhooks, invoices and payouts.')}
+        />
+      `}
+      ${tasks.disk_space && html`<${DiskWarning} isFull=${tasks.disk_space === 'full'} />`}
+    </div>
+  `;
+}
+
+/** @param {{ isFull: boolean }} props */
+function DiskWarning({ isFull }) {
+  return html`
+    <${Banner}
+      tone=${isFull ? 'bad' : 'warn'}
+      text=${isFull ? t('The disks are full, so the shop takes no new orders or changes.') : t('Disk space is running low.')}
+      detail=${
+        isFull
+          ? t('Existing orders can still be paid. Ask your server administrator to free space; the shop then resumes by itself.')
+          : t('Ask your server administrator to free space, before the shop has to refuse orders.')
+      }>
+      ${may('cluster:read') && html`
+        <a class="nowrap" href=${href('/cluster')}>
+          ${t('Show the nodes')}
+        </a>
+      `}
+    <//>
+  `;
+}
