@@ -175,6 +175,7 @@ def refuse_bad_input(node: Node) -> None:
         node.backup("restore", "--to", to, "--yes", refusal=refusal)
 
     restore("before the oldest backup", "2020-01-01T00:00Z")
+    restore("in the future", "2120-01-01T00:00Z")
     restore("with its zone", "2020-01-01 00:00")
     for name, right, refusal in [("key", KEY, "old_keys"), ("secret", SECRET, "denies access")]:
         node.configure("backup", **{name: secrets.token_hex(32)})

@@ -63,6 +63,9 @@ fn source(args: &RestoreArgs, config: &Config) -> anyhow::Result<BackupSource> {
     };
     let target = RestoreTarget::parse(to, now_ms()?);
     let target = target.with_context(|| format!("--to is {to:?}: give {}", RestoreTarget::FORMS))?;
+    if let RestoreTarget::Time(time_ms) = target {
+        ensure!(time_ms <= now_ms()?, "--to is {}, which is in the future: check its zone", time_text(time_ms));
+    }
     ensure!(!backup.is_some_and(|path| path.contains('/')), "a file has no archive of the log: omit it, or --to");
     let library = open_library(&config.backup);
     let backup = backup.map(|name| library.resolve(name)).transpose()?;

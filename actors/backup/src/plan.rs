@@ -161,6 +161,12 @@ impl Repository {
             let end_ms = end.map_or(reached_ms, |end| end.time_ms.max(reached_ms));
             if target != RestoreTarget::Latest && !is_reached(reached, end_ms + 1) {
                 let time = time_text(end_ms);
+                if ends.last().is_some_and(|last| last.lineage != lineage) {
+                    return refused(format!(
+                        "that point is between two histories: the one that a restore has replaced ends at {time}; choose \
+                         an earlier point, or one from the next backup on, see `agora backup list --offline`"
+                    ));
+                }
                 return refused(format!("the archive ends at index {reached}, at {time}: restore with --to {reached}"));
             }
         }
@@ -267,12 +273,17 @@ impl RestorePoint {
 
     /// Counts the writes after this point, also those of later lineages.
     pub fn lost(&self) -> Result<LostWrites> {
-        let ends = self.repository.head()?.map(|head| head.ends()).unwrap_or_default();
+        let (ends, joins) = self.repository.head()?.map(|head| (head.ends(), head.joins)).unwrap_or_default();
         let archived_ms = ends.last().map(|end| end.time_ms);
         let later = ends.iter().skip_while(|end| end.lineage != self.header.lineage).skip(1);
         let mut lost = LostWrites { is_complete: true, archived_ms, ..LostWrites::default() };
         let (own, begun) = ((self.header.lineage, self.header.index), Instant::now());
-        for (lineage, mut counted) in [own].into_iter().chain(later.map(|end| (end.lineage, 0))) {
+        let first_index = |lineage: u128| {
+            let without_tail = joins.iter().find(|join| join.lineage == lineage && join.until == join.origin.last);
+            without_tail.map_or(0, |join| join.origin.at.index)
+        };
+        for (lineage, mut counted) in [own].into_iter().chain(later.map(|end| (end.lineage, first_index(end.lineage))))
+        {
             for name in self.repository.segments(lineage, counted)? {
                 // Damage after the point is a reason to restore, and must not prevent it.
                 let segment = (begun.elapsed() < COUNT_TIME_MAX).then(|| self.repository.segment(&name).ok()).flatten();

@@ -74,6 +74,9 @@ fn the_retention_keeps_the_backup_on_which_a_successor_depends() {
     restored.upload(1).archive().unwrap();
     restored.prune().unwrap();
     restored.check(Latest, 104, 3);
+    refused(shop.restore(Time(START_MS + DAY_MS)), "between two histories");
+    let lost = shop.repository().plan(None, Index(1)).unwrap().lost().unwrap();
+    assert_eq!((lost.writes, lost.is_complete), (3, true));
 }
 
 /// pgbackrest/pgbackrest #1646 and patroni/patroni #890: both sides of a failover archived the same positions.

@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 
 use agora_actors::{BoxFuture, JobResult};
 use agora_api_base::state::ApiState;
-use agora_backup::{Archiver, BackupCause, BackupSchedule};
+use agora_backup::{Archiver, BackupCause, BackupSchedule, predecessor};
 use agora_domain::time::DAY_MS;
 use agora_raft::DIGESTS_MAX;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
@@ -68,14 +68,17 @@ impl Drop for Leading<'_> {
     }
 }
 
-/// Returns whether pictures are left.
-fn round(node: &BackupWorker) -> agora_backup::Result<bool> {
+/// Returns whether pictures are left, or `None` while a new lineage waits for its turn, which is no failure.
+fn round(node: &BackupWorker) -> agora_backup::Result<Option<bool>> {
     let backups = node.api.part::<NodeBackups>();
     let mut archiver = backups.archiver.lock();
-    let head = archiver.round(node.library().store()?, node)?;
+    let head = match archiver.round(node.library().store()?, node) {
+        Err(error) if error == predecessor() => return Ok(None),
+        head => head?,
+    };
     backups.overview.lock().head = Some(head);
     backups.archived.notify_one();
-    Ok(archiver.has_more)
+    Ok(Some(archiver.has_more))
 }
 
 async fn archive(api: ApiState) -> JobResult {
@@ -89,7 +92,7 @@ async fn archive(api: ApiState) -> JobResult {
                 || raft.counters().log_bytes_written.get() >= due_bytes
                 || raft.applied_index() >= due_index
         };
-        let Some(has_more) = leading.0.note("archive", blocking(&api, BackupTask::Archiving, round).await) else {
+        let Some(Some(has_more)) = leading.0.note("archive", blocking(&api, BackupTask::Archiving, round).await) else {
             sleep(ARCHIVE_PAUSE_MAX.min(interval(&api))).await;
             continue;
         };
