@@ -4,11 +4,11 @@ import { t } from '../lib/i18n.js';
 import { isTechnical } from '../lib/technical.js';
 import { html } from '../lib/ui.js';
 
-/** The log entry that contains the change. @param {{ of: number }} props */
-export const Index = ({ of }) =>
+/** The log entry that contains the change. With `isShort`, a long number shows only its end. @param {{ of: number, isShort?: boolean }} props */
+export const Index = ({ of, isShort }) =>
   isTechnical() && html`
     <span class="index" title=${t('Log entry')}>
-      #${of.toLocaleString('en')}
+      #${isShort && of >= 1e7 ? `…${of.toLocaleString('en').slice(-7)}` : of.toLocaleString('en')}
     </span>
   `;
 

@@ -223,7 +223,7 @@ function Pulse() {
   if (!isTechnical() && !(data?.voters_reached < data?.voters)) return null;
   const index = html`
     <span class="end">
-      <${Index} of=${heard.value.index} />
+      <${Index} of=${heard.value.index} isShort />
     </span>
   `;
   if (!data)

@@ -142,7 +142,7 @@ const Lane = ({ member, head }) => html`
         `;
       })}
     </span>
-    <${Index} of=${member.applied_index} />
+    <${Index} of=${member.applied_index} isShort />
   </div>
 `;
 
