@@ -15,8 +15,12 @@ export default function ShopWarnings({ tasks }) {
       ${tasks.restored_state_at && !tasks.is_copy && html`
         <${Banner}
           tone="warn"
-          text=${t('The shop was restored to {time}. Orders and changes between then and the restore are missing.', { time: time(tasks.restored_state_at) })}
-          detail=${t('Reconcile the payments, repeat erasures and revoked access, and resume messages, webhooks, invoices and payouts.')}
+          text=${t('The shop was restored to {time}. Orders and changes between then and the restore are missing.', {
+            time: time(tasks.restored_state_at),
+          })}
+          detail=${t(
+            'Reconcile the payments, repeat erasures and revoked access, and resume messages, webhooks, invoices and payouts.',
+          )}
         />
       `}
       ${tasks.disk_space && html`<${DiskWarning} isFull=${tasks.disk_space === 'full'} />`}

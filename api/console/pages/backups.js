@@ -46,7 +46,9 @@ export default function Backups() {
     <${Page}
       title=${t('Backups')}
       call=${{ path: '/cluster/backup-status' }}
-      note=${!may('cluster:write') && t('Changes here need the role Cluster administrator. An owner adds such a member under Staff.')}
+      note=${
+        !may('cluster:write') && t('Changes here need the role Cluster administrator. An owner adds such a member under Staff.')
+      }
       actions=${
         may('cluster:write') && html`
           <button type="button" class="btn" disabled=${drilling.busy} aria-busy=${drilling.busy} onClick=${runDrill}>
@@ -105,7 +107,8 @@ const Failure = ({ of }) =>
 /** @param {{ status: Status }} props */
 function Warnings({ status }) {
   // With this permission, the frame shows the banner.
-  if (status.is_copy) return !may('settings:read') && html`<${Banner} tone="warn" text=${t('This is a copy from a backup. It can only be read.')} />`;
+  if (status.is_copy)
+    return !may('settings:read') && html`<${Banner} tone="warn" text=${t('This is a copy from a backup. It can only be read.')} />`;
   const failing = {
     store: t('The backups cannot be read.'),
     archive: t('New orders are not being archived.'),

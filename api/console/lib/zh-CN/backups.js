@@ -10,8 +10,10 @@ export default {
   'Back to {time}': '最早 {time}',
   'Last good drill': '最近通过的演练',
   'Restored and checked in {n} s': '恢复并校验用时 {n} 秒',
-  'The shop was restored to {time}. Orders and changes between then and the restore are missing.': '店铺已恢复到 {time}，此后至恢复前的订单和更改已丢失。',
-  'Reconcile the payments, repeat erasures and revoked access, and resume messages, webhooks, invoices and payouts.': '请核对支付，重新删除个人数据并撤销访问权限，然后恢复消息、Webhook、发票和提现。',
+  'The shop was restored to {time}. Orders and changes between then and the restore are missing.':
+    '店铺已恢复到 {time}，此后至恢复前的订单和更改已丢失。',
+  'Reconcile the payments, repeat erasures and revoked access, and resume messages, webhooks, invoices and payouts.':
+    '请核对支付，重新删除个人数据并撤销访问权限，然后恢复消息、Webhook、发票和提现。',
   'This is a copy from a backup. It can only be read.': '这是从备份恢复的副本，只能查看。',
   'The backups cannot be read.': '无法读取备份。',
   'New orders are not being archived.': '新订单未能归档。',

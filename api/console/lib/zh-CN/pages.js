@@ -553,7 +553,8 @@ export default {
   Verify: '校验',
   'Delete {name}': '删除 {name}',
   'Delete this backup?': '删除此备份？',
-  'Changes here need the role Cluster administrator. An owner adds such a member under Staff.': '在此更改需要“集群管理员”角色。店主可以在“员工”中添加这样的成员。',
+  'Changes here need the role Cluster administrator. An owner adds such a member under Staff.':
+    '在此更改需要“集群管理员”角色。店主可以在“员工”中添加这样的成员。',
 
   // Change feed
   Money: '资金',
