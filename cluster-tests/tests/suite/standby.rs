@@ -1,7 +1,7 @@
 //! Promise: a distant standby delays no write, becomes the shop only after the first region is lost,
 //! and fences the old nodes. With `--nocapture`, the test prints the latencies and the time until it sells.
 
-use std::{fs, path::Path, time::Duration};
+use std::{fs, path::Path, process::Command, time::Duration};
 
 use agora_cluster_tests::{
     certificates::{FILES, issue, peer_tls},
@@ -56,6 +56,15 @@ async fn start(voters: u64, store: &Path) -> (Cluster, [String; 3]) {
     cluster.wait_ready().await;
     wait_archived(&cluster, 1, 1).await;
     (cluster, certificates)
+}
+
+/// Starts one voter and the standby.
+async fn start_pair(store: &Path) -> Cluster {
+    let (cluster, certificates) = start(1, store).await;
+    cluster.prepare_joiner(STANDBY);
+    install(&cluster, STANDBY, &certificates);
+    cluster.add_learner(1, STANDBY, &cluster.peer(STANDBY)).await;
+    cluster
 }
 
 async fn wait_archived(cluster: &Cluster, node: u64, index: u64) {
@@ -244,15 +253,13 @@ async fn return_to_three_nodes(cluster: &Cluster, certificates: &[String; 3], pi
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_region_that_is_cut_off_is_fenced_through_the_store() {
     let (_turn, store) = (Turn::idle(), tempfile::tempdir().unwrap());
-    let (cluster, certificates) = start(1, store.path()).await;
-    let voter = cluster.client();
-    let (sku, account) = (stocked_sku(&voter, "CUP", 100, 9).await.id, create_account(&voter, "Ada").await);
+    let cluster = start_pair(store.path()).await;
+    let client = cluster.client();
+    let (sku, account) = (stocked_sku(&client, "CUP", 100, 9).await.id, create_account(&client, "Ada").await);
     let place = async |node| {
         cluster.wait_answer(node, &order(&account, &[(&sku, 1)]), |answer| answer.status == 201).await.json()
     };
-    cluster.prepare_joiner(STANDBY);
-    install(&cluster, STANDBY, &certificates);
-    cluster.add_learner(1, STANDBY, &cluster.peer(STANDBY)).await;
+    assert_eq!(stock(&client, STANDBY, &sku, "linearizable").await.reserved, 0);
 
     // With another CA, no connection succeeds in either direction.
     cluster.terminate(STANDBY);
@@ -269,6 +276,31 @@ async fn a_region_that_is_cut_off_is_fenced_through_the_store() {
     agora_json(&cluster, 1, &["backup", "restore", "--to", "latest", "--yes"]);
     cluster.start_node(1);
     restore_from_predecessor(&cluster, 1, &place(1).await).await;
-    assert_eq!(stock(&voter, 1, &sku, "linearizable").await.reserved, 2);
+    assert_eq!(stock(&client, 1, &sku, "linearizable").await.reserved, 2);
     cluster.wait_answer(1, &Call::get("/reports/tasks"), |tasks| tasks.json()["restored_state_at"].is_string()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_promoted_copy_of_the_standby_fences_nobody() {
+    let (_turn, store) = (Turn::idle(), tempfile::tempdir().unwrap());
+    let cluster = start_pair(store.path()).await;
+    cluster.terminate(STANDBY);
+    cluster.kill(1);
+    let (data, original) = (cluster.data_dir(STANDBY), cluster.root().join("original"));
+    assert!(Command::new("cp").arg("-a").args([&data, &original]).status().unwrap().success());
+    cluster.start_node(STANDBY);
+    let probe = Call::post("/cluster/standby/promote", json!({"confirm": false}));
+    cluster.wait_answer(STANDBY, &probe, |answer| answer.status == 200).await;
+    promote(&cluster, STANDBY, &["--yes"]).unwrap();
+    wait_archived(&cluster, STANDBY, 1).await;
+    cluster.kill(STANDBY);
+    fs::remove_dir_all(&data).and_then(|()| fs::rename(original, &data)).unwrap();
+    for node in [STANDBY, 1] {
+        cluster.start_node(node);
+        cluster.wait_live(node).await;
+    }
+    // A voter that starts late finds the notice void already.
+    let is_ignored = || [1, STANDBY].into_iter().any(|node| cluster.log(node).contains("was promoted; ignoring it"));
+    cluster.wait_answer(1, &Call::get("/readyz"), |answer| answer.status == 200 && is_ignored()).await;
+    create_account(&cluster.client(), "Ada").await;
 }
