@@ -154,6 +154,7 @@ function objectName(change) {
   const { aggregate, aggregate_id: id, name } = change;
   if (agentOf(change)) return html`<${AgentName} id=${agentOf(change)} />`;
   if (aggregate === 'transfer' && may('stock:read')) return html`<${TransferName} id=${id} />`;
+  if (name === '(erased)') return t('(erased)');
   return NAMED_BY_ORDER.includes(aggregate) && name ? html`<${OrderNo} short of=${name} />` : name;
 }
 
