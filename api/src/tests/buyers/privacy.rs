@@ -215,7 +215,7 @@ async fn no_row_has_the_data_of_an_erased_customer_and_another_one_keeps_all() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stranger_who_registers_with_an_address_neither_reads_nor_erases_the_orders_of_its_guest() {
-    let bench = Bench::without_jobs().await;
+    let bench = Bench::with(Mailbox::config()).await;
     let [mut ada, _] = Marked::pair(&bench).await;
     ada.play(&["channel", "abandon", "restock", "register"]).await;
     let visitor = ada.values["guest"].clone();
@@ -226,14 +226,14 @@ async fn a_stranger_who_registers_with_an_address_neither_reads_nor_erases_the_o
     ada.send(r#"me POST /me/erase {"current_password":"a wrong password"} => 400"#).await;
     ada.send("me POST /customers/{guest_account}/erase {} => 403").await;
     ada.send(r#"me POST /me/erase {"current_password":"a long password"} => 202"#).await;
-    erase_after(&bench, 0).await;
+    ada.wait("shop GET /erasures - => 200", false, "RUNNING").await;
     for kept in ["orders/{guest_order}", "past-orders/{past}"] {
         assert!(ada.send(&format!("shop GET /{kept} - => 200")).await.contains("quixotula"));
     }
     ada.send("visitor GET /carts/{left} - => 200 /email={m}@example.com").await;
     assert!(ada.rows().iter().any(|row| row.starts_with("Entity") && row.contains("WAITING")), "the restock request");
     ada.send("shop POST /customers/{guest_account}/erase {} => 202").await;
-    erase_after(&bench, 0).await;
+    ada.wait("shop GET /erasures - => 200", false, "RUNNING").await;
     assert_eq!(ada.rows(), NONE);
 }
 

@@ -19,7 +19,7 @@ async fn erase_own(person: &mut Marked<'_>) {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_own_erasure_reaches_the_orders() {
     let bench = Bench::without_jobs().await;
-    let mut ada = customer(&bench, &["channel", "buy", "deliver"]).await;
+    let mut ada = customer(&bench, &["buy", "deliver"]).await;
     erase_own(&mut ada).await;
     assert_eq!(ada.rows(), NONE);
 }
