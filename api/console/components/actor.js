@@ -8,7 +8,7 @@ export const actorKind = actor =>
     stf: [t('Staff'), 'user'],
     key: [t('A program'), 'key-round'],
     acc: [t('Customer'), 'users'],
-    shop: [t('The shop’s key'), 'key-round'],
+    shop: [t('Shop or admin key'), 'key-round'],
     guest: [t('Guest'), 'users'],
     provider: [t('Provider or carrier'), 'globe'],
     timer: [t('Automatic'), 'clock'],

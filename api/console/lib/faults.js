@@ -107,7 +107,10 @@ const messages = [
   [/^must be an e-mail address/, () => t('Enter an e-mail address such as {example}', { example: 'ada@example.com' })],
   [/^cannot be combined with a password$/, () => t('Choose either an invitation or a password')],
   [/^is the current address$/, () => t('This is the current address')],
-  [/^is wrong or was already used: wait/, () => t('This code is wrong or was already used. Wait for the next one.')],
+  [
+    /^is wrong or was already used: wait/,
+    () => t('This code is wrong or was already used. Try the app’s next code, or an unused recovery code.'),
+  ],
   [
     /^the address (of a provider must|must not contain \?)/,
     () => t('Enter the issuer URL from your provider, beginning with https://'),

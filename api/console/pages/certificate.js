@@ -15,7 +15,12 @@ const POLL_MS = 1_000;
 export default function CertificatePage() {
   const { data, error } = useResource(PATH);
   useRefreshEvery(data?.status === 'ORDERING' && POLL_MS);
-  if (!data) return html`<${Page} width="narrow" title=${t('Certificate')}><${UnloadedCard} error=${error} /><//>`;
+  if (!data)
+    return html`
+      <${Page} width="narrow" title=${t('Certificate')}>
+        <${UnloadedCard} error=${error} />
+      <//>
+    `;
   const {
     status,
     issued,

@@ -10,6 +10,7 @@ import { useWrite } from '../components/edit.js';
 import { ActionDialog, Confirm } from '../components/overlay.js';
 import { Card, Page, Pairs, UnloadedCard } from '../components/page.js';
 import { Banner } from '../components/state.js';
+import { keyStatuses } from './keys/statuses.js';
 
 /** @typedef {import('../types').Keyring} Keyring */
 /** @typedef {{ path: string, body?: object, verb: string, text: string, typed?: string }} Step */
@@ -65,7 +66,9 @@ export default function Keys() {
           `)}
           ${!may('cluster:write') && html`
             <p class="card-part small dim">
-              ${t('Only cluster administrators can change keys. An owner can add one under Staff, or run “agora keys” on a server.')}
+              ${t(
+                'Only cluster administrators can change keys. An owner can add one under Staff, or run “agora keys” on a server.',
+              )}
             </p>
           `}
         <//>
@@ -83,10 +86,9 @@ export default function Keys() {
 /** @param {{ of: import('../types').KeyringKey }} props */
 function Key({ of: { key_id, status, since } }) {
   const body = { key_id };
-  /** @type {Record<string, [string, string?, Step?]>} */
+  /** @type {Record<string, [string?, Step?]>} */
   const stages = {
     INSTALLED: [
-      t('Installed'),
       'warn',
       {
         path: 'use',
@@ -95,9 +97,8 @@ function Key({ of: { key_id, status, since } }) {
         text: t('All secrets are encrypted again, and the previous key admits no more nodes. Sessions and links stay valid.'),
       },
     ],
-    IN_USE: [t('In use'), 'good'],
+    IN_USE: ['good'],
     REPLACED: [
-      t('Superseded'),
       'warn',
       {
         path: 'retire',
@@ -109,7 +110,6 @@ function Key({ of: { key_id, status, since } }) {
       },
     ],
     RETIRED: [
-      t('Retired'),
       undefined,
       {
         path: 'retire',
@@ -119,9 +119,9 @@ function Key({ of: { key_id, status, since } }) {
         text: t('All sessions and guests’ links that this key has signed stop working. Do this only if it was stolen.'),
       },
     ],
-    REVOKED: [t('Revoked')],
+    REVOKED: [],
   };
-  const [word, tone, step] = stages[status];
+  const [tone, step] = stages[status];
   return html`
     <div class="card-part line" data-wrap data-gap="l">
       <span class="two-lines">
@@ -132,7 +132,7 @@ function Key({ of: { key_id, status, since } }) {
           </small>
         `}
       </span>
-      <${Badge} tone=${tone}>${word}<//>
+      <${Badge} tone=${tone}>${keyStatuses()[status]}<//>
       ${step && html`
         <span class="end">
           <${StepButton} key=${status} step=${step} data-size="s" />

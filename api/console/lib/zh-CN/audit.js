@@ -1,7 +1,7 @@
 // Simplified Chinese for the audit trail, and for the actors in histories.
 
 export default {
-  'The shop’s key': '店铺密钥',
+  'Shop or admin key': '店铺或管理密钥',
   'Provider or carrier': '支付渠道或承运商',
   'Passwords and access': '密码与权限',
   'Sign-ins': '登录',

@@ -1,7 +1,8 @@
 // Simplified Chinese for second factors and identity providers.
 
 export default {
-  'This code is wrong or was already used. Wait for the next one.': '验证码错误或已被使用，请等待下一个。',
+  'This code is wrong or was already used. Try the app’s next code, or an unused recovery code.':
+    '验证码错误或已被使用，请输入应用中的下一个验证码，或未用过的恢复码。',
   'Enter the issuer URL from your provider, beginning with https://': '请输入提供方给出的颁发者地址，以 https:// 开头',
   'QR code for the authenticator app': '供验证器应用扫描的二维码',
   'Can’t scan it? Enter this key in the app:': '无法扫码？请在应用中输入此密钥：',
@@ -55,7 +56,8 @@ export default {
   'All your other devices will be signed out.': '您的其他设备都将退出登录。',
   'Single sign-on': '单点登录',
   'Linked to an account at {name}': '已关联 {name} 的账号',
-  'You have no password. To get one, sign out and choose “Forgot your password?”.': '您还没有密码。如需设置，请退出登录后选择“忘记密码？”。',
+  'You have no password. To get one, sign out and choose “Forgot your password?”.':
+    '您还没有密码。如需设置，请退出登录后选择“忘记密码？”。',
   'A new password unlinks your accounts.': '修改密码会解除所有关联。',
   'Link {name}': '关联 {name}',
   Unlink: '解除关联',

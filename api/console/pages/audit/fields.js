@@ -26,6 +26,8 @@ export const tellingFields = () => ({
   type: t('Type'),
   password_hash: t('Password'),
   encrypted_keys: t('Keys'),
+  key_id: 'ID',
+  cipher: t('Cipher'),
 });
 
 /** @returns {Record<string, string>} */

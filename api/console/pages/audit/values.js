@@ -12,6 +12,7 @@ import { couponStates } from '../../components/coupons.js';
 import { commissionStatuses, withdrawalStatuses } from '../agents/money-words.js';
 import { caseStatuses } from '../aftersales/words.js';
 import { deliveryStatuses, movementNames } from '../agents/names.js';
+import { keyStatuses } from '../keys/statuses.js';
 import { messageStatuses } from '../notifications/words.js';
 import { roleName } from '../staff.js';
 import { permissionName } from '../staff/permissions.js';
@@ -25,7 +26,7 @@ import { otherFields, tellingFields } from './fields.js';
 /** Fields that are nobody's decision and tell people nothing, such as log indexes and the schedule of calls to a provider. */
 const INTERNAL = new Set(
   `action addresses_added as_of_index calls day_ms changed_by generation is_accepted is_subscribed keep keeps_number lacks_callbacks last_movement_id lineage movement_count next_at next_call_at
-  no_change order_version payer pinned read_index refreshed_at return_url routing_code sign_in_epoch stock_index
+  no_change order_version payer pinned read_index refreshed_at return_url routing_code sign_in_epoch since_index stock_index
   suggested_action took_ms unsettled void_successes`.split(/\s+/),
 );
 
@@ -34,6 +35,7 @@ const RENAMED = {
   'agent parent_id': 'parent_agent_id',
   'commission level': 'commission_levels',
   'commission_settings levels': 'commission_levels',
+  'keyring keys': 'encrypted_keys',
 };
 
 /** Switches that are only stored while they are off. */
@@ -67,6 +69,7 @@ function compare(before, after, path) {
 function statusName(status, aggregate) {
   // In other languages, the word for an active product means that it is on sale.
   if (status === 'ACTIVE' && !['product', 'reservation'].includes(aggregate)) return t('Enabled');
+  if (aggregate === 'keyring') return keyStatuses()[status];
   if (status === 'PAUSED') return t('Paused');
   const own = {
     agent: agentStatuses,
@@ -128,6 +131,7 @@ export function differences({ aggregate, before, after }) {
   const rows = compare(before, after, [])
     .filter(({ path }) => isNamedByUser(path) || !path.some(name => INTERNAL.has(name)))
     .filter(({ path }) => (path[0] !== 'history' || path.at(-1) === 'note') && (aggregate !== 'refund' || path[0] !== 'scope'))
+    .filter(({ path }) => aggregate !== 'keyring' || path.at(-1) !== 'since')
     // An excess of 0 is none, and a negative one only records what partial wins have owed.
     .filter(row => row.path.join() !== 'excess_minor' || Number(row.before) > 0 || Number(row.after) > 0)
     .map(({ path, ...row }) => {
