@@ -19,7 +19,7 @@ use agora_domain::{
 };
 use agora_storage::Result;
 
-use super::{members::StoredSecrets, renewal::renewed_body};
+use super::{fields::renewed_body, members::StoredSecrets};
 
 /// Number of events after which the position is stored for the next leader.
 const UNSTORED_EVENTS_MAX: usize = 1_000_000;

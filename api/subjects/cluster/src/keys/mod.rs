@@ -1,5 +1,6 @@
 //! `/cluster/keys`: changes the keys of a running cluster. See [`agora_api_base::keyring`].
 
+mod fields;
 mod history;
 mod members;
 mod renewal;
