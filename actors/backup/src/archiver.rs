@@ -18,7 +18,7 @@ use agora_raft::AppliedEntry;
 use blake3::Hash;
 
 use crate::{
-    error::{ArchiveError, Result},
+    error::Result,
     head::{ArchiveEnd, ArchiveHead, HEAD, foreign, predecessor, superseded},
     live::{LiveShop, founded_ms},
     origin::{InheritedTail, LineageOrigin},

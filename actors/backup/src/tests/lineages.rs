@@ -59,6 +59,9 @@ fn successors_are_restored_before_they_have_a_backup() {
     restored.prune().unwrap();
     restored.check(Time(time_ms), 108, 6);
     promoted.check(Index(7), 7, 6);
+    // The segments of earlier lineages stay until the oldest backup is a day younger.
+    restored.wait(2 * DAY_MS);
+    restored.back_up().unwrap();
     restored.wait(40 * DAY_MS);
     restored.prune().unwrap();
     assert_eq!(["backups", "log"].map(|folder| shop.store.names(folder).len()), [1, 0]);
