@@ -1,6 +1,6 @@
 //! What storage costs: CPU per order in the rows, and per group commit in the log. Prints figures for the machine it runs on.
 //!
-//! `cargo run --release -p agora-storage --example storage_cost [directory [flushing threads]]`
+//! `cargo run --release -p agora-storage --example storage_cost [directory]`
 
 use std::time::{Duration, Instant};
 
@@ -232,8 +232,7 @@ fn snapshot_cost(disk: &FileDisk, state: StateHeader) {
 fn main() {
     let dir = std::env::args().nth(1).unwrap_or_else(|| "target/storage-cost".into());
     std::fs::remove_dir_all(&dir).ok();
-    let worker_threads = std::env::args().nth(2).and_then(|count| count.parse().ok()).unwrap_or(1);
-    let disk = FileDisk::new(&dir, RowOptions { worker_threads, ..RowOptions::default() }).expect("disk");
+    let disk = FileDisk::new(&dir, RowOptions::default()).expect("disk");
     for bytes in [1_000, 10_000, 30_000, 100_000] {
         log_cost(&disk, bytes);
     }

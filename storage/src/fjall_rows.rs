@@ -26,6 +26,7 @@ mod account;
 mod background;
 mod damage;
 mod memtables;
+mod sealing;
 mod view;
 
 use std::{
@@ -48,6 +49,7 @@ use self::{
     account::{Accounted, account_for},
     background::{Background, sync_journal},
     damage::Damage,
+    sealing::Sealer,
     view::{FjallView, SnapshotLease, read_row},
 };
 use crate::{
@@ -147,6 +149,7 @@ impl Drop for Dir {
 struct Writer {
     ingesting: bool,
     newest_view: Weak<SnapshotLease>,
+    sealer: Sealer,
     key: Vec<u8>,
     value: Vec<u8>,
 }
@@ -397,12 +400,18 @@ impl FjallRows {
         put_markers(&mut out, &handles, Marker { version, previous: self.version.load(Ordering::Acquire) });
         out.commit().map_err(|error| self.failed(error))?;
         self.version.store(version, Ordering::Release);
+        self.seal_overdue(writer, &handles)?;
         if !dropped.is_empty() {
             self.delete_buckets(&dropped)?;
         }
         self.commits.fetch_add(1, Ordering::Relaxed);
         self.bytes_written.fetch_add(bytes as u64, Ordering::Relaxed);
         Ok(())
+    }
+
+    fn seal_overdue(&self, writer: &mut Writer, handles: &Keyspaces<Handle>) -> Result<()> {
+        let keyspaces = handles.iter().map(|(_, handle)| &handle.keyspace);
+        writer.sealer.after_commit(keyspaces, &self.options).map_err(|error| self.failed(error))
     }
 
     fn newest(&self, keyspace: Keyspace, key: &[u8]) -> Result<Option<Vec<u8>>> {
@@ -505,6 +514,7 @@ impl Rows for FjallRows {
             }
         }
         out.commit().map_err(|error| self.failed(error))?;
+        self.seal_overdue(&mut writer, &handles)?;
         self.commits.fetch_add(1, Ordering::Relaxed);
         // Rows arrive as fast as a file can be read, so wait here instead of collecting memtables
         // in memory.
@@ -586,7 +596,9 @@ fn open_database(dir: &Path, options: &RowOptions) -> fjall::Result<Database> {
         // expects uncompressed values.
         .journal_compression(CompressionType::None)
         .manual_journal_persist(true)
-        .worker_threads(options.worker_threads.max(1))
+        // With more, each flush asks for several compactions, which one of the workers only puts back.
+        // Under a long load they fill the queue, and all workers block: see `sealing`.
+        .worker_threads(1)
         .max_cached_files(Some(options.open_files.max(16)))
         .max_journaling_size(options.journal_bytes_max.max(64 * 1024 * 1024))
         .open()

@@ -161,8 +161,6 @@ pub struct RowOptions {
     /// Total size of journals above which old memtables are flushed early, in bytes; at least 64
     /// MiB. Default 256 MiB.
     pub journal_bytes_max: u64,
-    /// Number of threads that flush and compact. Default 1.
-    pub worker_threads: usize,
     /// Interval between background syncs of the journal, in milliseconds; 0 disables them. Default
     /// 50.
     pub background_sync_ms: u64,
@@ -179,7 +177,6 @@ impl Default for RowOptions {
             memtable_bytes: 16 * 1024 * 1024,
             outcomes_memtable_bytes: 16 * 1024 * 1024,
             journal_bytes_max: 256 * 1024 * 1024,
-            worker_threads: 1,
             background_sync_ms: 50,
             open_files: 256,
         }

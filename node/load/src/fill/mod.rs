@@ -136,9 +136,9 @@ fn fill(args: &FillArgs, book: &Book, nodes: &[EmptyNode], console: Console) -> 
 }
 
 /// Returns the storage options of a node, changed for filling: rows are written at once instead of
-/// being collected in memory, nothing is synced before the end, and two threads flush and compact.
+/// being collected in memory, and nothing is synced before the end.
 fn options(rows: RowOptions) -> RowOptions {
-    RowOptions { overlay_bytes: 0, background_sync_ms: 0, worker_threads: 2, ..rows }
+    RowOptions { overlay_bytes: 0, background_sync_ms: 0, ..rows }
 }
 
 /// Applies all entries in order, as a node would.
