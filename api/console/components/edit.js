@@ -82,7 +82,7 @@ export function useEditor(loaded, { path, fields = [], send: write, verb, fieldA
     if (theirs && !isClash) save(theirs);
   }, [theirs?.version]);
   const view = html`
-    <${SaveBar} form=${{ ...form, reset }} busy=${busy} verb=${verb} onSave=${() => save()} />
+    <${SaveBar} form=${{ ...form, reset }} busy=${busy} verb=${verb} onSave=${() => save(!isClash && theirs)} />
     ${isClash && html`
       <${Conflict}
         fields=${form.changed.map(

@@ -92,13 +92,17 @@ test('an automatic promotion needs no code, has the presets, and is not widened 
   await press('Pause');
   await said('Paused');
   await page.getByRole('group', { name: 'Products' }).getByRole('button', { name: 'Remove' }).click();
+  // Somebody else changes another field, so the rejected save is a second attempt.
+  const path = new URL(page.url()).hash.slice(1);
+  await api('PATCH', path, { priority: 3 }, { 'If-Match': '*' });
   await press('Save');
   await page.getByRole('group', { name: 'Products' }).getByText('Choose products, or apply it to all products').waitFor();
   assert.match(trouble.splice(0).join(), /400/);
   await page.getByLabel('Apply it to all products', { exact: true }).check();
   await press('Save');
   await page.getByRole('region', { name: 'Unsaved changes' }).waitFor({ state: 'detached' });
-  assert.deepEqual((await api('GET', new URL(page.url()).hash.slice(1))).scope.sku_ids, []);
+  const { scope, priority } = await api('GET', path);
+  assert.deepEqual([scope.sku_ids, priority], [[], 3]);
 });
 
 test('a promotion that is saved again after all responses were lost exists once', async () => {
