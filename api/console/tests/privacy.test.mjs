@@ -48,6 +48,11 @@ test('staff export a customer, learn which order is open, and erase the customer
   await press('Erase permanently');
   await dialog().getByText('is not finished').waitFor();
   await assertAccessible('erasure');
+  await dialog().getByRole('link', { name: 'unfinished order' }).click();
+  await dialog().waitFor({ state: 'detached' });
+  await page.locator(`tbody a[href*="${order_no}"]`).first().waitFor();
+  await page.goBack();
+  await press('Erase customer');
   await api('POST', `/orders/${order_no}/cancel`, {});
   await press('Erase permanently');
   await see('Personal data erased');

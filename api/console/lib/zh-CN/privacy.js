@@ -22,6 +22,7 @@ export default {
   'Erase customer': '注销顾客',
   'Data retention': '数据保留期限',
   'Erase permanently': '永久删除',
+  'Go to the unfinished order': '查看未完成的订单',
   'Erasure requested': '已申请删除个人信息',
   'Name, contact details, addresses, notes and photos are removed from the account, its orders and the history, also from guest orders with the same e-mail address. This cannot be undone.':
     '姓名、联系方式、地址、备注和照片将从账户、订单和历史记录中删除，同一邮箱的游客订单也包括在内。此操作无法撤销。',

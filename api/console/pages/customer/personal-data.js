@@ -74,6 +74,7 @@ const Retention = () =>
 /** @param {{ customer: Customer, onClose: () => void }} props */
 function Erase({ customer, onClose }) {
   const { busy, problem, run } = useWrite(onClose);
+  const orderNo = problem?.body?.details?.order_no;
   return html`
     <${Confirm}
       title=${t('Erase customer')}
@@ -88,6 +89,11 @@ function Erase({ customer, onClose }) {
       </p>
       <p class="dim">${t('Amounts stay. Invoices name the buyer for the time that you have set.')}</p>
       <${Retention} />
+      ${orderNo && html`
+        <p>
+          <a href=${href('/orders', { q: orderNo })}>${t('Go to the unfinished order')}</a>
+        </p>
+      `}
     <//>
   `;
 }
