@@ -60,6 +60,8 @@ async fn the_link_of_a_new_shop_makes_one_owner_and_the_shop_begins_closed() {
         claim(wrong, "ada@example.com", "correct horse").await.problem(410, "LINK_EXPIRED");
     }
     check_invalid(&claim(&token, "ada@example.com", "short").await, "/password");
+    bench.staff("support@example.com", "SUPPORT").await;
+    claim(&token, "Support@example.com", "correct horse").await.problem(409, "DUPLICATE_EXTERNAL_ID");
     assert_eq!(claim(&token, "Ada@example.com", "correct horse").await.expect(200)["staff"]["role"], "OWNER");
     claim(&token, "bob@example.com", "correct horse").await.problem(410, "LINK_EXPIRED");
     bench.sign_in("ada@example.com", "correct horse").await;

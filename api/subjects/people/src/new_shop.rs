@@ -1,8 +1,8 @@
-//! A shop without staff and without an owner in its configuration: it begins closed, and a link makes
-//! its first owner.
+//! A shop without an owner among its staff or in its configuration: it begins closed, and a link
+//! makes its first owner.
 //!
 //! The token of the link is derived from the secret of the nodes, so it is stored nowhere. It works only
-//! while the shop has no staff.
+//! until it is used, and while the shop has no owner.
 
 use std::time::Duration;
 
@@ -25,7 +25,7 @@ use agora_api_base::{
 use agora_domain::{
     Command,
     document::{DocumentBody, DocumentOperation, DocumentRequest, ListKey},
-    people::{Actor, Staff},
+    people::{Actor, Role, Staff, email_key},
     shop::{OpeningMode, OpeningSettings},
 };
 use serde::Deserialize;
@@ -40,15 +40,18 @@ use crate::{
     sign_in::password,
 };
 
+/// A shop with more members than this is not new.
+const STAFF_MAX: usize = 100;
+
 /// Makes a second use of the link wait until the first has created its owner.
 static ONE_CLAIM: Mutex<()> = Mutex::const_new(());
 
 pub(crate) fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::sign_in("/api/v2/auth/first-owner", "createFirstOwner", claim)
-            .about("Creates the owner of a shop without staff, with the link that `agora run` prints, and signs in.")
+            .about("Creates the owner of a shop that has none, with the link that `agora run` prints, and signs in.")
             .takes("NewFirstOwner")
-            .may_fail_with(&[Code::LinkExpired, Code::MfaRequired])
+            .may_fail_with(&[Code::DuplicateExternalId, Code::LinkExpired, Code::MfaRequired])
             .gives("SignedIn"),
     ]
 }
@@ -67,7 +70,12 @@ struct NewFirstOwner {
 
 /// Returns the token of the link, if the shop has no owner yet.
 fn token(api: &ApiState, view: &ReadView) -> ApiResult<Option<blake3::Hash>> {
-    let is_new = api.config.first_owner.is_none() && view.documents::<Staff>(ListKey::ALL, None, 1)?.items.is_empty();
+    let members = view.documents::<Staff>(ListKey::ALL, None, STAFF_MAX + 1)?.items;
+    let mut is_new = api.config.first_owner.is_none() && members.len() <= STAFF_MAX;
+    for member in members {
+        let member: Staff = member.read()?;
+        is_new &= member.role != Role::Owner && !member.is_first_owner;
+    }
     Ok(is_new.then(|| api.tokens.secret("first owner", 0).into()))
 }
 
@@ -97,12 +105,20 @@ async fn claim(mut call: Call) -> ApiResult<Reply> {
     let password = check.password(format_args!("/password"), &given.password);
     let (email, password) = check.done(email.zip(password))?;
     let _turn = ONE_CLAIM.lock().await;
-    let expected = token(&call.api, &read(&call.api, Consistency::Linearizable, None).await?)?;
+    let view = read(&call.api, Consistency::Linearizable, None).await?;
+    let expected = token(&call.api, &view)?;
     // Hashes are compared in constant time.
     if expected.is_none() || expected != blake3::Hash::from_hex(&given.token).ok() {
         let detail = "the link is incomplete, or this shop has its owner already: sign in";
         return Err(Problem::new(Code::LinkExpired, detail));
     }
+    if view.document_by_code::<Staff>(&email_key(&email))?.is_some() {
+        return Err(Problem::new(
+            Code::DuplicateExternalId,
+            "a member of staff has this e-mail address: choose another",
+        ));
+    }
+    drop(view);
     let hash = call.api.part::<Passwords>().hash(password, call.api.new_trace().to_be_bytes()).await?;
     let staff = owner(&call, &email, hash);
     call.act_as(Actor::Shop);
