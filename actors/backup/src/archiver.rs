@@ -18,8 +18,8 @@ use agora_raft::AppliedEntry;
 use blake3::Hash;
 
 use crate::{
-    error::Result,
-    head::{ArchiveEnd, ArchiveHead, HEAD, foreign, predecessor, superseded},
+    error::{ArchiveError, Result},
+    head::{ArchiveEnd, ArchiveHead, HEAD, foreign, superseded},
     live::{LiveShop, founded_ms},
     origin::{InheritedTail, LineageOrigin},
     promotion::PromotionNotice,
@@ -139,7 +139,7 @@ impl Archiver {
             return Err(superseded());
         }
         if head.end.time_ms < old.alive_until_ms {
-            return Err(predecessor());
+            return Err(ArchiveError::Predecessor);
         }
         let join = repository.join(&old, lineage, origin)?;
         head.earlier = old.ends();

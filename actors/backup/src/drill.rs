@@ -111,11 +111,11 @@ impl DrillReport {
         self.pictures = pictures.intact;
         if pictures.never_stored > 0 {
             let advice = if source.point().is_some() { "upload those that the shop lacks" } else { "set backup.key" };
-            self.problems.push(format!("{} pictures were never backed up: {advice}", pictures.never_stored));
+            self.problems.push(format!("pictures were never backed up ({}): {advice}", pictures.never_stored));
         }
         match pictures.damaged {
             0 => Ok(()),
-            count => Err(ArchiveError::damaged(format_args!("{count} pictures are missing or altered"))),
+            count => Err(ArchiveError::damaged(format_args!("pictures are missing or altered ({count})"))),
         }
     }
 }

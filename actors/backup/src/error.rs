@@ -14,6 +14,12 @@ pub enum ArchiveError {
     /// The request, the key or the cluster does not fit the store.
     #[error("{0}")]
     Refused(String),
+    /// A restored or promoted shop waits until the previous writer counts as stopped.
+    #[error(
+        "another cluster of this shop has written to the backup store lately: if it has stopped, this one takes over \
+         within an archive interval"
+    )]
+    Predecessor,
     /// The store or the node has failed, so a later attempt may succeed.
     #[error("{0}")]
     Failed(String),

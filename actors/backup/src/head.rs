@@ -77,12 +77,6 @@ pub fn foreign() -> ArchiveError {
     ArchiveError::Refused(advice.to_owned())
 }
 
-pub fn predecessor() -> ArchiveError {
-    let advice = "another cluster of this shop has written to the backup store lately: if it has stopped, this one \
-                  takes over within an archive interval";
-    ArchiveError::Refused(advice.to_owned())
-}
-
 pub fn superseded() -> ArchiveError {
     let advice = "another cluster of this shop has the backup store: if that is the real shop, stop this one, or give \
                   it its own backup.prefix or backup.dir; otherwise stop the other permanently, and delete state/head \
@@ -119,7 +113,7 @@ impl Repository {
     pub(crate) fn require_owner(&self, shop: &dyn LiveShop) -> Result<()> {
         match self.head_of_shop(shop)? {
             Some(head) if head.earlier.iter().any(|end| end.lineage == shop.lineage()) => Err(superseded()),
-            Some(head) if head.end.lineage != shop.lineage() => Err(predecessor()),
+            Some(head) if head.end.lineage != shop.lineage() => Err(ArchiveError::Predecessor),
             _ => Ok(()),
         }
     }

@@ -47,7 +47,7 @@ pub use self::{
     directory::DirectoryStore,
     drill::{DrillRecord, DrillReport, ScratchRows},
     error::{ArchiveError, Result},
-    head::{ArchiveHead, predecessor},
+    head::ArchiveHead,
     library::BackupLibrary,
     live::{LiveShop, Pace},
     origin::{InheritedTail, LineageOrigin},

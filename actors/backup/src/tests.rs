@@ -253,6 +253,7 @@ fn refused<T>(result: Result<T>, words: &str) {
     assert!(message.contains(words), "{message}");
 }
 
+/// wal-g/wal-g #1059: a time near the end of a segment was looked for in the wrong one.
 #[test]
 fn every_index_and_time_is_restored_exactly_also_from_overlapping_segments() {
     let mut shop = TestShop::new();
@@ -279,6 +280,7 @@ fn every_index_and_time_is_restored_exactly_also_from_overlapping_segments() {
     assert!(shop.store.objects.lock().values().all(|(bytes, _)| !String::from_utf8_lossy(bytes).contains("secret")));
 }
 
+/// benbjohnson/litestream #564: a time outside the archive was refused as if there were no backups.
 #[test]
 fn a_time_is_restored_after_the_last_write_but_not_outside_the_archive() {
     let mut shop = TestShop::new();
@@ -302,6 +304,7 @@ fn a_time_needs_its_zone() {
     );
 }
 
+/// benbjohnson/litestream #805: the first segment after a backup was missing.
 #[test]
 fn an_object_that_is_altered_truncated_swapped_or_deleted_is_noticed() {
     let mut shop = TestShop::new();
@@ -330,6 +333,7 @@ fn a_replay_that_differs_from_the_recorded_digest_is_refused() {
     refused(shop.restore(Latest), "entry 2 gives the digest");
 }
 
+/// pgbackrest/pgbackrest #524: the log was recycled while the archive was down.
 #[test]
 fn a_gap_is_named_and_healed_by_a_backup() {
     let mut shop = TestShop::new();
@@ -411,6 +415,18 @@ fn the_retention_keeps_every_point_of_its_days_and_the_last_backup() {
     shop.check(Latest, 5, 1);
 }
 
+/// pgbackrest/pgbackrest #54: backups in quick succession shortened the time that could be restored.
+#[test]
+fn many_backups_in_a_row_displace_no_earlier_point() {
+    let mut shop = TestShop::new();
+    for _ in 0..40 {
+        shop.upload(2).archive().unwrap();
+        shop.back_up().unwrap();
+    }
+    shop.prune().unwrap();
+    shop.check(Index(2), 2, 2);
+}
+
 #[test]
 fn an_interrupted_backup_is_not_listed_and_leaves_no_part() {
     let shop = TestShop::new();
@@ -446,7 +462,7 @@ fn a_drill_finds_a_damaged_picture_and_the_next_backup_repairs_it() {
     let good = shop.drill();
     assert_eq!((good.index, good.pictures, good.problems.len()), (2, 2, 0), "{good:?}");
     shop.store.put(&shop.store.names("files")[0], vec![0; 99]).unwrap();
-    assert!(shop.drill().problems[0].contains("1 pictures are missing or altered"));
+    assert!(shop.drill().problems[0].contains("pictures are missing or altered (1)"));
     assert_eq!((shop.library().drills().unwrap().last_good, shop.urgent()), (Some(good), Some(BackupCause::Repair)));
     shop.back_up().unwrap();
     assert_eq!((shop.urgent(), shop.drill().problems), (None, Vec::new()));

@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 
 use agora_actors::{BoxFuture, JobResult};
 use agora_api_base::state::ApiState;
-use agora_backup::{Archiver, BackupCause, BackupSchedule, predecessor};
+use agora_backup::{ArchiveError, Archiver, BackupCause, BackupSchedule};
 use agora_domain::time::DAY_MS;
 use agora_raft::DIGESTS_MAX;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
@@ -73,7 +73,7 @@ fn round(node: &BackupWorker) -> agora_backup::Result<Option<bool>> {
     let backups = node.api.part::<NodeBackups>();
     let mut archiver = backups.archiver.lock();
     let head = match archiver.round(node.library().store()?, node) {
-        Err(error) if error == predecessor() => return Ok(None),
+        Err(ArchiveError::Predecessor) => return Ok(None),
         head => head?,
     };
     backups.overview.lock().head = Some(head);

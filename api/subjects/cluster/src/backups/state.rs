@@ -132,6 +132,7 @@ pub fn problem(error: ArchiveError) -> Box<Problem> {
     match error {
         ArchiveError::Missing(name) => Problem::not_found("backup", name.chars().take(80).collect::<String>()),
         ArchiveError::Damaged(what) | ArchiveError::Refused(what) => Problem::new(Code::BackupRefused, what),
+        ArchiveError::Predecessor => Problem::new(Code::BackupRefused, error.to_string()),
         ArchiveError::Failed(what) => Problem::new(Code::Internal, what),
     }
 }
