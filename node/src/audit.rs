@@ -19,7 +19,7 @@ use crate::{
     cli::{AuditArgs, AuditCommand, ClusterAccess},
     config::Config,
     init, opened_backup,
-    output::{print, text},
+    output::{counted, print, text},
     verify::with_stopped_rows,
 };
 
@@ -106,10 +106,10 @@ fn show_chain(found: &Value, access: &ClusterAccess) -> anyhow::Result<()> {
 }
 
 fn show_books(result: &BooksResult, access: &ClusterAccess) -> anyhow::Result<()> {
-    let [orders, index, count] = [result.checked.orders, result.as_of_index, result.difference_count].map(grouped);
+    let [index, count] = [result.as_of_index, result.difference_count].map(grouped);
     print(&match result.difference_count {
         _ if access.json => format!("{}\n", json!(result)),
-        0 => format!("the books agree: {orders} orders at index {index}\n"),
+        0 => format!("the books agree: {} at index {index}\n", counted(result.checked.orders, "order")),
         _ => result.differences.iter().map(|difference| format!("{difference}\n")).collect::<String>(),
     })?;
     ensure!(

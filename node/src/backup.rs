@@ -19,7 +19,7 @@ use crate::{
     cli::{ClusterAccess, OnlineCommand, SnapshotCommand},
     config::Config,
     export, init, on_one_thread, opened_backup,
-    output::{list, show, text},
+    output::{counted, list, show, text},
 };
 
 /// Timeout for writing or verifying a backup. A large shop takes minutes, a slow target may take
@@ -136,7 +136,7 @@ fn created_text(made: &Value) -> String {
     let old = if deleted == 0 { String::new() } else { format!("; old ones deleted: {deleted}") };
     let lack = match made["missing_pictures"].as_u64() {
         Some(0) => String::new(),
-        Some(count) => format!("it lacks {count} pictures that no node could supply\n"),
+        Some(count) => format!("it lacks {} that no node could supply\n", counted(count, "picture")),
         None => "it is not encrypted and has no pictures: set backup.key\n".to_owned(),
     };
     format!("backup {}: {} bytes, index {}{old}\n{lack}", text(made, "name"), text(made, "bytes"), text(made, "index"))

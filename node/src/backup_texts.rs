@@ -2,7 +2,12 @@
 
 use serde_json::Value;
 
-use crate::output::{list, text};
+use crate::output::{counted, list, text};
+
+/// Returns the field that counts `noun`, with that noun.
+fn count_of(object: &Value, noun: &str) -> String {
+    counted(object[format!("{noun}s")].as_u64().unwrap_or(0), noun)
+}
 
 pub fn schedule_text(schedule: &Value) -> String {
     let [hours, hour, keep, drill] =
@@ -12,11 +17,12 @@ pub fn schedule_text(schedule: &Value) -> String {
 }
 
 pub fn drill_text(drill: &Value) -> String {
-    let [backup, index, rows, pictures] = ["backup", "index", "rows", "pictures"].map(|name| text(drill, name));
+    let [backup, index] = ["backup", "index"].map(|name| text(drill, name));
+    let [rows, pictures] = ["row", "picture"].map(|noun| count_of(drill, noun));
     let seconds = drill["duration_ms"].as_f64().unwrap_or(0.0) / 1_000.0;
     if drill["ok"] == true {
         return format!(
-            "{backup} was restored to index {index} and checked in {seconds:.1} s: {rows} rows, {pictures} pictures\n\
+            "{backup} was restored to index {index} and checked in {seconds:.1} s: {rows}, {pictures}\n\
              digest, audit chain, stock, ledger and pictures are correct\n"
         );
     }
@@ -49,7 +55,7 @@ pub fn status_text(status: &Value) -> String {
 
 pub fn plan_text(plan: &Value) -> String {
     let [backup, time, archived] = ["backup", "time", "archived_at"].map(|name| text(plan, name));
-    let [writes, orders, payments] = ["writes", "orders", "payments"].map(|name| text(&plan["lost"], name));
+    let [writes, orders, payments] = ["write", "order", "payment"].map(|noun| count_of(&plan["lost"], noun));
     let erased: Vec<_> = list(&plan["lost"], "erased_customers").iter().filter_map(Value::as_str).collect();
     let erased = if erased.is_empty() {
         String::new()
@@ -59,7 +65,7 @@ pub fn plan_text(plan: &Value) -> String {
     let bound = if plan["lost"]["is_complete"] == true { "" } else { "at least " };
     format!(
         "restores   index {}, of {time}, from {backup}\n\
-         loses      {bound}{writes} archived writes, with {orders} orders and {payments} payments,\n           \
+         loses      {bound}{writes} of the archive, with {orders} and {payments},\n           \
          and anything after the end of the archive, {archived}\n{erased}",
         plan["index"]
     )

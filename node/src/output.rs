@@ -76,6 +76,11 @@ pub fn list<'a>(answer: &'a Value, name: &str) -> &'a [Value] {
     answer.get(name).and_then(Value::as_array).map_or(&[], Vec::as_slice)
 }
 
+/// Returns a count with a noun whose plural ends in an added s.
+pub fn counted(count: u64, noun: &str) -> String {
+    format!("{} {noun}{}", table::grouped(count), if count == 1 { "" } else { "s" })
+}
+
 /// Formats a field as a table cell: numbers with thousands separators, `-` for an absent field.
 pub fn text(object: &Value, name: &str) -> String {
     match object.get(name) {

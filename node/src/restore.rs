@@ -31,7 +31,7 @@ use serde_json::json;
 
 use crate::{
     backup_texts::plan_text, cli::RestoreArgs, config::Config, init, keys, local_copy, media, neighbours,
-    on_one_thread, opened_backup, start,
+    on_one_thread, opened_backup, output::counted, start,
 };
 
 /// Interval between progress messages.
@@ -127,15 +127,16 @@ fn restore_node(args: &RestoreArgs, config: &Config, source: &BackupSource) -> a
         return Ok(());
     }
     let mut text = format!(
-        "node {} has the shop as of {}: index {}, digest {digest}, {} pictures\n{}",
+        "node {} has the shop as of {}: index {}, digest {digest}, {}\n{}",
         config.node_id,
         time_text(header.created_ms),
         header.index,
-        grouped(pictures.intact),
+        counted(pictures.intact, "picture"),
         aside_text(aside.as_deref())
     );
     if missing > 0 {
-        text += &format!("the backup lacks {missing} pictures: keep the old nodes' pictures, or upload them again\n");
+        let missing = counted(missing, "picture");
+        text += &format!("the backup lacks {missing}: keep the old nodes' pictures, or upload them again\n");
     }
     if let Some(dir) = &args.into {
         let (file, port) = (dir.join(local_copy::FILE), args.http_port);
@@ -184,8 +185,8 @@ fn fill(
     })?;
     ensure!(
         pictures.damaged == 0 || args.ignore_damaged_pictures,
-        "{} pictures of the backup are missing or altered: use an intact copy, or add --ignore-damaged-pictures",
-        pictures.damaged
+        "the backup has {}: use an intact copy, or add --ignore-damaged-pictures",
+        counted(pictures.damaged, "missing or altered picture")
     );
     let skipped_reigns = beginning.state.reign - source.header().state.reign;
     beginning.state = replayed.state;
