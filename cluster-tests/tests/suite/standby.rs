@@ -226,7 +226,7 @@ async fn a_distant_standby_becomes_the_shop_and_fences_the_old_nodes() {
     assert_eq!(cluster.wait_ready().await, STANDBY);
     assert_eq!(stock(&client, STANDBY, &sku, "linearizable").await.reserved, sold + 1);
     assert!(!fs::exists(cluster.data_dir(STANDBY).join("replaced-2")).unwrap(), "promoted twice");
-    let trail = client.ask(STANDBY, &Call::get("/audit?actor=timer")).await.expect(200).to_string();
+    let trail = client.ask(STANDBY, &Call::get("/audit?topic_in=settings")).await.expect(200).to_string();
     assert_eq!(trail.matches("shop.backup_change.created").count(), 1, "{trail}");
     if long() {
         return_to_three_nodes(&cluster, &certificates, &picture, &new_order()).await;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use agora_actors::JobResult;
+use agora_actors::{JobResult, WriteRequest};
 use agora_api_base::{
     documents::{
         json_text,
@@ -20,6 +20,7 @@ use agora_backup::LineageOrigin;
 use agora_domain::{
     AUDIT_LEVEL, Command,
     document::{DocumentBody, DocumentOperation, DocumentRequest},
+    people::{Actor, Requester},
     shop::BackupChange,
     time::Timestamp,
 };
@@ -71,6 +72,7 @@ async fn write_restore(api: &ApiState, origin: &LineageOrigin) -> ApiResult<()> 
         BackupChange { restored_state_at: Some(Timestamp::clamped(origin.last_ms)), ..BackupChange::default() };
     let operation = DocumentOperation::Create(json_text(&change));
     let request = DocumentRequest { kind: BackupChange::KIND.number, id: None, if_version: None, operation };
-    let write = write_once(api, Command::Document(request));
+    // The operator has done it. The trail lists the shop's own writes only on request.
+    let write = WriteRequest { requester: Requester::of(Actor::Shop), ..write_once(api, Command::Document(request)) };
     accepted(api.shop.submit(write, Instant::now() + RECORD_TIMEOUT).await?).map(drop)
 }
