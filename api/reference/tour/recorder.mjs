@@ -8,6 +8,7 @@ import { requestOf } from '../page/request.js';
  * @typedef {object} Options
  * @property {string} [key] The bearer key, if it is neither the shop's nor the administrator's. Empty for none.
  * @property {Record<string, string | number>} [query]
+ * @property {Map<string, string>} [cookies] Those of another browser than the tour's.
  * @property {[name: string, content: Blob]} [file]
  */
 
@@ -58,14 +59,14 @@ export class Recorder {
   }
 
   /** Sends a request without recording it. @param {string} name @param {any} [body] @param {Options} [options] */
-  async send(name, body, { key, query, file } = {}) {
+  async send(name, body, { key, query, file, cookies = this.#cookies } = {}) {
     const { operation, path } = this.#find(name);
     key ??= operation.keys.includes('adminKey') ? this.keys.admin_key : this.keys.shop_key;
     if (operation.needsBody && !file) body ??= {};
     /** @type {Example} */
     const example = { path, query, body, file: file?.[0] };
     const { url, headers } = requestOf(operation, example, `${this.home}/`);
-    headers.Cookie = [...this.#cookies.values()].join('; ');
+    headers.Cookie = [...cookies.values()].join('; ');
     if (key) headers.Authorization = `Bearer ${key}`;
     if (operation.isKeyed) headers['Idempotency-Key'] = crypto.randomUUID();
     if (operation.isVersioned) {
@@ -73,7 +74,7 @@ export class Recorder {
       example.version = headers['If-Match'] = current.headers.get('etag') ?? '*';
     }
     const reply = await fetch(url, { method: operation.method, headers, body: file?.[1] ?? JSON.stringify(body) });
-    for (const cookie of reply.headers.getSetCookie()) this.#cookies.set(cookie.split('=')[0], cookie.split(';')[0]);
+    for (const cookie of reply.headers.getSetCookie()) cookies.set(cookie.split('=')[0], cookie.split(';')[0]);
     const [type, text] = [reply.headers.get('content-type') ?? '', await reply.text()];
     if (!reply.ok) throw new Error(`${name}: ${text}`);
     example.status = reply.status;
