@@ -45,6 +45,8 @@ def main(folder: str, rate: str = "1000", seconds: str = "20") -> None:
         for node in nodes:
             PROCESSES.callback(node.file.write_text, node.file.read_text())
             node.configure("backup", key=key, store="directory", dir=f"{work}/store")
+            # Expiries would double the writes in the middle of the backup.
+            node.configure("shop", order_ttl_ms=86_400_000)
         # A file in the place of the store keeps the first backup from starting.
         pathlib.Path(work, "store").touch()
         start(*nodes)
