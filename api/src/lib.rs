@@ -38,7 +38,7 @@ pub use agora_api_base::{
     state::ApiState,
 };
 pub use agora_api_cluster::audit_chain::chain_view;
-pub use agora_api_cluster::backups::{archive_before_stop, backups_view, open_library, plan_view};
+pub use agora_api_cluster::backups::{archive_before_stop, backups_view, is_backing_up, open_library, plan_view};
 pub use agora_api_cluster::standby::watch_promotion;
 pub use agora_api_people::{
     new_shop::prepare_new_shop,

@@ -3,9 +3,9 @@
 //! Rows move from memory to the store every two seconds, and the freed memory is needed again two
 //! seconds later. By default mimalloc returns it to the kernel after 10 ms, which then clears each
 //! page before it is used again: 5 % of a busy node's time. Keeping it for [`KEPT_MS`] makes an
-//! order 7 to 11 % cheaper. Imports and exports free far more than they need again, so memory is
-//! returned at once while an import is open or the node is not busy. Storing or removing the file of
-//! an import does not make it busy.
+//! order 7 to 11 % cheaper. Imports, exports and backups free far more than they need again, so
+//! memory is returned at once during an import or a backup, and while the node is not busy. Storing
+//! or removing the file of an import does not make it busy.
 //!
 //! This is the only unsafe code of the crate.
 #![allow(unsafe_code)]
@@ -15,7 +15,8 @@ use std::{
     time::Duration,
 };
 
-use agora_actors::{JobResult, ReadView, Shop};
+use agora_actors::{JobResult, ReadView};
+use agora_api::{ApiState, is_backing_up};
 use agora_domain::{
     Change,
     catalogue::{Import, ImportPart},
@@ -42,21 +43,22 @@ const BUSY_ENTRIES_MIN: u64 = 10;
 const SAMPLED_EVENTS: usize = 16;
 
 /// Starts the job that sets how long freed memory is kept, unless `MIMALLOC_PURGE_DELAY` is set.
-pub fn start(shop: &Shop) {
+pub fn start(api: &ApiState) {
     if std::env::var_os("MIMALLOC_PURGE_DELAY").is_none() {
-        let own = shop.clone();
+        let own = api.clone();
         let may_use_huge_pages = may_use_huge_pages();
-        shop.start_node_job("allocator", move || follow_load(own.clone(), may_use_huge_pages));
+        api.shop.start_node_job("allocator", move || follow_load(own.clone(), may_use_huge_pages));
     }
 }
 
-async fn follow_load(shop: Shop, may_use_huge_pages: bool) -> JobResult {
+async fn follow_load(api: ApiState, may_use_huge_pages: bool) -> JobResult {
     let (mut index, mut is_busy) = (0, false);
     loop {
-        is_busy = shop.read_local().is_ok_and(|view| {
+        is_busy = api.shop.read_local().is_ok_and(|view| {
             let before = std::mem::replace(&mut index, view.index());
             index.saturating_sub(before) >= BUSY_ENTRIES_MIN
                 && view.document_ids::<Import>(Import::OPEN, None, false).next().is_none()
+                && !is_backing_up(&api)
                 && (is_busy || !writes_file(&view, before))
         });
         keep_freed_memory(if is_busy { KEPT_MS } else { 0 });

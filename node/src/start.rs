@@ -144,7 +144,7 @@ async fn serve(
     let settings = ApiConfig { https, acme: tls.acme(&config.acme), certificates: Some(tls), ..api_config(config)? };
     let state = agora_api::start(shop.clone(), settings);
     state.tables.prepare();
-    allocator::start(&shop);
+    allocator::start(&state);
     if greets {
         new_shop::greet(config, &state).await?;
     }

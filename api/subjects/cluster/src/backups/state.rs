@@ -117,6 +117,12 @@ impl NodeBackups {
     }
 }
 
+/// Whether this node writes or checks a backup.
+pub fn is_backing_up(api: &ApiState) -> bool {
+    let turns = &api.part::<NodeBackups>().turns;
+    [BackupTask::Writing, BackupTask::Checking].iter().any(|task| turns[*task as usize].available_permits() == 0)
+}
+
 /// Connects to nothing yet.
 pub fn open_library(config: &BackupConfig) -> BackupLibrary {
     let (dir, reserve_bytes) = (config.dir.clone().unwrap_or_default(), config.reserve_bytes);
