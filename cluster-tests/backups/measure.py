@@ -51,7 +51,7 @@ def main(folder: str, rate: str = "1000", seconds: str = "20") -> None:
         pathlib.Path(work, "store").touch()
         start(*nodes)
         leader = nodes[nodes[0].api("/cluster/status")["leader"] - 1]
-        before = [load(nodes, rate, seconds) for _ in range(6)][1:]
+        before = [load(nodes, rate, seconds) for _ in range(13)][1:]
         pathlib.Path(work, "store").unlink()
 
         def first_backup() -> float:
