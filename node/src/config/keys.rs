@@ -49,9 +49,9 @@ pub const MEMBERS_MAX: usize = 9;
 pub const NODE_ID_MAX: u64 = 65_535;
 
 const KIB: u64 = 1024;
-const MIB: u64 = 1024 * KIB;
-const GIB: u64 = 1024 * MIB;
-const HOUR_MS: u64 = 3_600_000;
+pub const MIB: u64 = 1024 * KIB;
+pub const GIB: u64 = 1024 * MIB;
+pub const HOUR_MS: u64 = 3_600_000;
 /// Largest limit of requests per minute.
 const REQUESTS_MAX: u64 = 1_000_000_000;
 
@@ -104,7 +104,7 @@ pub const SECTIONS: &[(&str, &str)] = &[
     ("log", "What the process writes to standard error."),
 ];
 
-const fn number(
+pub const fn number(
     section: &'static str,
     name: &'static str,
     default: u64,
@@ -116,15 +116,22 @@ const fn number(
     Key { section, name, rule: Rule::Number { default, min, max }, unit, about }
 }
 
-const fn key(section: &'static str, name: &'static str, rule: Rule, about: &'static str) -> Key {
+pub const fn key(section: &'static str, name: &'static str, rule: Rule, about: &'static str) -> Key {
     Key { section, name, rule, unit: "", about }
 }
 
 /// Whether a port with a certificate accepts connections without TLS.
 const PLAIN: Rule = Rule::Choice { default: "refuse", allowed: &["refuse", "accept"] };
 
-/// All keys, by section, in the order of a file.
-pub const KEYS: &[Key] = &[
+/// The keys of this file, and those that are declared beside the code that reads them.
+const TABLES: &[&[Key]] = &[KEYS];
+
+/// Returns all keys. Those of one section are in the order of a file.
+pub fn all() -> impl Iterator<Item = &'static Key> + Clone {
+    TABLES.iter().copied().flatten()
+}
+
+const KEYS: &[Key] = &[
     key(
         "node",
         "id",
@@ -680,12 +687,12 @@ pub const KEYS: &[Key] = &[
 ];
 
 pub fn find(section: &str, name: &str) -> Option<&'static Key> {
-    KEYS.iter().find(|key| key.section == section && key.name == name)
+    all().find(|key| key.section == section && key.name == name)
 }
 
 pub fn names(section: &str) -> impl Iterator<Item = &'static str> + Clone {
     let section = section.to_owned();
-    KEYS.iter().filter(move |key| key.section == section).map(|key| key.name)
+    all().filter(move |key| key.section == section).map(|key| key.name)
 }
 
 /// Section, name and value of a key that does not have its default.
@@ -699,7 +706,7 @@ pub fn setting(text: &str) -> Result<Setting, String> {
     let wrong = || format!("{text:?} is not a setting: give section.key=value, as in raft.entries_in_flight_max=4");
     let (path, value) = text.split_once('=').ok_or_else(wrong)?;
     let (section, name) = path.trim().rsplit_once('.').ok_or_else(wrong)?;
-    let key = KEYS.iter().find(|key| key.section == section && key.name == name);
+    let key = find(section, name);
     let key = key.ok_or_else(|| format!("{section}.{name} is not a key of a configuration file"))?;
     let value = value.trim();
     match key.rule {
@@ -737,7 +744,7 @@ mod tests {
 
     #[test]
     fn every_key_is_complete_and_unique() {
-        for (at, key) in KEYS.iter().enumerate() {
+        for (at, key) in all().enumerate() {
             assert!(
                 SECTIONS.iter().any(|(section, _)| *section == key.section),
                 "{}.{}: no such section",
@@ -745,7 +752,7 @@ mod tests {
                 key.name
             );
             assert!(key.about.ends_with('.'), "{}.{}: the comment is no sentence", key.section, key.name);
-            assert!(!KEYS[..at].iter().any(|other| other.section == key.section && other.name == key.name));
+            assert!(!all().take(at).any(|other| other.section == key.section && other.name == key.name));
             if let Rule::Number { default, min, max } = key.rule {
                 assert!(min <= default && default <= max, "{}.{}: default outside its bounds", key.section, key.name);
                 assert!(!key.unit.is_empty(), "{}.{}: a number without a unit", key.section, key.name);

@@ -62,8 +62,8 @@ fn unknown_keys_are_refused_with_the_nearest_known_one() {
     );
     refused(&format!("{}[raf]\n", good()), &["unknown section [raf]: did you mean [raft]"]);
     refused(
-        &format!("{}[log]\ncolour_of_the_sky = 1\n", good()),
-        &["unknown key log.colour_of_the_sky: known are format, level"],
+        &format!("{}[outbound]\ncolour_of_the_sky = 1\n", good()),
+        &["unknown key outbound.colour_of_the_sky: known are proxy, ca_file"],
     );
     refused(
         &good().replace("id = 1\npeer", "id = 1\npear = 2\npeer"),
@@ -389,7 +389,7 @@ fn the_file_in_deploy_has_every_key_its_comment_and_its_default() {
     let found = std::fs::read_to_string(&path).unwrap();
     assert!(found == wanted, "{} differs from the table of keys: AGORA_UPDATE_DEPLOY=1 rewrites it", path.display());
     let table: toml::Table = found.parse().unwrap();
-    for key in keys::KEYS.iter().filter(|key| key.section != "cluster.members") {
+    for key in keys::all().filter(|key| key.section != "cluster.members") {
         let value = table[key.section].as_table().and_then(|section| section.get(key.name));
         let value = value.unwrap_or_else(|| panic!("{}: no {}.{}", path.display(), key.section, key.name));
         match key.rule {

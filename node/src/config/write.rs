@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 
 use super::{
     Address, MemberConfig,
-    keys::{KEYS, Key, Rule, SECTIONS},
+    keys::{self, Key, Rule, SECTIONS},
 };
 
 /// The values of a new configuration file. All other keys are written with their default.
@@ -48,7 +48,7 @@ impl Draft {
                 continue;
             }
             let _ = writeln!(out, "[{section}]");
-            for key in KEYS.iter().filter(|key| key.section == *section) {
+            for key in keys::all().filter(|key| key.section == *section) {
                 comment(&mut out, &explained(key));
                 let _ = writeln!(out, "{} = {}", key.name, self.value(key));
             }
@@ -57,7 +57,7 @@ impl Draft {
     }
 
     fn members(&self, out: &mut String) {
-        for key in KEYS.iter().filter(|key| key.section == "cluster.members") {
+        for key in keys::all().filter(|key| key.section == "cluster.members") {
             comment(out, &format!("{}: {}", key.name, explained(key)));
         }
         for member in &self.members {
