@@ -92,6 +92,11 @@ pub enum CliCommand {
     /// benchmark
     #[command(subcommand)]
     Bench(BenchCommand),
+    /// Print the script with which a shell completes these commands
+    Completions { shell: clap_complete::Shell },
+    /// Write a manual page for each command, for the packages
+    #[command(hide = true)]
+    ManualPages { dir: PathBuf },
     /// Make the thumbnails of a picture: nodes start this for themselves
     #[command(hide = true)]
     DecodePicture,

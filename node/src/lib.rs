@@ -22,6 +22,7 @@ mod diagnostics;
 mod export;
 mod fence;
 mod fleet;
+mod help_files;
 mod import;
 mod init;
 mod keys;
@@ -87,6 +88,8 @@ pub fn main_of(words: impl IntoIterator<Item = OsString>) -> ExitCode {
         CliCommand::Verify(args) => verify::run(&args),
         CliCommand::Audit(command) if audit::reads_files(&command) => audit::run_on_files(&command),
         CliCommand::Audit(command) => on_one_thread(audit::run_on_node(&command)),
+        CliCommand::Completions { shell } => help_files::print_completions(shell),
+        CliCommand::ManualPages { dir } => help_files::write_manual_pages(&dir),
         CliCommand::DecodePicture => media::decode(),
         CliCommand::Bench(BenchCommand::Fill(args)) => bench::fill::run(&args),
         CliCommand::Bench(BenchCommand::Measure(command)) => on_one_thread(bench::run(*command)),
