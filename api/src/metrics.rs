@@ -5,39 +5,49 @@ use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
     prometheus::MetricsPage,
-    response::{problem::ApiResult, reply::Reply},
+    response::{
+        problem::{ApiResult, Problem},
+        reply::Reply,
+    },
+    state::ApiState,
     subject::Subject,
 };
 use agora_api_cluster::health::{readiness, why_no_quorum};
 use agora_domain::people::Permission;
-use agora_raft::{HISTOGRAM_BOUNDS_US, Health, Histogram, Role, StageHistogram, Status};
+use agora_raft::{Health, Role, StageHistogram, Status};
 
-/// `subjects` is a parameter because the list of resources includes this one.
-pub fn endpoints(subjects: &'static [Subject]) -> Vec<Endpoint> {
+pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        Endpoint::get("/metrics", Access::Admin, "getMetrics", move |call| show(call, subjects))
+        Endpoint::get("/metrics", Access::Admin, "getMetrics", show)
             .needs(Permission::ClusterRead)
             .about("Returns the metrics of this node in the text format of Prometheus."),
     ]
 }
 
-async fn show(call: Call, subjects: &[Subject]) -> ApiResult<Reply> {
-    let mut page = MetricsPage::default();
-    // Before the durations of requests, which contain these stages.
-    write_stages(&call, &mut page);
-    call.api.metrics.write(&mut page);
-    write_shop(&call, &mut page);
-    for subject in subjects {
-        (subject.write_metrics)(&call.api, &mut page);
-    }
-    write_feed_lag(&call, subjects, &mut page);
-    write_raft(&call, &mut page);
-    write_certificates(&call, &mut page);
-    Ok(Reply::text(page.0, "text/plain; version=0.0.4; charset=utf-8"))
+async fn show(call: Call) -> ApiResult<Reply> {
+    let api = call.api.clone();
+    let page = call.api.shop.run_blocking(move || api.metrics_page()).await.map_err(Problem::storage)?;
+    Ok(Reply::text(page, "text/plain; version=0.0.4; charset=utf-8"))
 }
 
-fn write_shop(call: &Call, page: &mut MetricsPage) {
-    let shop = call.api.shop.metrics();
+/// `subjects` is a parameter because the list of resources includes this one.
+pub fn page(api: &ApiState, subjects: &[Subject]) -> String {
+    let mut page = MetricsPage::default();
+    // Before the durations of requests, which contain these stages.
+    write_stages(api, &mut page);
+    api.metrics.write(&mut page);
+    write_shop(api, &mut page);
+    for subject in subjects {
+        (subject.write_metrics)(api, &mut page);
+    }
+    write_feed_lag(api, subjects, &mut page);
+    write_raft(api, &mut page);
+    write_certificates(api, &mut page);
+    page.0
+}
+
+fn write_shop(api: &ApiState, page: &mut MetricsPage) {
+    let shop = api.shop.metrics();
     page.head("agora_orders_total", "counter", "Orders placed and writes rejected, as applied on this node.");
     page.sample("agora_orders_total", "result=\"placed\"", shop.orders_placed);
     page.sample("agora_orders_total", "result=\"refused\"", shop.orders_refused);
@@ -65,21 +75,21 @@ fn write_shop(call: &Call, page: &mut MetricsPage) {
     page.gauge("agora_entities_live", "Entities in memory.", shop.entities_live);
 }
 
-fn write_feed_lag(call: &Call, subjects: &[Subject], page: &mut MetricsPage) {
+fn write_feed_lag(api: &ApiState, subjects: &[Subject], page: &mut MetricsPage) {
     const NAME: &str = "agora_feed_lag_entries";
-    let positions: Vec<_> = subjects.iter().flat_map(|subject| (subject.feed_positions)(&call.api)).collect();
+    let positions: Vec<_> = subjects.iter().flat_map(|subject| (subject.feed_positions)(api)).collect();
     if !positions.is_empty() {
         page.head(NAME, "gauge", "Log entries that a webhook, a sink or the notifier has yet to handle.");
     }
-    let applied = call.api.status().applied;
+    let applied = api.status().applied;
     for (consumer, index) in positions {
         page.sample(NAME, &format!("consumer=\"{consumer}\""), applied.saturating_sub(index));
     }
 }
 
-fn write_raft(call: &Call, page: &mut MetricsPage) {
-    let status = call.api.status();
-    let is_ready = readiness(call, &status).1.is_empty();
+fn write_raft(api: &ApiState, page: &mut MetricsPage) {
+    let status = api.status();
+    let is_ready = readiness(api, &status).1.is_empty();
     write_connections(&status, is_ready, page);
     for (name, help, value) in [
         ("agora_raft_term", "Current Raft term of this node.", status.term),
@@ -95,11 +105,11 @@ fn write_raft(call: &Call, page: &mut MetricsPage) {
     ] {
         page.gauge(name, help, value);
     }
-    let difference_ms = call.api.shop.cluster().journal().clock_difference_ms().unwrap_or(0);
+    let difference_ms = api.shop.cluster().journal().clock_difference_ms().unwrap_or(0);
     let help = "Log time minus the wall clock of this node; 0 unless it is the leader.";
     page.head("agora_log_clock_difference_seconds", "gauge", help);
     page.sample("agora_log_clock_difference_seconds", "", difference_ms as f64 / 1e3);
-    let raft = call.api.shop.cluster().counters();
+    let raft = api.shop.cluster().counters();
     page.gauge("agora_log_bytes", "Size of the log in bytes.", raft.log_bytes.get());
     for (name, help, value) in [
         ("agora_raft_entries", "Entries proposed by this node.", raft.raft_entries.get()),
@@ -127,12 +137,12 @@ fn write_raft(call: &Call, page: &mut MetricsPage) {
     ] {
         page.counter(name, help, value);
     }
-    let rows = call.api.shop.cluster().rows().stats();
+    let rows = api.shop.cluster().rows().stats();
     page.counter("agora_row_bytes_written", "Bytes of keys and values written to the rows.", rows.bytes_written);
     page.counter("agora_row_compactions", "Finished compactions of the rows.", rows.compactions);
     page.gauge("agora_row_disk_bytes", "Disk space used by the rows, including their journals.", rows.disk_bytes);
-    write_durations(page, "agora_apply_seconds", "Time to apply an entry.", &raft.apply_us);
-    write_durations(page, "agora_fsync_seconds", "Time to commit a write to the log on disk.", &raft.log_commit_us);
+    page.durations("agora_apply_seconds", "Time to apply an entry.", &raft.apply_us);
+    page.durations("agora_fsync_seconds", "Time to commit a write to the log on disk.", &raft.log_commit_us);
 }
 
 /// Writes the metrics for alerts: whether this node and its cluster can serve requests.
@@ -155,12 +165,12 @@ fn write_connections(status: &Status, is_ready: bool, page: &mut MetricsPage) {
 /// Writes the durations of the stages of writes. For a forwarded write, `receive`, `submit` and
 /// `forward` are measured on the node that received the request, and the other stages on the
 /// leader. `serve` is the leader's total time for forwarded writes.
-fn write_stages(call: &Call, page: &mut MetricsPage) {
+fn write_stages(api: &ApiState, page: &mut MetricsPage) {
     const NAME: &str = "agora_stage_seconds";
     page.head(NAME, "histogram", "Duration of the stages of writes.");
-    let (shop, journal) = (call.api.shop.stages(), &call.api.shop.cluster().counters().stages);
+    let (shop, journal) = (api.shop.stages(), &api.shop.cluster().counters().stages);
     for (stage, histogram) in [
-        ("receive", &call.api.metrics.receive),
+        ("receive", &api.metrics.receive),
         ("submit", &shop.submit),
         ("forward", &shop.forward),
         ("serve", &shop.serve),
@@ -177,17 +187,11 @@ fn write_stages(call: &Call, page: &mut MetricsPage) {
     }
 }
 
-fn write_certificates(call: &Call, page: &mut MetricsPage) {
+fn write_certificates(api: &ApiState, page: &mut MetricsPage) {
     const NAME: &str = "agora_certificate_expiry_timestamp_seconds";
-    let Some(certificates) = &call.api.config.certificates else { return };
+    let Some(certificates) = &api.config.certificates else { return };
     page.head(NAME, "gauge", "Time at which a certificate of this node expires, since the Unix epoch.");
     for (name, expires_s) in certificates.expiries() {
         page.sample(NAME, &format!("certificate=\"{name}\""), expires_s);
     }
-}
-
-fn write_durations(page: &mut MetricsPage, name: &str, help: &str, histogram: &Histogram) {
-    page.head(name, "histogram", help);
-    let (counts, sum_us) = histogram.read();
-    page.histogram(name, "", &HISTOGRAM_BOUNDS_US, &counts, sum_us);
 }

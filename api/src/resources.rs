@@ -55,7 +55,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     let of_subjects = of_subjects.chain(agora_api_feed::event_schemas::endpoints(schemas));
     let of_subjects = of_subjects.chain([agora_api_webhooks::test_endpoint(schemas)]);
     let of_subjects = of_subjects.chain(agora_api_graphql::endpoints(|| (endpoints(), document())));
-    let all = of_subjects.chain(metrics::endpoints(SUBJECTS)).chain(agora_api_reference::endpoints(document));
+    let all = of_subjects.chain(metrics::endpoints()).chain(agora_api_reference::endpoints(document));
     integrators::extend(all.collect())
 }
 
@@ -108,7 +108,7 @@ pub fn start(shop: Shop, config: ApiConfig) -> ApiState {
 
 pub fn without_jobs(shop: Shop, config: ApiConfig) -> ApiState {
     let endpoints = endpoints().into_iter().map(|one| (one.method, one.path, one.rules));
-    ApiState::with_endpoints(shop, config, endpoints.collect())
+    ApiState::with_endpoints(shop, config, endpoints.collect(), |api| metrics::page(api, SUBJECTS))
 }
 
 #[cfg(test)]

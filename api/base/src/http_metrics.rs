@@ -17,11 +17,11 @@ use http::StatusCode;
 use parking_lot::{Mutex, RwLock};
 use tokio::sync::Semaphore;
 
-use crate::prometheus::MetricsPage;
+use crate::{prometheus::MetricsPage, response::problem::Code};
 
 /// Upper bounds of the buckets of `http_request_duration_seconds`, in microseconds.
-const BOUNDS_US: [u64; 11] =
-    [5_000, 10_000, 25_000, 50_000, 100_000, 200_000, 350_000, 500_000, 1_000_000, 2_000_000, 5_000_000];
+const BOUNDS_US: [u64; 12] =
+    [5_000, 10_000, 25_000, 50_000, 100_000, 200_000, 350_000, 500_000, 1_000_000, 2_000_000, 3_000_000, 5_000_000];
 
 #[derive(Default)]
 struct Durations {
@@ -77,6 +77,7 @@ pub struct HttpMetrics {
     /// Time from a write's head until its command is submitted to the shop, which includes
     /// receiving and checking the body.
     pub receive: StageHistogram,
+    errors: [AtomicU64; Code::ALL.len()],
 }
 
 impl HttpMetrics {
@@ -91,6 +92,7 @@ impl HttpMetrics {
             polls: Semaphore::new(polls_max),
             payment_polls: Semaphore::new(polls_max),
             receive: StageHistogram::default(),
+            errors: std::array::from_fn(|_| AtomicU64::new(0)),
         }
     }
 
@@ -100,7 +102,13 @@ impl HttpMetrics {
         Arc::clone(self.routes.lock().entry((method.to_owned(), template)).or_default())
     }
 
-    /// Writes the durations of requests and the numbers of connections.
+    pub(crate) fn count_error(&self, code: Code) {
+        if let Some(count) = self.errors.get(code as usize) {
+            count.fetch_add(1, Ordering::Relaxed);
+        }
+    }
+
+    /// Writes the durations of requests, their errors and the numbers of connections.
     pub fn write(&self, page: &mut MetricsPage) {
         const NAME: &str = "http_request_duration_seconds";
         page.head(NAME, "histogram", "Time from receiving the head of a request to its response.");
@@ -113,6 +121,14 @@ impl HttpMetrics {
             }
         }
         let load = |counter: &AtomicU64| counter.load(Ordering::Relaxed);
+        page.head("agora_http_errors_total", "counter", "Error responses of the API.");
+        for code in Code::ALL {
+            let count = self.errors.get(code as usize).map_or(0, load);
+            // A rate misses the first errors of a series that does not begin with 0.
+            if count > 0 || code.status().is_server_error() {
+                page.sample("agora_http_errors_total", &format!("code=\"{}\"", code.as_str()), count);
+            }
+        }
         page.gauge("agora_http_connections", "Open connections.", load(&self.connections));
         let help = "Connections closed because too many were open.";
         page.counter("agora_http_connections_refused_total", help, load(&self.connections_refused));
@@ -141,9 +157,9 @@ mod tests {
         assert_eq!(buckets[0], bucket("0.005", 1));
         assert_eq!(buckets[6], bucket("0.35", 1));
         assert_eq!(buckets[7], bucket("0.5", 2));
-        assert_eq!(buckets[10], bucket("5", 2));
-        assert_eq!(buckets[11], bucket("+Inf", 3));
-        assert_eq!(buckets[12], format!("http_request_duration_seconds_sum{{{labels}}} 60.355001"));
-        assert_eq!(buckets[13], format!("http_request_duration_seconds_count{{{labels}}} 3"));
+        assert_eq!(buckets[11], bucket("5", 2));
+        assert_eq!(buckets[12], bucket("+Inf", 3));
+        assert_eq!(buckets[13], format!("http_request_duration_seconds_sum{{{labels}}} 60.355001"));
+        assert_eq!(buckets[14], format!("http_request_duration_seconds_count{{{labels}}} 3"));
     }
 }

@@ -2,6 +2,8 @@
 
 use std::fmt::Write;
 
+use agora_raft::{HISTOGRAM_BOUNDS_US, Histogram};
+
 /// A page of metrics. Writing to a string cannot fail, so the results of writes are ignored.
 #[derive(Default)]
 pub struct MetricsPage(pub String);
@@ -19,14 +21,25 @@ impl MetricsPage {
         };
     }
 
-    pub fn gauge(&mut self, name: &str, help: &str, value: u64) {
-        self.head(name, "gauge", help);
+    /// Writes a metric that has one sample.
+    pub fn figure(&mut self, name: &str, kind: &str, help: &str, value: impl std::fmt::Display) {
+        self.head(name, kind, help);
         self.sample(name, "", value);
     }
 
+    pub fn gauge(&mut self, name: &str, help: &str, value: u64) {
+        self.figure(name, "gauge", help, value);
+    }
+
     pub fn counter(&mut self, name: &str, help: &str, value: u64) {
-        self.head(name, "counter", help);
-        self.sample(name, "", value);
+        self.figure(name, "counter", help, value);
+    }
+
+    /// Writes a histogram without labels.
+    pub fn durations(&mut self, name: &str, help: &str, histogram: &Histogram) {
+        self.head(name, "histogram", help);
+        let (counts, sum_us) = histogram.read();
+        self.histogram(name, "", &HISTOGRAM_BOUNDS_US, &counts, sum_us);
     }
 
     pub fn histogram(&mut self, name: &str, labels: &str, bounds_us: &[u64], counts: &[u64], sum_us: u64) {
@@ -46,4 +59,44 @@ impl MetricsPage {
 fn seconds(us: u64) -> String {
     let text = format!("{}.{:06}", us / 1_000_000, us % 1_000_000);
     text.trim_end_matches('0').trim_end_matches('.').to_owned()
+}
+
+/// One line of a page.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct MetricSample<'a> {
+    pub name: &'a str,
+    /// The text between the braces.
+    pub labels: &'a str,
+    pub value: f64,
+}
+
+impl<'a> MetricSample<'a> {
+    /// Returns the name and the value of each label. Values keep their escapes.
+    pub fn pairs(&self) -> impl Iterator<Item = (&'a str, &'a str)> + use<'a> {
+        let mut rest = self.labels;
+        std::iter::from_fn(move || {
+            let (name, quoted) = rest.split_once("=\"")?;
+            let mut is_escaped = false;
+            let end = quoted.bytes().position(|byte| {
+                let is_end = byte == b'"' && !is_escaped;
+                is_escaped = byte == b'\\' && !is_escaped;
+                is_end
+            })?;
+            rest = &quoted[end + 1..];
+            Some((name.trim_start_matches([',', ' ']), &quoted[..end]))
+        })
+    }
+
+    pub fn label(&self, name: &str) -> Option<&'a str> {
+        self.pairs().find(|pair| pair.0 == name).map(|pair| pair.1)
+    }
+}
+
+/// Returns the samples of a page, and skips all other lines.
+pub fn samples(text: &str) -> impl Iterator<Item = MetricSample<'_>> {
+    text.lines().filter(|line| !line.starts_with('#')).filter_map(|line| {
+        let (name, rest) = line.split_at(line.find(['{', ' '])?);
+        let (labels, rest) = rest.strip_prefix('{').map_or(Some(("", rest)), |rest| rest.rsplit_once('}'))?;
+        Some(MetricSample { name, labels, value: rest.split_whitespace().next()?.parse().ok()? })
+    })
 }

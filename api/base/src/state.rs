@@ -44,6 +44,7 @@ pub struct ApiParts {
     pub limits: RequestLimits,
     pub node: u64,
     routes: Vec<RouteAccess>,
+    write_metrics: fn(&ApiState) -> String,
     parts: Parts,
     lineage: OnceLock<u128>,
     /// True when the node is stopping: long polls then return early.
@@ -65,7 +66,12 @@ impl ApiState {
     ///
     /// # Panics
     /// When a key is empty or both keys are the same: a node must not start without access control.
-    pub fn with_endpoints(shop: Shop, config: ApiConfig, routes: Vec<RouteAccess>) -> Self {
+    pub fn with_endpoints(
+        shop: Shop,
+        config: ApiConfig,
+        routes: Vec<RouteAccess>,
+        write_metrics: fn(&ApiState) -> String,
+    ) -> Self {
         assert!(!config.shop_key.is_empty(), "the shop key is empty");
         assert!(!config.admin_key.is_empty(), "the administrator's key is empty");
         assert!(config.shop_key != config.admin_key, "the shop key and the administrator's key are the same");
@@ -84,6 +90,7 @@ impl ApiState {
             limits: RequestLimits::new(config.limits.clone()),
             node,
             routes,
+            write_metrics,
             parts: Parts::default(),
             lineage: OnceLock::new(),
             stop: watch::Sender::new(false),
@@ -104,6 +111,12 @@ impl ApiState {
     /// Returns the state of a subject.
     pub fn part<T: Part>(&self) -> &T {
         self.parts.get(&self.config)
+    }
+
+    /// Returns all metrics of this node, for [`crate::prometheus::samples`]. It reads files and rows, so
+    /// it may block, but needs no other node.
+    pub fn metrics_page(&self) -> String {
+        (self.write_metrics)(self)
     }
 
     pub fn new_trace(&self) -> u128 {

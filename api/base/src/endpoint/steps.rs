@@ -253,6 +253,7 @@ fn finish(api: &ApiState, result: ApiResult<Reply>, path: &str, trace: u128, lan
     match result {
         Ok(reply) => respond(reply, &marks),
         Err(problem) => {
+            api.metrics.count_error(problem.code);
             // Without a quorum, thousands of requests fail per second. Only internal errors are
             // logged as errors.
             if problem.code == Code::Internal {

@@ -15,6 +15,7 @@ use agora_api_base::{
         reply::Reply,
         schema::{boolean, count, maybe_count, object, one_of, string},
     },
+    state::ApiState,
 };
 use agora_raft::{DiskState, Health, Role, Status};
 use serde::Serialize;
@@ -75,7 +76,7 @@ async fn live(_call: Call) -> ApiResult<Reply> {
 }
 
 async fn ready(call: Call) -> ApiResult<Reply> {
-    let (code, reasons) = readiness(&call, &call.api.status());
+    let (code, reasons) = readiness(&call.api, &call.api.status());
     if reasons.is_empty() {
         return Ok(Reply::json(Success::Ok, &Alive { status: "ready" }));
     }
@@ -84,8 +85,8 @@ async fn ready(call: Call) -> ApiResult<Reply> {
 }
 
 /// Returns the reasons why a node cannot serve requests now; empty if it can.
-pub fn readiness(call: &Call, status: &Status) -> (Code, Vec<String>) {
-    let cluster = call.api.shop.cluster();
+pub fn readiness(api: &ApiState, status: &Status) -> (Code, Vec<String>) {
+    let cluster = api.shop.cluster();
     let (code, mut reasons) = why_not_ready(status, cluster.serves_from());
     // Such a node would refuse all but the requests of the first release.
     if reasons.is_empty() && !cluster.journal().knows_feature_level() {
@@ -185,7 +186,7 @@ pub fn role_word(role: Role) -> &'static str {
 
 async fn health(call: Call) -> ApiResult<Reply> {
     let status = call.api.status();
-    let (_, mut reasons) = readiness(&call, &status);
+    let (_, mut reasons) = readiness(&call.api, &status);
     if status.disks.is_guarded {
         reasons.push("no majority has disk space, so new writes are refused".to_owned());
     }
