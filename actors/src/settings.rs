@@ -5,8 +5,8 @@
 //! order neither a message nor a row.
 
 use std::sync::{
-    OnceLock,
-    atomic::{AtomicU64, AtomicUsize, Ordering},
+    Arc, OnceLock,
+    atomic::{AtomicI64, AtomicU64, AtomicUsize, Ordering},
 };
 
 use agora_apply::schema;
@@ -17,9 +17,10 @@ use agora_domain::{
         state::{UnreadableBody, parse_body},
     },
     id::OrderSerial,
-    shop::{GeneralSettings, OrderNumbering},
+    shop::{GeneralSettings, MaintenancePlan, MaintenanceWindow, OrderNumbering},
 };
 use agora_storage::rows::Rows;
+use parking_lot::RwLock;
 
 /// The settings as of the last applied entry.
 #[derive(Debug, Default)]
@@ -29,6 +30,9 @@ pub struct SettingsInForce {
     start_at: AtomicU64,
     prefix_place: AtomicUsize,
     prefixes: [OnceLock<String>; OrderSerial::PREFIXES_MAX],
+    maintenance: RwLock<Arc<MaintenancePlan>>,
+    /// The end of the last maintenance window; 0 without any.
+    maintenance_until_ms: AtomicI64,
 }
 
 impl SettingsInForce {
@@ -48,6 +52,15 @@ impl SettingsInForce {
         self.prefixes.get(at)?.get().map(|prefix| serial.text(Some(prefix)))
     }
 
+    pub(crate) fn maintenance(&self) -> Arc<MaintenancePlan> {
+        Arc::clone(&self.maintenance.read())
+    }
+
+    /// Takes a lock only while a window is planned or active.
+    pub(crate) fn is_in_maintenance(&self, now_ms: i64) -> bool {
+        now_ms < self.maintenance_until_ms.load(Ordering::Relaxed) && self.maintenance.read().active(now_ms).is_some()
+    }
+
     /// Reads the settings from the rows, for example after a snapshot was installed.
     ///
     /// # Errors
@@ -57,6 +70,8 @@ impl SettingsInForce {
         self.set(document.as_ref().map_or(Ok(GeneralSettings::default()), Document::read));
         let document: Option<Document> = schema::load(rows, OrderNumbering::KIND.only_id().0)?;
         self.set_numbering(document.as_ref().map_or(Ok(OrderNumbering::default()), Document::read));
+        let document: Option<Document> = schema::load(rows, MaintenancePlan::KIND.only_id().0)?;
+        self.set_maintenance(document.as_ref().map_or(Ok(MaintenancePlan::default()), Document::read));
         Ok(())
     }
 
@@ -70,8 +85,21 @@ impl SettingsInForce {
                     self.set(parse_body(*id, body));
                 } else if *kind == OrderNumbering::KIND.number {
                     self.set_numbering(parse_body(*id, body));
+                } else if *kind == MaintenancePlan::KIND.number {
+                    self.set_maintenance(parse_body(*id, body));
                 }
             }
+        }
+    }
+
+    fn set_maintenance(&self, plan: Result<MaintenancePlan, UnreadableBody>) {
+        match plan {
+            Ok(plan) => {
+                let until_ms = plan.windows.iter().map(MaintenanceWindow::until_ms).max().unwrap_or(0);
+                *self.maintenance.write() = Arc::new(plan);
+                self.maintenance_until_ms.store(until_ms, Ordering::Relaxed);
+            }
+            Err(error) => tracing::error!(%error, "cannot read the maintenance windows; keeping the previous ones"),
         }
     }
 

@@ -6,8 +6,9 @@
 use std::sync::{Arc, atomic::AtomicU64};
 
 use agora_domain::{
-    Account, Claim, Document, Order, OrderId, PAYMENTS_LEVEL, Quota, Rejection, Sku, Uid, purchase::Purchase,
-    shop::GeneralSettings,
+    Account, Claim, Document, Order, OrderId, PAYMENTS_LEVEL, Quota, Rejection, Sku, Uid,
+    purchase::Purchase,
+    shop::{GeneralSettings, MaintenancePlan},
 };
 use agora_raft::{Boot, BoxFuture, RaftConfig, RaftNode, StartError, World};
 use tokio::{sync::watch, task::JoinError, time::Instant};
@@ -260,6 +261,15 @@ impl Shop {
     /// feature level 8, and while this node has not applied the order's prefix.
     pub fn short_no(&self, order: OrderId) -> Option<String> {
         self.inner.node.settings.short_no(order)
+    }
+
+    /// Returns the maintenance windows as this node has applied them, without reading a row.
+    pub fn maintenance(&self) -> Arc<MaintenancePlan> {
+        self.inner.node.settings.maintenance()
+    }
+
+    pub fn is_in_maintenance(&self) -> bool {
+        self.inner.node.settings.is_in_maintenance(self.wall_ms())
     }
 
     /// Returns the rules as this node has applied them.

@@ -8,6 +8,7 @@ mod call;
 pub mod disk_guard;
 mod inner;
 mod key_change;
+pub mod maintenance;
 mod steps;
 
 use std::{future::Future, sync::Arc};

@@ -11,6 +11,7 @@ use serde_json::Value;
 
 use crate::{
     assets,
+    maintenance::MaintenanceNotice,
     own_frame::OwnFrame,
     rows::{CategoryId, CategoryLink, StoreRows},
     texts::own_name,
@@ -30,6 +31,7 @@ pub struct ShopFrame {
     pub takes_orders: bool,
     /// Whether the visitor has entered a closed shop, with the password or a preview link.
     pub is_behind_gate: bool,
+    pub maintenance: Option<MaintenanceNotice>,
     /// The visible categories at the top.
     pub categories: Vec<CategoryLink>,
     pub own: OwnFrame,
@@ -43,6 +45,7 @@ impl ShopFrame {
             time_zone: rows.settings.time_zone.clone(),
             takes_orders: rows.takes_orders,
             is_behind_gate: false,
+            maintenance: MaintenanceNotice::current(&rows.api),
             categories: rows.categories_below(None)?,
             own: OwnFrame::read(rows)?,
         })
@@ -110,6 +113,7 @@ pub fn page(visit: &Visit, shop: &ShopFrame, head: &PageHead, main: &Markup) -> 
                         (visit.say("This shop is not open to the public. Orders are real.", "商店未对公众开放，所下订单均为真实订单。"))
                     }
                 }
+                @if let Some(notice) = &shop.maintenance { (notice.markup(visit, shop)) }
                 @if let Some(link) = &shop.own.announcement {
                     aside.announcement { (link.anchor(visit, false)) }
                 }

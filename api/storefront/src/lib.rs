@@ -13,7 +13,7 @@
 //! | [`language`], [`texts`], [`formats`] | the choice of a language, its texts, and how it writes amounts and times |
 //! | [`links`] | where other addresses lead |
 //! | [`rows`], [`offers`], [`finding`], [`memory`] | what pages show |
-//! | [`layout`], [`tiles`], [`price`] | what pages have in common |
+//! | [`layout`], [`tiles`], [`price`], [`maintenance`] | what pages have in common |
 //! | [`lists`] with [`list_choice`] and [`filters`], [`product`] with [`terms`], [`buying`], [`sitemap`] | the pages |
 //! | [`mod@page`], [`own_words`] | the merchant's pages, and the merchant's replacements for texts |
 //! | [`look`] with [`theme`], [`own_frame`] with [`menus`] and [`price_note`], [`home`], [`preview`], [`look_json`] | the merchant's look |
@@ -36,6 +36,7 @@ mod list_choice;
 mod lists;
 mod look;
 mod look_json;
+mod maintenance;
 mod memory;
 mod menus;
 mod offers;
@@ -544,6 +545,7 @@ fn failed(api: &ApiState, visit: &Visit, problem: &Problem) -> Response {
         time_zone: None,
         takes_orders: false,
         is_behind_gate: false,
+        maintenance: maintenance::MaintenanceNotice::current(api),
         categories: Vec::new(),
         own: OwnFrame::default(),
     };

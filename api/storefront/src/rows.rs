@@ -58,7 +58,7 @@ const HIDDEN_MAX: usize = 50_000;
 
 /// One consistent view of the catalogue.
 pub struct StoreRows {
-    api: ApiState,
+    pub api: ApiState,
     rows: ReadView,
     /// The version of all products, categories and translations, unless the index is older than the rows.
     version: Option<PartVersion>,

@@ -79,7 +79,7 @@ fn limit_text(visit: &Visit, units: u64) -> String {
 }
 
 /// Returns a time in the shop's time zone. The zone is named, because buyers may be in another one.
-fn time_text(visit: &Visit, shop: &ShopFrame, time_ms: i64) -> String {
+pub fn time_text(visit: &Visit, shop: &ShopFrame, time_ms: i64) -> String {
     let zone = shop.time_zone.as_deref();
     let text = ShopZone::named(zone).local_text(time_ms);
     let minute = text.parse::<DateTime>().map_or(text, |time| time.strftime(visit.formats.time).to_string());

@@ -39,8 +39,8 @@ use crate::{
     },
     privacy::{Erasure, PrivacySettings, Redaction},
     shop::{
-        BackupChange, CheckoutSettings, Export, GeneralSettings, OpeningSettings, OrderNumbering, PublicCertificate,
-        QueuePlace, Redirect, ReportExport, SalesDrop, VisitCount, VisitSettings,
+        BackupChange, CheckoutSettings, Export, GeneralSettings, MaintenancePlan, OpeningSettings, OrderNumbering,
+        PublicCertificate, QueuePlace, Redirect, ReportExport, SalesDrop, VisitCount, VisitSettings,
     },
     stock::{
         AlertSettings, Location, Reservation, SafetyPolicy, SkuCost, SkuPolicy, StockAlert, StockCheck, StockSettings,
@@ -137,6 +137,7 @@ pub static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<PageLink>(),
     DocumentRules::of::<Translation>(),
     DocumentRules::of::<OpeningSettings>(),
+    DocumentRules::of::<MaintenancePlan>(),
     DocumentRules::of::<OrderNumbering>(),
     DocumentRules::of::<InvoiceSettings>(),
     DocumentRules::of::<Invoice>(),

@@ -7,6 +7,7 @@ mod export;
 mod first_rules;
 mod language;
 mod link;
+mod maintenance;
 mod opening;
 mod order_numbers;
 mod payment_choice;
@@ -27,6 +28,7 @@ pub use export::Export;
 pub use first_rules::{FlatFee, HomeTax, ManualPayment};
 pub use language::{OfferedLanguages, ShopLanguage};
 pub use link::WebLink;
+pub use maintenance::{MaintenanceAction, MaintenancePlan, MaintenanceWindow};
 pub use opening::{OpeningMode, OpeningSettings};
 pub use order_numbers::{
     FIRST_ORDER_NUMBER, NumberingChange, ORDER_NUMBER_START_MAX, ORDER_PREFIX_CHARS_MAX, OrderNumbering, bare_number,

@@ -31,8 +31,8 @@ use agora_domain::{
     },
     privacy::{Erasure, PrivacySettings, Redaction},
     shop::{
-        BackupChange, CheckoutSettings, Export, GeneralSettings, OpeningSettings, OrderNumbering, PublicCertificate,
-        QueuePlace, Redirect, ReportExport, SalesDrop, VisitCount, VisitSettings,
+        BackupChange, CheckoutSettings, Export, GeneralSettings, MaintenancePlan, OpeningSettings, OrderNumbering,
+        PublicCertificate, QueuePlace, Redirect, ReportExport, SalesDrop, VisitCount, VisitSettings,
     },
     stock::{
         AlertSettings, Location, Reservation, SafetyPolicy, SkuCost, SkuPolicy, StockAlert, StockCheck, StockSettings,
@@ -173,6 +173,9 @@ fn stored_contents_are_read_and_written_unchanged() {
         check::<TradeSettings>(&[
             r#"{"country":"CN","prices_include_tax":true,"tax_calculation":"LINE_ITEM_LEVEL","thresholds":"SEQUENTIAL","max_total_discount_bps":10000,"allow_free_orders":false}"#,
             r#"{"country":"CN","prices_include_tax":true,"tax_calculation":"RATE_LEVEL","thresholds":"SEQUENTIAL","max_total_discount_bps":10000,"allow_free_orders":false,"release_claimed_coupons":true}"#,
+        ]),
+        check::<MaintenancePlan>(&[
+            r#"{"windows":[{"name":"disks","reason":"New disks","translations":{"de":"Neue Platten"},"starts_at":"2026-11-10T16:00:00.000Z","ends_at":"2026-11-10T17:00:00.000Z","until_ended":true}]}"#,
         ]),
         check::<OpeningSettings>(&[r#"{"mode":"PASSWORD","message":"We open in March.","password_hash":"ab"}"#]),
         check::<TaxSettings>(&[

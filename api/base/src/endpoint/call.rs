@@ -19,7 +19,7 @@ use http::{HeaderMap, Method, Uri};
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-use super::{Endpoint, disk_guard};
+use super::{Endpoint, disk_guard, maintenance};
 use crate::{
     access::{
         auth::{Caller, Principal, key_hash, key_ref},
@@ -343,6 +343,9 @@ impl Call {
         // Until the upgrade is finished, the leader does not receive the credential.
         if self.requester.credential != Credential::Permanent && self.require_level(AUDIT_LEVEL).is_err() {
             revocation::confirm(&self.api, self.requester.credential, Consistency::Linearizable).await?;
+        }
+        if maintenance::applies(&self.api, &self.endpoint, &self.caller) {
+            maintenance::admit_replay(&self.api, vec![key.hash, self.key_hash().unwrap_or(key.hash)]).await?;
         }
         if self.api.shop.cluster().is_disk_guarded() && self.endpoint.needs_disk_space() {
             disk_guard::admit_replay(&self.api, vec![key.hash, self.key_hash().unwrap_or(key.hash)]).await?;

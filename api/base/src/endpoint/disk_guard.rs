@@ -74,16 +74,18 @@ pub fn disk_warning(api: &ApiState) -> Option<&'static str> {
 
 /// Refuses a request unless an outcome is stored under one of its keys, possibly only on the leader yet.
 pub(super) fn admit_replay(api: &ApiState, key_hashes: Vec<u128>) -> BoxFuture<'_, ApiResult<()>> {
-    Box::pin(async move {
-        let deadline = Instant::now() + Duration::from_millis(api.config.read_timeout_ms);
-        let view = api.shop.read(Consistency::Linearizable, None, deadline).await?;
-        for hash in key_hashes {
-            if view.outcome(hash)?.is_some() {
-                return Ok(());
-            }
+    Box::pin(async move { if is_decided(api, key_hashes).await? { Ok(()) } else { Err(disk_full(api)) } })
+}
+
+pub(super) async fn is_decided(api: &ApiState, key_hashes: Vec<u128>) -> ApiResult<bool> {
+    let deadline = Instant::now() + Duration::from_millis(api.config.read_timeout_ms);
+    let view = api.shop.read(Consistency::Linearizable, None, deadline).await?;
+    for hash in key_hashes {
+        if view.outcome(hash)?.is_some() {
+            return Ok(true);
         }
-        Err(disk_full(api))
-    })
+    }
+    Ok(false)
 }
 
 /// Returns the 507, which names the full disks.

@@ -19,7 +19,7 @@ use http::Method;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-use super::{Call, Endpoint, disk_guard};
+use super::{Call, Endpoint, disk_guard, maintenance};
 use crate::{
     access::{
         auth::{Access, Caller, Principal, key_hash},
@@ -172,6 +172,9 @@ async fn run(
         // A file takes space before its write is submitted.
         if endpoint.takes_file && (api.shop.cluster().is_disk_guarded() || api.shop.cluster().is_disk_full()) {
             disk_guard::admit_replay(api, vec![hash()]).await?;
+        }
+        if endpoint.takes_file && maintenance::applies(api, endpoint, &caller) {
+            maintenance::admit_replay(api, vec![hash()]).await?;
         }
     }
     let params = if endpoint.path.contains('{') { path_params(&mut parts).await? } else { Vec::new() };

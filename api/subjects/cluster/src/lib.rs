@@ -7,6 +7,7 @@ pub mod backups;
 mod cluster;
 pub mod health;
 mod keys;
+mod maintenance;
 mod member_metrics;
 pub mod standby;
 mod upgrade;
@@ -42,6 +43,7 @@ fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     member_metrics::write(api, page);
     backups::write_metrics(api, page);
     keys::write_metrics(api, page);
+    maintenance::write_metrics(api, page);
     acme::write_metrics(api, page);
 }
 
@@ -54,6 +56,7 @@ fn endpoints() -> Vec<Endpoint> {
         backups::endpoints(),
         upgrade::endpoints(),
         keys::endpoints(),
+        maintenance::endpoints(),
         standby::endpoints(),
         health::endpoints(),
     ]
@@ -69,6 +72,7 @@ fn schemas() -> Value {
         backups::schemas(),
         upgrade::schemas(),
         keys::schemas(),
+        maintenance::schemas(),
         standby::schemas(),
         health::schemas(),
     ]);

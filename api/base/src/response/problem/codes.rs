@@ -158,6 +158,8 @@ pub enum Code {
     Syncing,
     /// The request needs a feature that the cluster only has after its upgrade.
     Upgrading,
+    /// A maintenance window is active.
+    Maintenance,
     /// The write was not confirmed in time. It may have been applied, or may still be.
     OutcomeUnknown,
     /// Too little disk space is left for new writes.
@@ -166,7 +168,7 @@ pub enum Code {
 
 impl Code {
     /// All codes, for the documentation and the tests.
-    pub const ALL: [Self; 87] = [
+    pub const ALL: [Self; 88] = [
         Self::ValidationFailed,
         Self::UnknownParameter,
         Self::UnknownField,
@@ -252,6 +254,7 @@ impl Code {
         Self::StaleRead,
         Self::Syncing,
         Self::Upgrading,
+        Self::Maintenance,
         Self::OutcomeUnknown,
         Self::DiskGuard,
     ];
@@ -421,6 +424,9 @@ impl Code {
             Self::StaleRead => (503, "STALE_READ", "The data of this node is not recent enough", "数据不够新"),
             Self::Syncing => (503, "SYNCING", "The node is still catching up", "节点正在同步"),
             Self::Upgrading => (503, "UPGRADING", "The cluster is being upgraded", "系统正在升级，请稍后重试"),
+            Self::Maintenance => {
+                (503, "MAINTENANCE", "The shop is under maintenance; try again later", "店铺维护中，请稍后重试")
+            }
             Self::OutcomeUnknown => (
                 504,
                 "OUTCOME_UNKNOWN",
@@ -477,6 +483,7 @@ impl Code {
                 | Self::StaleRead
                 | Self::Syncing
                 | Self::Upgrading
+                | Self::Maintenance
                 | Self::ProviderError
                 | Self::ProviderUnavailable
                 | Self::OutcomeUnknown

@@ -75,7 +75,11 @@ pub async fn check_drops(api: &ApiState) -> ApiResult<()> {
     }
     let (settings, store) = (settings_in(&rows, &api.shop)?, fact_store(api).clone());
     let is_wanted = settings.drop_alerts.unwrap_or_else(|| settings.set_up_at.is_some() || store.progress().is_some());
-    let opened_ms = opened_ms(&rows)?.filter(|_| is_wanted);
+    let plan = api.shop.maintenance();
+    let resumed = plan.windows.iter().filter(|window| window.is_over(now_ms)).map(|window| window.ends_at.ms());
+    let resumed_ms = resumed.max().unwrap_or(0);
+    let opened_ms = opened_ms(&rows)?.filter(|_| is_wanted && plan.active(now_ms).is_none());
+    let opened_ms = opened_ms.map(|opened_ms| opened_ms.max(resumed_ms));
     let (open, recent, index) = (episodes(&rows, SalesDrop::OPEN)?, episodes(&rows, ListKey::ALL)?, rows.index());
     drop(rows);
     let end = || DocumentOperation::Perform(json_text(&DropEnd { at: Timestamp::clamped(end_ms) }));

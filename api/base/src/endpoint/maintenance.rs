@@ -1,0 +1,56 @@
+//! Which writes are refused with 503 during maintenance.
+//!
+//! As with the [disk guard](super::disk_guard), a refusal writes nothing, and a decided key keeps its
+//! answer. Whatever has a deadline continues, so no timer has to stop.
+
+use std::time::Duration;
+
+use agora_domain::shop::MaintenanceWindow;
+use agora_raft::BoxFuture;
+use serde_json::{Value, json};
+
+use super::{Endpoint, disk_guard::is_decided};
+use crate::{
+    access::auth::{Caller, Principal},
+    response::problem::{ApiResult, Code, Details, Problem},
+    state::ApiState,
+};
+
+/// Maximum of `Retry-After`, because maintenance may end early.
+const RETRY_AFTER_MAX: Duration = Duration::from_secs(60);
+
+/// Whether maintenance refuses this client's new writes to an endpoint now.
+pub(super) fn applies(api: &ApiState, endpoint: &Endpoint, caller: &Caller) -> bool {
+    let is_below = |start: &str| endpoint.path.starts_with(start);
+    let continues = || {
+        !endpoint.needs_disk_space()
+            || matches!(caller.principal, Principal::Staff(_))
+            || is_below("/api/v2/stock/reservations/{")
+            || caller.is_buyer() && (is_below("/api/v2/orders/{") || is_below("/api/v2/aftersales"))
+    };
+    api.shop.is_in_maintenance() && !continues()
+}
+
+/// Refuses a request unless an outcome is stored under one of its keys.
+pub(super) fn admit_replay(api: &ApiState, key_hashes: Vec<u128>) -> BoxFuture<'_, ApiResult<()>> {
+    Box::pin(async move {
+        // The work may well cost the quorum for a while. Clients then still get its reason.
+        let is_replay = is_decided(api, key_hashes).await.unwrap_or(false);
+        // After that read, this node knows whether the window was ended.
+        let (plan, now_ms) = (api.shop.maintenance(), api.shop.wall_ms());
+        let Some(window) = plan.active(now_ms).filter(|_| !is_replay) else { return Ok(()) };
+        let left = u64::try_from(window.ends_at.ms() - now_ms).map_or(RETRY_AFTER_MAX, Duration::from_millis);
+        let detail = format!(
+            "maintenance, expected to end at {} ({}): the request had no effect, repeat it under the same key",
+            window.ends_at, window.reason
+        );
+        let problem = Problem::new(Code::Maintenance, detail).with(Details::Coded(public_view(window)));
+        Err(problem.after(left.min(RETRY_AFTER_MAX)))
+    })
+}
+
+/// Returns what everybody may know of a window.
+pub fn public_view(window: &MaintenanceWindow) -> Value {
+    let MaintenanceWindow { reason, translations, starts_at, ends_at, .. } = window;
+    json!({"reason": reason, "translations": translations, "starts_at": starts_at, "ends_at": ends_at})
+}

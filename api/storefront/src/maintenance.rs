@@ -1,0 +1,55 @@
+//! The notice of maintenance on every page. The catalogue stays readable, also for search engines.
+
+use agora_api_base::state::ApiState;
+use agora_domain::shop::MaintenanceWindow;
+use maud::{Markup, html};
+
+use crate::{layout::ShopFrame, terms::time_text, visit::Visit};
+
+/// Time before its start from which a window is shown, in milliseconds.
+const ANNOUNCED_MS: i64 = 24 * 3_600_000;
+
+pub struct MaintenanceNotice {
+    window: MaintenanceWindow,
+    now_ms: i64,
+}
+
+impl MaintenanceNotice {
+    /// Reads no rows.
+    pub fn current(api: &ApiState) -> Option<Self> {
+        let (plan, now_ms) = (api.shop.maintenance(), api.shop.wall_ms());
+        let next = plan.planned(now_ms).next().filter(|next| next.starts_at.ms() - now_ms <= ANNOUNCED_MS);
+        Some(Self { window: plan.active(now_ms).or(next)?.clone(), now_ms })
+    }
+
+    pub fn markup(&self, visit: &Visit, shop: &ShopFrame) -> Markup {
+        let (start_ms, end_ms) = (self.window.starts_at.ms(), self.window.ends_at.ms());
+        let [start, end] = [start_ms, end_ms].map(|time_ms| time_text(visit, shop, time_ms));
+        let headline = if self.now_ms < start_ms {
+            visit.fill(
+                "Planned maintenance: no new orders from {start} to {end}.",
+                "计划维护：{start} 至 {end} 暂停下单。",
+                &[("start", &start), ("end", &end)],
+            )
+        } else if self.now_ms < end_ms {
+            visit.fill(
+                "Maintenance: no new orders until about {end}.",
+                "维护中：暂停下单，预计 {end} 恢复。",
+                &[("end", &end)],
+            )
+        } else {
+            visit
+                .say(
+                    "Maintenance is taking longer than expected: no new orders yet.",
+                    "维护时间超出预期，暂时仍无法下单。",
+                )
+                .to_owned()
+        };
+        html! {
+            div #maintenance.gate-notice role="status" {
+                p { strong { (headline) } " " (visit.say("You can still pay for existing orders.", "已下的订单仍可付款。")) }
+                p dir="auto" { (self.window.reason_in(visit.language.tag())) }
+            }
+        }
+    }
+}

@@ -1,0 +1,168 @@
+//! Maintenance windows. The client names a window, so a repeated request makes no second one.
+
+use std::collections::BTreeMap;
+
+use agora_api_base::{
+    access::auth::Access,
+    documents::{json_text, write_unkeyed},
+    endpoint::{Call, Endpoint, maintenance::public_view, written_document},
+    prometheus::MetricsPage,
+    request::{body::parse, check::Check, headers::Reading, parameters::like},
+    response::{
+        problem::{ApiResult, Code, FieldError, Problem, Success},
+        reply::Reply,
+        schema::{body, boolean, label, list, object, of, or_null, string, time},
+    },
+    state::ApiState,
+};
+use agora_domain::{
+    document::{DocumentBody, DocumentOperation},
+    people::Permission,
+    shop::{MaintenanceAction, MaintenancePlan, MaintenanceWindow, ShopLanguage},
+    time::{TimeSpan, Timestamp},
+};
+use http::Method;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+const ONE: &str = "/api/v2/cluster/maintenance/{name}";
+const NAME_BYTES_MAX: usize = 40;
+const REASON_CHARS_MAX: usize = 200;
+/// A longer window is more likely a wrong date.
+const DURATION_MAX: TimeSpan = TimeSpan { ms: 7 * 24 * 3_600_000 };
+
+pub fn endpoints() -> Vec<Endpoint> {
+    let writes = [
+        Endpoint::act(Method::PUT, ONE, "setMaintenance", set)
+            .about("Begins or plans maintenance, or changes the window with this name.")
+            .takes("NewMaintenanceWindow"),
+        Endpoint::act(Method::DELETE, ONE, "endMaintenance", end).about("Ends a window, or cancels a planned one."),
+    ];
+    let writes = writes.map(|write| {
+        write
+            .needs(Permission::ClusterWrite)
+            .describes(|_| Some(like("new-disks", "A name of your choice: up to 40 letters, digits, `-` and `_`.")))
+            .may_fail_with(&[Code::NotFound, Code::LimitExceeded])
+            .gives("MaintenancePlan")
+    });
+    let reads = [
+        Endpoint::get("/api/v2/cluster/maintenance", Access::Admin, "getMaintenancePlan", read)
+            .needs(Permission::ClusterRead)
+            .about("Returns the past, active and planned maintenance windows.")
+            .gives("MaintenancePlan"),
+        Endpoint::get("/api/v2/storefront/maintenance", Access::Public, "getMaintenanceNotices", notices)
+            .about("Returns the active and planned maintenance as this node knows it, also without a quorum.")
+            .gives("MaintenanceNotices"),
+    ];
+    reads.into_iter().chain(writes).collect()
+}
+
+pub fn schemas() -> Value {
+    let translations = || json!({"type": "object", "additionalProperties": label(REASON_CHARS_MAX)});
+    let public =
+        || [("reason", string()), ("translations", translations()), ("starts_at", time()), ("ends_at", time())];
+    json!({
+        "MaintenancePlan": object([("windows", list("MaintenanceWindow")), ("as_of_time", time())]),
+        "MaintenanceWindow": object(public().into_iter().chain([("name", string()), ("until_ended", boolean())])),
+        "MaintenanceNotices": object([
+            ("active", or_null(of("MaintenanceNotice"))),
+            ("planned", list("MaintenanceNotice")),
+        ]),
+        "MaintenanceNotice": object(public()),
+        "NewMaintenanceWindow": body([
+            ("reason", label(REASON_CHARS_MAX)),
+            ("translations?", translations()),
+            ("starts_at?", time()),
+            ("duration", string()),
+            ("until_ended?", boolean()),
+        ]),
+    })
+}
+
+pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
+    let now_ms = api.shop.wall_ms();
+    let overdue_ms = api.shop.maintenance().active(now_ms).map(|window| now_ms - window.ends_at.ms());
+    page.gauge("agora_maintenance", "1 during a maintenance window.", u64::from(overdue_ms.is_some()));
+    let overdue_s = overdue_ms.unwrap_or(0).max(0).unsigned_abs() / 1_000;
+    page.gauge("agora_maintenance_overdue_seconds", "Time since the expected end of active maintenance.", overdue_s);
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NewMaintenanceWindow {
+    reason: String,
+    #[serde(default)]
+    translations: BTreeMap<String, String>,
+    starts_at: Option<String>,
+    duration: String,
+    #[serde(default)]
+    until_ended: bool,
+}
+
+impl NewMaintenanceWindow {
+    fn checked(self, name: &str, now: Timestamp) -> ApiResult<MaintenanceWindow> {
+        let is_plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
+        if !is_plain || name.len() > NAME_BYTES_MAX {
+            let message = format!("must have at most {NAME_BYTES_MAX} characters of A-Z a-z 0-9 - _");
+            return Err(Problem::invalid(FieldError::parameter("name", "INVALID", message)));
+        }
+        let (mut check, mut translations) = (Check::default(), BTreeMap::new());
+        let reason = check.label(format_args!("/reason"), self.reason.trim(), REASON_CHARS_MAX).unwrap_or_default();
+        for (given, text) in &self.translations {
+            let Some(tag) = ShopLanguage::of_tag(given).map(ShopLanguage::tag) else {
+                let known = ShopLanguage::TAGS.join(", ");
+                check.wrong(format_args!("/translations"), "INVALID", format_args!("may have only {known}"));
+                break;
+            };
+            let text = check.label(format_args!("/translations/{tag}"), text.trim(), REASON_CHARS_MAX);
+            translations.insert(tag.to_owned(), text.unwrap_or_default());
+        }
+        let starts_at =
+            self.starts_at.and_then(|text| check.timestamp(format_args!("/starts_at"), &text)).unwrap_or(now);
+        let duration = check.time_span(format_args!("/duration"), &self.duration, TimeSpan { ms: 1_000 }, DURATION_MAX);
+        let ends_at = duration.map(|span| Timestamp::clamped(starts_at.ms().saturating_add_unsigned(span.ms)));
+        if ends_at.is_some_and(|end| end <= now) {
+            let message = format_args!("is so early that the window would be over: it is {now} now");
+            check.wrong(format_args!("/starts_at"), "OUT_OF_RANGE", message);
+        }
+        let (name, ends_at, until_ended) = (name.to_owned(), check.done(ends_at)?, self.until_ended);
+        Ok(MaintenanceWindow { name, reason, translations, starts_at, ends_at, until_ended })
+    }
+}
+
+fn now(call: &Call) -> Timestamp {
+    Timestamp::clamped(call.api.shop.wall_ms())
+}
+
+fn show(call: &Call, plan: &MaintenancePlan) -> Reply {
+    Reply::json(Success::Ok, &json!({"windows": plan.windows, "as_of_time": now(call)}))
+}
+
+async fn read(call: Call) -> ApiResult<Reply> {
+    let rows = call.view(Reading::One).await?;
+    let plan: MaintenancePlan = rows.content(MaintenancePlan::KIND.only_id())?.unwrap_or_default();
+    Ok(show(&call, &plan).read(rows.index(), rows.staleness()))
+}
+
+async fn notices(call: Call) -> ApiResult<Reply> {
+    let (plan, now_ms) = (call.api.shop.maintenance(), call.api.shop.wall_ms());
+    let planned: Vec<Value> = plan.planned(now_ms).map(public_view).collect();
+    Ok(Reply::json(Success::Ok, &json!({"active": plan.active(now_ms).map(public_view), "planned": planned})))
+}
+
+async fn set(mut call: Call) -> ApiResult<Reply> {
+    let given: NewMaintenanceWindow = parse(&call.body().await?)?;
+    let now = now(&call);
+    perform(&call, MaintenanceAction::Set { window: given.checked(call.param("name"), now)?, now }).await
+}
+
+async fn end(call: Call) -> ApiResult<Reply> {
+    perform(&call, MaintenanceAction::End { name: call.param("name").to_owned(), now: now(&call) }).await
+}
+
+async fn perform(call: &Call, action: MaintenanceAction) -> ApiResult<Reply> {
+    let (id, operation) = (MaintenancePlan::KIND.only_id(), DocumentOperation::Perform(json_text(&action)));
+    let written = write_unkeyed::<MaintenancePlan>(call, Some(id), None, operation).await?;
+    let plan: MaintenancePlan = written_document(&written)?.read()?;
+    Ok(show(call, &plan).written(written.index, false))
+}
