@@ -129,7 +129,7 @@ const BELOW_API: &[&str] = &[
 /// The subjects that use other subjects.
 const BETWEEN_SUBJECTS: &[(&str, &[&str])] = &[
     ("agora-api-payments", &["agora-api-providers"]),
-    ("agora-api-storefront", &["agora-api-content", "agora-api-providers"]),
+    ("agora-api-storefront", &["agora-api-content", "agora-api-objectives", "agora-api-providers"]),
     ("agora-api-orders", &["agora-api-pricing", "agora-api-providers"]),
     ("agora-api-fulfilment", &["agora-api-orders", "agora-api-pictures", "agora-api-providers"]),
     ("agora-api-imports", &["agora-api-catalogue", "agora-api-orders", "agora-api-pictures"]),

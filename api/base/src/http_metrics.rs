@@ -60,6 +60,9 @@ impl RouteMetrics {
 /// The method and the template of a route.
 type RouteLabels = (String, &'static str);
 
+/// Receives method, route, status, the number of responses, and the numbers above two limits of time.
+type ResponseReport<'a> = dyn FnMut(&str, &str, u16, u64, [u64; 2]) + 'a;
+
 pub struct HttpMetrics {
     routes: Mutex<BTreeMap<RouteLabels, Arc<RouteMetrics>>>,
     /// Requests that match no route.
@@ -105,6 +108,18 @@ impl HttpMetrics {
     pub(crate) fn count_error(&self, code: Code) {
         if let Some(count) = self.errors.get(code as usize) {
             count.fetch_add(1, Ordering::Relaxed);
+        }
+    }
+
+    /// Reports the responses of each route and status. Each limit must be the bound of a bucket.
+    pub fn count_responses(&self, limits_us: [u64; 2], report: &mut ResponseReport<'_>) {
+        let first_above = limits_us.map(|limit| BOUNDS_US.partition_point(|bound| *bound <= limit));
+        for ((method, route), by_status) in self.routes.lock().iter() {
+            for (status, durations) in by_status.0.read().iter() {
+                let counts = durations.buckets.each_ref().map(|bucket| bucket.load(Ordering::Relaxed));
+                let sum_from = |first: usize| counts[first..].iter().sum::<u64>();
+                report(method, route, *status, sum_from(0), first_above.map(sum_from));
+            }
         }
     }
 

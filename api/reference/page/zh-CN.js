@@ -176,5 +176,6 @@ export default {
   Operation: '运维',
   Cluster: '集群',
   'Health and metrics': '健康与指标',
+  'Public status': '公开状态',
   Lanes: '调用通道',
 };

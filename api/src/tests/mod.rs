@@ -49,6 +49,7 @@ mod moving_in;
 mod moving_orders;
 mod notification_channels;
 mod notification_templates;
+mod objectives;
 mod opening;
 mod order_numbers;
 mod order_steps;

@@ -1,6 +1,6 @@
 //! What all pages have in common: head, header with menu, search and cart, and footer.
 
-use agora_api_base::response::problem::ApiResult;
+use agora_api_base::{response::problem::ApiResult, state::ApiState};
 use agora_domain::{
     Currency,
     content::{Typeface, logo_path},
@@ -38,6 +38,21 @@ pub struct ShopFrame {
 }
 
 impl ShopFrame {
+    /// Returns a frame that needs no rows.
+    pub fn plain(api: &ApiState) -> Self {
+        let settings = api.shop.default_settings();
+        Self {
+            name: settings.name.unwrap_or_default(),
+            currency: settings.currency,
+            time_zone: None,
+            takes_orders: false,
+            is_behind_gate: false,
+            maintenance: MaintenanceNotice::current(api),
+            categories: Vec::new(),
+            own: OwnFrame::default(),
+        }
+    }
+
     pub fn read(rows: &StoreRows) -> ApiResult<Self> {
         Ok(Self {
             name: rows.settings.name.clone().unwrap_or_default(),

@@ -14,7 +14,7 @@
 //! | [`links`] | where other addresses lead |
 //! | [`rows`], [`offers`], [`finding`], [`memory`] | what pages show |
 //! | [`layout`], [`tiles`], [`price`], [`maintenance`] | what pages have in common |
-//! | [`lists`] with [`list_choice`] and [`filters`], [`product`] with [`terms`], [`buying`], [`sitemap`] | the pages |
+//! | [`lists`] with [`list_choice`] and [`filters`], [`product`] with [`terms`], [`buying`], [`sitemap`], [`status`] | the pages |
 //! | [`mod@page`], [`own_words`] | the merchant's pages, and the merchant's replacements for texts |
 //! | [`look`] with [`theme`], [`own_frame`] with [`menus`] and [`price_note`], [`home`], [`preview`], [`look_json`] | the merchant's look |
 //! | [`json`] | the same catalogue for other front ends, at `/api/v2/storefront` |
@@ -48,6 +48,7 @@ mod price_note;
 mod product;
 mod rows;
 mod sitemap;
+mod status;
 mod terms;
 mod texts;
 mod theme;
@@ -97,7 +98,6 @@ use self::{
     gate::Knock,
     layout::{PageHead, ShopFrame},
     list_choice::ListChoice,
-    own_frame::OwnFrame,
     product::ProductPageContent,
     rows::{CategoryLink, ProductId, StoreRows, product_path},
     tiles::TilePage,
@@ -123,6 +123,7 @@ enum StorePage {
     Buying(BuyingPage),
     Sitemap,
     Robots,
+    Status,
     Asset,
     /// Any other path outside `/api/`.
     Nowhere,
@@ -133,7 +134,7 @@ enum StorePage {
 /// Longer paths that no route has are counted under this template, too.
 const ANY_PAGE: &str = "/{page}";
 /// Path templates of the storefront. The metrics count requests under them.
-const PAGES: [(&str, StorePage); 14] = [
+const PAGES: [(&str, StorePage); 16] = [
     ("/", StorePage::Home),
     ("/c/{category}", StorePage::Category),
     ("/p/{slug}", StorePage::Product),
@@ -146,6 +147,8 @@ const PAGES: [(&str, StorePage); 14] = [
     ("/agent", StorePage::Buying(BuyingPage::Agent)),
     ("/sitemap.xml", StorePage::Sitemap),
     ("/robots.txt", StorePage::Robots),
+    (status::PATH, StorePage::Status),
+    (status::SHORT_PATH, StorePage::Status),
     ("/assets/{*file}", StorePage::Asset),
     (ANY_PAGE, StorePage::Nowhere),
 ];
@@ -280,6 +283,9 @@ async fn answer(api: &ApiState, kind: StorePage, request: Request) -> Response {
     if let Err(problem) = counted {
         return failed(api, &visit, &problem);
     }
+    if kind == StorePage::Status && !status::is_taken(api, &visit) {
+        return respond(&visit, StatusCode::OK, Box::pin(status::page(api, &visit)).await);
+    }
     let is_wrong = match gate::knock(api, &visit, form, network).await {
         Ok(Knock::Admitted(response)) => return *response,
         Ok(knock) => matches!(knock, Knock::WrongPassword),
@@ -393,7 +399,7 @@ fn make(api: &ApiState, kind: StorePage, name: &str, visit: &Visit, rows: &Store
         },
         StorePage::Sitemap => Shown::Sitemap(sitemap::sitemap(visit, rows, after)?),
         StorePage::Unavailable => return Err(Problem::new(Code::Overloaded, "the file cannot be read now")),
-        StorePage::Robots | StorePage::Asset | StorePage::Nowhere => {
+        StorePage::Robots | StorePage::Status | StorePage::Asset | StorePage::Nowhere => {
             missing(visit, &shop, rows, &links::last_name(visit))?
         }
     };
@@ -538,17 +544,7 @@ fn failed(api: &ApiState, visit: &Visit, problem: &Problem) -> Response {
     if status == StatusCode::INTERNAL_SERVER_ERROR {
         tracing::error!(detail = %problem.detail, "a page of the storefront failed");
     }
-    let settings = api.shop.default_settings();
-    let shop = ShopFrame {
-        name: settings.name.unwrap_or_default(),
-        currency: settings.currency,
-        time_zone: None,
-        takes_orders: false,
-        is_behind_gate: false,
-        maintenance: maintenance::MaintenanceNotice::current(api),
-        categories: Vec::new(),
-        own: OwnFrame::default(),
-    };
+    let shop = ShopFrame::plain(api);
     let (head, main) = lists::failure(title, advice);
     let mut response = respond(visit, status, layout::page(visit, &shop, &head, &main));
     let headers = response.headers_mut();

@@ -1,0 +1,145 @@
+//! The public status page. It waits for no other node, and does without the merchant's look if the rows
+//! cannot be read.
+
+use agora_api_base::{response::problem::ApiResult, shared::redirects::redirect_target, state::ApiState};
+use agora_api_objectives::{
+    services::ShopService,
+    status::{PublicStatus, ServiceDay, ServiceState, ServiceStatus},
+};
+use agora_domain::shop::Redirect;
+use maud::{Markup, html};
+
+use crate::{
+    gate,
+    layout::{self, PageHead, ShopFrame},
+    own_words,
+    rows::StoreRows,
+    terms::time_text,
+    turns,
+    visit::Visit,
+};
+
+pub const PATH: &str = "/-/status";
+/// The page has this address too, unless the merchant uses it.
+pub const SHORT_PATH: &str = "/status";
+
+/// Whether the merchant has a redirect from the requested address.
+pub fn is_taken(api: &ApiState, visit: &Visit) -> bool {
+    visit.path() == SHORT_PATH
+        && api.shop.read_local().is_ok_and(|rows| {
+            matches!(Redirect::follow(&visit.requested(), &|from: &str| redirect_target(&rows, from)), Ok(Some(_)))
+        })
+}
+
+pub async fn page(api: &ApiState, visit: &Visit) -> String {
+    let shop = frame(api, visit).await.unwrap_or_else(|| ShopFrame::plain(api));
+    let status = PublicStatus::read(api, shop.time_zone.as_deref());
+    let title = visit.say("Shop status", "商店运行状态");
+    let summary = match status.status {
+        ServiceState::Operational => visit.say("Everything is working.", "所有服务运行正常。"),
+        ServiceState::Degraded => visit.say("Some services are disrupted.", "部分服务不稳定。"),
+        ServiceState::Maintenance => visit.say("Maintenance is in progress.", "正在进行维护。"),
+        ServiceState::Outage => visit.say("There is an outage. Please try again later.", "服务中断，请稍后再试。"),
+    };
+    let time = |ms: i64| time_text(visit, &shop, ms);
+    let now_ms = api.shop.wall_ms();
+    let maintenance = |heading: &str, is_over: bool| {
+        let windows: Vec<_> = status.maintenance.iter().filter(|window| window.is_over(now_ms) == is_over).collect();
+        html! {
+            @if !windows.is_empty() { h2 { (heading) } }
+            @for window in &windows {
+                p {
+                    b dir="auto" { (window.reason_in(visit.language.tag())) }
+                    small { (time(window.starts_at.ms())) " – " (time(window.ends_at.ms())) }
+                }
+            }
+        }
+    };
+    let main = html! {
+        div.status-page {
+            h1 { (title) }
+            p.banner data-tone=(state_words(visit, status.status).1) { (summary) }
+            (maintenance(visit.say("Planned maintenance", "计划维护"), false))
+            h2 { (visit.say("The last 30 days", "最近 30 天")) }
+            @for service in &status.services { (service_row(visit, service)) }
+            @if !status.outages.is_empty() { h2 { (visit.say("Outages", "服务中断记录")) } }
+            @for outage in &status.outages {
+                @let names = Vec::from_iter(outage.services.iter().map(|one| service_name(visit, *one)));
+                p {
+                    b { (names.join(" · ")) }
+                    small {
+                        (time(outage.started_at.0)) " – "
+                        @if let Some(end) = outage.ended_at { (time(end.0)) } @else { (visit.say("ongoing", "仍在持续")) }
+                    }
+                }
+            }
+            (maintenance(visit.say("Completed maintenance", "已完成的维护"), true))
+            small { (visit.fill("As of {time}", "更新于 {time}", &[("time", &time(status.updated_at.0))])) }
+        }
+        // Hides the search: a closed shop has this page too.
+        span #closed hidden {}
+    };
+    let head = PageHead {
+        title: Some(title.to_owned()),
+        is_listed: false,
+        style_sheet: Some("status.css"),
+        ..PageHead::new(PATH, summary)
+    };
+    layout::page(visit, &shop, &head, &main)
+}
+
+async fn frame(api: &ApiState, visit: &Visit) -> Option<ShopFrame> {
+    let permit = turns::wait(api).await.ok()?;
+    let (shared, view, language) = (api.clone(), api.shop.read_local().ok()?, visit.language);
+    let read = tokio::task::spawn_blocking(move || {
+        let _permit = permit;
+        let rows = StoreRows::new(&shared, view, None)?.in_language(language)?;
+        ApiResult::Ok((gate::frame(&rows)?, rows))
+    });
+    let (shop, rows) = read.await.ok()?.ok()?;
+    own_words::load(api, visit, Some(&rows)).ok()?;
+    Some(shop)
+}
+
+fn service_row(visit: &Visit, service: &ServiceStatus) -> Markup {
+    let (state, tone) = state_words(visit, service.status);
+    // Rounded down, so that only a service without an outage has 100 %.
+    let percent =
+        |share: f64| format!("{:.2}", (share * 1e4).floor() / 1e2).replace('.', &visit.formats.decimal.to_string());
+    html! {
+        section {
+            h3 { (service_name(visit, service.name)) }
+            span.badge data-tone=(tone) { (state) }
+            div aria-hidden="true" { @for day in &service.days { (day_bar(visit, day)) } }
+            @if let Some(share) = service.availability {
+                small { (visit.fill("{percent}% available", "可用率 {percent}%", &[("percent", &percent(share))])) }
+            }
+        }
+    }
+}
+
+fn day_bar(visit: &Visit, day: &ServiceDay) -> Markup {
+    let (state, tone) = day.status.map_or(("–", "none"), |state| state_words(visit, state));
+    html! { i data-tone=(tone) title={ (day.date) ": " (state) } {} }
+}
+
+/// Returns the name of a state and its colour.
+fn state_words(visit: &Visit, state: ServiceState) -> (&str, &'static str) {
+    match state {
+        ServiceState::Operational => (visit.say("Working", "正常"), "good"),
+        ServiceState::Degraded => (visit.say("Disrupted", "不稳定"), "warn"),
+        ServiceState::Maintenance => (visit.say("In maintenance", "维护中"), "info"),
+        ServiceState::Outage => (visit.say("Outage", "中断"), "bad"),
+    }
+}
+
+fn service_name(visit: &Visit, service: ShopService) -> &str {
+    match service {
+        ShopService::Shop => visit.say("Whole shop", "整个商店"),
+        ShopService::Products => visit.say("Product pages", "商品页面"),
+        ShopService::Search => visit.say("Product search", "商品搜索"),
+        ShopService::Orders => visit.say("Cart and orders", "购物车与订单"),
+        ShopService::Payments => visit.say("Payments", "支付"),
+        ShopService::Customers => visit.say("Customer accounts", "顾客账户"),
+    }
+}

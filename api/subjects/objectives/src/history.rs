@@ -1,0 +1,124 @@
+//! The measurements of all nodes.
+//!
+//! **Invariant.** Merging is commutative and idempotent, so nodes agree in whatever order and however
+//! often they exchange their histories. Only time in which the shop served is recorded, so an outage
+//! needs no running node to be counted.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    periods::{Interval, PeriodSet},
+    services::{ByService, ShopService},
+};
+
+pub const DAY_MS: i64 = 86_400_000;
+pub const WINDOW_DAYS: i32 = 30;
+pub const WINDOW_MS: i64 = WINDOW_DAYS as i64 * DAY_MS;
+/// Maximum number of processes whose requests are kept for one day. The least busy are dropped first.
+pub const PROCESSES_MAX: usize = 64;
+/// Maximum time by which another node's measurements may be ahead, in milliseconds.
+const AHEAD_MS_MAX: i64 = 10_000;
+
+/// The counts only grow, so the later of two values of one process is the greater one.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct RequestTally {
+    pub all: u64,
+    pub failed: u64,
+    /// Requests that have a latency objective and have not failed.
+    pub timed: u64,
+    /// Timed requests above each of `LATENCY_LIMITS_US`.
+    pub slow: [u64; 2],
+}
+
+impl RequestTally {
+    pub fn plus(self, other: Self) -> Self {
+        self.combine(other, u64::saturating_add)
+    }
+
+    pub fn minus(self, other: Self) -> Self {
+        self.combine(other, u64::saturating_sub)
+    }
+
+    fn combine(self, other: Self, with: fn(u64, u64) -> u64) -> Self {
+        Self {
+            all: with(self.all, other.all),
+            failed: with(self.failed, other.failed),
+            timed: with(self.timed, other.timed),
+            slow: [0, 1].map(|limit| with(self.slow[limit], other.slow[limit])),
+        }
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ServiceHistory {
+    /// Time in which at least one node could serve.
+    pub serving: PeriodSet,
+    /// Time in which a service was down at a node that could serve.
+    pub failing: ByService<PeriodSet>,
+    pub degraded: ByService<PeriodSet>,
+    /// Completed maintenance, which the plan forgets when it is full or a name is used again.
+    pub maintenance: PeriodSet,
+    /// By day in UTC, then by process. A node that has lost its file therefore overwrites nothing.
+    requests: BTreeMap<i64, BTreeMap<String, ByService<RequestTally>>>,
+}
+
+impl ServiceHistory {
+    pub fn count(&mut self, process: &str, now_ms: i64, service: ShopService, new: RequestTally) {
+        if new.all > 0 {
+            let own = self.requests.entry(now_ms / DAY_MS).or_default().entry(process.to_owned()).or_default();
+            own[service as usize] = own[service as usize].plus(new);
+        }
+    }
+
+    pub fn merge(&mut self, other: Self) {
+        self.serving.merge(&other.serving);
+        self.maintenance.merge(&other.maintenance);
+        for at in 0..ShopService::ALL.len() {
+            self.failing[at].merge(&other.failing[at]);
+            self.degraded[at].merge(&other.degraded[at]);
+        }
+        for (day, processes) in other.requests {
+            for (process, counts) in processes {
+                let known = self.requests.entry(day).or_default().entry(process).or_default();
+                *known = counts.max(*known);
+            }
+        }
+    }
+
+    pub fn trim(&mut self, now_ms: i64) {
+        let kept = now_ms - WINDOW_MS..now_ms + AHEAD_MS_MAX;
+        for periods in
+            self.failing.iter_mut().chain(&mut self.degraded).chain([&mut self.serving, &mut self.maintenance])
+        {
+            periods.trim(&kept);
+        }
+        self.requests.retain(|day, _| (kept.start / DAY_MS..=kept.end / DAY_MS).contains(day));
+        for processes in self.requests.values_mut().filter(|processes| processes.len() > PROCESSES_MAX) {
+            let mut all = Vec::from_iter(std::mem::take(processes));
+            all.sort_by_key(|(_, counts)| *counts);
+            processes.extend(all.into_iter().rev().take(PROCESSES_MAX));
+        }
+    }
+
+    /// Returns the last 30 days, as far as they were measured.
+    pub fn window(&self, now_ms: i64) -> Interval {
+        self.serving.all().first().map_or(now_ms, |first| first.start.clamp(now_ms - WINDOW_MS, now_ms))..now_ms
+    }
+
+    pub fn outages(&self, service: ShopService, window: &Interval, maintenance: &PeriodSet) -> PeriodSet {
+        let mut down = self.serving.gaps(window);
+        down.merge(&self.failing[service as usize]);
+        let mut good = down.gaps(window);
+        good.merge(maintenance);
+        good.gaps(window)
+    }
+
+    /// Returns the requests of all days that `window` touches.
+    pub fn requests(&self, service: ShopService, window: &Interval) -> RequestTally {
+        let days = self.requests.range(window.start / DAY_MS..=window.end / DAY_MS);
+        let counts = days.flat_map(|(_, processes)| processes.values()).map(|counts| counts[service as usize]);
+        counts.fold(RequestTally::default(), RequestTally::plus)
+    }
+}

@@ -1,0 +1,159 @@
+//! The work of every node: it observes itself, reads the histories of the others, and saves its own.
+
+use std::{
+    fs::{self, File},
+    io::{self, Write},
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::Duration,
+};
+
+use agora_actors::{JobResult, external::BreakerState};
+use agora_api_base::state::ApiState;
+use agora_domain::{AUDIT_LEVEL, order::PaymentMethod};
+use agora_raft::{Health, Role};
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::{
+    board::{SelfObservation, ServiceBoard},
+    history::{RequestTally, ServiceHistory},
+    services::{LATENCY_LIMITS_US, ShopService, is_timed},
+};
+
+const PEER_SERVICE: &str = "objectives";
+const OBSERVE_INTERVAL: Duration = Duration::from_secs(1);
+/// Interval between two exchanges, and the time that a crash can lose.
+const EXCHANGE_INTERVAL: Duration = Duration::from_secs(10);
+/// Maximum time for one member's reply.
+const REPLY_TIMEOUT: Duration = Duration::from_secs(1);
+
+pub fn start(api: &ApiState) {
+    if let Some(path) = file_path(api)
+        && let Err(error) = fs::read(&path).and_then(|bytes| merge(api, &bytes))
+        && error.kind() != io::ErrorKind::NotFound
+    {
+        tracing::warn!(path = %path.display(), %error, "cannot read the history of the objectives; using that of the other nodes");
+    }
+    let board = Arc::clone(ServiceBoard::of(api));
+    board.lock().last = observation(api, Duration::ZERO);
+    let reply = move |_: &[u8], _: i64| serde_json::to_vec(&board.lock().history).ok();
+    api.shop.serve_as_leader(PEER_SERVICE, Arc::new(reply));
+    let (observer, keeper) = (api.clone(), api.clone());
+    api.shop.start_node_job("objectives", move || observe(observer.clone()));
+    api.shop.start_node_job("history of the objectives", move || keep(keeper.clone()));
+}
+
+async fn observe(api: ApiState) -> JobResult {
+    let process = format!("{}-{}", api.node, api.shop.wall_ms());
+    let mut previous = Instant::now();
+    loop {
+        sleep(OBSERVE_INTERVAL).await;
+        let now = observation(&api, previous.elapsed());
+        previous = Instant::now();
+        let had_majority = ServiceBoard::of(&api).lock().last.has_majority;
+        // Otherwise the node's own absence would appear as an outage until the next exchange.
+        if now.has_majority && !had_majority {
+            exchange(&api).await;
+        }
+        record(&api, &process, now);
+    }
+}
+
+fn record(api: &ApiState, process: &str, now: SelfObservation) {
+    let (plan, mut board) = (api.shop.maintenance(), ServiceBoard::of(api).lock());
+    // Without a majority, the plan may be out of date.
+    for window in plan.windows.iter().filter(|window| now.has_majority && window.is_over(now.at_ms)) {
+        board.history.maintenance.add(window.starts_at.ms()..window.ends_at.ms());
+    }
+    board.observe(process, now);
+}
+
+fn observation(api: &ApiState, elapsed: Duration) -> SelfObservation {
+    let (status, cluster, at_ms) = (api.status(), api.shop.cluster(), api.shop.wall_ms());
+    let mut now = SelfObservation {
+        at_ms,
+        elapsed,
+        is_recorded: cluster.journal().feature_level() >= AUDIT_LEVEL,
+        has_majority: status.reaches_leader() && status.voters_reached() >= status.quorum(),
+        is_healthy: status.health == Health::Ok && !status.disks.is_paused && cluster.serves_from().is_none(),
+        in_maintenance: api.shop.maintenance().active(at_ms).is_some(),
+        disks_are_full: status.disks.is_guarded,
+        provider_is_down: status.role == Role::Leader && is_provider_down(api),
+        ..SelfObservation::default()
+    };
+    api.metrics.count_responses(LATENCY_LIMITS_US, &mut |method, route, status, all, slow| {
+        // A flood of requests that are rejected at once must not enlarge the budgets.
+        let Some(service) = ShopService::of_route(route).filter(|_| status != 429) else { return };
+        let new = match status {
+            500.. => RequestTally { all, failed: all, ..RequestTally::default() },
+            _ if is_timed(method, route) => RequestTally { all, failed: 0, timed: all, slow },
+            _ => RequestTally { all, ..RequestTally::default() },
+        };
+        let sums = if status == 503 { &mut now.unavailable } else { &mut now.answered };
+        for (sum, one) in sums.iter_mut().zip(ShopService::ALL) {
+            if one == service || one == ShopService::Shop {
+                *sum = sum.plus(new);
+            }
+        }
+    });
+    now
+}
+
+fn is_provider_down(api: &ApiState) -> bool {
+    let takes_payments = |lane: &str| PaymentMethod::providers().any(|one| one.as_str() == lane);
+    let lanes = api.shop.local_lanes().unwrap_or_default();
+    lanes.iter().any(|lane| matches!(lane.breaker, BreakerState::Open) && takes_payments(&lane.name))
+}
+
+/// Merges the histories of the members that this node reaches.
+pub async fn exchange(api: &ApiState) {
+    if api.shop.cluster().journal().feature_level() < AUDIT_LEVEL {
+        return;
+    }
+    for member in api.status().members {
+        if member.id != api.node
+            && member.is_reached()
+            && let Some(reply) = api.shop.ask_member(member.id, PEER_SERVICE, &[], Instant::now() + REPLY_TIMEOUT).await
+            && let Err(error) = merge(api, &reply)
+        {
+            tracing::debug!(member = member.id, %error, "cannot read a member's history of the objectives");
+        }
+    }
+}
+
+fn merge(api: &ApiState, json: &[u8]) -> io::Result<()> {
+    let other: ServiceHistory = serde_json::from_slice(json)?;
+    ServiceBoard::of(api).lock().history.merge(other);
+    Ok(())
+}
+
+async fn keep(api: ApiState) -> JobResult {
+    let (mut stop, mut has_failed) = (api.stop.subscribe(), false);
+    loop {
+        let is_stopping = timeout(EXCHANGE_INTERVAL, stop.changed()).await.is_ok();
+        if !is_stopping {
+            exchange(&api).await;
+        }
+        let Some(path) = file_path(&api) else { continue };
+        let history = ServiceBoard::of(&api).lock().history.clone();
+        let saved = api.shop.run_blocking(move || save(&path, &history)).await.map_err(|error| error.to_string())?;
+        if !has_failed && let Err(error) = &saved {
+            tracing::warn!(%error, "cannot save the history of the objectives; keeping it in memory");
+        }
+        has_failed = saved.is_err();
+    }
+}
+
+/// Returns `None` for a node whose disk is simulated.
+fn file_path(api: &ApiState) -> Option<PathBuf> {
+    let dir = &api.config.backups.data_dir;
+    (!dir.as_os_str().is_empty()).then(|| dir.join("objectives.json"))
+}
+
+fn save(path: &Path, history: &ServiceHistory) -> io::Result<()> {
+    let new = path.with_extension("new");
+    let mut file = File::create(&new)?;
+    file.write_all(&serde_json::to_vec(history)?)?;
+    file.sync_all()?;
+    fs::rename(new, path)
+}

@@ -1,0 +1,39 @@
+//! Objectives for availability, errors and latency over 30 days, and the public status of the shop.
+//!
+//! Every node measures itself, merges the [`history`] of the others into its own, and saves it in a
+//! file. Nothing enters the log: the history must be written and read without a majority, and an idle
+//! cluster stays idle.
+
+mod board;
+mod budgets;
+mod history;
+mod jobs;
+mod metrics;
+mod periods;
+pub mod services;
+pub mod status;
+#[cfg(test)]
+mod tests;
+
+use agora_api_base::{
+    endpoint::Endpoint,
+    response::{descriptions::described, schema::union},
+    subject::{Chapter, Subject},
+};
+use serde_json::Value;
+
+pub const SUBJECT: Subject =
+    Subject { chapter: CHAPTER, start: jobs::start, write_metrics: metrics::write, ..Subject::new(endpoints, schemas) };
+
+const CHAPTER: Chapter = Chapter {
+    title: "Operation",
+    tags: &[("status", "Public status", "The state of the shop's services, their outages, and planned maintenance.")],
+};
+
+fn endpoints() -> Vec<Endpoint> {
+    vec![budgets::endpoint(), status::endpoint()]
+}
+
+fn schemas() -> Value {
+    described(union([budgets::schemas(), status::schemas()]), include_str!("descriptions.txt"))
+}

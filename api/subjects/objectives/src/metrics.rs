@@ -1,0 +1,57 @@
+//! The inputs of `deploy/monitoring/objectives.yml`, and the budgets for the built-in alerts.
+
+use agora_api_base::{prometheus::MetricsPage, state::ApiState};
+
+use crate::{
+    board::{ServiceBoard, ServiceState, maintenance_periods},
+    budgets::budgets,
+    services::{LATENCY_LIMITS_US, ShopService},
+};
+
+/// Minimum size of a budget, or of its use, that becomes a metric. One failure among the few requests of
+/// a small shop is no reason for an alert.
+const AMOUNT_MIN: f64 = 10.0;
+
+pub fn write(api: &ApiState, page: &mut MetricsPage) {
+    const SLOW: &str = "agora_service_slow_total";
+    const TARGET: &str = "agora_objective_target_ratio";
+    const REMAINING: &str = "agora_objective_budget_remaining_ratio";
+    let maintenance = maintenance_periods(api);
+    let board = ServiceBoard::of(api).lock();
+    let labels = ShopService::ALL.map(|service| format!("service=\"{}\"", service.as_str()));
+    let (own, up) = (board.own, ShopService::ALL.map(|one| u64::from(board.state(one) != ServiceState::Outage)));
+    for (name, kind, help, values) in [
+        ("agora_service_up", "gauge", "0 while this node sees an outage outside maintenance.", up),
+        ("agora_service_requests_total", "counter", "Requests that count for objectives.", own.map(|own| own.all)),
+        ("agora_service_errors_total", "counter", "Status 5xx, except 503 in maintenance.", own.map(|own| own.failed)),
+        ("agora_service_timed_total", "counter", "Requests with a latency objective.", own.map(|own| own.timed)),
+    ] {
+        page.head(name, kind, help);
+        for (service, value) in labels.iter().zip(values) {
+            page.sample(name, service, value);
+        }
+    }
+    page.head(SLOW, "counter", "Timed requests that took more than `over` seconds.");
+    for (service, own) in labels.iter().zip(own) {
+        for (limit_us, count) in LATENCY_LIMITS_US.into_iter().zip(own.slow) {
+            page.sample(SLOW, &format!("{service},over=\"{}\"", limit_us as f64 / 1e6), count);
+        }
+    }
+    let mut all = Vec::new();
+    for (service, label) in ShopService::ALL.into_iter().zip(&labels) {
+        all.extend(
+            budgets(&board, service, &maintenance).map(|one| (format!("{label},objective=\"{}\"", one.name), one)),
+        );
+    }
+    page.head(TARGET, "gauge", "Share of the time or the requests that must be good.");
+    for (labels, one) in &all {
+        page.sample(TARGET, labels, one.target);
+    }
+    // A node without a majority takes its own absence for an outage.
+    if board.last.has_majority {
+        page.head(REMAINING, "gauge", "Unused share of the cluster's budget for 30 days.");
+        for (labels, one) in all.iter().filter(|(_, one)| one.budget.max(one.bad) >= AMOUNT_MIN) {
+            page.sample(REMAINING, labels, one.budget_remaining);
+        }
+    }
+}

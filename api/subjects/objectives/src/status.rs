@@ -1,0 +1,192 @@
+//! The status that everybody may see. It has no nodes, causes or numbers of requests, and needs no majority.
+
+use std::collections::BTreeMap;
+
+use agora_api_base::{
+    access::auth::Access,
+    endpoint::{Call, Endpoint},
+    response::{
+        problem::{ApiResult, Success},
+        reply::Reply,
+        schema::{count, list, object, of, one_of, or_null, string, time},
+        time::{ShopZone, Time},
+    },
+    shared::settings::settings_in,
+    state::ApiState,
+};
+use agora_domain::shop::MaintenanceWindow;
+use http::header::CACHE_CONTROL;
+use serde::Serialize;
+use serde_json::{Value, json};
+
+pub use crate::board::ServiceState;
+use crate::{
+    board::{ServiceBoard, maintenance_periods},
+    history::{WINDOW_DAYS, WINDOW_MS},
+    periods::PeriodSet,
+    services::ShopService,
+};
+
+/// Maximum number of outages in a response.
+const OUTAGES_MAX: usize = 50;
+/// Minimum length of a finished outage in the public list, in milliseconds. A request waits for an
+/// election, so buyers hardly notice shorter ones.
+const PUBLIC_OUTAGE_MS_MIN: i64 = 10_000;
+
+pub(crate) fn endpoint() -> Endpoint {
+    Endpoint::get("/api/v2/status", Access::Public, "getPublicStatus", show)
+        .about("Returns the state of the shop's services, their last 30 days, and maintenance. Also during an outage.")
+        .gives("PublicStatus")
+}
+
+pub(crate) fn schemas() -> Value {
+    json!({
+        "ServiceName": one_of(&ShopService::ALL.map(ShopService::as_str)),
+        "ServiceState": one_of(&["operational", "degraded", "maintenance", "outage"]),
+        "PublicStatus": object([
+            ("status", of("ServiceState")),
+            ("updated_at", time()),
+            ("services", list("ServiceStatus")),
+            ("outages", list("Outage")),
+            ("maintenance", list("StatusMaintenance")),
+        ]),
+        "ServiceStatus": object([
+            ("name", of("ServiceName")),
+            ("status", of("ServiceState")),
+            ("availability", or_null(json!({"type": "number"}))),
+            ("days", list("ServiceDay")),
+        ]),
+        "ServiceDay": object([("date", string()), ("status", or_null(of("ServiceState"))), ("down_seconds", count())]),
+        "Outage": object([("started_at", time()), ("ended_at", or_null(time())), ("services", list("ServiceName"))]),
+        "StatusMaintenance": object([
+            ("status", one_of(&["planned", "active", "completed"])),
+            ("starts_at", time()),
+            ("ends_at", time()),
+            ("reason", string()),
+            ("translations", json!({"type": "object", "additionalProperties": string()})),
+        ]),
+    })
+}
+
+#[derive(Serialize)]
+pub struct PublicStatus {
+    pub status: ServiceState,
+    pub updated_at: Time,
+    pub services: Vec<ServiceStatus>,
+    pub outages: Vec<ServiceOutage>,
+    /// The name of a window is internal.
+    #[serde(skip)]
+    pub maintenance: Vec<MaintenanceWindow>,
+}
+
+#[derive(Serialize)]
+pub struct ServiceStatus {
+    pub name: ShopService,
+    pub status: ServiceState,
+    pub availability: Option<f64>,
+    pub days: Vec<ServiceDay>,
+}
+
+#[derive(Serialize)]
+pub struct ServiceDay {
+    pub date: String,
+    /// `None` before the first measurement.
+    pub status: Option<ServiceState>,
+    pub down_seconds: u64,
+}
+
+#[derive(Serialize)]
+pub struct ServiceOutage {
+    pub started_at: Time,
+    pub ended_at: Option<Time>,
+    pub services: Vec<ShopService>,
+}
+
+pub(crate) fn good_share(bad: f64, total: f64) -> Option<f64> {
+    (total > 0.0).then(|| 1.0 - bad / total)
+}
+
+impl ServiceOutage {
+    /// Returns the newest first.
+    pub(crate) fn latest(board: &ServiceBoard, maintenance: &PeriodSet, length_ms_min: i64) -> Vec<Self> {
+        let window = board.history.window(board.last.at_ms);
+        let mut all: BTreeMap<(i64, Option<i64>), Vec<ShopService>> = BTreeMap::new();
+        for service in ShopService::ALL {
+            for period in board.history.outages(service, &window, maintenance).all() {
+                let continues = period.end == window.end && board.state(service) == ServiceState::Outage;
+                if continues || period.end - period.start >= length_ms_min {
+                    all.entry((period.start, (!continues).then_some(period.end))).or_default().push(service);
+                }
+            }
+        }
+        let latest = all.into_iter().rev().take(OUTAGES_MAX);
+        latest
+            .map(|((start, end), services)| Self { started_at: Time(start), ended_at: end.map(Time), services })
+            .collect()
+    }
+}
+
+impl PublicStatus {
+    pub fn read(api: &ApiState, time_zone: Option<&str>) -> Self {
+        let (zone, periods) = (ShopZone::named(time_zone), maintenance_periods(api));
+        let status = Self::of(&ServiceBoard::of(api).lock(), &periods, &zone);
+        let mut maintenance = api.shop.maintenance().windows.clone();
+        maintenance.retain(|window| !window.is_over(status.updated_at.0 - WINDOW_MS));
+        Self { maintenance, ..status }
+    }
+
+    pub(crate) fn of(board: &ServiceBoard, maintenance: &PeriodSet, zone: &ShopZone) -> Self {
+        let window = board.history.window(board.last.at_ms);
+        let day = |number: i32| {
+            let start = zone.day_start(window.end, number);
+            (zone.written(start, "%Y-%m-%d"), start..zone.day_start(window.end, number + 1))
+        };
+        let days: Vec<_> = (1 - WINDOW_DAYS..=0).map(day).collect();
+        let services = ShopService::ALL.map(|name| {
+            let outages = board.history.outages(name, &window, maintenance);
+            let days = days.iter().map(|(date, day)| {
+                let down_ms = outages.ms_within(day);
+                let state = if down_ms >= PUBLIC_OUTAGE_MS_MIN {
+                    ServiceState::Outage
+                } else if name.needs_new_writes() && maintenance.ms_within(day) > 0 {
+                    ServiceState::Maintenance
+                } else if down_ms > 0 || board.history.degraded[name as usize].ms_within(day) > 0 {
+                    ServiceState::Degraded
+                } else {
+                    ServiceState::Operational
+                };
+                let status = (day.end > window.start).then_some(state);
+                ServiceDay { date: date.clone(), status, down_seconds: down_ms.unsigned_abs().div_ceil(1_000) }
+            });
+            let availability = good_share(outages.ms_within(&window) as f64, (window.end - window.start) as f64);
+            ServiceStatus { name, status: board.state(name), availability, days: days.collect() }
+        });
+        Self {
+            status: services.iter().map(|service| service.status).fold(ServiceState::Operational, Ord::max),
+            updated_at: Time(window.end),
+            services: services.into(),
+            outages: ServiceOutage::latest(board, maintenance, PUBLIC_OUTAGE_MS_MIN),
+            maintenance: Vec::new(),
+        }
+    }
+}
+
+async fn show(call: Call) -> ApiResult<Reply> {
+    let shop = &call.api.shop;
+    let time_zone = shop.read_local().ok().and_then(|rows| settings_in(&rows, shop).ok()?.time_zone);
+    let (status, now_ms) = (PublicStatus::read(&call.api, time_zone.as_deref()), shop.wall_ms());
+    let public = |window: &MaintenanceWindow| {
+        let unfinished = if window.is_active(now_ms) { "active" } else { "planned" };
+        let phase = if window.is_over(now_ms) { "completed" } else { unfinished };
+        json!({
+            "status": phase,
+            "starts_at": Time(window.starts_at.ms()),
+            "ends_at": Time(window.ends_at.ms()),
+            "reason": window.reason,
+            "translations": window.translations,
+        })
+    };
+    let mut body = json!(status);
+    body["maintenance"] = status.maintenance.iter().map(public).collect();
+    Ok(Reply::json(Success::Ok, &body).with_header(CACHE_CONTROL, "public, max-age=5"))
+}
