@@ -57,6 +57,8 @@ pub enum CliCommand {
     /// Show the state of a cluster and change its members
     #[command(subcommand)]
     Cluster(ClusterCommand),
+    /// Show the release of each node, roll out a new one, go back, or finish an upgrade
+    Upgrade(UpgradeArgs),
     /// Change the keys of a running cluster
     #[command(subcommand)]
     Keys(KeysCommand),

@@ -74,6 +74,7 @@ pub fn main_of(words: impl IntoIterator<Item = OsString>) -> ExitCode {
         CliCommand::Certificate(args) => certificate::run(&args),
         CliCommand::Dev(args) => on_one_thread(dev::run(&args)),
         CliCommand::Cluster(command) => on_one_thread(admin::cluster(&command)),
+        CliCommand::Upgrade(args) => on_one_thread(upgrade::upgrade(&args)),
         CliCommand::Keys(command) => on_one_thread(keys::run(&command)),
         CliCommand::Import(args) => on_one_thread(import::run(&args)),
         CliCommand::Export(args) => on_one_thread(export::run(&args)),

@@ -1,4 +1,15 @@
-//! `agora cluster upgrade`: shows the releases of the members, and finishes an upgrade.
+//! `agora upgrade`: shows the releases of the members, rolls out a new one, and finishes an upgrade.
+//!
+//! A rollout is driven from outside. No node has an endpoint that receives or starts a binary.
+
+mod command;
+mod hooks;
+mod nodes;
+mod progress;
+mod rollout;
+mod thresholds;
+mod trial;
+mod watch;
 
 use std::time::Duration;
 
@@ -11,6 +22,7 @@ use http::{Method, StatusCode};
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
+use self::nodes::STATE;
 use crate::{
     access::{TIMEOUT, resolve_admin},
     cli::UpgradeArgs,
@@ -18,13 +30,15 @@ use crate::{
     output::{list, show, text},
 };
 
-const STATE: &str = "/api/v2/cluster/upgrade";
 const FINISH: &str = "/api/v2/cluster/upgrade/finish";
 /// Time within which the leader of nodes that have just started learns the release of each.
 const MEMBERS_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// Runs `agora cluster upgrade`.
+/// Runs `agora upgrade`.
 pub async fn upgrade(args: &UpgradeArgs) -> anyhow::Result<()> {
+    if args.to.is_some() || args.undo {
+        return command::run(args).await;
+    }
     let answer = ask(args).await?.success()?;
     show(&args.access, &answer, upgrade_text)
 }

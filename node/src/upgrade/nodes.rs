@@ -1,0 +1,193 @@
+//! The requests of an upgrade to the nodes, and what their statuses mean. Release 0.7 knows them all.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use agora_load::{client::Client, http_port::HttpPort};
+use anyhow::{Context, ensure};
+use futures_util::future::join_all;
+use http::Method;
+use serde_json::{Value, json};
+use tokio::time::{Instant, sleep};
+
+use super::{progress::RolloutNode, thresholds::PROBE_ROUTE};
+use crate::{
+    access::{self, TIMEOUT},
+    config::Config,
+    init,
+    output::{list, text},
+};
+
+/// The state of an upgrade: feature levels and releases.
+pub const STATE: &str = "/api/v2/cluster/upgrade";
+pub const STATUS: &str = "/api/v2/cluster/status";
+/// Pause between two checks of a state that is awaited.
+pub const POLL: Duration = Duration::from_millis(200);
+const READ_TIMEOUT: Duration = Duration::from_secs(2);
+/// Longer than the highest threshold of latency.
+const WRITE_TIMEOUT: Duration = Duration::from_secs(6);
+/// An id from 1970, which no order has.
+const NO_ORDER: &str = "ord_00000000010000000000000001";
+
+pub struct NodeClients {
+    ports: BTreeMap<u64, HttpPort>,
+    admin_key: String,
+    shop_key: String,
+}
+
+impl NodeClients {
+    pub fn new(config: &Config, admin_key: String, nodes: &[RolloutNode]) -> anyhow::Result<NodeClients> {
+        let mut ports = BTreeMap::new();
+        for node in nodes {
+            ports.insert(node.id, access::member(config, &node.http)?);
+        }
+        Ok(NodeClients { ports, admin_key, shop_key: config.shop_key.reveal().to_owned() })
+    }
+
+    /// Returns a client for whichever node responds.
+    pub fn any(&self) -> anyhow::Result<Client> {
+        Client::new(self.ports.values().cloned().collect::<Vec<_>>(), Some(&self.admin_key), TIMEOUT)
+    }
+
+    fn one(&self, id: u64, key: &str, deadline: Duration) -> anyhow::Result<Client> {
+        let port = self.ports.get(&id).with_context(|| format!("node {id} has joined during the upgrade"))?;
+        Client::new(vec![port.clone()], Some(key), deadline)
+    }
+
+    pub async fn get(&self, id: u64, path: &str) -> anyhow::Result<Value> {
+        Ok(self.one(id, &self.admin_key, READ_TIMEOUT)?.get(path).await?.body)
+    }
+
+    /// Returns the response of each node that gives one.
+    pub async fn get_all(&self, path: &str) -> Vec<Value> {
+        join_all(self.ports.keys().map(|id| self.get(*id, path))).await.into_iter().flatten().collect()
+    }
+
+    /// Cancels an order that does not exist. The refusal takes the whole path of a write, through the
+    /// leader and the log, and changes no stock or money.
+    pub async fn probe(&self, id: u64) -> anyhow::Result<()> {
+        let (path, key) = (PROBE_ROUTE.replace("{order_no}", NO_ORDER), init::random_hex(16)?);
+        let client = self.one(id, &self.shop_key, WRITE_TIMEOUT)?;
+        let answer = client.send(Method::POST, &path, Some(&key), Some(&json!({}))).await?;
+        ensure!(answer.status == 404, "node {id} answers a write with {}", answer.complaint());
+        Ok(())
+    }
+
+    pub async fn make_leader(&self, id: u64) -> anyhow::Result<()> {
+        let client = self.one(id, &self.admin_key, WRITE_TIMEOUT)?;
+        client.post("/api/v2/cluster/leader/transfer", &init::random_hex(16)?, &json!({"to": id})).await?;
+        Ok(())
+    }
+
+    pub async fn check_version(&self, id: u64, version: &str) -> anyhow::Result<()> {
+        let running = text(member(&self.get(id, STATUS).await?, id), "version");
+        ensure!(running == version, "node {id} runs release {running} instead of {version}");
+        Ok(())
+    }
+
+    /// Waits until a node runs a release, is ready, and has applied what was committed meanwhile.
+    pub async fn await_ready(&self, id: u64, version: &str, limit: Duration) -> anyhow::Result<()> {
+        let mut committed = None;
+        let ready = retry(limit, async || {
+            self.check_version(id, version).await?;
+            self.get(id, "/readyz").await?;
+            let status = self.get(id, STATUS).await?;
+            let newest = list(&status, "members").iter().map(|member| number(member, "commit_index")).max();
+            committed = committed.or(newest);
+            ensure!(Some(number(&status, "applied_index")) >= committed, "it has not caught up");
+            Ok(())
+        });
+        ready.await.with_context(|| format!("node {id} is not ready after {limit:?}"))
+    }
+
+    /// Waits until all members are healthy and have one digest, but for `except`.
+    pub async fn await_agreement(&self, except: Option<u64>) -> anyhow::Result<()> {
+        retry(TIMEOUT, async || check_agreement(&self.any()?.get(STATUS).await?.body, except)).await
+    }
+}
+
+/// Repeats an attempt until it succeeds. Returns its last error after `limit`.
+pub async fn retry(limit: Duration, mut attempt: impl AsyncFnMut() -> anyhow::Result<()>) -> anyhow::Result<()> {
+    let deadline = Instant::now() + limit;
+    loop {
+        match attempt().await {
+            Err(_) if Instant::now() < deadline => sleep(POLL).await,
+            result => return result,
+        }
+    }
+}
+
+pub fn number(object: &Value, name: &str) -> u64 {
+    object[name].as_u64().unwrap_or_default()
+}
+
+/// Returns a member of a status, or `Null`.
+pub fn member(status: &Value, id: u64) -> &Value {
+    static NONE: Value = Value::Null;
+    list(status, "members").iter().find(|member| member["id"] == id).unwrap_or(&NONE)
+}
+
+/// Returns an error unless there is a leader, and all members but `except` are healthy and equal.
+fn check_agreement(status: &Value, except: Option<u64>) -> anyhow::Result<()> {
+    ensure!(status["leader"].is_u64(), "there is no leader");
+    ensure!(status["changing_members"] != true, "a membership change is in progress");
+    let mut first = None;
+    for member in list(status, "members").iter().filter(|member| member["id"].as_u64() != except) {
+        let (id, checkpoint) = (number(member, "id"), &member["checkpoint"]);
+        ensure!(member["health"] == "ok", "node {id} is {}", text(member, "health"));
+        // A node has no checkpoint between its start and the next write.
+        let is_equal = checkpoint.is_null() || *first.get_or_insert(checkpoint) == checkpoint;
+        ensure!(is_equal, "node {id} does not have the digest of the others");
+    }
+    Ok(())
+}
+
+/// Returns whether another node sees this one as healthy.
+pub fn is_seen(statuses: &[Value], id: u64) -> bool {
+    statuses.iter().any(|status| status["node"] != id && member(status, id)["health"] == "ok")
+}
+
+/// Returns whether stopping a node would take the majority from a cluster.
+pub fn is_needed(statuses: &[Value], id: u64) -> bool {
+    let has_majority_without = |status: &Value| {
+        let counts = |member: &&Value| member["id"] != id && member["role"] != "learner" && member["health"] == "ok";
+        list(status, "members").iter().filter(counts).count() as u64 >= number(status, "quorum")
+    };
+    is_seen(statuses, id) && !statuses.iter().any(has_majority_without)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The status of node 1, in a cluster of three voters and a standby.
+    fn status(healths: [&str; 3]) -> Value {
+        let mut members = vec![json!({"id": 4, "role": "learner", "health": "ok"})];
+        let voter = |(id, health): (u64, &str)| json!({"id": id, "health": health, "checkpoint": {"digest": "a"}});
+        members.extend((1..).zip(healths).map(voter));
+        json!({"node": 1, "leader": 1, "quorum": 2, "members": members})
+    }
+
+    /// <https://github.com/hashicorp/consul/issues/2172>
+    #[test]
+    fn a_second_voter_is_not_stopped_while_the_first_is_missing() {
+        assert!(!is_needed(&[status(["ok"; 3])], 2));
+        let degraded = [status(["ok", "ok", "unreachable"])];
+        assert!(is_needed(&degraded, 2) && !is_needed(&degraded, 3));
+        assert_eq!(check_agreement(&degraded[0], Some(2)).unwrap_err().to_string(), "node 3 is unreachable");
+        check_agreement(&degraded[0], Some(3)).unwrap();
+    }
+
+    /// <https://github.com/cockroachdb/cockroach/issues/16403>
+    #[test]
+    fn crashed_nodes_can_go_back_without_a_majority() {
+        assert!(!is_needed(&[], 2) && !is_needed(&[status(["ok", "unreachable", "unreachable"])], 2));
+    }
+
+    #[test]
+    fn healthy_members_with_two_digests_do_not_agree() {
+        let mut status = status(["ok"; 3]);
+        check_agreement(&status, None).unwrap();
+        status["members"][3]["checkpoint"]["digest"] = json!("b");
+        assert!(check_agreement(&status, None).is_err());
+    }
+}
