@@ -83,4 +83,11 @@ impl Repository {
         let key_id = self.keys.first().map(|key| key.id());
         (!usable.any(|one| Some(one.key_id) == key_id)).then_some(BackupCause::Schedule)
     }
+
+    /// Whether a backup that is not among `backups` has grown within `quiet_ms`.
+    pub fn has_growing_backup(&self, backups: &[ListedBackup], now_ms: i64, quiet_ms: u64) -> Result<bool> {
+        let parts = self.store.list("rows")?;
+        let mut recent = parts.iter().filter(|part| part.written_ms.abs_diff(now_ms) < quiet_ms);
+        Ok(recent.any(|part| backups.iter().all(|one| part.name.split('/').nth(1) != Some(&one.backup.name))))
+    }
 }

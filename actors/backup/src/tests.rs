@@ -508,3 +508,16 @@ fn backups_follow_the_clock_of_the_shop_and_drills_the_last_one() {
     let drills = DrillRecord { last: Some(DrillReport::default()), last_good: None };
     assert_eq!([29, 30].map(|days| schedule.is_drill_due(&drills, 1, days * DAY_MS)), [false, true]);
 }
+
+#[test]
+fn an_unfinished_backup_counts_as_growing_until_its_writer_is_silent() {
+    let shop = TestShop::new();
+    let store = shop.repository();
+    let grows = || store.has_growing_backup(&store.backups().unwrap(), shop.now_ms(), 60_000).unwrap();
+    assert!(!grows(), "the first backup is complete");
+    shop.store.put("rows/of-a-former-leader/000000", vec![0]).unwrap();
+    shop.wait(59_000);
+    assert!(grows());
+    shop.wait(1_000);
+    assert!(!grows());
+}

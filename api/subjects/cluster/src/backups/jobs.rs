@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 
 use agora_actors::{BoxFuture, JobResult};
 use agora_api_base::state::ApiState;
-use agora_backup::{ArchiveError, Archiver, BackupCause, BackupSchedule};
+use agora_backup::{ArchiveError, Archiver, BackupCause, BackupSchedule, LiveShop};
 use agora_domain::time::DAY_MS;
 use agora_raft::DIGESTS_MAX;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
@@ -13,7 +13,7 @@ use tokio::time::{Instant, sleep, sleep_until, timeout};
 use super::{
     audit::record_restore,
     regions::watch_promotions,
-    state::{BackupOverview, BackupTask, BackupWorker, NodeBackups, blocking, refresh},
+    state::{BackupOverview, BackupTask, BackupWorker, NodeBackups, blocking, is_backing_up, refresh},
 };
 
 /// Interval at which the growth of the log is checked.
@@ -124,6 +124,15 @@ async fn follow_schedule(api: ApiState) -> JobResult {
     }
 }
 
+/// A former leader completes its backup, so that frequent elections cannot prevent all of them. Its
+/// successor waits for that.
+async fn is_under_way(api: &ApiState, overview: &BackupOverview) -> bool {
+    let (known, quiet_ms) = (overview.backups.clone(), api.config.backups.archive_interval_ms);
+    let grows = move |node: &BackupWorker| node.library().store()?.has_growing_backup(&known, node.now_ms(), quiet_ms);
+    // If the store fails, the backup reports it.
+    is_backing_up(api) || blocking(api, BackupTask::Reading, grows).await.unwrap_or(false)
+}
+
 #[derive(Default)]
 struct BackupScheduler {
     backup: RetryPause,
@@ -165,6 +174,9 @@ impl BackupScheduler {
         let (now_ms, last_ms) = (api.shop.wall_ms(), overview.last_backup_ms(api));
         let scheduled = overview.next_backup_ms(api).filter(|due_ms| now_ms >= *due_ms).map(|_| BackupCause::Schedule);
         let cause = store.urgent_backup(head, &overview.backups, &overview.drills).or(scheduled);
+        if cause.is_some() && is_under_way(api, overview).await {
+            return;
+        }
         let back_up = cause.map(|cause| move |node: &BackupWorker| node.back_up(cause).map(drop));
         if self.backup.run(api, ("backup", BackupTask::Writing), back_up).await {
             return;
