@@ -106,6 +106,7 @@ const SETTINGS = [
   { path: '/sinks', label: 'Sinks', icon: 'database', needs: 'webhooks:read', isTechnical: true },
   { path: '/parquet', label: 'Parquet files', icon: 'download', needs: 'reports:read', isTechnical: true, isUnscoped: true },
   { path: '/cluster', label: 'Cluster', icon: 'server', needs: 'cluster:read', keys: 'g c', isTechnical: true },
+  { path: '/objectives', label: 'Objectives', icon: 'chart-column', needs: 'cluster:read', isTechnical: true },
   { path: '/keys', label: 'Keyring', icon: 'key-round', needs: 'cluster:read', isTechnical: true },
   { path: '/backups', label: 'Backups', icon: 'hard-drive', needs: 'cluster:read', isTechnical: true },
   { path: '/stock/checks', label: 'Stock checks', icon: 'shield-check', needs: 'stock:read', isTechnical: true },

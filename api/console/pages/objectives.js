@@ -1,0 +1,122 @@
+// The objectives of each service with their budgets, and the outages that have spent them.
+
+import { useResource } from '../lib/api.js';
+import { number, time } from '../lib/format.js';
+import { t } from '../lib/i18n.js';
+import { html } from '../lib/ui.js';
+import { Icon, statusBadge, Time } from '../components/basic.js';
+import { Card, Meter, Page, UnloadedCard } from '../components/page.js';
+import { Empty } from '../components/state.js';
+
+/** @typedef {import('../types').Objectives} Report */
+
+const PATH = '/cluster/objectives';
+/** Share of a budget below which its meter warns. */
+const LOW = 0.25;
+
+/** @param {import('../types').ServiceName} name */
+const serviceName = name =>
+  ({
+    shop: t('Whole shop'),
+    products: t('Products'),
+    search: t('Search'),
+    orders: t('Orders'),
+    payments: t('Payments'),
+    customers: t('Customers'),
+  })[name];
+
+/** @returns {import('../lib/payments.js').Statuses} */
+const states = () => ({
+  operational: [t('Operational'), 'good', 'full'],
+  degraded: [t('Disrupted'), 'warn', 'half'],
+  maintenance: [t('In maintenance'), 'info', 'wait'],
+  outage: [t('Outage'), 'bad', 'alert'],
+});
+
+/** Rounds down, so that a missed target never looks met. @param {number} part */
+const share = part => number(Math.floor(part * 1e5 + 1e-6) / 1e5, { style: 'percent', maximumFractionDigits: 3 });
+
+/** @param {number} seconds */
+function duration(seconds) {
+  const [size, unit] = seconds < 60 ? [1, 'second'] : seconds < 3600 ? [60, 'minute'] : [3600, 'hour'];
+  return number(seconds / size, { style: 'unit', unit, maximumFractionDigits: 1 });
+}
+
+export default function Objectives() {
+  const { data, error } = useResource(PATH);
+  const report = /** @type {Report | undefined} */ (data);
+  return html`
+    <${Page}
+      title=${t('Objectives')}
+      call=${{ path: PATH }}
+      note=${report && t('Measured since {time}. A budget is what a target allows to go wrong in 30 days.', { time: time(report.measured_since) })}
+      actions=${html`
+        <a class="btn" href="/-/status" target="_blank" rel="noopener">
+          <${Icon} name="external-link" size="s" />
+          ${t('Public status page')}
+        </a>
+      `}>
+      ${error || !report ? html`<${UnloadedCard} error=${error} rows=${6} />` : html`
+        <div class="thirds">
+          ${report.services.map(service => html`
+            <${Card} key=${service.name} title=${serviceName(service.name)} end=${statusBadge(states(), service.status)}>
+              <div class="stack">${service.objectives.map(one => html`<${Objective} of=${one} />`)}</div>
+            <//>
+          `)}
+        </div>
+        <${Outages} report=${report} />
+      `}
+    <//>
+  `;
+}
+
+/** @param {{ of: import('../types').Objective }} props */
+function Objective({ of }) {
+  const names = {
+    availability: t('Uptime'),
+    errors: t('Without error'),
+    latency_p95: t('Within 500 ms'),
+    latency_p99: t('Within 1 s'),
+  };
+  const amount = (/** @type {number} */ value) => (of.name === 'availability' ? duration(value) : number(Math.floor(value)));
+  const isMissed = of.budget_remaining < 0;
+  const use = { used: amount(of.bad), budget: amount(of.budget) };
+  const text = isMissed ? t('Budget exceeded: {used} of {budget}', use) : t('Budget used: {used} of {budget}', use);
+  return html`
+    <div class="objective">
+      <span>${names[of.name]}</span>
+      <b>${of.achieved === null ? '–' : share(of.achieved)}</b>
+      <${Meter} part=${1 - of.budget_remaining} tone=${isMissed ? 'bad' : of.budget_remaining < LOW ? 'warn' : 'good'} />
+      <small>${text}</small>
+      <small>${t('Target {share}', { share: share(of.target) })}</small>
+    </div>
+  `;
+}
+
+/** @param {{ report: Report }} props */
+const Outages = ({ report }) => html`
+  <${Card} title=${t('Outages')} flush>
+    ${report.outages.length ? html`
+      <table class="table">
+        <thead>
+          <tr>
+            <th>${t('Time')}</th>
+            <th>${t('Affected services')}</th>
+            <th class="end">${t('Downtime')}</th>
+          </tr>
+        </thead>
+        <tbody>
+          ${report.outages.map(one => html`
+            <tr>
+              <td><${Time} at=${one.started_at} exact /></td>
+              <td class="wrap">${one.services.map(serviceName).join(' · ')}</td>
+              <td class="end">
+                ${one.ended_at ? duration((Date.parse(one.ended_at) - Date.parse(one.started_at)) / 1000) : t('Ongoing')}
+              </td>
+            </tr>
+          `)}
+        </tbody>
+      </table>
+    ` : html`<${Empty} icon="circle-check" title=${t('No outage was measured')} />`}
+  <//>
+`;
