@@ -4,9 +4,11 @@
 //! validated and authenticated the request. The reply has one of three meanings: the write was
 //! decided, this attempt was not applied, or the outcome is unknown.
 //!
-//! From feature level 8, the encoded [`Requester`] follows the write.
+//! From feature level 8, the encoded [`Requester`] follows the write, and then the id of the
+//! sender's span if the request is sampled.
 
 use std::{
+    pin::pin,
     sync::{Arc, OnceLock, Weak},
     time::Duration,
 };
@@ -29,6 +31,7 @@ use crate::{
     metrics::ShopCounters,
     node::ShopNode,
     request::{Attempt, WriteError, WriteRequest, Written},
+    spans::{OpenSpan, SpanRef, SpanRole},
 };
 
 #[cfg(test)]
@@ -55,17 +58,24 @@ pub(crate) struct Forwarded {
 }
 
 impl Forwarded {
-    fn encode(&self, requester: Option<&Requester>) -> Vec<u8> {
+    fn encode(&self, requester: Option<&Requester>, span: Option<u64>) -> Vec<u8> {
         let mut bytes = codec::encode(self);
         if let Some(requester) = requester {
             codec::encode_into(requester, &mut bytes);
+            if let Some(span) = span {
+                codec::encode_into(&span, &mut bytes);
+            }
         }
         bytes
     }
 
-    fn decode(bytes: &[u8]) -> agora_storage::Result<(Self, Option<Requester>)> {
+    fn decode(bytes: &[u8]) -> agora_storage::Result<(Self, Option<Requester>, Option<u64>)> {
         let (forwarded, rest) = codec::take(bytes)?;
-        Ok((forwarded, if rest.is_empty() { None } else { Some(codec::decode(rest)?) }))
+        if rest.is_empty() {
+            return Ok((forwarded, None, None));
+        }
+        let (requester, rest) = codec::take(rest)?;
+        Ok((forwarded, Some(requester), if rest.is_empty() { None } else { Some(codec::decode(rest)?) }))
     }
 }
 
@@ -139,6 +149,7 @@ pub(crate) async fn forward(
     request: &WriteRequest,
     deadline: Instant,
     retry: bool,
+    span: Option<SpanRef>,
 ) -> Attempt {
     ShopCounters::add(&node.counters.forwarded);
     // The leader's deadline is slightly earlier, so that its error arrives here in time. Otherwise
@@ -152,7 +163,7 @@ pub(crate) async fn forward(
         left_ms: u32::try_from(left_ms).unwrap_or(u32::MAX),
         retry,
     };
-    let encoded = forwarded.encode((level >= AUDIT_LEVEL).then_some(&request.requester));
+    let encoded = forwarded.encode((level >= AUDIT_LEVEL).then_some(&request.requester), span.map(|span| span.id));
     let call = node.raft.call(leader, Bytes::from(encoded), deadline);
     let mut status = node.raft.status_watch();
     let someone_else = async {
@@ -229,17 +240,19 @@ impl PeerService for PeerDesk {
                     ForwardReply::No(WriteError::Internal(format!("cannot decode a forwarded write: {error}")))
                 }
                 // The sender has not applied the end of the upgrade yet. It repeats the write.
-                (Some(leader), Ok((_, None))) if leader.node.journal().feature_level() >= AUDIT_LEVEL => {
+                (Some(leader), Ok((_, None, _))) if leader.node.journal().feature_level() >= AUDIT_LEVEL => {
                     ForwardReply::No(WriteError::NoLeader)
                 }
-                (Some(leader), Ok((forwarded, requester))) => {
+                (Some(leader), Ok((forwarded, requester, parent))) => {
                     let left = Duration::from_millis(forwarded.left_ms.into()).min(LEFT_MAX);
                     let Forwarded { key, trace, command, retry, .. } = forwarded;
                     let requester = requester.unwrap_or(Requester::of(Actor::Shop));
                     let request = WriteRequest { key, trace, command, requester };
                     let node = &leader.node;
                     let begun = node.now();
-                    let attempt = leader.decide(&request, Instant::now() + left, retry).await;
+                    let span = OpenSpan::under(parent.map(|id| SpanRef { trace, id }), ["serve", ""], SpanRole::Server);
+                    let attempt = span.around(pin!(leader.decide(&request, Instant::now() + left, retry))).await;
+                    attempt.end_span(span);
                     node.counters.stages.serve.record(begun, node.now());
                     ForwardReply::from(attempt)
                 }

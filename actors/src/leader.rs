@@ -28,6 +28,7 @@ use crate::{
     node::ShopNode,
     order_counter::OrderCounter,
     request::{Attempt, WriteError, WriteRequest, Written},
+    spans::{self, OpenSpan, SpanRole},
 };
 
 /// Maximum time that a refusal waits until all committed entries are applied. The deadline of the
@@ -89,6 +90,8 @@ impl Leader {
             Err(error) => return Attempt::No(WriteError::Internal(error.to_string())),
         }
         let Some(_place) = self.node.gates.deciding.enter(retry) else { return self.turn_away() };
+        let mut deciding = OpenSpan::child("decide", SpanRole::Internal);
+        deciding.set_error(Some("not decided"));
         let propose =
             self.propose(reign.number, Some(request.key), request.trace, &request.requester, &request.command);
         let pending = match tokio::time::timeout_at(deadline, propose).await {
@@ -103,6 +106,8 @@ impl Leader {
             Err(_) => return Attempt::No(WriteError::CONTENDED),
         };
         ticket.sent();
+        deciding.end(None);
+        let committing = OpenSpan::child("commit", SpanRole::Internal);
         let stages = &self.node.counters.stages;
         stages.decide.record(begun, pending.since());
         let (ticket, pending, trace) = (Some(ticket), Some(pending), request.trace);
@@ -111,7 +116,9 @@ impl Leader {
         if let Some(applied_at) = waiting.applied_at {
             stages.answer.record(applied_at, self.node.now());
         }
-        attempt.unwrap_or(Attempt::Unknown)
+        let attempt = attempt.unwrap_or(Attempt::Unknown);
+        attempt.end_span(committing);
+        attempt
     }
 
     /// Checks that the cluster supports a command. Old commands cost nothing here.
@@ -188,6 +195,7 @@ impl Leader {
         if key.is_none() && matches!(outcome, Outcome::Refused(_)) {
             return Ok(None);
         }
+        spans::note_causes(&changes);
         let transaction = Transaction { key, trace, decided_at, changes, legs, outcome };
         let mut encoded = codec::encode(&transaction);
         if level >= AUDIT_LEVEL && !transaction.changes.is_empty() {

@@ -13,6 +13,7 @@
 //!
 //! | module | subject |
 //! |---|---|
+//! | [`spans`] | the parts of a sampled trace |
 //! | `request` | write requests, consistency levels of reads, and their results |
 //! | [`read`] | queries on one state of the rows |
 //! | `rules`, `rulebook`, `items`, `quote` | the rules in memory, their lock, and the price of a purchase |
@@ -79,6 +80,7 @@ mod rules;
 mod settings;
 pub mod shop;
 mod source;
+pub mod spans;
 mod stock_control;
 mod stock_signals;
 mod submit;

@@ -8,6 +8,8 @@ use std::time::Duration;
 use agora_domain::{Answer, Command, KeyRef, document::CodedRefusal, people::Requester};
 use serde::{Deserialize, Serialize};
 
+use crate::spans::{OpenSpan, SpanValue};
+
 /// Delay before a client retries a write that an overloaded node rejected, in milliseconds. Long
 /// enough that the retries alone do not overload the node again.
 const RETRY_AFTER_MS: u64 = 1_000;
@@ -109,6 +111,21 @@ pub(crate) enum Attempt {
 impl Attempt {
     pub(crate) fn done(result: Result<Written, WriteError>) -> Self {
         Self::Done(Box::new(result))
+    }
+
+    /// Ends the span of this attempt. The text of an error is omitted, because it may quote the request.
+    pub(crate) fn end_span(&self, mut span: OpenSpan) {
+        let error = match self {
+            Self::Done(result) => {
+                if let Ok(written) = &**result {
+                    span.set("agora.log_index", SpanValue::Number(written.index));
+                }
+                result.is_err().then_some("failed")
+            }
+            Self::No(_) => Some("not applied"),
+            Self::Unknown => Some("outcome unknown"),
+        };
+        span.end(error);
     }
 
     /// The result returned to other requests waiting on the same idempotency key.

@@ -21,6 +21,7 @@ use crate::{
     metrics::ShopCounters,
     node::{LEADER_WAIT, ShopNode},
     request::{Attempt, WriteError, WriteRequest, Written},
+    spans::{OpenSpan, SpanRole},
 };
 
 /// Maximum pause between two attempts. A change of leader ends it early.
@@ -166,7 +167,9 @@ impl Submitter {
                     return Attempt::No(error);
                 }
                 let begun = self.node.now();
-                let attempt = forward(&self.node, leader, request, deadline, retry).await;
+                let span = OpenSpan::child("forward", SpanRole::Client);
+                let attempt = forward(&self.node, leader, request, deadline, retry, span.reference()).await;
+                attempt.end_span(span);
                 self.node.counters.stages.forward.record(begun, self.node.now());
                 attempt
             }

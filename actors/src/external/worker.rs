@@ -22,7 +22,12 @@ use super::{
     connector::{CallFailure, Connector},
     lane::{CallLane, LaneState},
 };
-use crate::{due_rows::DueRow, leader::Leader, request::WriteError};
+use crate::{
+    due_rows::DueRow,
+    leader::Leader,
+    request::WriteError,
+    spans::{self, OpenSpan, SpanRole},
+};
 
 /// Time after which a call is repeated that has left its document unchanged.
 const UNCHANGED_PAUSE: Duration = Duration::from_secs(30);
@@ -155,9 +160,11 @@ impl LaneWorker {
     async fn call(&self, document: &Document) -> Option<Command> {
         let (node, limit) = (&self.leader.node, self.lane.config.timeout);
         let now_ms = node.journal().log_time_ms();
+        let span = OpenSpan::under(spans::cause_of(document.id), ["call", self.lane.config.name], SpanRole::Client);
         let result = timeout(limit, self.connector.run(document, now_ms)).await;
         let result = result
             .unwrap_or_else(|_| Err(CallFailure { message: format!("no response within {limit:?}"), is_outage: true }));
+        span.end(result.as_ref().err().map(|failure| if failure.is_outage { "unavailable" } else { "failed" }));
         let is_known_outage = self.lane.count(result.as_ref().err(), node.now());
         match result {
             Ok(command) => Some(command),
@@ -168,7 +175,10 @@ impl LaneWorker {
 
     async fn commit(&self, row: DueRow, command: Option<Command>) -> ResultCommit {
         let Some(command) = command else { return ResultCommit::Done };
-        timeout(COMMIT_TIMEOUT, self.propose(row, &command)).await.unwrap_or(ResultCommit::Busy)
+        let span = OpenSpan::under(spans::cause_of(Uid(row.1)), ["commit", "result"], SpanRole::Internal);
+        let commit = timeout(COMMIT_TIMEOUT, self.propose(row, &command)).await.unwrap_or(ResultCommit::Busy);
+        span.end((commit != ResultCommit::Done).then_some("not recorded"));
+        commit
     }
 
     async fn propose(&self, row: DueRow, command: &Command) -> ResultCommit {

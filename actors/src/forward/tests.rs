@@ -222,8 +222,9 @@ fn replies() -> Vec<ForwardReply> {
 #[test]
 fn this_release_sends_what_is_recorded() {
     let first = requests().next().unwrap();
-    let named = requesters().map(|requester| first.encode(Some(&requester)));
-    let requests = requests().map(|request| request.encode(None)).chain(named);
+    let named = requesters().map(|requester| first.encode(Some(&requester), None));
+    // An earlier release receives no requester, and so no span either.
+    let requests = requests().map(|request| request.encode(None, Some(7))).chain(named);
     let requests = requests.map(|bytes| format!("request {}", hex(&bytes)));
     let replies = replies().into_iter().map(|reply| format!("reply {}", hex(&codec::encode(&reply))));
     files::compare(&folder(), "peers", &requests.chain(replies).collect::<Vec<_>>());
@@ -233,8 +234,8 @@ fn this_release_sends_what_is_recorded() {
 fn a_forwarded_write_keeps_its_requester() {
     let write = requests().next().unwrap();
     for requester in requesters().map(Some).chain([None]) {
-        let (read, named) = Forwarded::decode(&write.encode(requester.as_ref())).unwrap();
-        assert_eq!((&read.command, named), (&write.command, requester));
+        let (read, named, span) = Forwarded::decode(&write.encode(requester.as_ref(), Some(7))).unwrap();
+        assert_eq!((&read.command, named, span), (&write.command, requester, requester.and(Some(7))));
     }
 }
 
