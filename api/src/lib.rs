@@ -27,6 +27,7 @@ pub use agora_api_base::{
         limits::{AddressRange, LimitsConfig},
         tokens::readable_password,
     },
+    access_log::RequestSampling,
     config::{
         AccountBinding, AcmeConfig, ApiConfig, BackupConfig, BackupPlace, ConfiguredKeys, FirstOwner, MediaConfig,
         NotificationsConfig, ReadKeys, ServiceUrls,
@@ -41,6 +42,7 @@ pub use agora_api_base::{
 pub use agora_api_cluster::audit_chain::chain_view;
 pub use agora_api_cluster::backups::{archive_before_stop, backups_view, is_backing_up, open_library, plan_view};
 pub use agora_api_cluster::standby::watch_promotion;
+pub use agora_api_cluster::telemetry;
 pub use agora_api_people::{
     new_shop::prepare_new_shop,
     passwords::{hash_password, is_password_hash},

@@ -4,6 +4,7 @@
 //! that every request goes through), [`access`], [`request`], [`response`], then [`documents`].
 
 pub mod access;
+pub mod access_log;
 pub mod config;
 pub mod cors;
 pub mod documents;

@@ -7,6 +7,7 @@
 use std::sync::LazyLock;
 
 use agora_api_base::{
+    access_log::AccessEntry,
     state::ApiState,
     web::{EmbeddedFile, EmbeddedFiles, by_path, refuse_writing, respond, serve_file},
 };
@@ -20,10 +21,12 @@ static BY_PATH: LazyLock<EmbeddedFiles> = LazyLock::new(|| by_path(FILES));
 
 pub fn router(api: &ApiState) -> Router {
     let measured = |answer: fn(&Request) -> Response| {
-        let metrics = api.metrics.route("GET", "/console/{file}");
+        let (api, metrics) = (api.clone(), api.metrics.route("GET", "/console/{file}"));
         any(move |request: Request| {
             let started = Instant::now();
+            let entry = AccessEntry::begin(&api, "/console/{file}", &request);
             let response = answer(&request);
+            entry.end(response.status());
             metrics.observe(response.status(), started.elapsed());
             std::future::ready(response)
         })

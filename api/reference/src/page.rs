@@ -4,6 +4,7 @@ use std::sync::LazyLock;
 
 use agora_api_base::{
     access::auth::Principal,
+    access_log::AccessEntry,
     response::reply::retry_after,
     state::ApiState,
     web::{EmbeddedFile, EmbeddedFiles, by_path, refuse_writing, respond, serve_file},
@@ -23,7 +24,9 @@ pub fn router(api: &ApiState) -> Router {
     let (api, metrics) = (api.clone(), api.metrics.route("GET", "/api-docs"));
     let measured = any(move |request: Request| {
         let started = Instant::now();
+        let entry = AccessEntry::begin(&api, "/api-docs", &request);
         let response = answer(&api, &request);
+        entry.end(response.status());
         metrics.observe(response.status(), started.elapsed());
         std::future::ready(response)
     });

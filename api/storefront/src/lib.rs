@@ -60,6 +60,7 @@ use std::sync::Arc;
 
 use agora_api_base::{
     access::{auth::Principal, identity::identify, shop_pass::may_enter},
+    access_log::AccessEntry,
     endpoint::unknown_path,
     request::query::SEARCH_CHARS_MAX,
     response::{
@@ -177,7 +178,9 @@ impl Storefront {
                 let (shop, metrics) = (shop.clone(), Arc::clone(&metrics));
                 async move {
                     let started = Instant::now();
+                    let entry = AccessEntry::begin(&shop.api, path, &request);
                     let response = answer(&shop.api, kind, request).await;
+                    entry.end(response.status());
                     metrics.observe(response.status(), started.elapsed());
                     response
                 }
@@ -197,7 +200,9 @@ impl Storefront {
                     return unknown_path(shop.api, request).await;
                 }
                 let started = Instant::now();
+                let entry = AccessEntry::begin(&shop.api, ANY_PAGE, &request);
                 let response = answer(&shop.api, StorePage::Nowhere, request).await;
+                entry.end(response.status());
                 metrics.observe(response.status(), started.elapsed());
                 response
             }

@@ -4,7 +4,7 @@
 //! result loses the coupon codes that the client may not read, and is converted to an HTTP response.
 //! Middleware would spread the same steps over more places.
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, pin::pin, sync::Arc, time::Duration};
 
 use agora_actors::{Consistency, network_of};
 use agora_domain::people::{Credential, Requester};
@@ -29,6 +29,7 @@ use crate::{
         report_scope::scope_of,
         revocation,
     },
+    access_log::AccessEntry,
     http_metrics::RouteMetrics,
     request::{headers, language::Language},
     response::{
@@ -82,14 +83,17 @@ pub async fn unknown_path(api: ApiState, request: Request) -> Response {
 /// one cannot find out which paths exist.
 async fn nowhere(api: ApiState, request: Request, problem: Box<Problem>) -> Response {
     let started = Instant::now();
+    let mut entry = AccessEntry::begin(&api, "unmatched", &request);
     let (parts, _) = request.into_parts();
-    let trace = headers::trace_parent(&parts.headers).unwrap_or_else(|| api.new_trace());
+    let trace = entry.trace;
     let caller = identify(&api, &parts.headers).await;
     let problem = match count(&api, &caller, &parts).and(caller) {
         Ok(_) => problem,
         Err(refused) => refused,
     };
+    entry.code = Some(problem.code);
     let response = finish(&api, Err(problem), parts.uri.path(), trace, Language::of(&parts.headers));
+    entry.end(response.status());
     api.metrics.unmatched.observe(response.status(), started.elapsed());
     response
 }
@@ -97,21 +101,26 @@ async fn nowhere(api: ApiState, request: Request, problem: Box<Problem>) -> Resp
 async fn answer(api: ApiState, measured: Arc<MeasuredEndpoint>, request: Request) -> Response {
     let MeasuredEndpoint { endpoint, metrics } = &*measured;
     let started = Instant::now();
+    let mut entry = AccessEntry::begin(&api, endpoint.path, &request);
     let (parts, body) = request.into_parts();
-    let trace = headers::trace_parent(&parts.headers).unwrap_or_else(|| api.new_trace());
+    let trace = entry.trace;
     let (language, uri) = (Language::of(&parts.headers), parts.uri.clone());
     let is_packed = endpoint.is_packed && crate::web::accepts_gzip(&parts.headers);
     let admitted = admitted(&api, endpoint, &parts).await;
     let allowance = admitted.as_ref().ok().and_then(|(_, allowance)| *allowance);
     let result = match admitted {
-        Ok((caller, _)) => run(&api, endpoint, caller, parts, body, (trace, language, started)).await,
+        Ok((caller, _)) => {
+            entry.span.around(pin!(run(&api, endpoint, caller, parts, body, (trace, language, started)))).await
+        }
         Err(problem) => Err(problem),
     };
     let result = if is_packed { Box::pin(crate::web::pack(result)).await } else { result };
+    entry.code = result.as_ref().err().map(|problem| problem.code);
     let mut response = finish(&api, result, uri.path(), trace, language);
     if let Some(allowance) = allowance {
         allowance.write(response.headers_mut());
     }
+    entry.end(response.status());
     metrics.observe(response.status(), started.elapsed());
     response
 }

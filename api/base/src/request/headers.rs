@@ -321,6 +321,14 @@ pub fn trace_parent(headers: &HeaderMap) -> Option<u128> {
     u128::from_str_radix(trace, 16).ok().filter(|trace| *trace != 0)
 }
 
+/// Returns the caller's span id if a valid `traceparent` has the flag *sampled*.
+pub fn sampled_parent(headers: &HeaderMap) -> Option<u64> {
+    trace_parent(headers)?;
+    let mut parts = headers.get("traceparent")?.to_str().ok()?.split('-').skip(2);
+    let (span, flags) = (u64::from_str_radix(parts.next()?, 16).ok()?, u8::from_str_radix(parts.next()?, 16).ok()?);
+    (flags & 1 == 1).then_some(span)
+}
+
 /// Whether the body is declared as JSON. For `PATCH` it may also be a JSON merge patch (RFC 7396),
 /// because that is how patches are applied.
 pub fn is_json(headers: &HeaderMap, method: &Method) -> bool {
@@ -473,6 +481,14 @@ mod tests {
             "00-4bf92f3577b34da6a3ce929d0e0e47元-00f067aa0ba902b7-01",
         ] {
             assert_eq!(trace_parent(&headers(&[("traceparent", bad)])), None, "{bad}");
+        }
+    }
+
+    #[test]
+    fn only_the_lowest_flag_of_a_traceparent_means_sampled() {
+        for (flags, span) in [("-01", Some(7)), ("-03", Some(7)), ("-00", None), ("-02", None), ("", None)] {
+            let text = format!("00-{:032x}-{:016x}{flags}", 1, 7);
+            assert_eq!(sampled_parent(&headers(&[("traceparent", &text)])), span, "{text}");
         }
     }
 

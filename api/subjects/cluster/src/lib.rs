@@ -10,6 +10,7 @@ mod keys;
 mod maintenance;
 mod member_metrics;
 pub mod standby;
+pub mod telemetry;
 mod upgrade;
 
 use agora_api_base::{
@@ -42,6 +43,7 @@ fn start(api: &ApiState) {
 fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     member_metrics::write(api, page);
     backups::write_metrics(api, page);
+    telemetry::write_metrics(page);
     keys::write_metrics(api, page);
     maintenance::write_metrics(api, page);
     acme::write_metrics(api, page);
@@ -55,6 +57,7 @@ fn endpoints() -> Vec<Endpoint> {
         audit_chain::endpoints(),
         backups::endpoints(),
         upgrade::endpoints(),
+        telemetry::endpoints(),
         keys::endpoints(),
         maintenance::endpoints(),
         standby::endpoints(),
@@ -71,6 +74,7 @@ fn schemas() -> Value {
         audit_chain::schemas(),
         backups::schemas(),
         upgrade::schemas(),
+        telemetry::schemas(),
         keys::schemas(),
         maintenance::schemas(),
         standby::schemas(),

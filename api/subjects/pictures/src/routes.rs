@@ -9,6 +9,7 @@ use std::sync::Arc;
 use agora_actors::Consistency;
 use agora_api_base::{
     access::identity::read,
+    access_log::AccessEntry,
     request::{
         headers::{self, Reading},
         language::Language,
@@ -48,7 +49,9 @@ pub fn router(api: &ApiState) -> Router {
             let (api, metrics) = (api.clone(), Arc::clone(&metrics));
             async move {
                 let started = Instant::now();
-                let response = answer(api, request).await;
+                let entry = AccessEntry::begin(&api, path, &request);
+                let response = answer(api, request, entry.trace).await;
+                entry.end(response.status());
                 metrics.observe(response.status(), started.elapsed());
                 response
             }
@@ -58,7 +61,7 @@ pub fn router(api: &ApiState) -> Router {
     router
 }
 
-async fn answer(api: ApiState, request: Request) -> Response {
+async fn answer(api: ApiState, request: Request, trace: u128) -> Response {
     let (parts, _) = request.into_parts();
     match serve(&api, &parts.uri, &parts.headers).await {
         Ok(mut response) => {
@@ -66,7 +69,6 @@ async fn answer(api: ApiState, request: Request) -> Response {
             response
         }
         Err(problem) => {
-            let trace = headers::trace_parent(&parts.headers).unwrap_or_else(|| api.new_trace());
             let marks = Marks { trace, node: api.node, leader: api.leader() };
             refuse(&problem, parts.uri.path(), Language::of(&parts.headers), &marks)
         }
