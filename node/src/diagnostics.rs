@@ -14,10 +14,12 @@ use std::{
     time::Duration,
 };
 
+use agora_api::telemetry::LOG;
+
 /// Maximum size of the queued lines, in bytes. Further lines are dropped.
 const QUEUED_BYTES_MAX: usize = 1024 * 1024;
 /// Maximum time to wait until the queued lines are written.
-const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
+pub const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
 
 static QUEUE: Queue = Queue::new();
 
@@ -52,7 +54,7 @@ fn standard_error() -> Box<dyn Write> {
 }
 
 /// Lines that wait for the writing thread.
-struct Queue {
+pub struct Queue {
     state: Mutex<State>,
     changed: Condvar,
 }
@@ -67,15 +69,16 @@ struct State {
 }
 
 impl Queue {
-    const fn new() -> Queue {
+    pub const fn new() -> Queue {
         let state = State { lines: VecDeque::new(), bytes: 0, is_writing: false, dropped: 0 };
         Queue { state: Mutex::new(state), changed: Condvar::new() }
     }
 
-    fn push(&self, line: &[u8]) {
+    pub fn push(&self, line: &[u8]) {
         let mut state = self.lock();
         if state.bytes + line.len() > QUEUED_BYTES_MAX {
             state.dropped += 1;
+            LOG.count_dropped(1);
             return;
         }
         state.bytes += line.len();
@@ -85,7 +88,7 @@ impl Queue {
     }
 
     /// Waits for the next line. It counts as being written until [`Queue::finish`] is called.
-    fn next(&self) -> Vec<u8> {
+    pub fn next(&self) -> Vec<u8> {
         let mut state = self.lock();
         loop {
             if let Some(line) = state.lines.pop_front() {
@@ -99,10 +102,11 @@ impl Queue {
 
     /// Marks the current line as written or dropped. Returns the number of dropped lines if it is
     /// time to report them.
-    fn finish(&self, is_written: bool) -> Option<u64> {
+    pub fn finish(&self, is_written: bool) -> Option<u64> {
         let mut state = self.lock();
         state.is_writing = false;
         state.dropped += u64::from(!is_written);
+        LOG.count_dropped(u64::from(!is_written));
         // The report is also a line and needs room in the queue.
         let is_due = is_written && state.dropped > 0 && state.bytes < QUEUED_BYTES_MAX / 2;
         let dropped = is_due.then(|| std::mem::take(&mut state.dropped));
@@ -111,7 +115,7 @@ impl Queue {
         dropped
     }
 
-    fn flush(&self, timeout: Duration) {
+    pub fn flush(&self, timeout: Duration) {
         let is_busy = |state: &mut State| state.is_writing || !state.lines.is_empty();
         drop(self.changed.wait_timeout_while(self.lock(), timeout, is_busy));
     }
@@ -133,7 +137,7 @@ impl Queue {
 
 /// Writes a line. `is_torn` says that the previous line was only partly written; a line break is
 /// then written first.
-fn write_line(out: &mut impl Write, line: &[u8], is_torn: &mut bool) -> io::Result<()> {
+pub fn write_line(out: &mut impl Write, line: &[u8], is_torn: &mut bool) -> io::Result<()> {
     if *is_torn {
         out.write_all(b"\n")?;
         *is_torn = false;

@@ -15,7 +15,7 @@ use std::{
 use agora_raft::{FENCED, Member};
 use anyhow::{Context, anyhow};
 
-use crate::{config::Config, diagnostics};
+use crate::{config::Config, diagnostics, logs};
 
 const FENCED_FILE: &str = "log.fenced";
 /// Contains the standby as a member, in JSON.
@@ -45,6 +45,7 @@ fn fenced(config: &Config) -> anyhow::Error {
 /// releases all files. It keeps its id, so no process manager is needed. Returns only after a failure.
 pub fn restart_promoted(config: &Config, own: &Member) -> anyhow::Result<()> {
     write(config, PROMOTED_FILE, &serde_json::to_vec(own)?).context("cannot store the promotion")?;
+    logs::flush();
     diagnostics::flush();
     // The file of this program may have been replaced since it was started.
     let program = env::current_exe().ok().filter(|path| path.exists()).unwrap_or_else(|| "/proc/self/exe".into());

@@ -75,6 +75,7 @@ pub fn run(args: &StartArgs, prepare: fn(&Config) -> anyhow::Result<()>) -> anyh
         tls.watch();
         node(&config, Arc::new(tls), files, args.greets, stop).await
     });
+    logs::finish(&ended);
     // Everything that must be kept is durable, and after a fatal error no task can be trusted. The
     // process therefore exits at once, without waking tasks only to drop them.
     std::mem::forget(runtime);
@@ -268,7 +269,7 @@ fn warn_if_public(path: &Path) {
 
 /// Makes a panic abort the process in every build: the other nodes continue, and half-changed state
 /// is never served.
-fn abort_on_panic() {
+pub fn abort_on_panic() {
     let report = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {
         // Writing the report can block if nothing reads standard error, so a thread limits the
@@ -280,6 +281,7 @@ fn abort_on_panic() {
         if limit.is_ok() {
             diagnostics::flush();
             report(panic);
+            logs::panicked(panic);
             diagnostics::say(
                 "agora: this node met a bug and stops; the other nodes go on; please report the lines above, then start it again",
             );

@@ -101,7 +101,9 @@ pub const SECTIONS: &[(&str, &str)] = &[
     ("carriers", "Addresses of the tracking services, the same in all files. Their keys are entered in the console."),
     ("notifications", "E-mail, SMS and chat messages, the same in all files. The channels are entered in the console."),
     ("outbound", "How this node reaches payment providers, tracking services, message services and webhooks."),
-    ("log", "What the process writes to standard error."),
+    ("log", "What the process writes to standard error, or to files."),
+    ("traces", "Traces of sampled requests, for OpenTelemetry. The same in all files."),
+    ("errors", "Reports of errors and panics, for Sentry or a compatible tracker."),
 ];
 
 pub const fn number(
@@ -124,7 +126,7 @@ pub const fn key(section: &'static str, name: &'static str, rule: Rule, about: &
 const PLAIN: Rule = Rule::Choice { default: "refuse", allowed: &["refuse", "accept"] };
 
 /// The keys of this file, and those that are declared beside the code that reads them.
-const TABLES: &[&[Key]] = &[KEYS];
+const TABLES: &[&[Key]] = &[KEYS, super::telemetry::KEYS];
 
 /// Returns all keys. Those of one section are in the order of a file.
 pub fn all() -> impl Iterator<Item = &'static Key> + Clone {

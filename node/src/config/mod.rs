@@ -15,6 +15,7 @@ mod reader;
 mod services;
 mod shop;
 mod sources;
+mod telemetry;
 mod tls;
 pub mod write;
 
@@ -30,6 +31,7 @@ use agora_domain::shop::GeneralSettings;
 pub use agora_load::address::{Address, BadAddress};
 pub use media::MediaSettings;
 use reader::ConfigReader;
+pub use telemetry::{IngestAddress, LogFileSettings, TelemetrySettings};
 pub use tls::{PortTls, TlsSettings};
 
 /// Minimum length of a bearer key, in characters.
@@ -120,6 +122,7 @@ pub struct Config {
     pub font_dirs: Vec<PathBuf>,
     pub services: ServiceUrls,
     pub notifications: NotificationsConfig,
+    pub telemetry: TelemetrySettings,
     pub log_format: LogFormat,
     /// A valid filter directive for the logging library.
     pub log_level: String,
@@ -366,6 +369,7 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
     let font_dirs = font_dirs(reader, folder);
     let services = services::urls(reader, folder);
     let notifications = services::notifications(reader);
+    let telemetry = telemetry::telemetry(reader, folder);
     let log_format =
         reader.text("log", "format").map(|word| if word == "text" { LogFormat::Text } else { LogFormat::Json });
     let log_level = log_level(reader);
@@ -401,6 +405,7 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
         font_dirs: font_dirs?,
         services: services?,
         notifications: notifications?,
+        telemetry: telemetry?,
         log_format: log_format?,
         log_level: log_level?,
         has_secrets,

@@ -6,7 +6,10 @@ use std::{
     net::{TcpListener, TcpStream},
     path::PathBuf,
     process::{Child, Command, ExitStatus, Stdio},
-    sync::atomic::{AtomicU16, Ordering},
+    sync::{
+        Arc,
+        atomic::{AtomicU16, Ordering},
+    },
     thread,
     time::{Duration, Instant},
 };
@@ -100,9 +103,9 @@ impl Drop for Process {
     }
 }
 
-/// The files of a cluster of one node.
+/// The files of a node.
 pub struct Machine {
-    dir: TempDir,
+    dir: Arc<TempDir>,
     /// The configuration file.
     pub config: PathBuf,
     /// Where clients reach the node.
@@ -113,16 +116,26 @@ pub struct Machine {
 
 impl Machine {
     pub fn new() -> Machine {
-        let dir = tempfile::tempdir().expect("a directory");
-        let port = free_ports(2);
-        let (http, peer) = (port.to_string(), (port + 1).to_string());
-        let words = ["init", "--nodes", "1", "--http-port", &http, "--peer-port", &peer, "--dir"];
+        Machine::cluster(1).remove(0)
+    }
+
+    pub fn cluster(nodes: u16) -> Vec<Machine> {
+        let dir = Arc::new(tempfile::tempdir().expect("a directory"));
+        let port = free_ports(2 * nodes);
+        let (count, http, peer) = (nodes.to_string(), port.to_string(), (port + nodes).to_string());
+        let words = ["init", "--nodes", &count, "--http-port", &http, "--peer-port", &peer, "--dir"];
         let made = agora(&[], &words).arg(dir.path()).output().expect("agora init");
         assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
         let config = dir.path().join("n1.toml");
         let table: toml::Table = fs::read_to_string(&config).expect("a file").parse().expect("TOML");
         let shop_key = table["keys"]["shop"].as_str().expect("a key").to_owned();
-        Machine { dir, config, http: format!("127.0.0.1:{port}"), shop_key }
+        let machine = |at: u16| Machine {
+            dir: Arc::clone(&dir),
+            config: dir.path().join(format!("n{}.toml", at + 1)),
+            http: format!("127.0.0.1:{}", port + at),
+            shop_key: shop_key.clone(),
+        };
+        (0..nodes).map(machine).collect()
     }
 
     /// Changes the configuration file.
@@ -141,7 +154,7 @@ impl Machine {
     }
 
     pub fn log_path(&self) -> PathBuf {
-        self.dir.path().join("log")
+        self.config.with_extension("log")
     }
 
     pub fn log(&self) -> String {
@@ -189,9 +202,14 @@ impl Client {
     /// Status and body of the response; `None` if the connection is closed.
     pub fn request(&self, method: &str, path: &str, key: Option<&str>, body: &str) -> Option<(u16, String)> {
         let authorization = key.map(|key| format!("authorization: Bearer {key}\r\n")).unwrap_or_default();
+        self.request_with(method, path, &authorization, body)
+    }
+
+    /// Each of `headers` ends with a line break.
+    pub fn request_with(&self, method: &str, path: &str, headers: &str, body: &str) -> Option<(u16, String)> {
         let head = format!(
             "{method} {path} HTTP/1.1\r\nhost: node\r\ncontent-type: application/json\r\nidempotency-key: {path}\r\n\
-             content-length: {}\r\n{authorization}\r\n",
+             content-length: {}\r\n{headers}\r\n",
             body.len()
         );
         (&self.0).write_all((head + body).as_bytes()).ok()?;

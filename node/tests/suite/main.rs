@@ -4,5 +4,6 @@ mod cli;
 mod machine;
 mod new_shop;
 mod process;
+mod telemetry;
 mod tls;
 mod webhooks;

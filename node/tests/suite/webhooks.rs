@@ -3,7 +3,7 @@
 use std::{
     fs,
     io::{BufRead, BufReader, Read, Write},
-    net::TcpListener,
+    net::{TcpListener, TcpStream},
     process::Command,
     sync::mpsc::{Receiver, channel},
     thread,
@@ -25,13 +25,7 @@ fn server(statuses: &'static [u16]) -> (String, Receiver<(String, String)>) {
     thread::spawn(move || {
         for status in statuses {
             let (stream, _) = listener.accept().unwrap();
-            let mut reader = BufReader::new(&stream);
-            let mut head = String::new();
-            while !head.ends_with("\r\n\r\n") {
-                assert!(reader.read_line(&mut head).unwrap() > 0);
-            }
-            let mut body = vec![0; header(&head, "content-length").parse().unwrap()];
-            reader.read_exact(&mut body).unwrap();
+            let (head, body) = read_request(&stream);
             sender.send((head, String::from_utf8(body).unwrap())).unwrap();
             write!(&stream, "HTTP/1.1 {status} Any\r\nconnection: close\r\ncontent-length: 0\r\n\r\n").unwrap();
         }
@@ -39,7 +33,18 @@ fn server(statuses: &'static [u16]) -> (String, Receiver<(String, String)>) {
     (address, requests)
 }
 
-fn header<'a>(head: &'a str, name: &str) -> &'a str {
+pub fn read_request(stream: &TcpStream) -> (String, Vec<u8>) {
+    let mut reader = BufReader::new(stream);
+    let mut head = String::new();
+    while !head.ends_with("\r\n\r\n") {
+        assert!(reader.read_line(&mut head).unwrap() > 0);
+    }
+    let mut body = vec![0; header(&head, "content-length").parse().unwrap()];
+    reader.read_exact(&mut body).unwrap();
+    (head, body)
+}
+
+pub fn header<'a>(head: &'a str, name: &str) -> &'a str {
     head.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(": ")).expect(name)
 }
 
