@@ -101,6 +101,14 @@ impl Comparison {
         }
     }
 
+    /// Returns by how many milliseconds this node's clock is ahead of those in the middle, as far as
+    /// no delay explains it. If only two clocks are known, each is compared with the other.
+    pub(crate) fn skew_ms(&self) -> i64 {
+        let (after, before) = (self.own_ms - self.middle.latest_ms, self.own_ms - self.middle.earliest_ms);
+        let apart_ms = self.apart_ms.max(0);
+        after.max(0) + before.min(0) + if after + before > 0 { apart_ms } else { -apart_ms }
+    }
+
     /// Whether this node may lead, because its clock is close enough to those in the middle. If
     /// only two clocks are known and disagree, both are.
     pub(crate) fn leads(&self, skew_max_ms: i64) -> bool {
@@ -137,6 +145,12 @@ mod tests {
     fn check(clocks: &[i64], trusted: bool, leads: bool) {
         let comparison = compared(clocks);
         assert_eq!((comparison.is_trusted(1_000), comparison.leads(1_000)), (trusted, leads), "{clocks:?}");
+    }
+
+    #[test]
+    fn the_skew_points_to_the_wrong_clock() {
+        let clocks: [&[i64]; 6] = [&[7], &[5_000, 0, 0], &[0, 0, 5_000], &[-5_000, 0, 0], &[5_000, 0], &[0, 5_000]];
+        assert_eq!(clocks.map(|clocks| compared(clocks).skew_ms()), [0, 5_000, 0, -5_000, 5_000, -5_000]);
     }
 
     #[test]

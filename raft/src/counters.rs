@@ -110,6 +110,10 @@ pub struct Counters {
     pub socket_writes: Counter,
     /// Calls forwarded to this node.
     pub calls_served: Counter,
+    /// Comparisons of checkpoints in which two states differed.
+    pub state_mismatches: Counter,
+    /// Time from the first byte of a snapshot until the peer has installed it.
+    pub snapshot_us: Histogram,
     /// Time to apply one entry.
     pub apply_us: Histogram,
     /// Time of one commit of the log.

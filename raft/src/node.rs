@@ -118,6 +118,13 @@ impl<A: Apply> RaftNode<A> {
         self.core().build_status()
     }
 
+    /// Returns by how many milliseconds this node's clock is ahead of the voters' clocks. Pings
+    /// measure it, so it is current in an idle cluster too.
+    pub fn clock_skew_ms(&self) -> i64 {
+        let core = self.core();
+        core.pulse.compare_clocks(&*core.world.clock, core.who.node()).skew_ms()
+    }
+
     /// Watches the status of the cluster. It is published on every change of role, leader or
     /// members, and a few times per second.
     pub fn status_watch(&self) -> watch::Receiver<Arc<Status>> {

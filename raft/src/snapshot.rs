@@ -298,6 +298,7 @@ impl Sender {
         let _giving = self.giving(target, index);
         let _slot = self.slots.acquire().await.map_err(error)?;
         tracing::info!(target_node = target, index, "sending a snapshot");
+        let begun = tokio::time::Instant::now();
         let stream = links.dial_own(target, Lane::Snapshot).await.map_err(error)?;
         let (read, mut write) = tokio::io::split(stream);
         let mut answers = FrameReader::new(read, FRAME_BYTES_MAX);
@@ -317,6 +318,7 @@ impl Sender {
         let verdict = read_verdict(answer.map_err(error)?);
         if verdict.is_ok() {
             self.counters.snapshots_sent.one();
+            self.counters.snapshot_us.record_us(crate::stages::micros(begun.elapsed()));
             tracing::info!(target_node = target, index, "a snapshot was installed by a peer");
         }
         verdict

@@ -337,6 +337,7 @@ fn judge_states(core: &Core, undecided_since: &mut Option<u64>) {
     let heard: Vec<_> = core.heard.lock().iter().map(|(node, report)| (*node, report.checkpoints.clone())).collect();
     let voters = core.pulse.observed.read().members.configs.iter().flatten().copied().collect();
     let verdict = compare_as_member(core.who.node(), &voters, &own, &heard);
+    core.counters.state_mismatches.add(u64::from(verdict != Verdict::Equal));
     if !matches!(verdict, Verdict::Undecided(_)) {
         *undecided_since = None;
     }

@@ -113,6 +113,9 @@ pub struct FjallRows {
     background_syncs: Arc<AtomicU64>,
     commit_longest_us: AtomicU64,
     bytes_written: AtomicU64,
+    /// The cache hits of deleted keyspaces, without which the total would fall.
+    former_hits: AtomicU64,
+    former_misses: AtomicU64,
     background: Option<Background>,
     damage: Arc<Damage>,
     // The last field, because everything that uses the directory must be dropped before it.
@@ -307,6 +310,8 @@ impl FjallRows {
             background_syncs,
             commit_longest_us: AtomicU64::new(0),
             bytes_written: AtomicU64::new(0),
+            former_hits: AtomicU64::new(0),
+            former_misses: AtomicU64::new(0),
             background: background.flatten(),
             damage: Arc::new(Damage::new(dir, damage::met_before(dir).is_some())),
             dir: Arc::new(Dir { path: dir.to_path_buf(), remove: AtomicBool::new(false) }),
@@ -351,6 +356,9 @@ impl FjallRows {
         let mut handles = Keyspaces::clone(&*self.handles.read());
         for bucket in buckets {
             if let Some(handle) = handles.outcomes.remove(bucket) {
+                let blocks = handle.keyspace.metrics();
+                self.former_hits.fetch_add(blocks.block_load_cached_count() as u64, Ordering::Relaxed);
+                self.former_misses.fetch_add(blocks.block_load_io_count() as u64, Ordering::Relaxed);
                 self.database.delete_keyspace(handle.keyspace).map_err(engine)?;
             }
         }
@@ -555,9 +563,15 @@ impl Rows for FjallRows {
             background_syncs: self.background_syncs.load(Ordering::Relaxed),
             commit_longest_us: self.commit_longest_us.load(Ordering::Relaxed),
             bytes_written: self.bytes_written.load(Ordering::Relaxed),
+            cache_hits: self.former_hits.load(Ordering::Relaxed),
+            cache_misses: self.former_misses.load(Ordering::Relaxed),
+            cache_bytes: self.database.cache_size(),
+            cache_capacity_bytes: self.database.cache_capacity(),
             ..RowStats::default()
         };
         for (_, handle) in handles.iter() {
+            stats.cache_hits += handle.keyspace.metrics().block_load_cached_count() as u64;
+            stats.cache_misses += handle.keyspace.metrics().block_load_io_count() as u64;
             stats.tables += handle.keyspace.table_count() as u64;
             stats.rows_approximate += handle.keyspace.approximate_len() as u64;
         }

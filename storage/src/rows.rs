@@ -140,6 +140,13 @@ pub struct RowStats {
     /// Bytes of keys and values written to the store, in stored form. If a row changes several
     /// times before a flush, only its last state counts.
     pub bytes_written: u64,
+    /// Blocks that were found in the cache since the store was opened.
+    pub cache_hits: u64,
+    pub cache_misses: u64,
+    pub cache_bytes: u64,
+    pub cache_capacity_bytes: u64,
+    /// Total time for which commits have waited for a flush, in microseconds.
+    pub stalled_us: u64,
 }
 
 /// Options of a row store on disk.

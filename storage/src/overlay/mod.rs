@@ -94,6 +94,7 @@ struct OverlayShared<B> {
     /// Error after which nothing can be written any more.
     failed: OnceLock<String>,
     commit_longest_us: AtomicU64,
+    stalled_us: AtomicU64,
 }
 
 /// State that only commits use.
@@ -146,6 +147,7 @@ impl<B: Base> Overlay<B> {
             base_stats,
             failed: OnceLock::new(),
             commit_longest_us: AtomicU64::new(0),
+            stalled_us: AtomicU64::new(0),
         });
         let flusher = {
             let shared = shared.clone();
@@ -292,7 +294,9 @@ impl<B: Base> OverlayShared<B> {
         while self.state().active_bytes() >= self.options.overlay_bytes {
             self.check_failed()?;
             self.tell(writer, FlushUrgency::Much);
+            let begun = Instant::now();
             self.room.wait(writer);
+            self.stalled_us.fetch_add(begun.elapsed().as_micros() as u64, Ordering::Relaxed);
         }
         self.check_failed()
     }
@@ -462,6 +466,7 @@ impl<B: Base> Rows for Overlay<B> {
             commits: shared.commits.load(Ordering::Relaxed),
             row_flushes: shared.over.load(Ordering::Relaxed),
             commit_longest_us: shared.commit_longest_us.load(Ordering::Relaxed),
+            stalled_us: shared.stalled_us.load(Ordering::Relaxed),
             ..base
         }
     }
