@@ -19,7 +19,7 @@ use agora_storage::rows::Rows;
 use tokio::sync::oneshot;
 
 use crate::{
-    grant::{Grant, HostReply},
+    grant::{Asker, Grant, HostReply},
     hosts::Hosts,
     rulebook::RulesGrant,
     together,
@@ -178,6 +178,10 @@ impl Decided {
 }
 
 impl Checkout<'_> {
+    pub(crate) fn asker(&self) -> Asker {
+        Asker { reign: self.reign, caller: self.requester.actor }
+    }
+
     /// Returns the id of a new order. Its number is lost if the order is not placed.
     pub(crate) fn order_id(&self) -> FlowResult<OrderId> {
         let counted = self.order_counter.take(self.rows.as_ref(), self.now_ms, self.reign)?;

@@ -25,6 +25,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use crate::{
+    activity::report,
     external::LaneStatus,
     leader::Leader,
     leader_services::LeaderServices,
@@ -194,7 +195,7 @@ pub(crate) async fn lanes_of(node: &ShopNode, leader: u64, deadline: Instant) ->
 /// Sends a query to a service of the leader, which may be this node.
 pub(crate) async fn query(node: &ShopNode, leader: u64, message: Vec<u8>, deadline: Instant) -> Option<Vec<u8>> {
     if leader == node.id {
-        return answer_query(node, &message);
+        return tokio::time::timeout_at(deadline, answer_query(node, &message)).await.ok()?;
     }
     codec::decode(&call_twice(node, leader, Bytes::from(message), deadline).await?).ok()?
 }
@@ -207,7 +208,12 @@ async fn call_twice(node: &ShopNode, peer: u64, request: Bytes, deadline: Instan
     }
 }
 
-fn answer_query(node: &ShopNode, message: &[u8]) -> Option<Vec<u8>> {
+async fn answer_query(node: &ShopNode, message: &[u8]) -> Option<Vec<u8>> {
+    // Unlike the services of subjects, this one waits: the hosts answer between two commands.
+    if let Some(query) = message.strip_prefix(LeaderServices::message(report::SERVICE, &[]).as_slice()) {
+        let query = serde_json::from_slice(query).ok()?;
+        return serde_json::to_vec(&node.hosts.report(node.id, query).await).ok();
+    }
     node.services.answer(message, node.journal().log_time_ms())
 }
 
@@ -232,7 +238,11 @@ impl PeerService for PeerDesk {
                 return Bytes::from(codec::encode(&leader.and_then(|leader| leader.node.lane_statuses().ok())));
             }
             if LeaderServices::is_query(&request) {
-                return Bytes::from(codec::encode(&leader.and_then(|leader| answer_query(&leader.node, &request))));
+                let reply = match leader {
+                    Some(leader) => answer_query(&leader.node, &request).await,
+                    None => None,
+                };
+                return Bytes::from(codec::encode(&reply));
             }
             let reply = match (leader, Forwarded::decode(&request)) {
                 (None, _) => ForwardReply::No(WriteError::NoLeader),

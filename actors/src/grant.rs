@@ -10,9 +10,11 @@
 
 use std::sync::Arc;
 
-use agora_domain::{At, Change, Entity};
+use agora_domain::{At, Change, Entity, people::Actor};
 use ractor::ActorRef;
-use tokio::sync::oneshot;
+use tokio::{sync::oneshot, time::Instant};
+
+use crate::activity::ring::HostActivity;
 
 /// The changes made by one applied log entry.
 #[derive(Debug)]
@@ -44,6 +46,13 @@ pub enum HostReply<E: Entity> {
     Failed(String),
 }
 
+/// The request that sends a command.
+#[derive(Clone, Copy)]
+pub struct Asker {
+    pub reign: u64,
+    pub caller: Actor,
+}
+
 /// One command for one entity.
 pub struct Ask<E: Entity> {
     pub id: u128,
@@ -54,6 +63,9 @@ pub struct Ask<E: Entity> {
     /// changes of products (see `flows/products.rs`).
     pub may_wait: bool,
     pub reply: oneshot::Sender<HostReply<E>>,
+    pub(crate) caller: Actor,
+    pub(crate) sent: Instant,
+    pub(crate) _ticket: Arc<()>,
 }
 
 /// A message to a host. `reign` is the reign of the request or grant, `id` the entity.
@@ -77,6 +89,8 @@ pub enum HostMessage<E: Entity> {
     Rewritten { id: u128, state: Box<E> },
     /// This reign and all earlier ones are over, so their entities leave memory.
     Forget { reign: u64 },
+    /// Requests the latest decisions and the pending work.
+    Report(oneshot::Sender<HostActivity>),
 }
 
 /// What an entity reserved for a request, until the grant is kept or dropped.

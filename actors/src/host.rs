@@ -21,10 +21,16 @@ use std::{
 
 use agora_domain::{Change, Decision, Entity, Live};
 use ractor::{Actor, ActorProcessingErr, ActorRef};
-use tokio::sync::oneshot;
+use tokio::{sync::oneshot, time::Instant};
 
-use crate::grant::Grant;
 pub use crate::grant::{Ask, Feed, HostMessage, HostReply};
+use crate::{
+    activity::{
+        names::Inspected,
+        ring::{CommandRecord, CommandResult, DecisionRing, HostActivity, KindCounters, PendingWork, SHOWN_MAX},
+    },
+    grant::Grant,
+};
 
 /// Maximum number of commands in one entity's queue. Further ones get [`HostReply::Overloaded`].
 pub const QUEUE_MAX: usize = 4_096;
@@ -34,7 +40,7 @@ const SETTLING_MAX: usize = 4_096;
 const EVICT_STEPS_MAX: usize = 64;
 
 /// A kind of entity that a host can hold.
-pub trait Hosted: Entity {
+pub trait Hosted: Inspected {
     /// Returns the entity's id and event if the change concerns this kind of entity.
     fn of(change: &Change) -> Option<(u128, &Self::Event)>;
 }
@@ -69,6 +75,7 @@ pub struct HostConfig<E: Entity> {
     pub residents_max: usize,
     /// Number of entities in memory, updated by the host.
     pub residents: Arc<AtomicU64>,
+    pub counters: Arc<KindCounters>,
 }
 
 pub struct Host<E>(PhantomData<fn() -> E>);
@@ -86,6 +93,7 @@ pub struct HostState<E: Entity> {
     residents: HashMap<u128, Resident<E>>,
     /// Entities in the order in which they are checked for eviction.
     clock: VecDeque<u128>,
+    ring: DecisionRing,
 }
 
 impl<E: Hosted> Actor for Host<E> {
@@ -98,7 +106,8 @@ impl<E: Hosted> Actor for Host<E> {
         _myself: ActorRef<Self::Msg>,
         config: HostConfig<E>,
     ) -> Result<HostState<E>, ActorProcessingErr> {
-        Ok(HostState { config, reign: 0, residents: HashMap::new(), clock: VecDeque::new() })
+        let ring = DecisionRing { counters: Arc::clone(&config.counters), decisions: VecDeque::new() };
+        Ok(HostState { config, ring, reign: 0, residents: HashMap::new(), clock: VecDeque::new() })
     }
 
     async fn handle(
@@ -119,6 +128,9 @@ impl<E: Hosted> Actor for Host<E> {
             HostMessage::Applied(feed) => state.applied(&myself, &feed),
             HostMessage::Rewritten { id, state: rewritten } => {
                 state.changed(&myself, state.reign, id, |live| live.rewritten(*rewritten));
+            }
+            HostMessage::Report(reply) => {
+                let _ = reply.send(state.activity());
             }
             HostMessage::Forget { reign } => {
                 if state.reign <= reign {
@@ -146,15 +158,22 @@ impl<E: Hosted> HostState<E> {
         self.clock.clear();
     }
 
-    fn resident(&mut self, id: u128) -> Result<&mut Resident<E>, String> {
+    fn activity(&self) -> HostActivity {
+        let busy = self.residents.iter().filter(|(_, resident)| !resident.may_leave());
+        let pending = busy.map(|(id, resident)| (*id, resident.pending())).collect();
+        HostActivity { decisions: self.ring.decisions.clone(), pending }
+    }
+
+    fn resident(&mut self, id: u128) -> Result<(&mut Resident<E>, &mut DecisionRing), String> {
         if !self.residents.contains_key(&id) {
             let (committed, index) = (self.config.load)(id).map_err(|error| error.to_string())?;
+            self.ring.counters.loads.one();
             self.make_room();
             let live = Live::new(committed.or_else(E::initial_state), index);
             self.residents.insert(id, Resident { live, queue: VecDeque::new(), settling: Vec::new(), warm: true });
             self.clock.push_back(id);
         }
-        Ok(self.residents.get_mut(&id).expect("just inserted"))
+        Ok((self.residents.get_mut(&id).expect("just inserted"), &mut self.ring))
     }
 
     /// Evicts entities that have nothing pending and were not used lately (second-chance
@@ -180,8 +199,8 @@ impl<E: Hosted> HostState<E> {
             let _ = ask.reply.send(HostReply::Stale);
             return;
         }
-        let resident = match self.resident(ask.id) {
-            Ok(resident) => resident,
+        let (resident, ring) = match self.resident(ask.id) {
+            Ok(found) => found,
             Err(message) => {
                 let _ = ask.reply.send(HostReply::Failed(message));
                 return;
@@ -191,11 +210,11 @@ impl<E: Hosted> HostState<E> {
         if !resident.queue.is_empty() {
             // Commands are decided in the order of arrival. Otherwise a price change could wait
             // permanently while a SKU is in constant demand.
-            resident.wait_or_refuse(ask);
+            resident.wait_or_refuse(ask, ring);
             return;
         }
-        if let Some(ask) = resident.answer(myself, reign, ask) {
-            resident.wait_or_refuse(ask);
+        if let Some(ask) = resident.answer(myself, reign, ask, ring) {
+            resident.wait_or_refuse(ask, ring);
         }
     }
 
@@ -224,7 +243,7 @@ impl<E: Hosted> HostState<E> {
         }
         if let Some(resident) = self.residents.get_mut(&id) {
             change(&mut resident.live);
-            resident.pump(myself, reign);
+            resident.pump(myself, reign, &mut self.ring);
         }
     }
 
@@ -241,6 +260,8 @@ impl<E: Hosted> HostState<E> {
         }
         for (id, events) in events {
             let Some(resident) = self.residents.get_mut(&id) else { continue };
+            self.ring.counters.batches.one();
+            self.ring.counters.batched_events.add(events.len() as u64);
             if let Err(impossible) = resident.live.applied(events.into_iter(), feed.at) {
                 // The row accepted an event that this copy cannot apply, so the copy is wrong. A
                 // reloaded copy would not know the pending grants and could grant the same units
@@ -255,14 +276,52 @@ impl<E: Hosted> HostState<E> {
                 (self.config.wrong)();
                 continue;
             }
-            resident.pump(myself, self.reign);
+            resident.pump(myself, self.reign, &mut self.ring);
         }
     }
 }
 
+fn record_of<E: Hosted>(ask: &Ask<E>, now: Instant) -> Option<CommandRecord> {
+    let name = E::command_name(&ask.command)?.into();
+    Some(CommandRecord { name, caller: ask.caller, result: None, reason: None, wait: now - ask.sent })
+}
+
+fn send_reply<E: Hosted>(ask: Ask<E>, reply: HostReply<E>, ring: &mut DecisionRing) {
+    let (result, reason) = match &reply {
+        HostReply::Granted(_) => (CommandResult::Granted, None),
+        HostReply::Refused { refusal, .. } => (CommandResult::Refused, E::refusal_name(refusal)),
+        HostReply::Stale | HostReply::Failed(_) => (CommandResult::Refused, None),
+        HostReply::NotNow => (CommandResult::NotNow, None),
+        HostReply::Overloaded => (CommandResult::Overloaded, None),
+    };
+    let now = Instant::now();
+    ring.counters.results[result as usize].one();
+    ring.counters.wait.record_us((now - ask.sent).as_micros() as u64);
+    if let Some(record) = record_of(&ask, now) {
+        ring.push((ask.id, now, CommandRecord { result: Some(result), reason, ..record }));
+    }
+    // If the request was cancelled, this drops the grant, which returns what it reserved.
+    let _ = ask.reply.send(reply);
+}
+
 impl<E: Hosted> Resident<E> {
+    fn pending(&self) -> PendingWork {
+        let queued = || self.queue.iter().filter(|ask| !ask.reply.is_closed());
+        PendingWork {
+            in_flight: self.live.flights(),
+            waiting: queued().count() + self.settling.iter().filter(|reply| !reply.is_closed()).count(),
+            queue: queued().take(SHOWN_MAX).filter_map(|ask| record_of(ask, Instant::now())).collect(),
+        }
+    }
+
     /// Decides a command and sends the reply. On *not now*, returns the command instead.
-    fn answer(&mut self, myself: &ActorRef<HostMessage<E>>, reign: u64, ask: Ask<E>) -> Option<Ask<E>> {
+    fn answer(
+        &mut self,
+        myself: &ActorRef<HostMessage<E>>,
+        reign: u64,
+        ask: Ask<E>,
+        ring: &mut DecisionRing,
+    ) -> Option<Ask<E>> {
         let reply = match self.live.ask_after(&ask.command, &ask.own) {
             Decision::NotNow => return Some(ask),
             Decision::Refused { refusal, decided_at } => HostReply::Refused { refusal, decided_at },
@@ -274,16 +333,15 @@ impl<E: Hosted> Resident<E> {
                 }
             },
         };
-        // If the request was cancelled, this drops the grant, which returns what it reserved.
-        let _ = ask.reply.send(reply);
+        send_reply(ask, reply, ring);
         None
     }
 
-    fn wait_or_refuse(&mut self, ask: Ask<E>) {
+    fn wait_or_refuse(&mut self, ask: Ask<E>, ring: &mut DecisionRing) {
         if !ask.may_wait {
-            let _ = ask.reply.send(HostReply::NotNow);
+            send_reply(ask, HostReply::NotNow, ring);
         } else if self.queue.len() >= QUEUE_MAX && !self.forget_closed() {
-            let _ = ask.reply.send(HostReply::Overloaded);
+            send_reply(ask, HostReply::Overloaded, ring);
         } else {
             self.queue.push_back(ask);
         }
@@ -296,12 +354,12 @@ impl<E: Hosted> Resident<E> {
     }
 
     /// Decides waiting commands after a change and notifies requests that wait for the change.
-    fn pump(&mut self, myself: &ActorRef<HostMessage<E>>, reign: u64) {
+    fn pump(&mut self, myself: &ActorRef<HostMessage<E>>, reign: u64, ring: &mut DecisionRing) {
         while let Some(ask) = self.queue.pop_front() {
             if ask.reply.is_closed() {
                 continue;
             }
-            if let Some(ask) = self.answer(myself, reign, ask) {
+            if let Some(ask) = self.answer(myself, reign, ask, ring) {
                 self.queue.push_front(ask);
                 break;
             }

@@ -14,11 +14,15 @@ use agora_domain::{
     QuotaEvent, Sku, SkuEvent, rewrite::RewrittenEntity, shop::GeneralSettings,
 };
 use ractor::{Actor, ActorRef};
-use tokio::sync::oneshot;
+use tokio::{sync::oneshot, time::Instant};
 
 use crate::{
+    activity::{
+        report::{ActivityQuery, ActivityReport, KindActivity},
+        ring::KindCounters,
+    },
     document_watches::DocumentWatches,
-    grant::{Ask, Feed, HostMessage, HostReply},
+    grant::{Ask, Asker, Feed, HostMessage, HostReply},
     host::{Host, HostConfig, Hosted, Load, Wrong},
     items::SkuItems,
     read::ReservationsInUse,
@@ -87,6 +91,7 @@ impl Hosted for Quota {
 pub struct HostSet<E: Entity> {
     hosts: Vec<ActorRef<HostMessage<E>>>,
     residents: Vec<Arc<AtomicU64>>,
+    pub counters: Arc<KindCounters>,
 }
 
 impl<E: Hosted> HostSet<E> {
@@ -111,7 +116,8 @@ impl<E: Hosted> HostSet<E> {
         wrong: Wrong,
     ) -> Result<Self, ractor::SpawnErr> {
         let count = count.clamp(1, HOSTS_MAX);
-        let mut set = Self { hosts: Vec::with_capacity(count), residents: Vec::with_capacity(count) };
+        let mut set =
+            Self { hosts: Vec::with_capacity(count), residents: Vec::with_capacity(count), counters: Arc::default() };
         for _ in 0..count {
             let residents = Arc::new(AtomicU64::new(0));
             let config = HostConfig {
@@ -119,6 +125,7 @@ impl<E: Hosted> HostSet<E> {
                 wrong: Arc::clone(&wrong),
                 residents_max: (residents_max / count).max(1),
                 residents: Arc::clone(&residents),
+                counters: Arc::clone(&set.counters),
             };
             let (host, _handle) = Actor::spawn(None, Host::default(), config).await?;
             set.hosts.push(host);
@@ -139,14 +146,23 @@ impl<E: Hosted> HostSet<E> {
     /// stopped.
     pub fn ask(
         &self,
-        reign: u64,
+        Asker { reign, caller }: Asker,
         id: u128,
         command: E::Command,
         own: Vec<u64>,
         may_wait: bool,
     ) -> oneshot::Receiver<HostReply<E>> {
         let (reply, answer) = oneshot::channel();
-        let ask = Ask { id, command, own, may_wait, reply };
+        let ask = Ask {
+            id,
+            command,
+            own,
+            may_wait,
+            reply,
+            caller,
+            sent: Instant::now(),
+            _ticket: Arc::clone(&self.counters.ticket),
+        };
         let _ = self.host(id).cast(HostMessage::Ask { reign, ask });
         answer
     }
@@ -156,6 +172,21 @@ impl<E: Hosted> HostSet<E> {
         let (reply, settled) = oneshot::channel();
         let _ = self.host(id).cast(HostMessage::Settle { reign, id, reply });
         let _ = settled.await;
+    }
+
+    /// Adds the entities that a query selects to a report. Loads none of them.
+    pub async fn report(&self, query: ActivityQuery, report: &mut ActivityReport) {
+        if query.kind.is_some_and(|kind| kind != E::KIND) {
+            return;
+        }
+        let hosts = query.id.map_or(self.hosts.as_slice(), |id| std::slice::from_ref(self.host(id.0)));
+        for host in hosts {
+            let (reply, activity) = oneshot::channel();
+            let _ = host.cast(HostMessage::Report(reply));
+            if let Ok(activity) = activity.await {
+                report.add(E::KIND, activity, query, Instant::now());
+            }
+        }
     }
 
     fn feed(&self, feed: &Arc<Feed>, changed: ChangedKinds) {
@@ -319,12 +350,33 @@ impl Hosts {
 
     /// Returns the number of entities in memory.
     pub fn residents(&self) -> u64 {
-        self.skus.residents()
-            + self.orders.residents()
-            + self.accounts.residents()
-            + self.claims.residents()
-            + self.documents.residents()
-            + self.quotas.residents()
+        self.kinds().iter().map(|(_, residents, _)| residents).sum()
+    }
+
+    /// Returns the name of each kind, its entities in memory and its counters.
+    pub(crate) fn kinds(&self) -> [(&'static str, u64, &KindCounters); 6] {
+        [
+            ("sku", self.skus.residents(), &*self.skus.counters),
+            ("order", self.orders.residents(), &*self.orders.counters),
+            ("account", self.accounts.residents(), &*self.accounts.counters),
+            ("claim", self.claims.residents(), &*self.claims.counters),
+            ("document", self.documents.residents(), &*self.documents.counters),
+            ("quota", self.quotas.residents(), &*self.quotas.counters),
+        ]
+    }
+
+    pub(crate) async fn report(&self, node: u64, query: ActivityQuery) -> ActivityReport {
+        let kinds = self.kinds().map(|(kind, in_memory, counters)| KindActivity {
+            kind: kind.to_owned(),
+            in_memory,
+            undecided: counters.undecided(),
+            decided: counters.results.iter().map(|count| count.get()).sum(),
+        });
+        let mut report = ActivityReport { node, kinds: kinds.into(), entities: Vec::new() };
+        self.skus.report(query, &mut report).await;
+        self.orders.report(query, &mut report).await;
+        self.accounts.report(query, &mut report).await;
+        report
     }
 
     /// Stops all hosts and waits until they have stopped.

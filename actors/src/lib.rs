@@ -17,6 +17,7 @@
 //! | `request` | write requests, consistency levels of reads, and their results |
 //! | [`read`] | queries on one state of the rows |
 //! | `rules`, `rulebook`, `items`, `quote` | the rules in memory, their lock, and the price of a purchase |
+//! | [`activity`] | what entities have decided lately, for operators |
 //! | [`grant`], [`host`], [`hosts`] | one entity: messages and grants, its actor, the registry |
 //! | [`checkout`], `refusals`, `flows` | one request: collecting grants, then a file per subject |
 //! | `settings`, `stock_signals`, [`machine`] | applies log entries to the rows and to what is in memory |
@@ -42,6 +43,7 @@
 //! - Dropping a grant returns what it reserved. A grant is kept only if its transaction is in the
 //!   journal.
 
+pub mod activity;
 pub mod admission;
 pub mod checkout;
 mod config;

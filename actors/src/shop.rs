@@ -14,6 +14,7 @@ use agora_raft::{Boot, BoxFuture, RaftConfig, RaftNode, StartError, World};
 use tokio::{sync::watch, task::JoinError, time::Instant};
 
 use crate::{
+    activity::ring::KindCounters,
     admission::Gates,
     config::ShopConfig,
     document_watches::DocumentWatch,
@@ -250,6 +251,11 @@ impl Shop {
     pub fn metrics(&self) -> ShopMetrics {
         let node = &self.inner.node;
         node.counters.read(node.hosts.residents(), node.gates.deciding.inside())
+    }
+
+    /// Returns the name and the counters of each kind of entity. They change only on the leader.
+    pub fn kind_counters(&self) -> [(&'static str, &KindCounters); 6] {
+        self.inner.node.hosts.kinds().map(|(kind, _, counters)| (kind, counters))
     }
 
     /// Returns the general settings that apply as long as no others are set.

@@ -7,7 +7,8 @@
 use std::{sync::Arc, time::Instant};
 
 use agora_actors::{
-    domain::{Entity, OrderId, Sku, SkuCommand, SkuId, Uid},
+    domain::{Entity, OrderId, Sku, SkuCommand, SkuId, Uid, people},
+    grant::Asker,
     host::HostReply,
     hosts::HostSet,
 };
@@ -48,7 +49,10 @@ fn report(what: &str, started: Instant) {
 async fn request_hosts(set: &HostSet<Sku>, ids: impl Iterator<Item = u128>) {
     for id in ids {
         let command = SkuCommand::Reserve { order: OrderId(Uid(id)), quantity: 1 };
-        let reply = set.ask(1, id, command, Vec::new(), false).await.expect("a response of the host");
+        let reply = set
+            .ask(Asker { reign: 1, caller: people::Actor::Shop }, id, command, Vec::new(), false)
+            .await
+            .expect("a response of the host");
         // Dropping the grant sends a message, like keeping it does.
         assert!(matches!(reply, HostReply::Granted(_)));
     }

@@ -105,14 +105,14 @@ pub(super) async fn ask_skus(
     let own = |id: &SkuId| held.skus.get(id).cloned().unwrap_or_default();
     if one_by_one {
         for (id, command) in asks {
-            let reply = checkout.hosts.skus.ask(checkout.reign, id.0.0, command.clone(), own(id), false);
+            let reply = checkout.hosts.skus.ask(checkout.asker(), id.0.0, command.clone(), own(id), false);
             answers.take(*id, answer(reply).await)?;
         }
         return Ok(answers);
     }
     let asked: Vec<_> = asks
         .iter()
-        .map(|(id, command)| (*id, checkout.hosts.skus.ask(checkout.reign, id.0.0, command.clone(), own(id), false)))
+        .map(|(id, command)| (*id, checkout.hosts.skus.ask(checkout.asker(), id.0.0, command.clone(), own(id), false)))
         .collect();
     let mut halted = None;
     for (id, receiver) in asked {

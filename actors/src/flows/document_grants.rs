@@ -27,7 +27,7 @@ pub(super) async fn ask_document(
     own: Vec<u64>,
     may_wait: bool,
 ) -> FlowResult<Grant<Document>> {
-    match answer(checkout.hosts.documents.ask(checkout.reign, id.0, command, own, may_wait)).await {
+    match answer(checkout.hosts.documents.ask(checkout.asker(), id.0, command, own, may_wait)).await {
         HostReply::Granted(grant) => Ok(grant),
         HostReply::Refused { refusal, decided_at } => Err(refused(refusal, decided_at)),
         HostReply::NotNow => Err(Halt::NotNow(Kind::Document, id.0)),

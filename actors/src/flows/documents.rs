@@ -279,7 +279,7 @@ async fn change_claim(
     refused: impl FnOnce(Uid) -> Rejection,
     decided: &mut Decided,
 ) -> FlowResult<()> {
-    let asked = checkout.hosts.claims.ask(checkout.reign, claim.0.0, command, Vec::new(), false);
+    let asked = checkout.hosts.claims.ask(checkout.asker(), claim.0.0, command, Vec::new(), false);
     let grant = granted(claim.0.0, asked, |ClaimRefusal::Taken { owner }| refused(owner)).await?;
     decided.changes.extend(grant.events.iter().map(|event| Change::Claim(claim, event.clone())));
     decided.grants.claims.push(grant);

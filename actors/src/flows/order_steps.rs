@@ -162,7 +162,7 @@ async fn decide_step(
         return Ok((order, events.map_err(|refusal| Halt::Refuse(refusals::order(id, refusal), index))?));
     }
     let (own, may_wait) = (numbers_of(&decided.grants.orders, id.0.0), decided.grants.is_empty());
-    let ask = |command| checkout.hosts.orders.ask(checkout.reign, id.0.0, command, own.clone(), may_wait);
+    let ask = |command| checkout.hosts.orders.ask(checkout.asker(), id.0.0, command, own.clone(), may_wait);
     let mut needs_refund_id = false;
     let mut reply = granted(id.0.0, ask(command.clone()), |refusal| {
         needs_refund_id = refusal == OrderRefusal::NeedsRefundId;

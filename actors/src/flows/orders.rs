@@ -75,8 +75,13 @@ async fn place_as(
     };
     let asks: BTreeMap<SkuId, SkuCommand> =
         summed.iter().map(|(sku, quantity)| (*sku, SkuCommand::Reserve { order: id, quantity: *quantity })).collect();
-    let use_account =
-        checkout.hosts.accounts.ask(checkout.reign, order.account.0.0, AccountCommand::Use, own_account.clone(), false);
+    let use_account = checkout.hosts.accounts.ask(
+        checkout.asker(),
+        order.account.0.0,
+        AccountCommand::Use,
+        own_account.clone(),
+        false,
+    );
     let answers = ask_skus(checkout, &asks, held, round.one_by_one).await;
     let buyer = granted(order.account.0.0, use_account, |refusal| refusals::account(order.account, refusal)).await?;
     let mut answers = told_together(checkout, answers?, &asks, held, round)?;

@@ -332,7 +332,7 @@ async fn change_terms(
     }
     let _turn = checkout.hosts.terms_turn.lock().await;
     let ask = |(id, command): (SkuId, SkuCommand)| {
-        (id, checkout.hosts.skus.ask(checkout.reign, id.0.0, command, Vec::new(), true))
+        (id, checkout.hosts.skus.ask(checkout.asker(), id.0.0, command, Vec::new(), true))
     };
     let asked: Vec<_> = commands.into_iter().map(ask).collect();
     for (id, asked) in asked {

@@ -379,7 +379,7 @@ async fn edit(checkout: &Checkout<'_>, rules: &ShopRules, edit: &OrderEdit) -> F
         total,
         parts: parts(checkout, quote, holdings).chain(stock_parts).chain(agents).chain(manual).collect(),
     };
-    let asked = checkout.hosts.orders.ask(checkout.reign, id.0.0, command, Vec::new(), false);
+    let asked = checkout.hosts.orders.ask(checkout.asker(), id.0.0, command, Vec::new(), false);
     let grant = match granted(id.0.0, asked, |refusal| refusals::order(id, refusal)).await {
         // The order has changed since it was read.
         Err(Halt::Refuse(_, index)) if index != order.index() => return Err(Halt::NotNow(Kind::Order, id.0.0)),

@@ -16,7 +16,7 @@ pub(super) async fn change_quota(
     decided: &mut Decided,
 ) -> FlowResult<Result<(), QuotaRefusal>> {
     let own = numbers_of(&decided.grants.quotas, id.0);
-    match answer(checkout.hosts.quotas.ask(checkout.reign, id.0, command, own, false)).await {
+    match answer(checkout.hosts.quotas.ask(checkout.asker(), id.0, command, own, false)).await {
         HostReply::Granted(grant) => {
             decided.changes.extend(grant.events.iter().map(|event| Change::Quota(id, event.clone())));
             decided.grants.quotas.push(grant);

@@ -32,7 +32,7 @@ pub(super) async fn create_sku(
     let id = SkuId(checkout.ids.next(checkout.now_ms, checkout.reign));
     let claim = claim_id(SKU_CODES, code);
     let command = ClaimCommand::Take { name: format!("{SKU_CODES}:{code}"), owner: id.0 };
-    let asked = checkout.hosts.claims.ask(checkout.reign, claim.0.0, command, Vec::new(), true);
+    let asked = checkout.hosts.claims.ask(checkout.asker(), claim.0.0, command, Vec::new(), true);
     let taken = |ClaimRefusal::Taken { owner }| Rejection::CodeTaken { code: code.to_owned(), owner: SkuId(owner) };
     let grant = granted(claim.0.0, asked, taken).await?;
     let terms = SkuTerms { code: code.to_owned(), name: name.to_owned(), price, sellable };
@@ -54,7 +54,7 @@ pub(super) async fn one_sku(
     command: SkuCommand,
     outcome: Outcome,
 ) -> FlowResult<Decided> {
-    let asked = checkout.hosts.skus.ask(checkout.reign, sku.0.0, command, Vec::new(), true);
+    let asked = checkout.hosts.skus.ask(checkout.asker(), sku.0.0, command, Vec::new(), true);
     let grant = granted(sku.0.0, asked, |refusal| refusals::sku(sku, refusal)).await?;
     Ok(Decided {
         decided_at: 0,

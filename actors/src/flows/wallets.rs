@@ -33,7 +33,7 @@ pub(super) async fn adjust_wallet(
     reason: &str,
 ) -> FlowResult<Decided> {
     let command = AccountCommand::Adjust { amount, reason: reason.to_owned() };
-    let asked = checkout.hosts.accounts.ask(checkout.reign, account.0.0, command, Vec::new(), true);
+    let asked = checkout.hosts.accounts.ask(checkout.asker(), account.0.0, command, Vec::new(), true);
     let grant = granted(account.0.0, asked, |refusal| refusals::account(account, refusal)).await?;
     Ok(Decided {
         decided_at: 0,
@@ -52,7 +52,7 @@ pub(super) async fn ask_account(
     command: AccountCommand,
     own: Vec<u64>,
 ) -> FlowResult<Grant<Account>> {
-    let asked = checkout.hosts.accounts.ask(checkout.reign, account.0.0, command, own, false);
+    let asked = checkout.hosts.accounts.ask(checkout.asker(), account.0.0, command, own, false);
     granted(account.0.0, asked, |refusal| refusals::account(account, refusal)).await
 }
 

@@ -7,6 +7,7 @@ use std::sync::{
 
 use agora_actors::{
     checkout::{AppliedJournal, Checkout, IdMaker, OrderCounter},
+    grant::Asker,
     host::{Feed, HostReply, Load},
     hosts::{HostSet, Hosts},
 };
@@ -151,7 +152,9 @@ async fn a_refusal_caused_by_a_journalled_order_waits_until_that_is_applied() {
     // Another order is granted the last unit and is in the journal.
     let other = OrderId(Uid(99));
     let reserve = SkuCommand::Reserve { order: other, quantity: 1 };
-    let HostReply::Granted(grant) = hosts.skus.ask(REIGN, A.0.0, reserve, Vec::new(), false).await.unwrap() else {
+    let HostReply::Granted(grant) =
+        hosts.skus.ask(Asker { reign: REIGN, caller: Actor::Shop }, A.0.0, reserve, Vec::new(), false).await.unwrap()
+    else {
         panic!("the unit is available")
     };
     grant.keep();

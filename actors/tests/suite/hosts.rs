@@ -6,11 +6,14 @@ use std::sync::{
 };
 
 use agora_actors::{
+    activity::report::{ActivityQuery, ActivityReport},
+    grant::Asker,
     host::{Feed, HostMessage, HostReply, Load, Wrong},
     hosts::HostSet,
 };
 use agora_domain::{
-    At, Change, Currency, Entity, Money, OrderId, Sku, SkuCommand, SkuEvent, SkuId, SkuTerms, Uid, sku::SkuRefusal,
+    At, Change, Currency, Entity, Money, OrderId, Sku, SkuCommand, SkuEvent, SkuId, SkuTerms, Uid, people::Actor,
+    sku::SkuRefusal,
 };
 
 const SKU: SkuId = SkuId(Uid(10));
@@ -59,7 +62,7 @@ impl Rows {
     }
 
     async fn decide(&self, reign: u64, command: SkuCommand) -> HostReply<Sku> {
-        self.hosts.ask(reign, SKU.0.0, command, Vec::new(), false).await.unwrap()
+        self.hosts.ask(Asker { reign, caller: Actor::Shop }, SKU.0.0, command, Vec::new(), false).await.unwrap()
     }
 
     /// Applies a change of another leader to the rows without notifying the host.
@@ -99,4 +102,19 @@ async fn an_entity_inconsistent_with_its_rows_ends_the_reign() {
     let _ = rows.decide(1, reserve(2, 1).0).await;
     assert_eq!(rows.wrong.load(Ordering::SeqCst), 1, "its grants are lost, so the reign must end");
     drop(grant);
+}
+
+// neomutt/neomutt#1614: a mailbox's size was raised and lowered in different places, and wrapped.
+#[tokio::test]
+async fn a_waiting_command_is_reported_until_its_reign_ends() {
+    let rows = Rows::new().await;
+    let _all_units = rows.decide(1, reserve(1, 5).0).await;
+    let _waiting = rows.hosts.ask(Asker { reign: 1, caller: Actor::Guest }, SKU.0.0, reserve(2, 1).0, Vec::new(), true);
+    let (mut report, query) = (ActivityReport::default(), ActivityQuery { kind: None, id: Some(SKU.0), limit: 1 });
+    rows.hosts.report(query, &mut report).await;
+    let pending = &report.entities[0].2.pending;
+    assert_eq!((pending.in_flight, pending.waiting, pending.queue[0].caller), (1, 1, Actor::Guest));
+    assert_eq!(rows.hosts.counters.undecided(), 1);
+    drop(rows.decide(2, SkuCommand::Use).await);
+    assert_eq!(rows.hosts.counters.undecided(), 0);
 }
