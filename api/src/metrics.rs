@@ -1,6 +1,8 @@
 //! `/metrics`: counters and histograms in the text format of Prometheus. The values of the shop and
 //! the cluster are read for each request.
 
+mod process;
+
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
@@ -25,6 +27,10 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 async fn show(call: Call) -> ApiResult<Reply> {
+    // Deriving facts takes processor time, so a node begins only for a client that records the figures.
+    if call.headers.contains_key("x-prometheus-scrape-timeout-seconds") {
+        agora_api_reports::begin_facts(&call.api).await;
+    }
     let api = call.api.clone();
     let page = call.api.shop.run_blocking(move || api.metrics_page()).await.map_err(Problem::storage)?;
     Ok(Reply::text(page, "text/plain; version=0.0.4; charset=utf-8"))
@@ -43,7 +49,34 @@ pub fn page(api: &ApiState, subjects: &[Subject]) -> String {
     write_feed_lag(api, subjects, &mut page);
     write_raft(api, &mut page);
     write_certificates(api, &mut page);
+    write_store(api, &mut page);
+    write_release(api, &mut page);
+    process::write(&api.config.backups.data_dir, &mut page);
     page.0
+}
+
+fn write_release(api: &ApiState, page: &mut MetricsPage) {
+    page.head("agora_build_info", "gauge", "The version and the id of this node.");
+    page.sample("agora_build_info", &format!("version=\"{}\",node=\"{}\"", env!("CARGO_PKG_VERSION"), api.node), 1);
+    page.gauge(
+        "agora_feature_level",
+        "The feature level in force.",
+        api.shop.cluster().journal().feature_level().into(),
+    );
+}
+
+fn write_store(api: &ApiState, page: &mut MetricsPage) {
+    let rows = api.shop.cluster().rows().stats();
+    page.counter("agora_row_bytes_written", "Bytes of keys and values written to the rows.", rows.bytes_written);
+    page.counter("agora_row_compactions", "Finished compactions of the rows.", rows.compactions);
+    page.gauge("agora_row_disk_bytes", "Disk space used by the rows, including their journals.", rows.disk_bytes);
+    page.counter("agora_store_cache_hits_total", "Blocks of rows that were in the cache.", rows.cache_hits);
+    page.counter("agora_store_cache_misses_total", "Blocks of rows that were read from files.", rows.cache_misses);
+    page.gauge("agora_store_cache_bytes", "Size of the blocks in the cache.", rows.cache_bytes);
+    page.gauge("agora_store_cache_capacity_bytes", "Maximum size of the cache.", rows.cache_capacity_bytes);
+    page.gauge("agora_store_memory_bytes", "Size of the rows that are not in sorted files yet.", rows.memtable_bytes);
+    let help = "Time for which applying has waited for rows to be written.";
+    page.figure("agora_store_stall_seconds_total", "counter", help, rows.stalled_us as f64 / 1e6);
 }
 
 fn write_shop(api: &ApiState, page: &mut MetricsPage) {
@@ -105,10 +138,12 @@ fn write_raft(api: &ApiState, page: &mut MetricsPage) {
     ] {
         page.gauge(name, help, value);
     }
-    let difference_ms = api.shop.cluster().journal().clock_difference_ms().unwrap_or(0);
-    let help = "Log time minus the wall clock of this node; 0 unless it is the leader.";
-    page.head("agora_log_clock_difference_seconds", "gauge", help);
-    page.sample("agora_log_clock_difference_seconds", "", difference_ms as f64 / 1e3);
+    let skew_ms = api.shop.cluster().clock_skew_ms();
+    let help = "The clock of this node minus the median of the voters' clocks.";
+    page.figure("agora_clock_skew_seconds", "gauge", help, skew_ms as f64 / 1e3);
+    let difference_ms = api.shop.cluster().journal().clock_difference_ms().unwrap_or(-skew_ms);
+    let help = "Log time, or on a follower the voters' time, minus the clock of this node.";
+    page.figure("agora_log_clock_difference_seconds", "gauge", help, difference_ms as f64 / 1e3);
     let raft = api.shop.cluster().counters();
     page.gauge("agora_log_bytes", "Size of the log in bytes.", raft.log_bytes.get());
     for (name, help, value) in [
@@ -126,6 +161,7 @@ fn write_raft(api: &ApiState, page: &mut MetricsPage) {
         ("agora_raft_never_applied", "Accepted transactions that were never applied.", raft.never_applied.get()),
         ("agora_raft_barriers", "Read barriers performed by this node as leader.", raft.barriers.get()),
         ("agora_raft_barrier_reads", "Reads confirmed by read barriers.", raft.barrier_reads.get()),
+        ("agora_state_hash_mismatch_total", "Comparisons of states that differed.", raft.state_mismatches.get()),
         ("agora_row_syncs", "Times that the rows were synced to disk.", raft.row_syncs.get()),
         ("agora_snapshots_built", "Snapshot files written.", raft.snapshots_built.get()),
         ("agora_snapshots_sent", "Snapshots sent to other nodes.", raft.snapshots_sent.get()),
@@ -137,10 +173,7 @@ fn write_raft(api: &ApiState, page: &mut MetricsPage) {
     ] {
         page.counter(name, help, value);
     }
-    let rows = api.shop.cluster().rows().stats();
-    page.counter("agora_row_bytes_written", "Bytes of keys and values written to the rows.", rows.bytes_written);
-    page.counter("agora_row_compactions", "Finished compactions of the rows.", rows.compactions);
-    page.gauge("agora_row_disk_bytes", "Disk space used by the rows, including their journals.", rows.disk_bytes);
+    page.durations("agora_raft_snapshot_seconds", "Time to send a snapshot to another node.", &raft.snapshot_us);
     page.durations("agora_apply_seconds", "Time to apply an entry.", &raft.apply_us);
     page.durations("agora_fsync_seconds", "Time to commit a write to the log on disk.", &raft.log_commit_us);
 }

@@ -296,7 +296,7 @@ impl Endpoint {
     }
 
     /// Replaces the handler with one that receives the previous one.
-    pub(crate) fn wrap<F, R>(&mut self, outer: F)
+    pub fn wrap<F, R>(&mut self, outer: F)
     where
         F: Fn(Call, Handler) -> R + Send + Sync + 'static,
         R: Future<Output = ApiResult<Reply>> + Send + 'static,

@@ -5,6 +5,7 @@
 //! the schemas of their types.
 
 mod access;
+mod actors;
 mod aftersales;
 mod agents;
 mod audit;
@@ -44,6 +45,7 @@ mod look;
 mod mailbox;
 mod media;
 mod member_addresses;
+mod metrics;
 mod moving;
 mod moving_in;
 mod moving_orders;

@@ -5,6 +5,7 @@ use agora_api_base::{
     config::ApiConfig,
     endpoint::{Call, Endpoint},
     parts::Part,
+    prometheus::MetricsPage,
     request::body::{Nothing, parse_or_empty},
     response::{
         problem::{ApiResult, Success},
@@ -12,18 +13,19 @@ use agora_api_base::{
         schema::{about, boolean, count, hex, object, or_null, time},
         time::Time,
     },
+    state::ApiState,
 };
 use agora_domain::people::Permission;
 use http::Method;
 use serde_json::{Value, json};
 use tokio::sync::Mutex;
 
-/// Lets one verification run at a time.
-struct ChainTurn(Mutex<()>);
+/// Lets one verification run at a time, and remembers whether the last one has passed.
+struct ChainTurn(Mutex<()>, parking_lot::Mutex<Option<bool>>);
 
 impl Part for ChainTurn {
     fn new(_: &ApiConfig) -> Self {
-        Self(Mutex::new(()))
+        Self(Mutex::new(()), parking_lot::Mutex::new(None))
     }
 }
 
@@ -71,5 +73,12 @@ async fn verify(mut call: Call) -> ApiResult<Reply> {
     let view = call.api.shop.read_local()?;
     let index = view.index();
     let report = call.api.shop.verify_chain(view).await?;
+    *call.api.part::<ChainTurn>().1.lock() = Some(report.first_changed.is_none());
     Ok(Reply::json(Success::Ok, &chain_view(&report, index)))
+}
+
+pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
+    if let Some(is_valid) = *api.part::<ChainTurn>().1.lock() {
+        page.gauge("agora_chain_ok", "1 if the last verification of the audit chain has passed.", is_valid.into());
+    }
 }

@@ -1,6 +1,7 @@
 //! The endpoints for operators: members, backups, upgrades and health.
 
 mod acme;
+mod actors;
 mod addresses;
 pub mod audit_chain;
 pub mod backups;
@@ -47,6 +48,8 @@ fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     keys::write_metrics(api, page);
     maintenance::write_metrics(api, page);
     acme::write_metrics(api, page);
+    actors::metrics::write(api, page);
+    audit_chain::write_metrics(api, page);
 }
 
 fn endpoints() -> Vec<Endpoint> {
@@ -54,6 +57,7 @@ fn endpoints() -> Vec<Endpoint> {
         cluster::endpoints(),
         addresses::endpoints(),
         acme::endpoints(),
+        actors::endpoints(),
         audit_chain::endpoints(),
         backups::endpoints(),
         upgrade::endpoints(),
@@ -71,6 +75,7 @@ fn schemas() -> Value {
         cluster::schemas(),
         addresses::schemas(),
         acme::schemas(),
+        actors::view::schemas(),
         audit_chain::schemas(),
         backups::schemas(),
         upgrade::schemas(),

@@ -1,5 +1,6 @@
 //! Staff, customers and programs: their accounts, wallets, passwords, sessions and keys.
 
+mod access_counts;
 mod account_search;
 mod accounts;
 mod api_keys;
@@ -86,7 +87,10 @@ fn endpoints() -> Vec<Endpoint> {
         sessions::endpoints(),
         api_keys::endpoints(),
     ]
-    .concat()
+    .into_iter()
+    .flatten()
+    .map(access_counts::counted)
+    .collect()
 }
 
 fn schemas() -> Value {
@@ -117,6 +121,7 @@ fn schemas() -> Value {
 }
 
 fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
+    access_counts::write_metrics(api, page);
     let (wrong, paused) = api.part::<wrong_passwords::WrongPasswords>().totals();
     api.limits.write(page, paused);
     page.counter("agora_wrong_passwords_total", "Wrong passwords of staff and customers.", wrong);

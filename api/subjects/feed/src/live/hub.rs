@@ -27,6 +27,7 @@ use agora_api_base::{
     response::problem::{ApiResult, Code, Details, Problem},
     state::ApiState,
 };
+use agora_raft::Histogram;
 use parking_lot::Mutex;
 use serde_json::json;
 use tokio::{
@@ -126,6 +127,7 @@ fn holders(call: &Call, caller: Caller) -> Vec<LiveHolder> {
 struct LiveHub {
     clients: Mutex<LiveClients>,
     frames: AtomicU64,
+    push: Histogram,
 }
 
 impl Part for LiveHub {
@@ -263,6 +265,10 @@ async fn follow(api: &ApiState, mut after: u64, batches: &watch::Sender<Arc<Live
             found = reader.next(&api.shop, BATCH_EVENTS) => {
                 let (view, items) = found.map_err(Problem::storage)?;
                 route(clients, &view, &items, &mut hints)?;
+                if let Some(oldest) = items.first() {
+                    let age_ms = (api.shop.wall_ms() - oldest.time_ms).max(0).unsigned_abs();
+                    api.part::<LiveHub>().push.record_us(age_ms.saturating_mul(1_000));
+                }
                 batches.send_replace(Arc::new(LiveBatch { after, last: reader.after(), items }));
                 after = reader.after();
             }
@@ -324,4 +330,5 @@ pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     page.counter("agora_sockets_overflowed_total", help, clients.listeners.overflowed);
     let help = "Frames sent on WebSockets, and events sent on event streams.";
     page.counter("agora_socket_frames_total", help, hub.frames.load(Ordering::Relaxed));
+    page.durations("agora_socket_push_seconds", "Age of events when they are handed to the sockets.", &hub.push);
 }
