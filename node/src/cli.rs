@@ -2,6 +2,7 @@
 //!
 //! Each command is implemented in its own module. Most commands can print their result as JSON.
 
+mod actors;
 mod audit;
 mod backup;
 mod bench;
@@ -19,6 +20,7 @@ use std::path::PathBuf;
 
 use clap::{Args, Parser, Subcommand};
 
+pub use self::actors::ActorsCommand;
 pub use self::audit::{AuditArgs, AuditCommand};
 pub use self::backup::{BackupCommand, OnlineCommand, RecoverArgs, RestoreArgs, SnapshotCommand};
 pub use self::bench::{BenchCommand, FillCommand, MeasureCommand};
@@ -59,6 +61,9 @@ pub enum CliCommand {
     Cluster(ClusterCommand),
     /// Show the release of each node, roll out a new one, go back, or finish an upgrade
     Upgrade(UpgradeArgs),
+    /// Show the busiest SKUs, orders and accounts, and what they decide
+    #[command(subcommand, alias = "actor")]
+    Actors(ActorsCommand),
     /// Change the keys of a running cluster
     #[command(subcommand)]
     Keys(KeysCommand),

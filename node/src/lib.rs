@@ -7,6 +7,7 @@
 //! Deliberately absent: any knowledge of commerce, and any state besides configuration files.
 
 mod access;
+mod actors;
 mod admin;
 mod allocator;
 mod audit;
@@ -75,6 +76,7 @@ pub fn main_of(words: impl IntoIterator<Item = OsString>) -> ExitCode {
         CliCommand::Dev(args) => on_one_thread(dev::run(&args)),
         CliCommand::Cluster(command) => on_one_thread(admin::cluster(&command)),
         CliCommand::Upgrade(args) => on_one_thread(upgrade::upgrade(&args)),
+        CliCommand::Actors(command) => on_one_thread(actors::run(&command)),
         CliCommand::Keys(command) => on_one_thread(keys::run(&command)),
         CliCommand::Import(args) => on_one_thread(import::run(&args)),
         CliCommand::Export(args) => on_one_thread(export::run(&args)),

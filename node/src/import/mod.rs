@@ -4,7 +4,7 @@
 //! cluster, which imports it in the background.
 
 mod summary;
-mod upload;
+pub mod upload;
 
 use std::{fs::File, io, path::Path, time::Duration};
 

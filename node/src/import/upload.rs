@@ -237,7 +237,7 @@ async fn problems(client: &Client, id: &str, skipped: usize) -> anyhow::Result<(
 }
 
 /// Encodes a value in a query.
-fn encode(text: &str) -> String {
+pub fn encode(text: &str) -> String {
     let mut encoded = String::with_capacity(text.len());
     for byte in text.bytes() {
         if byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte) {
