@@ -110,9 +110,10 @@ fn a_payment_is_one_trace_from_a_follower_through_the_leader_to_the_provider() {
     send(0, "PATCH", "/config/checkout", &version, r#"{"payment_methods": ["mock"]}"#);
     // The mock fails its first call for this amount.
     let price = json!({"amount": 1_009, "currency": "CNY"});
-    let sku = post("/skus", json!({"sku_code": "A", "name": "a", "price": price, "initial_stock": 1}));
+    let sku = post("/skus", json!({"sku_code": "A", "name": "a", "price": price}));
     let buyer = post("/accounts", json!({"name": "buyer", "kind": "customer"}));
     let items = json!([{"sku_id": sku["id"], "quantity": 1}]);
+    post("/stock/receive", json!({"lines": items, "reason": "delivery"}));
     let order = post("/orders", json!({"user_id": buyer["id"], "items": items, "payment_provider": "mock"}));
 
     let at = usize::from(as_admin(&machines[0], &clients[0], "/healthz").contains("\"leader\":1"));
