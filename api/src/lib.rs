@@ -10,6 +10,7 @@
 //! work without a key. Every buffer, every wait and the number of connections are bounded. Deliberately
 //! absent: any state that a node would have to share with another.
 
+mod configuration;
 mod lanes;
 mod metrics;
 mod openapi;
@@ -41,12 +42,14 @@ pub use agora_api_base::{
 };
 pub use agora_api_cluster::audit_chain::chain_view;
 pub use agora_api_cluster::backups::{archive_before_stop, backups_view, is_backing_up, open_library, plan_view};
+pub use agora_api_cluster::health::withdraw_readiness;
 pub use agora_api_cluster::standby::watch_promotion;
 pub use agora_api_cluster::telemetry;
 pub use agora_api_people::{
     new_shop::prepare_new_shop,
     passwords::{hash_password, is_password_hash},
 };
+pub use agora_api_storefront::cdn::set_cdn;
 pub use agora_connectors::{
     ALIPAY_URL, ALIYUN_SMS_URL, KUAIDI100_URL, OutboundClient, SF_URL, STRIPE_URL, WECHAT_MESSAGES_URL, WECHAT_URL,
 };
@@ -56,5 +59,6 @@ pub use agora_media::{
     store::{MediaDirectory, MediaStore},
     worker::{PictureProgram, decode_picture},
 };
-pub use resources::{invented_event, router, start};
+pub use configuration::{ConfigFile, ConfigFinding, ReloadOutcome, attach_config};
+pub use resources::{invented_event, limitable_endpoints, router, start};
 pub use serve::serve;

@@ -2,6 +2,7 @@
 
 use agora_actors::Shop;
 use agora_api_base::{
+    access::auth::Access,
     config::ApiConfig,
     cors,
     endpoint::{self, Endpoint},
@@ -13,7 +14,7 @@ use agora_api_base::{
 use agora_api_storefront::Storefront;
 use serde_json::Value;
 
-use crate::{lanes, metrics, openapi};
+use crate::{configuration, lanes, metrics, openapi};
 
 /// In the order of the API reference.
 const SUBJECTS: &[Subject] = &[
@@ -38,6 +39,7 @@ const SUBJECTS: &[Subject] = &[
     agora_api_reports::SUBJECT,
     agora_api_base::SUBJECT,
     agora_api_cluster::SUBJECT,
+    configuration::SUBJECT,
     agora_api_objectives::SUBJECT,
     Subject { chapter: CHAPTER, write_metrics: lanes::write_metrics, ..Subject::new(lanes::endpoints, lanes::schemas) },
 ];
@@ -58,6 +60,21 @@ pub fn endpoints() -> Vec<Endpoint> {
     let of_subjects = of_subjects.chain(agora_api_graphql::endpoints(|| (endpoints(), document())));
     let all = of_subjects.chain(metrics::endpoints()).chain(agora_api_reference::endpoints(document));
     integrators::extend(all.collect())
+}
+
+/// Returns method and path of each endpoint that may have a limit of its own, and its operation. A
+/// limit on the others would hide payments, or lock operators out.
+pub fn limitable_endpoints() -> Vec<(String, &'static str)> {
+    let is_limitable = |one: &Endpoint| {
+        !matches!(one.access, Access::Open | Access::Admin)
+            && !one.operation.starts_with("receiveCallback")
+            && !one.path.contains("/callbacks/")
+    };
+    endpoints()
+        .into_iter()
+        .filter(is_limitable)
+        .map(|one| (format!("{} {}", one.method, one.path), one.operation))
+        .collect()
 }
 
 fn schemas() -> Value {

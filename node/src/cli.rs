@@ -7,6 +7,7 @@ mod audit;
 mod backup;
 mod bench;
 mod cluster;
+mod config;
 mod demo;
 mod export;
 mod import;
@@ -25,6 +26,7 @@ pub use self::audit::{AuditArgs, AuditCommand};
 pub use self::backup::{BackupCommand, OnlineCommand, RecoverArgs, RestoreArgs, SnapshotCommand};
 pub use self::bench::{BenchCommand, FillCommand, MeasureCommand};
 pub use self::cluster::ClusterCommand;
+pub use self::config::{ConfigCheckArgs, ConfigCommand};
 pub use self::demo::DemoDataArgs;
 pub use self::export::{ExportArgs, ExportedFormat, ExportedTable};
 pub use self::import::ImportArgs;
@@ -52,6 +54,9 @@ pub enum CliCommand {
     Start(StartArgs),
     /// Write configuration files with fresh secrets for a new cluster
     Init(InitArgs),
+    /// Check, show and reload the configuration of a node
+    #[command(subcommand)]
+    Config(ConfigCommand),
     /// Make a certificate for one node, signed by the CA of `agora init --tls`
     Certificate(CertificateArgs),
     /// Run a cluster on this machine to try things out
@@ -181,6 +186,9 @@ pub struct InitArgs {
     /// With --tls, more host names for all certificates, such as that of the shop
     #[arg(long, value_name = "HOST,…", value_delimiter = ',', requires = "tls")]
     pub names: Vec<String>,
+    /// With production, the nodes refuse weak settings and the mock provider
+    #[arg(long, value_parser = crate::config::operation::PROFILES)]
+    pub profile: Option<String>,
     /// Print JSON
     #[arg(long)]
     pub json: bool,

@@ -18,6 +18,7 @@ use crate::{
     config::{
         Address, MemberConfig,
         keys::{MEMBERS_MAX, Setting},
+        operation::PRODUCTION,
         write::Draft,
     },
     output,
@@ -252,6 +253,10 @@ pub fn run(args: &InitArgs) -> anyhow::Result<()> {
     let owner = Owner::fresh(&args.owner)?;
     plan.changed.extend(owner.settings());
     plan.changed.push(backup_key()?);
+    if let Some(profile) = args.profile.as_deref() {
+        ensure!(profile != PRODUCTION || args.tls || args.hosts.is_empty(), "in production, nodes need TLS: add --tls");
+        plan.changed.push(("node", "profile", profile.into()));
+    }
     let mut drafts = plan.drafts(&Secrets::fresh()?)?;
     let certificates = if args.tls { add_tls(&args.dir, &mut drafts, &args.names)? } else { Vec::new() };
     // Each file is validated before it is written, so that its node can start.

@@ -1,8 +1,8 @@
 //! `agora keys`, and the keyring with which a node starts.
 
-use std::{fs, io, sync::Arc, time::Duration};
+use std::{fs, io, time::Duration};
 
-use agora_api::{ConfiguredKeys, Keyring, ReadKeys};
+use agora_api::{ConfiguredKeys, Keyring};
 use agora_load::table::{self, words};
 use anyhow::Context;
 use http::Method;
@@ -22,7 +22,7 @@ const INHERITANCE: &str = "keyring";
 /// Longer than the members may take to read their configurations.
 const STEP_TIMEOUT: Duration = Duration::from_secs(60);
 
-fn configured(config: &Config) -> ConfiguredKeys {
+pub fn configured(config: &Config) -> ConfiguredKeys {
     let next = &config.next_keys;
     let both = |key: &Secret, next: &Option<Secret>| {
         [key].into_iter().chain(next).map(|key| key.reveal().to_owned()).collect()
@@ -33,11 +33,6 @@ fn configured(config: &Config) -> ConfiguredKeys {
         admin: both(&config.admin_key, &next.admin),
         peer: peer.collect(),
     }
-}
-
-pub fn reader(config: &Config) -> ReadKeys {
-    let path = config.path.clone();
-    Arc::new(move || Config::load(&path).map(|config| configured(&config)).map_err(|error| error.to_string()))
 }
 
 pub fn keyring(config: &Config) -> anyhow::Result<Keyring> {

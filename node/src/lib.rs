@@ -17,12 +17,14 @@ mod bench;
 mod certificate;
 mod cli;
 mod config;
+mod configure;
 mod demo;
 mod dev;
 mod diagnostics;
 mod export;
 mod fence;
 mod fleet;
+mod guard;
 mod help_files;
 mod import;
 mod init;
@@ -37,6 +39,7 @@ mod opened_backup;
 mod output;
 mod owner;
 mod recover;
+mod reload;
 mod restore;
 mod signals;
 mod standby;
@@ -77,6 +80,7 @@ pub fn main_of(words: impl IntoIterator<Item = OsString>) -> ExitCode {
         CliCommand::Cluster(command) => on_one_thread(admin::cluster(&command)),
         CliCommand::Upgrade(args) => on_one_thread(upgrade::upgrade(&args)),
         CliCommand::Actors(command) => on_one_thread(actors::run(&command)),
+        CliCommand::Config(command) => on_one_thread(configure::run(&command)),
         CliCommand::Keys(command) => on_one_thread(keys::run(&command)),
         CliCommand::Import(args) => on_one_thread(import::run(&args)),
         CliCommand::Export(args) => on_one_thread(export::run(&args)),

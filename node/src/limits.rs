@@ -9,7 +9,7 @@ use anyhow::bail;
 use rustix::process::{Resource, getrlimit, setrlimit};
 
 /// Files reserved for everything but client connections: rows, log, peers.
-const OTHER_FILES: u64 = 1_024;
+pub const OTHER_FILES: u64 = 1_024;
 /// Minimum number of files with which a node works: about 30 for itself and its peers, the rest for
 /// rows and a few clients.
 const FILES_MIN: u64 = 64;

@@ -16,7 +16,7 @@ use std::{
 };
 
 use agora_actors::{Shop, ShopConfig};
-use agora_api::{ApiConfig, Https};
+use agora_api::{ApiConfig, ApiState, ConfigFinding, Https};
 use agora_raft::{Boot, FENCED, Member, RaftConfig, World};
 use agora_storage::{disk::FileDisk, rows::RowOptions};
 use anyhow::{Context, anyhow};
@@ -29,10 +29,13 @@ use tokio::{
 use crate::{
     allocator, backup,
     cli::StartArgs,
-    config::{Address, Config, ConfigError},
-    diagnostics, fence, keys,
+    config::{Address, Config},
+    diagnostics, fence,
+    guard::InspectedFile,
+    keys,
     limits::OpenFiles,
     logs, media, new_shop,
+    reload::RunningConfig,
     signals::{Signal, Signals},
     tls::NodeTls,
 };
@@ -49,8 +52,7 @@ const REPORT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Runs the node. Returns when it has stopped. `prepare` runs before the data directory is opened.
 pub fn run(args: &StartArgs, prepare: fn(&Config) -> anyhow::Result<()>) -> anyhow::Result<()> {
-    let mut config = Config::load(&args.config)?;
-    let tls = NodeTls::load(&config.tls).map_err(|problems| ConfigError::new(&args.config, problems))?;
+    let (mut config, tls, findings) = InspectedFile::read(&args.config).admit()?;
     fence::check(&config)?;
     prepare(&config)?;
     logs::start(&config);
@@ -58,6 +60,7 @@ pub fn run(args: &StartArgs, prepare: fn(&Config) -> anyhow::Result<()>) -> anyh
     for warning in &config.warnings {
         tracing::warn!(file = %args.config.display(), "{warning}");
     }
+    findings.iter().for_each(ConfigFinding::log);
     if config.has_secrets {
         warn_if_public(&args.config);
     }
@@ -71,9 +74,11 @@ pub fn run(args: &StartArgs, prepare: fn(&Config) -> anyhow::Result<()>) -> anyh
         .build()
         .context("cannot start the runtime")?;
     let ended = runtime.block_on(async {
-        let stop = stop_signal(args.exit_with_stdin)?;
+        let tls = Arc::new(tls);
+        let running = RunningConfig::new(&config, tls.clone());
+        let stop = stop_signal(args.exit_with_stdin, running.clone())?;
         tls.watch();
-        node(&config, Arc::new(tls), files, args.greets, stop).await
+        node(&config, tls, files, args, running, stop).await
     });
     logs::finish(&ended);
     // Everything that must be kept is durable, and after a fatal error no task can be trusted. The
@@ -87,7 +92,8 @@ async fn node(
     config: &Config,
     tls: Arc<NodeTls>,
     files: OpenFiles,
-    greets: bool,
+    args: &StartArgs,
+    running: Arc<RunningConfig>,
     stop: impl Future<Output = &'static str>,
 ) -> anyhow::Result<()> {
     let mut stop = pin!(stop);
@@ -128,7 +134,7 @@ async fn node(
             tracing::warn!(dir = %backup_dir.display(), reason, "backups cannot be written: correct backup.dir or its permissions");
         }
     });
-    serve(config, tls, shop, listener, greets, stop).await
+    serve(config, tls, shop, listener, args, running, stop).await
 }
 
 /// Serves requests until `stop` resolves or a fatal error occurs.
@@ -137,16 +143,25 @@ async fn serve(
     tls: Arc<NodeTls>,
     shop: Shop,
     listener: TcpListener,
-    greets: bool,
+    args: &StartArgs,
+    running: Arc<RunningConfig>,
     stop: impl Future<Output = &'static str>,
 ) -> anyhow::Result<()> {
     let (close, closed) = oneshot::channel::<()>();
     let https = tls.https.clone().map(|port| port as Arc<dyn Https>);
-    let settings = ApiConfig { https, acme: tls.acme(&config.acme), certificates: Some(tls), ..api_config(config)? };
+    let settings = ApiConfig {
+        https,
+        read_keys: Some(running.clone().key_reader()),
+        acme: tls.acme(&config.acme),
+        certificates: Some(tls),
+        ..api_config(config)?
+    };
     let state = agora_api::start(shop.clone(), settings);
     state.tables.prepare();
     allocator::start(&state);
-    if greets {
+    agora_api::set_cdn(&state, config.operation.cdn.as_deref());
+    running.clone().attach(state.clone());
+    if args.greets {
         new_shop::greet(config, &state).await?;
     }
     let mut promotion = agora_api::watch_promotion(&state);
@@ -155,6 +170,14 @@ async fn serve(
         let _ = closed.await;
     };
     let mut api = tokio::spawn(agora_api::serve(listener, state.clone(), Box::pin(closing)));
+    let stop = async {
+        let why = stop.await;
+        // Neither a terminal nor the supervisor of `agora dev` has a load balancer to wait for.
+        if why == "SIGTERM" && !args.exit_with_stdin {
+            leave_balancer(&state, running.stop_delay()).await;
+        }
+        why
+    };
     let why = tokio::select! {
         why = stop => why,
         Ok(()) = promotion.changed() => "this standby is being promoted",
@@ -179,6 +202,15 @@ async fn serve(
     tracing::info!("stopped");
     let promoted = promotion.borrow().clone();
     promoted.map_or(Ok(()), |own| fence::restart_promoted(config, &own))
+}
+
+/// Reports "not ready" while requests are still served, until the delay is over or another signal arrives.
+async fn leave_balancer(api: &ApiState, delay: Duration) {
+    let Ok(mut signals) = Signals::receive() else { return };
+    if agora_api::withdraw_readiness(api) && !delay.is_zero() {
+        tracing::info!(?delay, "stop requested; reporting not ready, and serving until load balancers have noticed");
+        let _ = timeout(delay, signals.stop()).await;
+    }
 }
 
 /// Returns the error for a fatal `reason`, with advice for the operator.
@@ -214,7 +246,7 @@ async fn bind(address: &Address) -> anyhow::Result<TcpSocket> {
 }
 
 /// Returns a future that resolves with the reason when the process is asked to stop.
-fn stop_signal(with_stdin: bool) -> anyhow::Result<impl Future<Output = &'static str>> {
+fn stop_signal(with_stdin: bool, running: Arc<RunningConfig>) -> anyhow::Result<impl Future<Output = &'static str>> {
     let mut signals = Signals::receive()?;
     let (closed, stdin) = oneshot::channel();
     let held = if with_stdin {
@@ -230,21 +262,17 @@ fn stop_signal(with_stdin: bool) -> anyhow::Result<impl Future<Output = &'static
     Ok(async move {
         let _held = held;
         tokio::select! {
-            why = told_to_stop(&mut signals) => why,
+            why = told_to_stop(&mut signals, &running) => why,
             _ = stdin => "standard input closed",
         }
     })
 }
 
-async fn told_to_stop(signals: &mut Signals) -> &'static str {
+async fn told_to_stop(signals: &mut Signals, running: &RunningConfig) -> &'static str {
     loop {
         match signals.next().await {
             Signal::Stop(name) => return name,
-            Signal::Reload => {
-                tracing::warn!(
-                    "SIGHUP has no effect: a node reads its configuration only when it starts; restart it to apply changes"
-                );
-            }
+            Signal::Reload => running.hangup.notify_one(),
         }
     }
 }
@@ -358,7 +386,7 @@ fn api_config(config: &Config) -> anyhow::Result<ApiConfig> {
         next_shop_key: config.next_keys.shop.as_ref().map(|key| key.reveal().to_owned()),
         next_admin_key: config.next_keys.admin.as_ref().map(|key| key.reveal().to_owned()),
         keyring: keys::keyring(config)?,
-        read_keys: Some(keys::reader(config)),
+        is_production: config.operation.is_production,
         first_owner: config.first_owner.clone(),
         cors_origins: config.http.cors_origins.clone(),
         body_bytes_max: config.http.body_bytes_max,

@@ -96,6 +96,9 @@ pub struct ApiConfig {
     pub webhooks_reach_private_networks: bool,
     /// Directories with fonts for labels and packing slips, the preferred one first. Default: none.
     pub font_dirs: Vec<PathBuf>,
+    /// Whether the mock provider is refused.
+    pub is_production: bool,
+    /// The limits at the start. Those in force are in [`crate::state::ApiParts::limits`].
     pub limits: LimitsConfig,
     pub services: ServiceUrls,
     pub notifications: NotificationsConfig,
@@ -135,6 +138,7 @@ impl Default for ApiConfig {
             report_file_rows: 100_000,
             webhooks_reach_private_networks: false,
             font_dirs: Vec::new(),
+            is_production: false,
             limits: LimitsConfig::default(),
             services: ServiceUrls::default(),
             notifications: NotificationsConfig::default(),

@@ -9,6 +9,7 @@ pub mod disk_guard;
 mod inner;
 mod key_change;
 pub mod maintenance;
+pub mod node_rules;
 mod steps;
 
 use std::{future::Future, sync::Arc};

@@ -27,8 +27,11 @@ const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; i
 
 /// Returns the policy of the storefront. The bridge that opens the payment sheet in WeChat's browser
 /// calls the app by loading these schemes into hidden frames. They reach no server.
-pub fn storefront_policy() -> HeaderValue {
-    let policy = format!("{POLICY}; frame-src weixin: weixinping: weixinpreinject:");
+pub fn storefront_policy(cdn: Option<&str>) -> HeaderValue {
+    let mut policy = format!("{POLICY}; frame-src weixin: weixinping: weixinpreinject:");
+    if let Some(cdn) = cdn {
+        policy = policy.replace("img-src 'self'", &format!("img-src 'self' {cdn}"));
+    }
     HeaderValue::try_from(policy).expect("the policy is plain text")
 }
 

@@ -5,15 +5,12 @@ use std::sync::LazyLock;
 use agora_api_base::{
     access::auth::Principal,
     access_log::AccessEntry,
-    response::reply::retry_after,
+    response::reply::write_retry_headers,
     state::ApiState,
     web::{EmbeddedFile, EmbeddedFiles, by_path, refuse_writing, respond, serve_file},
 };
 use axum::{Router, extract::Request, response::Response, routing::any};
-use http::{
-    HeaderValue, StatusCode,
-    header::{LOCATION, RETRY_AFTER},
-};
+use http::{HeaderValue, StatusCode, header::LOCATION};
 use tokio::time::Instant;
 
 static FILES: &[EmbeddedFile] = include!(concat!(env!("OUT_DIR"), "/reference.rs"));
@@ -42,7 +39,7 @@ fn answer(api: &ApiState, request: &Request) -> Response {
     }
     if let Err(problem) = api.limits.count(Principal::Anyone, request.headers(), request.extensions()) {
         let mut response = respond(problem.code.status(), "too many requests: try again in a moment\n".into());
-        response.headers_mut().extend(problem.retry_after.map(|delay| (RETRY_AFTER, retry_after(delay))));
+        write_retry_headers(&problem, response.headers_mut());
         return response;
     }
     let path = match request.uri().path().strip_prefix("/api-docs/") {

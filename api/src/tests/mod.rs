@@ -16,6 +16,7 @@ mod bulk_changes;
 mod buyers;
 mod carriers;
 mod certificate;
+mod configuration;
 mod console;
 mod coupons;
 mod descriptions;

@@ -10,13 +10,13 @@ use super::{Bench, Got, console::load, money, patch, post, text};
 const ENGLISH: (&str, &str) = ("accept-language", "en-GB, en;q=0.9");
 const HOST: (&str, &str) = ("host", "shop.example");
 
-async fn open(bench: &Bench, path: &str) -> Got {
+pub async fn open(bench: &Bench, path: &str) -> Got {
     load(bench, Method::GET, path, &[ENGLISH, HOST]).await
 }
 
 /// Returns the text of a page, after checking what all pages have in common.
 #[track_caller]
-fn page(got: &Got, status: u16) -> String {
+pub fn page(got: &Got, status: u16) -> String {
     let html = String::from_utf8(got.body.to_vec()).unwrap();
     assert_eq!((got.status, got.header("content-type")), (status, Some("text/html; charset=utf-8")), "{html}");
     let policy = got.header("content-security-policy").unwrap();
@@ -33,7 +33,7 @@ fn page(got: &Got, status: u16) -> String {
 }
 
 /// Creates a published product with one variant per price and stock.
-async fn product(bench: &Bench, title: &str, variants: &[(i64, u64)], more: Value) -> Value {
+pub async fn product(bench: &Bench, title: &str, variants: &[(i64, u64)], more: Value) -> Value {
     let code: String = title.chars().take(40).collect();
     let variants = variants.iter().enumerate().map(|(number, (price, on_hand))| {
         let options = if variants.len() > 1 { vec![format!("{} g", (number + 1) * 50)] } else { vec![] };

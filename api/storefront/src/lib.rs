@@ -23,6 +23,7 @@
 
 mod assets;
 mod buying;
+pub mod cdn;
 mod checklist;
 mod filters;
 mod finding;
@@ -65,7 +66,7 @@ use agora_api_base::{
     request::query::SEARCH_CHARS_MAX,
     response::{
         problem::{ApiResult, Code, Problem},
-        reply::retry_after,
+        reply::write_retry_headers,
         schema::union,
         tables::catch_up,
     },
@@ -274,7 +275,8 @@ async fn answer(api: &ApiState, kind: StorePage, request: Request) -> Response {
     };
     let counted = api.limits.count(Principal::Anyone, &parts.headers, &parts.extensions);
     // If the rules cannot be read, the page that says so is in English.
-    let visit = Visit::new(parts, api.shop.rules().map(|rules| rules.languages.clone()).unwrap_or_default());
+    let mut visit = Visit::new(parts, api.shop.rules().map(|rules| rules.languages.clone()).unwrap_or_default());
+    visit.cdn = cdn::origin(api);
     if kind == StorePage::Robots {
         let is_closed = api.shop.rules().is_ok_and(|rules| !rules.opening.is_open());
         let robots = if is_closed { gate::CLOSED_ROBOTS.to_owned() } else { sitemap::robots(&visit) };
@@ -556,16 +558,17 @@ fn failed(api: &ApiState, visit: &Visit, problem: &Problem) -> Response {
     headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
     if status == StatusCode::SERVICE_UNAVAILABLE {
         headers.insert(RETRY_AFTER, HeaderValue::from_static("5"));
-    } else if let Some(delay) = problem.retry_after {
-        headers.insert(RETRY_AFTER, retry_after(delay));
+    } else {
+        write_retry_headers(problem, headers);
     }
     response
 }
 
 fn respond(visit: &Visit, status: StatusCode, page: String) -> Response {
+    let page = if let Some(origin) = &visit.cdn { cdn::move_pictures(&page, origin) } else { page };
     let mut response = cached(web::serve_text(&visit.headers, status, "text/html; charset=utf-8", page));
     let headers = response.headers_mut();
-    headers.insert(CONTENT_SECURITY_POLICY, web::storefront_policy());
+    headers.insert(CONTENT_SECURITY_POLICY, web::storefront_policy(visit.cdn.as_deref()));
     headers.insert(CONTENT_LANGUAGE, HeaderValue::from_static(visit.language.tag()));
     headers.insert(VARY, HeaderValue::from_static("accept-encoding, accept-language, authorization, cookie"));
     if let Some(cookie) = visit.new_cookie().and_then(|cookie| HeaderValue::try_from(cookie).ok()) {

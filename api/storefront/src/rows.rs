@@ -289,7 +289,9 @@ impl StoreRows {
     pub fn instant_payment_methods(&self) -> ApiResult<Vec<&'static str>> {
         let mut names = Vec::new();
         for &method in &self.offers.rules.checkout.payment_methods {
-            if (method == PaymentMethod::Balance || method.lane().is_some()) && is_connected(&self.rows, method)? {
+            if (method == PaymentMethod::Balance || method.lane().is_some())
+                && is_connected(&self.api, &self.rows, method)?
+            {
                 names.push(method.as_str());
             }
         }

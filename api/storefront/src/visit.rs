@@ -41,6 +41,8 @@ pub struct Visit {
     pub formats: LocalFormats,
     /// The merchant's replacements for texts, once they are loaded.
     pub words: OnceLock<Arc<ShopWords>>,
+    /// `None` in a preview, because the console's policy allows no other host.
+    pub cdn: Option<Arc<str>>,
     /// Whether the address names the language.
     is_language_given: bool,
     /// Scheme and host, such as `https://shop.example`. Empty if the client did not send a valid
@@ -60,6 +62,7 @@ impl Visit {
             language,
             formats: LocalFormats::new(language, &offered.country),
             words: OnceLock::new(),
+            cdn: None,
             offered,
             is_language_given: given.is_some(),
             origin: shop_address(&parts.headers).unwrap_or_default(),

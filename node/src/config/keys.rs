@@ -4,6 +4,8 @@
 //! takes the comment of each key from it. A test compares the file in `deploy` with it. So every
 //! key has a comment, and the default in a comment is always the one in force.
 
+pub mod operation;
+
 use agora_actors::hosts::HOSTS_MAX;
 use agora_domain::shop::{ORDER_OVERTIME_MAX, ORDER_OVERTIME_MIN};
 use agora_storage::backup::BACKUPS_MAX;
@@ -53,7 +55,7 @@ pub const MIB: u64 = 1024 * KIB;
 pub const GIB: u64 = 1024 * MIB;
 pub const HOUR_MS: u64 = 3_600_000;
 /// Largest limit of requests per minute.
-const REQUESTS_MAX: u64 = 1_000_000_000;
+pub const REQUESTS_MAX: u64 = 1_000_000_000;
 
 /// The sections in the order of a file, each with the comment above it.
 pub const SECTIONS: &[(&str, &str)] = &[
@@ -125,8 +127,8 @@ pub const fn key(section: &'static str, name: &'static str, rule: Rule, about: &
 /// Whether a port with a certificate accepts connections without TLS.
 const PLAIN: Rule = Rule::Choice { default: "refuse", allowed: &["refuse", "accept"] };
 
-/// The keys of this file, and those that are declared beside the code that reads them.
-const TABLES: &[&[Key]] = &[KEYS, super::telemetry::KEYS];
+/// The keys of this file, and those of its modules.
+const TABLES: &[&[Key]] = &[KEYS, operation::KEYS, super::telemetry::KEYS];
 
 /// Returns all keys. Those of one section are in the order of a file.
 pub fn all() -> impl Iterator<Item = &'static Key> + Clone {

@@ -2,7 +2,10 @@
 
 use agora_api::{AddressRange, LimitsConfig};
 
-use super::reader::ConfigReader;
+use super::{
+    keys::REQUESTS_MAX,
+    reader::{ConfigReader, distance},
+};
 
 pub fn limits(reader: &mut ConfigReader<'_>) -> Option<LimitsConfig> {
     let shop_key_per_minute = reader.number("limits", "shop_key_per_minute");
@@ -18,7 +21,10 @@ pub fn limits(reader: &mut ConfigReader<'_>) -> Option<LimitsConfig> {
     let sockets_per_address = reader.size("limits", "sockets_per_address");
     let clients_max = reader.size("limits", "clients_max");
     let proxies = proxies(reader);
+    let (endpoints, sku_orders_per_minute) = (endpoints(reader), reader.number("limits", "sku_orders_per_minute"));
     Some(LimitsConfig {
+        endpoints: endpoints?,
+        sku_orders_per_minute: sku_orders_per_minute?,
         shop_key_per_minute: shop_key_per_minute?,
         key_per_minute: key_per_minute?,
         staff_per_minute: staff_per_minute?,
@@ -40,4 +46,31 @@ fn proxies(reader: &mut ConfigReader<'_>) -> Option<Vec<AddressRange>> {
     let read = |word: &str| word.parse().map_err(|error| format!("limits.proxies contains {word:?}: {error}"));
     let proxies: Result<Vec<AddressRange>, String> = text.split_whitespace().map(read).collect();
     proxies.map_err(|problem| reader.problem(problem)).ok()
+}
+
+fn endpoints(reader: &mut ConfigReader<'_>) -> Option<Vec<(&'static str, u64)>> {
+    let text = reader.text("limits", "endpoints")?;
+    let known = std::cell::LazyCell::new(agora_api::limitable_endpoints);
+    let mut limits: Vec<(&'static str, u64)> = Vec::new();
+    for entry in text.split([',', '，', '\n']).map(str::trim).filter(|entry| !entry.is_empty()) {
+        let (route, limit) = entry.split_once('=').unwrap_or((entry, ""));
+        let route = route.split_whitespace().collect::<Vec<_>>().join(" ");
+        let found = known.iter().find(|(name, _)| name.eq_ignore_ascii_case(route.trim_end_matches('/')));
+        let advice = match (found, limit.trim().parse::<u64>()) {
+            (None, _) => {
+                let nearest = known.iter().map(|(name, _)| name).min_by_key(|name| distance(&route, name))?;
+                format!("this is no endpoint that can be limited; did you mean {nearest}")
+            }
+            (Some((_, operation)), _) if limits.iter().any(|(other, _)| other == operation) => {
+                "name each endpoint once".to_owned()
+            }
+            (Some((_, operation)), Ok(limit @ 0..=REQUESTS_MAX)) => {
+                limits.push((*operation, limit));
+                continue;
+            }
+            (Some((name, _)), _) => format!("give the requests in a minute, as in {name} = 600"),
+        };
+        reader.problem(format!("limits.endpoints contains {entry:?}: {advice}"));
+    }
+    Some(limits)
 }

@@ -11,12 +11,15 @@ pub mod keys;
 mod level;
 mod limits;
 mod media;
+pub mod operation;
+pub mod previous;
 mod reader;
 mod services;
 mod shop;
 mod sources;
 mod telemetry;
 mod tls;
+pub mod values;
 pub mod write;
 
 use std::{
@@ -33,6 +36,7 @@ pub use media::MediaSettings;
 use reader::ConfigReader;
 pub use telemetry::{IngestAddress, LogFileSettings, TelemetrySettings};
 pub use tls::{PortTls, TlsSettings};
+use values::EffectiveValues;
 
 /// Minimum length of a bearer key, in characters.
 pub const KEY_CHARS_MIN: usize = 32;
@@ -126,6 +130,8 @@ pub struct Config {
     pub log_format: LogFormat,
     /// A valid filter directive for the logging library.
     pub log_level: String,
+    pub operation: operation::OperationSettings,
+    pub values: EffectiveValues,
     /// Whether the file itself contains a secret.
     pub has_secrets: bool,
     /// Warnings about valid values that are probably mistakes, for the log.
@@ -221,15 +227,15 @@ pub struct StorageSettings {
 pub struct ConfigError {
     path: PathBuf,
     problems: Vec<String>,
+    pub values: EffectiveValues,
 }
 
 impl ConfigError {
     /// The problems of the file `path`, or of files that it names.
     pub fn new(path: &Path, problems: Vec<String>) -> ConfigError {
-        ConfigError { path: path.to_owned(), problems }
+        ConfigError { path: path.to_owned(), problems, values: EffectiveValues::default() }
     }
 
-    #[cfg(test)]
     pub fn problems(&self) -> &[String] {
         &self.problems
     }
@@ -252,7 +258,7 @@ impl Config {
     /// Reads and validates a file. Secrets in the environment take precedence over those in the
     /// file.
     pub fn load(path: &Path) -> Result<Config, ConfigError> {
-        let text = read(path).map_err(|problem| ConfigError { path: path.to_owned(), problems: vec![problem] })?;
+        let text = read(path).map_err(|problem| ConfigError::new(path, vec![problem]))?;
         // Service managers and shells often pass an unset variable as an empty one.
         let variable = |name: &str| std::env::var_os(name).filter(|value| !value.is_empty());
         Config::parse(path, &text, &|name| variable(name).map(|value| value.to_string_lossy().into_owned()))
@@ -261,16 +267,21 @@ impl Config {
     /// Validates the text of a file. `env` returns the value of an environment variable, if it is
     /// set.
     pub fn parse(path: &Path, text: &str, env: &dyn Fn(&str) -> Option<String>) -> Result<Config, ConfigError> {
-        let refused = |problems| ConfigError { path: path.to_owned(), problems };
+        let refused = |problems| ConfigError::new(path, problems);
         let table: toml::Table =
             text.parse().map_err(|error: toml::de::Error| refused(vec![not_toml(text, &error)]))?;
         let mut reader = ConfigReader::new(&table, path.parent().unwrap_or(Path::new("")));
         let config = validate(path, &mut reader, env);
         reader.refuse_unknown();
+        let mut values = EffectiveValues::of(&reader, env);
         let problems = reader.into_problems();
         match config {
-            Some(config) if problems.is_empty() => Ok(config),
-            _ => Err(refused(problems)),
+            Some(config) if problems.is_empty() => {
+                values.show_derived("http.advertise", &config.http.advertise);
+                values.show_derived("http.idle_timeout_ms", &config.http.idle_timeout_ms);
+                Ok(Config { values, ..config })
+            }
+            _ => Err(ConfigError { values, ..refused(problems) }),
         }
     }
 
@@ -373,10 +384,10 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
     let log_format =
         reader.text("log", "format").map(|word| if word == "text" { LogFormat::Text } else { LogFormat::Json });
     let log_level = log_level(reader);
-    let has_secrets = keys::names("keys").any(|name| reader.holds_secret("keys", name))
-        || ["key", "old_keys", "secret"].iter().any(|name| reader.holds_secret("backup", name))
-        || reader.holds_secret("acme", "eab_hmac_key")
-        || reader.holds_secret("media", "secret");
+    let is_secret =
+        |key: &&keys::Key| key.section == "keys" || key.rule == keys::Rule::OptionalSecret && key.section != "owner";
+    let has_secrets = keys::all().filter(is_secret).any(|key| reader.holds_secret(key.section, key.name));
+    let operation = operation::operation(reader, env);
     let data_dir = folder.join(data_dir?);
     Some(Config {
         path: path.to_owned(),
@@ -408,6 +419,8 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
         telemetry: telemetry?,
         log_format: log_format?,
         log_level: log_level?,
+        operation: operation?,
+        values: EffectiveValues::default(),
         has_secrets,
         warnings: reader.take_warnings(),
     })

@@ -1,6 +1,6 @@
 //! Reads the values of a parsed file according to the table of keys, and records all problems.
 
-use std::path::Path;
+use std::{collections::BTreeMap, path::Path};
 
 use super::{
     PLACEHOLDER,
@@ -16,13 +16,15 @@ pub struct ConfigReader<'a> {
     table: &'a toml::Table,
     /// The directory of the file.
     folder: &'a Path,
+    /// The secrets that the file only names, by key.
+    pub fetched: BTreeMap<String, String>,
     problems: Vec<String>,
     warnings: Vec<String>,
 }
 
 impl<'a> ConfigReader<'a> {
     pub fn new(table: &'a toml::Table, folder: &'a Path) -> ConfigReader<'a> {
-        ConfigReader { table, folder, problems: Vec::new(), warnings: Vec::new() }
+        ConfigReader { table, folder, fetched: BTreeMap::new(), problems: Vec::new(), warnings: Vec::new() }
     }
 
     pub fn problem(&mut self, problem: impl Into<String>) {
@@ -159,7 +161,7 @@ impl<'a> ConfigReader<'a> {
         }
     }
 
-    fn value(&self, section: &str, name: &str) -> Option<&'a toml::Value> {
+    pub fn value(&self, section: &str, name: &str) -> Option<&'a toml::Value> {
         self.table.get(section)?.as_table()?.get(name)
     }
 
@@ -204,6 +206,7 @@ impl<'a> ConfigReader<'a> {
         let is_secret = matches!(key.rule, Rule::Secret | Rule::OptionalSecret);
         let fetched = value.as_table().filter(|_| is_secret).map(|source| sources::fetch(source, self.folder));
         let fetched = fetched.transpose().map_err(|error| self.problem(format!("{shown}: {error}"))).ok()?;
+        self.fetched.extend(fetched.clone().map(|text| (shown.to_owned(), text)));
         let Some(text) = fetched.as_deref().or(value.as_str()) else {
             let got = if is_secret { "not text" } else { &value.to_string() };
             self.problem(format!("{shown} is {got}: give text in quotes"));
@@ -263,7 +266,7 @@ fn unknown<'n>(
 }
 
 /// Returns the Levenshtein distance: the number of characters to insert, remove or change.
-fn distance(a: &str, b: &str) -> usize {
+pub fn distance(a: &str, b: &str) -> usize {
     // The row is as long as the known name, so a huge unknown name needs no memory.
     let b: Vec<char> = b.chars().collect();
     let mut row: Vec<usize> = (0..=b.len()).collect();

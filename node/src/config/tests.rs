@@ -312,7 +312,7 @@ fn secrets_are_noticed_only_where_the_file_holds_them() {
     let env = |name: &str| match name {
         "AGORA_SHOP_KEY" => Some(STRONG_A.to_owned()),
         "AGORA_ADMIN_KEY" => Some(STRONG_B.to_owned()),
-        _ if name.starts_with("AGORA_NEXT_") => None,
+        _ if name.starts_with("AGORA_NEXT_") || name == "AGORA_PROFILE" => None,
         _ => Some((0..32).map(|byte: u8| format!("{byte:02x}")).collect()),
     };
     let has_secrets = |text: &str| Config::parse(Path::new("n1.toml"), text, &env).unwrap().has_secrets;
@@ -439,4 +439,70 @@ fn keys_of_payment_providers_never_leave_the_host_without_tls() {
     for url in ["", "http://pay.example", "http://localhost.example", "https://pay.example/v1"] {
         refused(&with(url), &[&format!("payments.stripe_url is {url:?}: give https:// and a host, without a path")]);
     }
+}
+
+#[test]
+fn every_value_has_its_source_and_no_secret_is_shown() {
+    let dir = tempfile::tempdir().unwrap();
+    std::fs::write(dir.path().join("key"), STRONG_B).unwrap();
+    let text = good().replace(&format!("'{STRONG_B}'"), "{ file = 'key' }")
+        + "[media]\nendpoint = 'https://ann:private@s3.example'\nsecret = { command = ['echo', 'private'] }\n";
+    let env = |name: &str| (name == "AGORA_PROFILE").then(|| "Production".to_owned());
+    let config = Config::parse(&dir.path().join("n1.toml"), &text, &env).unwrap();
+    assert!(config.operation.is_production);
+    assert_eq!(config.values.revealed("keys.admin"), STRONG_B);
+    let shown = serde_json::json!(config.values);
+    for (key, value, source) in [
+        ("node.id", "1", "file"),
+        ("node.profile", "production", "environment"),
+        ("http.advertise", "127.0.0.1:8081", "default"),
+        ("keys.shop", "(hidden)", "file"),
+        ("keys.admin", "(hidden)", "secret_file"),
+        ("keys.next_shop", "", "default"),
+        ("media.secret", "(hidden)", "command"),
+        ("media.endpoint", "(hidden)", "file"),
+    ] {
+        let row = shown.as_array().unwrap().iter().find(|row| row["key"] == key).unwrap();
+        assert!(row["value"] == value && row["source"] == source, "{row}");
+    }
+    assert!(!shown.to_string().contains(STRONG_A));
+}
+
+#[test]
+fn limits_name_existing_endpoints() {
+    let with = |list: &str| format!("{}[limits]\nendpoints = \"{list}\"\n", good());
+    assert_eq!(parse(&with("\\r\\n get  /api/v2/skus/ = 5,\\r\\n")).unwrap().limits.endpoints, [("listSkus", 5)]);
+    let list = "POST /api/v2/order=1, GET /readyz=1, GET /api/v2/skus=-1, GET /api/v2/skus=1, GET /api/v2/skus=2";
+    let problems = parse(&with(list)).unwrap_err();
+    let advice = ["did you mean POST /api/v2/orders", "no endpoint that can be limited", "as in GET", "once"];
+    assert!(
+        problems.len() == 4 && problems.iter().zip(advice).all(|(found, part)| found.contains(part)),
+        "{problems:?}"
+    );
+}
+
+#[test]
+fn a_cdn_is_one_secure_host() {
+    let cdn = |url: &str| {
+        parse(&good().replace("[http]\n", &format!("[http]\ncdn_url = '{url}'\n"))).map(|config| config.operation.cdn)
+    };
+    for url in ["cdn.example", " HTTPS://cdn.example/"] {
+        assert_eq!(cdn(url).unwrap().as_deref(), Some("https://cdn.example"));
+    }
+    for url in ["http://cdn.example", "https://cdn.example/shop", "*.example", "a.example; script-src *", "https://"] {
+        assert!(cdn(url).unwrap_err()[0].starts_with("http.cdn_url is"), "{url}");
+    }
+}
+
+#[test]
+fn keys_that_would_prevent_a_rollback_are_named() {
+    let problems = |text: String| previous::problems(&text.parse().unwrap(), &parse(&text).unwrap().values);
+    assert_eq!(problems(good()), [""; 0]);
+    assert_eq!(
+        problems(good() + "[limits]\nproxies = ''\nendpoints = ''\n[papers]\n"),
+        [
+            "release 0.7 does not know limits.endpoints: remove it",
+            "release 0.7 does not know the section [papers]: remove it"
+        ]
+    );
 }

@@ -127,7 +127,9 @@ impl Machine {
         let made = agora(&[], &words).arg(dir.path()).output().expect("agora init");
         assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
         let config = dir.path().join("n1.toml");
-        let table: toml::Table = fs::read_to_string(&config).expect("a file").parse().expect("TOML");
+        let text = fs::read_to_string(&config).expect("a file").replace("stop_delay_ms = 3000", "stop_delay_ms = 0");
+        fs::write(&config, &text).expect("a file");
+        let table: toml::Table = text.parse().expect("TOML");
         let shop_key = table["keys"]["shop"].as_str().expect("a key").to_owned();
         let machine = |at: u16| Machine {
             dir: Arc::clone(&dir),

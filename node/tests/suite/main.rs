@@ -1,6 +1,7 @@
 //! The binary `agora`, started as a process.
 
 mod cli;
+mod config;
 mod machine;
 mod new_shop;
 mod process;

@@ -37,7 +37,7 @@ fn full_stream() -> (Stdio, UnixStream) {
 
 /// Gives the processes that are started from now on the default action for SIGHUP. They would
 /// inherit that `nohup` has made this process ignore it, but they cannot inherit a handler.
-fn stop_ignoring_sighup() {
+pub fn stop_ignoring_sighup() {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build().unwrap();
     let _entered = runtime.enter();
     // The handler stays installed for the life of the process.
@@ -98,7 +98,7 @@ fn sighup_does_not_stop_a_service() {
     let mut node = Process::start(&mut machine.start(&["setsid"]));
     let client = machine.wait_ready(&mut node);
     node.signal(Signal::HUP);
-    wait_for("the signal to be reported", || machine.log().contains("SIGHUP has no effect"));
+    wait_for("the signal to be reported", || machine.log().contains("configuration reloaded"));
     assert_eq!(machine.create_sku(&client), Some(201));
     assert_eq!(node.stop(Signal::TERM).code(), Some(0));
     assert!(machine.log().contains("everyone on this machine may read the secrets"), "{}", machine.log());

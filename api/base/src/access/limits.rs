@@ -9,14 +9,17 @@ use std::{
     collections::HashMap,
     net::{IpAddr, SocketAddr},
     str::FromStr,
-    sync::atomic::{AtomicU64, Ordering},
+    sync::{
+        Arc,
+        atomic::{AtomicBool, AtomicU64, Ordering},
+    },
     time::Duration,
 };
 
 use agora_actors::network_of;
-use agora_domain::{AccountId, Uid};
+use agora_domain::{AccountId, SkuId, Uid};
 use http::{Extensions, HeaderMap, HeaderName, HeaderValue};
-use parking_lot::Mutex;
+use parking_lot::{Mutex, RwLock};
 use serde_json::json;
 use tokio::time::Instant;
 
@@ -50,6 +53,10 @@ pub struct LimitsConfig {
     pub new_accounts_per_hour: u64,
     /// KiB of carts that each customer and each address may write. Each change stores the whole cart.
     pub cart_kib_per_day: u64,
+    /// Requests of each client to an endpoint in a minute, by the name of its operation.
+    pub endpoints: Vec<(&'static str, u64)>,
+    /// Orders and reservations of all clients for each SKU.
+    pub sku_orders_per_minute: u64,
     /// Open WebSockets and event streams.
     pub sockets_max: usize,
     /// Open WebSockets and event streams of each person, guest's order and key of a program.
@@ -73,12 +80,20 @@ impl Default for LimitsConfig {
             coupon_guesses_per_minute: 10,
             new_accounts_per_hour: 120,
             cart_kib_per_day: 20_000,
+            endpoints: Vec::new(),
+            sku_orders_per_minute: 0,
             sockets_max: 8_000,
             sockets_per_client: 100,
             sockets_per_address: 1_000,
             clients_max: 100_000,
             proxies: Vec::new(),
         }
+    }
+}
+
+impl LimitsConfig {
+    fn has_optional_limits(&self) -> bool {
+        self.shop_key_per_minute > 0 || self.sku_orders_per_minute > 0 || !self.endpoints.is_empty()
     }
 }
 
@@ -125,18 +140,22 @@ enum LimitedClient {
     Key(Uid),
     Person(Uid),
     Address(IpAddr),
+    /// All who order this SKU.
+    Sku(SkuId),
 }
 
 impl LimitedClient {
     /// Names of the kinds of clients, in the order of their numbers.
-    const SCOPES: [&str; 4] = ["shop_key", "key", "user", "ip"];
+    const SCOPES: [&str; 6] = ["shop_key", "key", "user", "ip", "sku", "endpoint"];
 
-    fn number(self) -> usize {
+    fn number(self, action: LimitedAction) -> usize {
         match self {
+            _ if matches!(action, LimitedAction::Endpoint(_)) => 5,
             Self::ShopKey => 0,
             Self::Key(_) => 1,
             Self::Person(_) => 2,
             Self::Address(_) => 3,
+            Self::Sku(_) => 4,
         }
     }
 }
@@ -154,6 +173,8 @@ enum LimitedAction {
     SmsCode,
     CartKib,
     PageView,
+    Endpoint(&'static str),
+    Order,
 }
 
 type CounterKey = (LimitedClient, LimitedAction);
@@ -168,12 +189,13 @@ pub struct Allowance {
 }
 
 impl Allowance {
+    /// Keeps the headers of a refusal, which are those of the limit that was reached.
     pub fn write(self, headers: &mut HeaderMap) {
         let reset_s = u64::try_from(self.reset.as_millis().div_ceil(1_000)).unwrap_or(u64::MAX);
         for (name, value) in
             [("ratelimit-limit", self.limit), ("ratelimit-remaining", self.remaining), ("ratelimit-reset", reset_s)]
         {
-            headers.insert(HeaderName::from_static(name), HeaderValue::from(value));
+            headers.entry(HeaderName::from_static(name)).or_insert(HeaderValue::from(value));
         }
     }
 }
@@ -203,9 +225,12 @@ impl BusyClients {
 
 /// Counts the requests of all clients of this node.
 pub struct RequestLimits {
-    config: LimitsConfig,
+    config: RwLock<Arc<LimitsConfig>>,
+    has_optional_limits: AtomicBool,
     started: Instant,
     busy: Mutex<BusyClients>,
+    /// Apart from the clients, so that invented SKUs cannot displace the counts of guesses.
+    busy_skus: Mutex<BusyClients>,
     /// Rejected requests by [`LimitedClient::number`].
     rejected: [AtomicU64; LimitedClient::SCOPES.len()],
     pub unlisted_proxy: UnlistedProxy,
@@ -214,7 +239,9 @@ pub struct RequestLimits {
 impl RequestLimits {
     pub fn new(config: LimitsConfig) -> Self {
         Self {
-            config,
+            has_optional_limits: config.has_optional_limits().into(),
+            config: RwLock::new(Arc::new(config)),
+            busy_skus: Mutex::default(),
             started: Instant::now(),
             busy: Mutex::default(),
             rejected: Default::default(),
@@ -222,7 +249,23 @@ impl RequestLimits {
         }
     }
 
-    /// Counts a request. `None` if there is no limit for its client; this takes no lock.
+    pub fn config(&self) -> Arc<LimitsConfig> {
+        Arc::clone(&self.config.read())
+    }
+
+    /// Replaces the limits. Each client keeps the share of its limit that it has used.
+    pub fn reconfigure(&self, config: LimitsConfig) {
+        let mut current = self.config.write();
+        self.has_optional_limits.store(config.has_optional_limits(), Ordering::Relaxed);
+        *current = Arc::new(config);
+    }
+
+    /// Whether a limit is set that is off by default. Without any, the shop's key takes no lock.
+    pub(crate) fn has_optional_limits(&self) -> bool {
+        self.has_optional_limits.load(Ordering::Relaxed)
+    }
+
+    /// Counts a request. `None` if there is no limit for its client.
     ///
     /// # Errors
     /// 429 with the time until the next request is allowed.
@@ -232,7 +275,21 @@ impl RequestLimits {
         headers: &HeaderMap,
         extensions: &Extensions,
     ) -> ApiResult<Option<Allowance>> {
-        let config = &self.config;
+        self.count_request("", principal, headers, extensions)
+    }
+
+    /// Counts a request like [`Self::count`], and for its endpoint. Returns the smaller allowance.
+    pub(crate) fn count_request(
+        &self,
+        operation: &'static str,
+        principal: Principal,
+        headers: &HeaderMap,
+        extensions: &Extensions,
+    ) -> ApiResult<Option<Allowance>> {
+        if matches!(principal, Principal::Shop) && !self.has_optional_limits() {
+            return Ok(None);
+        }
+        let config = self.config();
         let (client, limit) = match principal {
             Principal::Admin => return Ok(None),
             Principal::Shop => (LimitedClient::ShopKey, config.shop_key_per_minute),
@@ -245,7 +302,26 @@ impl RequestLimits {
                 (LimitedClient::Address(network), config.address_per_minute)
             }
         };
-        self.count_client((client, LimitedAction::Request), limit, 1)
+        let of_client = self.count_client((client, LimitedAction::Request), limit, 1)?;
+        let Some((_, limit)) = config.endpoints.iter().find(|(name, _)| *name == operation) else {
+            return Ok(of_client);
+        };
+        let of_endpoint = self.count_client((client, LimitedAction::Endpoint(operation)), *limit, 1)?;
+        Ok(of_client.into_iter().chain(of_endpoint).min_by_key(|allowance| allowance.remaining))
+    }
+
+    /// Counts the lines of a request for their SKUs. A refused request uses nothing of its other SKUs.
+    pub(crate) fn count_skus(&self, mut skus: Vec<SkuId>) -> ApiResult<()> {
+        let limit = self.config().sku_orders_per_minute;
+        skus.sort_unstable();
+        for is_counted in [false, true] {
+            for lines in skus.chunk_by(|one, next| one == next) {
+                // One batch must not close a SKU for longer than a minute.
+                let times = if is_counted { limit.min(lines.len() as u64) } else { 0 };
+                self.count_client((LimitedClient::Sku(lines[0]), LimitedAction::Order), limit, times)?;
+            }
+        }
+        Ok(())
     }
 
     /// Counts a write of a buyer. Other clients have no `network`, and are not counted.
@@ -254,7 +330,7 @@ impl RequestLimits {
     /// 429 with the time until the next write is allowed.
     pub fn count_write(&self, principal: Principal, network: Option<IpAddr>) -> ApiResult<()> {
         let Some(client) = buyer_clients(principal, network).next() else { return Ok(()) };
-        self.count_client((client, LimitedAction::Write), self.config.buyer_writes_per_minute, 1).map(drop)
+        self.count_client((client, LimitedAction::Write), self.config().buyer_writes_per_minute, 1).map(drop)
     }
 
     /// Counts a page view like a write, with a counter of its own, so that browsing never delays a purchase.
@@ -263,7 +339,7 @@ impl RequestLimits {
     /// 429 with the time until the next page view is allowed.
     pub fn count_page_view(&self, network: Option<IpAddr>) -> ApiResult<()> {
         let Some(client) = network.map(LimitedClient::Address) else { return Ok(()) };
-        self.count_client((client, LimitedAction::PageView), self.config.buyer_writes_per_minute, 1).map(drop)
+        self.count_client((client, LimitedAction::PageView), self.config().buyer_writes_per_minute, 1).map(drop)
     }
 
     /// Counts an account that a buyer creates, because each one has its own limits.
@@ -272,7 +348,7 @@ impl RequestLimits {
     /// 429 with the time until the next account is allowed.
     pub fn count_new_account(&self, network: Option<IpAddr>) -> ApiResult<()> {
         let Some(client) = network.map(LimitedClient::Address) else { return Ok(()) };
-        self.count_client((client, LimitedAction::NewAccount), self.config.new_accounts_per_hour, 1).map(drop)
+        self.count_client((client, LimitedAction::NewAccount), self.config().new_accounts_per_hour, 1).map(drop)
     }
 
     /// Counts a request for an e-mail about a sold-out SKU. Like an account, it names any address.
@@ -281,7 +357,7 @@ impl RequestLimits {
     /// 429 with the time until the next request is allowed.
     pub fn count_restock_request(&self, network: Option<IpAddr>) -> ApiResult<()> {
         let Some(client) = network.map(LimitedClient::Address) else { return Ok(()) };
-        self.count_client((client, LimitedAction::RestockRequest), self.config.new_accounts_per_hour, 1).map(drop)
+        self.count_client((client, LimitedAction::RestockRequest), self.config().new_accounts_per_hour, 1).map(drop)
     }
 
     /// Counts a code by SMS, for which the shop pays.
@@ -300,7 +376,7 @@ impl RequestLimits {
     /// 429 if the buyer had no guess left, whatever the value of `unknown`.
     pub fn count_guesses(&self, principal: Principal, network: Option<IpAddr>, unknown: u64) -> ApiResult<()> {
         for client in buyer_clients(principal, network) {
-            self.count_client((client, LimitedAction::CouponGuess), self.config.coupon_guesses_per_minute, unknown)?;
+            self.count_client((client, LimitedAction::CouponGuess), self.config().coupon_guesses_per_minute, unknown)?;
         }
         Ok(())
     }
@@ -311,7 +387,7 @@ impl RequestLimits {
     /// 429 if the buyer had no guess left, whatever the value of `unknown`.
     pub fn count_invite_guesses(&self, principal: Principal, network: Option<IpAddr>, unknown: u64) -> ApiResult<()> {
         for client in buyer_clients(principal, network) {
-            self.count_client((client, LimitedAction::InviteGuess), self.config.coupon_guesses_per_minute, unknown)?;
+            self.count_client((client, LimitedAction::InviteGuess), self.config().coupon_guesses_per_minute, unknown)?;
         }
         Ok(())
     }
@@ -322,7 +398,8 @@ impl RequestLimits {
     /// 429 if the visitor had no guess left, whatever the value of `wrong`.
     pub fn count_shop_passwords(&self, network: Option<IpAddr>, wrong: u64) -> ApiResult<()> {
         let Some(client) = network.map(LimitedClient::Address) else { return Ok(()) };
-        self.count_client((client, LimitedAction::ShopPassword), self.config.coupon_guesses_per_minute, wrong).map(drop)
+        self.count_client((client, LimitedAction::ShopPassword), self.config().coupon_guesses_per_minute, wrong)
+            .map(drop)
     }
 
     /// Counts the size of a cart that a buyer writes, because the change feed keeps it permanently.
@@ -332,7 +409,7 @@ impl RequestLimits {
     pub fn count_cart(&self, principal: Principal, network: Option<IpAddr>, bytes: usize) -> ApiResult<()> {
         let kib = bytes.div_ceil(1_024) as u64;
         for client in buyer_clients(principal, network) {
-            self.count_client((client, LimitedAction::CartKib), self.config.cart_kib_per_day, kib)?;
+            self.count_client((client, LimitedAction::CartKib), self.config().cart_kib_per_day, kib)?;
         }
         Ok(())
     }
@@ -345,6 +422,8 @@ impl RequestLimits {
         let now = u64::try_from(self.started.elapsed().as_nanos()).unwrap_or(u64::MAX);
         let (period_ns, what) = match action {
             LimitedAction::Request => (MINUTE_NS, "requests in a minute"),
+            LimitedAction::Endpoint(_) => (MINUTE_NS, "requests to this endpoint in a minute"),
+            LimitedAction::Order => (MINUTE_NS, "orders of all buyers for one SKU in a minute"),
             LimitedAction::Write => (MINUTE_NS, "writes and quotes in a minute"),
             LimitedAction::PageView => (MINUTE_NS, "page views in a minute"),
             LimitedAction::CouponGuess => (MINUTE_NS, "unknown coupon codes in a minute"),
@@ -356,8 +435,9 @@ impl RequestLimits {
             LimitedAction::CartKib => (24 * 60 * MINUTE_NS, "KiB of changed carts in a day"),
         };
         let interval = (period_ns / limit).max(1);
-        let mut busy = self.busy.lock();
-        let busy_until = busy.get_mut((client, action), self.config.clients_max);
+        let clients_max = self.config.read().clients_max;
+        let mut busy = if action == LimitedAction::Order { self.busy_skus.lock() } else { self.busy.lock() };
+        let busy_until = busy.get_mut((client, action), clients_max);
         let from = now.max(*busy_until);
         let ahead = from.saturating_add(interval).saturating_sub(now);
         if ahead <= period_ns {
@@ -366,10 +446,13 @@ impl RequestLimits {
             return Ok(Some(Allowance { limit, remaining, reset: Duration::from_nanos(ahead) }));
         }
         drop(busy);
-        let number = client.number();
+        let number = client.number(action);
         self.rejected[number].fetch_add(1, Ordering::Relaxed);
         let detail = format!("more than {limit} {what}: wait, and send them more slowly");
-        let details = json!({"scope": LimitedClient::SCOPES[number], "limit": limit});
+        let mut details = json!({"scope": LimitedClient::SCOPES[number], "limit": limit});
+        if let LimitedClient::Sku(sku) = client {
+            details["sku_id"] = sku.to_string().into();
+        }
         let problem = Problem::new(Code::RateLimited, detail).with(Details::Coded(details));
         Err(problem.after(Duration::from_nanos(ahead - period_ns)))
     }
@@ -383,8 +466,12 @@ impl RequestLimits {
     /// the request, so the last one that is not a proxy of ours is right, and those before it may be
     /// invented.
     pub fn client_address(&self, headers: &HeaderMap, extensions: &Extensions) -> Option<IpAddr> {
-        let is_proxy = |address: IpAddr| self.config.proxies.iter().any(|range| range.contains(address));
         let mut client = extensions.get::<PeerAddress>()?.0.to_canonical();
+        if !headers.contains_key(X_FORWARDED_FOR) {
+            return Some(client);
+        }
+        let config = self.config();
+        let is_proxy = |address: IpAddr| config.proxies.iter().any(|range| range.contains(address));
         let lists = headers.get_all(X_FORWARDED_FOR).iter().rev().map(|list| list.to_str().unwrap_or_default());
         let mut passed = lists.flat_map(|list| list.rsplit(',')).map(str::trim).take(PROXIES_PASSED_MAX);
         while is_proxy(client) {

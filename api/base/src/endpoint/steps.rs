@@ -87,7 +87,7 @@ async fn nowhere(api: ApiState, request: Request, problem: Box<Problem>) -> Resp
     let (parts, _) = request.into_parts();
     let trace = entry.trace;
     let caller = identify(&api, &parts.headers).await;
-    let problem = match count(&api, &caller, &parts).and(caller) {
+    let problem = match count(&api, "", &caller, &parts).and(caller) {
         Ok(_) => problem,
         Err(refused) => refused,
     };
@@ -135,7 +135,7 @@ async fn admitted(
     if endpoint.access == Access::Open {
         return Ok((caller?, None));
     }
-    let allowance = count(api, &caller, parts)?;
+    let allowance = count(api, endpoint.operation, &caller, parts)?;
     Ok((caller?, allowance))
 }
 
@@ -143,9 +143,14 @@ async fn admitted(
 ///
 /// # Errors
 /// 429 if the client has sent too many requests.
-fn count(api: &ApiState, caller: &ApiResult<Caller>, parts: &http::request::Parts) -> ApiResult<Option<Allowance>> {
+fn count(
+    api: &ApiState,
+    operation: &'static str,
+    caller: &ApiResult<Caller>,
+    parts: &http::request::Parts,
+) -> ApiResult<Option<Allowance>> {
     let principal = caller.as_ref().map_or(Principal::Anyone, |caller| caller.principal);
-    api.limits.count(principal, &parts.headers, &parts.extensions)
+    api.limits.count_request(operation, principal, &parts.headers, &parts.extensions)
 }
 
 async fn run(

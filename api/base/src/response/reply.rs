@@ -23,7 +23,7 @@ use crate::{
         language::Language,
     },
     response::{
-        problem::{ApiResult, Code, Problem, Success},
+        problem::{ApiResult, Code, Details, Problem, Success},
         text::Trace,
     },
 };
@@ -290,7 +290,7 @@ pub fn respond(reply: Reply, marks: &Marks) -> Response {
 }
 
 /// Returns whole seconds, rounded up, so that the client does not return too early.
-pub fn retry_after(delay: Duration) -> HeaderValue {
+fn retry_after(delay: Duration) -> HeaderValue {
     HeaderValue::from(u64::try_from(delay.as_millis().div_ceil(1_000)).unwrap_or(u64::MAX).max(1))
 }
 
@@ -299,9 +299,7 @@ pub fn refuse(problem: &Problem, instance: &str, language: Language, marks: &Mar
     let mut response = response(problem.code.status(), problem.body(instance, marks.trace, language).into());
     let headers = response.headers_mut();
     headers.insert(CONTENT_TYPE, PROBLEM_JSON);
-    if let Some(delay) = problem.retry_after {
-        headers.insert(RETRY_AFTER, retry_after(delay));
-    }
+    write_retry_headers(problem, headers);
     if let Some(allow) = problem.allow.as_deref().and_then(|allow| HeaderValue::try_from(allow).ok()) {
         headers.insert(ALLOW, allow);
     }
@@ -316,4 +314,17 @@ pub fn refuse(problem: &Problem, instance: &str, language: Language, marks: &Mar
     }
     marks.put(&mut response, problem.log_index, problem.replayed);
     response
+}
+
+/// Writes `Retry-After`, and the `RateLimit-*` headers of a limit that was reached.
+pub fn write_retry_headers(problem: &Problem, headers: &mut HeaderMap) {
+    let Some(delay) = problem.retry_after.map(retry_after) else { return };
+    if let (Code::RateLimited, Some(Details::Coded(details))) = (problem.code, problem.details.as_deref())
+        && let Some(limit) = details["limit"].as_u64()
+    {
+        headers.insert("ratelimit-limit", HeaderValue::from(limit));
+        headers.insert("ratelimit-remaining", HeaderValue::from_static("0"));
+        headers.insert("ratelimit-reset", delay.clone());
+    }
+    headers.insert(RETRY_AFTER, delay);
 }

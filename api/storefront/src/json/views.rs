@@ -15,6 +15,7 @@ use serde_json::{Value, json};
 
 use crate::{
     buying::quantity_max,
+    cdn,
     rows::{
         CategoryId, CategoryLink, ProductTile, ShownAvailability, ShownProduct, ShownVariant, StoreRows, product_path,
     },
@@ -90,7 +91,10 @@ impl CatalogueJson<'_> {
 
     /// Omits the original file, which may contain the place where it was taken.
     fn picture(&self, picture: &ProductPicture) -> Value {
-        let [small, medium, large] = [160, 480, 1_200].map(|width| self.url(&picture_path(&picture.hash, width)));
+        let cdn = cdn::origin(&self.rows.api);
+        let origin = cdn.as_deref().unwrap_or(&self.origin);
+        let [small, medium, large] =
+            [160, 480, 1_200].map(|width| format!("{origin}{}", picture_path(&picture.hash, width)));
         json!({"alt": picture.alt, "small_url": small, "medium_url": medium, "large_url": large})
     }
 

@@ -4,11 +4,16 @@
 //! `livez`: the process responds. `readyz`: the node can serve requests now. `healthz`: the state
 //! of the node in detail, always with status 200.
 
-use std::time::Duration;
+use std::{
+    sync::atomic::{AtomicBool, Ordering},
+    time::Duration,
+};
 
 use agora_api_base::{
     access::auth::Access,
+    config::ApiConfig,
     endpoint::{Call, Endpoint},
+    parts::Part,
     request::parameters,
     response::{
         problem::{ApiResult, Code, Details, Problem, Success},
@@ -18,11 +23,34 @@ use agora_api_base::{
     state::ApiState,
 };
 use agora_raft::{DiskState, Health, Role, Status};
+use parking_lot::Mutex;
 use serde::Serialize;
 use serde_json::{Value, json};
+use tokio::time::Instant;
 
 /// Maximum number of committed entries that a ready node may not have applied yet.
 const LAG_ENTRIES_MAX: u64 = 10_000;
+/// Maximum interval between the checks of a load balancer.
+const PROBE_INTERVAL_MAX: Duration = Duration::from_secs(60);
+
+#[derive(Default)]
+struct StopNotice {
+    last_ready: Mutex<Option<Instant>>,
+    is_stopping: AtomicBool,
+}
+
+impl Part for StopNotice {
+    fn new(_: &ApiConfig) -> Self {
+        Self::default()
+    }
+}
+
+/// Makes `/readyz` fail from now on. Returns whether a load balancer may take this node for ready.
+pub fn withdraw_readiness(api: &ApiState) -> bool {
+    let notice = api.part::<StopNotice>();
+    notice.is_stopping.store(true, Ordering::Relaxed);
+    notice.last_ready.lock().is_some_and(|at| at.elapsed() < PROBE_INTERVAL_MAX)
+}
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -78,6 +106,7 @@ async fn live(_call: Call) -> ApiResult<Reply> {
 async fn ready(call: Call) -> ApiResult<Reply> {
     let (code, reasons) = readiness(&call.api, &call.api.status());
     if reasons.is_empty() {
+        *call.api.part::<StopNotice>().last_ready.lock() = Some(Instant::now());
         return Ok(Reply::json(Success::Ok, &Alive { status: "ready" }));
     }
     let problem = Problem::new(code, format!("not ready: {}", reasons.join(", ")));
@@ -86,6 +115,9 @@ async fn ready(call: Call) -> ApiResult<Reply> {
 
 /// Returns the reasons why a node cannot serve requests now; empty if it can.
 pub fn readiness(api: &ApiState, status: &Status) -> (Code, Vec<String>) {
+    if api.part::<StopNotice>().is_stopping.load(Ordering::Relaxed) {
+        return (Code::Overloaded, vec!["the node is stopping".to_owned()]);
+    }
     let cluster = api.shop.cluster();
     let (code, mut reasons) = why_not_ready(status, cluster.serves_from());
     // Such a node would refuse all but the requests of the first release.

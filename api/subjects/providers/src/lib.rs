@@ -11,6 +11,8 @@ mod routes;
 
 use agora_api_base::subject::{Chapter, Subject};
 
+pub use self::routes::account_faults;
+
 pub const SUBJECT: Subject = Subject {
     chapter: CHAPTER,
     write_metrics: routes::write_metrics,

@@ -8,6 +8,7 @@ use agora_api_base::{
     keyring::{KeyUse, Keyring},
     parts::Part,
     response::problem::{ApiResult, Code, Problem},
+    state::ApiState,
     vault::KeyVault,
 };
 use agora_connectors::{CarrierClient, MockProvider, PaymentProvider};
@@ -117,11 +118,14 @@ impl ProviderRegistry {
     }
 }
 
-/// Whether a method has an active account, or needs none.
+/// Whether a method has an active account, or needs none. The mock is not connected in production.
 ///
 /// # Errors
 /// Storage errors.
-pub fn is_connected(view: &ReadView, method: PaymentMethod) -> ApiResult<bool> {
+pub fn is_connected(api: &ApiState, view: &ReadView, method: PaymentMethod) -> ApiResult<bool> {
+    if method == PaymentMethod::Mock {
+        return Ok(!api.config.is_production);
+    }
     Ok(!method.needs_account() || active_account(view, method)?.is_some())
 }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use agora_actors::{Consistency, Written};
+use agora_actors::{Consistency, ReadView, Written};
 use agora_api_base::{
     access::auth::Access,
     documents::{self, DocumentView, json_text, path_id},
@@ -306,6 +306,28 @@ async fn check<S: ServiceFamily>(call: Call) -> ApiResult<Reply> {
         Ok(Err(error)) => Err(Problem::new(Code::ProviderError, error.to_string())),
         Err(_) => Err(Problem::new(Code::ProviderUnavailable, format!("no response within {CHECK_TIMEOUT:?}"))),
     }
+}
+
+/// Returns the reasons why active payment accounts cannot collect real money.
+///
+/// # Errors
+/// Storage errors.
+pub fn account_faults(api: &ApiState, view: &ReadView) -> ApiResult<Vec<String>> {
+    let mut faults = Vec::new();
+    for method in PaymentMethod::with_accounts() {
+        let Some(document) = active_account(view, method)? else { continue };
+        let account: ExternalAccount<PaymentMethod> = document.read()?;
+        let status = show::<PaymentMethod>(api, &document)?.keys_status;
+        for (is_so, fault) in [
+            (status == KeysStatus::Unreadable, "has keys that cannot be read: enter them again"),
+            (status == KeysStatus::Expired, "has an expired certificate: enter a new one"),
+            (account.ids.values().any(|id| id.starts_with("pk_test_")), "has test keys: enter the live ones"),
+            (!account.public_url.starts_with("https://"), "gets callbacks without https://: change its public_url"),
+        ] {
+            faults.extend(is_so.then(|| format!("the account at {} {fault}", method.as_str())));
+        }
+    }
+    Ok(faults)
 }
 
 /// Writes the state of the keys of the active accounts.

@@ -8,7 +8,7 @@ use agora_api_base::{
         permissions::OpenTo,
     },
     documents::{json_text, show_written},
-    endpoint::{Call, Endpoint, written_document},
+    endpoint::{Call, Endpoint, node_rules::mock_refusal, written_document},
     request::{body::parse, check::Check, fields::Object, headers::Reading},
     response::{
         money::{Amount, MoneyView},
@@ -107,6 +107,7 @@ async fn terms(call: Call) -> ApiResult<Reply> {
     let most_minor = limit(rules.max_minor).into_iter().chain(left_minor).fold(balance.available_minor, i64::min);
     let is_enough = limit(rules.min_minor).is_none_or(|min_minor| most_minor >= min_minor);
     let mut channels = rules.channels.clone();
+    channels.retain(|channel| *channel != WithdrawalChannel::Mock || !call.api.config.is_production);
     if wechat_merchant(&view, currency)?.is_none() {
         channels.retain(|channel| *channel != WithdrawalChannel::Wechat);
     }
@@ -309,6 +310,9 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
     let WantedWithdrawal { amount, channel, .. } = wanted;
     // The command also depends on the day. The stored fingerprint must not allow guessing the account.
     let key = call.key_of_content(json_text(&(agent_id, amount, channel, encrypt(&wanted.account))).as_bytes())?;
+    if channel == WithdrawalChannel::Mock && call.api.config.is_production && !call.is_retry(&view)? {
+        return Err(mock_refusal());
+    }
     // A retry gets its stored response, even if WeChat is no longer available.
     let (provider_account_id, account) = if channel == WithdrawalChannel::Wechat && !call.is_retry(&view)? {
         let (merchant, payee) = wechat_payee(&view, agent.customer_id, &wanted)?;

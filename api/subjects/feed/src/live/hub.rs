@@ -109,7 +109,7 @@ struct LiveHolder {
 }
 
 fn holders(call: &Call, caller: Caller) -> Vec<LiveHolder> {
-    let limits = &call.api.config.limits;
+    let limits = call.api.limits.config();
     let client = (caller.principal != Principal::Shop).then(|| LiveHolder {
         name: caller.principal.name().into_owned(),
         scope: if matches!(caller.principal, Principal::Program(_)) { "key" } else { "user" },
@@ -159,7 +159,7 @@ impl LiveSubscription {
     pub fn open(call: &Call, caller: Caller, topic: Option<(LiveTopic, TypeFilter)>) -> ApiResult<Self> {
         let (api, holders) = (&call.api, holders(call, caller));
         // Sockets must leave connections for requests, and buyers must leave sockets for staff.
-        let node_max = api.config.limits.sockets_max.min(api.config.connections_max / 4 * 3);
+        let node_max = api.limits.config().sockets_max.min(api.config.connections_max / 4 * 3);
         let open_max = if caller.is_buyer() { node_max - node_max / 10 } else { node_max };
         let after = api.shop.read_local()?.index();
         let mut clients = api.part::<LiveHub>().clients.lock();

@@ -155,7 +155,7 @@ pub fn show_cart(call: &Call, view: &ReadView, stored: StoredCart, success: Succ
     let case = priced.quote.as_ref().map(|quote| quote.payment_case(&rules));
     let (mut payment_methods, mut unavailable_payment_methods) = (Vec::new(), Vec::new());
     for &method in &rules.checkout.payment_methods {
-        if (is_guest && method == PaymentMethod::Balance) || !is_connected(view, method)? {
+        if (is_guest && method == PaymentMethod::Balance) || !is_connected(&call.api, view, method)? {
             continue;
         }
         match case.and_then(|case| rules.checkout.obstacle(method, &case)) {

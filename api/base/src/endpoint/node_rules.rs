@@ -1,0 +1,105 @@
+//! The commands that this node's configuration refuses: the mock provider in production, and too
+//! many orders for one SKU.
+//!
+//! Nodes may differ in their configuration, so a refusal is not stored and its key stays unused.
+
+use std::{collections::BTreeSet, slice};
+
+use agora_actors::Consistency;
+use agora_domain::{
+    Command, SkuId,
+    agents::AgentSettings,
+    buyers::BuyerRequest,
+    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    order::{OrderAction, PaymentMethod},
+    payments::PaymentCommand,
+    purchase::{Purchase, PurchaseRequest},
+    shop::CheckoutSettings,
+    stock::ReservationRequest,
+};
+use agora_raft::BoxFuture;
+use serde_json::{Value, json};
+
+use crate::{
+    access::identity::read,
+    response::problem::{ApiResult, Code, Details, Problem},
+    state::ApiState,
+};
+
+pub(super) fn check(api: &ApiState, mut command: &Command) -> ApiResult<()> {
+    while let Command::Annotated { command: inner, .. } | Command::Billed { command: inner, .. } = command {
+        command = &**inner;
+    }
+    if api.config.is_production && uses_mock(command) {
+        return Err(mock_refusal());
+    }
+    if api.limits.has_optional_limits() { api.limits.count_skus(ordered_skus(command)) } else { Ok(()) }
+}
+
+/// Returns the refusal, unless an outcome is stored under the key.
+pub(super) fn admit_retry(api: &ApiState, key_hash: u128, refusal: Box<Problem>) -> BoxFuture<'_, ApiResult<()>> {
+    Box::pin(async move {
+        // A client repeats after a 429, and the limit exists to spare the leader.
+        let consistency =
+            if refusal.code == Code::RateLimited { Consistency::Local } else { Consistency::Linearizable };
+        if read(api, consistency, None).await?.outcome(key_hash)?.is_some() { Ok(()) } else { Err(refusal) }
+    })
+}
+
+pub fn mock_refusal() -> Box<Problem> {
+    let detail = "mock moves no money, and this shop runs with the production profile: use only real methods";
+    Problem::new(Code::PaymentMethodUnavailable, detail)
+        .with(Details::Coded(json!({"provider": "mock", "reason": "NOT_OFFERED"})))
+}
+
+fn uses_mock(command: &Command) -> bool {
+    match command {
+        Command::OrderAction { action: OrderAction::Pay(payment), .. } => payment.method == PaymentMethod::Mock,
+        Command::Payment(PaymentCommand::Start(payment) | PaymentCommand::StartWith(payment, _)) => {
+            payment.provider == PaymentMethod::Mock
+        }
+        Command::Document(request) => offers_mock(request),
+        _ => purchases(command).iter().any(|purchase| purchase.payment_method == Some(PaymentMethod::Mock)),
+    }
+}
+
+fn offers_mock(request: &DocumentRequest) -> bool {
+    let lists =
+        [(CheckoutSettings::KIND.number, "/payment_methods"), (AgentSettings::KIND.number, "/withdrawals/channels")];
+    let Some((_, pointer)) = lists.into_iter().find(|(kind, _)| *kind == request.kind) else { return false };
+    let (DocumentOperation::Patch(text) | DocumentOperation::Put(text)) = &request.operation else { return false };
+    let content: Value = serde_json::from_str(text).unwrap_or_default();
+    content.pointer(pointer).and_then(Value::as_array).is_some_and(|methods| methods.contains(&json!("mock")))
+}
+
+fn purchases(command: &Command) -> &[Purchase] {
+    match command {
+        Command::Buyer(BuyerRequest::CheckOut { purchase, .. }) => slice::from_ref(&**purchase),
+        Command::Purchase(request) => match request {
+            PurchaseRequest::Place(purchase)
+            | PurchaseRequest::PlaceReserved { purchase, .. }
+            | PurchaseRequest::PlaceWithAgent { purchase, .. }
+            | PurchaseRequest::PlaceManual { purchase, .. } => slice::from_ref(&**purchase),
+            PurchaseRequest::PlaceMany(purchases)
+            | PurchaseRequest::PlaceAnnotated { purchases, .. }
+            | PurchaseRequest::PlaceManyWithAgents { purchases, .. } => purchases.as_slice(),
+            PurchaseRequest::Edit(_) => &[],
+        },
+        _ => &[],
+    }
+}
+
+/// Returns the SKUs of all orders, each once for an order.
+fn ordered_skus(command: &Command) -> Vec<SkuId> {
+    let baskets: Vec<&Vec<(SkuId, u32)>> = match command {
+        Command::PlaceOrder(order) => vec![&order.items],
+        Command::PlaceOrders(orders) => orders.iter().map(|order| &order.items).collect(),
+        Command::Reservation(ReservationRequest::Create(reservation)) => vec![&reservation.lines],
+        // The reservation was counted, and could expire while its order waits.
+        Command::Purchase(
+            PurchaseRequest::PlaceReserved { .. } | PurchaseRequest::PlaceWithAgent { reservation: Some(_), .. },
+        ) => Vec::new(),
+        _ => purchases(command).iter().map(|purchase| &purchase.items).collect(),
+    };
+    baskets.into_iter().flat_map(|lines| BTreeSet::from_iter(lines.iter().map(|(sku, _)| *sku))).collect()
+}

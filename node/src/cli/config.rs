@@ -1,0 +1,40 @@
+//! The options of `agora config`.
+
+use clap::{Args, Subcommand};
+
+use super::ClusterAccess;
+use crate::config::{operation::PROFILES, previous::RELEASE};
+
+#[derive(Debug, Subcommand)]
+pub enum ConfigCommand {
+    /// List all problems of a configuration file without starting a node; the exit code is then 78
+    Check(ConfigCheckArgs),
+    /// Show every value and where it comes from, without secrets
+    Show {
+        /// Show the values in force in the running node, not those of its file
+        #[arg(long)]
+        running: bool,
+        /// Omit the values that equal their default
+        #[arg(long)]
+        changed: bool,
+        #[command(flatten)]
+        access: ClusterAccess,
+    },
+    /// Make the node of --config, or each of --endpoints, read its file again
+    Reload(ClusterAccess),
+}
+
+#[derive(Debug, Args)]
+pub struct ConfigCheckArgs {
+    /// Check for this profile [default: node.profile]
+    #[arg(long, value_parser = PROFILES)]
+    pub profile: Option<String>,
+    /// Let the running node check its host and the shop's data, such as the keys of providers
+    #[arg(long)]
+    pub running: bool,
+    /// Also check that this earlier release can read the file, before a rollback
+    #[arg(long, value_parser = [RELEASE])]
+    pub release: Option<String>,
+    #[command(flatten)]
+    pub access: ClusterAccess,
+}

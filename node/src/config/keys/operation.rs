@@ -1,0 +1,47 @@
+//! The keys of the profile, the stop, the CDN, and the limits by endpoint and SKU.
+
+use super::{Key, REQUESTS_MAX, Rule, key, number};
+
+pub const PRODUCTION: &str = "production";
+pub const PROFILES: [&str; 2] = ["standard", PRODUCTION];
+
+pub const KEYS: &[Key] = &[
+    key(
+        "node",
+        "profile",
+        Rule::Choice { default: PROFILES[0], allowed: &PROFILES },
+        "production refuses weak settings and the mock provider. Try it first with `agora config check --profile \
+         production`. Environment: AGORA_PROFILE.",
+    ),
+    number(
+        "http",
+        "stop_delay_ms",
+        3_000,
+        0,
+        120_000,
+        "ms",
+        "Time after SIGTERM in which /readyz fails and all else is still served, if a load balancer checks /readyz.",
+    ),
+    key(
+        "http",
+        "cdn_url",
+        Rule::Text { default: "" },
+        "A CDN that passes /media/ on to the shop, such as https://cdn.shop.example. Buyers load pictures from it.",
+    ),
+    key(
+        "limits",
+        "endpoints",
+        Rule::Text { default: "" },
+        "For each client at single endpoints, separated by commas, such as POST /api/v2/orders = 60, GET \
+         /api/v2/orders/{order_no} = 600.",
+    ),
+    number(
+        "limits",
+        "sku_orders_per_minute",
+        0,
+        0,
+        REQUESTS_MAX,
+        "orders",
+        "Orders and reservations of all clients together for each SKU, so that a rush on one leaves room for others.",
+    ),
+];

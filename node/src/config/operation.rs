@@ -1,0 +1,34 @@
+//! The profile, the delay of a stop, and the CDN.
+
+pub use super::keys::operation::{PRODUCTION, PROFILES};
+use super::reader::ConfigReader;
+
+#[derive(Clone, Debug)]
+pub struct OperationSettings {
+    pub is_production: bool,
+    pub stop_delay_ms: u64,
+    pub cdn: Option<String>,
+}
+
+pub fn operation(reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Option<String>) -> Option<OperationSettings> {
+    let in_file = reader.text("node", "profile");
+    let profile = env("AGORA_PROFILE").map(|text| text.trim().to_ascii_lowercase()).or(in_file);
+    if let Some(wrong) = profile.as_deref().filter(|profile| !PROFILES.contains(profile)) {
+        reader.problem(format!("AGORA_PROFILE (environment) is {wrong:?}: give one of {}", PROFILES.join(", ")));
+    }
+    let (stop_delay_ms, cdn) = (reader.number("http", "stop_delay_ms"), cdn(reader));
+    Some(OperationSettings { is_production: profile? == PRODUCTION, stop_delay_ms: stop_delay_ms?, cdn })
+}
+
+fn cdn(reader: &mut ConfigReader<'_>) -> Option<String> {
+    let text = reader.text("http", "cdn_url")?.trim().to_ascii_lowercase();
+    if text.is_empty() {
+        return None;
+    }
+    let origin = format!("{}{}", if text.contains("://") { "" } else { "https://" }, text.trim_end_matches('/'));
+    // A content security policy cannot name an IPv6 address.
+    if !agora_api::is_secure_origin(&origin) || origin.contains('[') || origin.ends_with(':') {
+        reader.problem(format!("http.cdn_url is {text:?}: give https:// and a host name, without a path"));
+    }
+    Some(origin)
+}

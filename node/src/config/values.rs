@@ -1,0 +1,123 @@
+//! The value of every key as text, with its source. An invalid file has them too, so that the checks
+//! for production are reported together with its problems.
+
+use std::fmt;
+
+use serde::Serialize;
+
+use super::{
+    keys::{self, Key, Rule},
+    reader::ConfigReader,
+};
+
+const HIDDEN: &str = "(hidden)";
+
+/// The beginnings of the keys that a reload applies, except `log.format`.
+const RELOADABLE: &[&str] = &["limits.", "http.cdn_url", "http.stop_delay_ms", "log.", "traces.", "errors."];
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ValueSource {
+    Default,
+    File,
+    Environment,
+    SecretFile,
+    Command,
+}
+
+#[derive(Clone, Serialize)]
+pub struct EffectiveValue {
+    pub key: String,
+    /// The value without secrets.
+    value: String,
+    pub source: ValueSource,
+    pub secret: bool,
+    pub reloadable: bool,
+    #[serde(skip)]
+    pub revealed: String,
+}
+
+impl fmt::Debug for EffectiveValue {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} = {:?}", self.key, self.value)
+    }
+}
+
+/// All keys in the order of a file, or none if the file is not TOML.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct EffectiveValues(pub Vec<EffectiveValue>);
+
+impl EffectiveValues {
+    /// The reader must have read the file, so that it has the secrets that the file only names.
+    pub(super) fn of(reader: &ConfigReader<'_>, env: &dyn Fn(&str) -> Option<String>) -> Self {
+        let mut values = Vec::new();
+        for (section, _) in keys::SECTIONS {
+            if *section == "cluster.members" {
+                values.push(value_of(&keys::key("cluster", "members", Rule::TextGiven, ""), reader, env));
+            } else {
+                values.extend(keys::all().filter(|key| key.section == *section).map(|key| value_of(key, reader, env)));
+            }
+        }
+        Self(values)
+    }
+
+    pub fn revealed(&self, key: &str) -> &str {
+        self.0.iter().find(|value| value.key == key).map_or("", |value| value.revealed.as_str())
+    }
+
+    /// Shows the value that the node has derived from the configured one.
+    pub fn show_derived(&mut self, key: &str, derived: &dyn fmt::Display) {
+        if let Some(value) = self.0.iter_mut().find(|value| value.key == key) {
+            value.value = derived.to_string();
+        }
+    }
+}
+
+fn value_of(key: &Key, reader: &ConfigReader<'_>, env: &dyn Fn(&str) -> Option<String>) -> EffectiveValue {
+    let (name, in_file) = (format!("{}.{}", key.section, key.name), reader.value(key.section, key.name));
+    let variable = key.about.split_once("Environment: ").map(|(_, variable)| variable.trim_end_matches('.'));
+    let (source, mut revealed) = match (variable.and_then(env), in_file) {
+        (Some(text), _) => (ValueSource::Environment, text),
+        (None, Some(toml::Value::Table(source))) => (
+            if source.contains_key("file") { ValueSource::SecretFile } else { ValueSource::Command },
+            reader.fetched.get(&name).cloned().unwrap_or_default(),
+        ),
+        (None, Some(value)) => (ValueSource::File, value.as_str().map_or_else(|| value.to_string(), str::to_owned)),
+        (None, None) => (ValueSource::Default, default_of(key.rule)),
+    };
+    if let Rule::Choice { allowed, .. } = key.rule
+        && let Some(word) = allowed.iter().find(|word| word.eq_ignore_ascii_case(revealed.trim()))
+    {
+        revealed = (*word).to_owned();
+    }
+    let secret = matches!(key.rule, Rule::Secret | Rule::OptionalSecret);
+    EffectiveValue {
+        value: if secret && !revealed.is_empty() { HIDDEN.to_owned() } else { masked(&revealed) },
+        source,
+        secret,
+        reloadable: RELOADABLE.iter().any(|beginning| name.starts_with(beginning)) && name != "log.format",
+        revealed,
+        key: name,
+    }
+}
+
+fn default_of(rule: Rule) -> String {
+    match rule {
+        Rule::Number { default, .. } => default.to_string(),
+        Rule::Choice { default, .. } | Rule::Text { default } => default.to_owned(),
+        Rule::Flag => "false".to_owned(),
+        Rule::NumberGiven { .. } | Rule::TextGiven | Rule::Secret | Rule::OptionalSecret => String::new(),
+    }
+}
+
+/// Whether a key has a default, and this is it.
+pub fn is_default(key: &str, value: &str) -> bool {
+    let key = key.split_once('.').and_then(|(section, name)| keys::find(section, name));
+    key.is_some_and(|key| default_of(key.rule) == value)
+}
+
+/// Hides e-mail addresses, and web addresses with a password or a query.
+pub fn masked(text: &str) -> String {
+    let is_private = |word: &str| word.contains('@') || word.contains("://") && word.contains('?');
+    text.split(' ').map(|word| if is_private(word) { HIDDEN } else { word }).collect::<Vec<_>>().join(" ")
+}
