@@ -42,6 +42,8 @@ export async function cluster(tour) {
   const status = await tour.call('getClusterStatus');
   const [next, last] = status.members.filter((/** @type {any} */ one) => one.id !== status.leader);
   ids.id = String(last.id);
+  const log = await tour.call('getNodeLog');
+  tour.examples.getNodeLog.response = { ...log, lines: log.lines.slice(0, 2) };
   await tour.readTheRest();
   await tour.call('verifyBackup');
   await tour.call('setBackupSchedule', { keep_days: 60 });

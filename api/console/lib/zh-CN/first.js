@@ -282,6 +282,7 @@ export default {
   'Stock checks': '库存核对',
   'Book checks': '账目自检',
   Certificate: '证书',
+  Log: '日志',
   'difference in the books|differences in the books': '处账目差异',
   'Show technical details': '显示技术细节',
   'This data is {n} s old.': '这是 {n} 秒前的数据。',
