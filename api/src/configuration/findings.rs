@@ -10,10 +10,10 @@ use agora_domain::{
     order::PaymentMethod,
     people::{Role, Staff, StaffStatus},
 };
-use agora_raft::Health;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+const CLOCK_SKEW_MS_MAX: u64 = 500;
 /// Number of the oldest members of staff among whom the first owner is searched.
 const OLDEST_STAFF_MAX: usize = 1_000;
 
@@ -79,9 +79,9 @@ fn of_rows(api: &ApiState, view: &ReadView) -> ApiResult<Vec<ConfigFinding>> {
             "the owner still has the password that was printed with the configuration: sign in and change it",
         ),
         (
-            api.status().members.iter().any(|member| member.health == Health::ClockOff),
+            api.shop.cluster().clock_skew_ms().unsigned_abs() >= CLOCK_SKEW_MS_MAX,
             "clock",
-            "the clock of a node differs from the others: find it with `agora cluster status`, and run NTP there",
+            "the clock of this node differs from the others by half a second or more: run NTP on all hosts",
         ),
     ];
     let failed =

@@ -5,6 +5,7 @@
 //! key has a comment, and the default in a comment is always the one in force.
 
 pub mod operation;
+mod telemetry;
 
 use agora_actors::hosts::HOSTS_MAX;
 use agora_domain::shop::{ORDER_OVERTIME_MAX, ORDER_OVERTIME_MIN};
@@ -128,7 +129,7 @@ pub const fn key(section: &'static str, name: &'static str, rule: Rule, about: &
 const PLAIN: Rule = Rule::Choice { default: "refuse", allowed: &["refuse", "accept"] };
 
 /// The keys of this file, and those of its modules.
-const TABLES: &[&[Key]] = &[KEYS, operation::KEYS, super::telemetry::KEYS];
+const TABLES: &[&[Key]] = &[KEYS, operation::KEYS, telemetry::KEYS];
 
 /// Returns all keys. Those of one section are in the order of a file.
 pub fn all() -> impl Iterator<Item = &'static Key> + Clone {
