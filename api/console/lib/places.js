@@ -112,6 +112,7 @@ const SETTINGS = [
   { path: '/stock/checks', label: 'Stock checks', icon: 'shield-check', needs: 'stock:read', isTechnical: true },
   { path: '/certificate', label: 'Certificate', icon: 'globe', needs: 'cluster:read', isTechnical: true },
   { path: '/log', label: 'Log', icon: 'history', needs: 'cluster:read', isTechnical: true },
+  { path: '/actors', label: 'Actors', icon: 'zap', needs: 'cluster:read', isTechnical: true },
   { path: '/lanes', label: 'Provider calls', icon: 'globe', needs: 'payments:read', isTechnical: true },
   { path: '/changes', label: 'Change feed', icon: 'list-filter', needs: 'changes:read', keys: 'g f', isTechnical: true },
 ];

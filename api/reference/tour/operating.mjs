@@ -72,6 +72,8 @@ export async function cluster(tour) {
   tour.describe('useKey', { body: { key_id: fresh }, response: used });
   tour.describe('retireKey', { body: { key_id: old }, response: withKeys('RETIRED', 'IN_USE', [fresh], null) });
   await tour.call('verifyAuditChain');
+  tour.ids.actor_id = (await tour.call('listActors', undefined, { query: { kind: 'order', limit: '2' } })).data[0].id;
+  await tour.call('getActor');
   tour.describe('renewPublicCertificate', {
     response: { ...(await tour.call('getPublicCertificate')), status: 'ORDERING', renewal_requested: true },
   });

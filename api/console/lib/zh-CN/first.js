@@ -98,6 +98,7 @@ export default {
   'E-mails have no links: enter the shop’s public address': '邮件中没有链接：请填写店铺的公开地址',
   Keyring: '密钥环',
   Objectives: '服务目标',
+  Actors: 'Actor 监控',
   Backups: '备份',
   Cluster: '集群',
   'Change feed': '变更流',
