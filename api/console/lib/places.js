@@ -108,6 +108,7 @@ const SETTINGS = [
   { path: '/cluster', label: 'Cluster', icon: 'server', needs: 'cluster:read', keys: 'g c', isTechnical: true },
   { path: '/objectives', label: 'Objectives', icon: 'chart-column', needs: 'cluster:read', isTechnical: true },
   { path: '/keys', label: 'Keyring', icon: 'key-round', needs: 'cluster:read', isTechnical: true },
+  { path: '/configuration', label: 'Configuration', icon: 'settings', needs: 'cluster:read', isTechnical: true },
   { path: '/backups', label: 'Backups', icon: 'hard-drive', needs: 'cluster:read', isTechnical: true },
   { path: '/stock/checks', label: 'Stock checks', icon: 'shield-check', needs: 'stock:read', isTechnical: true },
   { path: '/certificate', label: 'Certificate', icon: 'globe', needs: 'cluster:read', isTechnical: true },

@@ -99,6 +99,7 @@ export default {
   Keyring: '密钥环',
   Objectives: '服务目标',
   Actors: 'Actor 监控',
+  Configuration: '节点配置',
   Backups: '备份',
   Cluster: '集群',
   'Change feed': '变更流',
