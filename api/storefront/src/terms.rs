@@ -1,13 +1,12 @@
 //! The terms of an offer in words: savings, flash sale, presale, limits and delivery.
 
 use agora_actors::ShopRules;
-use agora_api_base::response::{price::price_text, time::ShopZone};
+use agora_api_base::response::price::price_text;
 use agora_domain::{
     Money,
     id::PrefixedId,
     pricing::{BillPresale, FlashSale, MissedBalance, RuleSet, RuleStatus, ShippingMethod},
 };
-use jiff::civil::DateTime;
 use maud::{Markup, html};
 
 use crate::{
@@ -78,12 +77,8 @@ fn limit_text(visit: &Visit, units: u64) -> String {
     visit.fill("Limit {n} per customer", "每人限购 {n} 件", &[("n", &units)])
 }
 
-/// Returns a time in the shop's time zone. The zone is named, because buyers may be in another one.
 pub fn time_text(visit: &Visit, shop: &ShopFrame, time_ms: i64) -> String {
-    let zone = shop.time_zone.as_deref();
-    let text = ShopZone::named(zone).local_text(time_ms);
-    let minute = text.parse::<DateTime>().map_or(text, |time| time.strftime(visit.formats.time).to_string());
-    format!("{minute} ({})", zone.unwrap_or("UTC"))
+    visit.time(shop.time_zone.as_deref(), time_ms)
 }
 
 fn flash_sale(visit: &Visit, shop: &ShopFrame, sale: &FlashSale, units: u64) -> Markup {

@@ -9,7 +9,11 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
-use agora_api_base::{request::query::Query, response::formats::LocalFormats, web::shop_address};
+use agora_api_base::{
+    request::query::Query,
+    response::{formats::LocalFormats, time::ShopZone},
+    web::shop_address,
+};
 use agora_domain::{
     content::ShopWords,
     shop::{OfferedLanguages, ShopLanguage, WebLink},
@@ -104,6 +108,11 @@ impl Visit {
     /// Returns the token of a preview link. It is none of [`PARAMETERS`], which links keep.
     pub fn preview_token(&self) -> Option<String> {
         Query::of_probe(self.uri.query(), &["preview_token"]).get("preview_token").map(str::to_owned)
+    }
+
+    /// Returns a time in the shop's time zone. The zone is named, because buyers may be in another one.
+    pub fn time(&self, zone: Option<&str>, time_ms: i64) -> String {
+        format!("{} ({})", ShopZone::named(zone).written(time_ms, self.formats.time), zone.unwrap_or("UTC"))
     }
 
     pub fn path(&self) -> &str {
