@@ -18,6 +18,7 @@ mod parameters;
 mod resources;
 mod scheme;
 mod serve;
+mod smoke;
 mod stream;
 #[cfg(test)]
 mod tests;

@@ -14,7 +14,7 @@ use agora_api_base::{
 use agora_api_storefront::Storefront;
 use serde_json::Value;
 
-use crate::{configuration, lanes, metrics, openapi};
+use crate::{configuration, lanes, metrics, openapi, smoke};
 
 /// In the order of the API reference.
 const SUBJECTS: &[Subject] = &[
@@ -58,6 +58,10 @@ pub fn endpoints() -> Vec<Endpoint> {
     let of_subjects = of_subjects.chain(agora_api_feed::event_schemas::endpoints(schemas));
     let of_subjects = of_subjects.chain([agora_api_webhooks::test_endpoint(schemas)]);
     let of_subjects = of_subjects.chain(agora_api_graphql::endpoints(|| (endpoints(), document())));
+    let of_subjects = of_subjects.chain([smoke::endpoint(|shop, config| {
+        let state = without_jobs(shop, config);
+        (state.clone(), router(state))
+    })]);
     let all = of_subjects.chain(metrics::endpoints()).chain(agora_api_reference::endpoints(document));
     integrators::extend(all.collect())
 }
@@ -78,7 +82,7 @@ pub fn limitable_endpoints() -> Vec<(String, &'static str)> {
 }
 
 fn schemas() -> Value {
-    let schemas = schema::union(SUBJECTS.iter().map(|subject| (subject.schemas)()));
+    let schemas = schema::union(SUBJECTS.iter().map(|subject| (subject.schemas)()).chain([smoke::schemas()]));
     descriptions::with_common_fields(warnings::declare(integrators::declare(schemas)))
 }
 

@@ -31,6 +31,7 @@
 
 pub mod backup;
 pub mod batch;
+pub mod branch;
 pub mod codec;
 pub mod disk;
 pub mod entry;

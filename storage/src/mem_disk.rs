@@ -53,6 +53,8 @@ struct MemGenerations {
     spoiled: BTreeSet<u64>,
     snapshots: BTreeMap<String, Arc<[u8]>>,
     free_bytes: Option<u64>,
+    /// Opened in place of any generation.
+    given_rows: Option<Arc<dyn Rows>>,
     faults: Arc<Faults>,
 }
 
@@ -60,6 +62,13 @@ impl MemDisk {
     /// Creates an empty disk.
     pub fn new() -> MemDisk {
         MemDisk::default()
+    }
+
+    /// Creates a disk with an empty log, whose rows are kept elsewhere.
+    pub fn with_rows(rows: Arc<dyn Rows>) -> MemDisk {
+        let disk = MemDisk::new();
+        disk.inner.lock().given_rows = Some(rows);
+        disk
     }
 
     /// Simulates a power failure. All handles on this disk stop working. `seed` determines which
@@ -159,6 +168,7 @@ impl MemDisk {
         MemDisk {
             inner: Arc::new(Mutex::new(MemGenerations {
                 free_bytes: inner.free_bytes,
+                given_rows: None,
                 log: Arc::new(inner.log.fork()),
                 generations: inner
                     .generations
@@ -217,6 +227,9 @@ impl Disk for MemDisk {
     }
 
     fn open_rows(&self, generation: u64, synced_index: u64) -> Result<OpenedRows> {
+        if let Some(rows) = self.inner.lock().given_rows.clone() {
+            return Ok(OpenedRows::Ready(rows));
+        }
         let found = self.inner.lock().generations.get(&generation).and_then(|shared| shared.found_damaged());
         match found {
             Some(found) => {

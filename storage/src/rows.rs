@@ -3,7 +3,7 @@
 //! There are two implementations. [`crate::fjall_rows::FjallRows`] stores rows on disk;
 //! `crate::overlay` keeps recently applied rows in memory in front of it.
 //! [`crate::mem_rows::MemRows`] stores rows in memory. One conformance suite, and random sequences
-//! of operations, run against both.
+//! of operations, run against both. A [`crate::branch`] continues a view of either.
 //!
 //! **Guarantees.**
 //!
