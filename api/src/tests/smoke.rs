@@ -42,7 +42,7 @@ async fn a_shop_that_delivers_to_none_of_its_countries_fails() {
     let bench = Bench::without_jobs().await;
     last_tea(&bench).await;
     let zones = json!([{"regions": ["DE"], "first": 1, "first_fee_minor": 500}]);
-    let template = post("/api/v2/shipping-templates", json!({"code": "POST", "by": "PIECE", "zones": zones}));
+    let template = post("/api/v2/shipping-templates", json!({"code": "POST", "by": "QUANTITY", "zones": zones}));
     let method = json!({"code": "POST", "template_id": bench.write(template).await.expect(201)["id"]});
     bench.write(post("/api/v2/shipping-methods", method)).await.expect(201);
     let (passed, steps) = smoke(&bench).await;

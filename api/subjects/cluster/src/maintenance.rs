@@ -41,6 +41,8 @@ pub fn endpoints() -> Vec<Endpoint> {
     let writes = writes.map(|write| {
         write
             .needs(Permission::ClusterWrite)
+            // Who has it can close the shop anyway.
+            .or_needs(&[Permission::SettingsWrite])
             .describes(|_| Some(like("new-disks", "A name of your choice: up to 40 letters, digits, `-` and `_`.")))
             .may_fail_with(&[Code::NotFound, Code::LimitExceeded])
             .gives("MaintenancePlan")
