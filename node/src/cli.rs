@@ -12,6 +12,7 @@ mod demo;
 mod export;
 mod import;
 mod keys;
+mod operation;
 mod owner;
 mod standby;
 mod upgrade;
@@ -31,6 +32,7 @@ pub use self::demo::DemoDataArgs;
 pub use self::export::{ExportArgs, ExportedFormat, ExportedTable};
 pub use self::import::ImportArgs;
 pub use self::keys::KeysCommand;
+pub use self::operation::{BundleArgs, MaintenanceCommand, SmokeArgs, WindowArgs};
 pub use self::owner::{OwnerCommand, ResetPasswordArgs};
 pub use self::standby::{PromoteArgs, StandbyCommand};
 pub use self::upgrade::UpgradeArgs;
@@ -72,6 +74,15 @@ pub enum CliCommand {
     /// Change the keys of a running cluster
     #[command(subcommand)]
     Keys(KeysCommand),
+    /// Stop new orders for a while, with a reason that buyers see
+    #[command(subcommand)]
+    Maintenance(MaintenanceCommand),
+    /// Check a running cluster, and say what to do
+    Doctor(ClusterAccess),
+    /// Sign in, order, pay and read a report on each node, without changing the shop
+    Smoke(SmokeArgs),
+    /// Write the state of all nodes to one file, without secrets and personal data
+    SupportBundle(BundleArgs),
     /// Import products, stock and prices from a file of another shop or a spreadsheet
     Import(Box<ImportArgs>),
     /// Write products, stock, prices, orders or customers to a file for spreadsheets and other shops

@@ -94,6 +94,7 @@ async fn serve(
     if output::print(&format!("{text}\n"))?.is_closed() {
         return Ok(());
     }
+    demo::maintenance::plan(&admin).await;
     demo::backups::show(&admin).await;
     loop {
         let exited = fleet.next_exit().await;

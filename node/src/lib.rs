@@ -20,6 +20,7 @@ mod config;
 mod configure;
 mod demo;
 mod dev;
+mod diagnosis;
 mod diagnostics;
 mod export;
 mod fence;
@@ -32,6 +33,7 @@ mod keys;
 mod limits;
 mod local_copy;
 mod logs;
+mod maintenance;
 mod media;
 mod neighbours;
 mod new_shop;
@@ -82,6 +84,10 @@ pub fn main_of(words: impl IntoIterator<Item = OsString>) -> ExitCode {
         CliCommand::Actors(command) => on_one_thread(actors::run(&command)),
         CliCommand::Config(command) => on_one_thread(configure::run(&command)),
         CliCommand::Keys(command) => on_one_thread(keys::run(&command)),
+        CliCommand::Maintenance(command) => on_one_thread(maintenance::run(&command)),
+        CliCommand::Doctor(access) => on_one_thread(diagnosis::doctor::run(&access)),
+        CliCommand::Smoke(args) => on_one_thread(diagnosis::smoke::run(&args)),
+        CliCommand::SupportBundle(args) => on_one_thread(diagnosis::bundle::run(&args)),
         CliCommand::Import(args) => on_one_thread(import::run(&args)),
         CliCommand::Export(args) => on_one_thread(export::run(&args)),
         CliCommand::Webhooks(command) => on_one_thread(webhooks::run(&command)),

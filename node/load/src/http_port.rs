@@ -128,6 +128,11 @@ impl HttpPort {
         HttpPort { address, tls }
     }
 
+    /// Returns the port of another node, with the same TLS settings.
+    pub fn at(&self, address: Address) -> HttpPort {
+        HttpPort { address, tls: self.tls.clone() }
+    }
+
     /// Opens a connection. The caller sets the timeout.
     pub async fn connect(&self) -> io::Result<Box<dyn NetStream>> {
         let address = self.address.to_string();

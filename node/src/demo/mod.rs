@@ -9,6 +9,7 @@ pub mod backups;
 mod goods;
 mod locations;
 mod look;
+pub mod maintenance;
 pub mod more;
 mod office;
 mod parcels;

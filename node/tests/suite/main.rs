@@ -2,6 +2,7 @@
 
 mod cli;
 mod config;
+mod diagnosis;
 mod machine;
 mod new_shop;
 mod process;

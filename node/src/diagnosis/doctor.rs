@@ -1,0 +1,215 @@
+//! `agora doctor`: what is wrong with a cluster, and what to do.
+//!
+//! The nodes evaluate their alerts and check their configuration themselves. This collects the results,
+//! and adds what only a view of all nodes shows.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::Write,
+};
+
+use anyhow::ensure;
+use serde_json::{Value, json};
+
+use super::survey::{ALERTS, CONFIG, Survey};
+use crate::{
+    cli::ClusterAccess,
+    output::{counted, list, print, text},
+};
+
+const ERROR: &str = "error";
+const WARNING: &str = "warning";
+
+/// Errors sort first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Finding {
+    level: &'static str,
+    check: String,
+    problem: String,
+    advice: String,
+}
+
+fn finding(level: &'static str, check: &str, problem: &str, advice: &str) -> Finding {
+    Finding { level, check: check.to_owned(), problem: problem.to_owned(), advice: advice.to_owned() }
+}
+
+/// Turns one response of a node into findings.
+type Examine = fn(&Value) -> Vec<Finding>;
+
+const OF_EACH_NODE: [(&str, Examine); 3] =
+    [(ALERTS, of_alerts), (CONFIG, of_config), ("/api/v2/storefront/maintenance", of_maintenance)];
+
+pub async fn run(access: &ClusterAccess) -> anyhow::Result<()> {
+    let survey = Survey::take(access).await?;
+    let findings = examine(&survey).await;
+    let errors = findings.iter().filter(|finding| finding["level"] == ERROR).count() as u64;
+    let mut out = String::new();
+    if access.json {
+        writeln!(out, "{}", json!({"ok": errors == 0, "findings": findings}))?;
+    } else {
+        for one in &findings {
+            let nodes = list(one, "nodes").iter().fold(String::new(), |all, id| format!("{all} n{id}"));
+            let level = text(one, "level").to_uppercase();
+            writeln!(out, "{level:<8}{}{nodes}: {}", text(one, "check"), text(one, "problem"))?;
+            text(one, "advice").lines().try_for_each(|line| writeln!(out, "        {line}"))?;
+        }
+        let (nodes, warnings) = (survey.nodes.len() as u64, findings.len() as u64 - errors);
+        let [nodes, errors, warnings] = [counted(nodes, "node"), counted(errors, ERROR), counted(warnings, WARNING)];
+        writeln!(out, "checked members, alerts and configuration on {nodes}: {errors}, {warnings}")?;
+    }
+    print(&out)?;
+    ensure!(errors == 0, "the cluster needs attention: {}", counted(errors, ERROR));
+    Ok(())
+}
+
+/// Returns each finding once, with the nodes that report it.
+pub(super) async fn examine(survey: &Survey) -> Vec<Value> {
+    let statuses: Vec<&Value> = survey.nodes.values().map(|node| &node.status).collect();
+    let of_all = of_quorum(&statuses).into_iter().chain(of_members(&survey.status, &survey.missing));
+    let mut found: BTreeMap<Finding, BTreeSet<u64>> = of_all.map(|one| (one, BTreeSet::new())).collect();
+    for (id, node) in &survey.nodes {
+        for (path, examine) in OF_EACH_NODE {
+            let findings = node.get(path).await.map(|body| examine(&body)).unwrap_or_else(|error| {
+                let advice = "Repeat the command. A release before 0.8 lacks this check.";
+                vec![finding(WARNING, "not_checked", &format!("{path}: {error:#}"), advice)]
+            });
+            for one in findings {
+                found.entry(one).or_default().insert(*id);
+            }
+        }
+    }
+    let shown = found.into_iter().map(|(Finding { level, check, problem, advice }, nodes)| {
+        json!({"level": level, "check": check, "nodes": nodes, "problem": problem, "advice": advice})
+    });
+    shown.collect()
+}
+
+fn of_quorum(statuses: &[&Value]) -> Option<Finding> {
+    let number = |status: &Value, name: &str| status[name].as_u64().unwrap_or(0);
+    let lineages: BTreeSet<_> =
+        statuses.iter().filter(|one| number(one, "applied_index") > 0).map(|one| text(one, "lineage")).collect();
+    if lineages.len() > 1 {
+        let advice = "Check the addresses. After a restore, stop the old nodes at once: deploy/docs/restore.md";
+        return Some(finding(ERROR, "lineage", "the nodes belong to different histories", advice));
+    }
+    if statuses.iter().any(|one| one["leader"].is_u64() && number(one, "voters_reached") >= number(one, "quorum")) {
+        return None;
+    }
+    let newest = statuses.iter().max_by_key(|one| (number(one, "commit_index"), number(one, "last_log_index")))?;
+    let last_resort = if newest["role"] == "learner" {
+        "promote it with `agora standby promote`: deploy/docs/standby.md"
+    } else {
+        "stop it, and run `agora recover --config /etc/agora/node.toml` on its host: deploy/docs/restore.md#last-resort"
+    };
+    let advice = format!(
+        "Start the other nodes, or repair the network between them. That loses nothing.\n\
+         Of those that respond, node {} has the newest data (entry {}).\n\
+         Only if a majority has lost its data for good, {last_resort}",
+        newest["node"], newest["last_log_index"]
+    );
+    Some(finding(ERROR, "quorum", "no node that responds has a leader and a majority, so none accepts writes", &advice))
+}
+
+fn of_members(status: &Value, missing: &BTreeMap<u64, String>) -> Vec<Finding> {
+    let mut found = Vec::new();
+    for (id, reason) in missing {
+        let is_well = list(status, "members").iter().any(|member| member["id"] == *id && member["health"] == "ok");
+        let (level, advice) = if is_well {
+            (WARNING, "The other nodes reach it. Check http.advertise and its firewall, or run this on its host.")
+        } else {
+            (ERROR, "Start it, and read its log. If its data is lost: deploy/docs/nodes.md#replace-a-node")
+        };
+        found.push(finding(level, "member", &format!("node {id} was not checked: {reason}"), advice));
+    }
+    let voters = status["voters"].as_u64().unwrap_or(0);
+    if voters == 1 || voters.is_multiple_of(2) {
+        let survived = counted(voters.saturating_sub(1) / 2, "node");
+        let problem = format!("with {}, the shop survives the loss of {survived}", counted(voters, "voter"));
+        found.push(finding(WARNING, "voters", &problem, "Run three or five voters: deploy/docs/nodes.md"));
+    }
+    let versions = list(status, "members").iter().filter_map(|member| member["version"].as_str());
+    let versions: BTreeSet<&str> = versions.filter(|version| !version.is_empty()).collect();
+    if versions.len() > 1 {
+        let problem = format!("the nodes run the releases {}", Vec::from_iter(versions).join(" and "));
+        found.push(finding(WARNING, "releases", &problem, "Complete or revert the upgrade: deploy/docs/upgrade.md"));
+    }
+    found
+}
+
+fn joined(object: &Value, name: &str) -> String {
+    list(object, name).iter().filter_map(Value::as_str).collect::<Vec<_>>().join(", ")
+}
+
+fn of_alerts(alerts: &Value) -> Vec<Finding> {
+    let mut found = Vec::new();
+    for alert in list(alerts, "data") {
+        let [level, rule, title] = ["level", "rule", "title"].map(|name| text(alert, name));
+        let problem = format!("{title} ({level}) {}", joined(alert, "instances"));
+        let lines = [&alert["cause"]].into_iter().chain(list(alert, "advice")).chain([&alert["runbook_url"]]);
+        let advice = lines.filter_map(Value::as_str).collect::<Vec<_>>().join("\n");
+        found.push(finding(
+            if level == "P1" || level == "P2" { ERROR } else { WARNING },
+            &rule,
+            problem.trim(),
+            &advice,
+        ));
+    }
+    if list(alerts, "receivers").is_empty() {
+        found.push(finding(
+            WARNING,
+            "receivers",
+            "the shop sends its alerts to nobody",
+            "Add a receiver: deploy/docs/alerts.md",
+        ));
+    }
+    found
+}
+
+fn of_config(config: &Value) -> Vec<Finding> {
+    let checked = list(config, "findings").iter().map(|one| {
+        let level = if one["level"] == ERROR && config["profile"] == "production" { ERROR } else { WARNING };
+        finding(level, &text(one, "check"), &text(one, "message"), "")
+    });
+    let pending = [
+        (
+            ERROR,
+            "reload_problems",
+            "The node would not start with this file. Correct it, and run `agora config reload`.",
+        ),
+        (WARNING, "needs_restart", "Restart one node after the other to apply these keys."),
+    ];
+    let pending = pending.map(|(level, name, advice)| finding(level, name, &joined(config, name), advice));
+    checked.chain(pending.into_iter().filter(|one| !one.problem.is_empty())).collect()
+}
+
+fn of_maintenance(notices: &Value) -> Vec<Finding> {
+    let Some(end) = notices["active"]["ends_at"].as_str() else { return Vec::new() };
+    let problem = format!("new orders are refused; the expected end is {end}");
+    vec![finding(WARNING, "maintenance", &problem, "When the work is done, run `agora maintenance end`.")]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn without_a_quorum_the_newest_survivor_is_named() {
+        let status = |node: u64, reached: u64, commit: u64, last: u64| json!({"node": node, "leader": 1, "voters_reached": reached, "quorum": 3, "commit_index": commit, "last_log_index": last});
+        // A former leader can have many entries that were never committed.
+        let advice = of_quorum(&[&status(1, 2, 7, 30), &status(2, 2, 9, 10)]).unwrap().advice;
+        assert!(
+            advice.contains("node 2 has the newest data (entry 10)") && advice.contains("agora recover"),
+            "{advice}"
+        );
+        assert!(of_quorum(&[&status(1, 1, 7, 7), &status(2, 3, 9, 9)]).is_none());
+    }
+
+    #[test]
+    fn a_member_behind_a_firewall_is_no_error() {
+        let members = json!([{"id": 1, "health": "ok"}, {"id": 2, "health": "unreachable"}]);
+        let missing = BTreeMap::from([1, 2].map(|id| (id, "refused".to_owned())));
+        let found = of_members(&json!({"voters": 4, "members": members}), &missing);
+        assert_eq!(found.iter().map(|one| one.level).collect::<Vec<_>>(), [WARNING, ERROR, WARNING]);
+        assert_eq!(found[2].problem, "with 4 voters, the shop survives the loss of 1 node");
+    }
+}

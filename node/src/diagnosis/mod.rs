@@ -1,0 +1,7 @@
+//! The commands that examine a running cluster. They request each node by itself, so that they show
+//! which one is at fault, and change nothing.
+
+pub mod bundle;
+pub mod doctor;
+pub mod smoke;
+mod survey;

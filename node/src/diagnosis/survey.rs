@@ -1,0 +1,89 @@
+//! Finds all members from the given addresses, with or without a quorum.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use agora_load::{client::Client, http_port::HttpPort};
+use anyhow::ensure;
+use futures_util::future::join_all;
+use serde_json::Value;
+
+use crate::{
+    access::{address, resolve_admin},
+    cli::ClusterAccess,
+    output::{list, text},
+};
+
+pub const ALERTS: &str = "/api/v2/cluster/alerts";
+pub const CONFIG: &str = "/api/v2/cluster/config";
+const STATUS: &str = "/api/v2/cluster/status";
+const READ_TIMEOUT: Duration = Duration::from_secs(5);
+
+pub struct ReachedNode {
+    port: HttpPort,
+    key: String,
+    pub status: Value,
+}
+
+impl ReachedNode {
+    async fn at(port: HttpPort, key: &str) -> anyhow::Result<(u64, Self)> {
+        let mut node = Self { port, key: key.to_owned(), status: Value::Null };
+        node.status = node.get(STATUS).await?;
+        let id = node.status["node"].as_u64().unwrap_or(0);
+        ensure!(id > 0, "{} is not a node of Agora", node.port);
+        Ok((id, node))
+    }
+
+    pub fn client(&self, deadline: Duration) -> anyhow::Result<Client> {
+        Ok(Client::new(vec![self.port.clone()], Some(&self.key), deadline)?.patient())
+    }
+
+    pub async fn get(&self, path: &str) -> anyhow::Result<Value> {
+        Ok(self.client(READ_TIMEOUT)?.get(path).await?.body)
+    }
+}
+
+#[derive(Default)]
+pub struct Survey {
+    pub nodes: BTreeMap<u64, ReachedNode>,
+    /// The other members, each with the reason.
+    pub missing: BTreeMap<u64, String>,
+    /// The status of the node that has applied the most.
+    pub status: Value,
+}
+
+impl Survey {
+    /// Fails if no node responds.
+    pub async fn take(access: &ClusterAccess) -> anyhow::Result<Self> {
+        let (ports, key) = resolve_admin(access)?;
+        let (mut given, mut failures) = (BTreeMap::new(), Vec::new());
+        for reached in join_all(ports.into_iter().map(|port| ReachedNode::at(port, &key))).await {
+            match reached {
+                Ok(reached) => given.extend([reached]),
+                Err(error) => failures.push(format!("{error:#}")),
+            }
+        }
+        let Some(newest) = given.values().max_by_key(|node| node.status["applied_index"].as_u64()) else {
+            anyhow::bail!(
+                "no node returns its status: {}; check the addresses and the admin key, then `systemctl status agora` \
+                 and `agora config check` on each host",
+                failures.join("; ")
+            );
+        };
+        let (status, port) = (newest.status.clone(), newest.port.clone());
+        // A given address may be that of a load balancer, so a member's own is preferred.
+        let members = list(&status, "members");
+        let direct =
+            members.iter().map(async |member| ReachedNode::at(port.at(address(&text(member, "http"))?), &key).await);
+        let reached = join_all(direct).await;
+        let mut missing = BTreeMap::new();
+        for (id, reached) in members.iter().map(|member| member["id"].as_u64().unwrap_or(0)).zip(reached) {
+            match reached {
+                Ok((found, node)) if found == id => given.extend([(id, node)]),
+                _ if given.contains_key(&id) => {}
+                Ok((found, _)) => missing.extend([(id, format!("node {found} responds at its address"))]),
+                Err(error) => missing.extend([(id, format!("{error:#}"))]),
+            }
+        }
+        Ok(Self { nodes: given, missing, status })
+    }
+}

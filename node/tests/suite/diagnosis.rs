@@ -1,0 +1,94 @@
+//! The operator's commands against a running node: maintenance, doctor, smoke and support-bundle.
+
+use std::fs;
+
+use rustix::process::Signal;
+use serde_json::{Value, json};
+
+use crate::machine::{Machine, Process, agora};
+
+/// Returns whether a command has succeeded, and all that it has printed.
+fn run(machine: &Machine, line: &str) -> (bool, String) {
+    let words: Vec<&str> = line.split(' ').collect();
+    let mut command = agora(&[], &words);
+    command.current_dir(machine.config.parent().unwrap()).arg("--config").arg(&machine.config);
+    let done = command.output().unwrap();
+    (done.status.success(), String::from_utf8([done.stdout, done.stderr].concat()).unwrap())
+}
+
+#[track_caller]
+fn check(machine: &Machine, line: &str, succeeds: bool, expected: &str) {
+    let (has_succeeded, printed) = run(machine, line);
+    assert!(has_succeeded == succeeds && printed.contains(expected), "{line}: {printed}");
+}
+
+#[test]
+fn an_operator_tests_the_shop_before_ending_its_maintenance() {
+    let machine = Machine::new();
+    let mut node = Process::start(&mut machine.start(&[]));
+    let client = machine.wait_ready(&mut node);
+    check(&machine, "maintenance start --reason disks --for 30", false, "such as 15m");
+    check(&machine, "maintenance start --reason later --for 1h --at 2099-01-01T02:00+01:00", true, "20990101-010000");
+    check(&machine, "maintenance start --reason disks --for 1h --translation de=Platten", true, "ACTIVE");
+    assert_eq!(machine.create_sku(&client), Some(503));
+    let (_, advice) = run(&machine, "doctor");
+    assert!(advice.contains("agora maintenance end") && !advice.contains("not_checked"), "{advice}");
+    check(&machine, "smoke", true, "the order is PAID");
+    check(&machine, "maintenance end", true, "planned");
+    assert_eq!(machine.create_sku(&client), Some(201));
+}
+
+/// NVIDIA/NemoClaw #10040 and openclaw/crabbox #1027: credentials in URLs. JRpersonal/streborn #554: a
+/// password with spaces.
+#[test]
+fn a_support_bundle_has_no_secret_and_no_personal_data() {
+    let (machine, mut planted) = (Machine::new(), vec!["planted".to_owned(), "13912345678".to_owned()]);
+    machine.edit(|table| {
+        planted.extend(["shop", "admin", "peer"].map(|key| table["keys"][key].as_str().unwrap().to_owned()));
+        let dsn = format!("http://plantedkey@{}/1", machine.http);
+        for (section, key, value) in [
+            ("log", "level", "debug"),
+            ("log", "dir", "logs"),
+            ("errors", "dsn", dsn.as_str()),
+            ("traces", "headers", "authorization=Basic planted"),
+        ] {
+            let section = table.entry(section).or_insert(toml::Table::new().into());
+            section.as_table_mut().unwrap().insert(key.to_owned(), value.into());
+        }
+    });
+    planted.extend(["$argon2", "@example.com"].map(str::to_owned));
+    let mut node = Process::start(&mut machine.start(&[]));
+    let client = machine.wait_ready(&mut node);
+    let (email, password, key) = ("planted@example.com", "a planted pass phrase", Some(machine.shop_key.as_str()));
+    let address = json!({"country": "CN", "name": "Ada Planted", "line1": "1 Planted Road", "phone": "13912345678"});
+    let customer = json!({"email": email, "password": password, "name": "Ada Planted", "addresses": [address]});
+    for (path, key, body, status) in [
+        ("/customers", key, customer, 201),
+        ("/staff", key, json!({"email": email, "name": "Bo Planted", "role": "SUPPORT"}), 201),
+        ("/auth/login", None, json!({"email": email, "password": password}), 401),
+        ("/orders", Some("planted-token"), json!({}), 401),
+        ("/orders", key, json!({"items": "Ada Planted"}), 400),
+        ("/planted@example.com?q=planted", key, json!({}), 404),
+    ] {
+        let answer = client.request("POST", &format!("/api/v2{path}"), key, &body.to_string()).unwrap();
+        assert_eq!(answer.0, status, "{path}: {}", answer.1);
+    }
+    check(&machine, "maintenance start --reason Planted --for 1h", true, "ACTIVE");
+    let bundle = |file: &str| {
+        check(&machine, &format!("support-bundle --output {file}"), true, file);
+        let text = fs::read_to_string(machine.config.with_file_name(file)).unwrap();
+        for private in &planted {
+            assert_eq!(text.to_lowercase().lines().find(|line| line.contains(&private.to_lowercase())), None);
+        }
+        assert!(text.contains("errors.dsn") && text.contains("/api/v2/auth/login"), "{text}");
+        serde_json::from_str::<Value>(&text).unwrap()
+    };
+    let running = bundle("running.json");
+    assert_eq!(running["missing"], json!([]));
+    assert!(running["nodes"]["1"]["metrics"].as_str().unwrap().contains("\nagora_maintenance 1\n"));
+    check(&machine, "support-bundle --output running.json", false, "exists");
+
+    drop(client);
+    node.stop(Signal::INT);
+    assert_eq!(bundle("stopped.json")["missing"], json!(["all running nodes"]));
+}
