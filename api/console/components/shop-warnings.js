@@ -1,4 +1,4 @@
-// The warnings above every page: in a copy, after a restore, and while disk space is short.
+// The warnings above every page: in a copy, after a restore, during maintenance, and while disk space is short.
 
 import { time } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
@@ -7,7 +7,7 @@ import { may } from '../lib/session.js';
 import { html } from '../lib/ui.js';
 import { Banner } from './state.js';
 
-/** @param {{ tasks: { disk_space?: string, is_copy?: boolean, restored_state_at?: string } }} props */
+/** @param {{ tasks: { disk_space?: string, in_maintenance?: boolean, is_copy?: boolean, restored_state_at?: string } }} props */
 export default function ShopWarnings({ tasks }) {
   return html`
     <div class="page shop-warnings">
@@ -22,6 +22,11 @@ export default function ShopWarnings({ tasks }) {
             'Reconcile the payments, repeat erasures and revoked access, and resume messages, webhooks, invoices and payouts.',
           )}
         />
+      `}
+      ${tasks.in_maintenance && html`
+        <${Banner} tone="warn" text=${t('The shop takes no new orders during its maintenance.')}>
+          ${may('cluster:read') && html`<a class="nowrap" href=${href('/maintenance')}>${t('Maintenance')}</a>`}
+        <//>
       `}
       ${tasks.disk_space && html`<${DiskWarning} isFull=${tasks.disk_space === 'full'} />`}
     </div>

@@ -110,6 +110,7 @@ const SETTINGS = [
   { path: '/keys', label: 'Keyring', icon: 'key-round', needs: 'cluster:read', isTechnical: true },
   { path: '/configuration', label: 'Configuration', icon: 'settings', needs: 'cluster:read', isTechnical: true },
   { path: '/backups', label: 'Backups', icon: 'hard-drive', needs: 'cluster:read', isTechnical: true },
+  { path: '/maintenance', label: 'Maintenance', icon: 'clock', needs: 'cluster:read', isTechnical: true },
   { path: '/stock/checks', label: 'Stock checks', icon: 'shield-check', needs: 'stock:read', isTechnical: true },
   { path: '/certificate', label: 'Certificate', icon: 'globe', needs: 'cluster:read', isTechnical: true },
   { path: '/log', label: 'Log', icon: 'history', needs: 'cluster:read', isTechnical: true },

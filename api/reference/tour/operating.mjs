@@ -49,6 +49,13 @@ export async function cluster(tour) {
   await tour.call('setBackupSchedule', { keep_days: 60 });
   await tour.call('runBackupDrill');
   await tour.call('deleteBackup');
+  const { name: backupName } = tour.ids;
+  tour.ids.name = 'stock-count';
+  await tour.call('setMaintenance', { reason: 'We are counting our stock.', duration: '30m' });
+  await tour.call('getMaintenanceNotices');
+  await tour.call('runSmokeTest');
+  await tour.call('endMaintenance');
+  tour.ids.name = backupName;
   await tour.call('finishUpgrade');
   await tour.call('reloadKeys');
   const keyring = await tour.call('chooseCipher', { cipher: 'AES_GCM' });

@@ -61,7 +61,7 @@ async function exchange(method, path, { body, token, key, index }) {
     } catch {
       problem = new Problem(0, {});
     }
-    const lasts = [429, 507].includes(problem.status) || problem.code === 'UPGRADING';
+    const lasts = [429, 507].includes(problem.status) || problem.code === 'UPGRADING' || problem.code === 'MAINTENANCE';
     if (!problem.isTemporary || lasts || attempt === ATTEMPTS_MAX) throw problem;
     await sleep(Math.min(4_000, 125 * 2 ** attempt) * (0.75 + Math.random() / 2));
   }

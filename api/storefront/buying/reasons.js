@@ -1,6 +1,6 @@
 // Rejections and warnings of the API in the words of a buyer.
 
-import { money } from '../../console/lib/format.js';
+import { clock, deadline, money } from '../../console/lib/format.js';
 import { lang, languages, t } from '../../console/lib/i18n.js';
 import { customer } from './api.js';
 
@@ -58,6 +58,13 @@ export function explain({ code, status, details, message, isTemporary }) {
       return t('This is more than you paid for these items.');
     case 'DISK_GUARD':
       return t('The shop can’t take new orders or changes right now. Your cart is kept: please try again later.');
+    case 'MAINTENANCE': {
+      const headline =
+        Date.parse(details.ends_at) > clock()
+          ? t('Maintenance: no new orders until about {end}.', { end: deadline(details.ends_at) })
+          : t('Maintenance is taking longer than expected: no new orders yet.');
+      return `${headline} ${details.translations[lang.value] ?? details.reason}`;
+    }
     case 'UPGRADING':
       return t('The shop is being updated. Please try again later.');
   }

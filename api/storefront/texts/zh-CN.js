@@ -433,6 +433,8 @@ export default {
   'There is already an account with this e-mail address. Please sign in, or reset your password.':
     '该邮箱已有账户。请登录，或重置密码。',
   'Please check what you have entered.': '请检查填写的内容。',
+  'Maintenance: no new orders until about {end}.': '维护中：暂停下单，预计 {end} 恢复。',
+  'Maintenance is taking longer than expected: no new orders yet.': '维护时间超出预期，暂时仍无法下单。',
   'The shop can’t take new orders or changes right now. Your cart is kept: please try again later.':
     '商店暂时无法接受新订单或修改。购物车已保留，请稍后再试。',
   'The shop is being updated. Please try again later.': '商店正在升级，请稍后再试。',

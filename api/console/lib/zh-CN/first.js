@@ -101,6 +101,7 @@ export default {
   Actors: 'Actor 监控',
   Configuration: '节点配置',
   Backups: '备份',
+  Maintenance: '维护',
   Cluster: '集群',
   'Change feed': '变更流',
   Sinks: '数据输出',
