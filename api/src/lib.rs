@@ -24,6 +24,7 @@ mod stream;
 mod tests;
 mod unread;
 
+pub use agora_api_alerts::{announce_stop, start_alerts};
 pub use agora_api_base::{
     access::{
         limits::{AddressRange, LimitsConfig},

@@ -39,6 +39,7 @@ const SUBJECTS: &[Subject] = &[
     agora_api_reports::SUBJECT,
     agora_api_base::SUBJECT,
     agora_api_cluster::SUBJECT,
+    agora_api_alerts::SUBJECT,
     configuration::SUBJECT,
     agora_api_objectives::SUBJECT,
     Subject { chapter: CHAPTER, write_metrics: lanes::write_metrics, ..Subject::new(lanes::endpoints, lanes::schemas) },

@@ -138,6 +138,7 @@ const BETWEEN_SUBJECTS: &[(&str, &[&str])] = &[
     ("agora-api-cluster", &["agora-api-pictures"]),
     ("agora-api-graphql", &["agora-api-feed"]),
     ("agora-api-agents", &["agora-api-orders", "agora-api-providers"]),
+    ("agora-api-alerts", &["agora-api-notifications"]),
     ("agora-api-webhooks", &["agora-api-feed"]),
     ("agora-api-notifications", &["agora-api-feed", "agora-api-orders"]),
 ];

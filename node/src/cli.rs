@@ -3,6 +3,7 @@
 //! Each command is implemented in its own module. Most commands can print their result as JSON.
 
 mod actors;
+mod alerts;
 mod audit;
 mod backup;
 mod bench;
@@ -23,6 +24,7 @@ use std::path::PathBuf;
 use clap::{Args, Parser, Subcommand};
 
 pub use self::actors::ActorsCommand;
+pub use self::alerts::AlertsCommand;
 pub use self::audit::{AuditArgs, AuditCommand};
 pub use self::backup::{BackupCommand, OnlineCommand, RecoverArgs, RestoreArgs, SnapshotCommand};
 pub use self::bench::{BenchCommand, FillCommand, MeasureCommand};
@@ -98,6 +100,9 @@ pub enum CliCommand {
     /// Back up the shop, and make a new cluster from a backup
     #[command(subcommand)]
     Backup(BackupCommand),
+    /// Show, acknowledge and test alerts
+    #[command(subcommand)]
+    Alerts(AlertsCommand),
     /// Make a standby the shop after the first region is lost
     #[command(subcommand)]
     Standby(StandbyCommand),

@@ -96,6 +96,7 @@ async fn serve(
     }
     demo::maintenance::plan(&admin).await;
     demo::backups::show(&admin).await;
+    demo::alerts::show(&admin).await;
     loop {
         let exited = fleet.next_exit().await;
         diagnostics::say(&farewell(&exited, places));

@@ -9,6 +9,7 @@
 mod access;
 mod actors;
 mod admin;
+mod alerts;
 mod allocator;
 mod audit;
 mod backup;
@@ -96,6 +97,7 @@ pub fn main_of(words: impl IntoIterator<Item = OsString>) -> ExitCode {
         CliCommand::Backup(BackupCommand::Restore(args)) => restore::run(&args),
         CliCommand::Backup(BackupCommand::Online(command)) => backup::run(&command),
         CliCommand::Standby(StandbyCommand::Promote(args)) => on_one_thread(standby::promote(&args)),
+        CliCommand::Alerts(command) => on_one_thread(alerts::run(&command)),
         CliCommand::Recover(args) => recover::run(&args),
         CliCommand::Snapshot(command) => on_one_thread(backup::snapshot(&command)),
         CliCommand::Verify(args) => verify::run(&args),

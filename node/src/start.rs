@@ -159,6 +159,7 @@ async fn serve(
     let state = agora_api::start(shop.clone(), settings);
     state.tables.prepare();
     allocator::start(&state);
+    agora_api::start_alerts(&state, config.data_dir.join("alerts.json"));
     agora_api::set_cdn(&state, config.operation.cdn.as_deref());
     running.clone().attach(state.clone());
     if args.greets {
@@ -186,6 +187,7 @@ async fn serve(
     };
     tracing::info!(why, "stopping");
     logs::stopping();
+    agora_api::announce_stop(&state).await;
     let _ = close.send(());
     let quiet = timeout(QUIET_TIMEOUT, &mut api).await.is_ok();
     agora_api::archive_before_stop(&state).await;

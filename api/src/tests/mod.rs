@@ -8,6 +8,7 @@ mod access;
 mod actors;
 mod aftersales;
 mod agents;
+mod alerts;
 mod audit;
 mod backups;
 mod bad_input;

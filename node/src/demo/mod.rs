@@ -5,6 +5,7 @@
 //! they return the same result, and after that the file is used.
 
 mod agents;
+pub mod alerts;
 pub mod backups;
 mod goods;
 mod locations;

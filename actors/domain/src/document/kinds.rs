@@ -39,8 +39,9 @@ use crate::{
     },
     privacy::{Erasure, PrivacySettings, Redaction},
     shop::{
-        BackupChange, CheckoutSettings, Export, GeneralSettings, MaintenancePlan, OpeningSettings, OrderNumbering,
-        PublicCertificate, QueuePlace, Redirect, ReportExport, SalesDrop, VisitCount, VisitSettings,
+        AlertRouting, AlertSilence, BackupChange, CheckoutSettings, Export, GeneralSettings, MaintenancePlan,
+        OpeningSettings, OrderNumbering, PublicCertificate, QueuePlace, Redirect, ReportExport, SalesDrop, VisitCount,
+        VisitSettings,
     },
     stock::{
         AlertSettings, Location, Reservation, SafetyPolicy, SkuCost, SkuPolicy, StockAlert, StockCheck, StockSettings,
@@ -155,6 +156,8 @@ pub static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<ReportExport>(),
     DocumentRules::of::<SkuCost>(),
     DocumentRules::of::<KeyringState>(),
+    DocumentRules::of::<AlertRouting>(),
+    DocumentRules::of::<AlertSilence>(),
 ];
 
 /// The rules of one kind, for code that knows only its number.

@@ -1,6 +1,7 @@
 //! What concerns the shop as a whole.
 
 mod abandoned;
+mod alerting;
 mod backup_change;
 mod checkout;
 mod export;
@@ -22,6 +23,7 @@ mod visitors;
 mod visits;
 
 pub use abandoned::{AbandonedHolds, HeldSupply, network_holds_too_much};
+pub use alerting::{AlertLevel, AlertRoute, AlertRouting, AlertSilence, PagerDutyRoute};
 pub use backup_change::BackupChange;
 pub use checkout::CheckoutSettings;
 pub use export::Export;

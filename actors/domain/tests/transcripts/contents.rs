@@ -31,8 +31,9 @@ use agora_domain::{
     },
     privacy::{Erasure, PrivacySettings, Redaction},
     shop::{
-        BackupChange, CheckoutSettings, Export, GeneralSettings, MaintenancePlan, OpeningSettings, OrderNumbering,
-        PublicCertificate, QueuePlace, Redirect, ReportExport, SalesDrop, VisitCount, VisitSettings,
+        AlertRouting, AlertSilence, BackupChange, CheckoutSettings, Export, GeneralSettings, MaintenancePlan,
+        OpeningSettings, OrderNumbering, PublicCertificate, QueuePlace, Redirect, ReportExport, SalesDrop, VisitCount,
+        VisitSettings,
     },
     stock::{
         AlertSettings, Location, Reservation, SafetyPolicy, SkuCost, SkuPolicy, StockAlert, StockCheck, StockSettings,
@@ -292,6 +293,12 @@ fn stored_contents_are_read_and_written_unchanged() {
         ]),
         check::<Redirect>(&[r#"{"from":"/pages/tea","to":"/p/tea"}"#]),
         check::<VisitCount>(&[r#"{"starts_at":"2026-11-10T16:00:00.000Z","page_views":3,"sketch":"q8E"}"#]),
+        check::<AlertRouting>(&[
+            r#"{"routes":[{"channel_id":"nch_1","recipient":"oncall@example.com","level":"P1","after_minutes":15}],"disabled_rules":["DiskLow"],"pagerduty":{"url":"https://pager.example","level":"P2","after_minutes":0},"encrypted_routing_key":"AAAA","lineage":"06"}"#,
+        ]),
+        check::<AlertSilence>(&[
+            r#"{"rules":["NodeLost"],"label":"node=2","reason":"New disk","ends_at":"2026-11-10T16:00:00.000Z"}"#,
+        ]),
         check::<VisitSettings>(&[r#"{"enabled":false}"#]),
         check::<Page>(&[
             r#"{"title":"Terms","slug":"terms","body":"Pay.","description":"Ours","status":"PUBLISHED","role":"TERMS","translations":{"de":{"title":"AGB","body":"Zahlen.","description":"Unsere"}}}"#,

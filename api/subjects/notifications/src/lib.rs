@@ -22,6 +22,8 @@ use agora_api_base::{
 };
 use serde_json::Value;
 
+pub use self::templates::{Variables, render};
+
 pub const SUBJECT: Subject = Subject {
     start: jobs::start,
     feed_positions: jobs::feed_positions,

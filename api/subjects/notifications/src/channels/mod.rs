@@ -5,5 +5,6 @@ mod bodies;
 mod routes;
 mod sending;
 
+pub use bodies::recipient;
 pub use routes::{endpoints, schemas};
 pub use sending::{SEND_TIMEOUT, active, send};

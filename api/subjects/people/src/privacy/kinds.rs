@@ -157,6 +157,7 @@ mod tests {
 
     /// Kinds that have at most the id of a buyer, or a keyed hash.
     const IMPERSONAL: &str = "\
+        alert_routing alert_silence \
         aftersale_settings agent_balance agent_settings agent_stock alert_settings api_key backup_change books_check \
         bulk_change carrier_account category checkout_settings commission_settings coupon_batch customer_levels \
         erasure export feed_cursor flash_sale identity_provider import invoice_counter invoice_settings keyring \

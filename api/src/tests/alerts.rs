@@ -1,0 +1,67 @@
+//! The endpoints of alerts. `deploy/tests/alerts.py` has real faults.
+
+use agora_fake_providers::FakeMessageServices;
+
+use super::{mailbox::Mailbox, *};
+
+const ROUTING: &str = "/api/v2/cluster/alert-routing";
+const SILENCES: &str = "/api/v2/cluster/alert-silences";
+const KEY: &str = "0123456789abcdefABCDEF0123456789";
+
+fn route(body: Value) -> Ask {
+    ask(Method::PUT, ROUTING).json(&body).header("if-match", "*")
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_test_alert_reaches_every_receiver_and_reports_those_that_fail() {
+    let (bench, mut mailbox, fake) =
+        (Bench::with(Mailbox::config()).await, Mailbox::start(), FakeMessageServices::start());
+    mailbox.connect(&bench).await;
+    let sms = json!({"service": "WEBHOOK", "name": "SMS", "scenes": [], "settings": fake.settings("WEBHOOK")});
+    let sms = bench.write(post("/api/v2/notification-channels", sms)).await.expect(201);
+    let routes = json!([{"channel_id": sms["id"], "recipient": "138 0000 0000", "after_minutes": 15}]);
+    // This path accepts any JSON.
+    let body = json!({"routes": routes, "pagerduty": fake.settings("SLACK"), "routing_key": format!(" {KEY}\n")});
+    let stored = bench.write(route(body)).await.expect(200);
+    assert!(!stored.to_string().contains("routing_key"), "{stored}");
+    bench.write(route(stored)).await.expect(200);
+
+    let test = || post("/api/v2/cluster/alerts/test", json!({}));
+    let errors = |got: Got| -> Vec<bool> {
+        got.expect(200)["receivers"].as_array().unwrap().iter().map(|one| one["last_error"].is_string()).collect()
+    };
+    assert_eq!(errors(bench.send(test()).await), [false; 3]);
+    assert!(mailbox.next_mail().await.text.contains("/console/#/alerts/Test"));
+    let accepted = fake.deliveries().accepted.clone();
+    assert!(accepted.iter().any(|one| one["to"] == "13800000000" && text(&one["text"]).contains("[P2]")));
+    assert!(accepted.iter().any(|one| one["routing_key"] == KEY && one["payload"]["severity"] == "error"));
+
+    let moved = json!({"url": format!("{}/elsewhere", fake.url())});
+    bench.write(route(json!({"pagerduty": moved}))).await.expect(400);
+    bench.write(route(json!({"pagerduty": moved, "routing_key": KEY}))).await.expect(200);
+    assert_eq!(errors(bench.send(test()).await), [false, true]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn bad_routings_and_silences_are_rejected_and_a_silence_ends_by_itself() {
+    let bench = Bench::start().await;
+    let silence = |name: &str, value: Value| {
+        let mut body = json!({"rules": ["NodeLost"], "reason": "New disk"});
+        body[name] = value;
+        post(SILENCES, body)
+    };
+    for (request, pointer) in [
+        (route(json!({"pagerduty": {"url": "https://127.0.0.1/"}, "routing_key": KEY})), "/pagerduty/url"),
+        (route(json!({"routing_key": KEY})), "/routing_key"),
+        (route(json!({"routes": [{"channel_id": "mail"}]})), "/routes/0/channel_id"),
+        (silence("rules", json!(["nodelost"])), "/rules/0"),
+        (silence("duration", json!("31d")), "/duration"),
+        (silence("label", json!("node 2")), "/label"),
+    ] {
+        assert_eq!(bench.write(request).await.expect(400)["errors"][0]["pointer"], pointer);
+    }
+    bench.send(post("/api/v2/cluster/alerts/NodeLost/acknowledge", json!({}))).await.expect(404);
+    let first = bench.write(silence("duration", json!("1s")).key("once")).await.expect(201);
+    assert_eq!(bench.write(silence("duration", json!("1s")).key("once")).await.expect(201), first);
+    bench.until(SILENCES, |page| page["data"] == json!([])).await;
+}

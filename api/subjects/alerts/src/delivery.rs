@@ -1,0 +1,157 @@
+//! Makes the message about some alerts, and sends it through a channel or to PagerDuty (Events API v2).
+//! It contains the steps of the runbook, because the console may be down.
+
+use agora_api_base::{config::ApiConfig, parts::Part, state::ApiState};
+use agora_api_notifications::{
+    Variables,
+    channels::{self, SEND_TIMEOUT},
+    render,
+};
+use agora_connectors::{OutgoingMessage, TargetClient, TargetRules};
+use agora_domain::{
+    messages::{Medium, Scene},
+    time::Timestamp,
+};
+use http::header::CONTENT_TYPE;
+use serde_json::{Value, json};
+use tokio::time::timeout;
+
+use crate::{
+    notices::{AlertNews, NoticeKind},
+    policy::{AlertPolicy, AlertTarget, lineage_text},
+    rules::AlertRule,
+};
+
+/// Maximum size of a text, in bytes. With its subject, it fits into a message of every robot.
+const TEXT_BYTES_MAX: usize = 1_700;
+/// Maximum number of instances of an alert that a message names.
+const LINES_MAX: usize = 5;
+/// PagerDuty's names of the levels.
+const SEVERITIES: [&str; 4] = ["critical", "error", "warning", "info"];
+
+pub struct PagerDutyClient(pub TargetClient);
+
+impl Part for PagerDutyClient {
+    fn new(config: &ApiConfig) -> Self {
+        let rules = TargetRules { private_networks: config.notifications.private_networks, section: "notifications" };
+        Self(TargetClient::outbound(rules, &config.services.client))
+    }
+}
+
+/// Sends `news`, which must not be empty, to a receiver of the policy. An error is a text for the operator.
+pub async fn deliver(api: &ApiState, policy: &AlertPolicy, receiver: &str, news: &[AlertNews]) -> Result<(), String> {
+    match &policy.receivers[receiver].target {
+        AlertTarget::Channel(channel, address) => {
+            let mut message = message(policy, api.node, news);
+            if channel.medium == Medium::Sms {
+                message = as_sms(api, message);
+            }
+            message.recipient.clone_from(address);
+            message.id = format!("alert_{:032x}", api.new_trace());
+            channels::send(api, channel, &message).await.map(|_| ()).map_err(|failure| failure.to_string())
+        }
+        AlertTarget::PagerDuty { url, key } => {
+            let key = key.as_deref().ok_or("cannot read the routing key: enter it again")?;
+            let events: Vec<Value> = news.iter().map(|one| event(api, policy, key, one)).collect();
+            timeout(SEND_TIMEOUT, page(api, url, events)).await.map_err(|_| "PagerDuty did not respond in time")?
+        }
+    }
+}
+
+fn rule_of(news: &AlertNews) -> &'static AlertRule {
+    AlertRule::find(news.rule).expect("news are made from the table")
+}
+
+fn headline(policy: &AlertPolicy, news: &AlertNews) -> String {
+    let state = match news.kind {
+        NoticeKind::Firing => ["", ""],
+        NoticeKind::Acknowledged => ["Acknowledged: ", "已确认："],
+        NoticeKind::Resolved => ["Resolved: ", "已恢复："],
+    };
+    let (rule, state) = (rule_of(news), state[usize::from(policy.is_chinese)]);
+    format!("{state}[{:?}] {} ({})", rule.level, rule.runbook(policy.is_chinese).title, rule.name)
+}
+
+fn details(policy: &AlertPolicy, news: &AlertNews) -> String {
+    let (rule, mut lines) = (rule_of(news), news.lines());
+    if lines.len() > LINES_MAX {
+        lines.truncate(LINES_MAX);
+        lines.push("…".to_owned());
+    }
+    let runbook = rule.runbook(policy.is_chinese);
+    let (since, cause) =
+        if policy.is_chinese { ("开始于 ", "可能原因：") } else { ("Since ", "Probable cause: ") };
+    lines.push(format!("{since}{}\n{cause}{}", Timestamp::clamped(news.since_ms), runbook.cause));
+    lines.extend(runbook.steps.iter().enumerate().map(|(at, step)| format!("{}. {step}", at + 1)));
+    lines.push(format!("{}{}", policy.public_url, rule.runbook_path()));
+    lines.join("\n")
+}
+
+/// Every alert has its headline. Firing ones come first, and have their details as far as these fit.
+pub fn message(policy: &AlertPolicy, node: u64, news: &[AlertNews]) -> OutgoingMessage {
+    let mut news = news.to_vec();
+    news.sort_by_key(|one| one.kind != NoticeKind::Firing);
+    let mut parts: Vec<String> = news.iter().map(|one| headline(policy, one)).collect();
+    let more = if news.len() > 1 { format!(" +{}", news.len() - 1) } else { String::new() };
+    parts[0] = format!("{}: {}{more}", policy.shop_name, parts[0]);
+    let subject = parts[0].clone();
+    for (at, one) in news.iter().enumerate().filter(|(_, one)| one.kind == NoticeKind::Firing) {
+        let details = details(policy, one);
+        if parts.iter().map(String::len).sum::<usize>() + details.len() <= TEXT_BYTES_MAX {
+            parts[at] = format!("{}\n{details}", parts[at]);
+        }
+    }
+    parts.push(if policy.is_chinese { format!("由节点 {node} 发送") } else { format!("Sent by node {node}") });
+    let (sender_name, text) = (policy.shop_name.clone(), parts.join("\n\n"));
+    OutgoingMessage { sender_name, subject, text, ..OutgoingMessage::default() }
+}
+
+/// An SMS has only the subject. Some services send only templates, so it also fills that of `ops.alert`.
+fn as_sms(api: &ApiState, message: OutgoingMessage) -> OutgoingMessage {
+    let variables = Variables { title: message.subject.clone(), ..Variables::default() };
+    let fill = || {
+        let (view, rules) = (api.shop.read_local().ok()?, api.shop.rules().ok()?);
+        render(api, &view, Scene::OpsAlert, Medium::Sms, rules.languages.own, &variables).ok()
+    };
+    OutgoingMessage { text: message.subject, ..fill().unwrap_or_default().to(String::new(), String::new()) }
+}
+
+/// All nodes make the same `dedup_key`, so an alert is one incident whichever of them send.
+fn event(api: &ApiState, policy: &AlertPolicy, key: &str, news: &AlertNews) -> Value {
+    let action = match news.kind {
+        NoticeKind::Firing => "trigger",
+        NoticeKind::Acknowledged => "acknowledge",
+        NoticeKind::Resolved => "resolve",
+    };
+    let (rule, dedup_key) = (rule_of(news), format!("agora/{}/{}", lineage_text(api), news.rule));
+    let mut event = json!({"routing_key": key, "event_action": action, "dedup_key": dedup_key});
+    if news.kind == NoticeKind::Firing {
+        event["payload"] = json!({
+            "summary": format!("{}: {}", policy.shop_name, headline(policy, news)),
+            "source": format!("agora node {}", api.node),
+            "severity": SEVERITIES[rule.level as usize],
+            "class": rule.name,
+            "custom_details": {"runbook": details(policy, news)},
+        });
+        if !policy.public_url.is_empty() {
+            let href = format!("{}{}", policy.public_url, rule.runbook_path());
+            event["links"] = json!([{"href": href, "text": "Runbook"}]);
+        }
+    }
+    event
+}
+
+async fn page(api: &ApiState, url: &str, events: Vec<Value>) -> Result<(), String> {
+    for event in events {
+        let request = api.part::<PagerDutyClient>().0.post(url).await?;
+        let sent = request.header(CONTENT_TYPE, "application/json").body(event.to_string()).send().await;
+        let unreachable = "cannot reach PagerDuty: check the address, and the node's firewall";
+        let response = sent.map_err(|error| TargetClient::refusal(&error).unwrap_or_else(|| unreachable.to_owned()))?;
+        match response.status().as_u16() {
+            200..=299 => {}
+            400 => return Err("PagerDuty rejected the event with HTTP 400: check the routing key".to_owned()),
+            status => return Err(format!("PagerDuty responded with HTTP {status}")),
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,44 @@
+//! Alerts about the shop's operation. Nothing between a fault and its message needs a write or a majority.
+//!
+//! `rules.txt` is the table of all alerts, which `rules` and `promql` read. Every node evaluates it on its own
+//! metrics, and sends its findings to the others. From all findings, the `board` of each node derives the same
+//! alerts, and the one node that sends to a receiver. `policy` has the receivers, `notices` what each one knows
+//! already, and `delivery` the messages. `jobs` drives all this.
+
+mod board;
+mod delivery;
+#[cfg(test)]
+mod generated;
+mod jobs;
+mod notices;
+mod policy;
+mod promql;
+mod routes;
+mod rules;
+mod settings;
+mod signals;
+#[cfg(test)]
+mod tests;
+
+use agora_api_base::{
+    endpoint::Endpoint,
+    response::{descriptions::described, schema::union},
+    subject::{Chapter, Subject},
+};
+use serde_json::Value;
+
+pub use self::jobs::{announce_stop, start_alerts};
+
+pub const SUBJECT: Subject = Subject {
+    write_metrics: signals::write_metrics,
+    chapter: Chapter { title: "Operation", tags: &[] },
+    ..Subject::new(endpoints, schemas)
+};
+
+fn endpoints() -> Vec<Endpoint> {
+    [routes::endpoints(), settings::endpoints()].concat()
+}
+
+fn schemas() -> Value {
+    described(union([routes::schemas(), settings::schemas()]), include_str!("descriptions.txt"))
+}

@@ -1,0 +1,104 @@
+//! The receivers and silences as this node's rows have them. A node keeps the last ones that it could read.
+
+use std::collections::BTreeMap;
+
+use agora_actors::ReadView;
+use agora_api_base::{response::problem::ApiResult, shared::settings::settings_in, state::ApiState, vault::KeyVault};
+use agora_api_notifications::channels;
+use agora_domain::{
+    document::{DocumentBody, DocumentId},
+    messages::{Medium, NotificationChannel, Scene},
+    shop::{AlertLevel, AlertRouting, AlertSilence, ShopLanguage},
+};
+
+/// Maximum number of silences.
+pub const SILENCES_MAX: usize = 100;
+
+#[derive(Default)]
+pub struct AlertPolicy {
+    pub receivers: BTreeMap<String, AlertReceiver>,
+    pub silences: Vec<AlertSilence>,
+    pub disabled_rules: Vec<String>,
+    pub shop_name: String,
+    /// Empty if the shop has none.
+    pub public_url: String,
+    pub is_chinese: bool,
+}
+
+pub struct AlertReceiver {
+    pub name: String,
+    /// For each route its least urgent level, and its delay in minutes.
+    pub routes: Vec<(AlertLevel, u32)>,
+    pub target: AlertTarget,
+}
+
+pub enum AlertTarget {
+    /// With the address, which is empty for a group chat.
+    Channel(Box<NotificationChannel>, String),
+    /// The key is `None` if it cannot be decrypted.
+    PagerDuty { url: String, key: Option<String> },
+}
+
+pub fn silences(view: &ReadView) -> ApiResult<Vec<AlertSilence>> {
+    let mut all = Vec::new();
+    // Simultaneous requests can exceed the limit by a few.
+    for document in view.page_of_kind(&AlertSilence::KIND, None, 2 * SILENCES_MAX)?.items {
+        all.push(document.read::<AlertSilence>()?);
+    }
+    Ok(all)
+}
+
+pub fn lineage_text(api: &ApiState) -> String {
+    NotificationChannel::lineage_text(api.lineage().unwrap_or(0))
+}
+
+impl AlertPolicy {
+    pub fn read(api: &ApiState) -> ApiResult<Self> {
+        let view = api.shop.read_local()?;
+        let routing: AlertRouting = view.content(AlertRouting::KIND.only_id())?.unwrap_or_default();
+        let settings = settings_in(&view, &api.shop)?;
+        let mut policy = Self {
+            receivers: BTreeMap::new(),
+            silences: silences(&view)?,
+            disabled_rules: routing.disabled_rules,
+            shop_name: settings.name.unwrap_or_else(|| "Agora".to_owned()),
+            public_url: settings.public_url.unwrap_or_default(),
+            is_chinese: api.shop.rules()?.languages.own == ShopLanguage::Chinese,
+        };
+        for (id, channel) in channels::active(api, &view)? {
+            let id = DocumentId::<NotificationChannel>::from(id).to_string();
+            let (level, own) = match channel.medium {
+                Medium::Email => (AlertLevel::P4, channel.staff_recipients.clone()),
+                Medium::Sms => (AlertLevel::P2, channel.staff_recipients.clone()),
+                Medium::Dingtalk | Medium::Wecom | Medium::Slack => (AlertLevel::P3, vec![String::new()]),
+                Medium::Wechat | Medium::Inbox => continue,
+            };
+            let mut by_address = BTreeMap::<&String, Vec<(AlertLevel, u32)>>::new();
+            for route in routing.routes.iter().filter(|route| route.channel_id == id) {
+                for address in if route.recipient.is_some() { route.recipient.as_slice() } else { own.as_slice() } {
+                    by_address.entry(address).or_default().push((route.level, route.after_minutes));
+                }
+            }
+            for address in own.iter().filter(|_| channel.carries(Scene::OpsAlert)) {
+                by_address.entry(address).or_insert_with(|| vec![(level, 0)]);
+            }
+            for (address, routes) in by_address {
+                let name = format!("{} {address}", channel.name).trim_end().to_owned();
+                let target = AlertTarget::Channel(Box::new(channel.clone()), address.clone());
+                // The id is logged, so it does not contain the address.
+                let id = format!("{id}-{:08x}", crc32fast::hash(address.as_bytes()));
+                policy.receivers.insert(id, AlertReceiver { name, routes, target });
+            }
+        }
+        if routing.lineage == lineage_text(api)
+            && let Some(route) = routing.pagerduty
+        {
+            let mut key = routing.encrypted_routing_key;
+            KeyVault::new(&api.config.keyring).reveal(&mut key);
+            let (name, routes) = ("PagerDuty".to_owned(), vec![(route.level, route.after_minutes)]);
+            let target = AlertTarget::PagerDuty { url: route.url, key };
+            policy.receivers.insert("pagerduty".to_owned(), AlertReceiver { name, routes, target });
+        }
+        Ok(policy)
+    }
+}

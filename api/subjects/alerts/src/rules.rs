@@ -1,0 +1,71 @@
+//! Reads the table of alerts, whose header describes its fields.
+
+use std::sync::LazyLock;
+
+use agora_domain::{shop::AlertLevel, time::TimeSpan};
+
+pub const LEVELS: &[&str] = &["P1", "P2", "P3", "P4"];
+
+/// The most urgent rules are first.
+pub static RULES: LazyLock<Vec<AlertRule>> = LazyLock::new(|| {
+    let mut rules: Vec<AlertRule> = include_str!("rules.txt").split("\n[").skip(1).map(AlertRule::read).collect();
+    rules.sort_by_key(|rule| rule.level);
+    rules
+});
+pub static RULE_NAMES: LazyLock<Vec<&str>> = LazyLock::new(|| RULES.iter().map(|rule| rule.name).collect());
+
+pub struct AlertRule {
+    pub name: &'static str,
+    pub level: AlertLevel,
+    pub condition: &'static str,
+    pub wait: TimeSpan,
+    pub is_per_node: bool,
+    pub is_expected_in_maintenance: bool,
+    pub yields_to: Option<&'static str>,
+    pub manual: Option<&'static str>,
+    /// In English and in Chinese.
+    texts: [Runbook; 2],
+}
+
+pub struct Runbook {
+    pub title: &'static str,
+    pub cause: &'static str,
+    pub steps: Vec<&'static str>,
+}
+
+impl AlertRule {
+    fn read(section: &'static str) -> Self {
+        let field = |start: &str| section.lines().find_map(|line| line.strip_prefix(start));
+        let (name, head) = section.lines().next().and_then(|line| line.split_once("] ")).expect("a rule has a head");
+        let words: Vec<&'static str> = head.split(' ').collect();
+        let option = |start: &str| words.iter().copied().find_map(|word| word.strip_prefix(start));
+        let runbook = |language: &str| {
+            let mut lines = section.lines().filter_map(|line| line.strip_prefix(language));
+            let (title, cause) = lines.next().and_then(|line| line.split_once(" | ")).expect("a rule has a cause");
+            Runbook { title, cause, steps: lines.flat_map(|line| line.split(" | ")).collect() }
+        };
+        Self {
+            name,
+            level: serde_json::from_value(words[0].into()).expect("a rule has a level"),
+            condition: field("when: ").expect("a rule has a condition"),
+            wait: option("for=").map_or(TimeSpan { ms: 0 }, |text| text.parse().expect("`for` is a duration")),
+            is_per_node: words.contains(&"per-node"),
+            is_expected_in_maintenance: words.contains(&"maintenance"),
+            yields_to: option("yields="),
+            manual: option("see="),
+            texts: [runbook("en: "), runbook("zh: ")],
+        }
+    }
+
+    pub fn find(name: &str) -> Option<&'static Self> {
+        RULES.iter().find(|rule| rule.name == name)
+    }
+
+    pub fn runbook(&self, is_chinese: bool) -> &Runbook {
+        &self.texts[usize::from(is_chinese)]
+    }
+
+    pub fn runbook_path(&self) -> String {
+        format!("/console/#/alerts/{}", self.name)
+    }
+}
