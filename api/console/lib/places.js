@@ -106,6 +106,7 @@ const SETTINGS = [
   { path: '/sinks', label: 'Sinks', icon: 'database', needs: 'webhooks:read', isTechnical: true },
   { path: '/parquet', label: 'Parquet files', icon: 'download', needs: 'reports:read', isTechnical: true, isUnscoped: true },
   { path: '/cluster', label: 'Cluster', icon: 'server', needs: 'cluster:read', keys: 'g c', isTechnical: true },
+  { path: '/alerts', label: 'System alerts', icon: 'bell', needs: 'cluster:read', isTechnical: true },
   { path: '/objectives', label: 'Objectives', icon: 'chart-column', needs: 'cluster:read', isTechnical: true },
   { path: '/keys', label: 'Keyring', icon: 'key-round', needs: 'cluster:read', isTechnical: true },
   { path: '/configuration', label: 'Configuration', icon: 'settings', needs: 'cluster:read', isTechnical: true },

@@ -97,6 +97,7 @@ export default {
   Messages: '消息',
   'E-mails have no links: enter the shop’s public address': '邮件中没有链接：请填写店铺的公开地址',
   Keyring: '密钥环',
+  'System alerts': '系统告警',
   Objectives: '服务目标',
   Actors: 'Actor 监控',
   Configuration: '节点配置',

@@ -245,6 +245,8 @@ export const names = () =>
     'shop.report_export.failing': t('Hourly upload keeps failing'),
     'shop.report_export.recovered': t('Hourly upload works again'),
     ...edits('shop.visit_count', t('Count of visits')),
+    ...edits('shop.alert_routing', t('Routing of alerts')),
+    ...edits('shop.alert_silence', t('Silence')),
     ...edits('shop.visit_settings', t('Visitor statistics')),
     ...edits('content.page', t('Page of the shop')),
     ...edits('content.page_link', t('Link to a page')),
