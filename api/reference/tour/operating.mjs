@@ -44,7 +44,18 @@ export async function cluster(tour) {
   ids.id = String(last.id);
   const log = await tour.call('getNodeLog');
   tour.examples.getNodeLog.response = { ...log, lines: log.lines.slice(0, 2) };
+  const silence = { rules: ['NodeLost'], label: 'node=2', duration: '2h', reason: 'A new disk' };
+  await tour.create('createAlertSilence', 'alert_silence_id', silence);
+  await tour.call('replaceAlertRouting', { disabled_rules: ['StockCheckOverdue'] });
+  const rules = await tour.call('listAlertRules');
+  tour.examples.listAlertRules.response = { data: rules.data.slice(0, 2) };
+  const alerts = await tour.call('getAlerts');
+  ids.rule = alerts.data[0]?.rule ?? 'NodeLost';
+  const acknowledged = alerts.data.slice(0, 1).map((/** @type {object} */ one) => ({ ...one, acknowledged: true }));
+  tour.describe('acknowledgeAlert', { response: { ...alerts, data: acknowledged } });
+  tour.describe('sendTestAlert', { response: { receivers: [{ id: 'pagerduty', name: 'PagerDuty', last_error: null }] } });
   await tour.readTheRest();
+  await tour.call('deleteAlertSilence');
   await tour.call('verifyBackup');
   await tour.call('setBackupSchedule', { keep_days: 60 });
   await tour.call('runBackupDrill');

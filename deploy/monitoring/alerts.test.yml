@@ -1,0 +1,150 @@
+# promtool test rules alerts.test.yml
+# Each test lists all alerts that fire after 20 minutes.
+rule_files: [alerts.yml]
+tests:
+  - name: a node without a majority
+    interval: 1m
+    input_series:
+      - {series: 'agora_cluster_outage{lacks="majority",job="agora",instance="a"}', values: 1x30}
+      - {series: 'agora_cluster_outage{lacks="leader",job="agora",instance="a"}', values: 1x30}
+      - {series: 'agora_ready{job="agora",instance="a"}', values: 0x30}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="NoQuorum"}', value: 1}
+          - {labels: '{alertname="NoLeader"}', value: 1}
+          - {labels: '{alertname="NotReady"}', value: 1}
+  - name: all nodes are down
+    interval: 1m
+    input_series:
+      - {series: 'up{job="agora",instance="a"}', values: 0x30}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="ServiceDown"}', value: 1}
+          - {labels: '{alertname="ScrapeFailing"}', value: 1}
+  - name: a maintenance hides what is expected, also after the nodes have stopped
+    interval: 1m
+    input_series:
+      - {series: 'agora_alerts_quiet{job="agora",instance="a"}', values: 1 1 stale}
+      - {series: 'up{job="agora",instance="a"}', values: 0x30}
+      - {series: 'agora_member_lost{role="voter",job="agora",instance="a"}', values: 1x30}
+      - {series: 'agora_disk_guard{job="agora",instance="a"}', values: 1x30}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="WritesRefused"}', value: 1}
+  - name: two nodes that miss the same one raise one alert
+    interval: 1m
+    input_series:
+      - {series: 'agora_member_lost{node="3",role="voter",job="agora",instance="a"}', values: 1x30}
+      - {series: 'agora_member_lost{node="3",role="voter",instance="b",job="agora"}', values: 1x30}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="NodeLost"}', value: 1}
+  - name: broken invariants
+    interval: 1m
+    input_series:
+      - {series: 'agora_integrity_diffs{job="agora",instance="a"}', values: 1x30}
+      - {series: 'agora_books_differences{job="agora",instance="a"}', values: 2x30}
+      - {series: 'agora_chain_ok{job="agora",instance="a"}', values: 0x30}
+      - {series: 'agora_apply_impossible_total{job="agora",instance="a"}', values: 0 1x30}
+      - {series: 'agora_member_fault{job="agora",instance="a"}', values: 4x30}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="Oversell"}', value: 1}
+          - {labels: '{alertname="LedgerUnbalanced"}', value: 1}
+          - {labels: '{alertname="ChainBroken"}', value: 1}
+          - {labels: '{alertname="ImpossibleTransaction"}', value: 1}
+          - {labels: '{alertname="HashMismatch"}', value: 1}
+  - name: 6 % of payments fail
+    interval: 1m
+    input_series:
+      - {series: 'agora_raft_is_leader{job="agora",instance="a"}', values: 1x30}
+      - {series: 'agora_payments_total{result="failed",job="agora",instance="a"}', values: 0+6x30}
+      - {series: 'agora_payments_total{result="created",job="agora",instance="a"}', values: 0+100x30}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="PaymentFailures"}', value: 1}
+  - name: a few declined cards in a small shop
+    interval: 1m
+    input_series:
+      - {series: 'agora_raft_is_leader{job="agora",instance="a"}', values: 1x30}
+      - {series: 'agora_payments_total{result="failed",job="agora",instance="a"}', values: 0+1x30}
+      - {series: 'agora_payments_total{result="created",job="agora",instance="a"}', values: 0+2x30}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: []
+  - name: between the two thresholds
+    interval: 1m
+    input_series:
+      - {series: 'agora_service_errors_total{service="shop",job="agora",instance="a"}', values: 0+20x30}
+      - {series: 'agora_service_requests_total{service="shop",job="agora",instance="a"}', values: 0+1000x30}
+      - {series: 'process_cpu_seconds_total{job="agora",instance="a"}', values: 0+90x30}
+      - {series: 'agora_cpu_limit_cores{job="agora",instance="a"}', values: 2x30}
+      - {series: 'process_resident_memory_bytes{job="agora",instance="a"}', values: 85x30}
+      - {series: 'agora_memory_limit_bytes{job="agora",instance="a"}', values: 100x30}
+      - {series: 'agora_disk_free_bytes{job="agora",instance="a"}', values: 15x30}
+      - {series: 'agora_disk_size_bytes{job="agora",instance="a"}', values: 100x30}
+      - {series: 'agora_member_lag_entries{job="agora",instance="a"}', values: 2000x30}
+      - {series: 'agora_feed_lag_entries{job="agora",instance="a"}', values: 2000x30}
+      - {series: 'agora_actor_mailbox_depth{job="agora",instance="a"}', values: 200x30}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="ErrorRateElevated"}', value: 1}
+          - {labels: '{alertname="CpuElevated"}', value: 1}
+          - {labels: '{alertname="MemoryElevated"}', value: 1}
+          - {labels: '{alertname="DiskLow"}', value: 1}
+          - {labels: '{alertname="FollowerLag"}', value: 1}
+          - {labels: '{alertname="FeedLag"}', value: 1}
+          - {labels: '{alertname="MailboxDepth"}', value: 1}
+  - name: slow orders, with the bound as Prometheus 3 writes it
+    interval: 1m
+    input_series:
+      - {series: 'http_request_duration_seconds_bucket{method="POST",route="/api/v2/orders",status_code="201",le="3.0",job="agora",instance="a"}', values: 0+90x30}
+      - {series: 'http_request_duration_seconds_bucket{method="POST",route="/api/v2/orders",status_code="201",le="0.35",job="agora",instance="a"}', values: 0+50x30}
+      - {series: 'http_request_duration_seconds_count{method="POST",route="/api/v2/orders",status_code="201",job="agora",instance="a"}', values: 0+100x30}
+      - {series: 'agora_service_slow_total{service="orders",over="1",job="agora",instance="a"}', values: 0+20x30}
+      - {series: 'agora_service_timed_total{service="orders",job="agora",instance="a"}', values: 0+100x30}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="LatencyHigh"}', value: 1}
+          - {labels: '{alertname="LatencyElevated"}', value: 1}
+          - {labels: '{alertname="OrdersSlow"}', value: 1}
+  - name: a new shop without a backup, and a short-lived certificate of ACME
+    interval: 1m
+    input_series:
+      - {series: 'agora_raft_is_leader{job="agora",instance="a"}', values: 1x30}
+      - {series: 'agora_backup_success_timestamp_seconds{job="agora",instance="a"}', values: 0x30}
+      - {series: 'agora_backup_archive_success_timestamp_seconds{job="agora",instance="a"}', values: 0x30}
+      - {series: 'agora_certificate_expiry_timestamp_seconds{certificate="acme",job="agora",instance="a"}', values: 500000x30}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: []
+  - name: an archive that has stopped, and a certificate near its end
+    interval: 1m
+    input_series:
+      - {series: 'agora_raft_is_leader{job="agora",instance="a"}', values: 1x30}
+      - {series: 'agora_backup_archive_success_timestamp_seconds{job="agora",instance="a"}', values: 1x30}
+      - {series: 'agora_certificate_expiry_timestamp_seconds{certificate="peer",job="agora",instance="a"}', values: 500000x30}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="ArchiveBehind"}', value: 1}
+          - {labels: '{alertname="CertExpiry"}', value: 1}
