@@ -160,7 +160,7 @@ class Shop:
         self.is_open = False
         wait("the last orders", lambda: not any(buyer.is_alive() for buyer in self.buyers))
         for node in self.nodes.values():
-            assert node.api(f"/stock/{self.sku}")["reserved"] == len(set(self.orders)) == len(self.orders) > 0
+            assert node.api(f"/skus/{self.sku}/stock")["reserved"] == len(set(self.orders)) == len(self.orders) > 0
         for order in self.orders[:: 1 if LONG else 20]:
             assert self.nodes[2].api(f"/orders/{order}")["status"] == "CREATED"
         print(f"{len(self.orders)} orders were acknowledged, and each node has reserved exactly their units")

@@ -33,6 +33,9 @@ pub struct UpgradeArgs {
     /// from 0 to 100. Without a balancer, give `true`
     #[arg(long, value_name = "COMMAND", requires = "rollout")]
     pub traffic: Option<String>,
+    /// Do not run the smoke test on the node without a vote
+    #[arg(long)]
+    pub no_smoke: bool,
     /// Time for which each step is watched
     #[arg(long, value_name = "SECONDS", default_value_t = 300, value_parser = value_parser!(u64).range(1..=86_400))]
     pub watch: u64,

@@ -1,4 +1,6 @@
-//! The requests of an upgrade to the nodes, and what their statuses mean. Release 0.7 knows them all.
+//! The requests of an upgrade to the nodes, and what their statuses mean.
+//!
+//! Release 0.7 must know every request that a voter receives.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -25,6 +27,7 @@ pub const POLL: Duration = Duration::from_millis(200);
 const READ_TIMEOUT: Duration = Duration::from_secs(2);
 /// Longer than the highest threshold of latency.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(6);
+const SMOKE_TIMEOUT: Duration = Duration::from_secs(120);
 /// An id from 1970, which no order has.
 const NO_ORDER: &str = "ord_00000000010000000000000001";
 
@@ -69,6 +72,18 @@ impl NodeClients {
         let client = self.one(id, &self.shop_key, WRITE_TIMEOUT)?;
         let answer = client.send(Method::POST, &path, Some(&key), Some(&json!({}))).await?;
         ensure!(answer.status == 404, "node {id} answers a write with {}", answer.complaint());
+        Ok(())
+    }
+
+    /// Lets a node of the new release sell in a branch of the shop.
+    pub async fn smoke(&self, port: HttpPort) -> anyhow::Result<()> {
+        let client = Client::new(vec![port], Some(&self.admin_key), SMOKE_TIMEOUT)?.patient();
+        let test = client.post("/api/v2/cluster/smoke", &init::random_hex(16)?, &json!({})).await?.body;
+        ensure!(
+            test["passed"] == true,
+            "the smoke test failed; if the shop is the cause, add --no-smoke: {}",
+            test["steps"]
+        );
         Ok(())
     }
 

@@ -82,7 +82,7 @@ impl Rollout<'_> {
             self.hooks.prepare(node.id, binary).await?;
         }
         say(&format!("trial: release {} joins without a vote at {}", self.progress.new_version, trial.peer));
-        let compared = trial.run(&self.clients, binary, Duration::from_secs(self.args.watch)).await?;
+        let compared = trial.run(&self.clients, binary, self.args).await?;
         say(&format!("trial: {compared}"));
         self.remove_trial().await
     }

@@ -24,8 +24,10 @@ use tokio::{
     time::{Instant, sleep},
 };
 
-use super::nodes::{NodeClients, POLL, STATUS, member, number};
+use super::nodes::{NodeClients, POLL, STATUS, member, number, retry};
 use crate::{
+    access,
+    cli::UpgradeArgs,
     config::{Address, Config},
     fleet, init,
     output::{list, text},
@@ -75,12 +77,19 @@ impl<'a> TrialNode<'a> {
         Ok(TrialNode { config, dir, peer, http, peer_listen, http_listen })
     }
 
-    /// Compares digests for `period`, and returns what was compared. The caller removes the node.
-    pub async fn run(&self, clients: &NodeClients, binary: &Path, period: Duration) -> anyhow::Result<String> {
+    /// Compares digests, runs the smoke test, and returns a summary. The caller removes the node.
+    pub async fn run(&self, clients: &NodeClients, binary: &Path, args: &UpgradeArgs) -> anyhow::Result<String> {
+        let period = Duration::from_secs(args.watch);
         let cluster = clients.any()?;
         let id = self.add(&cluster).await?;
         let mut child = self.start(id, binary).context("cannot start the trial node")?;
-        let compared = self.compare(clients, id, &mut child, period).await;
+        let mut compared = self.compare(clients, id, &mut child, period).await;
+        if compared.is_ok() && !args.no_smoke {
+            // A new node may still be building its reports.
+            let tested =
+                retry(period, async || clients.smoke(access::member(self.config, &self.http.to_string())?).await).await;
+            compared = tested.and(compared).map(|digests| format!("{digests}; the smoke test has passed"));
+        }
         // It may have exited already.
         let _ = child.kill().await;
         compared
@@ -108,6 +117,8 @@ impl<'a> TrialNode<'a> {
         }
         init::write_new(&[(file.clone(), self.configuration(id, &data)?)])?;
         let mut command = Command::new(program);
+        // The production profile is stricter with a new node than with the one that runs on this host.
+        command.env("AGORA_PROFILE", "standard");
         if rustix::process::geteuid().is_root() {
             let service = fs::metadata(&self.config.data_dir)?;
             for path in [&data, &file] {
