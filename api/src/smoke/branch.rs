@@ -34,7 +34,8 @@ pub fn run(live: &ApiState, assemble: Assemble, work: impl AsyncFnOnce(ApiState,
     let lifetime = Box::pin(async {
         let shop = start(live, disk).await?;
         let [shop_key, admin_key] = ["shop", "admin"].map(str::to_owned);
-        let config = ApiConfig { shop_key, admin_key, keyring: live.config.keyring.clone(), ..ApiConfig::default() };
+        let (keyring, is_production) = (live.config.keyring.clone(), live.config.is_production);
+        let config = ApiConfig { shop_key, admin_key, keyring, is_production, ..ApiConfig::default() };
         let (api, router) = assemble(shop.clone(), config);
         let working = async {
             while !shop.cluster().journal().knows_feature_level() {

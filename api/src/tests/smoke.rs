@@ -21,7 +21,8 @@ async fn last_tea(bench: &Bench) -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_last_unit_is_bought_in_a_branch_and_is_still_for_sale() {
-    let bench = Bench::without_jobs().await;
+    let production = ApiConfig { is_production: true, ..ApiConfig::default() };
+    let bench = Bench::started_by(without_jobs, production, World::real(Arc::new(MemDisk::new()))).await;
     let (sku, account) = (last_tea(&bench).await, bench.account(0).await);
     change(&bench, "opening", json!({"mode": "COMING_SOON"})).await;
     change(&bench, "checkout", json!({"payment_methods": ["cash_on_delivery"], "countries": ["US"]})).await;

@@ -167,7 +167,7 @@ fn of_alerts(alerts: &Value) -> Vec<Finding> {
 
 fn of_config(config: &Value) -> Vec<Finding> {
     let checked = list(config, "findings").iter().map(|one| {
-        let level = if one["level"] == ERROR && config["profile"] == "production" { ERROR } else { WARNING };
+        let level = if one["level"] == ERROR { ERROR } else { WARNING };
         finding(level, &text(one, "check"), &text(one, "message"), "")
     });
     let pending = [

@@ -7,7 +7,7 @@ use anyhow::ensure;
 use http::Method;
 use serde_json::{Value, json};
 
-use super::survey::{ReachedNode, Survey};
+use super::survey::Survey;
 use crate::{
     cli::SmokeArgs,
     output::{counted, list, print, text},
@@ -23,7 +23,16 @@ pub async fn run(args: &SmokeArgs) -> anyhow::Result<()> {
     let is_wanted = |id: u64| args.node.is_none_or(|wanted| wanted == id);
     let mut results = Vec::new();
     for (id, node) in survey.nodes.iter().filter(|(id, _)| is_wanted(**id)) {
-        results.push(test(node).await.unwrap_or_else(|error| not_run(*id, &format!("{error:#}"))));
+        let client = node.client(TEST_TIMEOUT)?;
+        match client.send(Method::POST, "/api/v2/cluster/smoke", None, Some(&json!({}))).await {
+            Ok(answer) if answer.status == 200 => results.push(answer.body),
+            Ok(answer) => results.push(not_run(*id, &answer.complaint())),
+            // A bug that has stopped this node would stop the others too.
+            Err(error) => {
+                results.push(not_run(*id, &format!("{error:#}; no further node was tested")));
+                break;
+            }
+        }
     }
     results.extend(survey.missing.iter().filter(|(id, _)| is_wanted(**id)).map(|(id, why)| not_run(*id, why)));
     ensure!(!results.is_empty(), "--node names no member: see `agora cluster members`");
@@ -35,11 +44,6 @@ pub async fn run(args: &SmokeArgs) -> anyhow::Result<()> {
     }
     ensure!(failed == 0, "the smoke test has failed on {}: run `agora doctor`", counted(failed as u64, "node"));
     Ok(())
-}
-
-async fn test(node: &ReachedNode) -> anyhow::Result<Value> {
-    let client = node.client(TEST_TIMEOUT)?;
-    Ok(client.send(Method::POST, "/api/v2/cluster/smoke", None, Some(&json!({}))).await?.success()?.body)
 }
 
 fn not_run(node: u64, reason: &str) -> Value {
