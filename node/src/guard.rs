@@ -2,7 +2,8 @@
 //!
 //! A weak setting always refuses a start, because only an operator's change can cause it. The state
 //! of the host changes by itself, and on all nodes alike, so it refuses only a node without data: a
-//! full disk must not turn a restart into an outage.
+//! full disk must not turn a restart into an outage. For the same reason, a check that a later
+//! release adds must only warn a node with data.
 
 use std::{
     collections::BTreeSet,

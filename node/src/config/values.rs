@@ -91,8 +91,11 @@ fn value_of(key: &Key, reader: &ConfigReader<'_>, env: &dyn Fn(&str) -> Option<S
         revealed = (*word).to_owned();
     }
     let secret = matches!(key.rule, Rule::Secret | Rule::OptionalSecret);
+    // Some collectors have a token in their path.
+    let has_token = name == "traces.url"
+        && revealed.trim_end_matches("v1/traces").split('/').nth(3).is_some_and(|part| !part.is_empty());
     EffectiveValue {
-        value: if secret && !revealed.is_empty() { HIDDEN.to_owned() } else { masked(&revealed) },
+        value: if has_token || secret && !revealed.is_empty() { HIDDEN.to_owned() } else { masked(&revealed) },
         source,
         secret,
         reloadable: RELOADABLE.iter().any(|beginning| name.starts_with(beginning)) && name != "log.format",
