@@ -59,7 +59,7 @@ impl ShopService {
         let path = route.strip_prefix("/api/v2").unwrap_or(route).strip_prefix('/')?;
         let parts: Vec<&str> = path.split('/').collect();
         Some(match parts[..] {
-            ["livez" | "readyz" | "healthz" | "metrics" | "cluster" | "alerts" | "status" | "-", ..]
+            ["livez" | "readyz" | "healthz" | "metrics" | "cluster" | "status" | "-", ..]
             | ["console" | "assets" | "api-docs" | "{page}", ..] => return None,
             ["payments" | "refunds", ..] | ["api", "payment", _] | ["callbacks", "{provider}", _] => Self::Payments,
             ["orders", _, "pay"] => Self::Payments,
