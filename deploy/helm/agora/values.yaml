@@ -1,0 +1,57 @@
+# See docs/kubernetes.md.
+image:
+  # Required: where you have pushed the image of deploy/Dockerfile.
+  repository: ""
+  # Default: the version of the chart.
+  tag: ""
+  pullSecrets: []
+
+# Required: `openssl rand -hex 16`, once for the life of the shop.
+lineage: ""
+# An existing Secret with shop, admin, peer, backup, ca.crt, node.crt and node.key. It is mounted at /etc/agora-keys.
+secretName: agora-keys
+# The node id of each pod. A pod that has lost its volume needs a new one. Do not change the length after the installation.
+nodeIds: [1, 2, 3]
+# Runs the pods without nodes, for a restore.
+stopped: false
+
+# Sections and keys of node.toml. The chart sets ids, members, ports and data_dir.
+config:
+  node:
+    profile: production
+  cluster:
+    name: agora
+  http:
+    # Time for Services and ingress controllers to drop a pod that stops.
+    stop_delay_ms: 5000
+  keys:
+    shop: { file: /etc/agora-keys/shop }
+    admin: { file: /etc/agora-keys/admin }
+    peer: { file: /etc/agora-keys/peer }
+  backup:
+    key: { file: /etc/agora-keys/backup }
+  tls:
+    ca: /etc/agora-keys/ca.crt
+    http_certificate: /etc/agora-keys/node.crt
+    http_key: /etc/agora-keys/node.key
+    peer_certificate: /etc/agora-keys/node.crt
+    peer_key: /etc/agora-keys/node.key
+  storage:
+    free_bytes_min: 2147483648
+
+storage:
+  size: 50Gi
+  # Block storage, not NFS. Default: that of the cluster.
+  className: ""
+resources:
+  requests: { cpu: "1", memory: 2Gi }
+  limits: { memory: 4Gi }
+# No two pods share a value of this label. Empty allows that, for a trial.
+topologyKey: kubernetes.io/hostname
+nodeSelector: {}
+tolerations: []
+
+networkPolicy:
+  # Peers that may reach the HTTP port: the ingress controller and Prometheus. Default: the pods of this namespace.
+  clients:
+    - podSelector: {}
