@@ -21,8 +21,8 @@ use crate::{
 
 /// Maximum number of lines per second for refused requests, for failed ones, and for slow ones.
 const LINES_PER_SECOND_MAX: u64 = 10;
-/// Maximum number of traces per second. Every client can request one.
-const TRACES_PER_SECOND_MAX: u64 = 100;
+/// Maximum number of drawn traces per second, and of those that clients request.
+const TRACES_PER_SECOND_MAX: u64 = 50;
 /// The status that nginx logs if the client leaves before the response.
 const CLIENT_LEFT: u16 = 499;
 const METHODS: [&str; 7] = ["POST", "GET", "PUT", "PATCH", "DELETE", "HEAD", "OPTIONS"];
@@ -35,7 +35,8 @@ static SAMPLE_ONE_IN: AtomicU64 = AtomicU64::new(0);
 static REFUSED: SecondCount = SecondCount::new();
 static FAILED: SecondCount = SecondCount::new();
 static SLOW: SecondCount = SecondCount::new();
-static TRACED: SecondCount = SecondCount::new();
+static DRAWN: SecondCount = SecondCount::new();
+static REQUESTED: SecondCount = SecondCount::new();
 
 /// Selects the requests that are logged and traced.
 #[derive(Clone, Copy, Debug)]
@@ -152,6 +153,8 @@ fn is_probe(route: &str) -> bool {
 /// sample cannot prevent it, because some proxies add such a `traceparent` to every request.
 fn sample(trace: u128, request: &Request) -> Option<SpanRef> {
     let is_drawn = (trace as u64).checked_rem(SAMPLE_ONE_IN.load(Relaxed)) == Some(0);
-    let id = headers::sampled_parent(request.headers()).or(is_drawn.then_some(0))?;
-    TRACED.admits(TRACES_PER_SECOND_MAX).then_some(SpanRef { trace, id })
+    let caller = headers::sampled_parent(request.headers());
+    let is_traced =
+        is_drawn && DRAWN.admits(TRACES_PER_SECOND_MAX) || caller.is_some() && REQUESTED.admits(TRACES_PER_SECOND_MAX);
+    is_traced.then_some(SpanRef { trace, id: caller.unwrap_or(0) })
 }
