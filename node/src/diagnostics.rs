@@ -100,6 +100,12 @@ impl Queue {
         }
     }
 
+    /// Waits for a line without taking it. Returns whether there is one.
+    pub fn has_line_within(&self, timeout: Duration) -> bool {
+        let waited = self.changed.wait_timeout_while(self.lock(), timeout, |state| state.lines.is_empty());
+        !waited.unwrap_or_else(PoisonError::into_inner).1.timed_out()
+    }
+
     /// Marks the current line as written or dropped. Returns the number of dropped lines if it is
     /// time to report them.
     pub fn finish(&self, is_written: bool) -> Option<u64> {

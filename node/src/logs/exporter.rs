@@ -120,7 +120,7 @@ impl Exporter {
                     let is_temporary = matches!(response.status().as_u16(), 429 | 502..=504);
                     (format!("status {}", response.status()), is_temporary.then_some(wanted.unwrap_or(attempt)))
                 }
-                Err(error) => (format!("{:#}", anyhow::Error::from(error)), Some(attempt)),
+                Err(error) => (format!("{:#}", anyhow::Error::from(error.without_url())), Some(attempt)),
             };
             self.health.failed(&error, "a receiver of telemetry fails; its data may be lost until it works again");
             let Some(pause_s) = pause_s else { break };

@@ -3,6 +3,7 @@
 use std::{
     sync::{Arc, Once},
     thread,
+    time::Duration,
 };
 
 use agora_api::telemetry::LOG;
@@ -19,7 +20,7 @@ pub fn configure(directory: Option<LogDirectory>) {
     static STARTED: Once = Once::new();
     *DIRECTORY.lock() = directory.map(Arc::new);
     if !are_on() {
-        return LOG.recovered();
+        return;
     }
     // Without the thread, lines are dropped and counted.
     STARTED.call_once(|| drop(thread::Builder::new().name("agora-log-file".to_owned()).spawn(write_lines)));
@@ -39,22 +40,27 @@ pub fn flush() {
 
 fn write_lines() {
     let mut log: Option<RotatingLog> = None;
-    // After a failure, the file is tried again in the next second.
-    let mut failed_s = None;
+    // The second of the last failure, and its line. The file is tried once a second: in a quiet node
+    // with that line, so that the alert ends.
+    let mut failed: Option<(i64, Vec<u8>)> = None;
     loop {
-        let line = QUEUE.next();
+        let repeated = failed.take_if(|_| !QUEUE.has_line_within(Duration::from_secs(1)));
+        let is_new = repeated.is_none();
+        let line = repeated.map_or_else(|| QUEUE.next(), |(_, line)| line);
         let (directory, now_s) = (DIRECTORY.lock().clone(), Timestamp::now().as_second());
         if directory.as_deref() != log.as_ref().map(|log| &log.directory) {
-            (log, failed_s) = (directory.as_deref().cloned().map(RotatingLog::new), None);
+            (log, failed) = (directory.as_deref().cloned().map(RotatingLog::new), None);
         }
-        match log.as_mut().filter(|_| failed_s != Some(now_s)).map(|log| log.write(&line, now_s)) {
-            Some(Ok(())) => LOG.recovered(),
-            Some(Err(error)) => {
-                failed_s = Some(now_s);
-                LOG.failed(&error.to_string(), "cannot write to log.dir; logging to standard error until it can");
-                diagnostics::push(&line);
-            }
-            None => diagnostics::push(&line),
+        failed = failed.filter(|(second, _)| *second == now_s);
+        let written = log.as_mut().filter(|_| failed.is_none()).map(|log| log.write(&line, now_s));
+        if is_new && !matches!(written, Some(Ok(()))) {
+            diagnostics::push(&line);
+        }
+        if let Some(Err(error)) = written {
+            failed = Some((now_s, line));
+            LOG.failed(&error.to_string(), "cannot write to log.dir; logging to standard error until it can");
+        } else if failed.is_none() {
+            LOG.recovered();
         }
         if let Some(lines) = QUEUE.finish(true) {
             tracing::warn!(lines, "the log file was too slow; log lines were dropped");

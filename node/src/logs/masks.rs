@@ -72,13 +72,20 @@ impl Visit for MaskedEvent {
 /// Masks everything from the first quote or bracket to the last, and words that may identify
 /// somebody or be a secret. Quotes are not paired, because quoted text may contain some itself.
 fn mask(text: &str) -> String {
-    let text = match text.split_once(['"', '`', '[', '{']) {
-        Some((before, rest)) => {
-            format!("{before}{MASK}{}", rest.rsplit_once(['"', '`', ']', '}']).map_or("", |(_, after)| after))
-        }
-        None => text.to_owned(),
-    };
-    let words = text.split_whitespace().take(CHARS_MAX).map(|word| if is_private(word) { MASK } else { word });
+    // An apostrophe within a word opens nothing.
+    let opening = text.find(['"', '`', '[', '{']).into_iter().chain(text.find(" '").map(|at| at + 1)).min();
+    let text = opening.map_or_else(
+        || text.to_owned(),
+        |at| {
+            let after = text[at + 1..].rsplit_once(['"', '`', '\'', ']', '}']).map_or("", |(_, after)| after);
+            format!("{}{MASK}{after}", &text[..at])
+        },
+    );
+    let words: Vec<&str> = text.split_whitespace().take(CHARS_MAX).collect();
+    // The groups of a telephone or card number count as one word.
+    let is_group = |word: &str| !word.contains(char::is_alphabetic);
+    let words = words.chunk_by(|first, second| is_group(first) && is_group(second)).map(|groups| groups.join(" "));
+    let words = words.map(|word| if is_private(&word) { MASK.to_owned() } else { word });
     words.collect::<Vec<_>>().join(" ").chars().take(CHARS_MAX).collect()
 }
 
@@ -101,6 +108,7 @@ mod tests {
             ("index 9 is outside `1 Main\nStreet", "index 9 is outside ***"),
             ("550 <buyer@example.com>, +86-138-0000-0000, 买家", "550 *** *** ***"),
             ("from 192.0.2.1 or 2001:db8::1 to (https://example.com/a?key=b)", "from *** or *** to ***"),
+            ("the node's call to +1 202 555 0100 as 'a b' failed", "the node's call to *** as *** failed"),
             ("wrong key abcdefghijklmnopqrstuvwxyz", "wrong key ***"),
         ] {
             assert_eq!(mask(text), masked);

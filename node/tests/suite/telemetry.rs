@@ -218,9 +218,9 @@ fn with_a_full_log_directory_a_node_works_and_logs_to_standard_error_until_there
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("agora-1.log");
     std::os::unix::fs::symlink("/dev/full", &file).unwrap();
-    let (machine, node, client) = start(&format!("log = {{ access = 'all', dir = '{}' }}", dir.path().display()));
+    let (machine, node, client) = start(&format!("log = {{ dir = '{}' }}", dir.path().display()));
     assert_eq!(machine.create_sku(&client), Some(201));
-    wait_for("the line", || machine.log().contains("/api/v2/skus"));
+    wait_for("the line", || machine.log().contains("node started"));
     wait_failing(&machine, &client, "log", 1);
     fs::remove_file(&file).unwrap();
     wait_failing(&machine, &client, "log", 0);
