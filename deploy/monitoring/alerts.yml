@@ -594,7 +594,7 @@ groups:
     labels: {severity: P4}
     annotations:
       summary: "A change of the peer key is unfinished"
-      description: "Probable cause: Its last step was not taken, so the old key still works. Run `agora keys status`, and finish the change."
+      description: "Probable cause: Its last step was not taken, so the old key still works. Run `agora keys list`, and finish the change."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/KeyChangeUnfinished'
   - alert: ProviderKeysExpiry
     expr: 'max without (instance) ((agora_provider_keys_expiry_timestamp_seconds - time()) / 86400 < 30)'
