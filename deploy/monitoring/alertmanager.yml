@@ -19,16 +19,16 @@ receivers:
 
 inhibit_rules:
   - {source_matchers: [alertname=BackupFailed], target_matchers: [yields_to=BackupFailed]}
-  - {source_matchers: [alertname=BlockCacheMisses], target_matchers: [yields_to=BlockCacheMisses]}
-  - {source_matchers: [alertname=CertificateEnding], target_matchers: [yields_to=CertificateEnding]}
-  - {source_matchers: [alertname=CpuHigh], target_matchers: [yields_to=CpuHigh]}
-  - {source_matchers: [alertname=DiskFull], target_matchers: [yields_to=DiskFull]}
-  - {source_matchers: [alertname=ErrorRateHigh], target_matchers: [yields_to=ErrorRateHigh]}
+  - {source_matchers: [alertname=BlockCacheMisses], target_matchers: [yields_to=BlockCacheMisses], equal: [instance]}
+  - {source_matchers: [alertname=CertificateEnding], target_matchers: [yields_to=CertificateEnding], equal: [instance]}
+  - {source_matchers: [alertname=CpuHigh], target_matchers: [yields_to=CpuHigh], equal: [instance]}
+  - {source_matchers: [alertname=DiskFull], target_matchers: [yields_to=DiskFull], equal: [instance]}
+  - {source_matchers: [alertname=ErrorRateHigh], target_matchers: [yields_to=ErrorRateHigh], equal: [instance]}
   - {source_matchers: [alertname=FeedLagHigh], target_matchers: [yields_to=FeedLagHigh]}
   - {source_matchers: [alertname=FollowerLagHigh], target_matchers: [yields_to=FollowerLagHigh]}
-  - {source_matchers: [alertname=LatencyHigh], target_matchers: [yields_to=LatencyHigh]}
+  - {source_matchers: [alertname=LatencyHigh], target_matchers: [yields_to=LatencyHigh], equal: [instance]}
   - {source_matchers: [alertname=MailboxFull], target_matchers: [yields_to=MailboxFull]}
-  - {source_matchers: [alertname=MemoryHigh], target_matchers: [yields_to=MemoryHigh]}
+  - {source_matchers: [alertname=MemoryHigh], target_matchers: [yields_to=MemoryHigh], equal: [instance]}
   - {source_matchers: [alertname=NoQuorum], target_matchers: [yields_to=NoQuorum]}
   - {source_matchers: [alertname=NodeLost], target_matchers: [yields_to=NodeLost]}
   - {source_matchers: [alertname=ProviderKeysUnusable], target_matchers: [yields_to=ProviderKeysUnusable]}

@@ -50,6 +50,7 @@ tests:
   - name: broken invariants
     interval: 1m
     input_series:
+      - {series: 'agora_raft_is_leader{job="agora",instance="a"}', values: 1x30}
       - {series: 'agora_integrity_diffs{job="agora",instance="a"}', values: 1x30}
       - {series: 'agora_books_differences{job="agora",instance="a"}', values: 2x30}
       - {series: 'agora_chain_ok{job="agora",instance="a"}', values: 0x30}
@@ -113,9 +114,9 @@ tests:
   - name: slow orders, with the bound as Prometheus 3 writes it
     interval: 1m
     input_series:
-      - {series: 'http_request_duration_seconds_bucket{method="POST",route="/api/v2/orders",status_code="201",le="3.0",job="agora",instance="a"}', values: 0+90x30}
-      - {series: 'http_request_duration_seconds_bucket{method="POST",route="/api/v2/orders",status_code="201",le="0.35",job="agora",instance="a"}', values: 0+50x30}
-      - {series: 'http_request_duration_seconds_count{method="POST",route="/api/v2/orders",status_code="201",job="agora",instance="a"}', values: 0+100x30}
+      - {series: 'http_request_duration_seconds_bucket{method="POST",route="/api/v2/carts/{cart_id}/checkout",status_code="201",le="3.0",job="agora",instance="a"}', values: 0+90x30}
+      - {series: 'http_request_duration_seconds_bucket{method="POST",route="/api/v2/carts/{cart_id}/checkout",status_code="201",le="0.35",job="agora",instance="a"}', values: 0+50x30}
+      - {series: 'http_request_duration_seconds_count{method="POST",route="/api/v2/carts/{cart_id}/checkout",status_code="201",job="agora",instance="a"}', values: 0+100x30}
       - {series: 'agora_service_slow_total{service="orders",over="1",job="agora",instance="a"}', values: 0+20x30}
       - {series: 'agora_service_timed_total{service="orders",job="agora",instance="a"}', values: 0+100x30}
     promql_expr_test:

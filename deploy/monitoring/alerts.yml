@@ -54,7 +54,7 @@ groups:
     labels: {severity: P1}
     annotations:
       summary: "More than 5 % of payments fail"
-      description: "Probable cause: The provider has an outage or rejects the account, or somebody is trying stolen cards. Read `failure_reason` of the latest payments, and the provider's status page. If it lasts, disable the provider's account, so that buyers choose another method."
+      description: "Probable cause: The provider has an outage or rejects the account, or somebody is trying stolen cards. Declined cards count. Read `failure_reason` of the latest payments, and the provider's status page. If it lasts, disable the provider's account, so that buyers choose another method."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/PaymentFailures'
   - alert: Oversell
     expr: 'max without (instance) (agora_integrity_diffs > 0)'
@@ -66,7 +66,7 @@ groups:
       description: "Probable cause: A bug or damaged data has made the stock differ from its movements or orders. Read the latest stock check, and stop selling the SKUs that it names. Repair the differences there, and report them with `agora support-bundle`."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/Oversell'
   - alert: ImpossibleTransaction
-    expr: 'max without (instance) (increase(agora_apply_impossible_total[1h]) > 0)'
+    expr: 'max without (instance) (increase(agora_apply_impossible_total[1h]) > 0 and on (instance) agora_raft_is_leader == 1)'
     for: 0s
     keep_firing_for: 20s
     labels: {severity: P1}
@@ -156,7 +156,7 @@ groups:
       description: "Probable cause: Overload, full disks, or frequent changes of the leader. Sold-out goods do not count. Run `agora smoke` to see whether orders fail now, and `agora doctor` for the reason."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/OrderFailureRate'
   - alert: LatencyHigh
-    expr: '(100 - 100 * sum without (status_code, le) (increase(http_request_duration_seconds_bucket{method="POST",route="/api/v2/orders",le="3"}[5m]) or increase(http_request_duration_seconds_bucket{method="POST",route="/api/v2/orders",le="3.0"}[5m])) / (sum without (status_code) (increase(http_request_duration_seconds_count{method="POST",route="/api/v2/orders"}[5m])) >= 50) > 5) unless on (job) min by (job) (last_over_time(agora_alerts_quiet[30m])) == 1'
+    expr: '(100 - 100 * sum without (method, route, status_code, le) (increase(http_request_duration_seconds_bucket{method="POST",route=~"/api/v2/orders|/api/v2/carts/{cart_id}/checkout",le=~"3|3.0"}[5m])) / (sum without (method, route, status_code) (increase(http_request_duration_seconds_count{method="POST",route=~"/api/v2/orders|/api/v2/carts/{cart_id}/checkout"}[5m])) >= 50) > 5) unless on (job) min by (job) (last_over_time(agora_alerts_quiet[30m])) == 1'
     for: 1m
     keep_firing_for: 20s
     labels: {severity: P2, yields_to: NoQuorum}
@@ -327,7 +327,7 @@ groups:
       description: "Probable cause: An import, a report or another program competes for the host. Find the slow routes in the access log, and the slow step in their traces."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/LatencyElevated'
   - alert: OrdersSlow
-    expr: '(100 - 100 * sum without (status_code, le) (increase(http_request_duration_seconds_bucket{method="POST",route="/api/v2/orders",le="0.35"}[5m])) / (sum without (status_code) (increase(http_request_duration_seconds_count{method="POST",route="/api/v2/orders"}[5m])) >= 200) > 1) unless on (job) min by (job) (last_over_time(agora_alerts_quiet[30m])) == 1'
+    expr: '(100 - 100 * sum without (method, route, status_code, le) (increase(http_request_duration_seconds_bucket{method="POST",route=~"/api/v2/orders|/api/v2/carts/{cart_id}/checkout",le="0.35"}[5m])) / (sum without (method, route, status_code) (increase(http_request_duration_seconds_count{method="POST",route=~"/api/v2/orders|/api/v2/carts/{cart_id}/checkout"}[5m])) >= 200) > 1) unless on (job) min by (job) (last_over_time(agora_alerts_quiet[30m])) == 1'
     for: 10m
     keep_firing_for: 20s
     labels: {severity: P3, yields_to: LatencyHigh}
@@ -435,7 +435,7 @@ groups:
       description: "Probable cause: The service has failed for too long. Remove the cause, and redeliver the dead letters of its lane in the console."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/DeadLetters'
   - alert: RefundFailed
-    expr: 'max without (instance) (increase(agora_refunds_total{result="failed"}[1h]) > 0)'
+    expr: 'max without (instance) (increase(agora_refunds_total{result="failed"}[1h]) > 0 and on (instance) agora_raft_is_leader == 1)'
     for: 0s
     keep_firing_for: 20s
     labels: {severity: P3}

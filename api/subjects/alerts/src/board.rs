@@ -306,9 +306,16 @@ impl AlertBoard {
         for silence in self.policy.iter().flat_map(|policy| &policy.silences) {
             news.instances.retain(|instance, _| !silence.covers(rule.name, instance, now_ms));
         }
-        let yields = rule.yields_to.is_some_and(|other| self.active.contains_key(other));
+        if let Some(urgent) = rule.yields_to.and_then(AlertRule::find)
+            && let Some(alert) = self.active.get(urgent.name)
+        {
+            let own = &self.active[rule.name].instances;
+            news.instances.retain(|labels, _| {
+                urgent.is_per_node && alert.instances.values().all(|one| one.seen_by != own[labels].seen_by)
+            });
+        }
         let is_expected = rule.is_expected_in_maintenance && self.is_set("agora_alerts_quiet");
-        (!yields && !is_expected && !news.instances.is_empty()).then_some(news)
+        (!is_expected && !news.instances.is_empty()).then_some(news)
     }
 
     fn due(&self, rule: &AlertRule, id: &str, receiver: &AlertReceiver, now_ms: i64) -> Option<AlertNews> {

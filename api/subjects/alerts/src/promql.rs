@@ -25,16 +25,18 @@ pub fn read_page(page: &str, is_wanted: &dyn Fn(&MetricSample<'_>) -> bool) -> M
     values
 }
 
-/// Whether a series has the labels of a selector. A name ends in `!` if the value must differ.
+/// Whether a series has the labels of a selector. A name ends in `!` if the value must differ. A regular
+/// expression is only a list of values.
 pub fn is_selected<'a>(selector: &SeriesLabels, label: impl Fn(&str) -> Option<&'a str>) -> bool {
-    selector
-        .iter()
-        .all(|(name, value)| (label(name.trim_end_matches('!')) == Some(value.as_str())) != name.ends_with('!'))
+    selector.iter().all(|(name, value)| {
+        let own = label(name.trim_end_matches('!'));
+        value.split('|').any(|one| own == Some(one)) != name.ends_with('!')
+    })
 }
 
 fn read_labels(text: &str) -> SeriesLabels {
     let pairs = text.split(',').filter_map(|pair| pair.split_once('='));
-    pairs.map(|(name, value)| (name.to_owned(), value.trim_matches('"').to_owned())).collect()
+    pairs.map(|(name, value)| (name.to_owned(), value.trim_matches(['~', '"']).to_owned())).collect()
 }
 
 pub enum Promql {
@@ -212,7 +214,7 @@ impl PromqlReader {
             let length: TimeSpan = self.until("])").trim_start_matches('[').parse().expect("a range is a duration");
             Promql::Increase(inner, ChangeWindow { length_ms: length.ms, series: None })
         } else {
-            Promql::Metric(word, read_labels(if self.take("{") { self.until("}") } else { "" }))
+            Promql::Metric(word, read_labels(if self.take("{") { self.until("\"}") } else { "" }))
         }
     }
 }

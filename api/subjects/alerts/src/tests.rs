@@ -196,6 +196,8 @@ fn expected_lesser_and_disabled_alerts_are_not_sent() {
     let page = format!("agora_alerts_quiet 1\n{LOST}\n{GUARD}\nagora_disk_state 2");
     assert_eq!(nodes.run(30, [page.as_str(); 3]), "0 to chat: Firing DiskFull");
     assert_eq!(nodes.run(30, [""; 3]), "0 to chat: Resolved DiskFull");
+    nodes.run(20, ["agora_disk_state 2", "agora_disk_state 1", ""]);
+    assert_eq!((nodes.last[0].rule, nodes.last[0].lines().join(",").as_str()), ("DiskLow", "node=1"));
 }
 
 /// #4152: many alerts at once caused duplicates.
@@ -230,6 +232,7 @@ fn operators_bind_and_match_as_in_prometheus() {
     for (text, expected) in [
         ("100 - 10 * x / 2 - 1", "[89.0, 129.0]"),
         ("time() - abs(x{a!=\"1\"}) > 2 * 1", "[3.0]"),
+        ("x{a=~\"{b}|2\"}", "[-6.0]"),
         ("x and y", "[]"),
         ("x > 0 and on (instance) y == 0", "[2.0]"),
         ("x > 0 or x * 2 unless x >= 2", "[2.0, -12.0]"),
