@@ -39,6 +39,8 @@ pub struct SelfObservation {
     pub elapsed: Duration,
     /// False until an upgrade from 0.7 is finished: the time in which that release serves would be a gap.
     pub is_recorded: bool,
+    /// Whether the clock has recently started or jumped. A wrong date must not delete the history.
+    pub doubts_clock: bool,
     pub has_majority: bool,
     pub is_healthy: bool,
     pub in_maintenance: bool,
@@ -111,8 +113,7 @@ impl ServiceBoard {
                 self.history.degraded[at].add(period.clone());
             }
         }
-        // Only a node that serves trims, because the others have confirmed its clock.
-        self.history.trim(now.at_ms);
+        self.history.trim((!now.doubts_clock).then_some(now.at_ms));
     }
 
     pub fn state(&self, service: ShopService) -> ServiceState {

@@ -18,6 +18,8 @@ pub const WINDOW_DAYS: i32 = 30;
 pub const WINDOW_MS: i64 = WINDOW_DAYS as i64 * DAY_MS;
 /// Maximum number of processes whose requests are kept for one day. The least busy are dropped first.
 pub const PROCESSES_MAX: usize = 64;
+/// Maximum number of days with requests, including those of a wrong clock.
+const DAYS_MAX: usize = 40;
 /// Maximum time by which another node's measurements may be ahead, in milliseconds.
 const AHEAD_MS_MAX: i64 = 10_000;
 
@@ -87,14 +89,18 @@ impl ServiceHistory {
         }
     }
 
-    pub fn trim(&mut self, now_ms: i64) {
-        let kept = now_ms - WINDOW_MS..now_ms + AHEAD_MS_MAX;
+    /// Without the time, only the limits of size apply.
+    pub fn trim(&mut self, now_ms: Option<i64>) {
+        let kept = now_ms.map_or(0..i64::MAX, |now_ms| now_ms - WINDOW_MS..now_ms + AHEAD_MS_MAX);
         for periods in
             self.failing.iter_mut().chain(&mut self.degraded).chain([&mut self.serving, &mut self.maintenance])
         {
             periods.trim(&kept);
         }
         self.requests.retain(|day, _| (kept.start / DAY_MS..=kept.end / DAY_MS).contains(day));
+        while self.requests.len() > DAYS_MAX {
+            self.requests.pop_first();
+        }
         for processes in self.requests.values_mut().filter(|processes| processes.len() > PROCESSES_MAX) {
             let mut all = Vec::from_iter(std::mem::take(processes));
             all.sort_by_key(|(_, counts)| *counts);

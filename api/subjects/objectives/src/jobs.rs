@@ -26,6 +26,8 @@ const OBSERVE_INTERVAL: Duration = Duration::from_secs(1);
 const EXCHANGE_INTERVAL: Duration = Duration::from_secs(10);
 /// Maximum time for one member's reply.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(1);
+/// Time for which the clock may be wrong after a start, or after a jump that is longer than this.
+const CLOCK_DOUBT: Duration = Duration::from_secs(3_600);
 
 pub fn start(api: &ApiState) {
     if let Some(path) = file_path(api)
@@ -45,14 +47,18 @@ pub fn start(api: &ApiState) {
 
 async fn observe(api: ApiState) -> JobResult {
     let process = format!("{}-{}", api.node, api.shop.wall_ms());
-    let mut previous = Instant::now();
+    let (mut previous, mut steady_since) = (Instant::now(), Instant::now());
     loop {
         sleep(OBSERVE_INTERVAL).await;
-        let now = observation(&api, previous.elapsed());
+        let mut now = observation(&api, previous.elapsed());
         previous = Instant::now();
-        let had_majority = ServiceBoard::of(&api).lock().last.has_majority;
+        let last = ServiceBoard::of(&api).lock().last;
+        if Duration::from_millis(now.at_ms.abs_diff(last.at_ms)) > CLOCK_DOUBT {
+            steady_since = previous;
+        }
+        now.doubts_clock = steady_since.elapsed() < CLOCK_DOUBT;
         // Otherwise the node's own absence would appear as an outage until the next exchange.
-        if now.has_majority && !had_majority {
+        if now.has_majority && !last.has_majority {
             exchange(&api).await;
         }
         record(&api, &process, now);

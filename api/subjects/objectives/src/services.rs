@@ -72,12 +72,12 @@ impl ShopService {
     }
 }
 
-/// Whether a route has a latency objective. Long polls and the transfers of files take as long as their
+/// Whether a route has a latency objective. Long polls, reports and files take as long as their
 /// client chooses.
 pub(crate) fn is_timed(method: &str, route: &str) -> bool {
     match route {
         "/api/v2/changes" | "/api/v2/payments/{pay_no}" | "/api/v2/payments/{pay_no}/query" => false,
         "/api/v2/payments" | "/api/payment/create" => method != "POST",
-        _ => !["/export", "/import", "/file"].iter().any(|word| route.contains(word)),
+        _ => !["/export", "/import", "/file", "/pdf", "/reports"].iter().any(|word| route.contains(word)),
     }
 }

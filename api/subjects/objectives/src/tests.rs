@@ -171,13 +171,22 @@ fn a_clock_that_was_ahead_hides_no_later_outage() {
 }
 
 #[test]
+fn a_start_with_a_wrong_date_deletes_nothing() {
+    for wrong_s in [-400 * DAY_S, 400 * DAY_S] {
+        let mut wrong = TestNode::start("1b", wrong_s);
+        wrong.read(TestNode::start("1a", 0).run(60, |now| order(now, 7, 0))).run(1, |now| now.doubts_clock = true);
+        assert_eq!(TestNode::start("1c", 60).read(&wrong).idle(1).orders()[1].total, 7.0);
+    }
+}
+
+#[test]
 fn a_node_that_restarts_all_day_leaves_a_limited_history() {
     let mut history = ServiceHistory::default();
     for at_ms in (START_MS..).step_by(10).take(2_000) {
         history.serving.add(at_ms..at_ms + 5);
         history.count(&at_ms.to_string(), at_ms, Shop, RequestTally { all: 1, ..RequestTally::default() });
     }
-    history.trim(START_MS + DAY_MS);
+    history.trim(None);
     let requests = history.requests(Shop, &history.window(START_MS + DAY_MS));
     assert_eq!((history.serving.all().len(), requests.all), (PERIODS_MAX, PROCESSES_MAX as u64));
 }
