@@ -174,6 +174,7 @@ impl SmokeBuyer {
     async fn pay(&self) -> ApiResult<String> {
         let (total, path) =
             (&self.order["totals"]["grand_total"], format!("/orders/{}", text(&self.order["order_no"])));
+        require(total["amount"] != 0, "the order is free, so nothing can be paid: check the promotions")?;
         let wallet = format!("/wallets/{}", text(&self.session["customer"]["id"]));
         self.as_shop(&format!("{wallet}/adjust"), Some(json!({"amount": total, "reason": "smoke test"}))).await?;
         self.as_buyer(&format!("{path}/pay"), Some(json!({"provider": "balance"}))).await?;

@@ -26,6 +26,7 @@ use agora_api_base::{
         schema::{about, boolean, count, list, object, one_of, string},
     },
 };
+use agora_api_providers::registry::is_connected;
 use agora_domain::{
     Command, OrderId, Uid,
     people::{Permission, Role},
@@ -85,6 +86,7 @@ async fn run(mut call: Call, assemble: Assemble) -> ApiResult<Reply> {
     let (mut steps, api) = (SmokeSteps::begin(), call.api.clone());
     if steps.add("commit", LIVE, commit(&call).await) {
         steps.add("report", LIVE, report(&mut call).await);
+        steps.add("methods", LIVE, payment_methods(&call));
         let buying = tokio::task::spawn_blocking(move || {
             // Held until the branch is closed, also if the client has disconnected.
             let _turn = turn;
@@ -111,6 +113,18 @@ async fn commit(call: &Call) -> ApiResult<String> {
     Ok(format!(
         "the leader decided a write without an effect, a majority stored it as entry {index}, this node applied it"
     ))
+}
+
+/// The buyer in the branch has a wallet, and would not notice that real ones cannot pay.
+fn payment_methods(call: &Call) -> ApiResult<String> {
+    let (rules, rows, mut usable) = (call.api.shop.rules()?, call.api.shop.read_local()?, Vec::new());
+    for &method in &rules.checkout.payment_methods {
+        if is_connected(&call.api, &rows, method)? {
+            usable.push(method.as_str());
+        }
+    }
+    require(!usable.is_empty(), "buyers cannot pay: offer a payment method, and connect its provider")?;
+    Ok(format!("buyers are offered {}; no provider was called", usable.join(", ")))
 }
 
 /// Reads with the rights of the shop, so the result must contain no figure.

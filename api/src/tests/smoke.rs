@@ -39,7 +39,7 @@ async fn the_last_unit_is_bought_in_a_branch_and_is_still_for_sale() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_shop_that_delivers_to_none_of_its_countries_fails() {
+async fn a_shop_without_a_way_to_deliver_or_to_pay_fails() {
     let bench = Bench::without_jobs().await;
     last_tea(&bench).await;
     let zones = json!([{"regions": ["DE"], "first": 1, "first_fee_minor": 500}]);
@@ -48,7 +48,8 @@ async fn a_shop_that_delivers_to_none_of_its_countries_fails() {
     bench.write(post("/api/v2/shipping-methods", method)).await.expect(201);
     let (passed, steps) = smoke(&bench).await;
     assert!(passed, "{steps}");
-    change(&bench, "checkout", json!({"countries": ["FR"]})).await;
+    change(&bench, "checkout", json!({"countries": ["FR"], "payment_methods": ["stripe"]})).await;
     let (passed, steps) = smoke(&bench).await;
     assert!(!passed && steps.contains("/orders: ") && !steps.contains("PAID"), "{steps}");
+    assert!(steps.contains("buyers cannot pay"), "{steps}");
 }

@@ -30,7 +30,7 @@ pub async fn run(args: &BundleArgs) -> anyhow::Result<()> {
     let path =
         args.output.clone().unwrap_or_else(|| now.strftime("agora-support-%Y%m%d-%H%M%S.json").to_string().into());
     ensure!(!path.exists(), "{} exists: name a new file with --output", path.display());
-    let config = args.access.config.as_deref().map(Config::load).transpose()?;
+    let config = args.access.config.as_deref().map(Config::load);
     let survey = match Survey::take(&args.access).await {
         Err(error) if config.is_some() => {
             diagnostics::say(&format!("agora: {error:#}"));
@@ -48,9 +48,14 @@ pub async fn run(args: &BundleArgs) -> anyhow::Result<()> {
             }
         }
     }
-    if let Some(config) = config.filter(|config| !survey.nodes.contains_key(&config.node_id)) {
-        let lines = logs::last_lines_of_file(&config);
-        nodes[config.node_id.to_string()] = json!({"config": {"values": config.values}, "log": {"lines": lines}});
+    match config {
+        Some(Ok(config)) if !survey.nodes.contains_key(&config.node_id) => {
+            let lines = logs::last_lines_of_file(&config);
+            nodes[config.node_id.to_string()] = json!({"config": {"values": config.values}, "log": {"lines": lines}});
+        }
+        Some(Err(error)) if error.values.0.is_empty() => return Err(error.into()),
+        Some(Err(error)) => nodes["invalid_file"] = json!({"config": {"values": error.values}}),
+        _ => {}
     }
     let findings = if survey.nodes.is_empty() {
         missing.push("all running nodes".to_owned());

@@ -67,9 +67,12 @@ pub(super) async fn examine(survey: &Survey) -> Vec<Value> {
     let statuses: Vec<&Value> = survey.nodes.values().map(|node| &node.status).collect();
     let of_all = of_quorum(&statuses).into_iter().chain(of_members(&survey.status, &survey.missing));
     let mut found: BTreeMap<Finding, BTreeSet<u64>> = of_all.map(|one| (one, BTreeSet::new())).collect();
+    let mut profiles = BTreeSet::new();
     for (id, node) in &survey.nodes {
         for (path, examine) in OF_EACH_NODE {
-            let findings = node.get(path).await.map(|body| examine(&body)).unwrap_or_else(|error| {
+            let body = node.get(path).await;
+            profiles.extend(body.as_ref().ok().and_then(|body| body["profile"].as_str()).map(str::to_owned));
+            let findings = body.map(|body| examine(&body)).unwrap_or_else(|error| {
                 let advice = "Repeat the command. A release before 0.8 lacks this check.";
                 vec![finding(WARNING, "not_checked", &format!("{path}: {error:#}"), advice)]
             });
@@ -77,6 +80,10 @@ pub(super) async fn examine(survey: &Survey) -> Vec<Value> {
                 found.entry(one).or_default().insert(*id);
             }
         }
+    }
+    if profiles.len() > 1 {
+        let advice = "Give all the same node.profile: deploy/docs/production.md";
+        found.insert(finding(WARNING, "profiles", "only some nodes refuse test money", advice), BTreeSet::new());
     }
     let shown = found.into_iter().map(|(Finding { level, check, problem, advice }, nodes)| {
         json!({"level": level, "check": check, "nodes": nodes, "problem": problem, "advice": advice})
