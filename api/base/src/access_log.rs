@@ -107,7 +107,7 @@ impl AccessEntry {
     fn is_notable(&self) -> bool {
         let count = match self.status {
             500.. => &FAILED,
-            400..CLIENT_LEFT => &REFUSED,
+            400..=499 if self.status != CLIENT_LEFT => &REFUSED,
             _ if !self.is_long_poll && self.started.elapsed().as_millis() >= u128::from(SLOW_MS.load(Relaxed)) => &SLOW,
             _ => return false,
         };

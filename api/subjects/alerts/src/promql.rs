@@ -119,7 +119,7 @@ impl Promql {
             Self::SumWithout(dropped, inner) => {
                 let mut sums = BTreeMap::<SeriesLabels, f64>::new();
                 for (mut labels, value) in inner.evaluate(values, now_ms) {
-                    labels.retain(|name, _| !dropped.iter().any(|one| *one == name.as_str()));
+                    labels.retain(|name, _| !dropped.contains(&name.as_str()));
                     *sums.entry(labels).or_default() += value;
                 }
                 sums.into_iter().collect()
