@@ -70,13 +70,18 @@ struct NewFirstOwner {
 
 /// Returns the token of the link, if the shop has no owner yet.
 fn token(api: &ApiState, view: &ReadView) -> ApiResult<Option<blake3::Hash>> {
+    if api.config.first_owner.is_some() {
+        return Ok(None);
+    }
     let members = view.documents::<Staff>(ListKey::ALL, None, STAFF_MAX + 1)?.items;
-    let mut is_new = api.config.first_owner.is_none() && members.len() <= STAFF_MAX;
+    let is_complete = members.len() <= STAFF_MAX;
     for member in members {
         let member: Staff = member.read()?;
-        is_new &= member.role != Role::Owner && !member.is_first_owner;
+        if member.role == Role::Owner || member.is_first_owner {
+            return Ok(None);
+        }
     }
-    Ok(is_new.then(|| api.tokens.secret("first owner", 0).into()))
+    Ok(is_complete.then(|| api.tokens.secret("first owner", 0).into()))
 }
 
 /// Returns the token of the link, if the shop has no owner yet. Closes such a shop, unless it has chosen
