@@ -112,13 +112,22 @@ class Shop:
         assert reply[0] < 300, reply
 
     def add_chat(self, name: str) -> None:
-        channel = {"service": "SLACK", "name": name, "scenes": ["ops.alert"], "settings": {"url": f"{RECEIVERS}/{name}"}}
+        channel = {
+            "service": "SLACK",
+            "name": name,
+            "scenes": ["ops.alert"],
+            "settings": {"url": f"{RECEIVERS}/{name}"},
+        }
         self.first.api("/notification-channels", channel)
 
     def add_sku(self, price: int) -> dict[str, Any]:
         """Returns an order for it."""
-        sku = self.first.api("/skus", {"sku_code": f"T{price}", "name": "Tea", "price": {"amount": price, "currency": "CNY"}})
-        self.first.api("/stock/receive", {"lines": [{"sku_id": sku["id"], "quantity": 1_000_000}], "reason": "delivery"})
+        sku = self.first.api(
+            "/skus", {"sku_code": f"T{price}", "name": "Tea", "price": {"amount": price, "currency": "CNY"}}
+        )
+        self.first.api(
+            "/stock/receive", {"lines": [{"sku_id": sku["id"], "quantity": 1_000_000}], "reason": "delivery"}
+        )
         return {"user_id": self.buyer, "items": [{"sku_id": sku["id"], "quantity": 1}]}
 
     def expect(self, since: float, *rules: str) -> None:
@@ -128,7 +137,9 @@ class Shop:
             firing = f'ALERTS{{alertname="{rule}",alertstate="firing"}}[10m]'
             series = wait(f"{rule} in Prometheus", lambda: self.prometheus.query(firing))
             level, fired_s = series[0]["metric"]["severity"], min(one["values"][0][0] for one in series) - since
-            print(f"{level} {rule:22} received after {paged_s:4.1f} s, in Prometheus after {fired_s:4.1f} s", flush=True)
+            print(
+                f"{level} {rule:22} received after {paged_s:4.1f} s, in Prometheus after {fired_s:4.1f} s", flush=True
+            )
             assert min(paged_s, fired_s) > 0, f"{rule} came before its fault"
             assert level != "P1" or max(paged_s, fired_s) <= P1_SECONDS_MAX
             self.seen.append(rule)
@@ -251,7 +262,9 @@ def check_files(shop: Shop) -> None:
     assert not [rule for rule in rules if rule["health"] == "err"]
     # Some metrics exist only while their feature is used, so those are searched for in the code.
     known = shop.first.send("/metrics")[1].decode()
-    known += "".join(file.read_text() for file in (MONITORING.parents[1] / "api").glob("s*/**/*.rs") if "tests" not in str(file))
+    known += "".join(
+        file.read_text() for file in (MONITORING.parents[1] / "api").glob("s*/**/*.rs") if "tests" not in str(file)
+    )
     used = set(re.findall(r"\b(?:agora|process|http)_\w+", (MONITORING / "alerts.yml").read_text()))
     assert not (unknown := {name for name in used if not re.search(rf"\b{name}\b", known)}), unknown
 

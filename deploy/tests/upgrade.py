@@ -133,7 +133,9 @@ class Shop:
         command = [NEW, "upgrade", "--config", self.nodes[1].file, "--switch", hook, "--traffic", hook, *words]
         command += ["--port-offset", 20, *([] if "--watch" in words else ["--watch", 1])]
         self.calls.clear()
-        self.run = subprocess.Popen(list(map(str, command)), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        self.run = subprocess.Popen(
+            list(map(str, command)), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
+        )
         PROCESSES.callback(self.run.kill)
         output, begun = "", time.monotonic()
         since = begun
