@@ -17,8 +17,9 @@ const BAD_MIN: f64 = 3.0;
 const SLOW_PERCENT_MAX: f64 = 5.0;
 /// Parts of the routes that monitor and administer a node.
 const IGNORED: [&str; 5] = ["/livez", "/readyz", "/healthz", "/metrics", "/cluster/"];
-/// Parts of the routes that wait for an event, a provider or a large file.
-const WAITING: [&str; 5] = ["/changes", "/payment", "/import", "/export", "/files"];
+/// Parts of the routes that wait for an event, a provider, a large file or tables that are being built.
+const WAITING: [&str; 9] =
+    ["/changes", "/payment", "/import", "/export", "/files", "/reports", "/graphql", "/bulk", "pdf"];
 const BUCKET: &str = "http_request_duration_seconds_bucket";
 const COUNT: &str = "http_request_duration_seconds_count";
 
@@ -171,6 +172,7 @@ mod tests {
     fn long_polls_health_checks_refusals_and_locked_features_are_no_fault() {
         let page = [
             series("GET", "/api/v2/changes", 200, 0, 50),
+            series("GET", "/api/v2/reports/sales", 200, 0, 50),
             series("GET", "/readyz", 503, 50, 0),
             series("POST", "/api/v2/orders", 409, 50, 0),
             series("POST", "/api/v2/imports", 503, 50, 0),
