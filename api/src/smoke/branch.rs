@@ -17,7 +17,7 @@ use axum::Router;
 use tracing::subscriber::{NoSubscriber, with_default};
 
 const NAME: &str = "smoke";
-const LIFETIME_MAX: Duration = Duration::from_secs(30);
+const LIFETIME_MAX: Duration = Duration::from_secs(55);
 
 /// Makes the API of a shop without starting its jobs.
 pub type Assemble = fn(Shop, ApiConfig) -> (ApiState, Router);

@@ -157,6 +157,7 @@ impl SmokeBuyer {
         let mut refusals = Vec::new();
         for sku in &goods {
             for mut body in deliveries(&rules) {
+                body["user_id"] = self.session["customer"]["id"].clone();
                 body["items"] = json!([{"sku_id": sku, "quantity": 1}]);
                 match self.as_buyer("/orders", Some(body)).await {
                     Ok(order) => {
