@@ -10,7 +10,7 @@ use tracing::field::{Field, Visit};
 const OWN_FIELDS: &str = "event trace_id span_id method route code status lane provider output version location \
                           backup state thread keyspace work id rule receiver";
 /// Fields that explain a failure, and may quote its input.
-const FREE_FIELDS: &str = "error reason detail why cause problem fatal";
+const FREE_FIELDS: &str = "error reason detail why cause problem problems fatal";
 /// Maximum number of characters that are kept of one text.
 const CHARS_MAX: usize = 1_000;
 const MASK: &str = "***";
