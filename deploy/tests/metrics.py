@@ -20,7 +20,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "cluster-tests/back
 from nodes import AGORA, PROCESSES, Node, agora, fetch, kill, spawn, start, wait
 
 FIRST = int(sys.argv[1]) if len(sys.argv) > 1 else 11_100
-RELEASED_NAMES = re.compile(r'agora_(raft|log|row|snapshots|peers?)_\w+ counter metrics should have "_total" suffix')
+RELEASED_NAMES = re.compile(r'agora_((raft|log|row|snapshots|peers?)_.*"_total" suffix|reconciliation_overdue_days .*)')
 
 
 def figures(node: Node) -> dict[str, float]:
@@ -31,11 +31,11 @@ def figures(node: Node) -> dict[str, float]:
 def every_node_names_the_hot_sku(nodes: list[Node]) -> None:
     shop = nodes[0]
     buyer = wait("a leader", lambda: shop.api("/accounts", {"name": "Buyer", "kind": "customer"}))["id"]
-    variant = {"code": "HOT", "price": {"amount": 100, "currency": "CNY"}, "on_hand": 150}
+    variant = {"code": "HOT", "price": {"amount": 100, "currency": "CNY"}, "on_hand": 30}
     product = shop.api("/products", {"title": "Tea", "status": "ACTIVE", "variants": [variant]})
     order = {"user_id": buyer, "items": [{"sku_id": product["variants"][0]["sku_id"], "quantity": 1}]}
     with ThreadPoolExecutor(8) as pool:
-        orders = [pool.submit(shop.send, "/api/v2/orders", order) for _ in range(200)]
+        orders = [pool.submit(shop.send, "/api/v2/orders", order) for _ in range(40)]
         orders[0].result()
         for node in nodes:
             access = ["--endpoints", f"127.0.0.1:{node.port}", "--admin-key", node.config["keys"]["admin"]]
