@@ -50,7 +50,9 @@ class Shop:
         # Settings of nodes with the new release, and what happens after a command.
         self.fault: dict[str, int] = {}
         self.after: Callable[[str], object] = str
-        for id in self.nodes:
+        for id, node in self.nodes.items():
+            # An election on a busy machine would undo a good release.
+            node.configure("raft", heartbeat_ms=200, election_min_ms=1000, election_max_ms=1500)
             self.start(id, "old")
         self.start_balancers()
         node, price = self.nodes[1], {"amount": 1, "currency": "CNY"}

@@ -82,7 +82,7 @@ impl NodeClients {
         ensure!(
             test["passed"] == true,
             "the smoke test failed; if the shop is the cause, add --no-smoke: {}",
-            test["steps"]
+            list(&test, "steps").iter().find(|step| step["passed"] != true).unwrap_or(&test)
         );
         Ok(())
     }
