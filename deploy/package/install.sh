@@ -16,7 +16,7 @@ rm -rf /usr/local/share/agora /usr/local/share/man/man1/agora-*.1.gz
 # A running program cannot be overwritten, but it can be replaced.
 find lib share bin -type f | while read -r file; do
     if [ -x "$file" ]; then mode=0755; else mode=0644; fi
-    install -D -m "$mode" "$file" "/usr/local/$file.new"
-    mv -f "/usr/local/$file.new" "/usr/local/$file"
+    install -D -m "$mode" "$file" "/usr/local/$file.installing"
+    mv -f "/usr/local/$file.installing" "/usr/local/$file"
 done
 sh postinst configure

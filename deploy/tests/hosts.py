@@ -1,4 +1,4 @@
-"""Hosts on a private network, each with its own /etc, /usr, /var and /run. Nothing installed on them outlives a test."""
+"""Hosts on a private network, each with its own /etc, /usr, /var and /run. Nothing on them outlives a test."""
 
 import http.client
 import json

@@ -3,10 +3,11 @@
 
     AGORA_NODE=target/debug/agora deploy/tests/proxies.py
 
-Needs root, and Debian's nginx, haproxy, curl and iproute2.
+Needs root, and Debian's nginx, haproxy, curl and iproute2. The import has 13 MB, and with AGORA_LONG=1 70 MB.
 """
 
 import json
+import os
 import re
 import shutil
 import ssl
@@ -79,7 +80,8 @@ def events_arrive(client: Client) -> None:
 
 
 def a_large_file_is_imported(client: Client, name: str) -> None:
-    rows = "".join(f"{name}-{row},Tea {name} {row},1.00,{'x' * 700_000}\n" for row in range(100))
+    filler = "x" * (700_000 if os.environ.get("AGORA_LONG") else 130_000)
+    rows = "".join(f"{name}-{row},Tea {name} {row},1.00,{filler}\n" for row in range(100))
     job = client.api("/imports?currency=CNY&name=large.csv", f"sku,name,price,filler\n{rows}".encode())
     wait("the import", lambda: client.api(f"/imports/{job['id']}")["status"] == "COMPLETED")
     client.api(f"/skus/by-code/{name}-99")
