@@ -87,6 +87,7 @@ def a_lost_follower_is_no_outage(nodes: list[Node], requests: int) -> None:
     time.sleep(2)
     absent_at = time.time()
     start(follower)
+    wait("its return", lambda: public_status(follower)["status"] == "operational")
     assert not was_down(follower, absent_at)
     assert objective(follower, "errors")["total"] == requests
 
@@ -94,7 +95,7 @@ def a_lost_follower_is_no_outage(nodes: list[Node], requests: int) -> None:
 def the_last_node_shows_the_outage(nodes: list[Node], prometheus: Prometheus) -> None:
     """mrshu/github-statuses#40: the page stayed green because it depended on what had failed."""
     kill(*nodes[1:])
-    wait("the outage", lambda: public_status(nodes[0])["status"] == "outage")
+    wait("the outage", lambda: any(not one["ended_at"] for one in public_status(nodes[0])["outages"]))
     status, page = fetch(nodes[0].port, "/status?lang=en")
     assert status == 200 and b"There is an outage" in page and b"ongoing" in page, page
     public = page.decode() + json.dumps(public_status(nodes[0]))
@@ -112,8 +113,8 @@ def time_without_any_node_is_an_outage(nodes: list[Node], requests: int) -> None
     wait("the recovery", lambda: all(public_status(node)["status"] == "operational" for node in nodes))
     for node in nodes:
         assert was_down(node, dark_at) and objective(node, "errors")["total"] == requests
-    (down_s,) = {objective(node, "availability")["bad"] for node in nodes}
-    assert down_s >= 3, down_s
+    wait("the same downtime", lambda: len({objective(node, "availability")["bad"] for node in nodes}) == 1)
+    assert objective(nodes[0], "availability")["bad"] >= 3
 
 
 def main(folder: Path) -> None:

@@ -22,6 +22,8 @@ use crate::{
 
 const PEER_SERVICE: &str = "objectives";
 const OBSERVE_INTERVAL: Duration = Duration::from_secs(1);
+/// Interval until a starting node has a majority, so that it stops showing an outage when it is ready.
+const START_INTERVAL: Duration = Duration::from_millis(100);
 /// Interval between two exchanges, and the time that a crash can lose.
 const EXCHANGE_INTERVAL: Duration = Duration::from_secs(10);
 /// Maximum time for one member's reply.
@@ -48,8 +50,9 @@ pub fn start(api: &ApiState) {
 async fn observe(api: ApiState) -> JobResult {
     let process = format!("{}-{}", api.node, api.shop.wall_ms());
     let (mut previous, mut steady_since) = (Instant::now(), Instant::now());
+    let mut has_joined = false;
     loop {
-        sleep(OBSERVE_INTERVAL).await;
+        sleep(if has_joined { OBSERVE_INTERVAL } else { START_INTERVAL }).await;
         let mut now = observation(&api, previous.elapsed());
         previous = Instant::now();
         let last = ServiceBoard::of(&api).lock().last;
@@ -61,6 +64,7 @@ async fn observe(api: ApiState) -> JobResult {
         if now.has_majority && !last.has_majority {
             exchange(&api).await;
         }
+        has_joined |= now.has_majority;
         record(&api, &process, now);
     }
 }
