@@ -132,17 +132,18 @@ class Shop:
 
     def expect(self, since: float, *rules: str) -> None:
         for rule in rules:
-            paged_s = wait(f"{rule} at PagerDuty", lambda: paged(rule))[0] - since
-            wait(f"{rule} in the chat", lambda: any(f"({rule})" in text for text in chat))
-            firing = f'ALERTS{{alertname="{rule}",alertstate="firing"}}[10m]'
-            series = wait(f"{rule} in Prometheus", lambda: self.prometheus.query(firing))
-            level, fired_s = series[0]["metric"]["severity"], min(one["values"][0][0] for one in series) - since
-            print(
-                f"{level} {rule:22} received after {paged_s:4.1f} s, in Prometheus after {fired_s:4.1f} s", flush=True
-            )
-            assert min(paged_s, fired_s) > 0, f"{rule} came before its fault"
-            assert level != "P1" or max(paged_s, fired_s) <= P1_SECONDS_MAX
-            self.seen.append(rule)
+            self.expect_one(since, rule)
+
+    def expect_one(self, since: float, rule: str) -> None:
+        paged_s = wait(f"{rule} at PagerDuty", lambda: paged(rule))[0] - since
+        wait(f"{rule} in the chat", lambda: any(f"({rule})" in text for text in chat))
+        firing = f'ALERTS{{alertname="{rule}",alertstate="firing"}}[10m]'
+        series = wait(f"{rule} in Prometheus", lambda: self.prometheus.query(firing))
+        level, fired_s = series[0]["metric"]["severity"], min(one["values"][0][0] for one in series) - since
+        print(f"{level} {rule:22} received after {paged_s:4.1f} s, in Prometheus after {fired_s:4.1f} s", flush=True)
+        assert min(paged_s, fired_s) > 0, f"{rule} came before its fault"
+        assert level != "P1" or max(paged_s, fired_s) <= P1_SECONDS_MAX
+        self.seen.append(rule)
 
     def expect_none(self) -> None:
         fired = [one["metric"] for one in self.prometheus.query('ALERTS{alertstate="firing"}[1d]')]
@@ -212,9 +213,12 @@ def many_faults_at_once(shop: Shop) -> None:
             connections.enter_context(socket.create_connection(("127.0.0.1", shop.last.port)))
         time.sleep(0.5)
     (created,) = shop.prometheus.query('max(increase(agora_payments_total{result="created"}[5m]))')
-    for _ in range(12 + int(float(created["value"][1]) / 10)):
-        buy(first, shop.declined)
-    shop.expect(since, "PaymentFailures")
+    count = 12 + int(float(created["value"][1]) / 10)
+    numbers = [first.api("/orders", shop.declined)["order_no"] for _ in range(count)]
+    declined_since = time.time()
+    for number in numbers:
+        first.api("/payments", {"order_no": number, "provider": "mock"})
+    shop.expect(declined_since, "PaymentFailures")
     shop.clock.write_text("+30\n")
     correct = first.file.read_text()
     first.file.write_text(f"{correct}\n[broken")

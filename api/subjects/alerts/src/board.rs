@@ -114,7 +114,7 @@ pub struct AlertBoard {
     pub has_joined: bool,
     /// Rule, beginning and end of each ended alert, newest first.
     pub history: VecDeque<(&'static str, i64, i64)>,
-    /// The last time at which this node had no leader or no majority.
+    /// The last time at which this node had no leader, no majority or no steady clock.
     cut_off_ms: i64,
     ticked_ms: i64,
     own: AlertReport,
@@ -161,7 +161,14 @@ impl AlertBoard {
 
     /// Evaluates the rules, and returns the messages to send, by receiver. Call [`Self::finish`] for each.
     pub fn tick(&mut self, members: &[u64], now_ms: i64) -> Vec<(String, Vec<AlertNews>)> {
-        self.ticked_ms = now_ms;
+        let step_ms = now_ms - std::mem::replace(&mut self.ticked_ms, now_ms);
+        // After a jump of the clock or a pause of the process, nothing was observed in between.
+        if step_ms.unsigned_abs() > FRESH_MS {
+            self.cut_off_ms = now_ms;
+            for first_ms in self.conditions.iter_mut().flat_map(|(_, pending)| pending.values_mut()) {
+                *first_ms += step_ms;
+            }
+        }
         self.others.retain(|node, _| members.contains(node));
         self.evaluate(now_ms);
         self.gather(now_ms);

@@ -141,6 +141,14 @@ fn a_restart_neither_repeats_an_alert_nor_forgets_its_end() {
     }
 }
 
+#[test]
+fn a_jump_of_the_clock_shortens_no_wait() {
+    let (mut nodes, pages) = (Nodes::start(), ["agora_ready 0", "", ""]);
+    nodes.run(10, pages);
+    nodes.now_ms += 3_600_000;
+    assert_eq!([nodes.run(45, pages), nodes.run(15, pages)], ["", "0 to chat: Firing NotReady"]);
+}
+
 /// prometheus #14085: missing data resolved an alert. #204 and prometheus #6816: every flap was sent.
 #[test]
 fn an_alert_outlasts_flapping_and_the_silence_of_its_node() {
