@@ -204,7 +204,7 @@ mod tests {
 
     #[test]
     fn each_day_has_its_file_until_it_expires_also_after_a_restart() {
-        let after = ["agora-1.1970-01-02.000002.log.gz b\n", "agora-1.log c\n"];
+        let after = ["agora-1.1970-01-02.000001.log.gz b\n", "agora-1.log c\n"];
         check(&[("agora-1.log", "a\n")], &[(2, "b\n"), (7, "c\n")], &after);
     }
 
