@@ -42,42 +42,42 @@ fn an_operator_tests_the_shop_before_ending_its_maintenance() {
 /// password with spaces.
 #[test]
 fn a_support_bundle_has_no_secret_and_no_personal_data() {
-    let (machine, mut planted) = (Machine::new(), vec!["planted".to_owned(), "13912345678".to_owned()]);
+    let (machine, mut hidden) = (Machine::new(), vec!["zebra".to_owned(), "13912345678".to_owned()]);
     machine.edit(|table| {
-        planted.extend(["shop", "admin", "peer"].map(|key| table["keys"][key].as_str().unwrap().to_owned()));
-        let dsn = format!("http://plantedkey@{}/1", machine.http);
+        hidden.extend(["shop", "admin", "peer"].map(|key| table["keys"][key].as_str().unwrap().to_owned()));
+        let dsn = format!("http://zebrakey@{}/1", machine.http);
         for (section, key, value) in [
             ("log", "level", "debug"),
             ("log", "dir", "logs"),
             ("errors", "dsn", dsn.as_str()),
-            ("traces", "headers", "authorization=Basic planted"),
+            ("traces", "headers", "authorization=Basic zebra"),
         ] {
             let section = table.entry(section).or_insert(toml::Table::new().into());
             section.as_table_mut().unwrap().insert(key.to_owned(), value.into());
         }
     });
-    planted.extend(["$argon2", "@example.com"].map(str::to_owned));
+    hidden.extend(["$argon2", "@example.com"].map(str::to_owned));
     let mut node = Process::start(&mut machine.start(&[]));
     let client = machine.wait_ready(&mut node);
-    let (email, password, key) = ("planted@example.com", "a planted pass phrase", Some(machine.shop_key.as_str()));
-    let address = json!({"country": "CN", "name": "Ada Planted", "line1": "1 Planted Road", "phone": "13912345678"});
-    let customer = json!({"email": email, "password": password, "name": "Ada Planted", "addresses": [address]});
+    let (email, password, key) = ("zebra@example.com", "a zebra pass phrase", Some(machine.shop_key.as_str()));
+    let address = json!({"country": "CN", "name": "Ada Zebra", "line1": "1 Zebra Road", "phone": "13912345678"});
+    let customer = json!({"email": email, "password": password, "name": "Ada Zebra", "addresses": [address]});
     for (path, key, body, status) in [
         ("/customers", key, customer, 201),
-        ("/staff", key, json!({"email": email, "name": "Bo Planted", "role": "SUPPORT"}), 201),
+        ("/staff", key, json!({"email": email, "name": "Bo Zebra", "role": "SUPPORT"}), 201),
         ("/auth/login", None, json!({"email": email, "password": password}), 401),
-        ("/orders", Some("planted-token"), json!({}), 401),
-        ("/orders", key, json!({"items": "Ada Planted"}), 400),
-        ("/planted@example.com?q=planted", key, json!({}), 404),
+        ("/orders", Some("zebra-token"), json!({}), 401),
+        ("/orders", key, json!({"items": "Ada Zebra"}), 400),
+        ("/zebra@example.com?q=zebra", key, json!({}), 404),
     ] {
         let answer = client.request("POST", &format!("/api/v2{path}"), key, &body.to_string()).unwrap();
         assert_eq!(answer.0, status, "{path}: {}", answer.1);
     }
-    check(&machine, "maintenance start --reason Planted --for 1h", true, "ACTIVE");
+    check(&machine, "maintenance start --reason Zebra --for 1h", true, "ACTIVE");
     let bundle = |file: &str| {
         check(&machine, &format!("support-bundle --output {file}"), true, file);
         let text = fs::read_to_string(machine.config.with_file_name(file)).unwrap();
-        for private in &planted {
+        for private in &hidden {
             assert_eq!(text.to_lowercase().lines().find(|line| line.contains(&private.to_lowercase())), None);
         }
         assert!(text.contains("errors.dsn") && text.contains("/api/v2/auth/login"), "{text}");
