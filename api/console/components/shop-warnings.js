@@ -25,7 +25,11 @@ export default function ShopWarnings({ tasks }) {
       `}
       ${tasks.in_maintenance && html`
         <${Banner} tone="warn" text=${t('The shop takes no new orders during its maintenance.')}>
-          ${may('cluster:read') && html`<a class="nowrap" href=${href('/maintenance')}>${t('Maintenance')}</a>`}
+          ${may('cluster:read') && html`
+            <a class="nowrap" href=${href('/maintenance')}>
+              ${t('Maintenance')}
+            </a>
+          `}
         <//>
       `}
       ${tasks.disk_space && html`<${DiskWarning} isFull=${tasks.disk_space === 'full'} />`}

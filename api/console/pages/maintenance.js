@@ -27,15 +27,21 @@ export default function Maintenance() {
       title=${t('Maintenance')}
       call=${{ path: PATH }}
       note=${t('Buyers can browse and pay for existing orders, but not order. Staff can work as usual.')}
-      actions=${mayChange() && html`
-        <button type="button" class="btn" data-kind="main" onClick=${() => setNewName(uuid().slice(0, 8))}>
-          ${t('New maintenance')}
-        </button>
-      `}>
-      ${error || !data ? html`<${UnloadedCard} error=${error} rows=${2} />` : html`
+      actions=${
+        mayChange() && html`
+          <button type="button" class="btn" data-kind="main" onClick=${() => setNewName(uuid().slice(0, 8))}>
+            ${t('New maintenance')}
+          </button>
+        `
+      }>
+      ${error || !data ? html`
+        <${UnloadedCard} error=${error} rows=${2} />
+      ` : html`
         <${Card} flush>
           ${!windows.length && html`<${Empty} icon="clock" title=${t('No maintenance is planned')} />`}
-          ${windows.map(one => html`<${Row} key=${one.name} one=${one} nowMs=${nowMs} />`)}
+          ${windows.map(one => html`
+            <${Row} key=${one.name} one=${one} nowMs=${nowMs} />
+          `)}
         <//>
       `}
       ${newName && html`<${WindowDialog} name=${newName} onClose=${() => setNewName('')} />`}
@@ -52,21 +58,33 @@ function Row({ one, nowMs }) {
   const verb = isActive ? t('End maintenance') : t('Cancel maintenance');
   return html`
     <div class="card-part stack">
-      <b class="strong" dir="auto">${one.reason}</b>
+      <b class="strong" dir="auto">
+        ${one.reason}
+      </b>
       <p class="small dim">
         <${Badge} tone=${isActive ? 'warn' : ''}>${isActive ? t('In progress') : isOver ? t('Ended') : t('Planned')}<//>
         ${` ${time(one.starts_at)} – ${time(one.ends_at)}${one.until_ended ? ` · ${t('Ends only by hand')}` : ''}`}
       </p>
       ${!isOver && mayChange() && html`
         <div class="line">
-          <button type="button" class="btn" data-size="s" onClick=${() => setDialog('edit')}>${t('Edit')}</button>
-          <button type="button" class="btn" data-size="s" onClick=${() => setDialog('end')}>${verb}</button>
+          <button type="button" class="btn" data-size="s" onClick=${() => setDialog('edit')}>
+            ${t('Edit')}
+          </button>
+          <button type="button" class="btn" data-size="s" onClick=${() => setDialog('end')}>
+            ${verb}
+          </button>
         </div>
       `}
     </div>
     ${dialog === 'edit' && html`<${WindowDialog} name=${one.name} before=${one} onClose=${close} />`}
     ${dialog === 'end' && html`
-      <${FormDialog} title=${verb} note=${one.reason} verb=${verb} write=${() => send('DELETE', `${PATH}/${one.name}`)} onClose=${close} />
+      <${FormDialog}
+        title=${verb}
+        note=${one.reason}
+        verb=${verb}
+        write=${() => send('DELETE', `${PATH}/${one.name}`)}
+        onClose=${close}
+      />
     `}
   `;
 }
@@ -109,7 +127,10 @@ function WindowDialog({ name, before, onClose }) {
           ...${field('starts_at', t('Start of the work'))}
         />
         <${Period} ...${field('duration', t('Expected duration'))} />
-        <${Check} help=${t('Otherwise the shop takes orders again when the time is up.')} ...${field('until_ended', t('Ends only by hand'))} />
+        <${Check}
+          help=${t('Otherwise the shop takes orders again when the time is up.')}
+          ...${field('until_ended', t('Ends only by hand'))}
+        />
       `}
     <//>
   `;

@@ -8,7 +8,8 @@ import { api, signInApi } from './shop.mjs';
 const PATH = '/cluster/maintenance';
 
 async function endAll() {
-  for (const { name, reason } of (await api('GET', PATH)).windows) if (reason === 'New disks') await api('DELETE', `${PATH}/${name}`);
+  for (const { name, reason } of (await api('GET', PATH)).windows)
+    if (reason === 'New disks') await api('DELETE', `${PATH}/${name}`);
 }
 
 before(signInApi);

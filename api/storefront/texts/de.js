@@ -39,9 +39,11 @@ export default {
   'Highest price': 'Höchster Preis',
   'Only available': 'Nur verfügbare',
   'Nothing matches exactly. These products come closest.': 'Kein genauer Treffer. Diese Produkte kommen der Suche am nächsten.',
-  'Planned maintenance: no new orders from {start} to {end}.': 'Geplante Wartung: keine neuen Bestellungen von {start} bis {end}.',
+  'Planned maintenance: no new orders from {start} to {end}.':
+    'Geplante Wartung: keine neuen Bestellungen von {start} bis {end}.',
   'Maintenance: no new orders until about {end}.': 'Wartung: keine neuen Bestellungen bis etwa {end}.',
-  'Maintenance is taking longer than expected: no new orders yet.': 'Die Wartung dauert länger als erwartet: noch keine neuen Bestellungen.',
+  'Maintenance is taking longer than expected: no new orders yet.':
+    'Die Wartung dauert länger als erwartet: noch keine neuen Bestellungen.',
   'You can still pay for existing orders.': 'Bestehende Bestellungen können Sie weiterhin bezahlen.',
   'Opening soon': 'Wir öffnen bald',
   'This shop is not open to the public. Orders are real.': 'Dieser Shop ist nicht öffentlich. Bestellungen sind verbindlich.',

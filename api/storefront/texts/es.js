@@ -39,9 +39,11 @@ export default {
   'Highest price': 'Precio más alto',
   'Only available': 'Solo disponibles',
   'Nothing matches exactly. These products come closest.': 'No hay resultados exactos. Estos son los productos más parecidos.',
-  'Planned maintenance: no new orders from {start} to {end}.': 'Mantenimiento previsto: no se aceptan pedidos nuevos del {start} al {end}.',
+  'Planned maintenance: no new orders from {start} to {end}.':
+    'Mantenimiento previsto: no se aceptan pedidos nuevos del {start} al {end}.',
   'Maintenance: no new orders until about {end}.': 'Mantenimiento: no se aceptan pedidos nuevos hasta el {end} aproximadamente.',
-  'Maintenance is taking longer than expected: no new orders yet.': 'El mantenimiento dura más de lo previsto: aún no se aceptan pedidos nuevos.',
+  'Maintenance is taking longer than expected: no new orders yet.':
+    'El mantenimiento dura más de lo previsto: aún no se aceptan pedidos nuevos.',
   'You can still pay for existing orders.': 'Los pedidos ya realizados se pueden seguir pagando.',
   'Opening soon': 'Abrimos pronto',
   'This shop is not open to the public. Orders are real.': 'Esta tienda no está abierta al público. Los pedidos son reales.',

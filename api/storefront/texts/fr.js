@@ -39,9 +39,11 @@ export default {
   'Highest price': 'Prix décroissant',
   'Only available': 'Disponibles uniquement',
   'Nothing matches exactly. These products come closest.': 'Aucun résultat exact. Voici les produits les plus proches.',
-  'Planned maintenance: no new orders from {start} to {end}.': 'Maintenance prévue : pas de nouvelles commandes du {start} au {end}.',
+  'Planned maintenance: no new orders from {start} to {end}.':
+    'Maintenance prévue : pas de nouvelles commandes du {start} au {end}.',
   'Maintenance: no new orders until about {end}.': 'Maintenance : pas de nouvelles commandes jusqu’au {end} environ.',
-  'Maintenance is taking longer than expected: no new orders yet.': 'La maintenance dure plus longtemps que prévu : pas encore de nouvelles commandes.',
+  'Maintenance is taking longer than expected: no new orders yet.':
+    'La maintenance dure plus longtemps que prévu : pas encore de nouvelles commandes.',
   'You can still pay for existing orders.': 'Vous pouvez toujours payer les commandes déjà passées.',
   'Opening soon': 'Ouverture prochaine',
   'This shop is not open to the public. Orders are real.':

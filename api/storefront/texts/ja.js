@@ -41,7 +41,8 @@ export default {
   'Nothing matches exactly. These products come closest.': '完全に一致する商品はありません。近い商品を表示しています。',
   'Planned maintenance: no new orders from {start} to {end}.': 'メンテナンス予定：{start}から{end}まで新規のご注文を停止します。',
   'Maintenance: no new orders until about {end}.': 'メンテナンス中：{end}頃まで新規のご注文を停止しています。',
-  'Maintenance is taking longer than expected: no new orders yet.': 'メンテナンスが予定より長引いており、新規のご注文はまだ承れません。',
+  'Maintenance is taking longer than expected: no new orders yet.':
+    'メンテナンスが予定より長引いており、新規のご注文はまだ承れません。',
   'You can still pay for existing orders.': 'ご注文済みの商品のお支払いは引き続き可能です。',
   'Opening soon': '近日オープン',
   'This shop is not open to the public. Orders are real.': 'このショップは一般公開されていません。ご注文は実際の注文になります。',

@@ -1,13 +1,14 @@
 // Simplified Chinese for maintenance.
 
 export default {
-  'Buyers can browse and pay for existing orders, but not order. Staff can work as usual.': '买家可以浏览商品并支付已有订单，但不能下单。员工可照常工作。',
+  'Buyers can browse and pay for existing orders, but not order. Staff can work as usual.':
+    '买家可以浏览商品并支付已有订单，但不能下单。员工可照常工作。',
   'New maintenance': '新建维护',
   'No maintenance is planned': '暂无维护计划',
   'End maintenance': '结束维护',
   'Cancel maintenance': '取消维护',
   'In progress': '进行中',
-  'Planned': '已计划',
+  Planned: '已计划',
   'Ends only by hand': '仅手动结束',
   'Stop new orders now': '立即暂停下单',
   'Reason that buyers see': '向买家显示的原因',

@@ -113,7 +113,7 @@ impl NewMaintenanceWindow {
         for (given, text) in &self.translations {
             let Some(tag) = ShopLanguage::of_tag(given).map(ShopLanguage::tag) else {
                 let known = ShopLanguage::TAGS.join(", ");
-                check.wrong(format_args!("/translations"), "INVALID", format_args!("may have only {known}"));
+                check.wrong(format_args!("/translations"), "INVALID", format_args!("must be one of {known}"));
                 break;
             };
             let text = check.label(format_args!("/translations/{tag}"), text.trim(), REASON_CHARS_MAX);
@@ -124,7 +124,7 @@ impl NewMaintenanceWindow {
         let duration = check.time_span(format_args!("/duration"), &self.duration, TimeSpan { ms: 1_000 }, DURATION_MAX);
         let ends_at = duration.map(|span| Timestamp::clamped(starts_at.ms().saturating_add_unsigned(span.ms)));
         if ends_at.is_some_and(|end| end <= now) {
-            let message = format_args!("is so early that the window would be over: it is {now} now");
+            let message = format_args!("must be in the future, or the window would be over: it is {now} now");
             check.wrong(format_args!("/starts_at"), "OUT_OF_RANGE", message);
         }
         let (name, ends_at, until_ended) = (name.to_owned(), check.done(ends_at)?, self.until_ended);
