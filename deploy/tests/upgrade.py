@@ -53,10 +53,16 @@ class Shop:
         for id, node in self.nodes.items():
             # An election on a busy machine would undo a good release.
             node.configure("raft", heartbeat_ms=200, election_min_ms=1000, election_max_ms=1500)
+            # Later trials begin with a snapshot, as in a shop of some age.
+            node.configure("raft", log_bytes_max=1 << 20, snapshot_log_bytes=1 << 18)
             self.start(id, "old")
         self.start_balancers()
         node, price = self.nodes[1], {"amount": 1, "currency": "CNY"}
         wait("the nodes", lambda: all(fetch(one.port, "/readyz")[0] == 200 for one in self.nodes.values()))
+        if os.geteuid() == 0 and all(folder.stat().st_mode & 1 for folder in work.parents):
+            # The trial node runs as the owner of the data.
+            for folder in (work, work / "data", work / "data/n1"):
+                shutil.chown(folder, "nobody")
         self.sku = node.api("/skus", {"sku_code": "tea", "name": "Tea", "price": price})["id"]
         node.api("/stock/receive", {"lines": [{"sku_id": self.sku, "quantity": 10**6}]})
         self.account = node.api("/accounts", {"name": "Buyer", "kind": "customer"})["id"]

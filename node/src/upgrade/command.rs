@@ -103,7 +103,7 @@ fn directory(args: &UpgradeArgs, config: &Config) -> anyhow::Result<PathBuf> {
     let dir = path::absolute(args.dir.clone().unwrap_or_else(|| beside.into()))?;
     if !dir.exists() {
         fs::create_dir(&dir).with_context(|| format!("cannot create {}: give another --dir", dir.display()))?;
-        fs::set_permissions(&dir, Permissions::from_mode(0o711))?;
+        fs::set_permissions(&dir, Permissions::from_mode(0o755))?;
     }
     let found = fs::metadata(&dir)?;
     let is_own = found.is_dir() && found.uid() == rustix::process::geteuid().as_raw() && found.mode() & 0o022 == 0;

@@ -112,7 +112,7 @@ impl<'a> TrialNode<'a> {
         fs::create_dir_all(&data)?;
         // The user of the service may be unable to read the original.
         fs::copy(binary, &program)?;
-        for (path, mode) in [(&home, 0o711), (&program, 0o755), (&data, 0o700)] {
+        for (path, mode) in [(&home, 0o755), (&program, 0o755), (&data, 0o700)] {
             fs::set_permissions(path, Permissions::from_mode(mode))?;
         }
         init::write_new(&[(file.clone(), self.configuration(id, &data)?)])?;
