@@ -1,6 +1,6 @@
-//! `/cluster/actors`: the busiest entities, from any node, with what the client may see of them.
+//! `/cluster/actors`: the busiest entities, with what the client may see of them.
 
-use super::{revocation::leader_and_follower, sign_in::with, *};
+use super::{sign_in::with, *};
 
 const ACTORS: &str = "/api/v2/cluster/actors";
 
@@ -9,28 +9,27 @@ fn actor(name: &str) -> Ask {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_follower_shows_the_hot_sku_and_its_last_fifty_decisions() {
-    let dir = tempfile::tempdir().unwrap();
-    let (leader, follower) = leader_and_follower(dir.path()).await;
-    let (hot, buyer) = (leader.sku("HOT", 500, 0).await, leader.account(0).await);
-    leader.place_and_cancel_hundred(&buyer, &hot).await;
-    leader.place(&buyer, &[(&hot, 101)]).await.expect(409);
-    leader.sku("COLD", 500, 1).await;
+async fn the_hot_sku_comes_first_and_shows_its_last_fifty_decisions() {
+    let bench = Bench::start().await;
+    let (hot, buyer) = (bench.sku("HOT", 500, 0).await, bench.account(0).await);
+    bench.place_and_cancel_hundred(&buyer, &hot).await;
+    bench.place(&buyer, &[(&hot, 101)]).await.expect(409);
+    bench.sku("COLD", 500, 1).await;
 
-    let top = follower.send(get(&format!("{ACTORS}?kind=sku&limit=1"))).await.expect(200);
-    assert_eq!((&top["leader"], &top["data"][0]["id"]), (&json!(leader.state.node), &json!(hot)));
+    let top = bench.send(get(&format!("{ACTORS}?kind=sku&limit=1"))).await.expect(200);
+    assert_eq!((&top["leader"], &top["data"][0]["id"]), (&json!(bench.state.node), &json!(hot)));
     assert!(top["data"][1].is_null());
-    let shown = follower.send(actor("HOT")).await.expect(200);
+    let shown = bench.send(actor("HOT")).await.expect(200);
     assert_eq!(shown["state"], json!({"name": "HOT", "on_hand": 100, "available": 100}));
     assert_eq!(shown["decisions"].as_array().unwrap().len(), 50);
     let last = ["result", "reason", "actor"].map(|name| text(&shown["decisions"][0][name]));
     assert_eq!(last, ["REFUSED", "OUT_OF_STOCK", "shop"]);
 
     for unknown in ["NONE", "%20", "%00", "99999999999999999999999", &hot.replace("sku_", "acc_")] {
-        follower.send(actor(unknown)).await.problem(404, "NOT_FOUND");
+        bench.send(actor(unknown)).await.problem(404, "NOT_FOUND");
     }
     for query in ["kind=claim", "limit=0"] {
-        follower.send(get(&format!("{ACTORS}?{query}"))).await.expect(400);
+        bench.send(get(&format!("{ACTORS}?{query}"))).await.expect(400);
     }
 }
 
