@@ -116,7 +116,7 @@ def orders_outlive_a_node(client: Client, nodes: list[Host]) -> None:
             done.set()
     for buyer in buyers:
         buyer.result()
-    assert client.api(f"/stock/{order['items'][0]['sku_id']}")["reserved"] == placed.count(201)
+    assert client.api(f"/skus/{order['items'][0]['sku_id']}/stock")["reserved"] == placed.count(201)
     print(f"  {placed.count(201)} orders, {len(placed) - placed.count(201)} repeated by the client")
 
 
