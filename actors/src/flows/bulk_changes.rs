@@ -2,8 +2,8 @@
 //!
 //! The request names no product, so repeating it only makes the following step.
 //!
-//! A step holds the SKUs of earlier products while it waits for those of the next one. The request that
-//! it may wait behind needs none of them, because they belong to products that the step holds.
+//! A step holds the SKUs of earlier products while it waits for those of the next one. If another
+//! request is waiting for SKUs, possibly for these, the step ends early.
 
 use agora_domain::{
     Kind, Rejection, Sku, SkuId, Uid,
@@ -47,7 +47,7 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &DocumentRequest) 
     }
     let (mut results, mut sales) = (bulk.results.clone(), Vec::new());
     for (position, product) in next_products(checkout, &bulk)?.into_iter().enumerate() {
-        let result = match change_product(checkout, &bulk, product).await {
+        let result = match change_product(checkout, &bulk, product, !decided.grants.skus.is_empty()).await {
             // The entity may be waiting for this step.
             Err(Halt::NotNow(..)) if position > 0 => break,
             result => result?,
@@ -90,7 +90,12 @@ fn next_products(checkout: &Checkout<'_>, bulk: &BulkChange) -> FlowResult<Vec<U
     Err(refuse(checkout, CodedRefusal::new(RefusalCode::NotFound, detail, &json!({}))))
 }
 
-async fn change_product(checkout: &Checkout<'_>, bulk: &BulkChange, id: Uid) -> FlowResult<ProductResult> {
+async fn change_product(
+    checkout: &Checkout<'_>,
+    bulk: &BulkChange,
+    id: Uid,
+    holds_skus: bool,
+) -> FlowResult<ProductResult> {
     let (product, version) = read::<Product>(checkout, id).await?;
     let skus = ReadView::of(checkout.rows.as_ref())?.skus_of(&product)?;
     let failure = |refusal| Ok(ProductResult::Failed(BulkFailure::new(id, product.title.clone(), refusal)));
@@ -102,7 +107,7 @@ async fn change_product(checkout: &Checkout<'_>, bulk: &BulkChange, id: Uid) -> 
     };
     let operation = DocumentOperation::Patch(json_of(&fields)?);
     let request = DocumentRequest { kind: Product::KIND.number, id: Some(id), if_version: Some(version), operation };
-    let (decided, sales) = match products::change(checkout, &request, Ok(fields)).await {
+    let (decided, sales) = match products::change(checkout, &request, Ok(fields), holds_skus).await {
         Err(Halt::Refuse(Rejection::Coded(refusal), _)) if refusal.code == RefusalCode::VersionMismatch.as_str() => {
             return Err(Halt::NotNow(Kind::Document, id.0));
         }

@@ -52,7 +52,7 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &DocumentRequest) 
     let translations = fields.as_mut().map(|fields| std::mem::take(&mut fields.translations)).unwrap_or_default();
     let has_sales = fields.as_ref().is_ok_and(|fields| !fields.sales.is_empty());
     let lock = if has_sales { Some(checkout.change_rules().await?) } else { None };
-    let (mut decided, sales) = change(checkout, request, fields).await?;
+    let (mut decided, sales) = change(checkout, request, fields, false).await?;
     write_sales(checkout, &sales, &mut decided).await?;
     for translation in translations {
         Box::pin(add_translation(checkout, translation, &mut decided)).await?;
@@ -77,6 +77,7 @@ pub(super) async fn change(
     checkout: &Checkout<'_>,
     request: &DocumentRequest,
     fields: Result<ProductFields, String>,
+    holds_skus: bool,
 ) -> FlowResult<(Decided, Vec<(SkuId, Option<VariantSale>)>)> {
     let new_id = || checkout.ids.next(checkout.now_ms, checkout.reign);
     let id = request.id.unwrap_or_else(new_id);
@@ -108,7 +109,7 @@ pub(super) async fn change(
     if checkout.journal.feature_level() >= AUDIT_LEVEL {
         after.check_options(before.as_ref()).map_err(refuse)?;
     }
-    after.paused_variants = change_skus(checkout, id, before.as_ref(), &after, skus, &mut decided).await?;
+    after.paused_variants = change_skus(checkout, id, before.as_ref(), &after, skus, holds_skus, &mut decided).await?;
     if let Some(before) = &before {
         check_not_awaited(checkout, before, &after).await?;
     }
@@ -178,6 +179,7 @@ async fn change_skus(
     before: Option<&Product>,
     after: &Product,
     skus: Vec<SkuOfVariant>,
+    holds_skus: bool,
     decided: &mut Decided,
 ) -> FlowResult<Vec<u16>> {
     let was_active = before.is_some_and(|before| before.status == ProductStatus::Active);
@@ -241,7 +243,7 @@ async fn change_skus(
             commands.push((id, SkuCommand::Revise { expected_version, price: None, name: None, sellable: None }));
         }
     }
-    change_terms(checkout, commands, decided).await?;
+    change_terms(checkout, commands, holds_skus, decided).await?;
     Ok(paused)
 }
 
@@ -321,16 +323,20 @@ async fn create_sku(
 /// While many buyers order them, there is hardly a moment in which none of them is being reserved. So
 /// each command waits in the queue of its SKU, although this request already has the grants of others.
 /// Nothing can wait in a circle: orders never wait for a SKU while they hold grants, and only one
-/// request at a time waits here.
+/// request at a time waits here. That one may wait for the SKUs of another product, so a request that
+/// holds such SKUs does not wait for its turn.
 async fn change_terms(
     checkout: &Checkout<'_>,
     commands: Vec<(SkuId, SkuCommand)>,
+    holds_skus: bool,
     decided: &mut Decided,
 ) -> FlowResult<()> {
-    if commands.is_empty() {
-        return Ok(());
-    }
-    let _turn = checkout.hosts.terms_turn.lock().await;
+    let Some((first, _)) = commands.first() else { return Ok(()) };
+    let _turn = if holds_skus {
+        checkout.hosts.terms_turn.try_lock().map_err(|_| Halt::NotNow(Kind::Sku, first.0.0))?
+    } else {
+        checkout.hosts.terms_turn.lock().await
+    };
     let ask = |(id, command): (SkuId, SkuCommand)| {
         (id, checkout.hosts.skus.ask(checkout.asker(), id.0.0, command, Vec::new(), true))
     };

@@ -207,6 +207,23 @@ async fn an_interrupted_change_changes_each_product_once() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_step_ends_while_another_request_waits_for_its_first_sku() {
+    let bench = Bench::without_jobs().await;
+    let codes: Vec<String> = (0..20).map(|at| format!("P{at}")).collect();
+    join_all(codes.iter().map(|code| product(&bench, code, &[1_000]))).await;
+    let request = post(BULK, json!({"filter": {}, "change": {"price": {"by_bps": 1_000}}}));
+    let bulk = bench.write(request).await.expect(202);
+    let (bench, bulk) = (&bench, &bulk);
+    // Those that begin later find the first one among its products.
+    join_all((0..20).map(|ms| async move {
+        tokio::time::sleep(Duration::from_millis(ms)).await;
+        step(bench, bulk).await;
+    }))
+    .await;
+    assert!(codes.iter().all(|code| price_of(bench, &format!("{code}-0")) == 1_100));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_cancelled_change_makes_no_further_step() {
     let bench = Bench::without_jobs().await;
     let tea = product(&bench, "TEA", &[1_000]).await;
