@@ -63,7 +63,11 @@ function NodeValues({ node: { values, findings, needs_restart: waiting, reload_p
     ${waiting.length > 0 && html`<${Banner} tone="warn" text=${t('These changes need a restart.')} detail=${waiting.join(', ')} />`}
     <${Card} title=${t('Checks for production')}>
       <div class="stack" data-gap="s">
-        ${findings.map(one => html`<${Banner} tone=${one.level === 'error' ? 'bad' : 'warn'} text=${checkTitle(one.check)} detail=${one.message} />`)}
+        ${[...new Set(findings.map(one => one.check))].map(check => {
+          const own = findings.filter(one => one.check === check);
+          const tone = own.some(one => one.level === 'error') ? 'bad' : 'warn';
+          return html`<${Banner} tone=${tone} text=${checkTitle(check)} detail=${own.map(one => one.message).join('\n')} />`;
+        })}
         ${!findings.length && html`<${Banner} tone="good" text=${t('This node passes all checks.')} />`}
       </div>
     <//>
