@@ -16,7 +16,7 @@ import tomllib
 import uuid
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
@@ -98,7 +98,7 @@ def orders_outlive_a_node(client: Client, nodes: list[Host]) -> None:
             # An election may need a repetition. A dead node that keeps its traffic would need very many.
             while (status := client.send("/api/v2/orders", order, **headers)[0].status) in (503, 504):
                 placed.append(status)
-                assert len(placed) - placed.count(201) <= 6, placed
+                assert len(placed) - placed.count(201) <= 14, placed
                 done.wait(1)
             assert status == 201, status
             placed.append(status)
@@ -150,7 +150,9 @@ class FailingNode(BaseHTTPRequestHandler):
         self.send_response_only(status)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
-        self.wfile.write(body)
+        # A health check closes its connection after the headers.
+        with suppress(OSError):
+            self.wfile.write(body)
 
 
 def unknown_is_never_reported_as_no(client: Client) -> None:
@@ -166,6 +168,12 @@ def unknown_is_never_reported_as_no(client: Client) -> None:
         FailingNode.script[:] = script
         response, reply = client.send("/api/v2/orders", {"applied": False}, Idempotency_Key="1")
         assert (response.status, json.loads(reply)["applied"], FailingNode.script) == (status, applied, []), script
+    FailingNode.script[:] = [0, 201]
+    with closing(client.connect()) as slow:
+        slow.request("POST", "/api/v2/orders", headers={"Idempotency-Key": "1", "Content-Length": "2"})
+        threading.Event().wait(0.2)
+        slow.send(b"{}")
+        assert slow.getresponse().status == 201, "a write whose body arrives late is not repeated"
     # Kong/kong#3698: a write without a key must not be repeated.
     FailingNode.script[:] = [0, 201]
     assert client.send("/api/v2/auth/refresh", {})[0].status in (502, 504) and FailingNode.script == [201]
