@@ -37,6 +37,19 @@ async fn responses_spend_budgets_that_outlast_a_restart() {
     assert!(is_counted(&Bench::with(config).await.send(get(OBJECTIVES)).await.expect(200)));
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn maintenance_between_two_observations_spends_no_budget() {
+    const WINDOW: &str = "/api/v2/cluster/maintenance/short";
+    let bench = Bench::start().await;
+    let (sku, account) = (bench.sku("TEA", 100, 1).await, bench.account(0).await);
+    bench.send(ask(Method::PUT, WINDOW).json(&json!({"reason": "Disks", "duration": "1h"}))).await.expect(200);
+    bench.place(&account, &[(&sku, 1)]).await.problem(503, "MAINTENANCE");
+    bench.send(ask(Method::DELETE, WINDOW)).await.expect(200);
+    bench.place(&account, &[(&sku, 1)]).await.expect(201);
+    let report = bench.until(OBJECTIVES, |report| report["services"][3]["objectives"][2]["total"] == 1.0).await;
+    assert_eq!(report["services"][3]["objectives"][1]["bad"], 0.0);
+}
+
 /// cachethq/cachet#2782: maintenance vanished from the page when it began, and when it was over.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_status_page_shows_maintenance_as_text_and_without_its_name() {

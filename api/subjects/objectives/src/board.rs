@@ -44,6 +44,8 @@ pub struct SelfObservation {
     pub has_majority: bool,
     pub is_healthy: bool,
     pub in_maintenance: bool,
+    /// Whether there was maintenance at any time since the previous observation.
+    pub had_maintenance: bool,
     pub disks_are_full: bool,
     pub provider_is_down: bool,
     /// Responses since the start of the process, except those with status 503.
@@ -86,7 +88,7 @@ impl ServiceBoard {
         let last = std::mem::replace(&mut self.last, now);
         for (at, service) in ShopService::ALL.into_iter().enumerate() {
             let mut new = now.answered[at].minus(last.answered[at]);
-            if !now.in_maintenance && !last.in_maintenance {
+            if !now.had_maintenance && !last.in_maintenance {
                 new = new.plus(now.unavailable[at].minus(last.unavailable[at]));
             }
             self.own[at] = self.own[at].plus(new);

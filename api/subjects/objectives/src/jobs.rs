@@ -106,6 +106,10 @@ fn observation(api: &ApiState, elapsed: Duration) -> SelfObservation {
             }
         }
     });
+    // Read after the responses, so that it includes the cause of each.
+    let (from_ms, to_ms) = (at_ms - (elapsed + OBSERVE_INTERVAL).as_millis() as i64, api.shop.wall_ms());
+    now.had_maintenance =
+        api.shop.maintenance().windows.iter().any(|one| one.starts_at.ms() <= to_ms && !one.is_over(from_ms));
     now
 }
 
