@@ -147,7 +147,11 @@ fn inlined(document: &Value, schema: &Value) -> Value {
 /// Returns the path and the schema of all fields, without those of nested `requests`.
 fn fields<'a>(schema: &'a Value, path: &[String], requests: &BTreeSet<&str>) -> Vec<(Vec<String>, &'a Value)> {
     let properties = schema["properties"].as_object().into_iter().flatten().map(|(name, field)| (name.as_str(), field));
-    let key = if path.last().is_some_and(|name| name == "keys") { "app_id" } else { "USD" };
+    let key = match path.last().map(String::as_str) {
+        Some("keys") => "app_id",
+        Some("translations") => "de",
+        _ => "USD",
+    };
     let mut found = Vec::new();
     for (step, field) in properties.chain([("0", &schema["items"]), (key, &schema["additionalProperties"])]) {
         let name = field["$ref"].as_str().and_then(|reference| reference.rsplit('/').next());
