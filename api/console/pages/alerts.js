@@ -10,7 +10,7 @@ import { Badge, Time } from '../components/basic.js';
 import { Period, Text } from '../components/fields.js';
 import { Card, Page, UnloadedCard } from '../components/page.js';
 import { Banner } from '../components/state.js';
-import { Receivers, ROUTING } from './alerts/receivers.js';
+import { managing, Receivers, ROUTING } from './alerts/receivers.js';
 import { confirmed, useKept } from './webhooks/receiver.js';
 
 /**
@@ -67,13 +67,13 @@ const Runbook = ({ rule, alert }) => html`
         ${alert?.acknowledged && html`<${Badge} tone="good" glyph="full">${t('Acknowledged')}<//>`}
         ${alert?.silenced && html`<${Badge} glyph="stop">${t('Silenced')}<//>`}
       </div>
-      ${!!alert?.instances.length && html`<p class="mono small">${alert?.instances.join(' · ')}</p>`}
+      ${!!alert?.instances.length && html`<p><b>${t('Measured:')}</b> <span class="mono small">${alert?.instances.join(' · ')}</span></p>`}
       <p><b>${t('Probable cause:')}</b> ${withCode(rule.cause)}</p>
       <ol class="stack">
         ${rule.advice.map((step, at) => html`<li>${at + 1}. ${withCode(step)}</li>`)}
       </ol>
       <div class="btn-row">
-        <${ActionButtons} of=${actionsOf(rule.rule, alert)} path="/cluster" needs="cluster:write" />
+        <${ActionButtons} of=${actionsOf(rule.rule, alert)} path="/cluster" needs=${managing()} />
       </div>
     </div>
   <//>
@@ -90,7 +90,7 @@ function silenceRow({ id, version, rules, label, reason, ends_at: end }) {
         <p class="small dim">${reason} · ${t('Silent until {time}', { time: time(end) })}</p>
       </div>
       <div class="end">
-        <${ActionButtons} of=${[{ path: 'end', when: true, plain: true, icon: 'play', ...action }]} needs="cluster:write" />
+        <${ActionButtons} of=${[{ path: 'end', when: true, plain: true, icon: 'play', ...action }]} needs=${managing()} />
       </div>
     </div>
   `;

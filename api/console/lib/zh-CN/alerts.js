@@ -11,6 +11,7 @@ export default {
   'Not active now': '当前未触发',
   'Silent for': '静默时长',
   Silenced: '已静默',
+  'Measured:': '监测结果：',
   'Probable cause:': '可能原因：',
   'End silence': '结束静默',
   'Active alerts are sent again.': '将恢复发送未结束的告警。',

@@ -20,6 +20,9 @@ import { Banner, Reason } from '../../components/state.js';
  * @typedef {import('../../components/form.js').Binder} Binder
  */
 
+/** Returns the permission with which this person could manage alerts. @returns {'staff:write' | 'cluster:write'} */
+export const managing = () => (may('staff:write') ? 'staff:write' : 'cluster:write');
+
 export const ROUTING = '/cluster/alert-routing';
 const PAGERDUTY = { url: 'https://events.pagerduty.com/v2/enqueue', level: 'P2', after_minutes: 0 };
 const LEVELS = ['P1', 'P2', 'P3', 'P4'].map((level, at) => [level, at ? `P1–${level}` : level]);
@@ -110,7 +113,7 @@ export function Receivers({ receivers, routing, rules }) {
         ${isPaused && html`<${Banner} tone="warn" text=${t('PagerDuty is paused after a restore. Save the routing to resume it.')} />`}
         ${receivers.map(one => (one.last_error ? html`<${Banner} tone="bad" text=${one.name} detail=${one.last_error} />` : html`<p>${one.name}</p>`))}
         <${Reason} of=${problem} />
-        ${may('cluster:write') && html`
+        ${may(managing()) && html`
           <div class="btn-row">
             ${routing && html`<${Button} icon="pencil" onClick=${() => edit(true)}>${t('Routing of alerts')}<//>`}
             ${receivers.length > 0 && html`

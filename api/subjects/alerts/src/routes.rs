@@ -36,6 +36,7 @@ const TEST_TIMEOUT: Duration = Duration::from_secs(8);
 /// Maximum time for passing an acknowledgement on before it is answered.
 const REPORT_TIMEOUT: Duration = Duration::from_secs(1);
 
+/// Owners manage alerts too: with `staff:write` they could appoint a cluster administrator.
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/cluster/alerts", Access::Admin, "getAlerts", show)
@@ -44,12 +45,14 @@ pub fn endpoints() -> Vec<Endpoint> {
             .gives("AlertOverview"),
         Endpoint::act(Method::POST, "/api/v2/cluster/alerts/{rule}/acknowledge", "acknowledgeAlert", acknowledge)
             .needs(Permission::ClusterWrite)
+            .or_needs(&[Permission::StaffWrite])
             .about("Stops the reminders and the escalation of an active alert, until it gets a new instance.")
             .describes(|name| (name == "rule").then(|| parameters::like("NodeLost", "The name of the alert's rule.")))
             .may_take("Nothing")
             .gives("AlertOverview"),
         Endpoint::act(Method::POST, "/api/v2/cluster/alerts/test", "sendTestAlert", test)
             .needs(Permission::ClusterWrite)
+            .or_needs(&[Permission::StaffWrite])
             .about("Sends a test alert from this node to every receiver, and returns the result for each.")
             .may_take("Nothing")
             .gives("AlertTest"),

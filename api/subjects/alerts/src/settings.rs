@@ -61,12 +61,14 @@ pub fn endpoints() -> Vec<Endpoint> {
             .gives("AlertRouting"),
         Endpoint::write(Method::PUT, ROUTING, "replaceAlertRouting", put_routing)
             .needs(Permission::ClusterWrite)
+            .or_needs(&[Permission::StaffWrite])
             .about("Replaces the routing of alerts, if `If-Match` names its version.")
             .versioned()
             .takes("NewAlertRouting")
             .gives("AlertRouting"),
         Endpoint::write(Method::POST, SILENCES, "createAlertSilence", create_silence)
             .needs(Permission::ClusterWrite)
+            .or_needs(&[Permission::StaffWrite])
             .about("Stops the messages of some rules for a time. The end of an alert that was sent is still sent.")
             .takes("NewAlertSilence")
             .makes("AlertSilence"),
@@ -81,6 +83,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .gives("AlertSilence"),
         documents::delete::<AlertSilence>(SILENCE, "deleteAlertSilence")
             .needs(Permission::ClusterWrite)
+            .or_needs(&[Permission::StaffWrite])
             .about("Ends a silence early."),
     ];
     all.into_iter().map(|endpoint| endpoint.requires(Access::Admin)).collect()
