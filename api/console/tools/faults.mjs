@@ -60,6 +60,7 @@ const elsewhere = {
   'product_bodies.rs': [/^must be a hash of 64/],
   'promotion_check.rs': [/^requires (needs_coupon|exactly one tier)/],
   'purchase_body.rs': [/^is not a queue token/, /^is only for (placing|orders)/, /^must not be sent together/],
+  'maintenance.rs': [/^must be one of/],
   'reader.rs': [/^must be one of/, /^must be an id/, /^expected/],
   'removals.rs': [/^must have a line, unless/],
   'report_scopes.rs': [/^must have 1 to \d+ entries/, /^must be the code of a country or/, /^needs the permission reports:read/],
