@@ -229,7 +229,8 @@ impl AlertBoard {
                 let sent_ms = self.own.notices.open_since(rule.name, &instance).filter(|_| is_starting);
                 let new_ms = (now_ms.abs_diff(first_ms) >= rule.wait.ms).then_some(now_ms);
                 if let Some(since_ms) = sent_ms.or(active.map(|alert| alert.since_ms)).or(new_ms) {
-                    let value = ((value * 100.0).round() / 100.0).to_string();
+                    let value =
+                        rule.unit.map(|unit| format!("{} {unit}", (value * 10.0).round() / 10.0)).unwrap_or_default();
                     found.push(AlertFinding { rule: rule.name.to_owned(), instance, value, since_ms });
                 }
             }

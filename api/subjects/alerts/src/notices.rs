@@ -51,7 +51,7 @@ impl AlertNews {
     /// Returns a text for each instance that has more to say than that the condition is true.
     pub fn lines(&self) -> Vec<String> {
         let lines = self.instances.iter().map(|(labels, value)| match (labels.as_str(), value.as_str()) {
-            (_, "0" | "1") => labels.clone(),
+            (_, "") => labels.clone(),
             ("", _) => value.clone(),
             _ => format!("{labels}: {value}"),
         });

@@ -214,7 +214,7 @@ fn a_thousand_alerts_are_one_short_message() {
     let mut nodes = Nodes::start();
     let page: Vec<_> = (0..1_000).map(|at| format!("agora_lane_dead_letters{{dep=\"{at}\"}} 3")).collect();
     assert_eq!(nodes.run(8, [page.join("\n").as_str(); 3]), "0 to chat: Firing DeadLetters");
-    assert_eq!(nodes.last[0].lines()[..2], ["+: 980", "dep=0: 3"]);
+    assert_eq!(nodes.last[0].lines()[..2], ["+: 980", "dep=0: 3 calls"]);
     for (rules, is_chinese) in RULES.chunks(10).flat_map(|rules| [(rules, false), (rules, true)]) {
         let news: Vec<_> = rules.iter().map(|rule| AlertNews { rule: rule.name, ..nodes.last[0].clone() }).collect();
         let text = message(&AlertPolicy { is_chinese, ..policy() }, 1, &news).text;
