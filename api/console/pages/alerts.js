@@ -24,7 +24,11 @@ const POLL_MS = 3_000;
 const TONES = { P1: 'bad', P2: 'bad', P3: 'warn', P4: '' };
 
 /** @param {AlertRule | ActiveAlert} rule */
-const levelOf = ({ level }) => html`<${Badge} tone=${TONES[level]} glyph="alert">${level}<//>`;
+const levelOf = ({ level }) => html`
+  <${Badge} tone=${TONES[level]} glyph="alert">
+    ${level}
+  <//>
+`;
 
 /** @param {string} text has commands between backticks */
 const withCode = text => text.split('`').map((part, at) => (at % 2 ? html`<code class="mono">${part}</code>` : part));
@@ -64,13 +68,27 @@ const Runbook = ({ rule, alert }) => html`
         ${levelOf(rule)}
         <span class="mono">${rule.rule}</span>
         ${alert ? html`<${Time} at=${alert.since} />` : html`<span class="dim">${t('Not active now')}</span>`}
-        ${alert?.acknowledged && html`<${Badge} tone="good" glyph="full">${t('Acknowledged')}<//>`}
+        ${alert?.acknowledged && html`
+          <${Badge} tone="good" glyph="full">
+            ${t('Acknowledged')}
+          <//>
+        `}
         ${alert?.silenced && html`<${Badge} glyph="stop">${t('Silenced')}<//>`}
       </div>
-      ${!!alert?.instances.length && html`<p><b>${t('Measured:')}</b> <span class="mono small">${alert?.instances.join(' · ')}</span></p>`}
-      <p><b>${t('Probable cause:')}</b> ${withCode(rule.cause)}</p>
+      ${!!alert?.instances.length && html`
+        <p>
+          <b>${t('Measured:')}</b> <span class="mono small">${alert?.instances.join(' · ')}</span>
+        </p>
+      `}
+      <p>
+        <b>${t('Probable cause:')}</b> ${withCode(rule.cause)}
+      </p>
       <ol class="stack">
-        ${rule.advice.map((step, at) => html`<li>${at + 1}. ${withCode(step)}</li>`)}
+        ${rule.advice.map((step, at) => html`
+          <li>
+            ${at + 1}. ${withCode(step)}
+          </li>
+        `)}
       </ol>
       <div class="btn-row">
         <${ActionButtons} of=${actionsOf(rule.rule, alert)} path="/cluster" needs=${managing()} />
@@ -86,8 +104,12 @@ function silenceRow({ id, version, rules, label, reason, ends_at: end }) {
   return html`
     <div class="line" data-wrap key=${id}>
       <div>
-        <b>${rules.join(', ')} ${label}</b>
-        <p class="small dim">${reason} · ${t('Silent until {time}', { time: time(end) })}</p>
+        <b>
+          ${rules.join(', ')} ${label}
+        </b>
+        <p class="small dim">
+          ${reason} · ${t('Silent until {time}', { time: time(end) })}
+        </p>
       </div>
       <div class="end">
         <${ActionButtons} of=${[{ path: 'end', when: true, plain: true, icon: 'play', ...action }]} needs=${managing()} />
@@ -107,7 +129,12 @@ const ruleRow = (rule, note) =>
   `;
 
 /** @param {string} title @param {any[]} [rows] */
-const listCard = (title, rows) => !!rows?.length && html`<${Card} title=${title}><div class="stack">${rows}</div><//>`;
+const listCard = (title, rows) =>
+  !!rows?.length && html`
+    <${Card} title=${title}>
+      <div class="stack">${rows}</div>
+    <//>
+  `;
 
 /** @param {{ rule?: string }} props */
 export default function Alerts({ rule: name }) {
@@ -127,7 +154,10 @@ export default function Alerts({ rule: name }) {
       <${Page} width="narrow" title=${rule.rule} back=${['/alerts', t('System alerts')]}>
         <${Runbook} rule=${rule} alert=${overview.data.find(one => one.rule === name)} />
         <${Card} title=${t('Condition')} foot=${rule.manual && t('More in the operator’s manual: {page}', { page: rule.manual })}>
-          <code class="code" tabindex="0">${rule.condition}${'\n'}for: ${rule.for}</code>
+          <code class="code" tabindex="0">
+            ${rule.condition}
+            ${'\n'}for: ${rule.for}
+          </code>
         <//>
       <//>
     `;
@@ -136,11 +166,19 @@ export default function Alerts({ rule: name }) {
       ${(error || !overview) && html`<${UnloadedCard} error=${error} />`}
       ${overview && html`
         ${!error && !overview.data.length && html`<${Banner} tone="good" text=${t('No alert is active.')} />`}
-        ${overview.data.map(one => html`<${Runbook} key=${one.rule} rule=${one} alert=${one} />`)}
+        ${overview.data.map(one => html`
+          <${Runbook} key=${one.rule} rule=${one} alert=${one} />
+        `)}
         <${Receivers} key="receivers" receivers=${overview.receivers} routing=${routing} rules=${rules} />
         ${listCard(t('Silences'), silences?.map(silenceRow))}
-        ${listCard(t('Recently ended'), overview.ended.slice(0, 10).map(one => ruleRow(find(one.rule), time(one.ended_at))))}
-        ${listCard(t('Runbooks'), rules.map(one => ruleRow(one, routing?.disabled_rules.includes(one.rule) && t('Disabled'))))}
+        ${listCard(
+          t('Recently ended'),
+          overview.ended.slice(0, 10).map(one => ruleRow(find(one.rule), time(one.ended_at))),
+        )}
+        ${listCard(
+          t('Runbooks'),
+          rules.map(one => ruleRow(one, routing?.disabled_rules.includes(one.rule) && t('Disabled'))),
+        )}
       `}
     <//>
   `;

@@ -47,9 +47,14 @@ function valueRow({ key, value, source, reloadable }) {
     <tr key=${key}>
       <td class="wrap">
         <div class="pre">${key}</div>
-        <div class="tiny dim">${from}${reloadable && ` · ${t('Changes without a restart')}`}</div>
+        <div class="tiny dim">
+          ${from}
+          ${reloadable && ` · ${t('Changes without a restart')}`}
+        </div>
       </td>
-      <td class="wrap"><span class="pre">${value === '(hidden)' ? '••••••' : value || '–'}</span></td>
+      <td class="wrap">
+        <span class="pre">${value === '(hidden)' ? '••••••' : value || '–'}</span>
+      </td>
     </tr>
   `;
 }
@@ -59,7 +64,9 @@ function NodeValues({ node: { values, findings, needs_restart: waiting, reload_p
   const wanted = (route.value.query.q ?? '').trim().toLowerCase();
   const shown = values.filter(({ key }) => key.includes(wanted));
   return html`
-    ${problems.length > 0 && html`<${Banner} tone="bad" text=${t('The file has problems, so nothing was changed.')} detail=${problems.join('\n')} />`}
+    ${problems.length > 0 && html`
+      <${Banner} tone="bad" text=${t('The file has problems, so nothing was changed.')} detail=${problems.join('\n')} />
+    `}
     ${waiting.length > 0 && html`<${Banner} tone="warn" text=${t('These changes need a restart.')} detail=${waiting.join(', ')} />`}
     <${Card} title=${t('Checks for production')}>
       <div class="stack" data-gap="s">
@@ -80,11 +87,11 @@ function NodeValues({ node: { values, findings, needs_restart: waiting, reload_p
               <th>${t('Value')}</th>
             </tr>
           </thead>
-          <tbody>
-            ${shown.map(valueRow)}
-          </tbody>
+          <tbody>${shown.map(valueRow)}</tbody>
         </table>
-      ` : html`<${Empty} icon="search" title=${t('No key has this name')} />`}
+      ` : html`
+        <${Empty} icon="search" title=${t('No key has this name')} />
+      `}
     <//>
   `;
 }
@@ -105,9 +112,25 @@ export default function Configuration() {
       title=${t('Configuration')}
       note=${data && `${t('Node {n}', { n: data.node })} · ${profile}`}
       call=${{ path: PATH }}
-      actions=${may('cluster:write') && html`<button type="button" class="btn" disabled=${busy} onClick=${() => run(reload)}>${t('Read the file again')}</button>`}>
-      ${done && html`<${Banner} tone="good" text=${t('Node {n} has read its file.', { n: done.node })} detail=${[...done.applied, ...done.warnings].join('\n')} />`}
-      ${problem?.status === 400 ? !data?.reload_problems.length && html`<${Banner} tone="bad" text=${t('The file was refused.')} detail=${problem.body.detail} />` : html`<${Reason} of=${problem} />`}
+      actions=${
+        may('cluster:write') && html`
+          <button type="button" class="btn" disabled=${busy} onClick=${() => run(reload)}>
+            ${t('Read the file again')}
+          </button>
+        `
+      }>
+      ${done && html`
+        <${Banner}
+          tone="good"
+          text=${t('Node {n} has read its file.', { n: done.node })}
+          detail=${[...done.applied, ...done.warnings].join('\n')}
+        />
+      `}
+      ${problem?.status === 400 ? (
+        !data?.reload_problems.length && html`<${Banner} tone="bad" text=${t('The file was refused.')} detail=${problem.body.detail} />`
+      ) : html`
+        <${Reason} of=${problem} />
+      `}
       ${data ? html`<${NodeValues} node=${data} />` : html`<${UnloadedCard} error=${error} />`}
     <//>
   `;

@@ -17,13 +17,20 @@ export default function NodeLogPage() {
   const found = log?.lines.filter(line => line.toLowerCase().includes(wanted)) ?? [];
   const shown = found.slice(-SHOWN_MAX).reverse();
   return html`
-    <${Page} title=${t('Log')} call=${{ path: PATH }} note=${t('The newest lines of one node, with times in UTC. Personal data is masked.')}>
+    <${Page}
+      title=${t('Log')}
+      call=${{ path: PATH }}
+      note=${t('The newest lines of one node, with times in UTC. Personal data is masked.')}>
       ${!log && html`<${UnloadedCard} error=${error} />`}
       ${log && html`
         <${Card} title=${t('Node {n}', { n: log.node })}>
           <${SearchField} placeholder=${t('Level, route or trace id')} />
           ${shown.length === 0 && html`<p class="log-line">${t('No lines found.')}</p>`}
-          ${shown.map(line => html`<p key=${line} class="log-line mono">${line}</p>`)}
+          ${shown.map(line => html`
+            <p key=${line} class="log-line mono">
+              ${line}
+            </p>
+          `)}
         <//>
       `}
     <//>

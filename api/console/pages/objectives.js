@@ -49,18 +49,29 @@ export default function Objectives() {
     <${Page}
       title=${t('Objectives')}
       call=${{ path: PATH }}
-      note=${report && t('Measured since {time}. A budget is what a target allows to go wrong in 30 days.', { time: time(report.measured_since) })}
-      actions=${html`
-        <a class="btn" href="/-/status" target="_blank" rel="noopener">
+      note=${
+        report &&
+        t('Measured since {time}. A budget is what a target allows to go wrong in 30 days.', {
+          time: time(report.measured_since),
+        })
+      }
+      actions=${
+        html`<a class="btn" href="/-/status" target="_blank" rel="noopener">
           <${Icon} name="external-link" size="s" />
           ${t('Public status page')}
-        </a>
-      `}>
-      ${error || !report ? html`<${UnloadedCard} error=${error} rows=${6} />` : html`
+        </a>`
+      }>
+      ${error || !report ? html`
+        <${UnloadedCard} error=${error} rows=${6} />
+      ` : html`
         <div class="thirds">
           ${report.services.map(service => html`
             <${Card} key=${service.name} title=${serviceName(service.name)} end=${statusBadge(states(), service.status)}>
-              <div class="stack">${service.objectives.map(one => html`<${Objective} of=${one} />`)}</div>
+              <div class="stack">
+                ${service.objectives.map(one => html`
+                  <${Objective} of=${one} />
+                `)}
+              </div>
             <//>
           `)}
         </div>
@@ -108,7 +119,9 @@ const Outages = ({ report }) => html`
         <tbody>
           ${report.outages.map(one => html`
             <tr>
-              <td><${Time} at=${one.started_at} exact /></td>
+              <td>
+                <${Time} at=${one.started_at} exact />
+              </td>
               <td class="wrap">${one.services.map(serviceName).join(' · ')}</td>
               <td class="end">
                 ${one.ended_at ? duration((Date.parse(one.ended_at) - Date.parse(one.started_at)) / 1000) : t('Ongoing')}
@@ -117,6 +130,8 @@ const Outages = ({ report }) => html`
           `)}
         </tbody>
       </table>
-    ` : html`<${Empty} icon="circle-check" title=${t('No outage was measured')} />`}
+    ` : html`
+      <${Empty} icon="circle-check" title=${t('No outage was measured')} />
+    `}
   <//>
 `;

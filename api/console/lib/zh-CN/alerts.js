@@ -3,7 +3,8 @@
 export default {
   Acknowledge: '确认',
   Acknowledged: '已确认',
-  'Reminders and escalation stop, and the receivers learn that somebody is working on it.': '将停止提醒和升级，并告知接收方已有人在处理。',
+  'Reminders and escalation stop, and the receivers learn that somebody is working on it.':
+    '将停止提醒和升级，并告知接收方已有人在处理。',
   Silence: '静默',
   'Nobody is notified of this alert for a time.': '在一段时间内不发送此告警。',
   'Only for this label': '仅限此标签',
@@ -26,7 +27,8 @@ export default {
   'Unacknowledged for (minutes)': '未确认时长（分钟）',
   'Disabled rules': '停用的规则',
   'Routes and escalation': '路由与升级',
-  'Without a route, e-mail gets all levels at once, group chats P1–P3, and SMS P1–P2.': '没有路由时立即发送：邮件接收所有级别，群聊接收 P1–P3，短信接收 P1–P2。',
+  'Without a route, e-mail gets all levels at once, group chats P1–P3, and SMS P1–P2.':
+    '没有路由时立即发送：邮件接收所有级别，群聊接收 P1–P3，短信接收 P1–P2。',
   'Add a route': '添加路由',
   Channel: '渠道',
   Channels: '渠道',

@@ -6,7 +6,8 @@ export default {
   Disrupted: '不稳定',
   'In maintenance': '维护中',
   Outage: '中断',
-  'Measured since {time}. A budget is what a target allows to go wrong in 30 days.': '自 {time} 起统计。预算是目标在 30 天内允许的故障量。',
+  'Measured since {time}. A budget is what a target allows to go wrong in 30 days.':
+    '自 {time} 起统计。预算是目标在 30 天内允许的故障量。',
   'Public status page': '公开状态页',
   Uptime: '可用率',
   'Without error': '无错误',

@@ -92,7 +92,11 @@ function RoutingDialog({ routing, rules, onClose }) {
     `;
   };
   const initial = { ...routing, hasPagerDuty: !!routing.pagerduty, pagerduty: routing.pagerduty ?? PAGERDUTY };
-  return html`<${FormDialog} size="l" title=${t('Routing of alerts')} write=${save} ...${{ initial, onClose }}>${fields}<//>`;
+  return html`
+    <${FormDialog} size="l" title=${t('Routing of alerts')} write=${save} ...${{ initial, onClose }}>
+      ${fields}
+    <//>
+  `;
 }
 
 /** @param {{ receivers: AlertReceiver[], routing?: AlertRouting, rules: AlertRule[] }} props */
@@ -111,11 +115,17 @@ export function Receivers({ receivers, routing, rules }) {
       <div class="stack">
         ${!receivers.length && html`<${Banner} tone="warn" text=${t('Nobody receives alerts. Add a channel or PagerDuty.')} />`}
         ${isPaused && html`<${Banner} tone="warn" text=${t('PagerDuty is paused after a restore. Save the routing to resume it.')} />`}
-        ${receivers.map(one => (one.last_error ? html`<${Banner} tone="bad" text=${one.name} detail=${one.last_error} />` : html`<p>${one.name}</p>`))}
+        ${receivers.map(one =>
+          one.last_error ? html`<${Banner} tone="bad" text=${one.name} detail=${one.last_error} />` : html`<p>${one.name}</p>`,
+        )}
         <${Reason} of=${problem} />
         ${may(managing()) && html`
           <div class="btn-row">
-            ${routing && html`<${Button} icon="pencil" onClick=${() => edit(true)}>${t('Routing of alerts')}<//>`}
+            ${routing && html`
+              <${Button} icon="pencil" onClick=${() => edit(true)}>
+                ${t('Routing of alerts')}
+              <//>
+            `}
             ${receivers.length > 0 && html`
               <${Button} icon="bell" busy=${busy} onClick=${() => run(test, t('Every receiver has accepted the test alert'))}>
                 ${t('Send a test alert')}
