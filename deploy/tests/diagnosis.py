@@ -44,7 +44,7 @@ def main(folder: Path) -> None:
     kill(third)
     wait("the alert", lambda: "NodeLost" in [alert["rule"] for alert in first.api("/cluster/alerts")["data"]])
     found = errors()
-    assert "member" in found and "runbooks" in found["NodeLost"] and "quorum" not in found, found
+    assert "member" in found and "systemctl start agora" in found["NodeLost"] and "quorum" not in found, found
     assert [result["passed"] for result in run("smoke", refusal="1 node")["nodes"]] == [True, True, False]
 
     kill(second)
