@@ -1,7 +1,7 @@
 //! Runs seeds in processes of their own. None may have a finding, and a seed must run the same way
 //! twice.
 //!
-//! `.ci/run` runs them beside all other tests, from which it excludes them by their prefix.
+//! `.ci/run` runs them after all other tests, from which it excludes them by their prefix.
 
 use std::env;
 
