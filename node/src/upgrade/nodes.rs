@@ -28,6 +28,8 @@ const READ_TIMEOUT: Duration = Duration::from_secs(2);
 /// Longer than the highest threshold of latency.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(6);
 const SMOKE_TIMEOUT: Duration = Duration::from_secs(120);
+/// Time that a restarted node has to build its tables for search and lists.
+const TABLES_TIMEOUT: Duration = Duration::from_secs(300);
 /// An id from 1970, which no order has.
 const NO_ORDER: &str = "ord_00000000010000000000000001";
 
@@ -114,6 +116,18 @@ impl NodeClients {
         ready.await.with_context(|| format!("node {id} is not ready after {limit:?}"))
     }
 
+    /// Waits while a ready node still builds its tables. Other failures are left to the next watch.
+    pub async fn await_tables(&self, id: u64) -> anyhow::Result<()> {
+        let client = self.one(id, &self.shop_key, WRITE_TIMEOUT)?;
+        let built = retry(TABLES_TIMEOUT, async || {
+            let answer = client.send(Method::GET, "/api/v2/accounts?q=upgrade&limit=1", None, None).await;
+            let is_building = answer.is_ok_and(|answer| answer.body["code"] == "SYNCING");
+            ensure!(!is_building, "node {id} still prepares its lists after {TABLES_TIMEOUT:?}");
+            Ok(())
+        });
+        built.await
+    }
+
     /// Waits until all members are healthy and have one digest, but for `except`.
     pub async fn await_agreement(&self, except: Option<u64>) -> anyhow::Result<()> {
         retry(TIMEOUT, async || check_agreement(&self.any()?.get(STATUS).await?.body, except)).await
@@ -172,7 +186,30 @@ pub fn is_needed(statuses: &[Value], id: u64) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use tokio::{
+        io::{AsyncReadExt, AsyncWriteExt},
+        net::TcpListener,
+    };
+
     use super::*;
+
+    #[tokio::test]
+    async fn a_node_is_awaited_while_it_builds_its_tables_and_not_when_it_fails() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let port: HttpPort = access::address(&listener.local_addr().unwrap().to_string()).unwrap().into();
+        let ports = BTreeMap::from([(1, port)]);
+        let clients = NodeClients { ports, admin_key: "a".to_owned(), shop_key: "s".to_owned() };
+        let node = tokio::spawn(async move {
+            for (status, code) in [(503, "SYNCING"), (503, "SYNCING"), (500, "INTERNAL")] {
+                let (mut stream, body) = (listener.accept().await.unwrap().0, json!({"code": code}).to_string());
+                assert!(stream.read(&mut [0_u8; 1024]).await.unwrap() > 0);
+                let answer = format!("HTTP/1.1 {status} No\r\ncontent-length: {}\r\n\r\n{body}", body.len());
+                stream.write_all(answer.as_bytes()).await.unwrap();
+            }
+        });
+        clients.await_tables(1).await.unwrap();
+        assert!(node.is_finished());
+    }
 
     /// The status of node 1, in a cluster of three voters and a standby.
     fn status(healths: [&str; 3]) -> Value {

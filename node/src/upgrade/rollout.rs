@@ -109,6 +109,8 @@ impl Rollout<'_> {
         self.hooks.restart(id, "new").await?;
         self.clients.await_ready(id, &self.progress.new_version, Duration::from_secs(self.args.start_timeout)).await?;
         if node.votes {
+            // In a large shop, searches are slow and lists fail until then, which would undo a good release.
+            self.clients.await_tables(id).await?;
             for percent in SHARES {
                 self.hooks.weigh(&node, weight(percent, self.progress.voters())).await?;
                 self.watch(id, &format!("at {percent} %"), false).await?;
