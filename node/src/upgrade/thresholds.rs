@@ -51,10 +51,12 @@ impl RollbackThresholds {
 struct TrafficReading {
     /// Reads and writes of clients.
     classes: [RequestCounts; 2],
+    /// The failed reads and writes that have the status 503.
+    unavailable: [f64; 2],
     /// Requests of all routes.
     total: f64,
     /// Responses with 503 that are intended: during maintenance, and for features that the end of the
-    /// upgrade unlocks. Their counter does not tell reads from writes.
+    /// upgrade unlocks. Their counter has neither method nor route.
     intended: f64,
 }
 
@@ -86,6 +88,7 @@ impl TrafficReading {
                 counts.all += sample.value;
                 counts.failed += if status.starts_with('5') { sample.value } else { 0.0 };
                 counts.slow += timed;
+                reading.unavailable[usize::from(is_write)] += if status == "503" { sample.value } else { 0.0 };
             } else {
                 counts.slow -= timed;
             }
@@ -114,10 +117,10 @@ impl TrafficWindow {
         let (Some((_, first)), Some((_, last))) = (self.0.front(), self.0.back()) else { return Default::default() };
         let mut intended = last.intended - first.intended;
         std::array::from_fn(|class| {
+            let forgiven = intended.min(last.unavailable[class] - first.unavailable[class]);
+            intended -= forgiven;
             let (first, last) = (first.classes[class], last.classes[class]);
             let failed = last.failed - first.failed;
-            let forgiven = intended.min(failed);
-            intended -= forgiven;
             RequestCounts { all: last.all - first.all, failed: failed - forgiven, slow: last.slow - first.slow }
         })
     }
@@ -179,6 +182,13 @@ mod tests {
             "agora_http_errors_total{code=\"UPGRADING\"} 50\n".to_owned(),
         ];
         assert_eq!(verdict(&[page.concat()]), "ok");
+    }
+
+    #[test]
+    fn a_console_that_requests_locked_features_does_not_hide_failing_orders() {
+        let locked = series("GET", "/api/v2/cluster/alert-routing", 503, 50, 0);
+        let page = locked + "agora_http_errors_total{code=\"UPGRADING\"} 50\n" + &orders(0, 0, 4);
+        assert!(verdict(&[page]).starts_with("4 of 4 "));
     }
 
     #[test]
