@@ -176,11 +176,22 @@ class Shop:
         print(f"{len(self.orders)} orders were acknowledged, and each node has reserved exactly their units")
 
 
+def refuses_a_new_key(shop: Shop, *words: object) -> None:
+    """The old release would not start again with it."""
+    file = shop.nodes[1].file
+    if "profile" not in (text := file.read_text()):
+        file.write_text(text.replace("\n[node]\n", '\n[node]\nprofile = "standard"\n'))
+        shop.upgrade(*words, ends="nothing was changed.*does not know node.profile")
+        file.write_text(text)
+        assert not shop.calls
+
+
 def bad_input(shop: Shop) -> None:
     shop.upgrade("--undo", ends="no upgrade to undo")
     shop.upgrade("--to", shop.nodes[1].file, ends="needs an unpacked, executable agora")
     shop.upgrade("--to", NEW, "--plan", ends="then as the leader")
     assert not shop.calls
+    refuses_a_new_key(shop, "--to", NEW)
     for shop.balancer in reversed(BALANCERS):
         assert shop.weigh("1", "100") and not shop.weigh("9", "5") and not shop.weigh("1", "many")
 
@@ -273,6 +284,7 @@ def good_release(shop: Shop) -> None:
     print(f"  buyers had to repeat {shop.repeated - repeated} requests")
     shop.upgrade("--to", NEW, ends="to finish")
     assert not shop.calls
+    refuses_a_new_key(shop, "--undo")
     if LONG:
         shop.upgrade("--undo", ends="the upgrade is undone")
         shop.expect("old")

@@ -1,6 +1,6 @@
 //! The steps of an upgrade, forward and back. Each is safe to repeat.
 
-use std::{path::Path, time::Duration};
+use std::{fs, path::Path, time::Duration};
 
 use anyhow::{Context, anyhow, ensure};
 use tokio::time::sleep;
@@ -13,7 +13,12 @@ use super::{
     trial::{self, TrialNode},
     watch::StepWatch,
 };
-use crate::{access::TIMEOUT, cli::UpgradeArgs, config::Config, diagnostics::say};
+use crate::{
+    access::TIMEOUT,
+    cli::UpgradeArgs,
+    config::{Config, previous},
+    diagnostics::say,
+};
 
 /// Shares of its usual traffic that a switched voter receives, in percent.
 const SHARES: [usize; 3] = [5, 20, 100];
@@ -44,12 +49,24 @@ impl Rollout<'_> {
 
     /// Checks that the cluster and this host are fit for an upgrade.
     pub async fn check(&self) -> anyhow::Result<()> {
+        self.check_file()?;
         self.clients.await_agreement(None).await.context("repair the cluster first")?;
         for node in &self.progress.nodes {
             self.clients.probe(node.id).await?;
         }
         let status = self.clients.any()?.get(STATUS).await?.body;
         TrialNode::plan(self.config, self.dir, &status, self.args.port_offset).map(|_| ())
+    }
+
+    /// Checks that the old release would start with this host's configuration.
+    fn check_file(&self) -> anyhow::Result<()> {
+        if self.progress.old_version.rsplit_once('.').is_none_or(|(release, _)| release != previous::RELEASE) {
+            return Ok(());
+        }
+        let table: toml::Table = fs::read_to_string(&self.config.path)?.parse()?;
+        let problems = previous::problems(&table, &self.config.values);
+        ensure!(problems.is_empty(), "to be able to go back, correct the file of each node: {}", problems.join("; "));
+        Ok(())
     }
 
     async fn forward(&mut self, binary: &Path) -> anyhow::Result<()> {
@@ -146,6 +163,9 @@ impl Rollout<'_> {
             "the upgrade is finished, and release {} refuses feature level {level}: only a restore leads back",
             self.progress.old_version
         );
+        if self.args.undo {
+            self.check_file().context("nothing was changed")?;
+        }
         // The operator may have replaced a node that could not go back.
         self.progress
             .nodes
@@ -201,7 +221,9 @@ impl Rollout<'_> {
         };
         retry(TIMEOUT, is_spare).await?;
         self.hooks.restart(id, "old").await?;
-        retry(limit, async || self.clients.check_version(id, version).await).await?;
+        let started = retry(limit, async || self.clients.check_version(id, version).await).await;
+        started
+            .with_context(|| format!("node {id} has not started with release {version}, and its log has the reason"))?;
         // If the new release has crashed on most voters, the first one back cannot become ready.
         let running = self.clients.get_all(STATUS).await.iter().filter(|status| status["role"] != "learner").count();
         if running > self.progress.voters() / 2 {
