@@ -10,6 +10,7 @@ mod inner;
 mod key_change;
 pub mod maintenance;
 pub mod node_rules;
+mod replay;
 mod steps;
 
 use std::{future::Future, sync::Arc};

@@ -5,7 +5,7 @@ use std::fs;
 use rustix::process::Signal;
 use serde_json::{Value, json};
 
-use crate::machine::{Machine, Process, agora};
+use crate::machine::{Machine, Process, agora, wait_for};
 
 /// Returns whether a command has succeeded, and all that it has printed.
 fn run(machine: &Machine, line: &str) -> (bool, String) {
@@ -36,6 +36,28 @@ fn an_operator_tests_the_shop_before_ending_its_maintenance() {
     check(&machine, "smoke", true, "the order is PAID");
     check(&machine, "maintenance end", true, "planned");
     assert_eq!(machine.create_sku(&client), Some(201));
+}
+
+#[test]
+fn maintenance_without_a_quorum_does_not_take_a_key_for_unused() {
+    let machines = Machine::cluster(2);
+    let [mut first, second] = [0, 1].map(|at: usize| Process::start(&mut machines[at].start(&[])));
+    let machine = &machines[0];
+    let client = machine.wait_ready(&mut first);
+    // The client's idempotency key is the path.
+    let body = json!({"name": "Buyer", "kind": "customer"}).to_string();
+    let write = || client.request("POST", "/api/v2/accounts", Some(&machine.shop_key), &body).unwrap();
+    wait_for("the account", || write().0 == 201);
+    wait_for("the window", || run(machine, "maintenance start --reason disks --for 1h").0);
+    wait_for("the notice", || {
+        client.request("GET", "/api/v2/storefront/maintenance", None, "").unwrap().1.contains("disks")
+    });
+    drop(second);
+    wait_for("the answer of any write without a quorum", || {
+        let (_, answer) = write();
+        assert!(!answer.contains("MAINTENANCE") && !answer.contains("Consistency"), "{answer}");
+        answer.contains("NO_QUORUM")
+    });
 }
 
 /// NVIDIA/NemoClaw #10040 and openclaw/crabbox #1027: credentials in URLs. JRpersonal/streborn #554: a

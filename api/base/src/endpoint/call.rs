@@ -19,7 +19,7 @@ use http::{HeaderMap, Method, Uri};
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-use super::{Endpoint, disk_guard, maintenance, node_rules};
+use super::{Endpoint, disk_guard, maintenance, node_rules, replay};
 use crate::{
     access::{
         auth::{Caller, Principal, key_hash, key_ref},
@@ -348,10 +348,11 @@ impl Call {
             maintenance::admit_replay(&self.api, vec![key.hash, self.key_hash().unwrap_or(key.hash)]).await?;
         }
         if self.api.shop.cluster().is_disk_guarded() && self.endpoint.needs_disk_space() {
-            disk_guard::admit_replay(&self.api, vec![key.hash, self.key_hash().unwrap_or(key.hash)]).await?;
+            let key_hashes = vec![key.hash, self.key_hash().unwrap_or(key.hash)];
+            replay::admit(&self.api, key_hashes, disk_guard::disk_full(&self.api)).await?;
         }
         if let Err(refusal) = node_rules::check(&self.api, &request.command) {
-            node_rules::admit_retry(&self.api, key.hash, refusal).await?;
+            replay::admit(&self.api, vec![key.hash], refusal).await?;
         }
         self.api.metrics.receive.record(Duration::ZERO, self.started.elapsed());
         let written = self.api.shop.submit(request, self.deadline).await?;

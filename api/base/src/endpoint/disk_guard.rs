@@ -5,10 +5,8 @@
 
 use std::time::Duration;
 
-use agora_actors::Consistency;
-use agora_raft::{BoxFuture, DiskState};
+use agora_raft::DiskState;
 use http::Method;
-use tokio::time::Instant;
 
 use super::Endpoint;
 use crate::{
@@ -70,22 +68,6 @@ pub fn disk_warning(api: &ApiState) -> Option<&'static str> {
     let disks = api.status().disks;
     let is_low = disks.reports.values().any(|disk| disk.state != DiskState::Ok);
     if disks.is_guarded { Some("full") } else { is_low.then_some("low") }
-}
-
-/// Refuses a request unless an outcome is stored under one of its keys, possibly only on the leader yet.
-pub(super) fn admit_replay(api: &ApiState, key_hashes: Vec<u128>) -> BoxFuture<'_, ApiResult<()>> {
-    Box::pin(async move { if is_decided(api, key_hashes).await? { Ok(()) } else { Err(disk_full(api)) } })
-}
-
-pub(super) async fn is_decided(api: &ApiState, key_hashes: Vec<u128>) -> ApiResult<bool> {
-    let deadline = Instant::now() + Duration::from_millis(api.config.read_timeout_ms);
-    let view = api.shop.read(Consistency::Linearizable, None, deadline).await?;
-    for hash in key_hashes {
-        if view.outcome(hash)?.is_some() {
-            return Ok(true);
-        }
-    }
-    Ok(false)
 }
 
 /// Returns the 507, which names the full disks.

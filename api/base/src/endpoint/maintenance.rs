@@ -5,11 +5,12 @@
 
 use std::time::Duration;
 
+use agora_actors::Consistency;
 use agora_domain::shop::MaintenanceWindow;
 use agora_raft::BoxFuture;
 use serde_json::{Value, json};
 
-use super::{Endpoint, disk_guard::is_decided};
+use super::{Endpoint, replay::is_decided};
 use crate::{
     access::auth::{Caller, Principal},
     response::problem::{ApiResult, Code, Details, Problem},
@@ -34,8 +35,7 @@ pub(super) fn applies(api: &ApiState, endpoint: &Endpoint, caller: &Caller) -> b
 /// Refuses a request unless an outcome is stored under one of its keys.
 pub(super) fn admit_replay(api: &ApiState, key_hashes: Vec<u128>) -> BoxFuture<'_, ApiResult<()>> {
     Box::pin(async move {
-        // The work may well cost the quorum for a while. Clients then still get its reason.
-        let is_replay = is_decided(api, key_hashes).await.unwrap_or(false);
+        let is_replay = is_decided(api, key_hashes, Consistency::Linearizable).await?;
         // After that read, this node knows whether the window was ended.
         let (plan, now_ms) = (api.shop.maintenance(), api.shop.wall_ms());
         let Some(window) = plan.active(now_ms).filter(|_| !is_replay) else { return Ok(()) };

@@ -5,7 +5,6 @@
 
 use std::{collections::BTreeSet, slice};
 
-use agora_actors::Consistency;
 use agora_domain::{
     Command, SkuId,
     agents::AgentSettings,
@@ -17,11 +16,9 @@ use agora_domain::{
     shop::CheckoutSettings,
     stock::ReservationRequest,
 };
-use agora_raft::BoxFuture;
 use serde_json::{Value, json};
 
 use crate::{
-    access::identity::read,
     response::problem::{ApiResult, Code, Details, Problem},
     state::ApiState,
 };
@@ -34,16 +31,6 @@ pub(super) fn check(api: &ApiState, mut command: &Command) -> ApiResult<()> {
         return Err(mock_refusal());
     }
     if api.limits.has_optional_limits() { api.limits.count_skus(ordered_skus(command)) } else { Ok(()) }
-}
-
-/// Returns the refusal, unless an outcome is stored under the key.
-pub(super) fn admit_retry(api: &ApiState, key_hash: u128, refusal: Box<Problem>) -> BoxFuture<'_, ApiResult<()>> {
-    Box::pin(async move {
-        // A client repeats after a 429, and the limit exists to spare the leader.
-        let consistency =
-            if refusal.code == Code::RateLimited { Consistency::Local } else { Consistency::Linearizable };
-        if read(api, consistency, None).await?.outcome(key_hash)?.is_some() { Ok(()) } else { Err(refusal) }
-    })
 }
 
 pub fn mock_refusal() -> Box<Problem> {

@@ -19,7 +19,7 @@ use http::Method;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-use super::{Call, Endpoint, disk_guard, maintenance};
+use super::{Call, Endpoint, disk_guard, maintenance, replay};
 use crate::{
     access::{
         auth::{Access, Caller, Principal, key_hash},
@@ -185,7 +185,7 @@ async fn run(
         api.shop.admit(hash)?;
         // A file takes space before its write is submitted.
         if endpoint.takes_file && (api.shop.cluster().is_disk_guarded() || api.shop.cluster().is_disk_full()) {
-            disk_guard::admit_replay(api, vec![hash()]).await?;
+            replay::admit(api, vec![hash()], disk_guard::disk_full(api)).await?;
         }
         if endpoint.takes_file && maintenance::applies(api, endpoint, &caller) {
             maintenance::admit_replay(api, vec![hash()]).await?;
