@@ -52,7 +52,7 @@ pub async fn run(command: &ConfigCommand) -> anyhow::Result<()> {
 /// Only the first node is asked, because another one would answer with its own configuration.
 async fn of_running_node(access: &ClusterAccess) -> anyhow::Result<Value> {
     let client = connect(access, TIMEOUT)?.first_only();
-    Ok(client.get(PATH).await?.success()?.body)
+    Ok(client.get(PATH).await?.body)
 }
 
 async fn check(args: &ConfigCheckArgs) -> anyhow::Result<()> {

@@ -92,12 +92,13 @@ async fn an_invalid_window_changes_nothing() {
         ("duration", json!("0s")),
         ("duration", json!("8d")),
         ("starts_at", json!("2099-01-01T02:00:00")),
-        ("starts_at", json!("2020-01-01T02:00:00Z")),
         ("translations", json!({"xx": "?"})),
     ] {
         let problem = bench.send(window(&json!({field: value}))).await.problem(400, "VALIDATION_FAILED");
         assert_eq!(problem["errors"][0]["pointer"], format!("/{field}"));
     }
+    let over = bench.send(window(&json!({"starts_at": "2020-01-01T02:00:00Z"}))).await;
+    assert_eq!(over.problem(400, "VALIDATION_FAILED")["errors"][0]["pointer"], "/duration");
     bench.send(ask(Method::DELETE, WINDOW)).await.problem(404, "NOT_FOUND");
     assert_eq!(bench.send(get("/api/v2/cluster/maintenance")).await.expect(200)["windows"], json!([]));
 }

@@ -124,8 +124,9 @@ impl NewMaintenanceWindow {
         let duration = check.time_span(format_args!("/duration"), &self.duration, TimeSpan { ms: 1_000 }, DURATION_MAX);
         let ends_at = duration.map(|span| Timestamp::clamped(starts_at.ms().saturating_add_unsigned(span.ms)));
         if ends_at.is_some_and(|end| end <= now) {
-            let message = format_args!("must be in the future, or the window would be over: it is {now} now");
-            check.wrong(format_args!("/starts_at"), "OUT_OF_RANGE", message);
+            // Advising a later start would make an operator end an overdue window by mistake.
+            let message = format_args!("must reach from the start, {starts_at}, beyond the present, {now}");
+            check.wrong(format_args!("/duration"), "OUT_OF_RANGE", message);
         }
         let (name, ends_at, until_ended) = (name.to_owned(), check.done(ends_at)?, self.until_ended);
         Ok(MaintenanceWindow { name, reason, translations, starts_at, ends_at, until_ended })
