@@ -57,7 +57,7 @@ export function Shell({ children }) {
   });
 
   const here = placeOf(route.value.path);
-  const { entries, settings } = menu();
+  const [entries, foot] = menu();
   const isHere = (/** @type {Place} */ place) => (place.group ? place.group === here?.group : place === here);
 
   /** @param {Place[]} entry */
@@ -134,7 +134,7 @@ export function Shell({ children }) {
         </button>
         <nav class="side-nav" aria-label=${t('Console')}>
           ${entries.map(group)}
-          ${settings.length > 0 && html`<div class="side-end">${group(settings)}</div>`}
+          ${foot.length > 0 && html`<div class="side-end">${foot.map(group)}</div>`}
         </nav>
         <div class="side-foot">
           <${ClosedSign} onClick=${() => setMore(false)} />

@@ -97,7 +97,21 @@ const MENU = [
   ],
 ];
 
-/** The entry at the foot of the menu. @type {Place[]} */
+/** The operator's entry, at the foot of the menu. @type {Place[]} */
+const CLUSTER = [
+  { path: '/cluster', label: 'Cluster', icon: 'server', needs: 'cluster:read', keys: 'g c', isTechnical: true },
+  { path: '/alerts', label: 'System alerts', icon: 'bell', needs: 'cluster:read', isTechnical: true },
+  { path: '/objectives', label: 'Objectives', icon: 'chart-column', needs: 'cluster:read', isTechnical: true },
+  { path: '/maintenance', label: 'Maintenance', icon: 'clock', needs: 'cluster:read', isTechnical: true },
+  { path: '/backups', label: 'Backups', icon: 'hard-drive', needs: 'cluster:read', isTechnical: true },
+  { path: '/configuration', label: 'Configuration', icon: 'settings', needs: 'cluster:read', isTechnical: true },
+  { path: '/keys', label: 'Keyring', icon: 'key-round', needs: 'cluster:read', isTechnical: true },
+  { path: '/certificate', label: 'Certificate', icon: 'globe', needs: 'cluster:read', isTechnical: true },
+  { path: '/log', label: 'Log', icon: 'history', needs: 'cluster:read', isTechnical: true },
+  { path: '/actors', label: 'Actors', icon: 'zap', needs: 'cluster:read', isTechnical: true },
+];
+
+/** The last entry of the menu. @type {Place[]} */
 const SETTINGS = [
   { path: '/settings', label: 'Settings', icon: 'settings', needs: 'settings:read' },
   { path: '/staff', label: 'Staff', icon: 'key-round', needs: 'staff:read' },
@@ -105,22 +119,12 @@ const SETTINGS = [
   { path: '/webhooks', label: 'Webhooks', icon: 'webhook', needs: 'webhooks:read', count: 'webhooks_failing', isTechnical: true },
   { path: '/sinks', label: 'Sinks', icon: 'database', needs: 'webhooks:read', isTechnical: true },
   { path: '/parquet', label: 'Parquet files', icon: 'download', needs: 'reports:read', isTechnical: true, isUnscoped: true },
-  { path: '/cluster', label: 'Cluster', icon: 'server', needs: 'cluster:read', keys: 'g c', isTechnical: true },
-  { path: '/alerts', label: 'System alerts', icon: 'bell', needs: 'cluster:read', isTechnical: true },
-  { path: '/objectives', label: 'Objectives', icon: 'chart-column', needs: 'cluster:read', isTechnical: true },
-  { path: '/keys', label: 'Keyring', icon: 'key-round', needs: 'cluster:read', isTechnical: true },
-  { path: '/configuration', label: 'Configuration', icon: 'settings', needs: 'cluster:read', isTechnical: true },
-  { path: '/backups', label: 'Backups', icon: 'hard-drive', needs: 'cluster:read', isTechnical: true },
-  { path: '/maintenance', label: 'Maintenance', icon: 'clock', needs: 'cluster:read', isTechnical: true },
   { path: '/stock/checks', label: 'Stock checks', icon: 'shield-check', needs: 'stock:read', isTechnical: true },
-  { path: '/certificate', label: 'Certificate', icon: 'globe', needs: 'cluster:read', isTechnical: true },
-  { path: '/log', label: 'Log', icon: 'history', needs: 'cluster:read', isTechnical: true },
-  { path: '/actors', label: 'Actors', icon: 'zap', needs: 'cluster:read', isTechnical: true },
   { path: '/lanes', label: 'Provider calls', icon: 'globe', needs: 'payments:read', isTechnical: true },
   { path: '/changes', label: 'Change feed', icon: 'list-filter', needs: 'changes:read', keys: 'g f', isTechnical: true },
 ];
 
-const ALL = [...MENU.flat(), ...SETTINGS];
+const ALL = [...MENU.flat(), ...CLUSTER, ...SETTINGS];
 
 /** @param {Place[]} list */
 function allowed(list) {
@@ -137,8 +141,8 @@ function allowed(list) {
 /** Returns the first place of each group, and those without one. @param {Place[]} list */
 const linked = list => allowed(list).filter((place, n, all) => !place.group || place.group !== all[n - 1]?.group);
 
-/** The entries that the person may open, with their links. */
-export const menu = () => ({ entries: MENU.map(linked).filter(entry => entry.length), settings: linked(SETTINGS) });
+/** Returns the entries that the person may open, with their links: those at the top, and those at the foot. */
+export const menu = () => [MENU, [CLUSTER, SETTINGS]].map(entries => entries.map(linked).filter(entry => entry.length));
 
 /** Returns the address of a place. From one report to another, the range, the comparison and the currency stay. @param {string} path */
 export function placeHref(path) {

@@ -441,6 +441,13 @@ test('the menu shows the places of one entry, the palette finds settings, and te
   await page.getByText('Show technical details').click();
   await page.locator('.pulse .index').waitFor();
 
+  await links.filter({ hasText: 'Cluster' }).click();
+  await links.filter({ hasText: 'Maintenance' }).click();
+  assert.equal(await links.filter({ hasText: 'Staff' }).count(), 0);
+  await links.filter({ hasText: 'Settings' }).click();
+  await links.filter({ hasText: 'Staff' }).waitFor();
+  assert.equal(await links.filter({ hasText: 'Maintenance' }).count(), 0);
+
   await page.keyboard.press('Control+k');
   await page.getByRole('combobox').fill('vat');
   await page.getByRole('option', { name: /^Tax/ }).click();
