@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 use crate::{
     access::{TIMEOUT, connect},
     cli::{MaintenanceCommand, WindowArgs},
+    import::upload::encode,
     output::show,
 };
 
@@ -82,7 +83,7 @@ pub async fn run(command: &MaintenanceCommand) -> anyhow::Result<()> {
 
 fn path_of(name: &str) -> anyhow::Result<String> {
     ensure!(!name.is_empty(), "the name is empty: see `agora maintenance list`");
-    Ok(name.bytes().fold(format!("{PATH}/"), |path, byte| format!("{path}%{byte:02X}")))
+    Ok(format!("{PATH}/{}", encode(name)))
 }
 
 fn body_of(args: &WindowArgs) -> anyhow::Result<Value> {
