@@ -12,7 +12,10 @@ pub struct OperationSettings {
 
 pub fn operation(reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Option<String>) -> Option<OperationSettings> {
     let in_file = reader.text("node", "profile");
-    let profile = env("AGORA_PROFILE").map(|text| text.trim().to_ascii_lowercase()).or(in_file);
+    let profile = env("AGORA_PROFILE").map(|text| text.trim().to_ascii_lowercase()).or_else(|| in_file.clone());
+    if in_file.as_deref() == Some(PRODUCTION) && profile != in_file {
+        reader.warning("AGORA_PROFILE (environment) turns off the production profile of the file: remove the variable");
+    }
     if let Some(wrong) = profile.as_deref().filter(|profile| !PROFILES.contains(profile)) {
         reader.problem(format!("AGORA_PROFILE (environment) is {wrong:?}: give one of {}", PROFILES.join(", ")));
     }

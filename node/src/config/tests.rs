@@ -469,6 +469,16 @@ fn every_value_has_its_source_and_no_secret_is_shown() {
 }
 
 #[test]
+fn an_environment_that_turns_production_off_causes_a_warning() {
+    let text = good().replace("[node]\n", "[node]\nprofile = 'production'\n");
+    for (profile, warns) in [("standard", true), ("production", false)] {
+        let env = |name: &str| (name == "AGORA_PROFILE").then(|| profile.to_owned());
+        let config = Config::parse(Path::new("n1.toml"), &text, &env).unwrap();
+        assert_eq!(config.warnings.iter().any(|warning| warning.contains("AGORA_PROFILE")), warns);
+    }
+}
+
+#[test]
 fn limits_name_existing_endpoints() {
     let with = |list: &str| format!("{}[limits]\nendpoints = \"{list}\"\n", good());
     assert_eq!(parse(&with("\\r\\n get  /api/v2/skus/ = 5,\\r\\n")).unwrap().limits.endpoints, [("listSkus", 5)]);
