@@ -29,6 +29,7 @@ use agora_api_base::{
 use agora_api_providers::registry::is_connected;
 use agora_domain::{
     Command, OrderId, Uid,
+    order::PaymentMethod,
     people::{Permission, Role},
 };
 use http::Method;
@@ -124,7 +125,9 @@ fn payment_methods(call: &Call) -> ApiResult<String> {
         }
     }
     require(!usable.is_empty(), "buyers cannot pay: offer a payment method, and connect its provider")?;
-    Ok(format!("buyers are offered {}; no provider was called", usable.join(", ")))
+    // No failure, because some shops sell only against prepaid credit.
+    let remark = if usable == [PaymentMethod::Balance.as_str()] { " alone, so guests cannot pay" } else { "" };
+    Ok(format!("buyers are offered {}{remark}; no provider was called", usable.join(", ")))
 }
 
 /// Reads with the rights of the shop, so the result must contain no figure.

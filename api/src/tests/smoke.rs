@@ -46,8 +46,9 @@ async fn a_shop_without_a_way_to_deliver_or_to_pay_fails() {
     let template = post("/api/v2/shipping-templates", json!({"code": "POST", "by": "QUANTITY", "zones": zones}));
     let method = json!({"code": "POST", "template_id": bench.write(template).await.expect(201)["id"]});
     bench.write(post("/api/v2/shipping-methods", method)).await.expect(201);
+    change(&bench, "checkout", json!({"payment_methods": ["balance"]})).await;
     let (passed, steps) = smoke(&bench).await;
-    assert!(passed, "{steps}");
+    assert!(passed && steps.contains("guests cannot pay"), "{steps}");
     change(&bench, "checkout", json!({"countries": ["FR"], "payment_methods": ["stripe"]})).await;
     let (passed, steps) = smoke(&bench).await;
     assert!(!passed && steps.contains("/orders: ") && !steps.contains("PAID"), "{steps}");
