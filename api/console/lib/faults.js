@@ -102,6 +102,7 @@ const messages = [
   ],
   [/^must be a time\b/, () => t('Enter a date and time')],
   [/^must be (?:in the future|after )|^must not be before /, () => t('Choose a later time')],
+  [/^must reach from the start/, () => t('Counted from the start, this time is already over')],
   [/^must be an IANA time zone/, () => t('Choose a time zone')],
   [/^not a currency/, () => t('Choose a currency')],
   [/^must be an e-mail address/, () => t('Enter an e-mail address such as {example}', { example: 'ada@example.com' })],

@@ -16,6 +16,7 @@ export default {
   'In {zone}. Leave it empty to begin now.': '时区为 {zone}。留空则立即开始。',
   'Start of the work': '开始时间',
   'Expected duration': '预计时长',
+  'Counted from the start, this time is already over': '从开始时间算起，该时长已过',
   'Otherwise the shop takes orders again when the time is up.': '否则到时后店铺自动恢复接单。',
   'The shop takes no new orders during its maintenance.': '店铺维护中，暂不接受新订单。',
   'Maintenance changed': '维护计划已修改',
