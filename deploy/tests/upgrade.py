@@ -66,6 +66,7 @@ class Shop:
         self.sku = node.api("/skus", {"sku_code": "tea", "name": "Tea", "price": price})["id"]
         node.api("/stock/receive", {"lines": [{"sku_id": self.sku, "quantity": 10**6}]})
         self.account = node.api("/accounts", {"name": "Buyer", "kind": "customer"})["id"]
+        self.headers = {"Authorization": f"Bearer {node.config['keys']['shop']}", "Content_Type": "application/json"}
         self.orders: list[str] = []
         self.repeated, self.is_open = 0, True
         self.buyers = [threading.Thread(target=self.buy, daemon=True) for _ in range(12)]
@@ -123,8 +124,7 @@ class Shop:
     def buy(self) -> None:
         """Repeats each order under its key until it is acknowledged. All buyers send at the same moments."""
         body = json.dumps({"user_id": self.account, "items": [{"sku_id": self.sku, "quantity": 1}]}).encode()
-        head = {"Authorization": f"Bearer {self.nodes[1].config['keys']['shop']}", "Content_Type": "application/json"}
-        key = ""
+        key, head = "", self.headers
         while self.is_open or key:
             time.sleep(0.2 - time.time() % 0.2)
             key = key or uuid.uuid4().hex
@@ -208,6 +208,27 @@ def different_apply(shop: Shop) -> None:
     shop.upgrade("--to", faulty, ends=r"(?s)undone: before any node was switched.*state at index \d+ differs")
     assert not any(call.startswith("new") for call in shop.calls)
     faulty.unlink()
+
+
+def failing_start(shop: Shop) -> None:
+    """A learner that never started stayed a member: https://github.com/kubernetes/kubeadm/issues/3269"""
+    (faulty := shop.work / "faulty").write_text('#!/bin/sh\necho agora 99.0.0; [ "$1" = --version ]\n')
+    faulty.chmod(0o755)
+    shop.upgrade("--to", faulty, ends="undone: before any node was switched: the trial node ended")
+
+
+def failing_smoke(shop: Shop) -> None:
+    def offer(*methods: str) -> None:
+        body = json.dumps({"payment_methods": methods}).encode()
+        head = shop.headers | {"Idempotency_Key": uuid.uuid4().hex, "If_Match": "*"}
+        status, reply = fetch(shop.nodes[1].port, "/api/v2/config/checkout", body, "PATCH", **head)
+        assert status == 200, reply
+
+    before, begun = shop.nodes[1].api("/config/checkout")["payment_methods"], time.monotonic()
+    offer("stripe")
+    shop.upgrade("--to", NEW, ends="before any node was switched: .* at the step methods: .* add --no-smoke")
+    assert time.monotonic() - begun < 120, "only reports that are being built are worth waiting for"
+    offer(*before)
 
 
 def failing_orders(shop: Shop) -> None:
@@ -328,8 +349,8 @@ def main() -> None:
             self.send_response_only(204)
             self.end_headers()
 
-    checks: list[Callable[[Shop], None]] = [bad_input, different_apply, failing_orders, faulty_leader]
-    checks += [*([frozen_leader, late_crash] if LONG else []), interruptions, good_release]
+    checks: list[Callable[[Shop], None]] = [bad_input, failing_start, different_apply, failing_orders, faulty_leader]
+    checks += [*([failing_smoke, frozen_leader, late_crash] if LONG else []), interruptions, good_release]
     with tempfile.TemporaryDirectory() as folder, PROCESSES:
         switch_over_ssh(pathlib.Path(folder) / "host")
         shop = Shop(pathlib.Path(folder))

@@ -77,16 +77,23 @@ impl NodeClients {
         Ok(())
     }
 
-    /// Lets a node of the new release sell in a branch of the shop.
-    pub async fn smoke(&self, port: HttpPort) -> anyhow::Result<()> {
+    /// Lets a node of the new release sell in a branch of the shop. It has `limit` to build its reports.
+    pub async fn smoke(&self, port: HttpPort, limit: Duration) -> anyhow::Result<()> {
         let client = Client::new(vec![port], Some(&self.admin_key), SMOKE_TIMEOUT)?.patient();
-        let test = client.post("/api/v2/cluster/smoke", &init::random_hex(16)?, &json!({})).await?.body;
-        ensure!(
-            test["passed"] == true,
-            "the smoke test failed; if the shop is the cause, add --no-smoke: {}",
-            list(&test, "steps").iter().find(|step| step["passed"] != true).unwrap_or(&test)
-        );
-        Ok(())
+        let deadline = Instant::now() + limit;
+        loop {
+            let test = client.post("/api/v2/cluster/smoke", &init::random_hex(16)?, &json!({})).await?.body;
+            if test["passed"] == true {
+                return Ok(());
+            }
+            let step = list(&test, "steps").iter().rfind(|step| step["passed"] != true).unwrap_or(&test);
+            let (name, detail) = (text(step, "name"), text(step, "detail"));
+            ensure!(
+                name == "report" && Instant::now() < deadline,
+                "the smoke test failed at the step {name}: {detail}; if the shop is the cause, add --no-smoke"
+            );
+            sleep(POLL).await;
+        }
     }
 
     pub async fn make_leader(&self, id: u64) -> anyhow::Result<()> {

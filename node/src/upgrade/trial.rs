@@ -24,7 +24,7 @@ use tokio::{
     time::{Instant, sleep},
 };
 
-use super::nodes::{NodeClients, POLL, STATUS, member, number, retry};
+use super::nodes::{NodeClients, POLL, STATUS, member, number};
 use crate::{
     access,
     cli::UpgradeArgs,
@@ -40,8 +40,8 @@ const IDS: RangeInclusive<u64> = 65_000..=65_535;
 const EQUAL_MIN: u64 = 3;
 /// Maximum number of the voters' checkpoints that are kept for a trial node that lags.
 const CHECKPOINTS_MAX: usize = 1_000;
-/// Time for copying the data.
-const COPY_TIMEOUT: Duration = Duration::from_secs(3_600);
+/// Time for copying an empty shop. Each MiB of data adds a second.
+const COPY_TIMEOUT_MIN: Duration = Duration::from_secs(120);
 /// Time for which the trial node may be unreachable, or without a new checkpoint after the copy.
 const SILENCE_MAX: Duration = Duration::from_secs(30);
 
@@ -52,6 +52,8 @@ pub struct TrialNode<'a> {
     http: Address,
     peer_listen: Address,
     http_listen: Address,
+    /// Time for copying the data, and again for building the reports.
+    copy_timeout: Duration,
 }
 
 impl<'a> TrialNode<'a> {
@@ -69,12 +71,13 @@ impl<'a> TrialNode<'a> {
         };
         let (peer, peer_listen) = beside(&config.peer_listen, "peer")?;
         let (http, http_listen) = beside(&config.http.listen, "http")?;
-        let volume = rustix::fs::statvfs(dir)?;
+        let (volume, stored) = (rustix::fs::statvfs(dir)?, stored_bytes(&config.data_dir));
         // A snapshot and the rows that are made from it exist together.
-        let needed = (2 * stored_bytes(&config.data_dir) + config.storage.free_bytes_min) >> 20;
+        let needed = (2 * stored + config.storage.free_bytes_min) >> 20;
         let free = volume.f_bavail.saturating_mul(volume.f_frsize) >> 20;
         ensure!(free >= needed, "the trial node needs {needed} MiB, and {free} are free: give --dir on another disk");
-        Ok(TrialNode { config, dir, peer, http, peer_listen, http_listen })
+        let copy_timeout = COPY_TIMEOUT_MIN + Duration::from_secs(stored >> 20);
+        Ok(TrialNode { config, dir, peer, http, peer_listen, http_listen, copy_timeout })
     }
 
     /// Compares digests, runs the smoke test, and returns a summary. The caller removes the node.
@@ -85,9 +88,8 @@ impl<'a> TrialNode<'a> {
         let mut child = self.start(id, binary).context("cannot start the trial node")?;
         let mut compared = self.compare(clients, id, &mut child, period).await;
         if compared.is_ok() && !args.no_smoke {
-            // A new node may still be building its reports.
-            let tested =
-                retry(period, async || clients.smoke(access::member(self.config, &self.http.to_string())?).await).await;
+            let port = access::member(self.config, &self.http.to_string())?;
+            let tested = clients.smoke(port, self.copy_timeout).await;
             compared = tested.and(compared).map(|digests| format!("{digests}; the smoke test has passed"));
         }
         // It may have exited already.
@@ -158,7 +160,7 @@ impl<'a> TrialNode<'a> {
         period: Duration,
     ) -> anyhow::Result<String> {
         let (cluster, mut digests) = (clients.any()?, DigestComparison::default());
-        let (mut reached_at, mut deadline) = (Instant::now(), Instant::now() + COPY_TIMEOUT);
+        let (mut reached_at, mut deadline) = (Instant::now(), Instant::now() + self.copy_timeout);
         let mut first = None;
         loop {
             // A shop without clients would have no new checkpoint.
