@@ -89,8 +89,8 @@ pub enum HostMessage<E: Entity> {
     Rewritten { id: u128, state: Box<E> },
     /// This reign and all earlier ones are over, so their entities leave memory.
     Forget { reign: u64 },
-    /// Requests the latest decisions and the pending work.
-    Report(oneshot::Sender<HostActivity>),
+    /// Requests the latest decisions and the pending work, of one entity or of the busy ones.
+    Report { id: Option<u128>, reply: oneshot::Sender<HostActivity> },
 }
 
 /// What an entity reserved for a request, until the grant is kept or dropped.

@@ -11,7 +11,7 @@
 //! all, and messages of an earlier reign have no effect.
 
 use std::{
-    collections::{HashMap, VecDeque},
+    collections::{BTreeSet, HashMap, VecDeque},
     marker::PhantomData,
     sync::{
         Arc,
@@ -93,6 +93,8 @@ pub struct HostState<E: Entity> {
     residents: HashMap<u128, Resident<E>>,
     /// Entities in the order in which they are checked for eviction.
     clock: VecDeque<u128>,
+    /// Entities for which requests wait, so that a report need not search for them.
+    awaited: BTreeSet<u128>,
     ring: DecisionRing,
 }
 
@@ -107,7 +109,14 @@ impl<E: Hosted> Actor for Host<E> {
         config: HostConfig<E>,
     ) -> Result<HostState<E>, ActorProcessingErr> {
         let ring = DecisionRing { counters: Arc::clone(&config.counters), decisions: VecDeque::new() };
-        Ok(HostState { config, ring, reign: 0, residents: HashMap::new(), clock: VecDeque::new() })
+        Ok(HostState {
+            config,
+            ring,
+            reign: 0,
+            residents: HashMap::new(),
+            clock: VecDeque::new(),
+            awaited: BTreeSet::new(),
+        })
     }
 
     async fn handle(
@@ -129,8 +138,8 @@ impl<E: Hosted> Actor for Host<E> {
             HostMessage::Rewritten { id, state: rewritten } => {
                 state.changed(&myself, state.reign, id, |live| live.rewritten(*rewritten));
             }
-            HostMessage::Report(reply) => {
-                let _ = reply.send(state.activity());
+            HostMessage::Report { id, reply } => {
+                let _ = reply.send(state.activity(id));
             }
             HostMessage::Forget { reign } => {
                 if state.reign <= reign {
@@ -156,10 +165,17 @@ impl<E: Hosted> HostState<E> {
     fn forget(&mut self) {
         self.residents.clear();
         self.clock.clear();
+        self.awaited.clear();
     }
 
-    fn activity(&self) -> HostActivity {
-        let busy = self.residents.iter().filter(|(_, resident)| !resident.may_leave());
+    /// Commands wait meanwhile, so the time must not depend on the number of entities in memory.
+    fn activity(&self, only: Option<u128>) -> HostActivity {
+        let ids: BTreeSet<u128> = match only {
+            Some(id) => BTreeSet::from([id]),
+            None => self.ring.decisions.iter().map(|(id, ..)| *id).chain(self.awaited.iter().copied()).collect(),
+        };
+        let residents = ids.iter().filter_map(|id| self.residents.get_key_value(id));
+        let busy = residents.filter(|(_, resident)| !resident.may_leave());
         let pending = busy.map(|(id, resident)| (*id, resident.pending())).collect();
         HostActivity { decisions: self.ring.decisions.clone(), pending }
     }
@@ -207,14 +223,15 @@ impl<E: Hosted> HostState<E> {
             }
         };
         resident.warm = true;
-        if !resident.queue.is_empty() {
-            // Commands are decided in the order of arrival. Otherwise a price change could wait
-            // permanently while a SKU is in constant demand.
+        // Commands are decided in the order of arrival. Otherwise a price change could wait
+        // permanently while a SKU is in constant demand.
+        let undecided = if resident.queue.is_empty() { resident.answer(myself, reign, ask, ring) } else { Some(ask) };
+        if let Some(ask) = undecided {
+            let id = ask.id;
             resident.wait_or_refuse(ask, ring);
-            return;
-        }
-        if let Some(ask) = resident.answer(myself, reign, ask, ring) {
-            resident.wait_or_refuse(ask, ring);
+            if !resident.queue.is_empty() {
+                self.awaited.insert(id);
+            }
         }
     }
 
@@ -230,6 +247,7 @@ impl<E: Hosted> HostState<E> {
                     resident.settling.retain(|waiting| !waiting.is_closed());
                 }
                 resident.settling.push(reply);
+                self.awaited.insert(id);
             }
             _ => {
                 let _ = reply.send(());
@@ -244,6 +262,9 @@ impl<E: Hosted> HostState<E> {
         if let Some(resident) = self.residents.get_mut(&id) {
             change(&mut resident.live);
             resident.pump(myself, reign, &mut self.ring);
+            if resident.queue.is_empty() {
+                self.awaited.remove(&id);
+            }
         }
     }
 
@@ -277,6 +298,9 @@ impl<E: Hosted> HostState<E> {
                 continue;
             }
             resident.pump(myself, self.reign, &mut self.ring);
+            if resident.queue.is_empty() {
+                self.awaited.remove(&id);
+            }
         }
     }
 }

@@ -182,7 +182,7 @@ impl<E: Hosted> HostSet<E> {
         let hosts = query.id.map_or(self.hosts.as_slice(), |id| std::slice::from_ref(self.host(id.0)));
         for host in hosts {
             let (reply, activity) = oneshot::channel();
-            let _ = host.cast(HostMessage::Report(reply));
+            let _ = host.cast(HostMessage::Report { id: query.id.map(|id| id.0), reply });
             if let Ok(activity) = activity.await {
                 report.add(E::KIND, activity, query, Instant::now());
             }

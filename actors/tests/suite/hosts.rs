@@ -6,7 +6,10 @@ use std::sync::{
 };
 
 use agora_actors::{
-    activity::report::{ActivityQuery, ActivityReport},
+    activity::{
+        report::{ActivityQuery, ActivityReport},
+        ring::DECISIONS_MAX,
+    },
     grant::Asker,
     host::{Feed, HostMessage, HostReply, Load, Wrong},
     hosts::HostSet,
@@ -110,10 +113,16 @@ async fn a_waiting_command_is_reported_until_its_reign_ends() {
     let rows = Rows::new().await;
     let _all_units = rows.decide(1, reserve(1, 5).0).await;
     let _waiting = rows.hosts.ask(Asker { reign: 1, caller: Actor::Guest }, SKU.0.0, reserve(2, 1).0, Vec::new(), true);
-    let (mut report, query) = (ActivityReport::default(), ActivityQuery { kind: None, id: Some(SKU.0), limit: 1 });
-    rows.hosts.report(query, &mut report).await;
-    let pending = &report.entities[0].2.pending;
-    assert_eq!((pending.in_flight, pending.waiting, pending.queue[0].caller), (1, 1, Actor::Guest));
+    // Another SKU displaces its decision from the ring.
+    for _ in 0..DECISIONS_MAX {
+        drop(rows.hosts.ask(Asker { reign: 1, caller: Actor::Shop }, 11, SkuCommand::Use, Vec::new(), false).await);
+    }
+    for id in [Some(SKU.0), None] {
+        let mut report = ActivityReport::default();
+        rows.hosts.report(ActivityQuery { kind: None, id, limit: 1 }, &mut report).await;
+        let pending = &report.entities[0].2.pending;
+        assert_eq!((pending.in_flight, pending.waiting, pending.queue[0].caller), (1, 1, Actor::Guest));
+    }
     assert_eq!(rows.hosts.counters.undecided(), 1);
     drop(rows.decide(2, SkuCommand::Use).await);
     assert_eq!(rows.hosts.counters.undecided(), 0);
