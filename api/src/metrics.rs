@@ -27,10 +27,6 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 async fn show(call: Call) -> ApiResult<Reply> {
-    // Deriving facts takes processor time, so a node begins only for a client that records the figures.
-    if call.headers.contains_key("x-prometheus-scrape-timeout-seconds") {
-        agora_api_reports::begin_facts(&call.api).await;
-    }
     let api = call.api.clone();
     let page = call.api.shop.run_blocking(move || api.metrics_page()).await.map_err(Problem::storage)?;
     Ok(Reply::text(page, "text/plain; version=0.0.4; charset=utf-8"))

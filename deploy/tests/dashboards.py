@@ -65,6 +65,8 @@ def every_query_returns_data(nodes: list[Node], prometheus: Prometheus) -> int:
     first.api("/stock/receive", {"lines": [{"sku_id": sku, "quantity": 1_000}], "reason": "delivery"})
     buyer = first.api("/accounts", {"name": "Buyer", "kind": "customer"})["id"]
     first.api("/cluster/backups", {})
+    assert not prometheus.query("agora_registrations_total"), "a scrape has started the derivation of facts"
+    first.api("/reports/sales")
     empty, requests, deadline = queries(), 0, time.monotonic() + 90
     while empty:
         assert time.monotonic() < deadline, "no data:\n" + "\n".join(empty)

@@ -11,10 +11,10 @@ use agora_apply::{
     summary_account,
 };
 use agora_domain::{
-    Order,
+    Currency, Kind, Order,
     fact::EntryFact,
     id::PrefixedId,
-    ledger::LedgerRow,
+    ledger::{LedgerAccount, LedgerRow},
     payments::{Payment, Refund},
 };
 use agora_storage::{Error, Keyspace, Result, key};
@@ -59,6 +59,18 @@ impl ReadView {
         };
         let postings = indexes.into_iter().rev().flat_map(|index| self.postings(index..=index));
         postings.filter(|posting| posting.as_ref().map_or(true, is_own)).collect()
+    }
+
+    /// Returns the account of sales revenue in each currency, without reading the wallets.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn revenue(&self) -> Result<Vec<LedgerRow>> {
+        // The last three bytes of the row's id are the currency.
+        let any = LedgerAccount::SalesRevenue.row_id(Currency::CNY);
+        let [first, last] = [any & !0xff_ffff, any | 0xff_ffff].map(|id| schema::entity(Kind::Ledger, id));
+        let rows = self.view.scan(Keyspace::Entity, Bound::Included(&first), Bound::Included(&last), false);
+        rows.map(|row| schema::decode(&row?.1)).collect()
     }
 
     /// Returns the sums of the ledger after the entry `index`, with all wallets as one account: the
@@ -139,11 +151,7 @@ impl ReadView {
 #[cfg(test)]
 mod tests {
     use agora_apply::Machine;
-    use agora_domain::{
-        Currency, Money, PAYMENTS_LEVEL, Transaction,
-        ledger::{LedgerAccount, transfer},
-        transaction::Outcome,
-    };
+    use agora_domain::{Money, PAYMENTS_LEVEL, Transaction, ledger::transfer, transaction::Outcome};
     use agora_storage::{
         LogPosition, MemRows, codec,
         entry::{EntryBuilder, EntryHeader, EntryKind},

@@ -1,6 +1,6 @@
 //! `/metrics`: its format, and the figures of process, actors and sign-ins.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::collections::BTreeSet;
 
 use agora_api_base::prometheus::samples;
 
@@ -17,25 +17,17 @@ fn labels_may_contain_anything_and_broken_lines_are_skipped() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_scrape_shows_what_has_happened_and_each_series_once() {
     let bench = Bench::start().await;
-    let (sku, buyer) = (bench.sku("A", 500, 1).await, bench.account(0).await);
-    for status in [201, 409] {
-        bench.place(&buyer, &[(&sku, 1)]).await.expect(status);
-    }
+    let (sku, buyer) = (bench.sku("A", 525, 1).await, bench.account(900).await);
+    let number = text(&bench.place(&buyer, &[(&sku, 1)]).await.expect(201)["order_no"]);
+    bench.place(&buyer, &[(&sku, 1)]).await.expect(409);
+    bench.write(post(&format!("/api/v2/orders/{number}/pay"), json!({"provider": "balance"}))).await.expect(200);
     let (_, password) = bench.staff("ada@example.com", "OWNER").await;
     bench.sign_in("ada@example.com", &password).await;
     bench.send(post("/api/v2/auth/login", json!({"email": "ada@example.com", "password": "wrong"}))).await.expect(401);
     bench.send(post("/api/v2/cluster/audit-chain/verify", json!({}))).await.expect(200);
-    let begun = tokio::time::Instant::now();
-    let page = loop {
-        let got = bench.send(get("/metrics").header("x-prometheus-scrape-timeout-seconds", "10")).await;
-        let page = String::from_utf8(got.body.to_vec()).unwrap();
-        if page.contains("agora_gmv_minor_total{") || begun.elapsed() > Duration::from_secs(60) {
-            break page;
-        }
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    };
+    let page = String::from_utf8(bench.send(get("/metrics")).await.body.to_vec()).unwrap();
     for line in [
-        r#"gmv_minor_total{currency="CNY"} 500"#,
+        r#"revenue{currency="CNY"} 5.25"#,
         r#"sign_ins_total{audience="staff",method="password",result="succeeded"} 1"#,
         r#"sign_ins_total{audience="staff",method="password",result="failed"} 1"#,
         r#"sign_ins_total{audience="customer",method="sms",result="failed"} 0"#,

@@ -68,6 +68,11 @@ fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     payments::write_metrics(api, page);
     let Ok(view) = api.shop.read_local() else { return };
     ledger::checks::write_metrics(&view, page);
+    page.head("agora_revenue", "gauge", "Paid sales less refunds, without tax and shipping, in major units.");
+    for row in view.revenue().unwrap_or_default() {
+        let major = (row.credit_minor - row.debit_minor) as f64 / f64::from(10_u32.pow(row.currency.exponent()));
+        page.sample("agora_revenue", &format!("currency=\"{}\"", row.currency), major);
+    }
     if let Ok(Backlog { differences, overdue_days }) = Backlog::of(&view) {
         page.gauge("agora_reconciliation_differences", "Open differences to the providers' records.", differences);
         page.gauge("agora_reconciliation_overdue_days", "Days whose reconciliation is overdue.", overdue_days);

@@ -1,6 +1,6 @@
 //! The node's store of facts.
 
-use std::{sync::OnceLock, time::Duration};
+use std::sync::OnceLock;
 
 use agora_api_base::{config::ApiConfig, parts::Part, state::ApiState};
 use agora_facts::{FactLimits, FactStore};
@@ -21,11 +21,4 @@ pub(crate) fn fact_store(api: &ApiState) -> &FactStore {
 /// A node that has served reports before keeps its facts current from its start.
 pub(crate) fn start(api: &ApiState) {
     fact_store(api);
-}
-
-/// Starts to derive facts without waiting for them, so that the metrics of the business appear.
-pub async fn begin_facts(api: &ApiState) {
-    if fact_store(api).progress().is_none() {
-        fact_store(api).reach(0, Duration::ZERO).await;
-    }
 }

@@ -27,7 +27,7 @@ use agora_api_base::{
 };
 use serde_json::Value;
 
-pub use self::{drops::check_drops, facts::begin_facts, parquet::upload_facts};
+pub use self::{drops::check_drops, parquet::upload_facts};
 
 pub const SUBJECT: Subject = Subject { start, write_metrics, chapter: CHAPTER, ..Subject::new(endpoints, schemas) };
 

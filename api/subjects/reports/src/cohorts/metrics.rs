@@ -89,7 +89,7 @@ fn renew(
     scanned.ok().map(|()| ((settled, final_ms), shown))
 }
 
-/// Writes nothing until a report or Prometheus has made this node derive its facts.
+/// Writes nothing until a report has made this node derive its facts.
 pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     let Some(facts) = fact_store(api).progress().filter(|facts| facts.is_built) else { return };
     let mut progress = api.part::<BusinessMetrics>().0.lock();
