@@ -32,18 +32,29 @@ struct Durations {
 /// Histograms of one route, one for each status that it has returned. There are few statuses, so
 /// a linear search is fast.
 #[derive(Default)]
-pub struct RouteMetrics(RwLock<Vec<(u16, Arc<Durations>)>>);
+pub struct RouteMetrics {
+    by_status: RwLock<Vec<(u16, Arc<Durations>)>>,
+    /// Responses with status 503 that count for the objectives.
+    unavailable: AtomicU64,
+}
 
 impl RouteMetrics {
     /// Records a request that was answered.
     pub fn observe(&self, status: StatusCode, took: Duration) {
+        if status == StatusCode::SERVICE_UNAVAILABLE {
+            self.unavailable.fetch_add(1, Ordering::Relaxed);
+        }
+        self.observe_time(status, took);
+    }
+
+    pub(crate) fn observe_time(&self, status: StatusCode, took: Duration) {
         let status = status.as_u16();
         let find = |list: &[(u16, Arc<Durations>)]| {
             list.iter().find(|(known, _)| *known == status).map(|(_, durations)| Arc::clone(durations))
         };
-        let known = find(&self.0.read());
+        let known = find(&self.by_status.read());
         let durations = known.unwrap_or_else(|| {
-            let mut list = self.0.write();
+            let mut list = self.by_status.write();
             find(&list).unwrap_or_else(|| {
                 let fresh = Arc::new(Durations::default());
                 list.push((status, Arc::clone(&fresh)));
@@ -114,11 +125,12 @@ impl HttpMetrics {
     /// Reports the responses of each route and status. Each limit must be the bound of a bucket.
     pub fn count_responses(&self, limits_us: [u64; 2], report: &mut ResponseReport<'_>) {
         let first_above = limits_us.map(|limit| BOUNDS_US.partition_point(|bound| *bound <= limit));
-        for ((method, route), by_status) in self.routes.lock().iter() {
-            for (status, durations) in by_status.0.read().iter() {
+        for ((method, route), metrics) in self.routes.lock().iter() {
+            for (status, durations) in metrics.by_status.read().iter() {
                 let counts = durations.buckets.each_ref().map(|bucket| bucket.load(Ordering::Relaxed));
                 let sum_from = |first: usize| counts[first..].iter().sum::<u64>();
-                report(method, route, *status, sum_from(0), first_above.map(sum_from));
+                let all = if *status == 503 { metrics.unavailable.load(Ordering::Relaxed) } else { sum_from(0) };
+                report(method, route, *status, all, first_above.map(sum_from));
             }
         }
     }
@@ -127,8 +139,8 @@ impl HttpMetrics {
     pub fn write(&self, page: &mut MetricsPage) {
         const NAME: &str = "http_request_duration_seconds";
         page.head(NAME, "histogram", "Time from receiving the head of a request to its response.");
-        for ((method, route), by_status) in self.routes.lock().iter() {
-            for (status, durations) in by_status.0.read().iter() {
+        for ((method, route), metrics) in self.routes.lock().iter() {
+            for (status, durations) in metrics.by_status.read().iter() {
                 let labels = format!("method=\"{method}\",route=\"{route}\",status_code=\"{status}\"");
                 let counts = durations.buckets.each_ref().map(|bucket| bucket.load(Ordering::Relaxed));
                 let sum_us = durations.sum_us.load(Ordering::Relaxed);

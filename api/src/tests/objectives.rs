@@ -22,6 +22,7 @@ async fn responses_spend_budgets_that_outlast_a_restart() {
     config.backups.data_dir = dir.path().to_owned();
     std::fs::write(&file, "{\"serving\": [").unwrap();
     let bench = Bench::with(config.clone()).await;
+    bench.send(get("/api/v2/orders").header("min-index", "999999")).await.problem(503, "STALE_READ");
     let route = bench.state.metrics.route("POST", "/api/v2/orders");
     for (status, ms) in [(429, 1), (201, 500), (409, 501), (201, 1_001), (503, 1), (504, 10_000)] {
         route.observe(StatusCode::from_u16(status).unwrap(), Duration::from_millis(ms));

@@ -33,7 +33,7 @@ use crate::{
     http_metrics::RouteMetrics,
     request::{headers, language::Language},
     response::{
-        problem::{ApiResult, Code, FieldError, Problem},
+        problem::{ApiResult, Code, Details, FieldError, Problem},
         reply::{Marks, Reply, refuse, respond},
         text::Trace,
         warnings,
@@ -116,13 +116,27 @@ async fn answer(api: ApiState, measured: Arc<MeasuredEndpoint>, request: Request
     };
     let result = if is_packed { Box::pin(crate::web::pack(result)).await } else { result };
     entry.code = result.as_ref().err().map(|problem| problem.code);
+    let is_early = result.as_ref().is_err_and(|problem| is_too_early(problem));
     let mut response = finish(&api, result, uri.path(), trace, language);
     if let Some(allowance) = allowance {
         allowance.write(response.headers_mut());
     }
     entry.end(response.status());
-    metrics.observe(response.status(), started.elapsed());
+    if is_early {
+        metrics.observe_time(response.status(), started.elapsed());
+    } else {
+        metrics.observe(response.status(), started.elapsed());
+    }
     response
+}
+
+/// Whether a 503 is for a feature or a `Min-Index` that does not exist yet. Any client can cause these
+/// in a healthy shop, so they do not count for the objectives.
+fn is_too_early(problem: &Problem) -> bool {
+    matches!(
+        (problem.code, problem.details.as_deref()),
+        (Code::Upgrading, _) | (Code::StaleRead, Some(Details::Progress { applied_index: Some(_), .. }))
+    )
 }
 
 /// Returns who sends a request, and what this client may still send.

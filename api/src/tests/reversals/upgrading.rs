@@ -67,6 +67,9 @@ async fn no_import_starts_during_an_upgrade() {
     let shop = upgrading_shop(Brand::Stripe).await;
     let start = ask(Method::POST, "/api/v2/imports?currency=CNY").bytes("SKU,Name,Price\nT-1,Tea,9.90\n");
     shop.write(start).await.problem(503, "UPGRADING");
+    shop.state.metrics.count_responses([0; 2], &mut |_, route, status, count, _| {
+        assert!((route, status) != ("/api/v2/imports", 503) || count == 0, "it spends the budget of errors");
+    });
 }
 
 #[tokio::test(flavor = "multi_thread")]
