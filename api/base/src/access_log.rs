@@ -12,6 +12,7 @@ use agora_actors::spans::{IS_EXPORTING, OpenSpan, SpanRef, SpanRole, SpanValue, 
 use axum::extract::Request;
 use http::StatusCode;
 use tokio::time::Instant;
+use tracing::{dispatcher, subscriber::NoSubscriber};
 
 use crate::{
     request::headers,
@@ -156,5 +157,7 @@ fn sample(trace: u128, request: &Request) -> Option<SpanRef> {
     let caller = headers::sampled_parent(request.headers());
     let is_traced =
         is_drawn && DRAWN.admits(TRACES_PER_SECOND_MAX) || caller.is_some() && REQUESTED.admits(TRACES_PER_SECOND_MAX);
-    is_traced.then_some(SpanRef { trace, id: caller.unwrap_or(0) })
+    // The smoke test mutes the thread of its branch, whose orders would look like real ones.
+    let is_muted = || dispatcher::get_default(|log| log.is::<NoSubscriber>());
+    (is_traced && !is_muted()).then_some(SpanRef { trace, id: caller.unwrap_or(0) })
 }

@@ -72,9 +72,13 @@ fn start(sections: &str) -> (Machine, Process, Client) {
     (machine, node, client)
 }
 
-fn as_admin(machine: &Machine, client: &Client, path: &str) -> String {
+fn admin_key(machine: &Machine) -> String {
     let table: toml::Table = fs::read_to_string(&machine.config).unwrap().parse().unwrap();
-    client.request("GET", path, table["keys"]["admin"].as_str(), "").unwrap().1
+    table["keys"]["admin"].as_str().unwrap().to_owned()
+}
+
+fn as_admin(machine: &Machine, client: &Client, path: &str) -> String {
+    client.request("GET", path, Some(&admin_key(machine)), "").unwrap().1
 }
 
 #[track_caller]
@@ -148,6 +152,22 @@ fn a_payment_is_one_trace_from_a_follower_through_the_leader_to_the_provider() {
     let span_id = u64::from_be_bytes(root.span_id.try_into().unwrap());
     let ids = format!(r#""trace_id":"{TRACE:032x}","span_id":"{span_id:016x}""#);
     wait_for("the ids in the access log", || machines[at].log().contains(&ids));
+}
+
+#[test]
+fn the_requests_in_the_branch_of_a_smoke_test_are_not_traced() {
+    let port = free_ports(1);
+    let (requests, (machine, node, client)) = (receiver(port, 0), start(&traces(port, 1)));
+    let mut test = String::new();
+    wait_for("the buyer's steps", || {
+        test = client.request("POST", "/api/v2/cluster/smoke", Some(&admin_key(&machine)), "{}").unwrap().1;
+        test.contains("sign-in")
+    });
+    assert!(node.stop(Signal::INT).success());
+    let mut roots = Vec::from_iter(spans(&requests).into_iter().map(|(_, span)| span.name));
+    roots.retain(|name| name.starts_with("POST"));
+    roots.dedup();
+    assert_eq!(roots, ["POST /api/v2/cluster/smoke"], "{test}");
 }
 
 /// apache/maka #4821: every failed export was logged. fullsend-ai/fullsend #5545: the last spans
