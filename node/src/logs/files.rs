@@ -13,6 +13,9 @@ use parking_lot::Mutex;
 use super::rotation::{LogDirectory, RotatingLog};
 use crate::diagnostics::{self, FLUSH_TIMEOUT, Queue};
 
+/// Time without a line after which an empty write rotates and deletes the files that are due.
+const SILENCE_MAX: Duration = Duration::from_secs(3_600);
+
 static QUEUE: Queue = Queue::new();
 static DIRECTORY: Mutex<Option<Arc<LogDirectory>>> = Mutex::new(None);
 
@@ -44,9 +47,8 @@ fn write_lines() {
     // with that line, so that the alert ends.
     let mut failed: Option<(i64, Vec<u8>)> = None;
     loop {
-        let repeated = failed.take_if(|_| !QUEUE.has_line_within(Duration::from_secs(1)));
-        let is_new = repeated.is_none();
-        let line = repeated.map_or_else(|| QUEUE.next(), |(_, line)| line);
+        let is_new = QUEUE.has_line_within(if failed.is_some() { Duration::from_secs(1) } else { SILENCE_MAX });
+        let line = if is_new { QUEUE.next() } else { failed.take().map_or_else(Vec::new, |(_, line)| line) };
         let (directory, now_s) = (DIRECTORY.lock().clone(), Timestamp::now().as_second());
         if directory.as_deref() != log.as_ref().map(|log| &log.directory) {
             (log, failed) = (directory.as_deref().cloned().map(RotatingLog::new), None);

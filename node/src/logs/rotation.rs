@@ -208,6 +208,11 @@ mod tests {
         check(&[("agora-1.log", "a\n")], &[(2, "b\n"), (7, "c\n")], &after);
     }
 
+    #[test]
+    fn lines_expire_without_a_new_one() {
+        check(&[], &[(1, "a\n"), (2, ""), (7, "")], &["agora-1.log "]);
+    }
+
     /// dragonflydb/dragonfly #1935: empty files were rotated, and a pattern matched too much.
     #[test]
     fn empty_files_and_those_of_others_are_left_alone() {
