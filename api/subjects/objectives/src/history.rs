@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 
+use agora_domain::time::DAY_MS;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -13,7 +14,6 @@ use crate::{
     services::{ByService, ShopService},
 };
 
-pub const DAY_MS: i64 = 86_400_000;
 pub const WINDOW_DAYS: i32 = 30;
 pub const WINDOW_MS: i64 = WINDOW_DAYS as i64 * DAY_MS;
 /// Maximum number of processes whose requests are kept for one day. The least busy are dropped first.

@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use agora_api_base::response::time::ShopZone;
+use agora_domain::time::DAY_MS;
 
 use crate::{
     board::{SelfObservation, ServiceBoard, ServiceState},
     budgets::{ErrorBudget, budgets},
-    history::{DAY_MS, PROCESSES_MAX, RequestTally, ServiceHistory},
+    history::{PROCESSES_MAX, RequestTally, ServiceHistory},
     periods::{PERIODS_MAX, PeriodSet},
     services::{
         ShopService::{self, Customers, Orders, Payments, Products, Search, Shop},
