@@ -22,6 +22,8 @@ use crate::{
     rules::{AlertRule, RULES},
 };
 
+/// The metric that holds back the alerts that are expected during a maintenance.
+pub const QUIET: &str = "agora_alerts_quiet";
 /// Time after which a node's report no longer counts.
 const FRESH_MS: u64 = 5_000;
 /// Time that a starting node waits for the reports of the others before it sends.
@@ -187,9 +189,13 @@ impl AlertBoard {
         for (id, receiver) in &policy.receivers {
             let is_sender = self.sender(id, now_ms).is_some_and(|(node, _)| node == self.own.node);
             let due = RULES.iter().filter(|_| is_sender).filter_map(|rule| self.due(rule, id, receiver, now_ms));
-            let news: Vec<AlertNews> = due.take(NEWS_MAX).collect();
+            let mut news: Vec<AlertNews> = due.collect();
             let attempts = self.own.attempts.entry(id.clone()).or_default();
             let pause_ms = GROUP_WAIT_MS + RETRY_STEP_MS * attempts.failure.min(RETRY_STEPS_MAX);
+            if attempts.is_in_flight || attempts.failure > 0 {
+                self.own.notices.record_undelivered(id, &news, now_ms);
+            }
+            news.truncate(NEWS_MAX);
             if attempts.is_in_flight {
                 continue;
             }
@@ -322,7 +328,7 @@ impl AlertBoard {
                 urgent.is_per_node && alert.instances.values().all(|one| one.seen_by != own[labels].seen_by)
             });
         }
-        let is_expected = rule.is_expected_in_maintenance && self.is_set("agora_alerts_quiet");
+        let is_expected = rule.is_expected_in_maintenance && self.is_set(QUIET);
         (!is_expected && !news.instances.is_empty()).then_some(news)
     }
 
@@ -330,19 +336,15 @@ impl AlertBoard {
         let open = self.own.notices.get(rule.name, id).filter(|notice| notice.is_open());
         let Some(alert) = self.active.get(rule.name) else {
             // An end is sent during a silence too, or PagerDuty would keep its incident.
-            let since_ms = open.filter(|_| !self.lacks_data(now_ms))?.since_ms;
-            return Some(AlertNews {
-                rule: rule.name,
-                kind: NoticeKind::Resolved,
-                since_ms,
-                instances: BTreeMap::new(),
-            });
+            let last = open.filter(|_| !self.lacks_data(now_ms))?;
+            let kind = if last.kind == NoticeKind::Undelivered { last.kind } else { NoticeKind::Resolved };
+            return Some(AlertNews { rule: rule.name, kind, since_ms: last.since_ms, instances: BTreeMap::new() });
         };
         if let Some(news) = self.alert(rule).filter(|news| news.kind == NoticeKind::Acknowledged) {
             return (open?.kind == NoticeKind::Firing).then_some(news);
         }
         let news = self.audible(rule, now_ms)?;
-        let is_due = match open {
+        let is_due = match open.filter(|last| last.kind != NoticeKind::Undelivered) {
             Some(last) => {
                 let age_ms = now_ms.abs_diff(last.at_ms);
                 let has_grown = last.since_ms < news.since_ms || news.instances.keys().any(|one| !last.names(one));
@@ -374,8 +376,13 @@ impl AlertBoard {
     pub fn finish(&mut self, receiver: &str, news: &[AlertNews], error: Option<String>, now_ms: i64) {
         let all = self.reports(now_ms).into_iter().filter_map(|one| one.attempts.get(receiver));
         let failure = if error.is_some() { all.map(|attempts| attempts.failure).max().unwrap_or(0) + 1 } else { 0 };
-        for one in news.iter().filter(|_| error.is_none()) {
-            self.own.notices.record(receiver, one, now_ms);
+        if error.is_some() {
+            self.own.notices.record_undelivered(receiver, news, now_ms);
+        } else {
+            for one in news {
+                let kind = if one.kind == NoticeKind::Undelivered { NoticeKind::Resolved } else { one.kind };
+                self.own.notices.record(receiver, &AlertNews { kind, ..one.clone() }, now_ms);
+            }
         }
         let Some(attempts) = self.own.attempts.get_mut(receiver) else { return };
         if error.is_some() && attempts.error.is_none() {

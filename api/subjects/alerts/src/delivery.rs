@@ -52,7 +52,10 @@ pub async fn deliver(api: &ApiState, policy: &AlertPolicy, receiver: &str, news:
         }
         AlertTarget::PagerDuty { url, key } => {
             let key = key.as_deref().ok_or("cannot read the routing key: enter it again")?;
-            let events: Vec<Value> = news.iter().map(|one| event(api, policy, key, one)).collect();
+            let mut events = Vec::new();
+            for one in news {
+                events.extend(actions(one.kind).iter().map(|action| event(api, policy, key, one, action)));
+            }
             timeout(SEND_TIMEOUT, page(api, url, events)).await.map_err(|_| "PagerDuty did not respond in time")?
         }
     }
@@ -67,6 +70,7 @@ fn headline(policy: &AlertPolicy, news: &AlertNews) -> String {
         NoticeKind::Firing => ["", ""],
         NoticeKind::Acknowledged => ["Acknowledged: ", "已确认："],
         NoticeKind::Resolved => ["Resolved: ", "已恢复："],
+        NoticeKind::Undelivered => ["Delayed, already resolved: ", "补发，已恢复："],
     };
     let (rule, state) = (rule_of(news), state[usize::from(policy.is_chinese)]);
     format!("{state}[{:?}] {} ({})", rule.level, rule.runbook(policy.is_chinese).title, rule.name)
@@ -87,7 +91,7 @@ fn details(policy: &AlertPolicy, news: &AlertNews) -> String {
     lines.join("\n")
 }
 
-/// Every alert has its headline. Firing ones come first, and have their details as far as these fit.
+/// Every alert has its headline. Firing ones come first. New ones have their details as far as these fit.
 pub fn message(policy: &AlertPolicy, node: u64, news: &[AlertNews]) -> OutgoingMessage {
     let mut news = news.to_vec();
     news.sort_by_key(|one| one.kind != NoticeKind::Firing);
@@ -95,7 +99,8 @@ pub fn message(policy: &AlertPolicy, node: u64, news: &[AlertNews]) -> OutgoingM
     let more = if news.len() > 1 { format!(" +{}", news.len() - 1) } else { String::new() };
     parts[0] = format!("{}: {}{more}", policy.shop_name, parts[0]);
     let subject = parts[0].clone();
-    for (at, one) in news.iter().enumerate().filter(|(_, one)| one.kind == NoticeKind::Firing) {
+    let is_new = |kind: NoticeKind| matches!(kind, NoticeKind::Firing | NoticeKind::Undelivered);
+    for (at, one) in news.iter().enumerate().filter(|(_, one)| is_new(one.kind)) {
         let details = details(policy, one);
         if parts.iter().map(String::len).sum::<usize>() + details.len() <= TEXT_BYTES_MAX {
             parts[at] = format!("{}\n{details}", parts[at]);
@@ -116,16 +121,20 @@ fn as_sms(api: &ApiState, message: OutgoingMessage) -> OutgoingMessage {
     OutgoingMessage { text: message.subject, ..fill().unwrap_or_default().to(String::new(), String::new()) }
 }
 
+fn actions(kind: NoticeKind) -> &'static [&'static str] {
+    match kind {
+        NoticeKind::Firing => &["trigger"],
+        NoticeKind::Acknowledged => &["acknowledge"],
+        NoticeKind::Resolved => &["resolve"],
+        NoticeKind::Undelivered => &["trigger", "resolve"],
+    }
+}
+
 /// All nodes make the same `dedup_key`, so an alert is one incident whichever of them send.
-fn event(api: &ApiState, policy: &AlertPolicy, key: &str, news: &AlertNews) -> Value {
-    let action = match news.kind {
-        NoticeKind::Firing => "trigger",
-        NoticeKind::Acknowledged => "acknowledge",
-        NoticeKind::Resolved => "resolve",
-    };
+fn event(api: &ApiState, policy: &AlertPolicy, key: &str, news: &AlertNews, action: &str) -> Value {
     let (rule, dedup_key) = (rule_of(news), format!("agora/{}/{}", lineage_text(api), news.rule));
     let mut event = json!({"routing_key": key, "event_action": action, "dedup_key": dedup_key});
-    if news.kind == NoticeKind::Firing {
+    if action == "trigger" {
         event["payload"] = json!({
             "summary": format!("{}: {}", policy.shop_name, headline(policy, news)),
             "source": format!("agora node {}", api.node),

@@ -20,7 +20,7 @@ use tokio::{
 };
 
 use crate::{
-    board::{SharedBoard, board_of},
+    board::{QUIET, SharedBoard, board_of},
     delivery::deliver,
     notices::AlertNotices,
     policy::AlertPolicy,
@@ -94,7 +94,8 @@ async fn sample(api: ApiState, file: PathBuf) -> JobResult {
 }
 
 fn is_used(sample: &MetricSample<'_>) -> bool {
-    SELECTORS.get(sample.name).into_iter().flatten().any(|labels| is_selected(labels, |name| sample.label(name)))
+    sample.name == QUIET
+        || SELECTORS.get(sample.name).into_iter().flatten().any(|labels| is_selected(labels, |name| sample.label(name)))
 }
 
 /// Returns the policy in the rows, or the last one if they cannot be read.

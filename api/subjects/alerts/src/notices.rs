@@ -10,6 +10,8 @@ pub const OPERATOR: &str = "operator";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum NoticeKind {
+    /// The receiver has not accepted the beginning. As news, this reports an alert that has ended meanwhile.
+    Undelivered,
     Resolved,
     Firing,
     Acknowledged,
@@ -28,6 +30,7 @@ pub struct AlertNotice {
 }
 
 impl AlertNotice {
+    /// Whether the receiver is still owed the end of the alert.
     pub fn is_open(&self) -> bool {
         self.kind != NoticeKind::Resolved
     }
@@ -68,7 +71,7 @@ impl AlertNotices {
         self.0.get(rule)?.get(receiver)
     }
 
-    /// Returns the beginning of an alert if some receiver believes that this instance is firing.
+    /// Returns the beginning of an alert if some receiver is owed the end of this instance.
     pub fn open_since(&self, rule: &str, instance: &str) -> Option<i64> {
         let sent = self.0.get(rule)?.iter().filter(|(receiver, _)| *receiver != OPERATOR).map(|(_, notice)| notice);
         sent.filter(|notice| notice.is_open() && notice.names(instance)).map(|notice| notice.since_ms).max()
@@ -79,6 +82,15 @@ impl AlertNotices {
         let instances = news.instances.keys().map(|instance| crc32fast::hash(instance.as_bytes())).collect();
         let notice = AlertNotice { serial, kind: news.kind, at_ms, since_ms: news.since_ms, instances };
         self.0.entry(news.rule.to_owned()).or_default().insert(receiver.to_owned(), notice);
+    }
+
+    /// Remembers the beginnings among `news`, so that they are sent even if their alerts end first.
+    pub fn record_undelivered(&mut self, receiver: &str, news: &[AlertNews], at_ms: i64) {
+        for one in news.iter().filter(|one| one.kind == NoticeKind::Firing) {
+            if !self.get(one.rule, receiver).is_some_and(AlertNotice::is_open) {
+                self.record(receiver, &AlertNews { kind: NoticeKind::Undelivered, ..one.clone() }, at_ms);
+            }
+        }
     }
 
     pub fn merge(&mut self, other: Self) {

@@ -5,7 +5,7 @@ use agora_api_base::{prometheus::MetricsPage, state::ApiState};
 use agora_domain::shop::SalesDrop;
 use agora_raft::{Health, MemberStatus, Role, Status};
 
-use crate::board::board_of;
+use crate::board::{QUIET, board_of};
 
 /// Time that the nodes of a cluster have to find each other after a start.
 const START_MS: u64 = 60_000;
@@ -30,7 +30,7 @@ pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
 pub fn write_from_memory(api: &ApiState, status: &Status, page: &mut MetricsPage) {
     let (now_ms, members) = (api.shop.wall_ms(), members(status));
     let is_quiet = api.shop.maintenance().active(now_ms).is_some_and(|window| now_ms < window.ends_at.ms());
-    page.gauge("agora_alerts_quiet", "1 during a maintenance that is not overdue.", is_quiet.into());
+    page.gauge(QUIET, "1 during a maintenance that is not overdue.", is_quiet.into());
 
     let (mut board, has_quorum) = (board_of(api), status.voters_reached() >= status.quorum());
     board.has_joined |= has_quorum && status.reaches_leader();

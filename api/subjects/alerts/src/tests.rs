@@ -57,6 +57,13 @@ impl Nodes {
         self.boards[at].policy = Some(Arc::new(policy()));
     }
 
+    fn restart_all(&mut self) {
+        let stored = serde_json::to_string(self.boards[1].notices()).unwrap();
+        for at in 0..3 {
+            self.restart(at, serde_json::from_str(&stored).unwrap());
+        }
+    }
+
     fn follow(&mut self, policy: AlertPolicy) {
         let policy = Arc::new(policy);
         for board in &mut self.boards {
@@ -126,6 +133,21 @@ fn nodes_try_a_failing_receiver_in_turn_and_one_delivers() {
     assert_eq!(nodes.boards[2].last_error("chat", nodes.now_ms), None);
 }
 
+#[test]
+fn alerts_that_end_while_their_receiver_is_down_are_sent_once_afterwards() {
+    let mut nodes = Nodes::start();
+    nodes.offline = vec![0, 1, 2];
+    nodes.run(16, [GUARD; 3]);
+    // This one begins and ends between two attempts.
+    nodes.run(2, ["agora_books_differences 1"; 3]);
+    nodes.run(40, [""; 3]);
+    nodes.restart_all();
+    nodes.offline.clear();
+    assert_eq!(nodes.run(60, [""; 3]), "0 to chat: Undelivered WritesRefused, Undelivered LedgerUnbalanced");
+    let text = message(&policy(), 0, &nodes.last).text;
+    assert!(text.contains("already resolved: [P1]") && text.contains("Since 1970-01-01T00:00:26"), "{text}");
+}
+
 /// prometheus #422 and #13957: a restart began the wait again. #1803: an incident outlived a restart.
 #[test]
 fn a_restart_neither_repeats_an_alert_nor_forgets_its_end() {
@@ -133,10 +155,7 @@ fn a_restart_neither_repeats_an_alert_nor_forgets_its_end() {
     assert_eq!(nodes.run(59, pages), "");
     assert_eq!(nodes.run(6, pages), "0 to chat: Firing NotReady");
     for (pages, expected) in [(pages, ""), ([""; 3], "0 to chat: Resolved NotReady")] {
-        let stored = serde_json::to_string(nodes.boards[1].notices()).unwrap();
-        for at in 0..3 {
-            nodes.restart(at, serde_json::from_str(&stored).unwrap());
-        }
+        nodes.restart_all();
         assert_eq!(nodes.run(70, pages), expected);
     }
 }
