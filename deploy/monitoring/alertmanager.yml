@@ -31,4 +31,5 @@ inhibit_rules:
   - {source_matchers: [alertname=MemoryHigh], target_matchers: [yields_to=MemoryHigh], equal: [instance]}
   - {source_matchers: [alertname=NoQuorum], target_matchers: [yields_to=NoQuorum]}
   - {source_matchers: [alertname=NodeLost], target_matchers: [yields_to=NodeLost]}
+  - {source_matchers: [alertname=PaymentFailures], target_matchers: [yields_to=PaymentFailures]}
   - {source_matchers: [alertname=ProviderKeysUnusable], target_matchers: [yields_to=ProviderKeysUnusable]}

@@ -44,6 +44,7 @@ async fn repeated_reordered_and_contradicting_callbacks_pay_an_order_once() {
     assert_eq!(collected(&bench).await, prices.iter().sum::<i64>());
     assert_eq!(counted(&bench, r#"provider="mock",result="confirmed""#).await, 7);
     assert!(counted(&bench, "repeated").await >= 5);
+    assert!(counted(&bench, r#"starts_total{dep="mock",result="failed""#).await >= 1);
 }
 
 #[tokio::test(start_paused = true)]
@@ -51,6 +52,7 @@ async fn a_declined_order_can_be_paid_in_another_way() {
     let bench = mock_shop().await;
     let sale = Sale::of(&bench, 1_001).await;
     assert!(reaches(&bench, &sale.start("mock").await, "FAILED").await["failure_reason"].is_string());
+    assert_eq!(counted(&bench, r#"starts_total{dep="mock",result="answered""#).await, 1);
     assert_eq!(sale.status().await, "CREATED");
     check_fields(
         &sale.start_with(json!({"provider": "balance"})).await,

@@ -3,5 +3,6 @@
 pub mod books_checks;
 mod mock_callbacks;
 pub mod payment_and_refund_calls;
+pub(crate) mod payment_starts;
 mod payout_calls;
 pub mod reconciliation;

@@ -27,6 +27,7 @@ use tokio::time::Instant;
 
 use super::{
     mock_callbacks::MockCallbacks,
+    payment_starts::PaymentStart,
     payout_calls::{call_for_withdrawal, failed_withdrawal},
 };
 use crate::reversals::{query_reversals, record_reversals};
@@ -86,6 +87,8 @@ impl Connector for PaymentConnector {
 impl PaymentConnector {
     async fn call_for_payment(&self, document: &Document, now_ms: i64) -> Result<Command, CallFailure> {
         let payment: Payment = document.read().map_err(single_failure)?;
+        let is_start = payment.next_call() == PaymentCall::Create;
+        let mut counted = is_start.then(|| PaymentStart::begin(&self.api, payment.provider));
         let provider = self.provider(&payment)?;
         let is_order_code = self.account(&payment).is_some_and(|account| account.options.order_codes);
         let shown_no = self.api.shop.short_no(payment.order_id).unwrap_or_else(|| payment.order_id.number());
@@ -101,6 +104,9 @@ impl PaymentConnector {
             }
             report => report,
         };
+        if let Some(counted) = &mut counted {
+            counted.finish(&report);
+        }
         let reversals = query_reversals(provider.as_ref(), (document.id, &payment), &report, now_ms).await;
         let reversals = reversals.map_err(|error| self.failure(&payment, &error))?;
         if payment.status.is_captured() || !reversals.is_empty() {
@@ -120,7 +126,7 @@ impl PaymentConnector {
             PaymentReport::StillOpen if payment.next_call() == PaymentCall::Close => PaymentReport::NotClosed,
             report => report,
         };
-        if payment.provider == PaymentMethod::Mock && payment.next_call() == PaymentCall::Create {
+        if payment.provider == PaymentMethod::Mock && is_start {
             self.mock_callbacks.schedule(
                 &self.api,
                 self.api.part::<ProviderRegistry>().mock().callbacks(&request),
