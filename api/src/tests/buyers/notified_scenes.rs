@@ -101,12 +101,17 @@ async fn staff_hear_of_a_failing_webhook_or_sink() {
     let id = Some(DocumentId::<Sink>::parse_prefixed(&name).unwrap().uid());
     let command = Command::Document(DocumentRequest { kind: Sink::KIND.number, id, if_version: None, operation });
     accepted(bench.state.shop.submit(write_once(&bench.state, command), deadline).await.unwrap()).unwrap();
-    let (_, content) = newest(&bench, "EMAIL", "ops.alert", 2).await;
-    assert!(content.contains(&format!("/console/#/sinks/{name}")), "{content}");
+    assert_eq!(alerts(&bench, "INBOX", 2).await[0]["about_id"], name);
+    alerts(&bench, "EMAIL", 1).await;
+}
+
+async fn alerts(bench: &Bench, medium: &str, count: usize) -> Value {
+    let path = format!("/api/v2/notifications?scene=ops.alert&medium={medium}");
+    bench.until(&path, |page| page["data"].as_array().unwrap().len() == count).await["data"].clone()
 }
 
 #[tokio::test(start_paused = true)]
-async fn two_dead_letters_of_payments_cause_one_alert() {
+async fn two_dead_letters_of_payments_cause_one_item_in_the_inbox_and_leave_the_channels_to_their_rule() {
     let bench = Bench::in_world(Mailbox::config(), pausable_world()).await;
     // The mock reports a wrong amount for this price.
     let sku = prepare(&bench, 1_007).await;
@@ -118,7 +123,9 @@ async fn two_dead_letters_of_payments_cause_one_alert() {
     pass_minutes(11).await;
     bench.until("/api/v2/lanes/dead-letters", |page| page["data"].as_array().unwrap().len() == 2).await;
     pass_minutes(1).await;
-    assert!(newest(&bench, "EMAIL", "ops.alert", 1).await.1.contains("/console/#/lanes"));
+    assert_eq!(alerts(&bench, "INBOX", 1).await[0]["about_id"], "payment");
+    alerts(&bench, "EMAIL", 0).await;
+    assert!(bench.state.metrics_page().contains(r#"agora_lane_dead_letters{dep="mock"} 2"#));
 }
 
 #[tokio::test(flavor = "multi_thread")]

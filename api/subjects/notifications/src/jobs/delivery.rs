@@ -7,7 +7,7 @@ use agora_domain::{
     buyers::Customer,
     calls::CallAttempts,
     document::DocumentId,
-    messages::{Medium, MessageRecipient, Notification, NotificationChannel, NotificationStatus, Scene},
+    messages::{Medium, MessageRecipient, Notification, NotificationChannel, NotificationStatus, OpsProblem, Scene},
     shop::ShopLanguage,
 };
 
@@ -16,6 +16,16 @@ use crate::{
     recipients::{address_of, is_robot},
     templates::can_render,
 };
+
+/// The table of alerts has a rule for each of these, which sends to the channels.
+const ONLY_IN_INBOX: [OpsProblem; 6] = [
+    OpsProblem::DeadLetter,
+    OpsProblem::BooksDiffer,
+    OpsProblem::CertificateFailing,
+    OpsProblem::ReportExportFailing,
+    OpsProblem::SalesDropped,
+    OpsProblem::SinkFailing,
+];
 
 /// With `holds_mail`, a buyer's e-mail is also created without a channel, and waits for the next one.
 pub(super) fn deliveries(
@@ -29,6 +39,9 @@ pub(super) fn deliveries(
     let existing = || active.iter().filter(|(id, _)| id.time_ms() <= item.time_ms);
     if (holds_mail || existing().next().is_some()) && yields_to.is_none() && has_inbox(view, message)? {
         all.push(message.clone());
+    }
+    if message.problem.is_some_and(|problem| ONLY_IN_INBOX.contains(&problem)) {
+        return Ok(all);
     }
     let pending_in = |medium, channel_id| Notification {
         medium,
