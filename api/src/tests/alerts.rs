@@ -2,7 +2,11 @@
 
 use agora_fake_providers::FakeMessageServices;
 
-use super::{mailbox::Mailbox, *};
+use super::{
+    mailbox::Mailbox,
+    provider_bench::{pass_minutes, pausable_world},
+    *,
+};
 
 const ROUTING: &str = "/api/v2/cluster/alert-routing";
 const SILENCES: &str = "/api/v2/cluster/alert-silences";
@@ -64,4 +68,17 @@ async fn bad_routings_and_silences_are_rejected_and_a_silence_ends_by_itself() {
     let first = bench.write(silence("duration", json!("1s")).key("once")).await.expect(201);
     assert_eq!(bench.write(silence("duration", json!("1s")).key("once")).await.expect(201), first);
     bench.until(SILENCES, |page| page["data"] == json!([])).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_node_verifies_its_audit_chain_when_the_next_night_has_come() {
+    let bench = Bench::in_world(Mailbox::config(), pausable_world()).await;
+    assert!(!bench.state.metrics_page().contains("agora_chain_ok"));
+    // These zones are 25 hours apart.
+    for zone in ["Pacific/Pago_Pago", "Pacific/Kiritimati"] {
+        let change = ask(Method::PATCH, "/api/v2/settings").json(&json!({"time_zone": zone}));
+        bench.write(change.header("if-match", "*")).await.expect(200);
+        pass_minutes(2).await;
+    }
+    assert!(bench.state.metrics_page().contains("\nagora_chain_ok 1\n"));
 }

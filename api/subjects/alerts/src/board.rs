@@ -219,7 +219,13 @@ impl AlertBoard {
         let is_starting = self.lacks_data(now_ms);
         for (rule, (condition, pending)) in RULES.iter().zip(&mut self.conditions) {
             let (before, mut found) = (std::mem::take(pending), Vec::new());
-            let series = condition.evaluate(&self.values, now_ms);
+            let mut series = condition.evaluate(&self.values, now_ms);
+            if rule.outlasts_restart
+                && self.own.notices.open_since(rule.name, &format!("node={}", self.own.node)).is_some()
+                && condition.selectors().iter().all(|(name, _)| !self.values.contains_key(*name))
+            {
+                series.push((BTreeMap::new(), 0.0));
+            }
             if self.policy.as_ref().is_some_and(|policy| policy.disabled_rules.iter().any(|name| name == rule.name)) {
                 continue;
             }

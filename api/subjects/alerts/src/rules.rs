@@ -22,6 +22,7 @@ pub struct AlertRule {
     pub unit: Option<&'static str>,
     pub is_per_node: bool,
     pub is_expected_in_maintenance: bool,
+    pub outlasts_restart: bool,
     pub yields_to: Option<&'static str>,
     pub manual: Option<&'static str>,
     /// In English and in Chinese.
@@ -53,6 +54,7 @@ impl AlertRule {
             unit: option("unit="),
             is_per_node: words.contains(&"per-node"),
             is_expected_in_maintenance: words.contains(&"maintenance"),
+            outlasts_restart: words.contains(&"lasting"),
             yields_to: option("yields="),
             manual: option("see="),
             texts: [runbook("en: "), runbook("zh: ")],

@@ -17,6 +17,7 @@ use crate::{
 };
 
 const GUARD: &str = "agora_disk_guard 1";
+const VERIFIED: &str = "agora_chain_ok 1";
 const CUT_OFF: &str = r#"agora_cluster_outage{lacks="majority"} 1"#;
 const LOST: &str = r#"agora_member_lost{node="1",role="voter"} 1"#;
 
@@ -161,6 +162,14 @@ fn a_restart_neither_repeats_an_alert_nor_forgets_its_end() {
 }
 
 #[test]
+fn a_broken_chain_is_resolved_by_a_verification_and_not_by_a_restart() {
+    let mut nodes = Nodes::start();
+    nodes.run(5, ["", "agora_chain_ok 0", ""]);
+    nodes.restart_all();
+    assert_eq!([nodes.run(50, [""; 3]), nodes.run(30, [VERIFIED; 3])], ["", "0 to chat: Resolved ChainBroken"]);
+}
+
+#[test]
 fn a_jump_of_the_clock_shortens_no_wait() {
     let (mut nodes, pages) = (Nodes::start(), ["agora_ready 0", "", ""]);
     nodes.run(10, pages);
@@ -173,7 +182,7 @@ fn a_jump_of_the_clock_shortens_no_wait() {
 fn an_alert_outlasts_flapping_and_the_silence_of_its_node() {
     let (mut nodes, pages) = (Nodes::start(), ["", "", "agora_chain_ok 0"]);
     assert_eq!(nodes.run(5, pages), "0 to chat: Firing ChainBroken");
-    assert_eq!([nodes.run(10, [""; 3]), nodes.run(5, pages)], ["", ""]);
+    assert_eq!([nodes.run(10, [VERIFIED; 3]), nodes.run(5, pages)], ["", ""]);
     nodes.apart = Some(2);
     assert_eq!(nodes.run(60, pages), "");
 }
@@ -191,7 +200,7 @@ fn a_silence_holds_back_its_instances_until_it_ends_but_no_end() {
     assert_eq!(nodes.run(10, ["", broken, ""]), "");
     assert_eq!(nodes.run(10, ["", broken, ""]), "0 to chat: Firing ChainBroken");
     nodes.follow(silenced("node=1", i64::MAX));
-    assert_eq!(nodes.run(30, [""; 3]), "0 to chat: Resolved ChainBroken");
+    assert_eq!(nodes.run(30, [VERIFIED; 3]), "0 to chat: Resolved ChainBroken");
     assert_eq!(nodes.run(5, [broken; 3]), "0 to chat: Firing ChainBroken");
     assert_eq!(nodes.last[0].lines(), ["node=0", "node=2"]);
 }

@@ -1,6 +1,9 @@
 //! `/cluster/audit-chain/verify`: verifies the audit chain in the rows of the node that responds.
+//! Every node also does so each night, because the check of the books reads only the leader's rows.
 
-use agora_actors::read::ChainReport;
+use std::time::Duration;
+
+use agora_actors::{JobResult, read::ChainReport};
 use agora_api_base::{
     config::ApiConfig,
     endpoint::{Call, Endpoint},
@@ -11,14 +14,22 @@ use agora_api_base::{
         problem::{ApiResult, Success},
         reply::Reply,
         schema::{about, boolean, count, hex, object, or_null, time},
-        time::Time,
+        time::{ShopZone, Time},
     },
+    shared::settings::settings_in,
     state::ApiState,
 };
-use agora_domain::people::Permission;
+use agora_domain::{
+    people::Permission,
+    time::{DAY_MS, HOUR_MS, MINUTE_MS},
+};
 use http::Method;
 use serde_json::{Value, json};
-use tokio::sync::Mutex;
+use tokio::{sync::Mutex, time::sleep};
+
+/// The hour of the shop's day in which the nodes verify, after the backup and the check of the books.
+const NIGHTLY_HOUR: i64 = 4;
+const POLL_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Lets one verification run at a time, and remembers whether the last one has passed.
 struct ChainTurn(Mutex<()>, parking_lot::Mutex<Option<bool>>);
@@ -69,12 +80,40 @@ pub fn chain_view(report: &ChainReport, index: u64) -> Value {
 
 async fn verify(mut call: Call) -> ApiResult<Reply> {
     parse_or_empty::<Nothing>(&call.body().await?)?;
-    let _turn = call.api.part::<ChainTurn>().0.lock().await;
-    let view = call.api.shop.read_local()?;
-    let index = view.index();
-    let report = call.api.shop.verify_chain(view).await?;
-    *call.api.part::<ChainTurn>().1.lock() = Some(report.first_changed.is_none());
+    let (report, index) = verify_own(&call.api).await?;
     Ok(Reply::json(Success::Ok, &chain_view(&report, index)))
+}
+
+async fn verify_own(api: &ApiState) -> ApiResult<(ChainReport, u64)> {
+    let _turn = api.part::<ChainTurn>().0.lock().await;
+    let view = api.shop.read_local()?;
+    let index = view.index();
+    let report = api.shop.verify_chain(view).await?;
+    *api.part::<ChainTurn>().1.lock() = Some(report.first_changed.is_none());
+    Ok((report, index))
+}
+
+pub(crate) fn start(api: &ApiState) {
+    let state = api.clone();
+    api.shop.start_node_job("audit chain", move || verify_nightly(state.clone()));
+}
+
+async fn verify_nightly(api: ApiState) -> JobResult {
+    let mut last = night(&api);
+    loop {
+        sleep(POLL_INTERVAL).await;
+        let Some(current) = night(&api) else { continue };
+        if last.replace(current).is_some_and(|before| before != current) {
+            verify_own(&api).await.map_err(|problem| problem.detail.into_owned())?;
+        }
+    }
+}
+
+/// Returns a number that changes when this node's turn begins. The nodes are ten minutes apart.
+fn night(api: &ApiState) -> Option<i64> {
+    let (now_ms, settings) = (api.shop.wall_ms(), settings_in(&api.shop.read_local().ok()?, &api.shop).ok()?);
+    let local_ms = now_ms + ShopZone::named(settings.time_zone.as_deref()).offset_ms(now_ms);
+    Some((local_ms - NIGHTLY_HOUR * HOUR_MS - (api.node % 6) as i64 * 10 * MINUTE_MS).div_euclid(DAY_MS))
 }
 
 pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {

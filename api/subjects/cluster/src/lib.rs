@@ -39,6 +39,7 @@ fn start(api: &ApiState) {
     backups::start(api);
     keys::start(api);
     acme::start(api);
+    audit_chain::start(api);
 }
 
 fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
