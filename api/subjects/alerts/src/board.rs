@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     notices::{AlertNews, AlertNotices, NoticeKind, OPERATOR},
-    policy::{AlertPolicy, AlertReceiver},
+    policy::{AlertPolicy, AlertReceiver, AlertTarget},
     promql::{MetricValues, Promql},
     rules::{AlertRule, RULES},
 };
@@ -372,8 +372,12 @@ impl AlertBoard {
         able.min_by_key(|(node, attempts)| (attempts.failure, *node))
     }
 
-    /// Returns the reason if no node's last message has reached a receiver.
+    /// Returns the reason if a receiver cannot be used, or no node's last message has reached it.
     pub fn last_error(&self, receiver: &str, now_ms: i64) -> Option<String> {
+        if let AlertTarget::PagerDuty { key: Err(reason), .. } = &self.policy.as_ref()?.receivers.get(receiver)?.target
+        {
+            return Some((*reason).to_owned());
+        }
         let able = self.reports(now_ms).into_iter().filter_map(|one| one.attempts.get(receiver));
         able.map(|attempts| attempts.error.clone()).min().flatten()
     }

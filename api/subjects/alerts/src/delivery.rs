@@ -51,7 +51,7 @@ pub async fn deliver(api: &ApiState, policy: &AlertPolicy, receiver: &str, news:
             channels::send(api, channel, &message).await.map(|_| ()).map_err(|failure| failure.to_string())
         }
         AlertTarget::PagerDuty { url, key } => {
-            let key = key.as_deref().ok_or("cannot read the routing key: enter it again")?;
+            let key = key.as_deref().map_err(|reason| (*reason).to_owned())?;
             let mut events = Vec::new();
             for one in news {
                 events.extend(actions(one.kind).iter().map(|action| event(api, policy, key, one, action)));

@@ -35,8 +35,8 @@ pub struct AlertReceiver {
 pub enum AlertTarget {
     /// With the address, which is empty for a group chat.
     Channel(Box<NotificationChannel>, String),
-    /// The key is `None` if it cannot be decrypted.
-    PagerDuty { url: String, key: Option<String> },
+    /// Instead of the key, it can have the reason why nothing is sent.
+    PagerDuty { url: String, key: Result<String, &'static str> },
 }
 
 pub fn silences(view: &ReadView) -> ApiResult<Vec<AlertSilence>> {
@@ -90,11 +90,14 @@ impl AlertPolicy {
                 policy.receivers.insert(id, AlertReceiver { name, routes, target });
             }
         }
-        if routing.lineage == lineage_text(api)
-            && let Some(route) = routing.pagerduty
-        {
+        if let Some(route) = routing.pagerduty {
             let mut key = routing.encrypted_routing_key;
             KeyVault::new(&api.config.keyring).reveal(&mut key);
+            let key = if routing.lineage == lineage_text(api) {
+                key.ok_or("cannot read the routing key: enter it again")
+            } else {
+                Err("paused after a restore or a promotion: save the routing of alerts again")
+            };
             let (name, routes) = ("PagerDuty".to_owned(), vec![(route.level, route.after_minutes)]);
             let target = AlertTarget::PagerDuty { url: route.url, key };
             policy.receivers.insert("pagerduty".to_owned(), AlertReceiver { name, routes, target });

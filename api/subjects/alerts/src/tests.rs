@@ -34,7 +34,7 @@ struct Nodes {
 
 fn policy() -> AlertPolicy {
     let receiver = |name: &str, level: AlertLevel, minutes: u32| {
-        let target = AlertTarget::PagerDuty { url: String::new(), key: None };
+        let target = AlertTarget::PagerDuty { url: String::new(), key: Ok(String::new()) };
         (name.to_owned(), AlertReceiver { name: String::new(), routes: vec![(level, minutes)], target })
     };
     let receivers = [receiver("chat", AlertLevel::P3, 0), receiver("boss", AlertLevel::P1, 10)].into();
@@ -132,6 +132,15 @@ fn nodes_try_a_failing_receiver_in_turn_and_one_delivers() {
     nodes.offline = vec![0];
     assert_eq!(nodes.run(60, [GUARD; 3]), "1 to chat: Firing WritesRefused");
     assert_eq!(nodes.boards[2].last_error("chat", nodes.now_ms), None);
+}
+
+#[test]
+fn a_paused_receiver_is_failing_before_an_alert_needs_it() {
+    let (mut nodes, mut paused) = (Nodes::start(), policy());
+    paused.receivers.get_mut("boss").unwrap().target =
+        AlertTarget::PagerDuty { url: String::new(), key: Err("paused") };
+    nodes.follow(paused);
+    assert_eq!(nodes.boards[1].last_error("boss", nodes.now_ms).as_deref(), Some("paused"));
 }
 
 #[test]
