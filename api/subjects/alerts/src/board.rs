@@ -41,6 +41,10 @@ const RETRY_STEP_MS: u64 = 5_000;
 const RETRY_STEPS_MAX: u64 = 12;
 /// Time for which a node may stay away after an orderly stop.
 const RESTART_MS: u64 = 5 * 60_000;
+/// Maximum absence of a node that counts as a crash. After a longer one, it was reported as lost.
+const CRASH_MS: u64 = 9_000;
+/// Time for which a crash is reported, so that repeated ones are one alert.
+const CRASH_KEEP_MS: u64 = 15 * 60_000;
 /// Time for which the notices of an ended alert are kept, for nodes that have missed them.
 const NOTICE_MS: u64 = 24 * 3_600_000;
 /// Maximum number of instances that a node reports for a rule. One more stands for the others.
@@ -69,6 +73,7 @@ pub fn board_of(api: &ApiState) -> MutexGuard<'_, AlertBoard> {
 #[serde(default)]
 pub struct AlertReport {
     node: u64,
+    started_ms: i64,
     is_stopping: bool,
     findings: Vec<AlertFinding>,
     /// The receivers to which the node is ready to send.
@@ -122,6 +127,8 @@ pub struct AlertBoard {
     own: AlertReport,
     /// The last report of each other member, with the time of the tick before its arrival.
     others: BTreeMap<u64, (i64, AlertReport)>,
+    /// The time of the last crash of each other member.
+    crashes: BTreeMap<u64, i64>,
     /// For each rule its condition, and since when each instance meets it.
     conditions: Vec<(Promql, BTreeMap<String, i64>)>,
     active: BTreeMap<&'static str, ActiveAlert>,
@@ -129,7 +136,7 @@ pub struct AlertBoard {
 
 impl AlertBoard {
     pub fn start(&mut self, node: u64, notices: AlertNotices, now_ms: i64) {
-        self.own = AlertReport { node, notices, ..AlertReport::default() };
+        self.own = AlertReport { node, started_ms: now_ms, notices, ..AlertReport::default() };
         self.conditions = RULES.iter().map(|rule| (Promql::parse(rule.condition), BTreeMap::new())).collect();
         (self.started_ms, self.cut_off_ms, self.ticked_ms) = (now_ms, now_ms, now_ms);
     }
@@ -149,7 +156,19 @@ impl AlertBoard {
 
     pub fn receive(&mut self, mut report: AlertReport) {
         self.own.notices.merge(std::mem::take(&mut report.notices));
-        self.others.insert(report.node, (self.ticked_ms, report));
+        let (node, started_ms) = (report.node, report.started_ms);
+        if let Some((at_ms, last)) = self.others.insert(node, (self.ticked_ms, report))
+            && last.started_ms != started_ms
+            && !last.is_stopping
+            && self.ticked_ms.abs_diff(at_ms) < CRASH_MS
+            && !self.is_set(QUIET)
+        {
+            self.crashes.insert(node, self.ticked_ms);
+        }
+    }
+
+    pub fn has_crashed(&self, node: u64) -> bool {
+        self.crashes.contains_key(&node)
     }
 
     pub fn is_restarting(&self, node: u64, now_ms: i64) -> bool {
@@ -172,6 +191,7 @@ impl AlertBoard {
             }
         }
         self.others.retain(|node, _| members.contains(node));
+        self.crashes.retain(|_, at_ms| now_ms.abs_diff(*at_ms) < CRASH_KEEP_MS);
         self.evaluate(now_ms);
         self.gather(now_ms);
         self.expire(members, now_ms);

@@ -52,6 +52,9 @@ pub fn write_from_memory(api: &ApiState, status: &Status, page: &mut MetricsPage
         let is_expected = board.is_restarting(member.id, now_ms) || is_starting && member.heard_ms.is_none();
         u64::from(has_quorum && !member.is_reached() && !is_expected)
     });
+    gauge("agora_member_crashed", "1 for 15 minutes after a member has died and returned at once.", &|member| {
+        u64::from(board.has_crashed(member.id))
+    });
     gauge("agora_member_lag_entries", "Committed entries that a reachable member has not applied.", &|member| {
         if member.is_reached() { member.lag } else { 0 }
     });

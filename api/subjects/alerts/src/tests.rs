@@ -179,6 +179,25 @@ fn a_broken_chain_is_resolved_by_a_verification_and_not_by_a_restart() {
 }
 
 #[test]
+fn only_a_quick_return_without_a_stop_or_a_maintenance_is_a_crash() {
+    for (stops, away_s, page, expected) in
+        [(false, 2, "", true), (true, 2, "", false), (false, 12, "", false), (false, 2, "agora_alerts_quiet 1", false)]
+    {
+        let mut nodes = Nodes::start();
+        if stops {
+            nodes.boards[2].stop();
+        }
+        nodes.run(1, [page; 3]);
+        nodes.apart = Some(2);
+        nodes.run(away_s, [page; 3]);
+        nodes.restart(2, AlertNotices::default());
+        nodes.apart = None;
+        nodes.run(1, [page; 3]);
+        assert_eq!(nodes.boards[0].has_crashed(2), expected, "{stops} {away_s} {page}");
+    }
+}
+
+#[test]
 fn a_jump_of_the_clock_shortens_no_wait() {
     let (mut nodes, pages) = (Nodes::start(), ["agora_ready 0", "", ""]);
     nodes.run(10, pages);
