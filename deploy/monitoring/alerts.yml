@@ -48,13 +48,13 @@ groups:
       description: "Probable cause: Data, backups or another program have left less than 10 %, or less than `storage.free_bytes_min`. Find what has grown with `du -xh -d2` on that disk. Enlarge it or free space. Never delete `log.*` or `rows-*`."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/DiskFull'
   - alert: PaymentFailures
-    expr: 'max without (instance) (100 * (sum without (result) (increase(agora_payments_total{result="failed"}[5m])) >= 10) / sum without (result) (increase(agora_payments_total{result="created"}[5m])) > 5 and on (instance) agora_raft_is_leader == 1)'
-    for: 0s
+    expr: 'max without (instance) (100 * (sum without (result) (increase(agora_payment_starts_total{result="failed"}[5m])) >= 10) / sum without (result) (increase(agora_payment_starts_total[5m])) > 5 or agora_lane_calls_waiting{dep=~"wechat|alipay|stripe"} >= 10 and agora_breaker_state > 0)'
+    for: 2s
     keep_firing_for: 20s
     labels: {severity: P1}
     annotations:
-      summary: "More than 5 % of payments fail"
-      description: "Probable cause: The provider has an outage or rejects the account, or somebody is trying stolen cards. Declined cards count. Read `failure_reason` of the latest payments, and the provider's status page. If it lasts, disable the provider's account, so that buyers choose another method."
+      summary: "More than 5 % of payments fail at a provider"
+      description: "Probable cause: It has an outage or rejects the account, or a firewall blocks the leader. Declined cards do not count. Read the last error of its lane in the console, `failure_reason` of the latest payments, and the provider's status page. If it lasts, disable the provider's account, so that buyers choose another method."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/PaymentFailures'
   - alert: Oversell
     expr: 'max without (instance) (agora_integrity_diffs > 0)'
@@ -112,12 +112,12 @@ groups:
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/NodeLost'
   - alert: DiskFailing
     expr: 'max without (instance) (agora_member_fault == 2 or agora_member_fault == 3)'
-    for: 10s
+    for: 4s
     keep_firing_for: 20s
     labels: {severity: P2}
     annotations:
       summary: "A disk hangs or returns damaged data"
-      description: "Probable cause: The device or its network storage is failing. Read `dmesg` on that host. Restart the node, which rebuilds damaged rows. If it happens again, replace the node."
+      description: "Probable cause: The device or its network storage is failing. A node exits when its disk has hung for ten seconds. Read `dmesg` on that host. Restart the node, which rebuilds damaged rows. If it happens again, replace the node."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/DiskFailing'
   - alert: NotReady
     expr: '(agora_ready == 0) unless on (job) min by (job) (last_over_time(agora_alerts_quiet[30m])) == 1'
@@ -144,7 +144,7 @@ groups:
     labels: {severity: P2, yields_to: NoQuorum}
     annotations:
       summary: "More than 5 % of requests fail"
-      description: "Probable cause: Overload, a lost majority, a failing provider, or a new release. Run `agora doctor`. The metric `agora_http_errors_total` has the codes. If it began with an upgrade, run `agora upgrade --undo`."
+      description: "Probable cause: Overload, a lost majority, a failing provider, or a new release. Run `agora doctor`. The metric `agora_http_errors_total` has the codes. If it began with an upgrade, repeat that command with `--undo` instead of `--to`."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/ErrorRateHigh'
   - alert: OrderFailureRate
     expr: '(100 * (increase(agora_service_errors_total{service="orders"}[5m]) >= 10) / increase(agora_service_requests_total{service="orders"}[5m]) > 1) unless on (job) min by (job) (last_over_time(agora_alerts_quiet[30m])) == 1'
@@ -201,21 +201,21 @@ groups:
       description: "Probable cause: The store is unreachable or full, or rejects the key. `agora backup status` gives the reason. Repair the store. The leader tries again by itself."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/BackupFailed'
   - alert: BackupTooOld
-    expr: 'max without (instance) ((time() - (agora_backup_success_timestamp_seconds > 0)) / 3600 > 26 and (agora_backup_archive_success_timestamp_seconds > 0 or agora_raft_members == 1))'
+    expr: 'max without (instance) ((time() - (agora_backup_success_timestamp_seconds > 0)) / 3600 > agora_backup_interval_seconds / 3600 + 2 and (agora_backup_archive_success_timestamp_seconds > 0 or agora_raft_members == 1))'
     for: 15m
     keep_firing_for: 20s
     labels: {severity: P2, yields_to: BackupFailed}
     annotations:
-      summary: "The newest backup is older than 26 hours"
-      description: "Probable cause: The schedule is off, or backups do not finish. Run `agora backup create`, and check the schedule in `agora backup status`."
+      summary: "A backup is two hours overdue"
+      description: "Probable cause: Nothing starts backups, or they do not finish. Run `agora backup create`, and check the schedule in `agora backup status`."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/BackupTooOld'
   - alert: ArchiveBehind
-    expr: 'max without (instance) (time() - (agora_backup_archive_success_timestamp_seconds > 0) > 300 and agora_raft_is_leader == 1)'
+    expr: 'max without (instance) (time() - (agora_backup_archive_success_timestamp_seconds > 0) > agora_backup_archive_interval_seconds + 240 and agora_raft_is_leader == 1)'
     for: 2m
     keep_firing_for: 20s
     labels: {severity: P2, yields_to: BackupFailed}
     annotations:
-      summary: "The log has not been archived for five minutes"
+      summary: "The archive of the log is minutes overdue"
       description: "Probable cause: The store is slow. A restore would lack the latest orders. Read `agora backup status`, and check the speed of the store."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/ArchiveBehind'
   - alert: DrillFailed
@@ -308,6 +308,15 @@ groups:
       summary: "A maintenance has passed its expected end"
       description: "Probable cause: It takes longer, or nobody has ended it. Buyers cannot order. Run `agora maintenance end`, or give it a later end."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/MaintenanceOverdue'
+  - alert: NodeCrashed
+    expr: 'max without (instance) (agora_member_crashed == 1)'
+    for: 0s
+    keep_firing_for: 20s
+    labels: {severity: P3, yields_to: NodeLost}
+    annotations:
+      summary: "A node has died and was started again"
+      description: "Probable cause: It was killed, ran out of memory, or met a disk error or a bug. On its host, read `journalctl -u agora -n 200` and `dmesg`. Check in `agora cluster status` that it has caught up. Report a panic with `agora support-bundle`."
+      runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/NodeCrashed'
   - alert: ErrorRateElevated
     expr: '(100 * (increase(agora_service_errors_total{service="shop"}[5m]) >= 10) / increase(agora_service_requests_total{service="shop"}[5m]) > 1) unless on (job) min by (job) (last_over_time(agora_alerts_quiet[30m])) == 1'
     for: 6m
@@ -318,7 +327,7 @@ groups:
       description: "Probable cause: One endpoint or provider fails, or peaks overload the shop. Find the failing routes and their codes in the access log."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/ErrorRateElevated'
   - alert: LatencyElevated
-    expr: '(100 * (increase(agora_service_slow_total{over="1"}[5m]) >= 10) / on (instance, service) increase(agora_service_timed_total[5m]) > 5) unless on (job) min by (job) (last_over_time(agora_alerts_quiet[30m])) == 1'
+    expr: '(100 * (increase(agora_service_slow_total{over="1"}[5m]) >= 10) / on (job, instance, service) increase(agora_service_timed_total[5m]) > 5) unless on (job) min by (job) (last_over_time(agora_alerts_quiet[30m])) == 1'
     for: 6m
     keep_firing_for: 20s
     labels: {severity: P3, yields_to: LatencyHigh}
@@ -390,7 +399,7 @@ groups:
       description: "Probable cause: Its host is slower than the leader's. Compare `agora_fsync_seconds` and `agora_apply_seconds` of the nodes."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/FollowerLag'
   - alert: FeedLag
-    expr: 'max without (instance) (agora_feed_lag_entries > 1000 or agora_webhook_lag_seconds > 900 or agora_sink_lag_seconds > 900)'
+    expr: 'max without (instance) (agora_feed_lag_entries > 1000 or agora_sink_lag_seconds > 900)'
     for: 5m
     keep_firing_for: 20s
     labels: {severity: P3, yields_to: FeedLagHigh}
@@ -420,7 +429,7 @@ groups:
     expr: 'max without (instance) (agora_breaker_state > 0 and on (instance) agora_raft_is_leader == 1 or agora_lane_delay_seconds > 300)'
     for: 1m
     keep_firing_for: 20s
-    labels: {severity: P3}
+    labels: {severity: P3, yields_to: PaymentFailures}
     annotations:
       summary: "Calls to an external service fail or wait"
       description: "Probable cause: The service is down or rejects the keys, or a firewall blocks the leader. Read the last error of its lane in the console. Calls continue by themselves when it works."
@@ -549,16 +558,16 @@ groups:
     labels: {severity: P3}
     annotations:
       summary: "A receiver of alerts cannot be reached"
-      description: "Probable cause: Its service is down, or its address or key has changed. `agora alerts list` gives the reason. Correct it, and run `agora alerts test`."
+      description: "Probable cause: Its service is down, its address or key has changed, or a restore has paused it. `agora alerts list` gives the reason. Correct it, and run `agora alerts test`."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/ReceiverFailing'
   - alert: DrillOverdue
-    expr: 'max without (instance) (time() - agora_backup_drill_success_timestamp_seconds > 32 * 86400 and agora_backup_archive_success_timestamp_seconds > 0)'
+    expr: 'max without (instance) (time() - agora_backup_drill_success_timestamp_seconds > (agora_backup_drill_interval_seconds > 0) + 86400 and agora_backup_archive_success_timestamp_seconds > 0)'
     for: 1d
     keep_firing_for: 20s
     labels: {severity: P4}
     annotations:
-      summary: "No drill has passed for 32 days"
-      description: "Probable cause: Drills are off, or fail. Run `agora backup drill`."
+      summary: "A drill is overdue"
+      description: "Probable cause: Drills fail, or do not finish. Run `agora backup drill`."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/DrillOverdue'
   - alert: BlockCacheSmall
     expr: '100 * increase(agora_store_cache_hits_total[5m]) / (increase(agora_store_cache_hits_total[5m]) + (increase(agora_store_cache_misses_total[5m]) > 30000)) < 90 and agora_store_cache_bytes > 0.9 * agora_store_cache_capacity_bytes'
@@ -569,18 +578,9 @@ groups:
       summary: "The cache serves less than 90 % of reads"
       description: "Probable cause: The data in use has outgrown the cache. Plan a larger cache if requests have become slower."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/BlockCacheSmall'
-  - alert: StockCheckOverdue
-    expr: 'max without (instance) (time() - agora_stock_check_timestamp_seconds > 8 * 86400)'
-    for: 1d
-    keep_firing_for: 20s
-    labels: {severity: P4}
-    annotations:
-      summary: "The stock has not been checked for eight days"
-      description: "Probable cause: Nothing starts the check. Start one in the console, and send `POST /api/v2/stock/checks` weekly."
-      runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/StockCheckOverdue'
   - alert: CertExpiry
     expr: '(agora_certificate_expiry_timestamp_seconds{certificate!="acme"} - time()) / 86400 < 30'
-    for: 0s
+    for: 1d
     keep_firing_for: 20s
     labels: {severity: P4, yields_to: CertificateEnding}
     annotations:

@@ -46,7 +46,7 @@ export async function cluster(tour) {
   tour.examples.getNodeLog.response = { ...log, lines: log.lines.slice(0, 2) };
   const silence = { rules: ['NodeLost'], label: 'node=2', duration: '2h', reason: 'A new disk' };
   await tour.create('createAlertSilence', 'alert_silence_id', silence);
-  await tour.call('replaceAlertRouting', { disabled_rules: ['StockCheckOverdue'] });
+  await tour.call('replaceAlertRouting', { disabled_rules: ['AccessChanged'] });
   const rules = await tour.call('listAlertRules');
   tour.examples.listAlertRules.response = { data: rules.data.slice(0, 2) };
   const alerts = await tour.call('getAlerts');

@@ -93,7 +93,7 @@ async fn sample(api: ApiState, file: PathBuf) -> JobResult {
     }
 }
 
-fn is_used(sample: &MetricSample<'_>) -> bool {
+pub fn is_used(sample: &MetricSample<'_>) -> bool {
     sample.name == QUIET
         || SELECTORS.get(sample.name).into_iter().flatten().any(|labels| is_selected(labels, |name| sample.label(name)))
 }

@@ -2,7 +2,7 @@
 //! knowledge of restarts and upgrades.
 
 use agora_api_base::{prometheus::MetricsPage, state::ApiState};
-use agora_domain::shop::SalesDrop;
+use agora_domain::{AUDIT_LEVEL, shop::SalesDrop};
 use agora_raft::{Health, MemberStatus, Role, Status};
 
 use crate::board::{QUIET, board_of};
@@ -49,7 +49,9 @@ pub fn write_from_memory(api: &ApiState, status: &Status, page: &mut MetricsPage
         }
     };
     gauge("agora_member_lost", "1 while this node has a majority, and a member is away unexpectedly.", &|member| {
-        let is_expected = board.is_restarting(member.id, now_ms) || is_starting && member.heard_ms.is_none();
+        // Release 0.7 does not announce its stop.
+        let may_start = member.heard_ms.map_or(is_starting, |ms| member.feature_level < AUDIT_LEVEL && ms < START_MS);
+        let is_expected = may_start || board.is_restarting(member.id, now_ms);
         u64::from(has_quorum && !member.is_reached() && !is_expected)
     });
     gauge("agora_member_crashed", "1 for 15 minutes after a member has died and returned at once.", &|member| {

@@ -10,6 +10,7 @@ use agora_domain::{
 use crate::{
     board::AlertBoard,
     delivery::message,
+    jobs::is_used,
     notices::{AlertNews, AlertNotices},
     policy::{AlertPolicy, AlertReceiver, AlertTarget},
     promql::{Promql, read_page},
@@ -147,7 +148,7 @@ fn a_paused_receiver_is_failing_before_an_alert_needs_it() {
 fn alerts_that_end_while_their_receiver_is_down_are_sent_once_afterwards() {
     let mut nodes = Nodes::start();
     nodes.offline = vec![0, 1, 2];
-    nodes.run(16, [GUARD; 3]);
+    nodes.run(12, [GUARD; 3]);
     // This one begins and ends between two attempts.
     nodes.run(2, ["agora_books_differences 1"; 3]);
     nodes.run(40, [""; 3]);
@@ -305,4 +306,38 @@ fn operators_bind_and_match_as_in_prometheus() {
         let result: Vec<f64> = Promql::parse(text).evaluate(&values, 9_000).iter().map(|one| one.1).collect();
         assert_eq!(format!("{result:?}"), expected, "{text}");
     }
+}
+
+/// Returns whether a rule fires after each step of an example, with its healthy or its faulty values.
+fn replay(rule: &AlertRule, minutes: i64, series: &str, is_faulty: bool) -> Vec<bool> {
+    let (mut condition, mut since_ms) = (Promql::parse(rule.condition), None::<i64>);
+    let mut states = Vec::new();
+    for step in 0..=2 * minutes {
+        let (now_ms, mut page) = (step * 30_000, String::new());
+        for (name, values) in series.split("; ").map(|one| one.split_once(' ').unwrap()) {
+            let (healthy, faulty) = values.split_once('>').unwrap_or((values, values));
+            let value = if is_faulty { faulty } else { healthy };
+            let (first, growth) = value.split_once('+').unwrap_or((value, "0"));
+            page +=
+                &format!("{name} {}\n", first.parse::<f64>().unwrap() + growth.parse::<f64>().unwrap() * step as f64);
+        }
+        let holds = !condition.evaluate(&read_page(&page, &is_used), now_ms).is_empty();
+        since_ms = holds.then_some(since_ms.unwrap_or(now_ms));
+        states.push(since_ms.is_some_and(|ms| now_ms.abs_diff(ms) >= rule.wait.ms));
+    }
+    states
+}
+
+#[test]
+fn every_rule_fires_on_its_faulty_examples_and_never_on_the_healthy_ones() {
+    let mut untested: Vec<&str> = RULES.iter().map(|rule| rule.name).collect();
+    for line in include_str!("examples.txt").lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
+        let (head, series) = line.split_once(": ").unwrap();
+        let (name, minutes) = head.split_once(' ').unwrap();
+        let (rule, minutes) = (AlertRule::find(name).unwrap(), minutes.parse::<i64>().unwrap());
+        assert!(!replay(rule, minutes, series, false).contains(&true), "{line}");
+        assert_eq!(replay(rule, minutes, series, true).last(), Some(&true), "{line}");
+        untested.retain(|other| *other != name);
+    }
+    assert_eq!(untested, ["Test"]);
 }

@@ -260,6 +260,14 @@ pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
         let seconds = time_ms.unwrap_or(0).unsigned_abs() / 1_000;
         page.gauge(&format!("agora_{name}_success_timestamp_seconds"), &format!("Time of {what}, or 0."), seconds);
     }
+    let schedule = overview.schedule.unwrap_or_default();
+    for (name, what, seconds) in [
+        ("backup", "backups", schedule.every_hours.unsigned_abs() * 3_600),
+        ("backup_archive", "rounds of the archive", api.config.backups.archive_interval_ms / 1_000),
+        ("backup_drill", "drills, or 0", schedule.drill_every_days.unsigned_abs() * 86_400),
+    ] {
+        page.gauge(&format!("agora_{name}_interval_seconds"), &format!("Planned time between {what}."), seconds);
+    }
     let seconds = drill.map_or(0, |drill| drill.duration_ms.div_ceil(1_000));
     page.gauge("agora_backup_drill_duration_seconds", "Duration of the last drill that has passed.", seconds);
     let problems = overview.drills.last.as_ref().map_or(0, |drill| drill.problems.len() as u64);
