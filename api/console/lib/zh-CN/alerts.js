@@ -41,7 +41,6 @@ export default {
   'Routing of alerts': '告警路由',
   Receivers: '接收方',
   'Nobody receives alerts. Add a channel or PagerDuty.': '没有人接收告警。请添加渠道或 PagerDuty。',
-  'PagerDuty is paused after a restore. Save the routing to resume it.': '恢复备份后 PagerDuty 已暂停。保存告警路由即可继续。',
   'Every receiver has accepted the test alert': '所有接收方都已接受测试告警',
   'Send a test alert': '发送测试告警',
 };

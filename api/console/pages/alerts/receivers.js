@@ -109,12 +109,10 @@ export function Receivers({ receivers, routing, rules }) {
     const failed = result.receivers.filter(one => one.last_error);
     if (failed.length) throw new Error(failed.map(one => `${one.name}: ${one.last_error}`).join('; '));
   };
-  const isPaused = routing?.pagerduty && !receivers.some(one => one.id === 'pagerduty');
   return html`
     <${Card} title=${t('Receivers')} end=${may('notifications:read') && html`<a href=${href('/notifications/channels')}>${t('Channels')}</a>`}>
       <div class="stack">
         ${!receivers.length && html`<${Banner} tone="warn" text=${t('Nobody receives alerts. Add a channel or PagerDuty.')} />`}
-        ${isPaused && html`<${Banner} tone="warn" text=${t('PagerDuty is paused after a restore. Save the routing to resume it.')} />`}
         ${receivers.map(one =>
           one.last_error ? html`<${Banner} tone="bad" text=${one.name} detail=${one.last_error} />` : html`<p>${one.name}</p>`,
         )}
