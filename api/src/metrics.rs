@@ -33,8 +33,7 @@ async fn show(call: Call) -> ApiResult<Reply> {
 }
 
 /// `subjects` is a parameter because the list of resources includes this one.
-pub fn page(api: &ApiState, subjects: &[Subject]) -> String {
-    let mut page = MetricsPage::default();
+pub fn page(api: &ApiState, subjects: &[Subject], mut page: MetricsPage) -> String {
     // Before the durations of requests, which contain these stages.
     write_stages(api, &mut page);
     api.metrics.write(&mut page);

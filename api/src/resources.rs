@@ -131,7 +131,7 @@ pub fn start(shop: Shop, config: ApiConfig) -> ApiState {
 
 pub fn without_jobs(shop: Shop, config: ApiConfig) -> ApiState {
     let endpoints = endpoints().into_iter().map(|one| (one.method, one.path, one.rules));
-    ApiState::with_endpoints(shop, config, endpoints.collect(), |api| metrics::page(api, SUBJECTS))
+    ApiState::with_endpoints(shop, config, endpoints.collect(), |api, page| metrics::page(api, SUBJECTS, page))
 }
 
 #[cfg(test)]

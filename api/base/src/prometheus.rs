@@ -6,14 +6,31 @@ use agora_raft::{HISTOGRAM_BOUNDS_US, Histogram};
 
 /// A page of metrics. Writing to a string cannot fail, so the results of writes are ignored.
 #[derive(Default)]
-pub struct MetricsPage(pub String);
+pub struct MetricsPage(pub String, Option<SeriesFilter>);
+
+/// Selects a series by its name and labels. A histogram is selected by its `_count`.
+pub type SeriesFilter = fn(&MetricSample<'_>) -> bool;
 
 impl MetricsPage {
+    /// Makes a page that omits all other series, and the descriptions.
+    pub fn only(filter: SeriesFilter) -> Self {
+        Self(String::new(), Some(filter))
+    }
+
+    fn wants(&self, name: &str, labels: &str) -> bool {
+        self.1.is_none_or(|filter| filter(&MetricSample { name, labels, value: 0.0 }))
+    }
+
     pub fn head(&mut self, name: &str, kind: &str, help: &str) {
-        let _ = write!(self.0, "# HELP {name} {help}\n# TYPE {name} {kind}\n");
+        if self.1.is_none() {
+            let _ = write!(self.0, "# HELP {name} {help}\n# TYPE {name} {kind}\n");
+        }
     }
 
     pub fn sample(&mut self, name: &str, labels: &str, value: impl std::fmt::Display) {
+        if !self.wants(name, labels) {
+            return;
+        }
         let _ = if labels.is_empty() {
             writeln!(self.0, "{name} {value}")
         } else {
@@ -43,22 +60,39 @@ impl MetricsPage {
     }
 
     pub fn histogram(&mut self, name: &str, labels: &str, bounds_us: &[u64], counts: &[u64], sum_us: u64) {
-        let comma = if labels.is_empty() { "" } else { "," };
+        let count_name = [name, "_count"].concat();
+        if !self.wants(&count_name, labels) {
+            return;
+        }
+        let start = [name, "_bucket{", labels, if labels.is_empty() { "" } else { "," }, "le=\""].concat();
         let mut total = 0;
         for (at, count) in counts.iter().enumerate() {
             total += count;
-            let bound = bounds_us.get(at).map_or_else(|| "+Inf".to_owned(), |bound| seconds(*bound));
-            let _ = writeln!(self.0, "{name}_bucket{{{labels}{comma}le=\"{bound}\"}} {total}");
+            self.0.push_str(&start);
+            match bounds_us.get(at) {
+                Some(bound) => push_seconds(&mut self.0, *bound),
+                None => self.0.push_str("+Inf"),
+            }
+            let _ = writeln!(self.0, "\"}} {total}");
         }
-        self.sample(&format!("{name}_sum"), labels, seconds(sum_us));
-        self.sample(&format!("{name}_count"), labels, total);
+        let mut sum = String::new();
+        push_seconds(&mut sum, sum_us);
+        self.sample(&[name, "_sum"].concat(), labels, sum);
+        self.sample(&count_name, labels, total);
     }
 }
 
-/// Converts microseconds to seconds without rounding: 350000 becomes 0.35.
-fn seconds(us: u64) -> String {
-    let text = format!("{}.{:06}", us / 1_000_000, us % 1_000_000);
-    text.trim_end_matches('0').trim_end_matches('.').to_owned()
+/// Writes microseconds as seconds without rounding: 350000 becomes 0.35.
+fn push_seconds(text: &mut String, us: u64) {
+    let _ = write!(text, "{}", us / 1_000_000);
+    let mut fraction = us % 1_000_000;
+    if fraction > 0 {
+        text.push('.');
+    }
+    while fraction > 0 {
+        text.push(char::from(b'0' + (fraction / 100_000) as u8));
+        fraction = fraction % 100_000 * 10;
+    }
 }
 
 /// One line of a page.
@@ -75,7 +109,7 @@ impl<'a> MetricSample<'a> {
     pub fn pairs(&self) -> impl Iterator<Item = (&'a str, &'a str)> + use<'a> {
         let mut rest = self.labels;
         std::iter::from_fn(move || {
-            let (name, quoted) = rest.split_once("=\"")?;
+            let (name, quoted) = rest.split_once('"')?;
             let mut is_escaped = false;
             let end = quoted.bytes().position(|byte| {
                 let is_end = byte == b'"' && !is_escaped;
@@ -83,7 +117,7 @@ impl<'a> MetricSample<'a> {
                 is_end
             })?;
             rest = &quoted[end + 1..];
-            Some((name.trim_start_matches([',', ' ']), &quoted[..end]))
+            Some((name.strip_suffix('=')?.trim_start_matches([',', ' ']), &quoted[..end]))
         })
     }
 
@@ -95,8 +129,31 @@ impl<'a> MetricSample<'a> {
 /// Returns the samples of a page, and skips all other lines.
 pub fn samples(text: &str) -> impl Iterator<Item = MetricSample<'_>> {
     text.lines().filter(|line| !line.starts_with('#')).filter_map(|line| {
-        let (name, rest) = line.split_at(line.find(['{', ' '])?);
+        let (name, rest) = line.split_at(line.find('{').or_else(|| line.find(' '))?);
         let (labels, rest) = rest.strip_prefix('{').map_or(Some(("", rest)), |rest| rest.rsplit_once('}'))?;
         Some(MetricSample { name, labels, value: rest.split_whitespace().next()?.parse().ok()? })
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_filtered_page_has_only_its_series() {
+        let mut page = MetricsPage::only(|one| one.name == "b" || one.label("at") == Some("x"));
+        page.gauge("a", "Left out.", 1);
+        page.gauge("b", "Kept.", 2);
+        for labels in [r#"at="x""#, r#"at="y""#] {
+            page.histogram("h", labels, &[50, 10_000_000], &[1, 0, 2], 30_000_001);
+        }
+        let expected = r#"b 2
+h_bucket{at="x",le="0.00005"} 1
+h_bucket{at="x",le="10"} 1
+h_bucket{at="x",le="+Inf"} 3
+h_sum{at="x"} 30.000001
+h_count{at="x"} 3
+"#;
+        assert_eq!(page.0, expected);
+    }
 }

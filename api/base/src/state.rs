@@ -21,6 +21,7 @@ use crate::{
     config::ApiConfig,
     http_metrics::HttpMetrics,
     parts::{Part, Parts},
+    prometheus::{MetricsPage, SeriesFilter},
     request::{body::BodyBudget, cursor::CursorKey},
 };
 
@@ -44,7 +45,7 @@ pub struct ApiParts {
     pub limits: RequestLimits,
     pub node: u64,
     routes: Vec<RouteAccess>,
-    write_metrics: fn(&ApiState) -> String,
+    write_metrics: fn(&ApiState, MetricsPage) -> String,
     parts: Parts,
     lineage: OnceLock<u128>,
     /// True when the node is stopping: long polls then return early.
@@ -70,7 +71,7 @@ impl ApiState {
         shop: Shop,
         config: ApiConfig,
         routes: Vec<RouteAccess>,
-        write_metrics: fn(&ApiState) -> String,
+        write_metrics: fn(&ApiState, MetricsPage) -> String,
     ) -> Self {
         assert!(!config.shop_key.is_empty(), "the shop key is empty");
         assert!(!config.admin_key.is_empty(), "the administrator's key is empty");
@@ -116,7 +117,12 @@ impl ApiState {
     /// Returns all metrics of this node, for [`crate::prometheus::samples`]. It reads files and rows, so
     /// it may block, but needs no other node.
     pub fn metrics_page(&self) -> String {
-        (self.write_metrics)(self)
+        (self.write_metrics)(self, MetricsPage::default())
+    }
+
+    /// Returns a part of [`Self::metrics_page`], at a fraction of its cost.
+    pub fn selected_metrics(&self, filter: SeriesFilter) -> String {
+        (self.write_metrics)(self, MetricsPage::only(filter))
     }
 
     pub fn new_trace(&self) -> u128 {

@@ -244,14 +244,14 @@ impl AlertBoard {
                 && self.own.notices.open_since(rule.name, &format!("node={}", self.own.node)).is_some()
                 && condition.selectors().iter().all(|(name, _)| !self.values.contains_key(*name))
             {
-                series.push((BTreeMap::new(), 0.0));
+                series.push((Arc::default(), 0.0));
             }
             if self.policy.as_ref().is_some_and(|policy| policy.disabled_rules.iter().any(|name| name == rule.name)) {
                 continue;
             }
             for (mut labels, value) in series {
                 if rule.is_per_node {
-                    labels.insert("node".to_owned(), self.own.node.to_string());
+                    Arc::make_mut(&mut labels).insert("node".to_owned(), self.own.node.to_string());
                 }
                 let instance =
                     labels.iter().map(|(name, value)| format!("{name}={value}")).collect::<Vec<_>>().join(" ");

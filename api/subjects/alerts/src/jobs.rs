@@ -1,7 +1,7 @@
 //! The two jobs of every node. Only `sample` touches the disk, so a disk that hangs does not stop `watch`.
 
 use std::{
-    collections::BTreeMap,
+    collections::HashMap,
     fs,
     path::{Path, PathBuf},
     sync::{Arc, LazyLock},
@@ -37,8 +37,8 @@ const SAMPLE_INTERVAL: Duration = Duration::from_secs(4);
 const STOP_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The selectors of all rules, by metric.
-static SELECTORS: LazyLock<BTreeMap<&str, Vec<SeriesLabels>>> = LazyLock::new(|| {
-    let mut all = BTreeMap::<&str, Vec<SeriesLabels>>::new();
+static SELECTORS: LazyLock<HashMap<&str, Vec<SeriesLabels>>> = LazyLock::new(|| {
+    let mut all = HashMap::<&str, Vec<SeriesLabels>>::new();
     for (name, labels) in RULES.iter().flat_map(|rule| Promql::parse(rule.condition).selectors()) {
         all.entry(name).or_default().push(labels);
     }
@@ -83,7 +83,7 @@ async fn sample(api: ApiState, file: PathBuf) -> JobResult {
         let (state, file) = (api.clone(), file.clone());
         let work = move || {
             refresh_policy(&state);
-            let values = read_page(&state.metrics_page(), &is_used);
+            let values = read_page(&state.selected_metrics(is_used), &is_used);
             board_of(&state).values = values;
             let notices = board_of(&state).notices().clone();
             if notices != stored && store(&file, &notices).is_ok() { notices } else { stored }
@@ -121,7 +121,7 @@ async fn watch(api: ApiState) -> JobResult {
 }
 
 fn tick(api: &ApiState) {
-    let (status, mut page) = (api.status(), MetricsPage::default());
+    let (status, mut page) = (api.status(), MetricsPage::only(|_| true));
     let ids: Vec<u64> = members(&status).iter().map(|member| member.id).collect();
     write_from_memory(api, &status, &mut page);
     let mut board = board_of(api);

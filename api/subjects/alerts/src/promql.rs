@@ -3,15 +3,19 @@
 //! Unlike Prometheus, `increase` does not extrapolate, and it counts the first value of
 //! a new series. Only the table is ever parsed, so a mistake is a panic, which its tests find.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::{
+    collections::{BTreeMap, HashMap, VecDeque},
+    sync::Arc,
+};
 
 use agora_api_base::prometheus::{MetricSample, samples};
 use agora_domain::time::TimeSpan;
 
 pub type SeriesLabels = BTreeMap<String, String>;
-type Vector = Vec<(SeriesLabels, f64)>;
+/// The labels are shared, because every rule copies its series each second.
+type Vector = Vec<(Arc<SeriesLabels>, f64)>;
 /// The series of each metric.
-pub type MetricValues = BTreeMap<String, Vector>;
+pub type MetricValues = HashMap<String, Vector>;
 
 /// Binary operators, from the one that binds least.
 const PRECEDENCE: [&[&str]; 5] = [&["or"], &["and", "unless"], &["==", ">=", ">", "<"], &["+", "-"], &["*", "/"]];
@@ -20,7 +24,7 @@ pub fn read_page(page: &str, is_wanted: &dyn Fn(&MetricSample<'_>) -> bool) -> M
     let mut values = MetricValues::new();
     for sample in samples(page).filter(|sample| is_wanted(sample)) {
         let labels = sample.pairs().map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
-        values.entry(sample.name.to_owned()).or_default().push((labels, sample.value));
+        values.entry(sample.name.to_owned()).or_default().push((Arc::new(labels), sample.value));
     }
     values
 }
@@ -52,7 +56,7 @@ pub enum Promql {
 pub struct ChangeWindow {
     length_ms: u64,
     /// `None` before the first evaluation.
-    series: Option<BTreeMap<SeriesLabels, SeriesChanges>>,
+    series: Option<BTreeMap<Arc<SeriesLabels>, SeriesChanges>>,
 }
 
 /// The last value, and the time and size of each change within the window.
@@ -106,8 +110,8 @@ impl Promql {
     /// A scalar is returned as one series without labels.
     pub fn evaluate(&mut self, values: &MetricValues, now_ms: i64) -> Vector {
         match self {
-            Self::Number(number) => vec![(SeriesLabels::new(), *number)],
-            Self::Time => vec![(SeriesLabels::new(), (now_ms / 1_000) as f64)],
+            Self::Number(number) => vec![(Arc::default(), *number)],
+            Self::Time => vec![(Arc::default(), (now_ms / 1_000) as f64)],
             Self::Metric(name, wanted) => {
                 let all = values.get(*name).into_iter().flatten();
                 all.filter(|one| is_selected(wanted, |label| one.0.get(label).map(String::as_str))).cloned().collect()
@@ -117,10 +121,9 @@ impl Promql {
             }
             Self::Increase(inner, window) => window.add(inner.evaluate(values, now_ms), now_ms),
             Self::SumWithout(dropped, inner) => {
-                let mut sums = BTreeMap::<SeriesLabels, f64>::new();
-                for (mut labels, value) in inner.evaluate(values, now_ms) {
-                    labels.retain(|name, _| !dropped.contains(&name.as_str()));
-                    *sums.entry(labels).or_default() += value;
+                let mut sums = BTreeMap::<Arc<SeriesLabels>, f64>::new();
+                for (labels, value) in inner.evaluate(values, now_ms) {
+                    *sums.entry(reduced(&labels, |name| !dropped.contains(&name))).or_default() += value;
                 }
                 sums.into_iter().collect()
             }
@@ -130,24 +133,38 @@ impl Promql {
                     let scalar = lefts[0].1;
                     lefts = rights.iter().map(|(labels, _)| (labels.clone(), scalar)).collect();
                 }
-                let no_labels: &[&str] = &[];
-                combine(operator, if right.is_scalar() { Some(no_labels) } else { on.as_deref() }, lefts, rights)
+                if right.is_scalar() {
+                    return operate(operator, lefts, &|_| Some(rights[0].1));
+                }
+                combine(operator, on.as_deref(), lefts, rights)
             }
         }
     }
+}
+
+fn reduced(labels: &SeriesLabels, is_kept: impl Fn(&str) -> bool) -> Arc<SeriesLabels> {
+    let kept = labels.iter().filter(|(name, _)| is_kept(name));
+    Arc::new(kept.map(|(name, value)| (name.clone(), value.clone())).collect())
 }
 
 fn combine(operator: &str, on: Option<&[&str]>, lefts: Vector, rights: Vector) -> Vector {
     if operator == "or" {
         return [lefts.clone(), combine("unless", on, rights, lefts)].concat();
     }
-    let key = |mut labels: SeriesLabels| {
-        labels.retain(|name, _| on.is_none_or(|names| names.contains(&name.as_str())));
-        labels
+    if lefts.is_empty() {
+        return lefts;
+    }
+    let key = |labels: &Arc<SeriesLabels>| match on {
+        Some(names) => reduced(labels, |name| names.contains(&name)),
+        None => Arc::clone(labels),
     };
-    let rights: BTreeMap<SeriesLabels, f64> = rights.into_iter().map(|(labels, value)| (key(labels), value)).collect();
-    let result = |(labels, left): (SeriesLabels, f64)| {
-        let value = match (operator, rights.get(&key(labels.clone())).copied()) {
+    let rights: BTreeMap<_, f64> = rights.iter().map(|(labels, value)| (key(labels), *value)).collect();
+    operate(operator, lefts, &|labels| rights.get(&key(labels)).copied())
+}
+
+fn operate(operator: &str, lefts: Vector, right_of: &dyn Fn(&Arc<SeriesLabels>) -> Option<f64>) -> Vector {
+    let result = |(labels, left): (Arc<SeriesLabels>, f64)| {
+        let value = match (operator, right_of(&labels)) {
             ("and", Some(_)) | ("unless", None) => left,
             ("==", Some(right)) if left == right => left,
             (">=", Some(right)) if left >= right => left,
