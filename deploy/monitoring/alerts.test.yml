@@ -1,30 +1,7 @@
 # promtool test rules alerts.test.yml
-# Each test lists all alerts that fire after 20 minutes.
+# Each test lists all alerts that fire after 20 minutes. ../tests/alert_rules.py tests each rule alone.
 rule_files: [alerts.yml]
 tests:
-  - name: a node without a majority
-    interval: 1m
-    input_series:
-      - {series: 'agora_cluster_outage{lacks="majority",job="agora",instance="a"}', values: 1x30}
-      - {series: 'agora_cluster_outage{lacks="leader",job="agora",instance="a"}', values: 1x30}
-      - {series: 'agora_ready{job="agora",instance="a"}', values: 0x30}
-    promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing"})
-        eval_time: 20m
-        exp_samples:
-          - {labels: '{alertname="NoQuorum"}', value: 1}
-          - {labels: '{alertname="NoLeader"}', value: 1}
-          - {labels: '{alertname="NotReady"}', value: 1}
-  - name: all nodes are down
-    interval: 1m
-    input_series:
-      - {series: 'up{job="agora",instance="a"}', values: 0x30}
-    promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing"})
-        eval_time: 20m
-        exp_samples:
-          - {labels: '{alertname="ServiceDown"}', value: 1}
-          - {labels: '{alertname="ScrapeFailing"}', value: 1}
   - name: a maintenance hides what is expected, also after the nodes have stopped
     interval: 1m
     input_series:
@@ -47,45 +24,6 @@ tests:
         eval_time: 20m
         exp_samples:
           - {labels: '{alertname="NodeLost"}', value: 1}
-  - name: broken invariants
-    interval: 1m
-    input_series:
-      - {series: 'agora_raft_is_leader{job="agora",instance="a"}', values: 1x30}
-      - {series: 'agora_integrity_diffs{job="agora",instance="a"}', values: 1x30}
-      - {series: 'agora_books_differences{job="agora",instance="a"}', values: 2x30}
-      - {series: 'agora_chain_ok{job="agora",instance="a"}', values: 0x30}
-      - {series: 'agora_apply_impossible_total{job="agora",instance="a"}', values: 0 1x30}
-      - {series: 'agora_member_fault{job="agora",instance="a"}', values: 4x30}
-    promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing"})
-        eval_time: 20m
-        exp_samples:
-          - {labels: '{alertname="Oversell"}', value: 1}
-          - {labels: '{alertname="LedgerUnbalanced"}', value: 1}
-          - {labels: '{alertname="ChainBroken"}', value: 1}
-          - {labels: '{alertname="ImpossibleTransaction"}', value: 1}
-          - {labels: '{alertname="HashMismatch"}', value: 1}
-  - name: 6 % of payments fail
-    interval: 1m
-    input_series:
-      - {series: 'agora_raft_is_leader{job="agora",instance="a"}', values: 1x30}
-      - {series: 'agora_payments_total{result="failed",job="agora",instance="a"}', values: 0+6x30}
-      - {series: 'agora_payments_total{result="created",job="agora",instance="a"}', values: 0+100x30}
-    promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing"})
-        eval_time: 20m
-        exp_samples:
-          - {labels: '{alertname="PaymentFailures"}', value: 1}
-  - name: a few declined cards in a small shop
-    interval: 1m
-    input_series:
-      - {series: 'agora_raft_is_leader{job="agora",instance="a"}', values: 1x30}
-      - {series: 'agora_payments_total{result="failed",job="agora",instance="a"}', values: 0+1x30}
-      - {series: 'agora_payments_total{result="created",job="agora",instance="a"}', values: 0+2x30}
-    promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing"})
-        eval_time: 20m
-        exp_samples: []
   - name: between the two thresholds
     interval: 1m
     input_series:
@@ -137,15 +75,3 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 20m
         exp_samples: []
-  - name: an archive that has stopped, and a certificate near its end
-    interval: 1m
-    input_series:
-      - {series: 'agora_raft_is_leader{job="agora",instance="a"}', values: 1x30}
-      - {series: 'agora_backup_archive_success_timestamp_seconds{job="agora",instance="a"}', values: 1x30}
-      - {series: 'agora_certificate_expiry_timestamp_seconds{certificate="peer",job="agora",instance="a"}', values: 500000x30}
-    promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing"})
-        eval_time: 20m
-        exp_samples:
-          - {labels: '{alertname="ArchiveBehind"}', value: 1}
-          - {labels: '{alertname="CertExpiry"}', value: 1}
