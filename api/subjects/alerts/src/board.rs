@@ -3,7 +3,7 @@
 //! An alert is a rule with all its firing instances. Nothing is queued: a message is due while an alert
 //! differs from the receiver's last notice. Among the nodes that hear each other, one sends to a receiver:
 //! the one whose last failure is oldest, then the lowest id. So a node that is cut off sends by itself, and
-//! one that cannot reach the service is replaced.
+//! one that cannot reach the service is replaced. Nodes that reach only a third one hear each other through it.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -26,6 +26,8 @@ use crate::{
 pub const QUIET: &str = "agora_alerts_quiet";
 /// Time after which a node's report no longer counts.
 const FRESH_MS: u64 = 5_000;
+/// Maximum age of a report that is relayed. It is lower, so that a relay does not keep a dead node alive.
+const RELAY_MS: u64 = 3_000;
 /// Time that a starting node waits for the reports of the others before it sends.
 const WARM_UP_MS: u64 = 4_000;
 /// Time for which a message must be due. Related alerts arrive meanwhile, and the nodes agree on the sender.
@@ -79,6 +81,10 @@ pub struct AlertReport {
     /// The receivers to which the node is ready to send.
     attempts: BTreeMap<String, SendAttempts>,
     notices: AlertNotices,
+    /// The nodes whose reports it receives directly.
+    hears: Vec<u64>,
+    /// Those of their reports that one of them lacks.
+    relayed: Vec<AlertReport>,
 }
 
 #[derive(Clone, Serialize, Deserialize)]
@@ -175,9 +181,31 @@ impl AlertBoard {
         self.others.get(&node).is_some_and(|(at_ms, last)| last.is_stopping && now_ms.abs_diff(*at_ms) < RESTART_MS)
     }
 
+    fn received(&self, age_ms: u64, now_ms: i64) -> Vec<&AlertReport> {
+        self.others.values().filter(|(at_ms, _)| now_ms.abs_diff(*at_ms) < age_ms).map(|(_, report)| report).collect()
+    }
+
     fn reports(&self, now_ms: i64) -> Vec<&AlertReport> {
-        let fresh = self.others.values().filter(|(at_ms, _)| now_ms.abs_diff(*at_ms) < FRESH_MS);
-        fresh.map(|(_, report)| report).chain([&self.own]).collect()
+        let mut all = self.received(FRESH_MS, now_ms);
+        let relayed: Vec<&AlertReport> = all.iter().copied().flat_map(|report| report.relayed.iter()).collect();
+        all.push(&self.own);
+        for report in relayed {
+            if all.iter().all(|known| known.node != report.node) {
+                all.push(report);
+            }
+        }
+        all
+    }
+
+    fn relay(&mut self, now_ms: i64) {
+        let (fresh, mut relayed) = (self.received(FRESH_MS, now_ms), Vec::new());
+        for report in self.received(RELAY_MS, now_ms) {
+            if fresh.iter().any(|other| other.node != report.node && !other.hears.contains(&report.node)) {
+                relayed.push(AlertReport { relayed: Vec::new(), ..report.clone() });
+            }
+        }
+        let hears: Vec<u64> = fresh.iter().map(|report| report.node).collect();
+        (self.own.hears, self.own.relayed) = (hears, relayed);
     }
 
     /// Evaluates the rules, and returns the messages to send, by receiver. Call [`Self::finish`] for each.
@@ -192,6 +220,7 @@ impl AlertBoard {
         }
         self.others.retain(|node, _| members.contains(node));
         self.crashes.retain(|_, at_ms| now_ms.abs_diff(*at_ms) < CRASH_KEEP_MS);
+        self.relay(now_ms);
         self.evaluate(now_ms);
         self.gather(now_ms);
         self.expire(members, now_ms);
@@ -207,7 +236,7 @@ impl AlertBoard {
         }
         let mut messages = Vec::new();
         for (id, receiver) in &policy.receivers {
-            let is_sender = self.sender(id, now_ms).is_some_and(|(node, _)| node == self.own.node);
+            let is_sender = self.is_sender(id, now_ms);
             let due = RULES.iter().filter(|_| is_sender).filter_map(|rule| self.due(rule, id, receiver, now_ms));
             let mut news: Vec<AlertNews> = due.collect();
             let attempts = self.own.attempts.entry(id.clone()).or_default();
@@ -387,9 +416,12 @@ impl AlertBoard {
         (is_due && is_current).then_some(news)
     }
 
-    fn sender(&self, receiver: &str, now_ms: i64) -> Option<(u64, &SendAttempts)> {
-        let able = self.reports(now_ms).into_iter().filter_map(|one| Some((one.node, one.attempts.get(receiver)?)));
-        able.min_by_key(|(node, attempts)| (attempts.failure, *node))
+    /// A node that nobody hears cannot leave its findings to another one.
+    fn is_sender(&self, receiver: &str, now_ms: i64) -> bool {
+        let reports = self.reports(now_ms);
+        let able = reports.iter().filter_map(|one| Some((one.attempts.get(receiver)?.failure, one.node)));
+        able.min().is_some_and(|(_, node)| node == self.own.node)
+            || reports.iter().all(|one| !one.hears.contains(&self.own.node))
     }
 
     /// Returns the reason if a receiver cannot be used, or no node's last message has reached it.

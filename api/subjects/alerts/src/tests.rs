@@ -28,6 +28,8 @@ struct Nodes {
     now_ms: i64,
     /// The node that exchanges no reports.
     apart: Option<usize>,
+    /// Sender and recipient of further reports that are lost.
+    cuts: Vec<(usize, usize)>,
     /// The nodes whose messages fail.
     offline: Vec<usize>,
     last: Vec<AlertNews>,
@@ -94,7 +96,7 @@ impl Nodes {
                 }
             }
             for (from, to) in [(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)] {
-                if self.apart != Some(from) && self.apart != Some(to) {
+                if self.apart != Some(from) && self.apart != Some(to) && !self.cuts.contains(&(from, to)) {
                     let report = self.boards[from].report().clone();
                     self.boards[to].receive(report);
                 }
@@ -121,6 +123,16 @@ fn both_sides_of_a_partition_send_and_one_resolves() {
     assert_eq!(nodes.run(10, [CUT_OFF, LOST, LOST]), "0 to chat: Firing NoQuorum; 1 to chat: Firing NodeLost");
     nodes.apart = None;
     assert_eq!(nodes.run(40, [""; 3]), "0 to chat: Resolved NoQuorum, Resolved NodeLost");
+}
+
+#[test]
+fn an_alert_is_sent_once_over_a_bridge_or_by_a_node_that_only_receives() {
+    for (cuts, sender) in [([(0, 2), (2, 0)], 0), ([(0, 1), (1, 0)], 0), ([(2, 0), (2, 1)], 2)] {
+        let mut nodes = Nodes::start();
+        nodes.cuts = cuts.to_vec();
+        nodes.run(7, [""; 3]);
+        assert_eq!(nodes.run(6, ["", "", GUARD]), format!("{sender} to chat: Firing WritesRefused"), "{cuts:?}");
+    }
 }
 
 /// #4108: after an outage of the receiver, every replica delivered its retry.
