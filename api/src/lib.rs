@@ -24,7 +24,7 @@ mod stream;
 mod tests;
 mod unread;
 
-pub use agora_api_alerts::{announce_stop, start_alerts};
+pub use agora_api_alerts::{TRIAL_ID_MIN, announce_stop, start_alerts};
 pub use agora_api_base::{
     access::{
         limits::{AddressRange, LimitsConfig},

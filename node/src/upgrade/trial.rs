@@ -35,7 +35,7 @@ use crate::{
 
 const MEMBERS: &str = "/api/v2/cluster/members";
 /// Ids of trial nodes. Each is used once.
-const IDS: RangeInclusive<u64> = 65_000..=65_535;
+const IDS: RangeInclusive<u64> = agora_api::TRIAL_ID_MIN..=65_535;
 /// Minimum number of equal checkpoints. The first may only show that the copy was correct.
 const EQUAL_MIN: u64 = 3;
 /// Maximum number of the voters' checkpoints that are kept for a trial node that lags.

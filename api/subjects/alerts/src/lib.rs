@@ -27,7 +27,10 @@ use agora_api_base::{
 };
 use serde_json::Value;
 
-pub use self::jobs::{announce_stop, start_alerts};
+pub use self::{
+    jobs::{announce_stop, start_alerts},
+    signals::TRIAL_ID_MIN,
+};
 
 pub const SUBJECT: Subject = Subject {
     write_metrics: signals::write_metrics,

@@ -10,7 +10,7 @@ use crate::board::{QUIET, board_of};
 /// Time that the nodes of a cluster have to find each other after a start.
 const START_MS: u64 = 60_000;
 /// Lowest id of the learner with which `agora upgrade` tries a release.
-const TRIAL_ID_MIN: u64 = 65_000;
+pub const TRIAL_ID_MIN: u64 = 65_000;
 /// Maximum number of drops of sales that are counted.
 const COUNTED_MAX: usize = 100;
 
