@@ -1,9 +1,10 @@
 // Browser tests of maintenance, for the owner and for a buyer in the checkout.
 
+import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { PHONE, assertAccessible, dialog, open, page, signIn, visit } from './browser.mjs';
-import { beginToBuy, expectFailures, fill, press, product, see } from './buyer.mjs';
-import { api, signInApi } from './shop.mjs';
+import { add, beginToBuy, expectFailures, fill, fillAddress, press, product, register, see } from './buyer.mjs';
+import { api, home, signInApi } from './shop.mjs';
 
 const PATH = '/cluster/maintenance';
 
@@ -43,4 +44,26 @@ test('a buyer in the checkout reads the reason, and orders afterwards', async ()
   await endAll();
   await press(/^Place order/);
   await page.waitForURL('**/o/**');
+});
+
+test('maintenance neither blames the address of a customer, nor hides an order whose response was lost', async () => {
+  const begin = () => api('PUT', `${PATH}/customer`, { reason: 'New disks', duration: '5m' });
+  await visit({}, '/account');
+  await register();
+  await see('Sign out');
+  await add(await product());
+  await begin();
+  await page.goto(`${home}/checkout`);
+  await see('no new orders until about');
+  assert.equal(await page.getByText('We can’t deliver').count(), 0);
+  await endAll();
+  await press('Try again');
+  await fillAddress();
+  const placed = new Promise(done => void page.route('**/carts/*/checkout', route => done(route.fetch())));
+  await press(/^Place order/);
+  const { order_no } = await (await placed).json();
+  await begin();
+  await page.reload();
+  await page.waitForURL(`**/o/${order_no}`);
+  expectFailures(/503/);
 });

@@ -32,9 +32,14 @@ const showOrder = no => new Promise(() => location.replace(link(`/o/${no}`)));
 
 /** Returns the saved addresses. */
 async function load() {
-  await loadCart();
+  // A shop that refuses the customer's next cart must still show the order that has closed the last one.
+  const refusal = await loadCart().catch(problem => {
+    if (!['MAINTENANCE', 'DISK_GUARD'].includes(problem.code)) throw problem;
+    return problem;
+  });
   const no = await recoverOrder();
   if (no && !cart.value?.lines.length) await showOrder(no);
+  if (refusal) throw refusal;
   return customer.value ? (await get('/me/addresses')).data : [];
 }
 
@@ -106,7 +111,7 @@ function ShippingMethods({ pricing }) {
     note: feeText(payable.amount > fee.amount ? fee : payable),
   }));
   if (methods.length) return html`<${Choices} name="shipping" value=${wanted || current} onInput=${choose} options=${options} />`;
-  return !pricing.isBusy && html`<${Notice} tone="warn" text=${t('We can’t deliver to this address.')} />`;
+  return !pricing.isBusy && !pricing.problem && html`<${Notice} tone="warn" text=${t('We can’t deliver to this address.')} />`;
 }
 
 /** The terms of the cart's flash sales. @param {{ queues: string, flashMs: string }} props */
