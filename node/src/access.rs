@@ -11,7 +11,7 @@ use anyhow::{Context, anyhow, bail};
 use crate::{
     cli::ClusterAccess,
     config::{Address, Config, TlsSettings},
-    tls,
+    diagnostics, tls,
 };
 
 /// Deadline of a command, including retries.
@@ -93,7 +93,7 @@ pub fn resolve(
     key_of: KeyOf,
     env: &dyn Fn(&str) -> Option<String>,
 ) -> anyhow::Result<(Vec<HttpPort>, String)> {
-    let config = access.config.as_deref().map(Config::load).transpose()?;
+    let config = access.config.as_deref().map(load).transpose()?;
     let without_config = TlsSettings::default();
     let settings = config.as_ref().map_or(&without_config, |config| &config.tls);
     let mut make = Endpoints { settings, ca: access.ca.as_deref(), client: None };
@@ -106,7 +106,9 @@ pub fn resolve(
         (Some(config), None) => {
             from_config(config).into_iter().map(|address| make.of(address)).collect::<Result<_, _>>()?
         }
-        (None, None) => bail!("no node addresses: give --endpoints host:port, --config n1.toml or AGORA_ENDPOINTS"),
+        (None, None) => {
+            bail!("no node addresses: give --endpoints host:port, --config /etc/agora/node.toml or AGORA_ENDPOINTS")
+        }
     };
     let (option, variable) = match key_of {
         KeyOf::Admin => ("--admin-key", "AGORA_ADMIN_KEY"),
@@ -119,6 +121,21 @@ pub fn resolve(
     let key = given.map(str::to_owned).or_else(|| env(variable)).or(from_config);
     let key = key.with_context(|| format!("no key: give {option}, --config n1.toml or {variable}"))?;
     Ok((endpoints, key))
+}
+
+/// Reads a configuration, if possible despite its problems: its node may still run with an earlier one.
+fn load(path: &Path) -> anyhow::Result<Config> {
+    let error = match Config::load(path) {
+        Ok(config) => return Ok(config),
+        Err(error) => error,
+    };
+    let config = Config::load_access(path);
+    if config.is_some() {
+        diagnostics::say(&format!("warning: no node would start with {}: see `agora config check`", path.display()));
+    } else if std::fs::read(path).is_ok() {
+        diagnostics::say("note: a running node keeps its values; reach it with --endpoints instead of --config");
+    }
+    Ok(config.ok_or(error)?)
 }
 
 /// Returns nodes and key for cluster administration.

@@ -259,9 +259,23 @@ impl Config {
     /// file.
     pub fn load(path: &Path) -> Result<Config, ConfigError> {
         let text = read(path).map_err(|problem| ConfigError::new(path, vec![problem]))?;
-        // Service managers and shells often pass an unset variable as an empty one.
-        let variable = |name: &str| std::env::var_os(name).filter(|value| !value.is_empty());
-        Config::parse(path, &text, &|name| variable(name).map(|value| value.to_string_lossy().into_owned()))
+        Config::parse(path, &text, &variable)
+    }
+
+    /// Reads only what a command needs to reach the nodes. All other values are the defaults.
+    pub fn load_access(path: &Path) -> Option<Config> {
+        let mut table: toml::Table = read(path).ok()?.parse().ok()?;
+        // An unknown section remains a problem: a misspelt [tls] must not send the key as plain text.
+        for (section, _) in keys::SECTIONS {
+            if !["cluster", "peer", "keys", "tls", "acme"].contains(section)
+                && let Some(toml::Value::Table(values)) = table.get_mut(*section)
+            {
+                let needed = ["id", "data_dir", "listen", "advertise"];
+                *values =
+                    std::mem::take(values).into_iter().filter(|(name, _)| needed.contains(&name.as_str())).collect();
+            }
+        }
+        Config::parse(path, &table.to_string(), &variable).ok()
     }
 
     /// Validates the text of a file. `env` returns the value of an environment variable, if it is
@@ -281,7 +295,10 @@ impl Config {
                 values.show_derived("http.idle_timeout_ms", &config.http.idle_timeout_ms);
                 Ok(Config { values, ..config })
             }
-            _ => Err(ConfigError { values, ..refused(problems) }),
+            _ => {
+                let problems = problems.into_iter().map(|problem| values.without_keys(problem)).collect::<Vec<_>>();
+                Err(ConfigError { values, ..refused(problems) })
+            }
         }
     }
 
@@ -289,6 +306,11 @@ impl Config {
     pub fn own_member(&self) -> Option<&MemberConfig> {
         self.members.iter().find(|member| member.id == self.node_id)
     }
+}
+
+/// Returns an environment variable. Service managers and shells often pass an unset one as an empty one.
+fn variable(name: &str) -> Option<String> {
+    std::env::var_os(name).filter(|value| !value.is_empty()).map(|value| value.to_string_lossy().into_owned())
 }
 
 /// Returns the text of a file. An error says why it cannot be read and what to do.

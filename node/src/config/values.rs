@@ -6,6 +6,7 @@ use std::fmt;
 use serde::Serialize;
 
 use super::{
+    KEY_CHARS_MIN, PLACEHOLDER,
     keys::{self, Key, Rule},
     reader::ConfigReader,
 };
@@ -63,6 +64,13 @@ impl EffectiveValues {
 
     pub fn revealed(&self, key: &str) -> &str {
         self.0.iter().find(|value| value.key == key).map_or("", |value| value.revealed.as_str())
+    }
+
+    /// Hides the keys in a problem, which quotes one that was pasted into a wrong line.
+    pub(super) fn without_keys(&self, problem: String) -> String {
+        let keys = self.0.iter().filter(|value| value.key.starts_with("keys.")).map(|value| value.revealed.as_str());
+        keys.filter(|key| key.len() >= KEY_CHARS_MIN && *key != PLACEHOLDER)
+            .fold(problem, |text, key| text.replace(key, HIDDEN))
     }
 
     /// Shows the value that the node has derived from the configured one.

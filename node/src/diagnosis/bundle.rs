@@ -5,7 +5,7 @@
 
 use std::env::consts::{ARCH, OS};
 
-use anyhow::ensure;
+use anyhow::{Context, ensure};
 use serde_json::{Value, json};
 
 use super::{
@@ -54,7 +54,12 @@ pub async fn run(args: &BundleArgs) -> anyhow::Result<()> {
             nodes[config.node_id.to_string()] = json!({"config": {"values": config.values}, "log": {"lines": lines}});
         }
         Some(Err(error)) if error.values.0.is_empty() => return Err(error.into()),
-        Some(Err(error)) => nodes["invalid_file"] = json!({"config": {"values": error.values}}),
+        // An invalid value may be a secret in a wrong line.
+        Some(Err(error)) => {
+            let keys = error.values.0.iter().map(|value| value.key.as_str());
+            let named = Vec::from_iter(keys.filter(|key| error.problems().iter().any(|one| one.contains(*key))));
+            nodes["invalid_file"] = json!({"problems": error.problems().len(), "keys": named});
+        }
         _ => {}
     }
     let findings = if survey.nodes.is_empty() {
@@ -70,7 +75,7 @@ pub async fn run(args: &BundleArgs) -> anyhow::Result<()> {
         "doctor": only_texts("doctor", findings.into(), "level check"),
         "nodes": nodes,
     });
-    write_new(&[(path.clone(), format!("{bundle:#}\n"))])?;
+    write_new(&[(path.clone(), format!("{bundle:#}\n"))]).context("name another file with --output")?;
     let text = if args.access.json {
         json!({"file": path.display().to_string(), "missing": missing}).to_string()
     } else {

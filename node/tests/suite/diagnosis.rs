@@ -110,6 +110,15 @@ fn a_support_bundle_has_no_secret_and_no_personal_data() {
     assert!(running["nodes"]["1"]["metrics"].as_str().unwrap().contains("\nagora_maintenance 1\n"));
     check(&machine, "support-bundle --output running.json", false, "exists");
 
+    let valid = fs::read_to_string(&machine.config).unwrap();
+    machine.edit(|table| table["log"]["slow_ms"] = machine.shop_key.as_str().into());
+    check(&machine, "config reload", false, "keeps its configuration: log.slow_ms is \"(hidden)\"");
+    check(&machine, "doctor", false, "reload_problems");
+    assert_eq!(bundle("invalid.json")["nodes"]["invalid_file"]["keys"], json!(["log.slow_ms"]));
+    fs::write(&machine.config, valid.replace("[tls]", "[tsl]")).unwrap();
+    check(&machine, "doctor", false, "reach it with --endpoints");
+    fs::write(&machine.config, valid).unwrap();
+
     drop(client);
     node.stop(Signal::INT);
     assert_eq!(bundle("stopped.json")["missing"], json!(["all running nodes"]));
