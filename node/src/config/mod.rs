@@ -335,7 +335,10 @@ fn not_toml(text: &str, error: &toml::de::Error) -> String {
         "duplicate key" => "this key or section is in the file twice".to_owned(),
         why => why.replace('\n', "; "),
     };
-    format!("is not TOML: line {line}: {why}")
+    let is_typeset = |letter: char| !letter.is_ascii() && letter.is_whitespace() || "“”‘’＝".contains(letter);
+    let typeset = text.lines().nth(line - 1).and_then(|line| line.chars().find(|letter| is_typeset(*letter)));
+    let hint = typeset.map(|letter| format!("; it has U+{:04X}: use plain spaces, quotes and =", u32::from(letter)));
+    format!("is not TOML: line {line}: {why}{}", hint.unwrap_or_default())
 }
 
 /// Reads all values of the file. Returns `None` if one is missing or invalid; the reader has then

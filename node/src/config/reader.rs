@@ -186,7 +186,8 @@ impl<'a> ConfigReader<'a> {
             return Some(number);
         }
         let unit = if key.unit.is_empty() { String::new() } else { format!(" {}", key.unit) };
-        self.problem(format!("{shown} is {value}: give a whole number from {min} to {max}{unit}"));
+        let quotes = if value.is_str() { ", without quotes" } else { "" };
+        self.problem(format!("{shown} is {value}: give a whole number from {min} to {max}{unit}{quotes}"));
         None
     }
 

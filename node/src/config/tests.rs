@@ -202,6 +202,16 @@ fn what_is_no_toml_says_where() {
 }
 
 #[test]
+fn a_pasted_line_is_refused_with_its_cause() {
+    for (line, cause) in
+        [("slow_ms =\u{a0}5", "U+00A0"), ("level = “info”", "U+201C"), ("slow_ms = '5'", "without quotes")]
+    {
+        let problems = parse(&format!("{}[log]\n{line}\n", good())).unwrap_err();
+        assert!(problems[0].contains(cause), "{problems:?}");
+    }
+}
+
+#[test]
 fn files_of_other_systems_are_read() {
     let crlf = good().replace('\n', "\r\n");
     assert!(parse(&crlf).is_ok() && parse(&format!("\u{feff}{crlf}")).is_ok());
