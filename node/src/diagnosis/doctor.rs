@@ -19,14 +19,24 @@ use crate::{
 
 const ERROR: &str = "error";
 const WARNING: &str = "warning";
+const MANUAL: &str = "deploy/docs";
 
 /// Errors sort first.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Finding {
     level: &'static str,
     check: String,
     problem: String,
     advice: String,
+}
+
+impl Finding {
+    /// Whether both have the same rule and labels. Each node reports an alert with the value of its own moment.
+    fn is_same_alert(&self, other: &Self) -> bool {
+        let [own, others] =
+            [self, other].map(|one| Vec::from_iter(one.problem.split(' ').filter(|word| word.contains('='))));
+        self.check == other.check && own == others
+    }
 }
 
 fn finding(level: &'static str, check: &str, problem: &str, advice: &str) -> Finding {
@@ -47,11 +57,16 @@ pub async fn run(access: &ClusterAccess) -> anyhow::Result<()> {
     if access.json {
         writeln!(out, "{}", json!({"ok": errors == 0, "findings": findings}))?;
     } else {
+        let manual = installed_manual().unwrap_or_else(|| MANUAL.to_owned());
         for one in &findings {
             let nodes = list(one, "nodes").iter().fold(String::new(), |all, id| format!("{all} n{id}"));
             let level = text(one, "level").to_uppercase();
-            writeln!(out, "{level:<8}{}{nodes}: {}", text(one, "check"), text(one, "problem"))?;
-            text(one, "advice").lines().try_for_each(|line| writeln!(out, "        {line}"))?;
+            let source = if nodes.is_empty() { nodes } else { format!(" (reported by{nodes})") };
+            writeln!(out, "{level:<8}{}: {}{source}", text(one, "check"), text(one, "problem"))?;
+            text(one, "advice")
+                .replace(MANUAL, &manual)
+                .lines()
+                .try_for_each(|line| writeln!(out, "        {line}"))?;
         }
         let (nodes, warnings) = (survey.nodes.len() as u64, findings.len() as u64 - errors);
         let [nodes, errors, warnings] = [counted(nodes, "node"), counted(errors, ERROR), counted(warnings, WARNING)];
@@ -62,22 +77,35 @@ pub async fn run(access: &ClusterAccess) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// Returns the folder in which a package has put the manual of this program.
+fn installed_manual() -> Option<String> {
+    let folder = std::env::current_exe().ok()?.parent()?.parent()?.join("share/agora").join(MANUAL);
+    folder.is_dir().then(|| folder.display().to_string())
+}
+
 /// Returns each finding once, with the nodes that report it.
 pub(super) async fn examine(survey: &Survey) -> Vec<Value> {
     let statuses: Vec<&Value> = survey.nodes.values().map(|node| &node.status).collect();
-    let of_all = of_quorum(&statuses).into_iter().chain(of_members(&survey.status, &survey.missing));
+    let of_all: Vec<Finding> = if statuses.iter().all(|status| status["voters"] == 0) {
+        vec![not_formed(&survey.failures)]
+    } else {
+        of_quorum(&statuses).into_iter().chain(of_members(&survey.status, &survey.missing)).collect()
+    };
+    let of_all = of_all.into_iter().chain(statuses.iter().copied().filter_map(of_proxy));
     let mut found: BTreeMap<Finding, BTreeSet<u64>> = of_all.map(|one| (one, BTreeSet::new())).collect();
     let mut profiles = BTreeSet::new();
     for (id, node) in &survey.nodes {
         for (path, examine) in OF_EACH_NODE {
             let body = node.get(path).await;
             profiles.extend(body.as_ref().ok().and_then(|body| body["profile"].as_str()).map(str::to_owned));
+            let has_alerts = path == ALERTS && body.is_ok();
             let findings = body.map(|body| examine(&body)).unwrap_or_else(|error| {
                 let advice = "Repeat the command. A release before 0.8 lacks this check.";
                 vec![finding(WARNING, "not_checked", &format!("{path}: {error:#}"), advice)]
             });
             for one in findings {
-                found.entry(one).or_default().insert(*id);
+                let known = found.keys().find(|known| has_alerts && known.is_same_alert(&one)).cloned();
+                found.entry(known.unwrap_or(one)).or_default().insert(*id);
             }
         }
     }
@@ -89,6 +117,19 @@ pub(super) async fn examine(survey: &Survey) -> Vec<Value> {
         json!({"level": level, "check": check, "nodes": nodes, "problem": problem, "advice": advice})
     });
     shown.collect()
+}
+
+fn not_formed(failures: &[String]) -> Finding {
+    let advice = "For a new shop, start every node of cluster.members, and open the peer port between them.\n\
+                  A later node, or one that has lost its data, must be added: deploy/docs/nodes.md#replace-a-node";
+    let advice = failures.iter().fold(advice.to_owned(), |all, failure| format!("{all}\nNo response from {failure}"));
+    finding(ERROR, "not_formed", "no node that responds belongs to a cluster yet", &advice)
+}
+
+fn of_proxy(status: &Value) -> Option<Finding> {
+    let problem = format!("all buyers behind the proxy {} share one limit", status["unlisted_proxy"].as_str()?);
+    let advice = "If it is yours, add it to limits.proxies on every node, and reload: deploy/docs/load-balancer.md";
+    Some(finding(WARNING, "proxy", &problem, advice))
 }
 
 fn of_quorum(statuses: &[&Value]) -> Option<Finding> {
@@ -151,7 +192,8 @@ fn of_alerts(alerts: &Value) -> Vec<Finding> {
     let mut found = Vec::new();
     for alert in list(alerts, "data") {
         let [level, rule, title] = ["level", "rule", "title"].map(|name| text(alert, name));
-        let problem = format!("{title} ({level}) {}", joined(alert, "instances"));
+        let silenced = if alert["silenced"] == true { ", silenced" } else { "" };
+        let problem = format!("{title} ({level}{silenced}) {}", joined(alert, "instances"));
         let lines = [&alert["cause"]].into_iter().chain(list(alert, "advice")).chain([&alert["runbook_url"]]);
         let advice = lines.filter_map(Value::as_str).collect::<Vec<_>>().join("\n");
         found.push(finding(
@@ -186,7 +228,10 @@ fn of_config(config: &Value) -> Vec<Finding> {
         (WARNING, "needs_restart", "Restart one node after the other to apply these keys."),
     ];
     let pending = pending.map(|(level, name, advice)| finding(level, name, &joined(config, name), advice));
-    checked.chain(pending.into_iter().filter(|one| !one.problem.is_empty())).collect()
+    let lacks_store = list(config, "values").iter().any(|one| one["key"] == "backup.store" && one["value"] == "node");
+    let backups = (lacks_store && config["profile"] == "production")
+        .then(|| finding(WARNING, "backups", "no backup is made by itself", "Set backup.store: deploy/docs/backup.md"));
+    checked.chain(pending.into_iter().filter(|one| !one.problem.is_empty())).chain(backups).collect()
 }
 
 fn of_maintenance(notices: &Value) -> Vec<Finding> {
@@ -209,6 +254,25 @@ mod tests {
             "{advice}"
         );
         assert!(of_quorum(&[&status(1, 1, 7, 7), &status(2, 3, 9, 9)]).is_none());
+    }
+
+    #[test]
+    fn a_forgotten_proxy_and_store_of_backups_are_named() {
+        assert!(of_proxy(&json!({"unlisted_proxy": "10.0.0.4"})).unwrap().problem.contains("10.0.0.4"));
+        let with = |store: &str| json!({"profile": "production", "values": [{"key": "backup.store", "value": store}]});
+        assert_eq!(of_config(&with("node"))[0].check, "backups");
+        assert!(of_config(&with("s3")).is_empty() && of_proxy(&json!({})).is_none());
+    }
+
+    #[test]
+    fn an_alert_is_the_same_whatever_its_value() {
+        let alert = |instance: &str| {
+            of_alerts(&json!({"data": [{"rule": "Errors", "level": "P2", "silenced": true, "instances": [instance]}]}))
+                .remove(0)
+        };
+        let first = alert("node=1: 56 %");
+        assert!(first.is_same_alert(&alert("node=1: 57 %")) && !first.is_same_alert(&alert("node=2: 56 %")));
+        assert!(first.problem.contains("(P2, silenced)"));
     }
 
     #[test]

@@ -47,6 +47,8 @@ pub struct Survey {
     pub nodes: BTreeMap<u64, ReachedNode>,
     /// The other members, each with the reason.
     pub missing: BTreeMap<u64, String>,
+    /// The errors of the given addresses that did not respond.
+    pub failures: Vec<String>,
     /// The status of the node that has applied the most.
     pub status: Value,
 }
@@ -84,6 +86,6 @@ impl Survey {
                 Err(error) => missing.extend([(id, format!("{error:#}"))]),
             }
         }
-        Ok(Self { nodes: given, missing, status })
+        Ok(Self { nodes: given, missing, failures, status })
     }
 }

@@ -60,6 +60,17 @@ fn maintenance_without_a_quorum_does_not_take_a_key_for_unused() {
     });
 }
 
+#[test]
+fn the_doctor_names_the_nodes_that_a_new_cluster_lacks() {
+    let machines = Machine::cluster(3);
+    let _first = Process::start(&mut machines[0].start(&[]));
+    wait_for("the diagnosis", || {
+        let (_, advice) = run(&machines[0], "doctor");
+        assert!(!advice.contains("0 voters") && !advice.contains("newest data"), "{advice}");
+        advice.contains("not_formed") && advice.contains(&machines[2].http)
+    });
+}
+
 /// NVIDIA/NemoClaw #10040 and openclaw/crabbox #1027: credentials in URLs. JRpersonal/streborn #554: a
 /// password with spaces.
 #[test]
