@@ -58,6 +58,10 @@ fn maintenance_without_a_quorum_does_not_take_a_key_for_unused() {
         assert!(!answer.contains("MAINTENANCE") && !answer.contains("Consistency"), "{answer}");
         answer.contains("NO_QUORUM")
     });
+    wait_for("the reason, without the promise that buyers can pay", || {
+        let (status, page) = client.request("GET", "/?lang=en", None, "").unwrap();
+        status == 503 && page.contains("disks") && !page.contains("still pay")
+    });
 }
 
 #[test]
