@@ -138,16 +138,16 @@ groups:
       description: "Probable cause: NTP does not work on a host. Compare `timedatectl` on all hosts, and repair NTP. No restart is needed."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/ClockOff'
   - alert: ErrorRateHigh
-    expr: '(100 * (increase(agora_service_errors_total{service="shop"}[5m]) >= 10) / increase(agora_service_requests_total{service="shop"}[5m]) > 5) unless on (job) min by (job) (last_over_time(agora_alerts_quiet[30m])) == 1'
+    expr: '(100 * (increase(agora_service_errors_total{service="shop"}[5m]) >= 10) / increase(agora_service_requests_total{service="shop"}[5m]) > 5 unless on (instance) agora_alerts_recent_outage == 1) unless on (job) min by (job) (last_over_time(agora_alerts_quiet[30m])) == 1'
     for: 15s
     keep_firing_for: 20s
     labels: {severity: P2, yields_to: NoQuorum}
     annotations:
       summary: "More than 5 % of requests fail"
-      description: "Probable cause: Overload, a lost majority, a failing provider, or a new release. Run `agora doctor`. The metric `agora_http_errors_total` has the codes. If it began with an upgrade, repeat that command with `--undo` instead of `--to`."
+      description: "Probable cause: Overload, a failing provider, or a new release. The share covers the last five minutes. Run `agora doctor`. The metric `agora_http_errors_total` has the codes. If it began with an upgrade, repeat that command with `--undo` instead of `--to`."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/ErrorRateHigh'
   - alert: OrderFailureRate
-    expr: '(100 * (increase(agora_service_errors_total{service="orders"}[5m]) >= 10) / increase(agora_service_requests_total{service="orders"}[5m]) > 1) unless on (job) min by (job) (last_over_time(agora_alerts_quiet[30m])) == 1'
+    expr: '(100 * (increase(agora_service_errors_total{service="orders"}[5m]) >= 10) / increase(agora_service_requests_total{service="orders"}[5m]) > 1 unless on (instance) agora_alerts_recent_outage == 1) unless on (job) min by (job) (last_over_time(agora_alerts_quiet[30m])) == 1'
     for: 15s
     keep_firing_for: 20s
     labels: {severity: P2, yields_to: NoQuorum}
@@ -156,7 +156,7 @@ groups:
       description: "Probable cause: Overload, full disks, or frequent changes of the leader. Sold-out goods do not count. Run `agora smoke` to see whether orders fail now, and `agora doctor` for the reason."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/OrderFailureRate'
   - alert: LatencyHigh
-    expr: '(100 - 100 * sum without (method, route, status_code, le) (increase(http_request_duration_seconds_bucket{method="POST",route=~"/api/v2/orders|/api/v2/carts/{cart_id}/checkout",le=~"3|3.0"}[5m])) / (sum without (method, route, status_code) (increase(http_request_duration_seconds_count{method="POST",route=~"/api/v2/orders|/api/v2/carts/{cart_id}/checkout"}[5m])) >= 50) > 5) unless on (job) min by (job) (last_over_time(agora_alerts_quiet[30m])) == 1'
+    expr: '(100 - 100 * sum without (method, route, status_code, le) (increase(http_request_duration_seconds_bucket{method="POST",route=~"/api/v2/orders|/api/v2/carts/{cart_id}/checkout",le=~"3|3.0"}[5m])) / (sum without (method, route, status_code) (increase(http_request_duration_seconds_count{method="POST",route=~"/api/v2/orders|/api/v2/carts/{cart_id}/checkout"}[5m])) >= 50) > 5 unless on (instance) agora_alerts_recent_outage == 1) unless on (job) min by (job) (last_over_time(agora_alerts_quiet[30m])) == 1'
     for: 1m
     keep_firing_for: 20s
     labels: {severity: P2, yields_to: NoQuorum}
@@ -318,7 +318,7 @@ groups:
       description: "Probable cause: It was killed, ran out of memory, or met a disk error or a bug. On its host, read `journalctl -u agora -n 200` and `dmesg`. Check in `agora cluster status` that it has caught up. Report a panic with `agora support-bundle`."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/NodeCrashed'
   - alert: ErrorRateElevated
-    expr: '(100 * (increase(agora_service_errors_total{service="shop"}[5m]) >= 10) / increase(agora_service_requests_total{service="shop"}[5m]) > 1) unless on (job) min by (job) (last_over_time(agora_alerts_quiet[30m])) == 1'
+    expr: '(100 * (increase(agora_service_errors_total{service="shop"}[5m]) >= 10) / increase(agora_service_requests_total{service="shop"}[5m]) > 1 unless on (instance) agora_alerts_recent_outage == 1) unless on (job) min by (job) (last_over_time(agora_alerts_quiet[30m])) == 1'
     for: 6m
     keep_firing_for: 20s
     labels: {severity: P3, yields_to: ErrorRateHigh}
@@ -327,7 +327,7 @@ groups:
       description: "Probable cause: One endpoint or provider fails, or peaks overload the shop. Find the failing routes and their codes in the access log."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/ErrorRateElevated'
   - alert: LatencyElevated
-    expr: '(100 * (increase(agora_service_slow_total{over="1"}[5m]) >= 10) / on (job, instance, service) increase(agora_service_timed_total[5m]) > 5) unless on (job) min by (job) (last_over_time(agora_alerts_quiet[30m])) == 1'
+    expr: '(100 * (increase(agora_service_slow_total{over="1"}[5m]) >= 10) / on (job, instance, service) increase(agora_service_timed_total[5m]) > 5 unless on (instance) agora_alerts_recent_outage == 1) unless on (job) min by (job) (last_over_time(agora_alerts_quiet[30m])) == 1'
     for: 6m
     keep_firing_for: 20s
     labels: {severity: P3, yields_to: LatencyHigh}
@@ -336,7 +336,7 @@ groups:
       description: "Probable cause: An import, a report or another program competes for the host. Find the slow routes in the access log, and the slow step in their traces."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/LatencyElevated'
   - alert: OrdersSlow
-    expr: '(100 - 100 * sum without (method, route, status_code, le) (increase(http_request_duration_seconds_bucket{method="POST",route=~"/api/v2/orders|/api/v2/carts/{cart_id}/checkout",le="0.35"}[5m])) / (sum without (method, route, status_code) (increase(http_request_duration_seconds_count{method="POST",route=~"/api/v2/orders|/api/v2/carts/{cart_id}/checkout"}[5m])) >= 200) > 1) unless on (job) min by (job) (last_over_time(agora_alerts_quiet[30m])) == 1'
+    expr: '(100 - 100 * sum without (method, route, status_code, le) (increase(http_request_duration_seconds_bucket{method="POST",route=~"/api/v2/orders|/api/v2/carts/{cart_id}/checkout",le="0.35"}[5m])) / (sum without (method, route, status_code) (increase(http_request_duration_seconds_count{method="POST",route=~"/api/v2/orders|/api/v2/carts/{cart_id}/checkout"}[5m])) >= 200) > 1 unless on (instance) agora_alerts_recent_outage == 1) unless on (job) min by (job) (last_over_time(agora_alerts_quiet[30m])) == 1'
     for: 10m
     keep_firing_for: 20s
     labels: {severity: P3, yields_to: LatencyHigh}

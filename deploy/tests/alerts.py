@@ -51,6 +51,8 @@ def n1_leader_cut_off(shop: Shop) -> None:
     shop.expect("NoQuorum", "NodeLost")
     assert any("(NoQuorum)" in text and text.endswith("Sent by node 1") for text in chat), chat
     shop.second.buy(shop.order)
+    with ThreadPoolExecutor(12) as pool:
+        assert all(reply[0] >= 500 for reply in pool.map(shop.first.send, ["/api/v2/orders"] * 12, [shop.order] * 12))
     shop.first.command("alerts acknowledge NoQuorum")
     wait("the acknowledgement", lambda: paged("NoQuorum", "acknowledge"))
     cut(shop.first, shop.second, shop.last, action="del")
@@ -58,6 +60,7 @@ def n1_leader_cut_off(shop: Shop) -> None:
     time.sleep(3)
     for rule in ["NodeLost", "NoQuorum"]:
         assert len(paged(rule)) == len(paged(rule, "resolve")) == 1, chat
+    assert not paged("ErrorRateHigh") and not shop.prometheus.query('ALERTS{alertname="ErrorRateHigh"}')
 
 
 def n1_every_node_alone(shop: Shop) -> None:

@@ -47,6 +47,8 @@ const RESTART_MS: u64 = 5 * 60_000;
 const CRASH_MS: u64 = 9_000;
 /// Time for which a crash is reported, so that repeated ones are one alert.
 const CRASH_KEEP_MS: u64 = 15 * 60_000;
+/// Time that the rules about shares of requests cover.
+const SHARE_MS: u64 = 5 * 60_000;
 /// Time for which the notices of an ended alert are kept, for nodes that have missed them.
 const NOTICE_MS: u64 = 24 * 3_600_000;
 /// Maximum number of instances that a node reports for a rule. One more stands for the others.
@@ -171,6 +173,12 @@ impl AlertBoard {
         {
             self.crashes.insert(node, self.ticked_ms);
         }
+    }
+
+    /// Whether the shares of errors and slow requests still include a time without a majority.
+    pub fn has_recent_outage(&self, now_ms: i64) -> bool {
+        self.active.contains_key("NoQuorum")
+            || self.history.iter().any(|(rule, _, end_ms)| *rule == "NoQuorum" && now_ms.abs_diff(*end_ms) < SHARE_MS)
     }
 
     pub fn has_crashed(&self, node: u64) -> bool {

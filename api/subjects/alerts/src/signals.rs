@@ -40,6 +40,8 @@ pub fn write_from_memory(api: &ApiState, status: &Status, page: &mut MetricsPage
     for (what, is_lacking) in [("majority", !has_quorum), ("leader", has_quorum && !status.reaches_leader())] {
         page.sample("agora_cluster_outage", &format!("lacks=\"{what}\""), u8::from(should_serve && is_lacking));
     }
+    let help = "1 during the alert NoQuorum, and for five minutes after it.";
+    page.gauge("agora_alerts_recent_outage", help, board.has_recent_outage(now_ms).into());
 
     let mut gauge = |name: &str, help: &str, value: &dyn Fn(&MemberStatus) -> u64| {
         page.head(name, "gauge", help);

@@ -123,6 +123,7 @@ fn both_sides_of_a_partition_send_and_one_resolves() {
     assert_eq!(nodes.run(10, [CUT_OFF, LOST, LOST]), "0 to chat: Firing NoQuorum; 1 to chat: Firing NodeLost");
     nodes.apart = None;
     assert_eq!(nodes.run(40, [""; 3]), "0 to chat: Resolved NoQuorum, Resolved NodeLost");
+    assert_eq!([260_000, 300_000].map(|ms| nodes.boards[0].has_recent_outage(nodes.now_ms + ms)), [true, false]);
 }
 
 #[test]
