@@ -401,7 +401,8 @@ impl AlertBoard {
             // An end is sent during a silence too, or PagerDuty would keep its incident.
             let last = open.filter(|_| !self.lacks_data(now_ms))?;
             let kind = if last.kind == NoticeKind::Undelivered { last.kind } else { NoticeKind::Resolved };
-            return Some(AlertNews { rule: rule.name, kind, since_ms: last.since_ms, instances: BTreeMap::new() });
+            let instances = last.first_labels.iter().map(|labels| (labels.clone(), String::new())).collect();
+            return Some(AlertNews { rule: rule.name, kind, since_ms: last.since_ms, instances });
         };
         if let Some(news) = self.alert(rule).filter(|news| news.kind == NoticeKind::Acknowledged) {
             return (open?.kind == NoticeKind::Firing).then_some(news);

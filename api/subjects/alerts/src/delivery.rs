@@ -17,15 +17,14 @@ use serde_json::{Value, json};
 use tokio::time::timeout;
 
 use crate::{
-    notices::{AlertNews, NoticeKind},
+    notices::{AlertNews, LINES_MAX, NoticeKind},
     policy::{AlertPolicy, AlertTarget, lineage_text},
     rules::AlertRule,
+    signals::members,
 };
 
 /// Maximum size of a text, in bytes. With its subject, it fits into a message of every robot.
 const TEXT_BYTES_MAX: usize = 1_700;
-/// Maximum number of instances of an alert that a message names.
-const LINES_MAX: usize = 5;
 /// PagerDuty's names of the levels.
 const SEVERITIES: [&str; 4] = ["critical", "error", "warning", "info"];
 
@@ -42,7 +41,7 @@ impl Part for PagerDutyClient {
 pub async fn deliver(api: &ApiState, policy: &AlertPolicy, receiver: &str, news: &[AlertNews]) -> Result<(), String> {
     match &policy.receivers[receiver].target {
         AlertTarget::Channel(channel, address) => {
-            let mut message = message(policy, api.node, news);
+            let mut message = message(policy, &signature(api, policy), news);
             if channel.medium == Medium::Sms {
                 message = as_sms(api, message);
             }
@@ -82,6 +81,9 @@ fn details(policy: &AlertPolicy, news: &AlertNews) -> String {
         lines.truncate(LINES_MAX);
         lines.push("…".to_owned());
     }
+    if matches!(news.kind, NoticeKind::Acknowledged | NoticeKind::Resolved) {
+        return lines.join("\n");
+    }
     let runbook = rule.runbook(policy.is_chinese);
     let (since, cause) =
         if policy.is_chinese { ("开始于 ", "可能原因：") } else { ("Since ", "Probable cause: ") };
@@ -91,22 +93,35 @@ fn details(policy: &AlertPolicy, news: &AlertNews) -> String {
     lines.join("\n")
 }
 
-/// Every alert has its headline. Firing ones come first. New ones have their details as far as these fit.
-pub fn message(policy: &AlertPolicy, node: u64, news: &[AlertNews]) -> OutgoingMessage {
+/// Names the host of each node, those that the sender does not reach, and the sender.
+fn signature(api: &ApiState, policy: &AlertPolicy) -> String {
+    let (status, node, mut text) = (api.status(), api.node, String::new());
+    let (word, lost, sender) = if policy.is_chinese {
+        ("节点", "（连不上）", format!("由节点 {node} 发送"))
+    } else {
+        ("Node", " (not reached)", format!("Sent by node {node}"))
+    };
+    for member in members(&status) {
+        text += &format!("{word} {}: {}{}\n", member.id, member.peer_addr, if member.is_reached() { "" } else { lost });
+    }
+    format!("{text}{sender}")
+}
+
+/// Every alert has its headline, and its details as far as these fit. Firing ones come first.
+pub fn message(policy: &AlertPolicy, signature: &str, news: &[AlertNews]) -> OutgoingMessage {
     let mut news = news.to_vec();
     news.sort_by_key(|one| one.kind != NoticeKind::Firing);
     let mut parts: Vec<String> = news.iter().map(|one| headline(policy, one)).collect();
     let more = if news.len() > 1 { format!(" +{}", news.len() - 1) } else { String::new() };
     parts[0] = format!("{}: {}{more}", policy.shop_name, parts[0]);
     let subject = parts[0].clone();
-    let is_new = |kind: NoticeKind| matches!(kind, NoticeKind::Firing | NoticeKind::Undelivered);
-    for (at, one) in news.iter().enumerate().filter(|(_, one)| is_new(one.kind)) {
+    parts.push(signature.to_owned());
+    for (at, one) in news.iter().enumerate() {
         let details = details(policy, one);
-        if parts.iter().map(String::len).sum::<usize>() + details.len() <= TEXT_BYTES_MAX {
+        if !details.is_empty() && parts.iter().map(String::len).sum::<usize>() + details.len() <= TEXT_BYTES_MAX {
             parts[at] = format!("{}\n{details}", parts[at]);
         }
     }
-    parts.push(if policy.is_chinese { format!("由节点 {node} 发送") } else { format!("Sent by node {node}") });
     let (sender_name, text) = (policy.shop_name.clone(), parts.join("\n\n"));
     OutgoingMessage { sender_name, subject, text, ..OutgoingMessage::default() }
 }
@@ -140,7 +155,7 @@ fn event(api: &ApiState, policy: &AlertPolicy, key: &str, news: &AlertNews, acti
             "source": format!("agora node {}", api.node),
             "severity": SEVERITIES[rule.level as usize],
             "class": rule.name,
-            "custom_details": {"runbook": details(policy, news)},
+            "custom_details": {"runbook": details(policy, news), "nodes": signature(api, policy)},
         });
         if !policy.public_url.is_empty() {
             let href = format!("{}{}", policy.public_url, rule.runbook_path());

@@ -7,6 +7,8 @@ use serde::{Deserialize, Serialize};
 
 /// The receiver under which acknowledgements are recorded.
 pub const OPERATOR: &str = "operator";
+/// Maximum number of instances of an alert that a message names.
+pub const LINES_MAX: usize = 5;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum NoticeKind {
@@ -27,6 +29,8 @@ pub struct AlertNotice {
     pub since_ms: i64,
     /// Checksums of the instances that it has named.
     instances: BTreeSet<u32>,
+    /// The labels of the first of them, for the message about the end.
+    pub first_labels: Vec<String>,
 }
 
 impl AlertNotice {
@@ -80,7 +84,8 @@ impl AlertNotices {
     pub fn record(&mut self, receiver: &str, news: &AlertNews, at_ms: i64) {
         let serial = self.get(news.rule, receiver).map_or(0, |last| last.serial + 1);
         let instances = news.instances.keys().map(|instance| crc32fast::hash(instance.as_bytes())).collect();
-        let notice = AlertNotice { serial, kind: news.kind, at_ms, since_ms: news.since_ms, instances };
+        let first_labels = news.instances.keys().take(LINES_MAX + 1).cloned().collect();
+        let notice = AlertNotice { serial, kind: news.kind, at_ms, since_ms: news.since_ms, instances, first_labels };
         self.0.entry(news.rule.to_owned()).or_default().insert(receiver.to_owned(), notice);
     }
 

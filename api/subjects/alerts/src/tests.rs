@@ -124,6 +124,7 @@ fn both_sides_of_a_partition_send_and_one_resolves() {
     nodes.apart = None;
     assert_eq!(nodes.run(40, [""; 3]), "0 to chat: Resolved NoQuorum, Resolved NodeLost");
     assert_eq!([260_000, 300_000].map(|ms| nodes.boards[0].has_recent_outage(nodes.now_ms + ms)), [true, false]);
+    assert!(message(&policy(), "", &nodes.last).text.contains("(NodeLost)\nnode=1 role=voter\n\n"));
 }
 
 #[test]
@@ -168,7 +169,7 @@ fn alerts_that_end_while_their_receiver_is_down_are_sent_once_afterwards() {
     nodes.restart_all();
     nodes.offline.clear();
     assert_eq!(nodes.run(60, [""; 3]), "0 to chat: Undelivered WritesRefused, Undelivered LedgerUnbalanced");
-    let text = message(&policy(), 0, &nodes.last).text;
+    let text = message(&policy(), "", &nodes.last).text;
     assert!(text.contains("already resolved: [P1]") && text.contains("Since 1970-01-01T00:00:26"), "{text}");
 }
 
@@ -287,7 +288,7 @@ fn a_thousand_alerts_are_one_short_message() {
     assert_eq!(nodes.last[0].lines()[..2], ["+: 980", "dep=0: 3 calls"]);
     for (rules, is_chinese) in RULES.chunks(10).flat_map(|rules| [(rules, false), (rules, true)]) {
         let news: Vec<_> = rules.iter().map(|rule| AlertNews { rule: rule.name, ..nodes.last[0].clone() }).collect();
-        let text = message(&AlertPolicy { is_chinese, ..policy() }, 1, &news).text;
+        let text = message(&AlertPolicy { is_chinese, ..policy() }, "Sent by node 1", &news).text;
         assert!(text.len() < 2_048 && text.contains(&rules[0].runbook_path()), "{text}");
         assert!(rules.iter().all(|rule| text.contains(rule.name)), "{text}");
     }
