@@ -109,9 +109,12 @@ fn write_feed_lag(api: &ApiState, subjects: &[Subject], page: &mut MetricsPage) 
     if !positions.is_empty() {
         page.head(NAME, "gauge", "Log entries that a webhook, a sink or the notifier has yet to handle.");
     }
-    let applied = api.status().applied;
+    let Ok(view) = api.shop.read_local() else { return };
     for (consumer, index) in positions {
-        page.sample(NAME, &format!("consumer=\"{consumer}\""), applied.saturating_sub(index));
+        // A position moves only with events, and entries of refusals have none.
+        let Ok(waiting) = view.feed(index, 1) else { continue };
+        let lag = waiting.first().map_or(0, |oldest| (view.index() + 1).saturating_sub(oldest.index));
+        page.sample(NAME, &format!("consumer=\"{consumer}\""), lag);
     }
 }
 

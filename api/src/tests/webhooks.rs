@@ -233,6 +233,16 @@ async fn an_event_that_is_not_accepted_yet_counts_as_lag() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn refusals_are_no_lag() {
+    let (bench, inbox) = start().await;
+    let (sku, buyer) = (bench.sku("A", 300, 1).await, bench.account(0).await);
+    let (_, made) = subscribe(&bench, &inbox, SKUS).await;
+    bench.place(&buyer, &[(&sku, 2)]).await.expect(409);
+    let none = format!("agora_feed_lag_entries{{consumer={}}} 0\n", made["id"]);
+    bench.until("/api/v2/status", |_| bench.state.metrics_page().contains(&none)).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_receiver_that_hangs_delays_no_other() {
     let ((bench, mut slow), mut quick) = (start().await, Inbox::start().await);
     subscribe(&bench, &slow, SKUS).await;
