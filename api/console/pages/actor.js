@@ -1,17 +1,19 @@
 // One SKU, order or account as an actor: its state, what waits for it, and its last decisions.
 
 import { useRefreshEvery, useResource } from '../lib/api.js';
-import { fullTime, money, number } from '../lib/format.js';
+import { money, number, time } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { href } from '../lib/router.js';
 import { html } from '../lib/ui.js';
 import { actorName } from '../components/actor.js';
-import { Badge } from '../components/basic.js';
+import { Badge, Time } from '../components/basic.js';
 import { Card, Page, Pairs, UnloadedPage } from '../components/page.js';
 import { Fault } from '../components/state.js';
 import { decision, kinds, POLL_MS, waitText } from './actors/words.js';
 
 const PAGES = { sku: 'stock', order: 'orders', account: 'customers' };
+/** @type {Intl.DateTimeFormatOptions} */
+const TO_THE_SECOND = { dateStyle: 'medium', timeStyle: 'medium' };
 
 /** @param {string} title @param {import('../types').ActorCommand[]} commands */
 const commandCard = (title, commands) => html`
@@ -21,7 +23,7 @@ const commandCard = (title, commands) => html`
         <div>
           ${decision(one)}
           <p class="dim small">
-            ${[fullTime(one.at), one.actor === 'customer' ? t('Customer') : actorName(one), waitText(one.wait_us)].join(' · ')}
+            ${[time(one.at, TO_THE_SECOND), one.actor === 'customer' ? t('Customer') : actorName(one), waitText(one.wait_us)].join(' · ')}
           </p>
         </div>
       `)}
@@ -45,14 +47,13 @@ export default function ActorPage({ id }) {
       ${error && html`<${Fault} error=${error} />`}
       <${Card}>
         <${Pairs}
-          end
           of=${[
             [kinds()[data.kind], html`<a href=${own}>${data.id}</a>`],
             on_hand !== undefined && [t('On hand'), number(on_hand)],
             available !== undefined && [t('Available'), number(available)],
             total && [t('Total'), money(total)],
             balances.length > 0 && [t('Balance'), balances.map(one => money(one)).join(' · ')],
-            timer_at && [t('Next automatic step'), fullTime(timer_at)],
+            timer_at && [t('Next automatic step'), html`<${Time} at=${timer_at} exact />`],
             [t('Commands per minute'), number(data.commands_per_minute)],
             [t('Refused'), number(data.refusals_per_minute)],
             [t('Granted, not yet saved'), number(data.in_flight)],

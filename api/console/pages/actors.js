@@ -45,7 +45,7 @@ export default function Actors() {
       call=${{ path: PATH }}>
       <form class="line" onSubmit=${inspect}>
         <input class="input" name="actor" required aria-label=${hint} placeholder=${hint} />
-        <button class="btn">${t('Show decisions')}</button>
+        <button class="btn">${t('Decisions')}</button>
       </form>
       <${DataTable}
         id="actors"

@@ -16,6 +16,7 @@ test('a busy SKU leads to its decisions, and an account has a name only for thos
   await page.getByText(`GRN-${run}-50`).click();
   await see('Last decisions');
   assert.equal(await page.getByText('Granted', { exact: true }).count(), 50);
+  assert.doesNotMatch(await page.locator('main').innerText(), /\dT\d\d:/, 'times are written for people');
 
   const email = `actors-${run}@example.com`;
   const { password } = await api('POST', '/staff', { email, name: 'Operator', role: 'OPERATOR' });
@@ -23,7 +24,7 @@ test('a busy SKU leads to its decisions, and an account has a name only for thos
   await signIn(email, password);
   await open('/actors');
   await fill('SKU code, order number or id', customer.id);
-  await press('Show decisions');
+  await press('Decisions');
   await see('Last decisions');
   assert.equal(await page.getByText(customer.name).count(), 0);
   await assertAccessible('an actor');

@@ -16,7 +16,7 @@ export default {
   'SKU code, order number or id': 'SKU 编码、订单号或 ID',
   'Each SKU, order and account decides one command at a time. The busiest come first.':
     '每个 SKU、订单和账户一次只处理一条命令。最繁忙的排在最前。',
-  'Show decisions': '查看决定',
+  Decisions: '查看决定',
   'No recent decisions on this leader': '当前主节点上没有最近的决定',
   'All actors on node {node}': '节点 {node} 上的全部 Actor',
   'In memory': '内存中',
