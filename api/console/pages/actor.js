@@ -23,7 +23,9 @@ const commandCard = (title, commands) => html`
         <div>
           ${decision(one)}
           <p class="dim small">
-            ${[time(one.at, TO_THE_SECOND), one.actor === 'customer' ? t('Customer') : actorName(one), waitText(one.wait_us)].join(' · ')}
+            ${[time(one.at, TO_THE_SECOND), one.actor === 'customer' ? t('Customer') : actorName(one), waitText(one.wait_us)].join(
+              ' · ',
+            )}
           </p>
         </div>
       `)}
