@@ -76,10 +76,14 @@ async fn a_visitor_who_loads_too_many_pages_has_to_wait() {
         let request = Request::builder().uri(path).extension(PeerAddress("203.0.113.1".parse().unwrap()));
         bench.router.clone().oneshot(request.body(Body::empty()).unwrap()).await.unwrap()
     };
+    let rename = ask(Method::PATCH, "/api/v2/settings").json(&json!({"name": "Tea House"})).header("if-match", "*");
+    bench.write(rename).await.expect(200);
     assert_eq!(visit("/").await.status(), 200);
     let refused = visit("/").await;
     assert_eq!((refused.status().as_u16(), refused.headers()["retry-after"].to_str().unwrap()), (429, "60"));
     assert_eq!(refused.headers()["ratelimit-limit"], "1");
+    let page = axum::body::to_bytes(refused.into_body(), usize::MAX).await.unwrap();
+    assert!(String::from_utf8_lossy(&page).contains("Tea House"));
     assert_eq!(visit("/robots.txt").await.status(), 200);
 }
 

@@ -1,6 +1,6 @@
 //! What all pages have in common: head, header with menu, search and cart, and footer.
 
-use agora_api_base::{response::problem::ApiResult, state::ApiState};
+use agora_api_base::{response::problem::ApiResult, shared::settings::settings_in, state::ApiState};
 use agora_domain::{
     Currency,
     content::{Typeface, logo_path},
@@ -38,13 +38,14 @@ pub struct ShopFrame {
 }
 
 impl ShopFrame {
-    /// Returns a frame that needs no rows.
+    /// Returns a frame that does without the rows if they cannot be read.
     pub fn plain(api: &ApiState) -> Self {
-        let settings = api.shop.default_settings();
+        let stored = api.shop.read_local().ok().and_then(|rows| settings_in(&rows, &api.shop).ok());
+        let settings = stored.unwrap_or_else(|| api.shop.default_settings());
         Self {
             name: settings.name.unwrap_or_default(),
             currency: settings.currency,
-            time_zone: None,
+            time_zone: settings.time_zone,
             takes_orders: false,
             is_behind_gate: false,
             maintenance: MaintenanceNotice::current(api),
