@@ -22,8 +22,10 @@ BINARY = Path(AGORA).resolve()
 NETWORK = "10.99.0"
 NODES = ["shop1", "shop2", "shop3"]
 PODS = [f"shop-{pod}.shop-nodes" for pod in range(3)]
-ADDRESSES = {name: f"{NETWORK}.{at}" for at, name in enumerate([*NODES, *PODS, "shop.example"], 11)}
+SHOP = "shop.example"
+ADDRESSES = {name: f"{NETWORK}.{at}" for at, name in enumerate([*NODES, *PODS, SHOP], 11)}
 HOSTS = "127.0.0.1 localhost\n" + "".join(f"{address} {name}\n" for name, address in ADDRESSES.items())
+AS_AGORA = "setpriv --reuid agora --regid agora --clear-groups --no-new-privs"
 ENVIRONMENT = ["env", "-i", "LANG=C.UTF-8", "PATH=/usr/local/bin:/usr/sbin:/usr/bin"]
 
 

@@ -5,7 +5,8 @@
 
 Needs root, helm (on PATH or in AGORA_HELM), and Debian's lintian, dpkg-dev, iproute2, man-db and systemd. It installs
 validators into target/tools. Neither systemd nor Kubernetes runs: the test executes the commands that they are given.
-AGORA_LONG=1 also compares the packages with a second build, and follows the manual through an alert and an upgrade.
+AGORA_LONG=1 also compares the packages with a second build, and follows the manual through an alert and an upgrade,
+which needs haproxy and socat.
 """
 
 import json
@@ -13,19 +14,17 @@ import os
 import re
 import secrets
 import sys
-import time
 import tomllib
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
-from hosts import BINARY, NODES, PODS, ROOT, Client, Host, isolated, run, wait
+from hosts import AS_AGORA, BINARY, NODES, PODS, ROOT, Client, Host, isolated, run, wait
+from manual import an_operator_repairs_upgrades_and_goes_back
 
 MAKE = [ROOT / "deploy/package/make.py", "--binary", BINARY, "--level=1", "--maintainer=Test <test@example.com>"]
 CHART = ROOT / "deploy/helm/agora"
 TOOLS = ROOT / "target/tools/validators"
 VALIDATORS = ["cyclonedx-python-lib[json-validation]==11.12.0", "spdx-tools==0.8.5", "kubernetes-validate==1.37.0"]
-AS_AGORA = "setpriv --reuid agora --regid agora --clear-groups --no-new-privs"
 AS_POD = AS_AGORA.replace("agora", "10001")
 INSTALL_DEB = "dpkg --no-triggers --path-include='/*' --install out/*.deb"
 
@@ -85,29 +84,6 @@ def unit(host: Host, key: str) -> str:
     return f"{AS_AGORA} " + re.findall(f"(?m)^{key}=(.*)", file.read_text())[0]
 
 
-def an_operator_repairs_upgrades_and_goes_back(hosts: list[Host], installs: list[str]) -> None:
-    """The release stays the same. This tests users, paths and rights; upgrade.py tests the rollout."""
-    config = "--config /etc/agora/node.toml"
-    hosts[2].process.kill()
-    wait("the alert", lambda: "NodeLost" in hosts[0].sh(f"{AS_AGORA} agora alerts list {config}"))
-    hosts[2].start(unit(hosts[2], "ExecStart"))
-    wait("the node", lambda: "3 of 3" in hosts[0].sh(f"{AS_AGORA} agora cluster status {config} || true"))
-    Path("switch").write_text('[ "$1" = prepare ] || touch "restart-$2"; while [ -e "restart-$2" ]; do sleep 1; done')
-    for way in ["--to unpacked/bin/agora", "--undo"]:
-        command = f"agora upgrade {config} {way} --switch 'sh switch' --traffic true --watch 2"
-        upgrade, restarted = ThreadPoolExecutor().submit(hosts[0].sh, command), []
-        while not upgrade.done():
-            time.sleep(0.1)
-            for request in Path().glob("restart-*"):
-                restarted.append(at := int(request.name[-1]) - 1)
-                hosts[at].sh(installs[at])
-                hosts[at].stop()
-                hosts[at].start(unit(hosts[at], "ExecStart"))
-                request.unlink()
-        print(upgrade.result(), end="")
-        assert sorted(restarted) == [0, 1, 2]
-
-
 def both_packages_run_the_shop() -> None:
     run("unpacked/bin/agora", "init", "--tls", "--profile=production", "--hosts", ",".join(NODES), "--dir=conf")
     clients = [Client(name, tomllib.loads(Path("conf/n1.toml").read_text())["keys"]["shop"]) for name in NODES]
@@ -137,14 +113,15 @@ def both_packages_run_the_shop() -> None:
         host.stop()
         if install == INSTALL_DEB:
             # gocd/gocd#2450: removing the package deleted the database.
-            host.sh(f"dpkg --no-triggers --purge agora; test ! -e /usr/bin/agora; {install}")
+            host.sh("touch /usr/bin/agora.old /usr/bin/agora.new; dpkg --no-triggers --purge agora")
+            assert not list(host.root.glob("usr/bin/agora*"))
+            host.sh(install)
         host.start(unit(host, "ExecStart"))
         assert client.api(f"/orders/{placed['id']}")["order_no"] == placed["order_no"]
-    if os.environ.get("AGORA_LONG"):
-        an_operator_repairs_upgrades_and_goes_back(hosts, installs)
-        clients[2].api(f"/orders/{placed['id']}")
     for host in hosts:
         host.stop()
+    if os.environ.get("AGORA_LONG"):
+        an_operator_repairs_upgrades_and_goes_back({host: unit(host, "ExecStart") for host in hosts})
 
 
 def render(*options: str, chart: Path = CHART) -> dict[str, Any]:
