@@ -276,9 +276,15 @@ def interruptions(shop: Shop) -> None:
 
         shop.after = strike
         shop.upgrade(*words, at_line=strike, ends=None)
+        sold = len(shop.orders)
+        wait("more orders", lambda: len(shop.orders) > sold + len(shop.buyers))
 
+    if LONG:
+        kill_at("trial: .* equal digests", "--to", NEW)
+        shop.upgrade("--undo", ends="the upgrade is undone")
+        shop.expect("old")
     steps = ["prepare 2", "trial: .* joins", r"\d 0", "new", r"\d 3"]
-    for step in steps + ([r"\d 14", r"\d 100", r"n\d at 100", "new"] if LONG else []):
+    for step in steps + ([r"\d 14", r"\d 100", r"n\d at 100", r"n\d as the leader", "new"] if LONG else []):
         kill_at(step, "--to", NEW)
     if OLD != NEW:
         shop.upgrade("--to", OLD, ends="another binary")
