@@ -21,9 +21,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
 
-from hosts import ADDRESSES, BINARY, NETWORK, NODES, ROOT, Client, Host, isolated, run, wait
+from hosts import ADDRESSES, BINARY, NETWORK, NODES, ROOT, SHOP, Client, Host, isolated, run, wait
 
-SHOP = "shop.example"
 PROXIES = {"nginx": "nginx -g 'daemon off;'", "haproxy": "haproxy -db -f /etc/haproxy/haproxy.cfg"}
 CURL = ["curl", "--silent", "--show-error", "--include", "--noproxy", "*", "--cacert", "conf/ca.crt"]
 
@@ -98,7 +97,7 @@ def orders_outlive_a_node(client: Client, nodes: list[Host]) -> None:
             # An election may need a repetition. A dead node that keeps its traffic would need very many.
             while (status := client.send("/api/v2/orders", order, **headers)[0].status) in (503, 504):
                 placed.append(status)
-                assert len(placed) - placed.count(201) <= 14, placed
+                assert len(placed) - placed.count(201) <= 6, placed
                 done.wait(1)
             assert status == 201, status
             placed.append(status)
@@ -120,6 +119,20 @@ def orders_outlive_a_node(client: Client, nodes: list[Host]) -> None:
     print(f"  {placed.count(201)} orders, {len(placed) - placed.count(201)} repeated by the client")
 
 
+def maintenance_takes_no_node_out(client: Client) -> None:
+    order = client.stock_up()
+    placed = client.api("/orders", order)
+    run(BINARY, "maintenance", "start", "--reason=Counting", "--for=10m", "--config=conf/n1.toml")
+    for name in NODES:
+        Client(name, client.key).api(f"/orders/{placed['id']}")
+    for _ in range(12):
+        headers = {"Authorization": f"Bearer {client.key}", "Idempotency_Key": uuid.uuid4().hex}
+        assert json.loads(client.send("/api/v2/orders", order, **headers)[1])["code"] == "MAINTENANCE"
+    assert b"Counting" in client.send("/")[1]
+    client.api(f"/orders/{placed['id']}/cancel", {})
+    run(BINARY, "maintenance", "end", "--config=conf/n1.toml")
+
+
 def the_last_node_serves_the_status_page(client: Client, nodes: list[Host]) -> None:
     for node in nodes[1:]:
         node.process.kill()
@@ -130,6 +143,7 @@ def the_last_node_serves_the_status_page(client: Client, nodes: list[Host]) -> N
         client.send("/readyz")
         threading.Event().wait(1)
     assert b"/assets/" in client.send("/-/status")[1]
+    assert [client.send("/readyz")[0].status for _ in range(6)] == [503] * 6
     start(*nodes[1:])
 
 
@@ -139,7 +153,7 @@ class FailingNode(BaseHTTPRequestHandler):
     script: list[int] = []
 
     def do_GET(self) -> None:
-        self.answer(200, str(self.headers.get_all("X-Forwarded-For")).encode())
+        self.answer(503 if self.path == "/busy" else 200, str(self.headers.get_all("X-Forwarded-For")).encode())
 
     def do_POST(self) -> None:
         body = self.rfile.read(int(self.headers["Content-Length"]))
@@ -179,6 +193,15 @@ def unknown_is_never_reported_as_no(client: Client) -> None:
     assert client.send("/api/v2/auth/refresh", {})[0].status in (502, 504) and FailingNode.script == [201]
 
 
+def overloaded_nodes_still_get_callbacks(client: Client) -> None:
+    """nginx counts each of these reads as a failure of every node."""
+    assert {client.send("/busy")[0].status for _ in range(12)} == {503}
+    FailingNode.script[:] = [503] * 12 + [200, 201]
+    assert [client.send("/api/v2/callbacks/stripe/1", {})[0].status for _ in range(13)] == [503] * 12 + [200]
+    assert client.send("/api/v2/orders", {}, Idempotency_Key="1")[0].status == 201
+    assert client.send("/")[0].status == 200
+
+
 def main() -> None:
     owner = json.loads(run(BINARY, "init", "--tls", "--hosts", ",".join(NODES), "--dir=conf", "--json"))["owner"]
     run(BINARY, "certificate", "--ca-key=conf/ca.key", "--hosts", SHOP, "--out=public")
@@ -195,6 +218,7 @@ def main() -> None:
             events_arrive(client)
             a_large_file_is_imported(client, name)
             links_and_cookies_are_those_of_the_shop(client, owner)
+            maintenance_takes_no_node_out(client)
             orders_outlive_a_node(client, nodes)
             the_last_node_serves_the_status_page(client, nodes)
         log = balancer.sh("cat /var/log/nginx/*.log") if name == "nginx" else balancer.log.read_text()
@@ -209,7 +233,8 @@ def main() -> None:
     for name in PROXIES:
         with proxy(balancer, name, client):
             unknown_is_never_reported_as_no(client)
-        print(f"ok: repeated writes of {name}")
+            overloaded_nodes_still_get_callbacks(client)
+        print(f"ok: failing nodes behind {name}")
 
 
 if __name__ == "__main__":
