@@ -177,6 +177,11 @@ fn begin(status: &Value, new_version: String, new_hash: String) -> anyhow::Resul
         let (http, votes) = (text(member, "http"), member["role"] != "learner");
         nodes.push(RolloutNode { id, http, votes, touched: false, passed: false });
     }
+    let release = |version: &str| version.split('.').take(2).map(|part| part.parse::<u64>().ok()).collect::<Vec<_>>();
+    ensure!(
+        release(&new_version) >= release(&old_version),
+        "release {new_version} is older than {old_version}: go back with --undo, or after --finish with a restore"
+    );
     Ok(RolloutProgress {
         stage: RolloutStage::Trial,
         lineage: text(status, "lineage"),
@@ -206,7 +211,7 @@ fn next_steps(progress: &RolloutProgress, watch_s: u64) -> String {
         let steps = if node.votes { "at 5, 20 and 100 % of its traffic" } else { "as a standby" };
         out.push_str(&format!("n{} {steps}{}\n", node.id, if at == 0 { ", then as the leader" } else { "" }));
     }
-    out
+    out + "--switch and --traffic were not tried\n"
 }
 
 #[cfg(test)]
@@ -234,6 +239,7 @@ n3 at 5, 20 and 100 % of its traffic, then as the leader
 n4 at 5, 20 and 100 % of its traffic
 n1 at 5, 20 and 100 % of its traffic
 n2 as a standby
+--switch and --traffic were not tried
 ";
         assert_eq!(plan(|_| ()), expected);
     }
@@ -244,6 +250,8 @@ n2 as a standby
         assert!(plan(|members| members[1]["health"] = json!("unreachable")).starts_with("node 2 does not answer"));
         assert!(plan(|members| members[0]["version"] = json!("0.6.0")).starts_with("releases 0.7.0 and 0.6.0"));
         assert!(plan(|members| members[3]["role"] = json!("learner")).starts_with("with fewer than three"));
+        let older = plan(|members| members.iter_mut().for_each(|member| member["version"] = json!("0.10.0")));
+        assert!(older.starts_with("release 0.8.0 is older than 0.10.0"), "{older}");
     }
 
     #[test]
