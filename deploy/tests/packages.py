@@ -85,7 +85,8 @@ def unit(host: Host, key: str) -> str:
 
 
 def both_packages_run_the_shop() -> None:
-    run("unpacked/bin/agora", "init", "--tls", "--profile=production", "--hosts", ",".join(NODES), "--dir=conf")
+    init = run("unpacked/bin/agora", "init", "--tls", "--profile=production", "--hosts", ",".join(NODES), "--dir=conf")
+    assert "systemctl enable --now agora" in init
     clients = [Client(name, tomllib.loads(Path("conf/n1.toml").read_text())["keys"]["shop"]) for name in NODES]
     hosts, installs = [Host(name) for name in NODES], [INSTALL_DEB, *["umask 077; unpacked/install.sh"] * 2]
     for node, (host, install) in enumerate(zip(hosts, installs, strict=True), 1):

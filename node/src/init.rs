@@ -307,6 +307,12 @@ fn next_steps(paths: &[PathBuf], drafts: &[Draft], args: &InitArgs, owner: &Owne
     for path in paths {
         let _ = writeln!(out, "  agora start --config {}", path.display());
     }
+    if !is_one_machine {
+        out.push_str(
+            "with a package, install its file there as /etc/agora/node.toml for the user agora, and instead run:\n  \
+             systemctl enable --now agora\n",
+        );
+    }
     let _ = writeln!(out, "then check the cluster:\n  agora cluster status --config {}", paths[0].display());
     let scheme = if args.tls { "https" } else { "http" };
     let console = drafts[0].members.first().map(|member| format!("{scheme}://{}/console/", member.http));
