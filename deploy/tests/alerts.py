@@ -49,7 +49,9 @@ def break_syncs(shop: Shop, effect: str) -> None:
 def n1_leader_cut_off(shop: Shop) -> None:
     cut(shop.first, shop.second, shop.last)
     shop.expect("NoQuorum", "NodeLost")
-    assert any("(NoQuorum)" in text and text.endswith("shop3:7401 (not reached)\nSent by node 1") for text in chat), chat
+    assert any("(NoQuorum)" in text and text.endswith("shop3:7401 (not reached)\nSent by node 1") for text in chat), (
+        chat
+    )
     shop.second.buy(shop.order)
     with ThreadPoolExecutor(12) as pool:
         assert all(reply[0] >= 500 for reply in pool.map(shop.first.send, ["/api/v2/orders"] * 12, [shop.order] * 12))
