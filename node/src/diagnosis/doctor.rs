@@ -8,6 +8,7 @@ use std::{
     fmt::Write,
 };
 
+use agora_domain::document::AUDIT_LEVEL;
 use anyhow::ensure;
 use serde_json::{Value, json};
 
@@ -46,8 +47,12 @@ fn finding(level: &'static str, check: &str, problem: &str, advice: &str) -> Fin
 /// Turns one response of a node into findings.
 type Examine = fn(&Value) -> Vec<Finding>;
 
-const OF_EACH_NODE: [(&str, Examine); 3] =
-    [(ALERTS, of_alerts), (CONFIG, of_config), ("/api/v2/storefront/maintenance", of_maintenance)];
+const OF_EACH_NODE: [(&str, Examine); 4] = [
+    (ALERTS, of_alerts),
+    (CONFIG, of_config),
+    ("/api/v2/storefront/maintenance", of_maintenance),
+    ("/api/v2/cluster/upgrade", of_upgrade),
+];
 
 pub async fn run(access: &ClusterAccess) -> anyhow::Result<()> {
     let survey = Survey::take(access).await?;
@@ -95,13 +100,16 @@ pub(super) async fn examine(survey: &Survey) -> Vec<Value> {
     let mut found: BTreeMap<Finding, BTreeSet<u64>> = of_all.map(|one| (one, BTreeSet::new())).collect();
     let mut profiles = BTreeSet::new();
     for (id, node) in &survey.nodes {
+        if let Some(reason) = why_unchecked(&node.status, &survey.status) {
+            found.entry(reason).or_default().insert(*id);
+            continue;
+        }
         for (path, examine) in OF_EACH_NODE {
             let body = node.get(path).await;
             profiles.extend(body.as_ref().ok().and_then(|body| body["profile"].as_str()).map(str::to_owned));
             let has_alerts = path == ALERTS && body.is_ok();
             let findings = body.map(|body| examine(&body)).unwrap_or_else(|error| {
-                let advice = "Repeat the command. A release before 0.8 lacks this check.";
-                vec![finding(WARNING, "not_checked", &format!("{path}: {error:#}"), advice)]
+                vec![finding(WARNING, "not_checked", &format!("{path}: {error:#}"), "Repeat the command.")]
             });
             for one in findings {
                 let known = found.keys().find(|known| has_alerts && known.is_same_alert(&one)).cloned();
@@ -117,6 +125,26 @@ pub(super) async fn examine(survey: &Survey) -> Vec<Value> {
         json!({"level": level, "check": check, "nodes": nodes, "problem": problem, "advice": advice})
     });
     shown.collect()
+}
+
+/// Returns why a node's own checks would say nothing about the shop. `newest` is the status with the most data.
+fn why_unchecked(own: &Value, newest: &Value) -> Option<Finding> {
+    let member = list(newest, "members").iter().find(|member| member["id"] == own["node"])?;
+    if own["applied_index"] == 0 && newest["applied_index"] != 0 {
+        let level = if member["health"] == "unreachable" { ERROR } else { WARNING };
+        let advice = "A new node is still copying. One that has lost its data is refused, as its log says: \
+                      stop it, and replace it under a new id: deploy/docs/nodes.md#replace-a-node";
+        return Some(finding(level, "no_data", &format!("node {} runs, but has no data", own["node"]), advice));
+    }
+    let is_older = (1..u64::from(AUDIT_LEVEL)).contains(&member["feature_level"].as_u64()?);
+    let problem = "a release before 0.8 reports neither alerts nor its configuration";
+    is_older.then(|| finding(WARNING, "not_checked", problem, "Upgrade it: deploy/docs/upgrade.md"))
+}
+
+fn of_upgrade(upgrade: &Value) -> Vec<Finding> {
+    let problem = "the upgrade is not finished, so the new release's features and settings are not available";
+    let advice = "When you no longer need the way back, run `agora upgrade --finish`: deploy/docs/upgrade.md";
+    Vec::from_iter((upgrade["finished"] == false).then(|| finding(WARNING, "upgrade", problem, advice)))
 }
 
 fn not_formed(failures: &[String]) -> Finding {
@@ -273,6 +301,18 @@ mod tests {
         let first = alert("node=1: 56 %");
         assert!(first.is_same_alert(&alert("node=1: 57 %")) && !first.is_same_alert(&alert("node=2: 56 %")));
         assert!(first.problem.contains("(P2, silenced)"));
+    }
+
+    #[test]
+    fn an_empty_node_an_older_one_and_an_unfinished_upgrade_are_named() {
+        let reason = |applied: u64, health: &str, level: u32| {
+            let newest = json!({"applied_index": 9, "members": [{"id": 2, "health": health, "feature_level": level}]});
+            let found = why_unchecked(&json!({"node": 2, "applied_index": applied}), &newest);
+            found.map(|one| format!("{} {}", one.level, one.check)).unwrap_or_default()
+        };
+        assert_eq!([reason(0, "unreachable", 8), reason(0, "ok", 8)], ["error no_data", "warning no_data"]);
+        assert_eq!([reason(9, "ok", 7), reason(9, "ok", 8)], ["warning not_checked", ""]);
+        assert_eq!([false, true].map(|finished| of_upgrade(&json!({"finished": finished})).len()), [1, 0]);
     }
 
     #[test]
