@@ -97,15 +97,15 @@ const Runbook = ({ rule, alert }) => html`
   <//>
 `;
 
-/** @param {import('../types').AlertSilence} silence */
-function silenceRow({ id, version, rules, label, reason, ends_at: end }) {
+/** @param {import('../types').AlertSilence} silence @param {(rule: string) => string} titleOf */
+function silenceRow({ id, version, rules, label, reason, ends_at: end }, titleOf) {
   const remove = () => send('DELETE', `${SILENCES}/${id}`, undefined, { version });
   const action = confirmed(t('End silence'), t('Active alerts are sent again.'), remove);
   return html`
     <div class="line" data-wrap key=${id}>
       <div>
         <b>
-          ${rules.join(', ')} ${label}
+          ${rules.map(titleOf).join(' · ')} ${label}
         </b>
         <p class="small dim">
           ${reason} · ${t('Silent until {time}', { time: time(end) })}
@@ -170,7 +170,10 @@ export default function Alerts({ rule: name }) {
           <${Runbook} key=${one.rule} rule=${one} alert=${one} />
         `)}
         <${Receivers} key="receivers" receivers=${overview.receivers} routing=${routing} rules=${rules} />
-        ${listCard(t('Silences'), silences?.map(silenceRow))}
+        ${listCard(
+          t('Silences'),
+          silences?.map(one => silenceRow(one, named => find(named)?.title ?? named)),
+        )}
         ${listCard(
           t('Recently ended'),
           overview.ended.slice(0, 10).map(one => ruleRow(find(one.rule), time(one.ended_at))),

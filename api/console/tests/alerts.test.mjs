@@ -1,5 +1,6 @@
 // Browser tests of the alerts about the shop's operation.
 
+import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assertAccessible, dialog, open, page, PHONE, said, signIn, visit } from './browser.mjs';
 
@@ -31,6 +32,9 @@ test('an owner adds a second person for escalation, and sends a test alert', asy
   await press('Routing of alerts');
   await press('Add a route');
   await dialog().getByLabel('Recipient').last().fill('deputy@example.com');
+  const delay = dialog().getByLabel('Unacknowledged for').last();
+  assert.equal(await delay.inputValue(), '0');
+  await delay.fill('15');
   await assertAccessible('the routing');
   await press('Save');
   await page.getByRole('region', { name: 'Receivers' }).getByText('deputy@example.com').waitFor();

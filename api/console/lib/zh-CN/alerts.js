@@ -25,6 +25,7 @@ export default {
   Runbooks: '处理手册',
   'Alert levels': '告警级别',
   'Unacknowledged for (minutes)': '未确认时长（分钟）',
+  '0 sends at once.': '填 0 表示立即发送。',
   'Disabled rules': '停用的规则',
   'Routes and escalation': '路由与升级',
   'Without a route, e-mail gets all levels at once, group chats P1–P3, and SMS P1–P2.':

@@ -31,7 +31,7 @@ const LEVELS = ['P1', 'P2', 'P3', 'P4'].map((level, at) => [level, at ? `P1–${
 const levelAndDelay = (field, route) => html`
   <div class="inputs halves">
     <${Select} ...${field(`${route}/level`, t('Alert levels'))} options=${LEVELS} />
-    <${Count} ...${field(`${route}/after_minutes`, t('Unacknowledged for (minutes)'))} />
+    <${Count} ...${field(`${route}/after_minutes`, t('Unacknowledged for (minutes)'))} help=${t('0 sends at once.')} />
   </div>
 `;
 
@@ -60,9 +60,9 @@ function RoutingDialog({ routing, rules, onClose }) {
         ...${field('routes', t('Routes and escalation'))}
         help=${t('Without a route, e-mail gets all levels at once, group chats P1–P3, and SMS P1–P2.')}
         add=${channels.length > 0 && t('Add a route')}
-        blank=${{ channel_id: channels[0]?.[0], level: 'P2', after_minutes: 15 }}>
+        blank=${{ channel_id: channels[0]?.[0], level: 'P2', after_minutes: 0 }}>
         ${(/** @type {number} */ at) => html`
-          <div class="stack">
+          <div class="card card-part stack">
             <div class="inputs halves">
               <${Select} ...${field(`routes/${at}/channel_id`, t('Channel'))} options=${[...channels, ...unknown]} />
               <${Text} ...${field(`routes/${at}/recipient`, t('Recipient'))} placeholder=${t('Those of the channel')} />

@@ -83,7 +83,8 @@ impl AlertPolicy {
                 by_address.entry(address).or_insert_with(|| vec![(level, 0)]);
             }
             for (address, routes) in by_address {
-                let name = format!("{} {address}", channel.name).trim_end().to_owned();
+                let name =
+                    if address.is_empty() { channel.name.clone() } else { format!("{} ({address})", channel.name) };
                 let target = AlertTarget::Channel(Box::new(channel.clone()), address.clone());
                 // The id is logged, so it does not contain the address.
                 let id = format!("{id}-{:08x}", crc32fast::hash(address.as_bytes()));
