@@ -22,7 +22,7 @@ groups:
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/NoQuorum'
   - alert: NoLeader
     expr: '(max without (instance) (agora_cluster_outage{lacks="leader"} == 1)) unless on (job) min by (job) (last_over_time(agora_alerts_quiet[30m])) == 1'
-    for: 7s
+    for: 5s
     keep_firing_for: 20s
     labels: {severity: P1, yields_to: NoQuorum}
     annotations:
