@@ -121,7 +121,7 @@ export function searchOf({ document, operations }) {
     const distance = entry =>
       entry.operation && isAddress(query, entry.operation)
         ? entry.operation.path.split('{').length - 10
-        : wanted.reduce((sum, word) => sum + distanceOf(word, entry), entry.penalty);
+        : wanted.reduce((sum, word) => sum + distanceOf(word, entry), entry.hit.title === query.trim() ? 0 : entry.penalty);
     return entries
       .map(entry => ({ hit: entry.hit, distance: distance(entry) }))
       .filter(one => one.distance < Infinity)

@@ -93,6 +93,7 @@ fn endpoints() -> Vec<Endpoint> {
 
 fn schemas() -> Value {
     let texts = || json!({"type": "array", "items": string()});
+    let keys = |example: &str| json!({"type": "array", "items": {"type": "string", "examples": [example]}});
     let schemas = json!({
         "NodeConfiguration": object([
             ("node", count()),
@@ -110,7 +111,12 @@ fn schemas() -> Value {
             ("reloadable", boolean()),
         ]),
         "ConfigFinding": object([("check", string()), ("level", one_of(&["error", "warning"])), ("message", string())]),
-        "ConfigReload": object([("node", count()), ("applied", texts()), ("needs_restart", texts()), ("warnings", texts())]),
+        "ConfigReload": object([
+            ("node", count()),
+            ("applied", keys("log.level")),
+            ("needs_restart", keys("storage.cache_bytes")),
+            ("warnings", texts()),
+        ]),
     });
     described(schemas, include_str!("descriptions.txt"))
 }
