@@ -7,7 +7,7 @@ set -euo pipefail
 
 agora=$1
 shift
-readonly orders=6000
+readonly orders=20000
 dir=$(mktemp -d)
 nodes=()
 trap 'kill -9 "${nodes[@]}"; wait 2>/dev/null; rm -rf "$dir"' EXIT
@@ -33,6 +33,8 @@ count() {
     awk '/^totals:/ { sum += $2 } END { printf "%.0f\n", sum }' "$dir"/count.?.*
 }
 
+# The first run also counts what the nodes do once after their start.
+count --orders 500 "$@" >/dev/null
 few=$(count --orders 500 "$@")
 many=$(count --orders $((500 + orders)) "$@")
 echo "$(((many - few) / orders)) instructions per order"
