@@ -141,6 +141,7 @@ export default function Alerts({ rule: name }) {
   const { kept, error } = useKept(PATH);
   // Without a majority these two cannot be read, and the page does without them.
   const { kept: routing } = useKept(ROUTING);
+  /** @type {import('../types').AlertSilence[] | undefined} */
   const silences = useList(SILENCES).data?.data;
   /** @type {AlertRule[]} */
   const rules = useResource('/cluster/alert-rules').data?.data ?? [];
