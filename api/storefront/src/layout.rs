@@ -129,7 +129,9 @@ pub fn page(visit: &Visit, shop: &ShopFrame, head: &PageHead, main: &Markup) -> 
                         (visit.say("This shop is not open to the public. Orders are real.", "商店未对公众开放，所下订单均为真实订单。"))
                     }
                 }
-                @if let Some(notice) = &shop.maintenance { (notice.markup(visit, shop)) }
+                @if let Some(notice) = &shop.maintenance {
+                    (notice.markup(visit, shop.time_zone.as_deref(), shop.takes_orders))
+                }
                 @if let Some(link) = &shop.own.announcement {
                     aside.announcement { (link.anchor(visit, false)) }
                 }

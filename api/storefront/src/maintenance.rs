@@ -4,7 +4,7 @@ use agora_api_base::state::ApiState;
 use agora_domain::shop::MaintenanceWindow;
 use maud::{Markup, html};
 
-use crate::{layout::ShopFrame, visit::Visit};
+use crate::visit::Visit;
 
 /// Time before its start from which a window is shown, in milliseconds.
 const ANNOUNCED_MS: i64 = 24 * 3_600_000;
@@ -22,9 +22,9 @@ impl MaintenanceNotice {
         Some(Self { window: plan.active(now_ms).or(next)?.clone(), now_ms })
     }
 
-    pub fn markup(&self, visit: &Visit, shop: &ShopFrame) -> Markup {
+    pub fn markup(&self, visit: &Visit, zone: Option<&str>, takes_orders: bool) -> Markup {
         let (start_ms, end_ms) = (self.window.starts_at.ms(), self.window.ends_at.ms());
-        let [start, end] = [start_ms, end_ms].map(|time_ms| visit.time(shop.time_zone.as_deref(), time_ms));
+        let [start, end] = [start_ms, end_ms].map(|time_ms| visit.time(zone, time_ms));
         let headline = if self.now_ms < start_ms {
             visit.fill(
                 "Planned maintenance: no new orders from {start} to {end}.",
@@ -50,7 +50,7 @@ impl MaintenanceNotice {
                 p {
                     strong { (headline) }
                     // The page of an outage must not promise this.
-                    @if shop.takes_orders { " " (visit.say("You can still pay for existing orders.", "已下的订单仍可付款。")) }
+                    @if takes_orders { " " (visit.say("You can still pay for existing orders.", "已下的订单仍可付款。")) }
                 }
                 p dir="auto" { (self.window.reason_in(visit.language.tag())) }
             }
