@@ -442,6 +442,11 @@ impl Bench {
         }
         if matches!(outcome, Outcome::Refused) {
             clear_refusal(&output)?;
+            // It may have read the damaged bytes after it greeted its peers. They would then reject
+            // the copy from before this start, as they must.
+            if has_read_damaged_rows(&output) {
+                outcome = Outcome::FoundLater;
+            }
         }
         let line = output.lines().rfind(|line| !line.contains("INFO") && !line.trim().is_empty());
         let line: String = line.unwrap_or_default().chars().take(400).collect();
@@ -772,6 +777,11 @@ fn copy_over(from: &Path, to: &Path, inside: bool) -> Result<(), String> {
 
 fn end_of(status: &Value) -> End {
     (status["last_log_index"].as_u64().unwrap_or(0), status["term"].as_u64().unwrap_or(0))
+}
+
+fn has_read_damaged_rows(output: &str) -> bool {
+    let reasons = ["its rows are damaged", "rebuilds its rows at the next start"];
+    output.lines().any(|line| line.starts_with("agora:") && reasons.iter().any(|reason| line.contains(reason)))
 }
 
 /// Checks that a refusal to start says in a few lines what is damaged and what to do, and is no
