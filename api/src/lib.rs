@@ -37,7 +37,7 @@ pub use agora_api_base::{
     },
     cors::{is_origin, is_secure_origin},
     https::{Expiry, HANDSHAKE, Https, PublicPort},
-    keyring::Keyring,
+    keyring::{KeyUse, Keyring},
     prometheus,
     response::time::time_zone_name,
     state::ApiState,

@@ -36,7 +36,7 @@ const ONE_WAY: &[(&str, &str, &[&str])] = &[
         &["agora-domain", "agora-apply", "agora-raft", "agora-storage", "agora-actors", "agora-media"],
     ),
     ("api/embed", "agora-embed", &[]),
-    ("node/load", "agora-load", &["agora-apply", "agora-raft", "agora-storage", "agora-actors"]),
+    ("node/load", "agora-load", &["agora-apply", "agora-raft", "agora-storage", "agora-actors", "agora-connectors"]),
     (
         "node",
         "agora-node",

@@ -112,10 +112,15 @@ pub struct Fleet {
 impl Fleet {
     /// Starts a child process for every node, without waiting until they are ready.
     pub fn start(places: &[NodePlace]) -> anyhow::Result<Fleet> {
+        Fleet::start_with(&std::env::current_exe().context("cannot find the path of this program")?, places)
+    }
+
+    /// Starts the nodes with the given `agora` program.
+    pub fn start_with(program: &Path, places: &[NodePlace]) -> anyhow::Result<Fleet> {
         let (sender, exits) = mpsc::channel(places.len().max(1));
         let mut running = Vec::new();
         for place in places {
-            running.push(spawn(place, sender.clone())?);
+            running.push(spawn(program, place, sender.clone())?);
         }
         Ok(Fleet { running, exits })
     }
@@ -189,10 +194,9 @@ impl Fleet {
     }
 }
 
-fn spawn(place: &NodePlace, exits: mpsc::Sender<Exited>) -> anyhow::Result<RunningNode> {
-    let program = std::env::current_exe().context("cannot find the path of this program")?;
+fn spawn(program: &Path, place: &NodePlace, exits: mpsc::Sender<Exited>) -> anyhow::Result<RunningNode> {
     let log = log_file(&place.log)?;
-    let mut child = Command::new(&program)
+    let mut child = Command::new(program)
         .arg("start")
         .arg("--config")
         .arg(&place.config)

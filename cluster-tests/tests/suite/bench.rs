@@ -16,8 +16,12 @@ const SMALL: &str = "--connections 8 --accounts 5 --json";
 
 /// Runs the benchmark and returns its figures.
 async fn bench(words: &str, more: &[&Path]) -> Value {
+    run(&format!("{words} {SMALL}"), more).await
+}
+
+async fn run(words: &str, more: &[&Path]) -> Value {
     let mut command = Command::from(environment::command(BINARY));
-    command.arg("bench").args(words.split(' ')).args(SMALL.split(' ')).args(more);
+    command.arg("bench").args(words.split(' ')).args(more);
     command.stdin(Stdio::null()).kill_on_drop(true);
     let output = timeout(TIMEOUT, command.output()).await.expect("the run takes too long").expect("it runs");
     let printed = String::from_utf8_lossy(&output.stderr);
@@ -131,9 +135,46 @@ async fn the_benchmark_of_agents_checks_the_ledger_and_measures_the_timers() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_benchmark_of_sockets_measures_frames_and_alerts() {
     let _turn = Turn::busy();
-    let figures = bench("live --seconds 1 --warmup 0 --skus 20 --rate 50 --sockets 10", &[]).await;
+    let figures =
+        bench("live --seconds 1 --warmup 0 --skus 20 --rate 50 --sockets 10 --with webhook,reports,backups", &[]).await;
     let remarks = figures["remarks"].to_string();
-    for expected in [r#""10, of which 0 "#, r#"["commit to client","p50 "#, r#"["alert to channel","p50 "#] {
+    for expected in [
+        r#""10, of which 0 "#,
+        r#"["commit to client","p50 "#,
+        r#"["alert to channel","p50 "#,
+        r#"["commit to webhook","p50 "#,
+        r#"["lag of live figures","p50 "#,
+        r#"["backup","#,
+    ] {
         assert!(remarks.contains(expected), "{remarks}");
     }
+}
+
+/// vendurehq/vendure#1738, #3065 and #3508, saleor/saleor#543: simultaneous checkouts paid for more units than there were.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn sixty_guests_get_exactly_twenty_units_from_a_given_program() {
+    let _turn = Turn::busy();
+    let words = "checkout --units 20 --connections 60 --skus 5 --seconds 60 --json --program";
+    let figures = run(words, &[Path::new(BINARY)]).await;
+    assert_eq!(figures["refused"], 40);
+    assert_eq!(figures["remarks"][0][1], "agree with 20 paid and 0 unknown");
+    assert_eq!(figures["remarks"][1][1], "20 of 20 units; 0 are left");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn visits_of_a_protected_shop_are_reported_by_period() {
+    let _turn = Turn::busy();
+    let figures =
+        run("shop --protections --connections 8 --skus 20 --seconds 2 --period 1 --warmup 0 --json", &[]).await;
+    for path in ["/per_second", "/periods/0/memory_bytes", "/periods/1/until_s"] {
+        positive(&figures, path);
+    }
+    assert_eq!(figures["error_share"], 0.0);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_storm_of_callbacks_credits_each_payment_once() {
+    let _turn = Turn::busy();
+    let figures = run("callbacks --payments 30 --connections 16 --json", &[]).await;
+    assert_eq!(figures["remarks"][0][1], "30 of 30 payments");
 }

@@ -8,6 +8,12 @@ use clap::{Args, ValueEnum};
 /// A scenario with its options.
 #[derive(Clone, Debug)]
 pub enum Scenario {
+    /// Lets guests fill a cart, order and pay.
+    Checkout(CheckoutArgs),
+    /// Lets guests browse, search and buy.
+    Shop(GuestArgs),
+    /// Reports open payments as paid, each several times.
+    Callbacks(CallbacksArgs),
     /// Places orders.
     Orders(OrdersArgs),
     /// Places orders and pays them.
@@ -38,6 +44,9 @@ impl Scenario {
     /// Returns the load options of the scenario.
     pub fn load(&self) -> &Load {
         match self {
+            Scenario::Checkout(args) => &args.guests.load,
+            Scenario::Shop(args) => &args.load,
+            Scenario::Callbacks(args) => &args.load,
             Scenario::Orders(args) => &args.load,
             Scenario::Pay(args) | Scenario::Payments(args) | Scenario::Reports(args) => &args.load,
             Scenario::Agents(args) => &args.pay.load,
@@ -153,9 +162,13 @@ pub struct Load {
     /// Time to measure, in seconds
     #[arg(long, value_name = "S", default_value_t = 10)]
     pub seconds: u64,
-    /// Time before measuring starts, in seconds [default: 2, or 0 with --orders and in flash]
+    /// Time before measuring starts, in seconds [default: 2, or 0 with --orders or --units, and in
+    /// flash and callbacks]
     #[arg(long, value_name = "S")]
     pub warmup: Option<u64>,
+    /// Also report rate, latency, memory and stored data for each period of S seconds
+    #[arg(long, value_name = "S")]
+    pub period: Option<u64>,
     /// Which nodes the connections go to
     #[arg(long, value_enum, default_value_t = On::All)]
     pub on: On,
@@ -184,6 +197,49 @@ pub struct Goods {
     /// 100,000,000 of the one SKU]
     #[arg(long, value_name = "N")]
     pub stock: Option<u64>,
+}
+
+/// `agora bench shop`, and a part of `agora bench checkout`.
+#[derive(Clone, Debug, Args)]
+pub struct GuestArgs {
+    /// Number of products, each with one SKU
+    #[arg(long, value_name = "N", default_value_t = 1_000)]
+    pub skus: usize,
+    /// Set the shop up, which turns on all limits for visitors; needs release 0.8
+    #[arg(long)]
+    pub protections: bool,
+    /// Turn backups on, and keep only this much of the feed, such as 1m; needs release 0.8
+    #[arg(long, value_name = "TIME")]
+    pub retention: Option<String>,
+    /// The load; `--rate` counts guests.
+    #[command(flatten)]
+    pub load: Load,
+}
+
+/// `agora bench checkout`.
+#[derive(Clone, Debug, Args)]
+pub struct CheckoutArgs {
+    /// Let one buyer on each connection compete for N units of a product, and count what they get
+    #[arg(long, value_name = "N", conflicts_with = "rate")]
+    pub units: Option<u64>,
+    /// The shop and the load.
+    #[command(flatten)]
+    pub guests: GuestArgs,
+}
+
+/// `agora bench callbacks`.
+#[derive(Clone, Debug, Args)]
+#[command(mut_arg("seconds", |seconds| seconds.default_value("120")))]
+pub struct CallbacksArgs {
+    /// Number of payments to open before the run, which ends with their last callback
+    #[arg(long, value_name = "N", default_value_t = 20_000)]
+    pub payments: usize,
+    /// Number of callbacks for each payment
+    #[arg(long, value_name = "N", default_value_t = 5)]
+    pub copies: usize,
+    /// The load; `--rate` counts callbacks.
+    #[command(flatten)]
+    pub load: Load,
 }
 
 /// `agora bench orders`.
@@ -226,6 +282,17 @@ pub struct AgentsArgs {
     pub pay: PayArgs,
 }
 
+/// Work beside the orders.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum SideWork {
+    /// A webhook sends all events of orders to the benchmark
+    Webhook,
+    /// A client asks the leader for its live figures every 2 seconds
+    Reports,
+    /// The log is archived in a directory, and a backup begins halfway through the run
+    Backups,
+}
+
 /// `agora bench live`.
 #[derive(Clone, Debug, Args)]
 #[command(mut_arg("connections", |connections| connections.default_value("256")))]
@@ -234,6 +301,9 @@ pub struct LiveArgs {
     /// many customers
     #[arg(long, value_name = "N", default_value_t = 5_000)]
     pub sockets: usize,
+    /// Further work of the shop during the run
+    #[arg(long, value_enum, value_name = "WORK,…", value_delimiter = ',')]
+    pub with: Vec<SideWork>,
     /// What there is to order.
     #[command(flatten)]
     pub goods: Goods,

@@ -31,6 +31,7 @@ use tokio::{
 
 use crate::{
     connection::{Connection, Dial},
+    histogram::Histogram,
     recorder::{Count, Recorder},
     request::Request,
 };
@@ -264,6 +265,11 @@ impl Shared {
     /// Passes the recorded figures to `look`.
     pub fn look<T>(&self, look: impl FnOnce(&Recorder) -> T) -> T {
         look(&self.recorder.borrow())
+    }
+
+    /// Returns the latency of the sessions since the last call.
+    pub fn take_period(&self) -> Histogram {
+        std::mem::take(&mut self.recorder.borrow_mut().period)
     }
 
     /// Records sessions of an open loop that were due before the end but have no response. The time

@@ -21,7 +21,7 @@ pub const MADE_MAX: usize = 10_000_000;
 /// Maximum number of connections during the setup.
 const SETUP_CONNECTIONS_MAX: usize = 64;
 /// Timeout of one request of the setup, including retries.
-const SETUP_TIMEOUT: Duration = Duration::from_secs(60);
+pub const SETUP_TIMEOUT: Duration = Duration::from_secs(60);
 /// Maximum number of units in one line of a receipt.
 const RECEIPT_UNITS_MAX: u64 = 1_000_000;
 /// Number of orders in one request of the setup.
@@ -144,14 +144,14 @@ fn ids(answers: Vec<Answer>) -> anyhow::Result<Vec<String>> {
 }
 
 /// One write of the setup.
-struct Task {
-    path: String,
-    key: String,
-    body: serde_json::Value,
+pub struct Task {
+    pub path: String,
+    pub key: String,
+    pub body: serde_json::Value,
 }
 
 /// Sends all requests. Returns the responses in the same order.
-async fn run_all(endpoints: &[HttpPort], shop_key: &str, tasks: Vec<Task>) -> anyhow::Result<Vec<Answer>> {
+pub async fn run_all(endpoints: &[HttpPort], shop_key: &str, tasks: Vec<Task>) -> anyhow::Result<Vec<Answer>> {
     let count = tasks.len();
     let tasks = Rc::new(tasks);
     let next = Rc::new(Cell::new(0_usize));

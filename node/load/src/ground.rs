@@ -47,6 +47,8 @@ pub struct Cluster {
     pub pids: Vec<u32>,
     /// The content of the shop, if it was filled before.
     pub book: Option<Book>,
+    /// Key that signs the callbacks of the mock provider, if this program has started the nodes.
+    pub mock_key: Option<[u8; 32]>,
 }
 
 /// The cluster and the settings of one run.
@@ -82,6 +84,19 @@ impl Ground {
     pub fn shop(&self) -> anyhow::Result<Client> {
         Client::new(self.cluster.endpoints.clone(), Some(&self.cluster.shop_key), ASK_TIMEOUT)
             .map(Client::while_starting)
+    }
+
+    /// Returns a client with the key of cluster administration.
+    pub fn admin(&self, timeout: Duration) -> anyhow::Result<Client> {
+        Client::new(self.cluster.endpoints.clone(), self.cluster.admin_key.as_deref(), timeout)
+    }
+
+    pub fn require_empty_shop(&self) -> anyhow::Result<()> {
+        ensure!(
+            !self.cluster.pids.is_empty() && self.cluster.book.is_none(),
+            "this scenario changes the shop's rules and needs an empty ledger: leave out --endpoints, --config and --data"
+        );
+        Ok(())
     }
 
     /// Creates SKUs, customers and orders.

@@ -32,6 +32,7 @@ mod histogram;
 pub mod http_port;
 mod ids;
 mod nodes;
+mod periods;
 mod plot;
 mod recorder;
 mod report;

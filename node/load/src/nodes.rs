@@ -62,6 +62,7 @@ struct Page {
     log_bytes: f64,
     row_bytes: Option<f64>,
     entries: f64,
+    row_disk_bytes: Option<f64>,
     stages: BTreeMap<String, Distribution>,
     /// Number of requests and their total time in microseconds, for writes (`true`) and reads
     /// (`false`).
@@ -106,6 +107,7 @@ impl Page {
             log_bytes: telemetry::metric(text, "agora_log_bytes_written")?,
             row_bytes: telemetry::metric(text, "agora_row_bytes_written"),
             entries: telemetry::metric(text, "agora_raft_entries")?,
+            row_disk_bytes: telemetry::metric(text, "agora_row_disk_bytes"),
             stages,
             requests,
         })
@@ -148,6 +150,11 @@ impl Reading {
             node.cpu_us = telemetry::cpu_us(*pid);
         }
         Reading { nodes, generator_cpu_us: telemetry::cpu_us(std::process::id()) }
+    }
+
+    /// Returns the size of the files of rows, on the node where it is largest.
+    pub fn row_disk_bytes(&self) -> Option<f64> {
+        self.nodes.iter().filter_map(|node| node.page.as_ref()?.row_disk_bytes).reduce(f64::max)
     }
 
     /// Returns the position of the leader, if a node reports that it leads.

@@ -90,6 +90,8 @@ impl Series {
 pub struct Recorder {
     /// Latency of whole sessions, without errors.
     pub sessions: Histogram,
+    /// Latency of the sessions since the end of the last period.
+    pub period: Histogram,
     /// Figures per kind of request.
     pub ops: Vec<Op>,
     /// Results of all sessions that count. In an open loop these were due while measuring, whenever
@@ -118,6 +120,7 @@ impl Recorder {
         let op = |name: &&'static str| Op { name, answers: 0, count: Count::default(), latency: Histogram::default() };
         Recorder {
             sessions: Histogram::default(),
+            period: Histogram::default(),
             ops: ops.iter().map(op).collect(),
             total: Count::default(),
             in_time: Count::default(),
@@ -182,6 +185,7 @@ impl Recorder {
     /// Records a session without errors.
     pub fn session(&mut self, took_us: u64, now_us: Option<u64>) {
         self.sessions.record(took_us);
+        self.period.record(took_us);
         if let Some(now_us) = now_us {
             self.series.advance(now_us);
             self.series.latency.record(took_us);
@@ -204,6 +208,7 @@ impl Recorder {
     /// which it has waited.
     pub fn unanswered(&mut self, waited_us: u64) {
         self.sessions.record(waited_us);
+        self.period.record(waited_us);
         self.fail("no response when the run ended");
     }
 

@@ -69,6 +69,26 @@ pub struct NodeFigures {
     pub memory_bytes: Option<u64>,
 }
 
+/// Figures about one part of a run.
+#[derive(Clone, Debug, Serialize)]
+pub struct PeriodFigures {
+    /// End of the period, from the start of measuring.
+    pub until_s: f64,
+    pub per_second: f64,
+    #[serde(flatten)]
+    pub latency: Quantiles,
+    pub errors: u64,
+    /// Processor time of all nodes for each successful unit.
+    pub cpu_us: Option<f64>,
+    /// Mean memory of the largest node.
+    pub memory_bytes: Option<u64>,
+    pub memory_bytes_max: Option<u64>,
+    /// Size of the files of all rows of a node at the end of the period, including the feed.
+    pub row_disk_bytes: Option<f64>,
+    /// Number of log entries that the feed on the nodes covers, without its archive.
+    pub feed_entries: Option<u64>,
+}
+
 /// Time that requests spend in one stage.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Stage {
@@ -113,6 +133,8 @@ pub struct Report {
     pub orders_per_fsync: Option<f64>,
     /// Number of failures and unexpected responses.
     pub errors: u64,
+    /// Errors as a share of all units, from 0 to 1.
+    pub error_share: Option<f64>,
     /// Name of the counted unit. All figures "per order" are per one of these.
     pub unit: &'static str,
     /// Successful units per second.
@@ -136,6 +158,8 @@ pub struct Report {
     pub operations: Vec<OpFigures>,
     /// Figures per node.
     pub nodes: Vec<NodeFigures>,
+    /// Empty without `--period`.
+    pub periods: Vec<PeriodFigures>,
     /// Time per stage of a write, or of a read if the run has no writes. The means add up to the
     /// mean latency of the client.
     pub stages: Vec<Stage>,
@@ -183,12 +207,15 @@ impl Report {
             errors: op.count.errors,
             latency: Quantiles::of(&op.latency),
         };
+        let all = recorder.total.done + recorder.total.refused + recorder.total.errors;
         Report {
             orders_per_second: (subject.unit == "order").then_some(per_second),
             latency: Quantiles::of(&recorder.sessions),
             cpu_us_per_order: each(used.cpu_us()),
             orders_per_fsync: per(used.fsyncs()),
             errors: recorder.total.errors,
+            error_share: (all > 0).then(|| recorder.total.errors as f64 / all as f64),
+            periods: Vec::new(),
             unit: subject.unit,
             per_second,
             rate: subject.rate,
@@ -252,6 +279,7 @@ impl Report {
             ("refused".to_owned(), table::grouped(self.refused)),
             ("errors".to_owned(), table::grouped(self.errors)),
         ]);
+        rows.extend(self.error_share.map(|share| ("share of errors".to_owned(), format!("{:.4} %", share * 100.0))));
         rows.extend(self.remarks.iter().cloned());
         rows
     }
@@ -309,8 +337,37 @@ impl Report {
             let titles = ["WHERE THE TIME GOES", "MEAN µS", "SHARE", "P50 µS", "P99 µS"];
             out.push_str(&titled(&titles, 1, &rows.collect::<Vec<_>>()));
         }
+        if !self.periods.is_empty() {
+            out.push('\n');
+            out.push_str(&periods(&self.periods));
+        }
         out
     }
+}
+
+fn periods(periods: &[PeriodFigures]) -> String {
+    let shown = |value: Option<f64>| value.map_or_else(String::new, |value| format!("{value:.1}"));
+    let mib = |bytes: Option<f64>| shown(bytes.map(|bytes| bytes / f64::from(1 << 20)));
+    let rows = periods.iter().map(|period| {
+        let mut row = vec![period.until_s.to_string(), table::grouped(period.errors)];
+        row.extend([Some(period.per_second), period.latency.p50_ms, period.latency.p99_ms, period.cpu_us].map(shown));
+        row.extend([period.memory_bytes, period.memory_bytes_max].map(|bytes| mib(bytes.map(|bytes| bytes as f64))));
+        row.extend([mib(period.row_disk_bytes), period.feed_entries.map_or_else(String::new, table::grouped)]);
+        row
+    });
+    let titles = [
+        "UNTIL S",
+        "ERRORS",
+        "PER SECOND",
+        "P50 MS",
+        "P99 MS",
+        "CPU µS",
+        "MEMORY MIB",
+        "PEAK MIB",
+        "ROWS MIB",
+        "FEED ENTRIES",
+    ];
+    titled(&titles, 0, &rows.collect::<Vec<_>>())
 }
 
 /// Renders a table whose first `words` columns contain text and are aligned to the left.

@@ -10,6 +10,8 @@ use crate::http_port::HttpPort;
 pub struct Request {
     /// Headers that all requests to an endpoint have, per endpoint.
     common: Vec<Vec<u8>>,
+    /// The header with the key of the shop, or nothing.
+    authorization: String,
     /// Index of the endpoint in use.
     at: usize,
     /// Prefix of this connection's idempotency keys.
@@ -24,11 +26,10 @@ impl Request {
     /// Builds requests for one connection of a run. `run` must be new for every run, because the
     /// idempotency keys begin with it.
     pub fn new(endpoints: &[HttpPort], shop_key: &str, run: &str, connection: usize) -> Request {
-        let common = endpoints.iter().map(|endpoint| {
-            format!(" HTTP/1.1\r\nHost: {endpoint}\r\nAuthorization: Bearer {shop_key}\r\n").into_bytes()
-        });
+        let common = endpoints.iter().map(|endpoint| format!(" HTTP/1.1\r\nHost: {endpoint}\r\n").into_bytes());
         Request {
             common: common.collect(),
+            authorization: format!("Authorization: Bearer {shop_key}\r\n"),
             at: 0,
             keys: format!("{run}-{connection}-"),
             sequence: 0,
@@ -43,6 +44,12 @@ impl Request {
         self.at = endpoint;
     }
 
+    /// Omits the key of the shop from all following requests.
+    pub fn without_shop_key(&mut self) -> &mut Request {
+        self.authorization.clear();
+        self
+    }
+
     /// Begins a new request, which replaces the previous one.
     pub fn begin(&mut self, method: &str, path: &[&str]) -> &mut Request {
         self.body.clear();
@@ -53,6 +60,7 @@ impl Request {
             self.head.extend_from_slice(part.as_bytes());
         }
         self.head.extend_from_slice(&self.common[self.at]);
+        self.head.extend_from_slice(self.authorization.as_bytes());
         self
     }
 

@@ -4,7 +4,7 @@
 
 use std::{io::IsTerminal, rc::Rc, time::Duration};
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, bail, ensure};
 use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::{
@@ -14,17 +14,14 @@ use crate::{
     engine::{self, CONNECTIONS_MAX, DRAIN_TIMEOUT, START_MARGIN, Schedule, Shared, TICK, wait},
     ground::{Cluster, Ground},
     nodes::Used,
+    periods::{PeriodLog, feed_entries},
     plot,
     recorder::Recorder,
-    report::{Report, Subject, title},
+    report::{PeriodFigures, Report, Subject, title},
     request::Request,
     scenario::{
-        Prepared,
-        agents::{self, AgentBooks},
-        flash::{self, Sale},
-        live::{self, OpenSockets},
-        marketplace, mixed, orders, overload, pages, pay, payments, reads,
-        reports::LiveWatcher,
+        Prepared, agents, callbacks, flash, guests, live, marketplace, mixed, orders, overload, pages, pay, payments,
+        reads, reports::LiveWatcher,
     },
     table,
 };
@@ -33,6 +30,8 @@ use crate::{
 const SECONDS_MAX: u64 = 86_400;
 /// Maximum number of sessions per second in an open loop.
 const RATE_MAX: f64 = 1_000_000.0;
+/// Maximum number of periods in a report.
+const PERIODS_MAX: u64 = 1_000;
 /// Default warm-up in seconds. There is none if the number of orders is given, because then all of
 /// them count.
 const WARMUP_DEFAULT_S: u64 = 2;
@@ -53,29 +52,23 @@ pub fn check(load: &Load) -> anyhow::Result<()> {
     ensure!(load.warmup.unwrap_or(0) <= SECONDS_MAX, "--warmup: give at most {SECONDS_MAX}");
     let rate = load.rate.unwrap_or(1.0);
     ensure!(rate > 0.0 && rate <= RATE_MAX, "--rate {rate}: give more than 0 and at most {RATE_MAX}");
+    let (period, shortest) = (load.period.unwrap_or(load.seconds), load.seconds.div_ceil(PERIODS_MAX));
+    ensure!((shortest..=load.seconds).contains(&period), "--period {period}: give {shortest} to {}", load.seconds);
     load.plot.as_deref().map_or(Ok(()), plot::check)
 }
 
 /// Prepares a scenario, runs it and shows the report.
 async fn measure(command: &Scenario, ground: &Ground) -> anyhow::Result<()> {
-    let mut sale: Option<Sale> = None;
-    let mut sockets: Option<OpenSockets> = None;
-    let mut books: Option<AgentBooks> = None;
-    let mut watcher: Option<LiveWatcher> = None;
+    let (mut sale, mut sockets, mut books, mut watcher, mut shop, mut storm) = (None, None, None, None, None, None);
     let prepared = match command {
+        Scenario::Checkout(args) => keep(guests::checkout(args, ground).await?, &mut shop),
+        Scenario::Shop(args) => keep(guests::shop(args, ground).await?, &mut shop),
+        Scenario::Callbacks(args) => keep(callbacks::prepare(args, ground).await?, &mut storm),
         Scenario::Orders(args) => orders::prepare(args, ground).await?,
         Scenario::Pay(args) => pay::prepare(args, ground).await?,
         Scenario::Payments(args) => payments::prepare(args, ground).await?,
-        Scenario::Agents(args) => {
-            let (prepared, opened) = agents::prepare(args, ground).await?;
-            books = Some(opened);
-            prepared
-        }
-        Scenario::Live(args) => {
-            let (prepared, open) = live::prepare(args, ground).await?;
-            sockets = Some(open);
-            prepared
-        }
+        Scenario::Agents(args) => keep(agents::prepare(args, ground).await?, &mut books),
+        Scenario::Live(args) => keep(live::prepare(args, ground).await?, &mut sockets),
         Scenario::Reports(args) => {
             let prepared = pay::prepare(args, ground).await?;
             watcher = Some(LiveWatcher::start(ground).await?);
@@ -84,11 +77,8 @@ async fn measure(command: &Scenario, ground: &Ground) -> anyhow::Result<()> {
         Scenario::Reads(args) => reads::prepare(args, ground).await?,
         Scenario::Pages(args) => pages::prepare(args, ground).await?,
         Scenario::Mixed(args) => mixed::prepare(args, ground).await?,
-        Scenario::Flash(args) => {
-            let (prepared, sold) = flash::prepare(args, ground).await?;
-            sale = Some(sold);
-            prepared
-        }
+        Scenario::Flash(args) => keep(flash::prepare(args, ground).await?, &mut sale),
+        Scenario::Overload(args) if args.load.period.is_some() => bail!("overload has phases: leave out --period"),
         Scenario::Overload(args) => return overload::run(args, ground).await,
         Scenario::Marketplace(args) => marketplace::prepare(args, ground).await?,
     };
@@ -100,21 +90,31 @@ async fn measure(command: &Scenario, ground: &Ground) -> anyhow::Result<()> {
         seconds: 0.0,
         remarks: Vec::new(),
     };
-    let (shared, seconds, used) = load_up(prepared, ground).await?;
-    let remarks = match (sale, sockets, books, watcher) {
-        (Some(sale), ..) => sale.verify(ground, &shared).await?,
-        (_, Some(sockets), ..) => sockets.remarks(ground).await?,
-        (.., Some(books), _) => books.verify(ground).await?,
-        (.., Some(watcher)) => watcher.remarks().await?,
-        (None, None, None, None) => Vec::new(),
+    let (shared, seconds, used, periods) = load_up(prepared, ground).await?;
+    let checked = match (sale, sockets, books, watcher, shop, storm) {
+        (Some(sale), ..) => sale.verify(ground, &shared).await,
+        (_, Some(sockets), ..) => sockets.remarks(ground).await,
+        (_, _, Some(books), ..) => books.verify(ground).await,
+        (.., Some(watcher), _, _) => watcher.remarks().await,
+        (.., Some(shop), _) => shop.verify(ground).await,
+        (.., Some(storm)) => storm.verify(ground).await,
+        _ => Ok(Vec::new()),
     };
+    // The figures of a long run help to explain why its check has failed.
+    let remarks = checked.as_ref().map_or_else(|_| vec![("final check".to_owned(), "FAILED".to_owned())], Vec::clone);
     let report = shared.look(|recorder| Report::new(recorder, Subject { seconds, remarks, ..subject }, &used));
-    show(&report, &ground.load, ground.console)
+    checked.and(show(&Report { periods, ..report }, &ground.load, ground.console))
 }
 
-/// Runs the load. Returns the recorded responses, the measured time in seconds, and the resources
-/// that the nodes used.
-async fn load_up(prepared: Prepared, ground: &Ground) -> anyhow::Result<(Rc<Shared>, f64, Used)> {
+/// Stores what a scenario checks after its load.
+fn keep<T>((prepared, check): (Prepared, T), place: &mut Option<T>) -> Prepared {
+    *place = Some(check);
+    prepared
+}
+
+/// Runs the load. Returns the recorded responses, the measured time in seconds, the resources that
+/// the nodes used, and the figures of the periods.
+async fn load_up(prepared: Prepared, ground: &Ground) -> anyhow::Result<(Rc<Shared>, f64, Used, Vec<PeriodFigures>)> {
     let load = &ground.load;
     let targets = ground.targets().await?;
     let warmup = load.warmup.unwrap_or(if prepared.ends { 0 } else { WARMUP_DEFAULT_S });
@@ -137,7 +137,9 @@ async fn load_up(prepared: Prepared, ground: &Ground) -> anyhow::Result<(Rc<Shar
         shared.measure();
     }
     let started = Instant::now();
-    watch(&shared, ground, prepared.unit).await;
+    let before = before.unwrap_or_default();
+    let mut periods = load.period.map(|seconds| PeriodLog::new(seconds, started, before.clone()));
+    watch(&shared, ground, prepared.unit, &mut periods).await;
     let ended_by_itself = shared.is_done();
     if prepared.ends {
         // All requests that were sent count.
@@ -146,7 +148,7 @@ async fn load_up(prepared: Prepared, ground: &Ground) -> anyhow::Result<(Rc<Shar
         wait(late, || shared.is_done()).await;
     }
     shared.seal();
-    let seconds = started.elapsed().as_secs_f64();
+    let ended = Instant::now();
     let after = ground.read().await;
     if let Some(pacer) = pacer {
         wait(Instant::now() + DRAIN_TIMEOUT, || pacer.is_finished() && shared.is_drained()).await;
@@ -158,12 +160,16 @@ async fn load_up(prepared: Prepared, ground: &Ground) -> anyhow::Result<(Rc<Shar
         shared.settle();
     }
     wait(Instant::now() + DRAIN_TIMEOUT, || shared.is_done()).await;
-    let used = Used::between(&before.unwrap_or_default(), &after);
-    Ok((shared, seconds, used))
+    let used = Used::between(&before, &after);
+    if let Some(periods) = &mut periods {
+        periods.close(&shared, after, feed_entries(ground).await, ended);
+    }
+    let periods = periods.map_or_else(Vec::new, |periods| periods.figures);
+    Ok((shared, (ended - started).as_secs_f64(), used, periods))
 }
 
 /// Waits until the run ends, and shows its progress every second.
-async fn watch(shared: &Shared, ground: &Ground, unit: &str) {
+async fn watch(shared: &Shared, ground: &Ground, unit: &str, periods: &mut Option<PeriodLog>) {
     let (load, console) = (&ground.load, ground.console);
     let started = Instant::now();
     let end = started + Duration::from_secs(load.seconds);
@@ -171,6 +177,9 @@ async fn watch(shared: &Shared, ground: &Ground, unit: &str) {
     let (mut shown, mut shown_count) = (started, 0);
     while Instant::now() < end && !shared.is_done() {
         sleep_until((Instant::now() + TICK).min(end)).await;
+        if let Some(periods) = periods {
+            periods.tick(shared, ground).await;
+        }
         if is_shown && shown.elapsed() >= Duration::from_secs(1) {
             let (count, errors, p99) = shared.look(|recorder| {
                 let total = recorder.total;

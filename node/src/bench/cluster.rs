@@ -2,10 +2,12 @@
 
 use std::{fs, net::TcpListener, path::Path};
 
+use agora_api::KeyUse;
 use agora_load::http_port::HttpPort;
 use agora_storage::twin;
-use anyhow::Context;
+use anyhow::{Context, ensure};
 use tempfile::TempDir;
+use tokio::{process::Command, time::timeout};
 
 use crate::{
     config::keys::Setting,
@@ -29,33 +31,41 @@ pub struct OwnCluster {
     pub shop_key: String,
     /// Bearer key of cluster administration.
     pub admin_key: String,
+    /// Key that signs the callbacks of the mock provider.
+    pub mock_key: [u8; 32],
 }
 
 impl OwnCluster {
     /// Starts the nodes with the given settings and waits until they are ready. They begin empty,
-    /// or with a copy of the filled nodes in `data`.
-    pub async fn start(settings: &[Setting], data: Option<&Path>) -> anyhow::Result<OwnCluster> {
+    /// or with a copy of the filled nodes in `data`. Without `program`, they run this one.
+    pub async fn start(
+        settings: &[Setting],
+        data: Option<&Path>,
+        program: Option<&Path>,
+    ) -> anyhow::Result<OwnCluster> {
         let mut builder = tempfile::Builder::new();
         builder.prefix("agora-bench-");
         // The directory is created in `data`, because files can only be shared within a file
         // system.
         let dir = data.map_or_else(|| builder.tempdir(), |data| builder.tempdir_in(data));
         let dir = dir.context("cannot create a temporary directory")?;
-        match data {
-            Some(data) => copy(data, dir.path(), settings)?,
-            None => {
+        match (data, program) {
+            (Some(data), _) => copy(data, dir.path(), settings)?,
+            (None, Some(program)) => init_with(program, dir.path(), settings).await?,
+            (None, None) => {
                 let plan = plan(free_ports(2 * NODES)?, settings);
                 init::write_files(dir.path(), &plan.drafts(&Secrets::fresh()?)?)?;
             }
         }
         let (places, config) = fleet::places(dir.path(), NODES)?;
-        let mut fleet = Fleet::start(&places)?;
+        let mock_key = *crate::keys::keyring(&config)?.keys().in_use().derived(KeyUse::MockProvider);
+        let mut fleet = program.map_or_else(|| Fleet::start(&places), |program| Fleet::start_with(program, &places))?;
         if let Err(error) = fleet.ready(&places).await {
             fleet.stop().await;
             return Err(error);
         }
         let (shop_key, admin_key) = (config.shop_key.reveal().to_owned(), config.admin_key.reveal().to_owned());
-        Ok(OwnCluster { dir, places, fleet, shop_key, admin_key })
+        Ok(OwnCluster { dir, places, fleet, shop_key, admin_key, mock_key })
     }
 
     /// Returns the HTTP ports of the nodes.
@@ -111,24 +121,41 @@ pub fn free_ports(count: u16) -> anyhow::Result<u16> {
         .with_context(|| format!("no {count} free ports in a row from {} to {}", PORTS.start, PORTS.end))
 }
 
+/// Lets another program write the configuration, because an earlier release rejects newer keys.
+async fn init_with(program: &Path, dir: &Path, settings: &[Setting]) -> anyhow::Result<()> {
+    let (mut plan, mut command) = (plan(free_ports(2 * NODES)?, settings), Command::new(program));
+    command.args(["init", "--cluster", &plan.cluster, "--dir"]).arg(dir).kill_on_drop(true);
+    command.args(["--http-port", &plan.http_port.to_string(), "--peer-port", &plan.peer_port.to_string()]);
+    let advice = || format!("--program {}: give the path of an agora program", program.display());
+    let output = timeout(fleet::READY_TIMEOUT, command.output()).await.with_context(advice)?.with_context(advice)?;
+    ensure!(output.status.success(), "{}; `init` has failed: {}", advice(), String::from_utf8_lossy(&output.stderr));
+    // In a plan, the first value of a key counts.
+    plan.changed.reverse();
+    (1..=NODES).try_for_each(|id| change(&dir.join(format!("n{id}.toml")), &plan.changed)).with_context(advice)
+}
+
+/// Changes settings in a configuration file.
+fn change(file: &Path, settings: &[Setting]) -> anyhow::Result<()> {
+    let text = fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))?;
+    let mut table: toml::Table = text.parse().with_context(|| format!("cannot parse {}", file.display()))?;
+    for (section, key, value) in settings {
+        let section = table.entry(*section).or_insert_with(|| toml::Table::new().into()).as_table_mut();
+        section
+            .with_context(|| format!("{}: a section is no table", file.display()))?
+            .insert((*key).to_owned(), value.clone());
+    }
+    fs::write(file, table.to_string()).with_context(|| format!("cannot write {}", file.display()))
+}
+
 /// Copies three filled nodes to `to` and changes the given settings. The copy shares the sorted
 /// files of the original and is deleted after the run, so that every run begins with the same shop.
 fn copy(from: &Path, to: &Path, settings: &[Setting]) -> anyhow::Result<()> {
     for id in 1..=NODES {
         let name = format!("n{id}.toml");
         let (old, new) = (from.join(&name), to.join(&name));
-        let text = fs::read_to_string(&old).with_context(|| format!("cannot read {}", old.display()))?;
-        let mut table: toml::Table = text.parse().with_context(|| format!("cannot parse {}", old.display()))?;
-        for (section, key, value) in settings {
-            let section = table.entry(*section).or_insert_with(|| toml::Table::new().into()).as_table_mut();
-            section
-                .with_context(|| format!("{}: a section is no table", old.display()))?
-                .insert((*key).to_owned(), value.clone());
-        }
         // Copying keeps the file mode, which protects the secrets in the file.
-        fs::copy(&old, &new)
-            .and_then(|_| fs::write(&new, table.to_string()))
-            .with_context(|| format!("cannot write {}", new.display()))?;
+        fs::copy(&old, &new).with_context(|| format!("cannot copy {}", old.display()))?;
+        change(&new, settings)?;
     }
     fs::create_dir(to.join("data")).with_context(|| format!("cannot write into {}", to.display()))?;
     for id in 1..=NODES {

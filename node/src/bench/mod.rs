@@ -6,14 +6,19 @@
 mod cluster;
 pub mod fill;
 
-use agora_load::{Cluster, Console, args::Scenario, book::Book};
+use agora_load::{
+    Cluster, Console,
+    args::{CheckoutArgs, Scenario, SideWork},
+    book::Book,
+};
 use anyhow::{bail, ensure};
 
 use self::cluster::OwnCluster;
 use crate::{
     access::{self, KeyOf},
     cli::MeasureCommand,
-    diagnostics, limits, output,
+    config::keys::Setting,
+    diagnostics, init, limits, output,
     signals::Signals,
 };
 
@@ -36,32 +41,32 @@ pub async fn run(command: MeasureCommand) -> anyhow::Result<()> {
             "--set is for nodes that the benchmark starts itself: change the configuration files of your nodes instead"
         );
         ensure!(nodes.data.is_none(), "--data is for nodes that the benchmark starts itself");
+        ensure!(nodes.program.is_none(), "--program is for nodes that the benchmark starts itself");
         let (endpoints, shop_key) = access::resolve(&nodes.access, nodes.shop_key.as_deref(), KeyOf::Shop, &env)?;
         let admin_key = access::resolve(&nodes.access, nodes.access.admin_key.as_deref(), KeyOf::Admin, &env)
             .ok()
             .map(|(_, key)| key);
-        let cluster = Cluster { endpoints, shop_key, admin_key, pids: Vec::new(), book: None };
+        let cluster = Cluster { endpoints, shop_key, admin_key, pids: Vec::new(), book: None, mock_key: None };
         return tokio::select! {
             result = agora_load::run(&scenario, cluster, console) => result,
             _ = signals.stop() => bail!("interrupted"),
         };
     }
     console.progress("starting three nodes …");
-    if matches!(scenario, Scenario::Live(_)) {
-        // The benchmark receives the stock alerts itself.
-        nodes.set.push(("notifications", "private_networks", "allow".into()));
-    }
-    if matches!(scenario, Scenario::Pages(_)) {
-        // All pages go to one address.
-        nodes.set.insert(0, ("limits", "address_per_minute", 0_i64.into()));
-    }
-    if matches!(&scenario, Scenario::Agents(args) if args.complete) {
-        nodes.set.insert(0, ("shop", "order_ttl_ms", SHORT_ORDER_TTL_MS.into()));
-    }
+    let mut needed = settings_for(&scenario)?;
+    needed.retain(|(section, key, _)| !nodes.set.iter().any(|given| (given.0, given.1) == (*section, *key)));
+    nodes.set.extend(needed);
     let book = nodes.data.as_deref().map(Book::read).transpose()?;
-    let mut own = OwnCluster::start(&nodes.set, nodes.data.as_deref()).await?;
+    let mut own = OwnCluster::start(&nodes.set, nodes.data.as_deref(), nodes.program.as_deref()).await?;
     let (shop_key, admin_key) = (own.shop_key.clone(), Some(own.admin_key.clone()));
-    let cluster = Cluster { endpoints: own.endpoints(), shop_key, admin_key, pids: own.pids(), book };
+    let cluster = Cluster {
+        endpoints: own.endpoints(),
+        shop_key,
+        admin_key,
+        pids: own.pids(),
+        book,
+        mock_key: Some(own.mock_key),
+    };
     let result = tokio::select! {
         result = agora_load::run(&scenario, cluster, console) => result,
         broken = own.broken() => Err(anyhow::anyhow!(broken)),
@@ -69,6 +74,35 @@ pub async fn run(command: MeasureCommand) -> anyhow::Result<()> {
     };
     own.stop().await;
     result
+}
+
+/// Returns the settings that the nodes of a scenario have, unless `--set` gives others.
+fn settings_for(scenario: &Scenario) -> anyhow::Result<Vec<Setting>> {
+    let mut settings: Vec<Setting> = Vec::new();
+    match scenario {
+        Scenario::Checkout(CheckoutArgs { guests, .. }) | Scenario::Shop(guests) => {
+            // The benchmark names the address of each guest.
+            settings.push(("limits", "proxies", "127.0.0.1".into()));
+            if guests.retention.is_some() {
+                settings.extend(init::local_backups()?);
+            }
+        }
+        Scenario::Live(args) => {
+            // The benchmark receives the stock alerts and the webhook itself.
+            settings.push(("notifications", "private_networks", "allow".into()));
+            if args.with.contains(&SideWork::Webhook) {
+                settings.push(("webhooks", "private_networks", "allow".into()));
+            }
+            if args.with.contains(&SideWork::Backups) {
+                settings.extend(init::local_backups()?);
+            }
+        }
+        // All pages go to one address.
+        Scenario::Pages(_) => settings.push(("limits", "address_per_minute", 0_i64.into())),
+        Scenario::Agents(args) if args.complete => settings.push(("shop", "order_ttl_ms", SHORT_ORDER_TTL_MS.into())),
+        _ => {}
+    }
+    Ok(settings)
 }
 
 /// Returns functions that write to the standard streams of this process.
@@ -117,6 +151,8 @@ mod tests {
         for (words, said) in [
             ("--connections 0", "--connections 0: give 1 to"),
             ("--seconds 0", "--seconds 0: give 1 to"),
+            ("--period 0", "--period 0: give 1 to 10"),
+            ("--period 11", "--period 11: give 1 to 10"),
             ("--rate 0", "--rate 0: give more than 0"),
             ("--rate inf", "--rate inf: give more than 0"),
             ("--rate NaN", "--rate NaN: give more than 0"),

@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use agora_load::args::{
-    AgentsArgs, FillArgs, FlashArgs, LiveArgs, MarketplaceArgs, MixedArgs, OrdersArgs, OverloadArgs, PagesArgs,
-    PayArgs, ReadsArgs, Scenario,
+    AgentsArgs, CallbacksArgs, CheckoutArgs, FillArgs, FlashArgs, GuestArgs, LiveArgs, MarketplaceArgs, MixedArgs,
+    OrdersArgs, OverloadArgs, PagesArgs, PayArgs, ReadsArgs, Scenario,
 };
 use clap::{Args, Subcommand};
 
@@ -24,6 +24,14 @@ pub enum BenchCommand {
 /// What is measured.
 #[derive(Debug, Subcommand)]
 pub enum MeasureCommand {
+    /// Let guests fill a cart, order with promotion, tax and shipping, and pay through the mock
+    /// provider; checks that stock and money add up
+    Checkout(Measure<CheckoutArgs>),
+    /// Let guests read pages of the storefront, search and fill carts; one in ten checks out
+    Shop(Measure<GuestArgs>),
+    /// Send signed callbacks for many open payments, each several times, and check that each payment
+    /// is credited once
+    Callbacks(Measure<CallbacksArgs>),
     /// Place orders, one or many per request
     Orders(Measure<OrdersArgs>),
     /// Place orders and pay each of them from the buyer's wallet
@@ -60,6 +68,9 @@ impl MeasureCommand {
     /// Returns the scenario, and the options for the nodes on which it runs.
     pub fn into_parts(self) -> (Scenario, NodesArgs) {
         match self {
+            MeasureCommand::Checkout(measure) => (Scenario::Checkout(measure.scenario), measure.nodes),
+            MeasureCommand::Shop(measure) => (Scenario::Shop(measure.scenario), measure.nodes),
+            MeasureCommand::Callbacks(measure) => (Scenario::Callbacks(measure.scenario), measure.nodes),
             MeasureCommand::Orders(measure) => (Scenario::Orders(measure.scenario), measure.nodes),
             MeasureCommand::Pay(measure) => (Scenario::Pay(measure.scenario), measure.nodes),
             MeasureCommand::Payments(measure) => (Scenario::Payments(measure.scenario), measure.nodes),
@@ -94,6 +105,9 @@ pub struct NodesArgs {
     /// shares the large files and is deleted afterwards
     #[arg(long, value_name = "DIR")]
     pub data: Option<PathBuf>,
+    /// Start the nodes with another agora program, such as an earlier release
+    #[arg(long, value_name = "PATH")]
+    pub program: Option<PathBuf>,
     /// Set a configuration key of the nodes that the benchmark starts, such as
     /// raft.entries_in_flight_max=4; may be repeated
     #[arg(long, value_name = "SECTION.KEY=VALUE", value_parser = setting)]

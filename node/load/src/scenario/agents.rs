@@ -107,7 +107,7 @@ fn micros_between(from: &Value, until: &Value) -> anyhow::Result<u64> {
 }
 
 /// Returns debit less credit of an account in a trial balance.
-fn booked(ledger: &Value, account: &str) -> i64 {
+pub fn booked(ledger: &Value, account: &str) -> i64 {
     let rows = ledger["accounts"].as_array().into_iter().flatten().filter(|row| row["account"] == account);
     rows.filter_map(|row| row["balance"].as_i64()).sum()
 }

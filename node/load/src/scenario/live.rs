@@ -16,9 +16,9 @@ use tokio::{
 };
 use tokio_tungstenite::{WebSocketStream, client_async_with_config, tungstenite::protocol::WebSocketConfig};
 
-use super::{Prepared, alerts, micros_since, pay, text_after};
+use super::{Prepared, alerts, micros_since, pay, side_work::SideJobs, text_after};
 use crate::{
-    args::{Goods, LiveArgs},
+    args::{Goods, LiveArgs, SideWork},
     client::Client,
     ground::Ground,
     histogram::Histogram,
@@ -48,11 +48,16 @@ pub struct OpenSockets {
     probe_delays: Rc<RefCell<Histogram>>,
     /// Memory of all nodes before and after the sockets were opened, in bytes.
     memory: [Option<u64>; 2],
+    jobs: SideJobs,
 }
 
 /// Creates goods, customers with full wallets and scripts, and opens the sockets.
 pub async fn prepare(args: &LiveArgs, ground: &Ground) -> anyhow::Result<(Prepared, OpenSockets)> {
     ensure!((1..=SOCKETS_MAX).contains(&args.sockets), "--sockets {}: give 1 to {SOCKETS_MAX}", args.sockets);
+    ensure!(
+        !ground.cluster.pids.is_empty() || args.with.iter().all(|work| *work == SideWork::Reports),
+        "--with webhook and backups are for nodes that the benchmark starts itself: leave out --endpoints and --config"
+    );
     let goods = Goods { accounts: args.goods.accounts.or(Some(args.sockets)), ..args.goods.clone() };
     let baskets = ground.with_wallets(true).baskets(&goods, &args.load, 0).await?;
     let leader = ground.read().await.leader().context("no node reports that it is the leader: give the admin key")?;
@@ -72,9 +77,10 @@ pub async fn prepare(args: &LiveArgs, ground: &Ground) -> anyhow::Result<(Prepar
     let (memory, account) = ([before, memory(ground)], baskets[0].account(0));
     let socket = open(&shop, &format!("{}-ticket", ground.run), &followers[0], &account).await?;
     let order = json!({"user_id": account, "items": [{"sku_id": baskets[0].id(0), "quantity": 1}]});
+    let jobs = SideJobs::start(&args.with, ground).await?;
     let probe_delays = Rc::new(RefCell::new(Histogram::default()));
     let probe = spawn_local(probe(shop, format!("{}-probe", ground.run), order, socket, Rc::clone(&probe_delays)));
-    let sockets = OpenSockets { readers, delays, probe, probe_delays, memory };
+    let sockets = OpenSockets { readers, delays, probe, probe_delays, memory, jobs };
     Ok((pay::paying(baskets, args.load.rate.or(Some(RATE_DEFAULT))), sockets))
 }
 
@@ -146,6 +152,7 @@ impl OpenSockets {
                 format!("{:.0} MB: all nodes had {without:.0} MB without them, {with:.0} MB with", with - without);
             remarks.push(("memory of sockets".to_owned(), line));
         }
+        remarks.extend(self.jobs.remarks(ground).await?);
         if !ground.cluster.pids.is_empty() {
             remarks.push(("alert to channel".to_owned(), alerts::measure(ground).await?.summary()));
         }

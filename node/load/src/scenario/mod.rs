@@ -3,7 +3,9 @@
 pub mod agents;
 mod alerts;
 pub mod basket;
+pub mod callbacks;
 pub mod flash;
+pub mod guests;
 pub mod live;
 pub mod marketplace;
 pub mod mixed;
@@ -14,6 +16,8 @@ pub mod pay;
 pub mod payments;
 pub mod reads;
 pub mod reports;
+mod side_work;
+mod storefront;
 
 use crate::engine::Script;
 

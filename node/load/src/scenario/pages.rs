@@ -127,7 +127,7 @@ pub async fn prepare(args: &PagesArgs, ground: &Ground) -> anyhow::Result<Prepar
 }
 
 /// Returns the id of the new object.
-async fn create(shop: &Client, kinds: &str, key: &str, body: Value) -> anyhow::Result<String> {
+pub async fn create(shop: &Client, kinds: &str, key: &str, body: Value) -> anyhow::Result<String> {
     shop.post(&format!("/api/v2/{kinds}"), key, &body).await?.id()
 }
 

@@ -34,7 +34,7 @@ pub async fn prepare(args: &PayArgs, ground: &Ground) -> anyhow::Result<Prepared
 }
 
 /// Turns the mock provider on, but only in the benchmark's own cluster: it lets anybody pay nothing.
-async fn offer_mock(ground: &Ground) -> anyhow::Result<()> {
+pub async fn offer_mock(ground: &Ground) -> anyhow::Result<()> {
     let shop = ground.shop()?;
     let settings = if ground.cluster.pids.is_empty() {
         shop.get(SETTINGS).await?
