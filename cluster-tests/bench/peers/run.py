@@ -5,6 +5,8 @@ One order is: a key that must be new; one to three lines; for each SKU available
 refused; available down, reserved up; the order's row, its lines, the key and one event of the feed; acknowledged only
 when it is durable. See README.md in the folder above for what is compared and how.
 
+With --checkout, the work is a guest's whole checkout instead, and the peer is Vendure 3, which needs Node.js and npm.
+
 Linux and root: packages come from Debian, PostgreSQL and Redis run as their own users. Every server listens on loopback
 under a fresh password, keeps its data in a temporary directory, and is stopped and removed however the run ends.
 """
@@ -33,6 +35,14 @@ PG_BIN = Path("/usr/lib/postgresql/15/bin")
 PACKAGES = ["postgresql-15", "redis-server"]
 GENERATOR = ROOT / "target/release/examples/redis_orders"
 AGORA = "agora"
+BASELINE = "baseline"
+VENDURE = "vendure"
+VENDURE_HOME = ROOT / "target/tools/vendure"
+# With --checkout, these two take the place of the distributions.
+CHECKOUT, SCARCE = "checkout", "scarce"
+SCARCE_UNITS, SCARCE_BUYERS = 20, 60
+# Time for Vendure to create its tables and goods, to start, or to serve its last buyers.
+VENDURE_TIMEOUT_S = 300
 PEERS = ["postgres", "postgres+standby", "redis", "redis+replica"]
 SKUS = {"hot": 1_000, "uniform": 10_000}
 ACCOUNTS = 1_000
@@ -257,7 +267,7 @@ class Postgres(Cell):
         await_true("PostgreSQL answers", lambda: self.sql("SELECT 1", port) == "1", self.servers)
         return process
 
-    def start(self):
+    def start_primary(self) -> subprocess.Popen:
         data = self.private("primary", "postgres")
         secret = self.dir / "password"
         secret.write_text(self.password)
@@ -267,7 +277,10 @@ class Postgres(Cell):
                           "--no-sync", "--encoding=UTF8", "--locale=C"], "initdb")
         with open(data / "postgresql.conf", "a", encoding="utf-8") as conf:
             conf.write(self.settings(self.ports[0]))
-        processes = [self.serve(data, self.ports[0])]
+        return self.serve(data, self.ports[0])
+
+    def start(self):
+        processes = [self.start_primary()]
         self.sql((HERE / "order.sql").read_text())
         self.sql(f"INSERT INTO sku SELECT n, {UNITS}, 0 FROM generate_series(1, {SKUS[self.distribution]}) n;")
         if self.standby:
@@ -448,17 +461,96 @@ class Redis(Cell):
                 raise Failed(f"Redis on port {port} holds {orders} orders and {events} events; {counted} were counted")
 
 
+class Vendure(Postgres):
+    """A server for each core and a worker, with one PostgreSQL, and Redis as their cache."""
+
+    def __init__(self, *cell: object) -> None:
+        super().__init__(*cell, standby=False)
+        self.http_ports = free_ports(len(os.sched_getaffinity(0)))
+        # No buyer waits for a connection to the database.
+        self.pool = self.connections // len(self.http_ports) + 10
+        self.goods = self.dir / "goods.json"
+
+    def settings(self, port: int) -> str:
+        connections = self.pool * (len(self.http_ports) + 2)
+        return super().settings(port) + f"max_connections = {connections}\ntimezone = 'UTC'\n"
+
+    def start(self) -> list[subprocess.Popen]:
+        cache = Redis(self.args, self.servers, self.dir, self.distribution, self.connections, replica=False)
+        cache.password = cache.env["REDISCLI_AUTH"] = self.password
+        processes = [self.start_primary(), cache.serve(cache.ports[0])]
+        cache.cli(cache.ports[0], "config", "set", "appendonly", "no")
+        env = dict(self.env, VENDURE_DISABLE_TELEMETRY="true", NODE_ENV="production", TZ="UTC", POOL_SIZE=str(self.pool),
+                   NODE_PATH=str(VENDURE_HOME / "node_modules"), REDIS_PORT=str(cache.ports[0]))
+        shop = ["node", HERE / "vendure/shop.cjs"]
+        units = SCARCE_UNITS if self.distribution == SCARCE else UNITS
+        call([*shop, "fill", units, self.goods], VENDURE_TIMEOUT_S, "filling Vendure", env=env)
+        self.sql("VACUUM ANALYZE;")
+        log, roles = self.dir / "vendure.log", [["worker"], *(["server", port] for port in self.http_ports)]
+        processes += [self.servers.start(shop + role, log, env=env) for role in roles]
+        await_true("Vendure is ready", lambda: log.read_text().splitlines().count("ready") == len(roles), self.servers,
+                   VENDURE_TIMEOUT_S)
+        return processes
+
+    def buy(self, seconds: int) -> subprocess.Popen:
+        command = ["node", HERE / "vendure/buyers.mjs", self.goods, self.connections, seconds, *self.http_ports]
+        return self.servers.start(command, self.dir / "buyers.log")
+
+    def results(self, generator: subprocess.Popen) -> tuple[list[dict], int]:
+        """Waits for the last buyer. Returns the paid checkouts, which must be stored, and the number of errors."""
+        log = self.dir / "buyers.log"
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            generator.wait(VENDURE_TIMEOUT_S)
+        if generator.returncode != 0:
+            raise Failed(f"buyers.mjs has not finished:\n{tail(log)}")
+        guests = [json.loads(line) for line in log.read_text().splitlines() if line.startswith("{")]
+        paid = [guest for guest in guests if guest["result"] == "paid"]
+        errors = [guest["result"] for guest in guests if guest["result"] not in ("paid", "refused")]
+        if errors:
+            say(f"Vendure: the first of {len(errors)} errors: {errors[0]}")
+        stored = int(self.sql("""SELECT count(*) FROM "order" WHERE state = 'PaymentSettled';"""))
+        if not 0 < len(paid) <= stored <= len(paid) + len(errors):
+            raise Failed(f"Vendure holds {stored} paid orders; {len(paid)} were counted")
+        return paid, len(errors)
+
+    def measure(self) -> dict:
+        args, pids = self.args, [process.pid for process in self.start()]
+        if self.distribution == SCARCE:
+            paid, errors = self.results(self.buy(0))
+            return {"sold": len(paid), "errors": errors}
+        generator = self.buy(args.warmup + args.seconds + 1)
+        time.sleep(args.warmup)
+        begun, server, load = time.time(), cpu_us(pids), own_cpu_us(generator.pid)
+        time.sleep(args.seconds)
+        ended, server, load = time.time(), cpu_us(pids) - server, own_cpu_us(generator.pid) - load
+        paid, errors = self.results(generator)
+        # Checkouts take seconds and end in waves, so each counts with its share of time within the measurement.
+        spans = [(guest["begun"], guest["ended"]) for guest in paid if guest["ended"] > begun and guest["begun"] < ended]
+        count = sum((min(end, ended) - max(start, begun)) / (end - start) for start, end in spans)
+        took = sorted((end - start) * 1_000 for start, end in spans) or [0]
+        figures = self.figures(count, ended - begun, quantile(took, 0.5), quantile(took, 0.99), server, load)
+        return {**figures, "errors": errors}
+
+
 class Agora(Cell):
     """Three nodes that `agora bench` starts and stops itself."""
+
+    def __init__(self, *cell: object, program: Path | None) -> None:
+        super().__init__(*cell)
+        self.program = program
 
     def measure(self):
         args = self.args
         out = self.dir / "agora.out"
-        command = [args.agora, "bench", "orders", "--connections", self.connections, "--seconds", args.seconds,
-                   "--distribution", self.distribution, "--json"]
+        work = {
+            CHECKOUT: ["checkout", "--warmup", args.warmup],
+            SCARCE: ["checkout", "--units", SCARCE_UNITS],
+        }.get(self.distribution, ["orders", "--distribution", self.distribution])
+        command = [args.agora, "bench", *work, "--connections", self.connections, "--seconds", args.seconds, "--json",
+                   *(["--program", self.program] if self.program else [])]
         # Its nodes keep their data where the peers keep theirs.
         process = self.servers.start(command, out, env=dict(os.environ, TMPDIR=str(self.dir)), death="TERM")
-        timeout_s = args.seconds + 2 * START_TIMEOUT_S
+        timeout_s = args.warmup + args.seconds + 2 * START_TIMEOUT_S
         try:
             process.wait(timeout_s)
         except subprocess.TimeoutExpired as error:
@@ -471,13 +563,15 @@ class Agora(Cell):
         if not lines:
             raise Failed(f"agora bench printed no figures:\n{tail(out)}")
         found = json.loads(lines[-1])
-        missing = [key for key in ("orders_per_second", "p50_ms", "p99_ms", "cpu_us_per_order") if found.get(key) is None]
+        missing = [key for key in ("per_second", "p50_ms", "p99_ms", "cpu_us_per_order") if found.get(key) is None]
         if missing:
             raise Failed(f"agora bench does not say {', '.join(missing)}: {lines[-1]}")
         if found.get("errors"):
             say(f"agora bench counted {found['errors']} errors:\n{tail(out)}")
+        if self.distribution == SCARCE:
+            return {"sold": int(dict(found["remarks"])["sold"].split()[0]), "errors": found["errors"]}
         return {
-            "orders_per_second": found["orders_per_second"],
+            "orders_per_second": found["per_second"],
             "p50_ms": found["p50_ms"],
             "p99_ms": found["p99_ms"],
             "server_cpu_us_per_order": found["cpu_us_per_order"],
@@ -487,8 +581,10 @@ class Agora(Cell):
 
 
 def cell_of(system, *cell):
-    if system == AGORA:
-        return Agora(*cell)
+    if system in (AGORA, BASELINE):
+        return Agora(*cell, program=cell[0].baseline if system == BASELINE else None)
+    if system == VENDURE:
+        return Vendure(*cell)
     if system.startswith("postgres"):
         return Postgres(*cell, standby=system.endswith("+standby"))
     return Redis(*cell, replica=system.endswith("+replica"))
@@ -524,7 +620,24 @@ def install(args):
                 "redis": call(["redis-server", "--version"], 30, "redis-server --version").split(" sha=")[0]}
     if "v=7." not in versions["redis"]:
         raise Failed(f"Redis 7 is wanted, this is {versions['redis']}")
+    if VENDURE in args.peers:
+        versions |= install_vendure(args)
     return versions
+
+
+def install_vendure(args: argparse.Namespace) -> dict[str, str]:
+    wanted, installed = (HERE / "vendure/package.json").read_text(), VENDURE_HOME / "installed.json"
+    if not installed.exists() or installed.read_text() != wanted:
+        if args.no_install:
+            raise Failed("not installed: Vendure (run without --no-install)")
+        say(f"installing Vendure into {VENDURE_HOME} …")
+        VENDURE_HOME.mkdir(parents=True, exist_ok=True)
+        (VENDURE_HOME / "package.json").write_text(wanted)
+        call(["npm", "install", "--prefix", VENDURE_HOME, "--ignore-scripts", "--no-audit", "--no-fund"],
+             INSTALL_TIMEOUT_S, "npm install")
+        installed.write_text(wanted)
+    return {VENDURE: json.loads(wanted)["dependencies"]["@vendure/core"],
+            "node": call(["node", "--version"], 30, "node --version").strip()}
 
 
 def build(args):
@@ -557,6 +670,8 @@ def check(args):
         raise Failed("setpriv is not installed (package util-linux)")
     if not args.peers_only and not os.access(args.agora, os.X_OK):
         raise Failed(f"{args.agora} is not there: cargo build --release, or leave Agora out with --peers-only")
+    if args.baseline and not os.access(args.baseline, os.X_OK):
+        raise Failed(f"--baseline {args.baseline}: give the path of an agora program")
     parent = args.dir.resolve()
     parent.mkdir(parents=True, exist_ok=True)
     for place in [parent, *parent.parents]:
@@ -571,9 +686,9 @@ def check(args):
 
 def run_all(args, servers, base, results):
     """All cells, added to the results as they are done; systems in turn, another one first in each round."""
-    systems = ([] if args.peers_only else [AGORA]) + args.peers
+    systems = args.systems
     for distribution in args.distributions:
-        for connections in args.connections:
+        for connections in [SCARCE_BUYERS] if distribution == SCARCE else args.connections:
             rounds = {system: [] for system in systems}
             results.append({"distribution": distribution, "connections": connections, "rounds": rounds})
             for number in range(args.rounds):
@@ -588,6 +703,9 @@ def run_all(args, servers, base, results):
                         servers.stop_all()
                         shutil.rmtree(cell.dir, ignore_errors=True)
                     rounds[system].append(figures)
+                    if distribution == SCARCE:
+                        say(f"{SCARCE_UNITS} units, round {number + 1}: {system} sold {figures['sold']}")
+                        continue
                     say(f"{distribution:8} {connections:4} connections, round {number + 1}: {system:17} "
                         f"{figures['orders_per_second']:9,.0f} orders/s  p99 {figures['p99_ms']:8.2f} ms  "
                         f"{figures['server_cpu_us_per_order']:7.1f} µs")
@@ -603,11 +721,12 @@ def rows(results):
     for result in results:
         ours = result["rounds"].get(AGORA)
         for system, rounds in result["rounds"].items():
-            if not rounds:
+            if not rounds or result["distribution"] == SCARCE:
                 continue
-            ratios = []
+            ratios, costs, cost = [], [], "server_cpu_us_per_order"
             if ours and system != AGORA:
                 ratios = [mine["orders_per_second"] / theirs["orders_per_second"] for mine, theirs in zip(ours, rounds)]
+                costs = [mine[cost] / theirs[cost] for mine, theirs in zip(ours, rounds)]
             keys = ["orders_per_second", "p50_ms", "p99_ms", "server_cpu_us_per_order", "generator_cpu_us_per_order"]
             rates = [figures["orders_per_second"] for figures in rounds]
             yield {
@@ -618,17 +737,19 @@ def rows(results):
                 "orders_per_second_min": min(rates),
                 "orders_per_second_max": max(rates),
                 "agora_to_peer": statistics.median(ratios) if ratios else None,
+                "agora_cpu_to_peer": statistics.median(costs) if costs else None,
             }
 
 
 def print_table(table):
     heads = ["distribution", "connections", "system", "orders/s", "(min – max)", "p50 ms", "p99 ms", "server µs/order",
-             "generator µs/order", "Agora/peer"]
+             "generator µs/order", "Agora/peer", "its CPU/peer"]
     shown = lambda value, form: "–" if value is None else format(value, form)
-    lines = [[row["distribution"], str(row["connections"]), row["system"], shown(row["orders_per_second"], ",.0f"),
+    lines = [[row["distribution"], str(row["connections"]), row["system"], shown(row["orders_per_second"], ",.1f"),
               f"{row['orders_per_second_min']:,.0f} – {row['orders_per_second_max']:,.0f}", shown(row["p50_ms"], ".2f"),
               shown(row["p99_ms"], ".2f"), shown(row["server_cpu_us_per_order"], ".1f"),
-              shown(row["generator_cpu_us_per_order"], ".1f"), shown(row["agora_to_peer"], ".2f")] for row in table]
+              shown(row["generator_cpu_us_per_order"], ".1f"), shown(row["agora_to_peer"], ".2f"),
+              shown(row["agora_cpu_to_peer"], ".3f")] for row in table]
     widths = [max(len(line[at]) for line in [heads, *lines]) for at in range(len(heads))]
     for number, line in enumerate([heads, *lines]):
         padded = enumerate(zip(line, widths))
@@ -644,6 +765,10 @@ def report(args, versions, results):
     if not table:
         return
     print_table(table)
+    for result in results:
+        for system, rounds in result["rounds"].items() if result["distribution"] == SCARCE else ():
+            sold = ", ".join(f"{figures['sold']} ({figures['errors']} errors)" for figures in rounds)
+            print(f"{SCARCE_BUYERS} buyers for {SCARCE_UNITS} units: {system} sold {sold}")
     if args.json:
         settings = {"seconds": args.seconds, "warmup": args.warmup, "rounds": args.rounds}
         whole = {"machine": machine(), "versions": versions, "settings": settings, "rows": table, "cells": results}
@@ -659,7 +784,7 @@ def arguments():
 
     def some_of(allowed):
         def parse(text):
-            found = text.split(",")
+            found = [] if text == "none" else text.split(",")
             if not set(found) <= set(allowed):
                 raise argparse.ArgumentTypeError(f"give some of {','.join(allowed)}")
             return found
@@ -673,15 +798,19 @@ def arguments():
         return parse
 
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--checkout", action="store_true",
+                        help="measure whole checkouts, then 60 buyers for 20 units; changes the defaults to "
+                             "--peers vendure --connections 32 --seconds 30 --warmup 20")
+    parser.add_argument("--baseline", type=Path, metavar="PROGRAM", help="also measure this earlier agora, like a peer")
     parser.add_argument("--connections", type=numbers, default=[64, 256], metavar="N,…",
                         help="connections, each waiting for its answer [64,256]")
     parser.add_argument("--distributions", type=some_of(list(SKUS)), default=list(SKUS), metavar="D,…",
                         help="hot: 90 %% of orders name one SKU of 1,000; uniform: 10,000 SKUs [hot,uniform]")
     parser.add_argument("--seconds", type=bounded(1, 600), default=10, help="measured time of a cell [10]")
-    parser.add_argument("--warmup", type=bounded(0, 60), default=2, help="time before it; Agora has its own [2]")
+    parser.add_argument("--warmup", type=bounded(0, 60), default=2, help="time before it; Agora's plain orders have their own [2]")
     parser.add_argument("--rounds", type=bounded(1, 20), default=3, help="measurements of each cell [3]")
-    parser.add_argument("--peers", type=some_of(PEERS), default=PEERS, metavar="P,…",
-                        help=f"which peers [{','.join(PEERS)}]")
+    parser.add_argument("--peers", type=some_of([*PEERS, VENDURE]), default=PEERS, metavar="P,…",
+                        help=f"which peers, or none [{','.join(PEERS)}]")
     parser.add_argument("--peers-only", action="store_true", help="leave Agora out")
     parser.add_argument("--agora", type=Path, default=ROOT / "target/release/agora",
                         help="the binary [target/release/agora]")
@@ -690,7 +819,17 @@ def arguments():
     parser.add_argument("--json", type=Path, metavar="FILE", help="write all figures there, every round")
     parser.add_argument("--minutes", type=bounded(1, 600), help="give up after so long [twice what is expected, and five]")
     parser.add_argument("--no-install", action="store_true", help="fail if a package is missing")
+    if parser.parse_args().checkout:
+        parser.set_defaults(peers=[VENDURE], connections=[32], seconds=30, warmup=20, distributions=[CHECKOUT, SCARCE])
     args = parser.parse_args()
+    if any((peer == VENDURE) != args.checkout for peer in args.peers):
+        parser.error("vendure needs --checkout, and is its only peer")
+    if args.checkout and CHECKOUT not in args.distributions:
+        parser.error("--distributions is for plain orders: leave it out")
+    args.baseline = args.baseline and args.baseline.resolve()
+    args.systems = ([] if args.peers_only else [AGORA]) + ([BASELINE] if args.baseline else []) + args.peers
+    if not args.systems or not args.distributions:
+        parser.error("nothing to measure: give a peer and a distribution")
     args.agora = args.agora.resolve()
     return args
 
@@ -709,9 +848,8 @@ def main():
         check(args)
         versions = install(args)
         build(args)
-        systems = len(args.peers) + (not args.peers_only)
-        cells = systems * args.rounds * len(args.connections) * len(args.distributions)
-        expected_s = cells * (args.seconds + args.warmup + CELL_OVERHEAD_S)
+        cells = len(args.systems) * args.rounds * len(args.connections) * len(args.distributions)
+        expected_s = cells * (args.seconds + args.warmup + CELL_OVERHEAD_S * (3 if args.checkout else 1))
         say(f"{cells} measurements, about {expected_s // 60 + 1} minutes")
         signal.alarm(60 * args.minutes if args.minutes else 2 * expected_s + 300)
         base = Path(tempfile.mkdtemp(prefix="peers-", dir=args.dir.resolve()))
