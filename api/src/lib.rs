@@ -15,6 +15,7 @@ mod lanes;
 mod metrics;
 mod openapi;
 mod parameters;
+mod rehearsals;
 mod resources;
 mod scheme;
 mod serve;
@@ -62,5 +63,7 @@ pub use agora_media::{
     worker::{PictureProgram, decode_picture},
 };
 pub use configuration::{ConfigFile, ConfigFinding, ReloadOutcome, attach_config};
+pub use rehearsals::{Rehearsal, RehearsalBoard, RehearsalRequest, RehearsalStatus};
 pub use resources::{invented_event, limitable_endpoints, router, start};
 pub use serve::serve;
+pub use smoke::invented_deliveries;

@@ -14,7 +14,7 @@ use agora_api_base::{
 use agora_api_storefront::Storefront;
 use serde_json::Value;
 
-use crate::{configuration, lanes, metrics, openapi, smoke};
+use crate::{configuration, lanes, metrics, openapi, rehearsals, smoke};
 
 /// In the order of the API reference.
 const SUBJECTS: &[Subject] = &[
@@ -24,6 +24,7 @@ const SUBJECTS: &[Subject] = &[
     agora_api_storefront::SUBJECT,
     agora_api_stock::SUBJECT,
     agora_api_pricing::SUBJECT,
+    rehearsals::SUBJECT,
     agora_api_orders::SUBJECT,
     agora_api_payments::SUBJECT,
     agora_api_invoices::SUBJECT,

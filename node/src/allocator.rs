@@ -79,7 +79,7 @@ fn writes_file(view: &ReadView, after: u64) -> bool {
 }
 
 /// Returns false if the operator has disabled huge pages for this process.
-fn may_use_huge_pages() -> bool {
+pub fn may_use_huge_pages() -> bool {
     #[cfg(target_os = "linux")]
     return rustix::thread::transparent_huge_pages_are_disabled() == Ok(false);
     #[cfg(not(target_os = "linux"))]

@@ -15,6 +15,7 @@ mod import;
 mod keys;
 mod operation;
 mod owner;
+mod rehearse;
 mod standby;
 mod upgrade;
 mod webhooks;
@@ -36,6 +37,7 @@ pub use self::import::ImportArgs;
 pub use self::keys::KeysCommand;
 pub use self::operation::{BundleArgs, MaintenanceCommand, SmokeArgs, WindowArgs};
 pub use self::owner::{OwnerCommand, ResetPasswordArgs};
+pub use self::rehearse::{RehearsalBenchArgs, RehearseArgs};
 pub use self::standby::{PromoteArgs, StandbyCommand};
 pub use self::upgrade::UpgradeArgs;
 pub use self::webhooks::{ListenArgs, TestEventArgs, WebhooksCommand};
@@ -83,6 +85,8 @@ pub enum CliCommand {
     Doctor(ClusterAccess),
     /// Sign in, order, pay and read a report on each node, without changing the shop
     Smoke(SmokeArgs),
+    /// Run virtual buyers against a copy of a flash sale, without changing the shop
+    Rehearse(RehearseArgs),
     /// Write the state of all nodes to one file, without secrets and personal data
     SupportBundle(BundleArgs),
     /// Import products, stock and prices from a file of another shop or a spreadsheet
@@ -128,6 +132,9 @@ pub enum CliCommand {
     /// Make the thumbnails of a picture: nodes start this for themselves
     #[command(hide = true)]
     DecodePicture,
+    /// Run the copy of a shop for a rehearsal: nodes start this for themselves
+    #[command(hide = true)]
+    RehearsalStage { data_dir: PathBuf },
 }
 
 /// `agora verify`.

@@ -42,6 +42,9 @@ mod opened_backup;
 mod output;
 mod owner;
 mod recover;
+mod rehearsal;
+mod rehearsal_stage;
+mod rehearse;
 mod reload;
 mod restore;
 mod signals;
@@ -105,7 +108,10 @@ pub fn main_of(words: impl IntoIterator<Item = OsString>) -> ExitCode {
         CliCommand::Audit(command) => on_one_thread(audit::run_on_node(&command)),
         CliCommand::Completions { shell } => help_files::print_completions(shell),
         CliCommand::ManualPages { dir } => help_files::write_manual_pages(&dir),
+        CliCommand::Rehearse(args) => on_one_thread(rehearse::run(&args)),
+        CliCommand::RehearsalStage { data_dir } => on_one_thread(rehearsal_stage::run(&data_dir)),
         CliCommand::DecodePicture => media::decode(),
+        CliCommand::Bench(BenchCommand::Rehearsal(args)) => on_one_thread(bench::rehearsal::run(&args)),
         CliCommand::Bench(BenchCommand::Fill(args)) => bench::fill::run(&args),
         CliCommand::Bench(BenchCommand::Measure(command)) => on_one_thread(bench::run(*command)),
     };

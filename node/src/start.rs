@@ -34,7 +34,7 @@ use crate::{
     guard::InspectedFile,
     keys,
     limits::OpenFiles,
-    logs, media, new_shop,
+    logs, media, new_shop, rehearsal,
     reload::RunningConfig,
     signals::{Signal, Signals},
     tls::NodeTls,
@@ -85,6 +85,22 @@ pub fn run(args: &StartArgs, prepare: fn(&Config) -> anyhow::Result<()>) -> anyh
     // process therefore exits at once, without waking tasks only to drop them.
     std::mem::forget(runtime);
     ended
+}
+
+/// Runs one of several nodes in this process, without TLS, logs and signals, until the process exits.
+pub fn run_embedded(config: &Config) -> anyhow::Result<()> {
+    let runtime =
+        tokio::runtime::Builder::new_multi_thread().worker_threads(config.worker_threads).enable_all().build()?;
+    runtime.block_on(async {
+        let socket = bind(&config.http.listen).await?;
+        let world = World::real(Arc::new(FileDisk::new(&config.data_dir, row_options(config))?));
+        let shop = Shop::start(world, raft_config(config), boot(config), shop_config(config)).await?;
+        let state = agora_api::start(shop.clone(), api_config(config)?);
+        state.tables.prepare();
+        allocator::start(&state);
+        tokio::spawn(agora_api::serve(socket.listen(BACKLOG_MAX)?, state, Box::pin(std::future::pending())));
+        Err(anyhow!("node {} must stop: {}", config.node_id, shop.cluster().fatal().await))
+    })
 }
 
 /// Starts a node and serves requests until `stop` resolves.
@@ -158,6 +174,7 @@ async fn serve(
     };
     let state = agora_api::start(shop.clone(), settings);
     state.tables.prepare();
+    rehearsal::start(&state, config, allocator::may_use_huge_pages());
     allocator::start(&state);
     agora_api::start_alerts(&state, config.data_dir.join("alerts.json"));
     agora_api::set_cdn(&state, config.operation.cdn.as_deref());

@@ -3,7 +3,10 @@
 //! It has no state: everything follows from a payment's amount and times, so all nodes agree, also
 //! after a restart. Its callbacks are signed according to Standard Webhooks.
 
-use std::future::ready;
+use std::{
+    future::ready,
+    sync::atomic::{AtomicBool, Ordering},
+};
 
 use agora_domain::{
     Currency, Money,
@@ -28,6 +31,8 @@ const LATE_MS: i64 = 2_000;
 const TIMEOUT_MS: i64 = 1_000;
 const SIGNATURE_HEADERS: [&str; 3] = ["webhook-id", "webhook-timestamp", "webhook-signature"];
 
+static ALWAYS_SUCCEEDS: AtomicBool = AtomicBool::new(false);
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum MockScenario {
     Decline,
@@ -47,6 +52,7 @@ enum MockScenario {
 impl MockScenario {
     fn of(payment: &ProviderPayment) -> Self {
         match payment.amount.minor % 100 {
+            _ if ALWAYS_SUCCEEDS.load(Ordering::Relaxed) => Self::Success,
             1 => Self::Decline,
             2 => Self::FailureAfterSuccess,
             3 => Self::SuccessAfterExpiry,
@@ -101,6 +107,11 @@ pub struct MockProvider {
 impl MockProvider {
     pub fn new(secret: &[u8]) -> Self {
         Self { key: hmac::Key::new(hmac::HMAC_SHA256, secret) }
+    }
+
+    /// Lets every amount succeed in this process. The prices in a rehearsal are not meant to select a failure.
+    pub fn always_succeed() {
+        ALWAYS_SUCCEEDS.store(true, Ordering::Relaxed);
     }
 
     /// Returns `None` for a payment that is declined.

@@ -156,7 +156,7 @@ impl SmokeBuyer {
         }
         let mut refusals = Vec::new();
         for sku in &goods {
-            for mut body in deliveries(&rules) {
+            for mut body in invented_deliveries(&rules) {
                 body["user_id"] = self.session["customer"]["id"].clone();
                 body["items"] = json!([{"sku_id": sku, "quantity": 1}]);
                 match self.as_buyer("/orders", Some(body)).await {
@@ -190,7 +190,7 @@ impl SmokeBuyer {
 }
 
 /// Returns orders without items: to places that the shipping methods reach, and last without a method.
-fn deliveries(rules: &ShopRules) -> Vec<Value> {
+pub fn invented_deliveries(rules: &ShopRules) -> Vec<Value> {
     let (set, countries) = (rules.pricing.set(), &rules.checkout.countries);
     let is_served = |place: &str| countries.is_empty() || countries.iter().any(|code| place.starts_with(code.as_str()));
     let home = countries.first().filter(|_| !is_served(&set.trade.country)).unwrap_or(&set.trade.country);

@@ -36,6 +36,7 @@ use http::Method;
 use serde_json::{Value, json};
 use tokio::{sync::Mutex, time::Instant};
 
+pub use self::buyer::invented_deliveries;
 use self::{
     branch::Assemble,
     steps::{BRANCH, LIVE, SmokeSteps, require},

@@ -75,6 +75,7 @@ mod reconciliations;
 mod record;
 mod reference;
 mod refunds;
+mod rehearsals;
 mod request_limits;
 mod reservations;
 mod reversals;

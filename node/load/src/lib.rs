@@ -39,6 +39,7 @@ mod report;
 mod request;
 mod response;
 mod run;
+pub mod rush;
 mod scenario;
 pub mod table;
 mod telemetry;

@@ -5,6 +5,7 @@
 
 mod cluster;
 pub mod fill;
+pub mod rehearsal;
 
 use agora_load::{
     Cluster, Console,
@@ -14,6 +15,7 @@ use agora_load::{
 use anyhow::{bail, ensure};
 
 use self::cluster::OwnCluster;
+pub use self::cluster::free_ports;
 use crate::{
     access::{self, KeyOf},
     cli::MeasureCommand,

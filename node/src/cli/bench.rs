@@ -8,7 +8,7 @@ use agora_load::args::{
 };
 use clap::{Args, Subcommand};
 
-use super::ClusterAccess;
+use super::{ClusterAccess, rehearse::RehearsalBenchArgs};
 use crate::config::keys::{Setting, setting};
 
 /// `agora bench …`.
@@ -16,6 +16,8 @@ use crate::config::keys::{Setting, setting};
 pub enum BenchCommand {
     /// Make a large shop on three nodes, for benchmarks with --data
     Fill(FillCommand),
+    /// Rehearse flash sales on three nodes, run them there, and compare the reports
+    Rehearsal(RehearsalBenchArgs),
     /// All others measure.
     #[command(flatten)]
     Measure(Box<MeasureCommand>),

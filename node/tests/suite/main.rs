@@ -6,6 +6,7 @@ mod diagnosis;
 mod machine;
 mod new_shop;
 mod process;
+mod rehearsal;
 mod telemetry;
 mod tls;
 mod webhooks;
