@@ -164,7 +164,7 @@ export function LevelsField({ field, addsTiers }) {
  * The page of one rule, or of a new one if `id` is "new". `path` is that of the list, in the API and in the console.
  * @param {{ path: string, id: string, list: string, untitled: string, blank: object, form: (props: RuleForm) => any, needs?: string,
  *   permanent?: boolean, write?: (changes: any, version: number) => Promise<unknown>, create?: (rule: any) => Promise<string>,
- *   beforeRemoving?: () => Promise<void> }} props
+ *   beforeRemoving?: () => Promise<void>, action?: (props: { rule: any }) => any }} props
  *   `permanent`: it cannot be deleted. `write` replaces the PATCH request, and `create` the POST request.
  */
 export function RulePage({
@@ -179,6 +179,7 @@ export function RulePage({
   write,
   create,
   beforeRemoving,
+  action: Action,
 }) {
   const [isNew, own, back, locked] = [id === 'new', `${path}/${id}`, [path, list], !may(needs)];
   const { data, error } = useResource(!isNew && own);
@@ -223,6 +224,7 @@ export function RulePage({
       actions=${
         !isNew &&
         !locked && html`
+          ${Action && html`<${Action} rule=${rule} />`}
           ${rule.status && html`
             <button type="button" class="btn" disabled=${busy} onClick=${toggle}>
               <${Icon} name=${isPaused ? 'play' : 'pause'} size="s" />

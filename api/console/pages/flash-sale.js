@@ -10,6 +10,7 @@ import { Count, Minor } from '../components/inputs.js';
 import { Card, Figure } from '../components/page.js';
 import { gauge, NameFields, RulePage, ScheduleFields } from '../components/rule.js';
 import { SkuFinder, SkuLabel, useSkus } from '../components/skus.js';
+import { RehearsalCard, RehearseButton } from './flash-sale/rehearsal.js';
 
 /** @param {{ id: string }} props */
 export default function FlashSale({ id }) {
@@ -22,7 +23,7 @@ export default function FlashSale({ id }) {
     admissions_per_second: 50,
   };
   return html`
-    <${RulePage} path="/flash-sales" id=${id} list=${t('Flash sales')} untitled=${t('New flash sale')} blank=${blank} form=${Form} />
+    <${RulePage} path="/flash-sales" id=${id} list=${t('Flash sales')} untitled=${t('New flash sale')} blank=${blank} form=${Form} action=${RehearseButton} />
   `;
 }
 
@@ -43,6 +44,7 @@ function Form({ rule, values, field, set, locked }) {
         <${Figure} name=${t('Remaining')} value=${usage ? number(usage.left) : '…'} note=${t('of {all}', { all: rule.quota })} />
         <${Figure} name=${t('Stock')} value=${sku ? number(sku.available) : '…'} href=${href(`/stock/${rule.sku_id}`)} />
       </div>
+      <${RehearsalCard} id=${rule.id} locked=${locked} />
     `}
     <fieldset class="beside bare" disabled=${locked}>
       <div class="stack">

@@ -140,6 +140,9 @@ export async function rules(tour) {
   await tour.create('createFlashSale', 'flash_sale_id', { ...sale, starts_at: inDays(1), ends_at: inDays(2) });
   await tour.call('changeFlashSale', { quota: 150 });
   await tour.call('joinQueue', { customer_id: ids.account_id });
+  await tour.call('rehearseFlashSale', { buyers: 20, units: 10 });
+  await tour.until('listRehearsals', list => list.data[0].status === 'FINISHED');
+  await tour.call('stopRehearsal');
 
   await tour.create('createCouponBatch', 'coupon_batch_id', { code: 'LEAFLET', promotion_id: promotion.id });
   await tour.call('printCoupons', { count: 2 });
