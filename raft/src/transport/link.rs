@@ -198,6 +198,8 @@ async fn write_frames(
         };
         let Some(first) = first else { return };
         queue.push(first);
+        // The sender's wake-up runs this task next, before the other senders that are ready.
+        tokio::task::yield_now().await;
         if !send_waiting(stream, &mut queue, waiting, counters).await {
             return;
         }
