@@ -5,11 +5,15 @@
 //! confirms that it still leads. A follower requests the index from the leader on the control lane.
 //! A read index is valid for callers that waited before the round began. Later callers wait for the
 //! next round.
+//!
+//! Any request that is sent after a round began can confirm it. So a leader that is writing entries
+//! sends heartbeats for a round only if the responses to its entries take too long.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::errors::{LinearizableReadError, RaftError};
+use openraft::raft::linearizable_read::LinearizerOption;
 use openraft::{Raft, ReadPolicy};
 use parking_lot::Mutex;
 use tokio::sync::{Notify, oneshot};
@@ -31,6 +35,9 @@ const WAITING_MAX: usize = 100_000;
 const ASK_TIMEOUT: Duration = Duration::from_millis(1_000);
 /// Pause before the next attempt if there is no read index.
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
+
+/// Maximum time for which a round waits for the responses to entries, before it sends heartbeats.
+const ENTRY_WAIT_MAX: Duration = Duration::from_millis(3);
 
 /// The read barriers of a node, shared by all readers.
 pub(crate) struct Barriers {
@@ -118,7 +125,11 @@ impl Barriers {
     }
 
     /// Runs one round after the other while callers wait.
-    pub(crate) async fn run(self: Arc<Self>, raft: Raft<TypeConfig, EngineMachine>) {
+    pub(crate) async fn run(
+        self: Arc<Self>,
+        raft: Raft<TypeConfig, EngineMachine>,
+        is_writing: impl Fn() -> bool + Send,
+    ) {
         loop {
             self.bell.notified().await;
             loop {
@@ -126,7 +137,8 @@ impl Barriers {
                 if waiting.is_empty() {
                     break;
                 }
-                let answer = self.round(&raft, &waiting).await;
+                let is_writing = is_writing();
+                let answer = self.round(&raft, &waiting, is_writing).await;
                 for one in waiting {
                     let answer = match answer {
                         (index, true) => index,
@@ -143,11 +155,16 @@ impl Barriers {
     }
 
     /// Runs one round. The returned flag is true if this node responded as the leader.
-    async fn round(&self, raft: &Raft<TypeConfig, EngineMachine>, waiting: &[WaitingRead]) -> (ReadIndex, bool) {
+    async fn round(
+        &self,
+        raft: &Raft<TypeConfig, EngineMachine>,
+        waiting: &[WaitingRead],
+        is_writing: bool,
+    ) -> (ReadIndex, bool) {
         if self.pulse.leading().is_some() {
             self.counters.barriers.one();
             self.counters.barrier_reads.add(waiting.len() as u64);
-            return (read_index(raft).await, true);
+            return (read_index(raft, is_writing).await, true);
         }
         if waiting.iter().all(|one| one.as_leader) {
             return (ReadIndex::NotLeader, true);
@@ -172,7 +189,12 @@ impl Barriers {
 }
 
 /// Requests a read index from the engine.
-async fn read_index(raft: &Raft<TypeConfig, EngineMachine>) -> ReadIndex {
+async fn read_index(raft: &Raft<TypeConfig, EngineMachine>, is_writing: bool) -> ReadIndex {
+    // An age of zero accepts no earlier response, so this is no lease and needs no clocks that agree.
+    let by_entries = LinearizerOption::new(Some(Duration::ZERO), false).with_wait_timeout(ENTRY_WAIT_MAX);
+    if is_writing && let Ok(linearizer) = raft.get_read_linearizer(by_entries).await {
+        return ReadIndex::At(linearizer.read_log_id().index() + 1);
+    }
     match raft.get_read_linearizer(ReadPolicy::ReadIndex).await {
         Ok(linearizer) => ReadIndex::At(linearizer.read_log_id().index() + 1),
         Err(RaftError::APIError(LinearizableReadError::QuorumNotEnough(_))) => ReadIndex::NoQuorum,

@@ -278,13 +278,13 @@ pub(crate) async fn boot<A: Apply>(
         counters,
     });
     tasks.spawn(server.run(listener));
-    let (node, pump) = (core.clone(), journal_gate.pump(raft.clone()));
+    let (node, pump) = (core.clone(), journal_gate.clone().pump(raft.clone()));
     tasks.spawn(async move {
         if ping::is_still_the_shop(&node).await {
             pump.await;
         }
     });
-    tasks.spawn(barriers.run(raft.clone()));
+    tasks.spawn(barriers.run(raft.clone(), move || journal_gate.is_writing()));
     tasks.spawn(committed.run(move || committed_now(raft.clone())));
     tasks.spawn(observer::run(core.clone()));
     tasks.spawn(supervisor::watch_stalls(core.clone()));

@@ -16,6 +16,7 @@ use tokio::sync::{Notify, mpsc, oneshot, watch};
 use super::answer::{Accepted, Waiter};
 use super::level::Level;
 use super::log_time::LogTime;
+use super::pace::Pace;
 use crate::applier::OnApplied;
 use crate::apply::Applied;
 use crate::config::{ENTRY_BYTES_MAX, RaftConfig};
@@ -34,7 +35,7 @@ const PUMP_INTERVAL: Duration = Duration::from_millis(20);
 /// Bits of a sequence number below the incarnation, so that numbers do not repeat after a restart.
 const SEQUENCE_BITS: u32 = 40;
 /// Minimum size of the queue, in bytes, to propose an entry while another one is in flight. If none
-/// is, the next entry is proposed at once.
+/// is, its [`Pace`] decides.
 ///
 /// Every entry has a fixed cost on every node, about that of ten orders, so many small entries are
 /// a waste: with 256 connections, an order costs 6 % less and completes sooner than with two small
@@ -115,6 +116,7 @@ struct GateState<O> {
     flights: BTreeMap<u64, EntryInFlight<O>>,
     /// Number of flights that count towards `entries_in_flight_max`.
     on_their_way: usize,
+    pace: Pace,
     checkpoint: Option<CheckpointBody>,
     last_sequence: u64,
     /// Log time of the last entry stamped or applied.
@@ -178,6 +180,7 @@ impl<O: Send + 'static> ReignGate<O> {
                 queue_bytes: 0,
                 flights: BTreeMap::new(),
                 on_their_way: 0,
+                pace: Pace::default(),
                 checkpoint: None,
                 last_sequence,
                 last_time_ms: 0,
@@ -445,7 +448,27 @@ impl<O: Send + 'static> ReignGate<O> {
         let settings = &self.settings;
         let beside_another = state.queue_bytes >= BESIDE_ANOTHER_BYTES.min(settings.entry_bytes_max)
             || state.queue.len() >= settings.entry_count_max;
-        state.on_their_way == 0 || (state.on_their_way < settings.entries_in_flight_max && beside_another)
+        if beside_another {
+            return state.on_their_way < settings.entries_in_flight_max;
+        }
+        state.on_their_way == 0 && state.pace.wait(state.queue.len(), self.clock.monotonic()).is_none()
+    }
+
+    /// Returns the time after which the pump checks for work without being notified.
+    fn pump_pause(&self) -> Duration {
+        let state = self.state.lock();
+        if state.on_their_way > 0 {
+            return PUMP_INTERVAL;
+        }
+        // The wait may have ended since the pump last checked.
+        let otherwise = if state.queue.is_empty() { PUMP_INTERVAL } else { Duration::ZERO };
+        state.pace.wait(state.queue.len(), self.clock.monotonic()).unwrap_or(otherwise)
+    }
+
+    /// Whether an entry is in flight or about to be.
+    pub(crate) fn is_writing(&self) -> bool {
+        let state = self.state.lock();
+        state.on_their_way > 0 || !state.queue.is_empty()
     }
 
     /// Closes the next entry, if one can be proposed now.
@@ -563,7 +586,7 @@ impl<O: Send + 'static> ReignGate<O> {
             if idle {
                 self.work.notified().await;
             } else {
-                let _ = tokio::time::timeout(PUMP_INTERVAL, self.work.notified()).await;
+                let _ = tokio::time::timeout(self.pump_pause(), self.work.notified()).await;
             }
             if self.state.lock().stopped {
                 return;
@@ -621,6 +644,7 @@ impl<O: Send + 'static> OnApplied<O> for ReignGate<O> {
                 // Fences and checkpoints have no waiters.
             } else if applied.outcomes.len() == flight.waiters.len() {
                 let waiters = std::mem::take(&mut flight.waiters);
+                state.pace = Pace::after(waiters.len() + state.queue.len(), flight.closed, times.done);
                 self.counters.stages.applied(at.index, waiters.len() as u64, flight.closed, times);
                 let (index, applied_at, outcomes) = (at.index, times.done, applied.outcomes);
                 let _ = self.answers.send(Answers::Applied { index, applied_at, outcomes, waiters });

@@ -2,8 +2,9 @@
 //!
 //! - **Queue and entries.** [`Journal::propose`] appends a transaction to a bounded queue and never
 //!   waits. Only a few entries are in flight at once, and the queued transactions become the next
-//!   one. So an idle system adds no latency, and batches grow with the load. An entry is encoded
-//!   once, and gets its log time when it is closed.
+//!   one. So an idle system adds no latency, and batches grow with the load. A busy one waits
+//!   briefly for more (`pace.rs`). An entry is encoded once, and gets its log time when it is
+//!   closed.
 //! - **Reigns.** A reign begins when a fence that this leader proposed is applied here. It ends
 //!   with the term, on request, or with the first proposal that fails. Transactions decided in a
 //!   reign that has ended are rejected. The next reign begins with a new fence, even within the
@@ -23,6 +24,7 @@ mod gate;
 mod handle;
 mod level;
 mod log_time;
+mod pace;
 #[cfg(test)]
 mod tests;
 

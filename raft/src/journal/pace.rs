@@ -1,0 +1,62 @@
+//! Lets a busy journal wait briefly for a larger entry.
+//!
+//! An entry costs about as much as ten orders. The clients that one entry has answered send their
+//! next writes a moment later, so an entry that is closed at once just misses them.
+
+use std::time::Duration;
+
+/// Maximum time for which the next entry waits.
+const WAIT_MAX: Duration = Duration::from_millis(4);
+/// Minimum number of answered and queued transactions at which the journal counts as busy.
+const BUSY_COUNT_MIN: usize = 8;
+
+/// The default waits for nothing.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Pace {
+    expected_count: usize,
+    /// By the node's monotonic clock.
+    until: Duration,
+}
+
+impl Pace {
+    /// Returns the pace after an entry that was in flight from `closed` until `now`. `count` is the
+    /// number of its transactions and of those in the queue. The wait is no longer than the entry
+    /// took, and ends without the slowest quarter of the clients.
+    pub(super) fn after(count: usize, closed: Duration, now: Duration) -> Self {
+        if count < BUSY_COUNT_MIN {
+            return Self::default();
+        }
+        Self { expected_count: count - count / 4, until: now + now.saturating_sub(closed).min(WAIT_MAX) }
+    }
+
+    /// Returns the time for which this many queued transactions still wait, if they do.
+    pub(super) fn wait(self, queued_count: usize, now: Duration) -> Option<Duration> {
+        (queued_count < self.expected_count && now < self.until).then(|| self.until.saturating_sub(now))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn ms(ms: u64) -> Duration {
+        Duration::from_millis(ms)
+    }
+
+    #[test]
+    fn few_clients_never_wait() {
+        assert_eq!(Pace::after(7, ms(0), ms(10)).wait(1, ms(10)), None);
+    }
+
+    #[test]
+    fn a_busy_journal_waits_for_three_quarters_of_its_clients() {
+        let pace = Pace::after(64, ms(8), ms(10));
+        assert_eq!([pace.wait(47, ms(10)), pace.wait(48, ms(10))], [Some(ms(2)), None]);
+    }
+
+    #[test]
+    fn the_wait_after_a_slow_entry_is_limited() {
+        let pace = Pace::after(64, ms(0), ms(900));
+        assert_eq!([903, 904, 5_000].map(|now| pace.wait(1, ms(now))), [Some(ms(1)), None, None]);
+    }
+}
