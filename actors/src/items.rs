@@ -20,7 +20,6 @@ use agora_domain::{
     Change, SkuId, Uid,
     catalogue::{Category, Handling, Product},
     document::DocumentBody,
-    id::PrefixedId,
     media::PictureHash,
     order::{Line, LinePictures},
     pricing::ArticleFacts,
@@ -28,7 +27,7 @@ use agora_domain::{
 use agora_storage::{Result, rows::Rows};
 use parking_lot::RwLock;
 
-use crate::read::ReadView;
+use crate::read::{ReadView, SkuProduct};
 
 /// Maximum number of SKUs in memory. When there are more, all are removed.
 const SKUS_MAX: usize = 100_000;
@@ -92,16 +91,15 @@ impl SkuItems {
             known.changes
         };
         let view = open()?;
-        let product = view.borrow().product_of(sku)?.map(PrefixedId::uid);
-        let found =
-            product.map_or_else(|| Ok(vec![(sku, SkuItem::default())]), |product| load(view.borrow(), product))?;
+        let product = view.borrow().product_with(sku)?;
+        let found = product.as_deref().map_or_else(|| vec![(sku, SkuItem::default())], items_of);
         if found.iter().any(|(_, item)| item.facts.handling != Handling::default()) {
             self.has_met_handling.store(true, Ordering::Release);
         }
         let item = found.iter().find(|(id, _)| *id == sku).map(|(_, item)| item.clone());
         let mut known = self.known.write();
         if (known.reign, known.changes) == (reign, changes) {
-            known.remember(product, found);
+            known.remember(product.map(|product| product.id), found);
         }
         Ok(item.unwrap_or_default())
     }
@@ -161,9 +159,7 @@ impl KnownItems {
 }
 
 /// Returns the items of all SKUs of a product.
-fn load(view: &ReadView, product: Uid) -> Result<Vec<(SkuId, SkuItem)>> {
-    let Some(product) = view.content::<Product>(product)? else { return Ok(Vec::new()) };
-    let categories = view.with_ancestors(&product.category_ids)?;
+fn items_of(SkuProduct { product, categories, .. }: &SkuProduct) -> Vec<(SkuId, SkuItem)> {
     let items = product.variants.iter().map(|variant| {
         let picture = product.picture_of(variant).and_then(PictureHash::parse);
         let weight_g = variant.weight_g.filter(|_| variant.needs_shipping()).unwrap_or(0);
@@ -176,5 +172,5 @@ fn load(view: &ReadView, product: Uid) -> Result<Vec<(SkuId, SkuItem)>> {
         };
         (variant.sku_id, SkuItem { picture, facts: Arc::new(facts) })
     });
-    Ok(items.collect())
+    items.collect()
 }

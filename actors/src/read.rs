@@ -44,6 +44,7 @@ mod order_numbers;
 mod other_account;
 mod pages;
 mod past;
+mod products;
 mod protections;
 mod reservations;
 mod restocks;
@@ -66,6 +67,7 @@ pub use ledger::PlacedPosting;
 pub use losses::LOSS_ORDERS_MAX;
 pub(crate) use other_account::OtherAccount;
 pub use past::{PastError, PastStock, ShopPast};
+pub use products::SkuProduct;
 pub(crate) use reservations::{HeldReservation, ReservationsInUse};
 pub(crate) use unbilled_parcels::ParcelMove;
 pub use worth::{CurrencySums, SaleWorth, UnvaluedGoods};
@@ -125,6 +127,7 @@ pub struct ReadView {
     node: u64,
     leader: Option<u64>,
     staleness: Option<Duration>,
+    kept: products::KeptProducts,
 }
 
 fn decode_meta<T: DeserializeOwned + Default>(view: &dyn RowView, name: &[u8]) -> Result<T> {
@@ -136,7 +139,7 @@ impl ReadView {
         let view = rows.view()?;
         let state = decode_meta(view.as_ref(), meta::STATE)?;
         let position = decode_meta(view.as_ref(), meta::APPLIED)?;
-        Ok(Self { view, state, position, node, leader, staleness })
+        Ok(Self { view, state, position, node, leader, staleness, kept: Default::default() })
     }
 
     /// Opens a view that does not report where it was read, as for a decision.

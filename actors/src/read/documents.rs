@@ -7,7 +7,7 @@ use agora_domain::{
     AccountId, Claim, Document, Kind, Sku, SkuId, Uid,
     annotation::{AnnotatedKind, Annotation},
     buyers::Customer,
-    catalogue::{Category, Handling, PRODUCT_OLD_SLUGS, PRODUCT_SKUS, Product, UNLISTED_SKUS},
+    catalogue::{Category, Handling, PRODUCT_OLD_SLUGS, PRODUCT_SKUS, Product},
     document::{DocumentBody, DocumentId, DocumentKind, DocumentList, ListKey},
     id::PrefixedId,
     people::Credential,
@@ -167,17 +167,9 @@ impl ReadView {
     /// # Errors
     /// Storage errors.
     pub fn handling_of(&self, sku: SkuId) -> Result<Handling> {
-        let product = self.product_of(sku)?.map_or(Ok(None), |id| self.content::<Product>(id.uid()))?;
-        let variant = product.into_iter().flat_map(|product| product.variants).find(|variant| variant.sku_id == sku);
+        let product = self.product_with(sku)?;
+        let variant = product.iter().flat_map(|found| &found.product.variants).find(|variant| variant.sku_id == sku);
         Ok(variant.map(|variant| variant.handling()).unwrap_or_default())
-    }
-
-    /// Returns whether visitors may order a SKU, if it is sellable. A removed variant is not listed.
-    ///
-    /// # Errors
-    /// Storage errors.
-    pub fn is_listed(&self, sku: SkuId) -> Result<bool> {
-        Ok(self.entity::<Claim>(Kind::Claim, claim_id(UNLISTED_SKUS, &sku.to_string()).0.0)?.is_none())
     }
 
     /// Returns the ids of the documents in a list after the document `after`, oldest or newest

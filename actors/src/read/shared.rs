@@ -14,7 +14,12 @@ struct SharedRowView(Arc<ReadView>);
 impl ReadView {
     /// Returns another view of the same rows.
     pub fn share(self: &Arc<Self>) -> Self {
-        Self { view: Box::new(SharedRowView(Arc::clone(self))), state: self.state.clone(), ..**self }
+        Self {
+            view: Box::new(SharedRowView(Arc::clone(self))),
+            state: self.state.clone(),
+            kept: Default::default(),
+            ..**self
+        }
     }
 }
 

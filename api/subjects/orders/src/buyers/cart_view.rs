@@ -22,9 +22,7 @@ use agora_api_providers::registry::is_connected;
 use agora_domain::{
     AccountId, Money, OrderId, SkuId,
     buyers::{Cart, CartArea, CartLine, CartStatus},
-    catalogue::Product,
     document::{DocumentBody, DocumentId},
-    id::PrefixedId,
     order::PaymentMethod,
     pricing::ShippingMethod,
     shop::ShippedGoods,
@@ -142,6 +140,7 @@ pub fn show_cart(call: &Call, view: &ReadView, stored: StoredCart, success: Succ
     let mut lines: Vec<CartLineView> =
         cart.lines.iter().map(|line| show_line(call, view, &priced, line)).collect::<ApiResult<_>>()?;
     if let Some(language) = buyer_language(call)?
+        && !lines.is_empty()
         && view.has_translations(language)?
     {
         let quoted = priced.quote.iter_mut().flat_map(|quote| &mut quote.lines).map(|line| (line.sku, &mut line.name));
@@ -204,10 +203,9 @@ fn show_line(call: &Call, view: &ReadView, priced: &CartQuote, line: &CartLine) 
     let sku = find_sku(view, line.sku_id)?;
     let (sellable, terms) = (is_for_sale(call, view, &sku)?, sku.terms);
     // A product that is not for sale may be a draft, whose page and next price are not public.
-    let product = view.product_of(line.sku_id)?.filter(|_| sellable);
-    let product = product.map_or(Ok(None), |id| view.content::<Product>(id.uid()))?;
+    let product = view.product_with(line.sku_id)?.filter(|_| sellable);
+    let product = product.as_ref().map(|found| &found.product);
     let picture = product
-        .as_ref()
         .and_then(|product| product.picture_of(product.variants.iter().find(|variant| variant.sku_id == line.sku_id)?));
     Ok(CartLineView {
         sku_id: Text(line.sku_id),
@@ -217,7 +215,7 @@ fn show_line(call: &Call, view: &ReadView, priced: &CartQuote, line: &CartLine) 
         sellable,
         unit_price: priced.unit_price(line.sku_id).unwrap_or(line.seen_price.into()).into(),
         picture: picture.map(str::to_owned),
-        product_slug: product.map(|product| product.slug),
+        product_slug: product.map(|product| product.slug.clone()),
     })
 }
 

@@ -285,7 +285,7 @@ async fn set_line(call: &Call, quantity: u32) -> ApiResult<Reply> {
 
 /// A checkout is not counted, so a buyer who has reached the limit can still order.
 fn count_size(call: &Call, cart: &Cart) -> ApiResult<()> {
-    if !call.api.shop.read_local()?.is_set_up()? {
+    if !call.api.shop.rules()?.is_set_up {
         return Ok(());
     }
     call.api.limits.count_cart(call.principal(), call.network.filter(|_| call.caller.is_buyer()), json_text(cart).len())
