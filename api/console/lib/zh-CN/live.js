@@ -13,7 +13,7 @@ export default {
   'Lowest stock': '库存最少',
   'The variants with the highest net sales today.': '今日净销售额最高的规格。',
   'Orders that were paid in full in the last 60 minutes, and their net sales.': '最近 60 分钟内付清的订单数，以及净销售额。',
-  'From 5,000 orders a day, the number of customers can be a minute old.': '日订单达到 5,000 笔后，顾客数最多可能延迟一分钟。',
+  'Above 100,000 a day, the number of customers is an estimate.': '当日顾客超过 100,000 人后，顾客数为估算值。',
   'Tell staff about unusual drops': '异常下降时通知员工',
   'When far fewer orders arrive than usual, or far more payments fail.': '订单远少于往常，或支付失败远多于往常时。',
   '{n} order placed, usually {usual}|{n} orders placed, usually {usual}': '下单 {n} 笔，往常为 {usual} 笔',

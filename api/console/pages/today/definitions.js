@@ -10,5 +10,5 @@ export function definition(id) {
   if (id === 'last_hour') return t('Orders that were paid in full in the last 60 minutes, and their net sales.');
   const { customers, visitors, payments } = buyerReports;
   const { about } = { ...customers().figures, ...visitors().figures, ...payments().figures, ...salesFigures() }[id];
-  return id === 'conversion' ? `${about} ${t('From 5,000 orders a day, the number of customers can be a minute old.')}` : about;
+  return id === 'conversion' ? `${about} ${t('Above 100,000 a day, the number of customers is an estimate.')}` : about;
 }

@@ -70,7 +70,7 @@ pub static TODAY: [StepFigure; 5] = [VISITORS, CONVERSION, OPEN_CARTS, PAYMENT_S
 pub const VISITOR_SOURCES: ReportSources =
     ReportSources { follow_ms: CARTS_FINAL_MS, buyers: Some(from_carts), has_visits: true, ..ReportSources::STEPS };
 
-fn from_carts(selection: RowSelection) -> RowSelection {
+pub fn from_carts(selection: RowSelection) -> RowSelection {
     selection.with(ReportDimension::Channel, GroupKey::Number(SalesChannel::Cart as u32))
 }
 

@@ -16,6 +16,10 @@ use crate::{facts::fact_store, range::ReportInterval};
 
 /// Minimum time between two renewals.
 const PAUSE: Duration = Duration::from_secs(10);
+/// Ratio of the pause to the time of a renewal, which grows with the rows that have no roll-up yet.
+const REST_RATIO: u32 = 100;
+/// Maximum length of that pause.
+const REST_MAX: Duration = Duration::from_secs(60);
 
 #[derive(Clone, Default)]
 struct BusinessTotals {
@@ -41,7 +45,7 @@ struct BusinessProgress {
     settled: Option<(BusinessTotals, i64)>,
     shown: Option<BusinessTotals>,
     is_renewing: bool,
-    renewed: Option<Instant>,
+    due: Option<Instant>,
 }
 
 struct BusinessMetrics(Mutex<BusinessProgress>);
@@ -93,14 +97,15 @@ fn renew(
 pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     let Some(facts) = fact_store(api).progress().filter(|facts| facts.is_built) else { return };
     let mut progress = api.part::<BusinessMetrics>().0.lock();
-    if !progress.is_renewing && progress.renewed.is_none_or(|renewed| renewed.elapsed() >= PAUSE) {
+    if !progress.is_renewing && progress.due.is_none_or(|due| Instant::now() >= due) {
         progress.is_renewing = true;
         let (api, known) = (api.clone(), progress.settled.clone());
         tokio::task::spawn_blocking(move || {
+            let began = std::time::Instant::now();
             let renewed = renew(&api, &facts, known);
             let mut progress = api.part::<BusinessMetrics>().0.lock();
             progress.is_renewing = false;
-            progress.renewed = Some(Instant::now());
+            progress.due = Some(Instant::now() + PAUSE.max(REST_MAX.min(began.elapsed() * REST_RATIO)));
             if let Some((settled, shown)) = renewed {
                 progress.settled = Some(settled);
                 progress.shown = Some(shown);

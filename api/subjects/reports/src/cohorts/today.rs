@@ -1,8 +1,8 @@
 //! `buyers_today` in `/reports/live`: visitors, conversion, open carts, payment success and registrations.
 //!
-//! A page requests it every few seconds, so the steps are continued from the last request.
+//! A page requests it every few seconds, so the steps and the buyers are continued from the last request.
 
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 
 use agora_api_base::{
     config::ApiConfig,
@@ -15,21 +15,24 @@ use agora_api_base::{
     },
     state::ApiState,
 };
+use agora_domain::{AccountId, Uid};
 use agora_facts::{FactDetail, FactKind, FactSeries};
 use parking_lot::Mutex;
 use serde_json::Value;
 use tokio::sync::Semaphore;
 
 use super::{
-    definitions::{TODAY, VISITOR_SOURCES},
+    definitions::{TODAY, VISITOR_SOURCES, from_carts},
     figures::StepCell,
     sums::{PeriodSums, RangeSums, StepReader, StepSums},
 };
-use crate::reading::{FactReading, RowSelection};
+use crate::{
+    reading::{FactReading, RowSelection, is_too_many_rows},
+    visits::sketch::VisitorSketch,
+};
 
-/// Number of today's orders from which the count of buyers is reused, because it reads every sale.
-const MANY_ORDERS: i64 = 5_000;
-const REUSE_MS: i64 = 60_000;
+/// Maximum number of buyers that are counted exactly.
+const EXACT_BUYERS_MAX: usize = 100_000;
 /// Maximum time that the figures wait for recent facts.
 const PATIENCE: Duration = Duration::from_secs(1);
 
@@ -43,9 +46,33 @@ struct SummedDay {
     /// The steps before `steps_until_ms`.
     steps: StepSums,
     steps_until_ms: i64,
-    /// The count of a busy day, which is used until `buyers_until_ms`.
-    buyers: Option<i64>,
+    /// Has at least the buyers before `buyers_until_ms`.
+    buyers: DistinctBuyers,
     buyers_until_ms: i64,
+}
+
+/// Counts each account once, in limited memory.
+#[derive(Clone, Default)]
+struct DistinctBuyers {
+    first: BTreeSet<AccountId>,
+    /// The accounts that `first` has no room for.
+    further: VisitorSketch,
+}
+
+impl DistinctBuyers {
+    fn add(&mut self, account: AccountId) {
+        if self.first.len() < EXACT_BUYERS_MAX {
+            self.first.insert(account);
+        } else if !self.first.contains(&account) {
+            let mut hash = [0; 32];
+            hash[..16].copy_from_slice(&Uid::hash_of(&account.0.0.to_le_bytes()).0.to_le_bytes());
+            self.further.add(&hash);
+        }
+    }
+
+    fn count(&self) -> i64 {
+        self.first.len() as i64 + self.further.estimate()
+    }
 }
 
 struct KnownDay(Mutex<SummedDay>);
@@ -57,6 +84,23 @@ impl Part for KnownDay {
 }
 
 impl SummedDay {
+    /// Returns `None` if the sales since the last request are too many to be read.
+    fn count_buyers(&mut self, reading: &FactReading) -> ApiResult<Option<i64>> {
+        let (edges, selection) = ([self.buyers_until_ms, self.edges[1]], from_carts(RowSelection::default()));
+        let scanned = reading.scan(FactSeries::Sales, &edges, FactDetail::Rows, &selection, &mut |_, row| {
+            if let Some(account) = row.account.filter(|_| row.kind == FactKind::Sale && row.sums.count > 0) {
+                self.buyers.add(account);
+            }
+            Ok(())
+        });
+        match scanned {
+            Err(problem) if is_too_many_rows(&problem) => return Ok(None),
+            other => other?,
+        }
+        self.buyers_until_ms = self.steps_until_ms;
+        Ok(Some(self.buyers.count()))
+    }
+
     fn add_steps(&mut self, reading: &FactReading, until_ms: i64) -> ApiResult<()> {
         let (edges, selection) = ([self.steps_until_ms, until_ms], RowSelection::default());
         reading.scan(FactSeries::Steps, &edges, FactDetail::Totals, &selection, &mut |_, row| {
@@ -76,7 +120,7 @@ pub fn today_schema() -> Value {
     for figure in &TODAY {
         schema["properties"][figure.column.name] = figure.schema();
     }
-    let text = "Figures of today, whatever `span` is. From 5,000 orders a day, the buyers in `conversion` can be a minute old.";
+    let text = "Figures of today, whatever `span` is. Above 100,000 a day, the buyers in `conversion` are estimated.";
     about(schema, text)
 }
 
@@ -86,23 +130,21 @@ fn sum_today(api: &ApiState, reading: &FactReading) -> ApiResult<Value> {
     let known = &api.part::<KnownDay>().0;
     let mut day = known.lock().clone();
     if day.edges != edges {
-        day = SummedDay { edges, steps_until_ms: from_ms, ..SummedDay::default() };
+        day = SummedDay { edges, steps_until_ms: from_ms, buyers_until_ms: from_ms, ..SummedDay::default() };
     }
     // Log time never goes back, so the rows before that of the reading are complete.
     day.add_steps(reading, reading.as_of_ms.min(to_ms).max(day.steps_until_ms))?;
 
     let (sources, selection) = (VISITOR_SOURCES, RowSelection::default());
     let reader = StepReader { api, reading, sources, selection, is_past: false };
-    let totals = PeriodSums { from_ms, to_ms, has_whole_days: true, buyers: day.buyers, ..PeriodSums::default() };
+    let totals = PeriodSums {
+        from_ms,
+        to_ms,
+        has_whole_days: true,
+        buyers: day.count_buyers(reading)?,
+        ..PeriodSums::default()
+    };
     let mut sums = RangeSums { totals, periods: vec![PeriodSums { from_ms, to_ms, ..PeriodSums::default() }] };
-    if now_ms >= day.buyers_until_ms {
-        sums.totals.buyers = None;
-        reader.count_buyers(&edges, &mut sums)?;
-        let placed = day.steps.dated.iter().filter(|(key, _)| key.0 == FactKind::Placed);
-        if placed.map(|(_, sums)| sums.count).sum::<i64>() >= MANY_ORDERS {
-            (day.buyers, day.buyers_until_ms) = (sums.totals.buyers, now_ms + REUSE_MS);
-        }
-    }
     known.lock().clone_from(&day);
 
     day.add_steps(reading, to_ms)?;
@@ -121,4 +163,19 @@ pub async fn buyers_today(call: &Call) -> Option<Value> {
     let reading = FactReading::open(call, rows, None, PATIENCE).await.ok().filter(|it| it.progress.is_built)?;
     let sum = move |reading: &FactReading| sum_today(&api, reading);
     Some(reading.run(&SLOT, sum).await.ok()?.0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn buyers_count_once_and_are_estimated_beyond_the_limit() {
+        let mut buyers = DistinctBuyers::default();
+        for (accounts, error_max) in [(3, 0), (100_000, 0), (130_000, 1_500), (130_000, 1_500)] {
+            (0..accounts).for_each(|id| buyers.add(AccountId(Uid(id))));
+            assert!(buyers.count().abs_diff(accounts as i64) <= error_max, "{}", buyers.count());
+        }
+        assert_eq!(buyers.first.len(), EXACT_BUYERS_MAX);
+    }
 }

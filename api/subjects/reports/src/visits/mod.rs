@@ -1,6 +1,6 @@
 //! `POST /visits`, which counts visitors without a cookie, and `/config/visits`, which turns that off.
 
-mod sketch;
+pub mod sketch;
 pub mod tally;
 
 use agora_api_base::{
