@@ -415,6 +415,7 @@ fn api_config(config: &Config) -> anyhow::Result<ApiConfig> {
         connections_max: config.http.connections_max,
         backups: config.backup.clone(),
         media: media::settings(config)?,
+        views: Some(config.data_dir.join("views").into()),
         reports_dir: Some(config.data_dir.join("reports")),
         report_file_rows: config.storage.report_file_rows,
         webhooks_reach_private_networks: config.webhooks_reach_private_networks,

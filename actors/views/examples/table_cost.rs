@@ -18,7 +18,7 @@ use agora_views::{
     FeedView, OrderQuery, ShopTables,
     customers::CustomerSorting,
     products::{Facet, ProductQuery, ProductSorting},
-    skus::SkuSorting,
+    skus::{SkuScope, SkuSorting},
 };
 use serde_json::json;
 
@@ -180,9 +180,9 @@ fn main() {
     measure("sales of 30 days", || tables.orders.sales(NOW_MS - MONTH_MS, NOW_MS, Currency::CNY));
     measure("best sellers of 30 days", || tables.orders.best_sellers(NOW_MS - MONTH_MS, NOW_MS, Currency::CNY, 5));
     measure("customers by amount spent", || {
-        tables.customers.page(|_, _| true, (CustomerSorting::Spent(Currency::CNY), true), None, 50)
+        tables.customers.page(&|_, _| true, (CustomerSorting::Spent(Currency::CNY), true), None, 50)
     });
-    measure("stock by name", || tables.skus.page(|_, _| true, (SkuSorting::Name, false), None, 50));
+    measure("stock by name", || tables.skus.page(SkuScope::All, &|_, _| true, (SkuSorting::Name, false), None, 50));
 
     let price_minor = i64::MIN..=i64::MAX;
     let products = |text: &str, facets: &[Facet]| {

@@ -23,11 +23,11 @@ const EAST_ASIAN_START: char = '\u{3041}';
 
 /// A telephone number, a postal code and a name, one a line, in one allocation. Empty for none.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ContactEntry(Box<str>);
+pub struct ContactEntry(pub(crate) String);
 
 impl ContactEntry {
     pub(crate) fn new(name: &str, phone: &str, postal_code: &str) -> Self {
-        Self(format!("{}\n{}\n{}", dialled(phone), compact(postal_code), searched_name(name)).into())
+        Self(format!("{}\n{}\n{}", dialled(phone), compact(postal_code), searched_name(name)))
     }
 }
 

@@ -1,60 +1,52 @@
 //! All accounts, with the number and the value of their orders.
 
-use std::collections::BTreeMap;
-
 use agora_domain::{
     Account, AccountId, AccountKind, Currency, Money, Uid, buyers::Customer, document::state::parse_body,
 };
 
 use crate::{
     contacts::{ContactEntry, ContactQuery},
-    sorting::{SortedPage, sorted_page},
+    paged::{ALL_IDS, FieldPacker, MARKS, PackedEntry, PagedTable, TableShape},
+    sorting::{PageCollector, SortedPage},
     text::folded,
 };
 
-/// Maximum number of accounts in the table. Later ones are left out, which limits the table to about
-/// 300 MB.
-const CUSTOMERS_MAX: usize = 1_000_000;
+/// About 80,000 accounts stay in memory.
+const SHAPE: TableShape = TableShape { name: "customers", memory_bytes_max: 12 << 20, is_personal: true };
+/// Further memory until the first savepoint, in bytes. Loading the orders changes accounts in no order.
+const BUILD_BYTES_MAX: usize = 192 << 20;
+/// Position in [`PackedEntry::marks`].
+const HAS_LEVEL: usize = 0;
 
 /// An account with the fields that lists show.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CustomerEntry {
     pub kind: AccountKind,
-    pub name: Box<str>,
+    pub name: String,
     /// The level that staff have assigned.
-    pub assigned_level: Option<Box<str>>,
+    pub assigned_level: Option<String>,
     /// Number of orders that were not cancelled.
     pub orders: u64,
     /// Time of the last order, also if it was cancelled.
     pub last_order_ms: Option<i64>,
     /// Total of the paid orders that were not cancelled, by currency and without zeros.
-    spent_minor: BTreeMap<Currency, i64>,
+    spent: Vec<Money>,
     /// The name and the telephone number.
     own: ContactEntry,
     /// [`folded`].
-    email: Option<Box<str>>,
-    addresses: Box<[ContactEntry]>,
+    email: Option<String>,
+    addresses: Vec<ContactEntry>,
 }
 
 impl CustomerEntry {
     /// Returns an account without orders.
     pub fn new(kind: AccountKind, name: &str) -> Self {
-        Self {
-            kind,
-            name: name.into(),
-            assigned_level: None,
-            orders: 0,
-            last_order_ms: None,
-            spent_minor: BTreeMap::new(),
-            own: ContactEntry::new(name, "", ""),
-            email: None,
-            addresses: Box::default(),
-        }
+        Self { kind, name: name.into(), own: ContactEntry::new(name, "", ""), ..Self::blank() }
     }
 
     /// Returns the total of the paid orders in one currency.
     pub fn spent(&self, currency: Currency) -> Money {
-        Money::new(self.spent_minor.get(&currency).copied().unwrap_or(0), currency)
+        self.spent.iter().copied().find(|sum| sum.currency == currency).unwrap_or(Money::new(0, currency))
     }
 
     /// Whether a text is a part of the name, or the whole e-mail address or telephone number.
@@ -64,11 +56,35 @@ impl CustomerEntry {
 
     pub(crate) fn spend(&mut self, amount: Money) {
         let sum = self.spent(amount.currency).minor.saturating_add(amount.minor);
-        if sum == 0 {
-            self.spent_minor.remove(&amount.currency);
-        } else {
-            self.spent_minor.insert(amount.currency, sum);
+        self.spent.retain(|known| known.currency != amount.currency);
+        if sum != 0 {
+            self.spent.push(Money::new(sum, amount.currency));
+            self.spent.sort_unstable_by_key(|known| known.currency);
         }
+    }
+}
+
+impl PackedEntry for CustomerEntry {
+    fn blank() -> Self {
+        let (name, assigned_level, orders, last_order_ms, spent, own, email, addresses) = Default::default();
+        Self { kind: AccountKind::Customer, name, assigned_level, orders, last_order_ms, spent, own, email, addresses }
+    }
+
+    fn fields(&mut self, packer: &mut impl FieldPacker) {
+        let Self { kind, name, assigned_level, orders, last_order_ms, spent, own, email, addresses } = self;
+        packer.coded(kind);
+        packer.text(name);
+        packer.optional(assigned_level, FieldPacker::text);
+        packer.unsigned(orders);
+        packer.optional(last_order_ms, FieldPacker::signed);
+        packer.list(spent, || Money::new(0, Currency::CNY), FieldPacker::coded);
+        packer.text(&mut own.0);
+        packer.optional(email, FieldPacker::text);
+        packer.list(addresses, ContactEntry::default, |packer, address| packer.text(&mut address.0));
+    }
+
+    fn marks(&self) -> [bool; MARKS] {
+        [self.assigned_level.is_some(), false]
     }
 }
 
@@ -98,53 +114,64 @@ pub enum CustomerSorting {
 }
 
 /// All accounts by id, and so by age.
-#[derive(Debug, Default, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq)]
 pub struct CustomerTable {
-    customers: BTreeMap<AccountId, CustomerEntry>,
+    pub(crate) customers: PagedTable<CustomerEntry>,
+}
+
+impl Default for CustomerTable {
+    fn default() -> Self {
+        Self { customers: PagedTable::new(SHAPE) }
+    }
 }
 
 impl CustomerTable {
     pub(crate) fn load(&mut self, account: &Account) {
+        self.customers.pages.0.write().extra_bytes = BUILD_BYTES_MAX;
         self.create(account.id, account.kind, &account.name);
     }
 
     pub(crate) fn create(&mut self, id: AccountId, kind: AccountKind, name: &str) {
-        if self.customers.len() < CUSTOMERS_MAX {
-            self.customers.insert(id, CustomerEntry::new(kind, name));
-        }
+        self.customers.insert(id.0.0, CustomerEntry::new(kind, name));
     }
 
     /// Adds the content of a [`Customer`] to its account.
     pub(crate) fn write(&mut self, id: Uid, body: &str) {
-        let (Some(entry), Ok(customer)) = (self.get_mut(AccountId(id)), parse_body::<Customer>(id, body)) else {
-            return;
-        };
-        if let Some(name) = customer.name {
-            entry.name = name.into();
-        }
-        entry.assigned_level = customer.level.map(String::into_boxed_str);
-        entry.own = ContactEntry::new(&entry.name, &customer.phone, "");
-        entry.email = customer.email.map(|email| folded(&email).into());
-        entry.addresses = customer.addresses.iter().map(|saved| ContactEntry::from(&saved.address)).collect();
+        let Ok(customer) = parse_body::<Customer>(id, body) else { return };
+        self.change(AccountId(id), |entry| {
+            if let Some(name) = customer.name {
+                entry.name = name;
+            }
+            entry.assigned_level = customer.level;
+            entry.own = ContactEntry::new(&entry.name, &customer.phone, "");
+            entry.email = customer.email.map(|email| folded(&email));
+            entry.addresses = customer.addresses.iter().map(|saved| ContactEntry::from(&saved.address)).collect();
+        });
     }
 
-    pub(crate) fn get_mut(&mut self, id: AccountId) -> Option<&mut CustomerEntry> {
-        self.customers.get_mut(&id)
+    pub(crate) fn change(&mut self, id: AccountId, change: impl FnOnce(&mut CustomerEntry)) {
+        self.customers.change(id.0.0, change);
     }
 
-    pub fn get(&self, id: AccountId) -> Option<&CustomerEntry> {
-        self.customers.get(&id)
+    pub fn get(&self, id: AccountId) -> Option<CustomerEntry> {
+        self.customers.get(id.0.0)
     }
 
-    /// Returns all accounts, newest first.
-    pub fn newest_first(&self) -> impl Iterator<Item = (AccountId, &CustomerEntry)> {
-        self.customers.iter().rev().map(|(id, entry)| (*id, entry))
+    /// Returns the results of `select` that are not `None`, newest account first.
+    pub fn select<R>(&self, mut select: impl FnMut(AccountId, &CustomerEntry) -> Option<R>) -> impl Iterator<Item = R> {
+        self.customers.pass(ALL_IDS).backwards(true).select(move |id, entry| select(AccountId(Uid(id)), entry))
+    }
+
+    /// Returns the accounts to which staff have assigned a level, newest first.
+    pub fn with_level(&self) -> impl Iterator<Item = (AccountId, CustomerEntry)> {
+        let pass = self.customers.pass(ALL_IDS).backwards(true).marked(HAS_LEVEL);
+        pass.select(|id, entry| Some((AccountId(Uid(id)), entry.clone())))
     }
 
     /// Returns a page of the accounts that match, after the account `after`.
     pub fn page(
         &self,
-        matches: impl Fn(AccountId, &CustomerEntry) -> bool,
+        matches: &dyn Fn(AccountId, &CustomerEntry) -> bool,
         (sorting, descending): (CustomerSorting, bool),
         after: Option<AccountId>,
         limit: usize,
@@ -157,8 +184,9 @@ impl CustomerTable {
             };
             (key, id.0.0)
         };
-        let after = after.and_then(|id| self.get(id).map(|entry| key(id, entry)));
-        let rows = self.customers.iter().filter(|(id, entry)| matches(**id, entry));
-        sorted_page(rows.map(|(id, entry)| key(*id, entry)), descending, after, limit)
+        let after = after.and_then(|id| self.get(id).map(|entry| key(id, &entry)));
+        let mut page = PageCollector::new(descending, after, limit);
+        self.select(|id, entry| matches(id, entry).then(|| key(id, entry))).for_each(|row| page.offer(&row));
+        page.finish()
     }
 }

@@ -1,25 +1,30 @@
-//! Builds a view from the rows at the start or when it is first used, and then follows the change feed.
+//! Starts a view from its savepoint or builds it from the rows, and then follows the change feed.
 //!
 //! Each view has a thread of its own, which reads the feed in batches, at most four times per second
 //! unless a request waits for it. After each batch the thread rests four times as long as it has
 //! worked. So under load the view lags behind, and requests that write are not slowed down. A view
-//! that nobody has used for some time is dropped, unless it [is kept](FeedView::is_kept).
+//! that nobody has used for some time is dropped, unless it [is kept](FeedView::is_kept). Its files
+//! are removed with it, because no erasure would reach them.
 //!
 //! The catalogue is loaded first and can be read at once, so that buyers do not wait for the orders.
 //! A view that has missed events, as when a snapshot was installed, is read until it is replaced.
 
 use std::{
+    path::{Path, PathBuf},
     sync::{Arc, Weak},
     thread::{self, Thread},
     time::{Duration, Instant},
 };
 
-use agora_actors::{BoxFuture, ReadView, Shop, StoredEntity};
-use agora_storage::Result;
+use agora_actors::{BoxFuture, FeedItem, ReadView, Shop, StoredEntity};
+use agora_storage::{Error, Result};
 use parking_lot::{Mutex, RwLock};
 use tokio::sync::watch;
 
-use crate::view::FeedView;
+use crate::{
+    savepoint::{Savepoint, ViewFiles, has_savepoint, remove_files},
+    view::FeedView,
+};
 
 /// Interval between two reads of the feed.
 const INTERVAL: Duration = Duration::from_millis(250);
@@ -38,6 +43,25 @@ const LOADED_PER_REST: usize = 1_000;
 const IDLE_INTERVAL: Duration = Duration::from_secs(1);
 /// Pause after a storage error.
 const ERROR_PAUSE: Duration = Duration::from_secs(1);
+/// Time from the start in which a savepoint waits for rows that are applied again after a crash.
+const REPLAY_PATIENCE: Duration = Duration::from_secs(3);
+/// Maximum number of batches after a savepoint. Buyers wait for these, but not for the orders of a new view.
+const RESUMED_BATCHES_MAX: usize = 1_000;
+
+/// The place of a view's files.
+#[derive(Clone, Debug)]
+pub struct ViewHome {
+    /// The view creates and removes this directory.
+    pub dir: PathBuf,
+    /// Minimum interval between two savepoints.
+    pub interval: Duration,
+}
+
+impl From<PathBuf> for ViewHome {
+    fn from(dir: PathBuf) -> Self {
+        Self { dir, interval: Duration::from_secs(60) }
+    }
+}
 
 /// The part of a view that a reader needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,6 +81,13 @@ pub struct Follower<V: FeedView> {
 
 struct FollowerShared<V> {
     shop: Shop,
+    home: Option<ViewHome>,
+    created: Instant,
+    /// A savepoint shows that the view was in use before the restart.
+    had_savepoint: bool,
+    /// Held by readers of the whole view, whose passes can take seconds. The thread waits here, because
+    /// waiting for `state` would block the storefront.
+    passes: RwLock<()>,
     state: RwLock<Option<FollowedView<V>>>,
     progress: watch::Sender<ViewProgress>,
     activity: Mutex<Activity>,
@@ -64,7 +95,17 @@ struct FollowerShared<V> {
 
 struct FollowedView<V> {
     view: V,
+    files: ViewFiles,
     progress: ViewProgress,
+    /// The latest attempt to write a savepoint.
+    saving: Mutex<Option<SaveAttempt>>,
+}
+
+#[derive(Clone, Copy)]
+struct SaveAttempt {
+    ended: Instant,
+    /// `None` if it has failed.
+    index: Option<u64>,
 }
 
 #[derive(Clone, Copy, Default)]
@@ -93,13 +134,17 @@ struct Activity {
 }
 
 impl<V: FeedView> Follower<V> {
-    /// Creates a follower. The view is built when it is first used.
-    pub fn new(shop: Shop) -> Self {
+    /// Creates a follower. The view is built when it is first used. Without a home, it is all in memory.
+    pub fn new(shop: Shop, home: Option<ViewHome>) -> Self {
         let activity = Activity { thread: None, last_use: None };
         let progress = watch::Sender::new(ViewProgress::default());
         Self {
             shared: Arc::new(FollowerShared {
                 shop,
+                created: Instant::now(),
+                had_savepoint: home.as_ref().is_some_and(|home| has_savepoint(&home.dir)),
+                home,
+                passes: RwLock::new(()),
                 state: RwLock::new(None),
                 progress,
                 activity: Mutex::new(activity),
@@ -142,11 +187,14 @@ impl<V: FeedView> Follower<V> {
         self.read_in(ViewExtent::Whole, read)
     }
 
-    /// Calls `read` with the view and its log index. Returns `None` until this part of it is built.
+    /// Calls `read` with the view and its log index. Returns `None` until this part of it is built,
+    /// and if a page was damaged.
     pub fn read_in<R>(&self, extent: ViewExtent, read: impl FnOnce(&V, u64) -> R) -> Option<R> {
+        let _pass = (extent == ViewExtent::Whole).then(|| self.shared.passes.read());
         let state = self.shared.state.read();
         let followed = state.as_ref().filter(|followed| followed.progress.has(extent))?;
-        Some(read(&followed.view, followed.progress.index))
+        let result = read(&followed.view, followed.progress.index);
+        followed.files.check().is_ok().then_some(result)
     }
 }
 
@@ -193,12 +241,18 @@ impl<V: FeedView> FollowerShared<V> {
     /// Drops the view if it is not kept, and nobody has used it for [`UNUSED_MAX`].
     fn retire(&self) -> bool {
         let activity = self.activity.lock();
-        let is_unused = activity.last_use.is_none_or(|last| last.elapsed() > UNUSED_MAX)
+        let last_use = activity.last_use.or(self.had_savepoint.then_some(self.created));
+        let is_unused = last_use.is_none_or(|last| last.elapsed() > UNUSED_MAX)
             && self.shop.read_local().is_ok_and(|rows| !V::is_kept(&rows));
         if is_unused {
             self.drop_view();
+            self.remove_files();
         }
         is_unused
+    }
+
+    fn dir(&self) -> Option<&Path> {
+        self.home.as_ref().map(|home| home.dir.as_path())
     }
 
     fn drop_view(&self) {
@@ -206,8 +260,21 @@ impl<V: FeedView> FollowerShared<V> {
         self.progress.send_replace(ViewProgress::default());
     }
 
-    fn publish(&self, view: V, progress: ViewProgress) {
-        let replaced = self.state.write().replace(FollowedView { view, progress });
+    fn remove_files(&self) {
+        if let Some(dir) = self.dir() {
+            remove_files(dir);
+        }
+    }
+
+    fn empty_view(&self) -> (V, ViewFiles) {
+        let view = V::default();
+        let files = ViewFiles::create(self.dir(), view.paged_tables());
+        (view, files)
+    }
+
+    fn publish(&self, view: V, files: ViewFiles, progress: ViewProgress) {
+        let _passes = self.passes.write();
+        let replaced = self.state.write().replace(FollowedView { view, files, progress, saving: Mutex::new(None) });
         self.progress.send_replace(progress);
         // Freeing a large view takes long, so it happens outside the lock.
         drop(replaced);
@@ -215,6 +282,7 @@ impl<V: FeedView> FollowerShared<V> {
 
     /// Changes the view, which then has reached `progress`.
     fn change(&self, progress: ViewProgress, change: impl FnOnce(&mut V) -> Result<()>) -> Result<()> {
+        let _passes = self.passes.write();
         if let Some(followed) = self.state.write().as_mut() {
             change(&mut followed.view)?;
             followed.progress = progress;
@@ -227,21 +295,94 @@ impl<V: FeedView> FollowerShared<V> {
     fn advance(&self) -> Result<bool> {
         // While the node joins or receives a snapshot, the view stays as it is.
         let Ok(rows) = self.shop.read_local() else { return Ok(true) };
-        let at = self.state.read().as_ref().map(|followed| followed.progress.index);
-        let oldest = rows.feed_oldest()?;
-        match at {
-            Some(at) if rows.index() <= at => Ok(true),
-            Some(at) if oldest <= at.saturating_add(1) => self.fold(at, &rows),
-            // The events after the view were deleted.
-            Some(_) => self.rebuild(&rows).map(|()| false),
-            None => self.build(&rows).map(|()| false),
+        let at = self.state.read().as_ref().map(|followed| followed.files.check().map(|()| followed.progress.index));
+        let is_done = match at.transpose().inspect_err(|_| self.remove_files())? {
+            Some(at) if rows.index() <= at => true,
+            Some(at) if has_events_after(&rows, at)? => self.fold(at, &rows)?,
+            Some(_) => self.rebuild(&rows).map(|()| false)?,
+            None => self.start(&rows)?,
+        };
+        self.save(&rows)?;
+        Ok(is_done)
+    }
+
+    /// Writes a savepoint if one is due.
+    fn save(&self, rows: &ReadView) -> Result<()> {
+        let state = self.state.read();
+        let Some((followed, home)) = state.as_ref().zip(self.home.as_ref()) else { return Ok(()) };
+        let (index, mut saving) = (followed.progress.index, followed.saving.lock());
+        if index > rows.index()
+            || saving.is_some_and(|last| last.index == Some(index) || last.ended.elapsed() < home.interval)
+        {
+            return Ok(());
         }
+        let (lineage, event_ms) = (self.shop.cluster().status().lineage, last_event_ms(rows, index)?);
+        let saved = followed.files.save(&Savepoint { lineage, index, event_ms, summary: followed.view.summary() });
+        if let Err(error) = &saved
+            && saving.is_none_or(|last| last.index.is_some())
+        {
+            tracing::warn!(%error, "cannot write the savepoint of the lists; keeping their changes in memory");
+        }
+        *saving = Some(SaveAttempt { ended: Instant::now(), index: saved.is_ok().then_some(index) });
+        Ok(())
+    }
+
+    /// Makes the first view. Returns true if it has to wait for the rows.
+    fn start(&self, rows: &ReadView) -> Result<bool> {
+        match self.dir().filter(|dir| has_savepoint(dir)).map(|dir| self.resume(dir, rows)) {
+            Some(Ok(has_resumed)) => return Ok(!has_resumed),
+            Some(Err(reason)) => {
+                tracing::info!(%reason, "savepoint of the lists not usable; building them from the rows")
+            }
+            None => {}
+        }
+        self.build(rows).map(|()| false)
+    }
+
+    /// Continues from the savepoint. Returns false while the rows may still reach it.
+    fn resume(&self, dir: &Path, rows: &ReadView) -> Result<bool> {
+        let (began, mut view) = (Instant::now(), V::default());
+        let (files, saved) = ViewFiles::open(dir, view.paged_tables())?;
+        if saved.index > rows.index() && self.created.elapsed() < REPLAY_PATIENCE {
+            return Ok(false);
+        }
+        if saved.lineage != self.shop.cluster().status().lineage
+            || saved.index > rows.index()
+            || last_event_ms(rows, saved.index)?.is_some_and(|event_ms| Some(event_ms) != saved.event_ms)
+        {
+            return Err(Error::Foreign(format!("its entry {} is not in the history of these rows", saved.index)));
+        }
+        if !has_events_after(rows, saved.index)? {
+            return Err(Error::Missing(format!("the events after its entry {} have left the feed", saved.index)));
+        }
+        view.load_summary(&saved.summary)?;
+        let mut index = saved.index;
+        for _ in 0..RESUMED_BATCHES_MAX {
+            let (events, reached) = next_batch(rows, index)?;
+            events.iter().try_for_each(|event| view.fold(event, rows))?;
+            index = reached;
+            if index == rows.index() {
+                view.load_unsaved(rows)?;
+                files.check()?;
+                self.publish(view, files, ViewProgress { index, is_whole: true });
+                tracing::info!(
+                    saved = saved.index,
+                    index,
+                    ms = began.elapsed().as_millis(),
+                    "lists started from their savepoint"
+                );
+                return Ok(true);
+            }
+        }
+        Err(Error::Missing(format!("its entry {} is too far behind {}", saved.index, rows.index())))
     }
 
     fn build(&self, rows: &ReadView) -> Result<()> {
         // A node that has just started builds without rests.
         let (began, rests, index) = (Instant::now(), self.was_used(), rows.index());
-        self.publish(V::of_catalogue(rows)?, ViewProgress { index, is_whole: false });
+        let (mut view, files) = self.empty_view();
+        view.load_catalogue(rows)?;
+        self.publish(view, files, ViewProgress { index, is_whole: false });
         let catalogue_ms = began.elapsed().as_millis();
         let load = |batch: &mut Vec<StoredEntity>| {
             if let Some(followed) = self.state.write().as_mut() {
@@ -266,7 +407,7 @@ impl<V: FeedView> FollowerShared<V> {
     }
 
     fn rebuild(&self, rows: &ReadView) -> Result<()> {
-        let (mut view, mut loaded, mut worked_from) = (V::default(), 0_usize, Instant::now());
+        let ((mut view, files), mut loaded, mut worked_from) = (self.empty_view(), 0_usize, Instant::now());
         rows.visit_entities(|entity| {
             view.load(entity);
             loaded = loaded.saturating_add(1);
@@ -274,18 +415,32 @@ impl<V: FeedView> FollowerShared<V> {
                 rest(&mut worked_from);
             }
         })?;
-        self.publish(view, ViewProgress { index: rows.index(), is_whole: true });
+        self.publish(view, files, ViewProgress { index: rows.index(), is_whole: true });
         Ok(())
     }
 
     fn fold(&self, at: u64, rows: &ReadView) -> Result<bool> {
-        let events = rows.feed(at, EVENTS_MAX)?;
-        let is_last = events.len() < EVENTS_MAX;
-        let index = events.last().filter(|_| !is_last).map_or(rows.index(), |last| last.index);
+        let (events, index) = next_batch(rows, at)?;
         let progress = ViewProgress { index, is_whole: true };
         self.change(progress, |view| events.iter().try_for_each(|event| view.fold(event, rows)))?;
-        Ok(is_last)
+        Ok(index == rows.index())
     }
+}
+
+fn has_events_after(rows: &ReadView, index: u64) -> Result<bool> {
+    Ok(rows.feed_oldest()? <= index.saturating_add(1))
+}
+
+/// Returns the time of the last event up to `index`, if the feed still has it.
+fn last_event_ms(rows: &ReadView, index: u64) -> Result<Option<i64>> {
+    rows.time_at(index)
+}
+
+/// Returns the next events after an index, and the index up to which they are complete.
+fn next_batch(rows: &ReadView, after: u64) -> Result<(Vec<FeedItem>, u64)> {
+    let events = rows.feed(after, EVENTS_MAX)?;
+    let index = events.last().filter(|_| events.len() >= EVENTS_MAX).map_or(rows.index(), |last| last.index);
+    Ok((events, index))
 }
 
 fn rest(worked_from: &mut Instant) {
@@ -309,7 +464,7 @@ fn follow<V: FeedView>(shared: &Weak<FollowerShared<V>>) {
             // A view that has applied only a part of a batch cannot be used.
             shared.drop_view();
             if !has_failed && shared.was_used() {
-                tracing::warn!(%error, "cannot read the rows for reports and search; trying again every second");
+                tracing::warn!(%error, "cannot read the rows or files of lists and search; building them again");
             }
         }
         has_failed = advanced.is_err() && shared.was_used();

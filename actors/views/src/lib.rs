@@ -1,14 +1,15 @@
 //! Views: data for lists, reports and search that each node derives from the change feed.
 //!
-//! A view is in the memory of one node, outside the rows, the digest and snapshots. It is built from
-//! the rows and then follows the feed ([`follower`]), so it can be dropped and rebuilt at any time,
-//! and a later release can change it without an upgrade of the cluster. Nothing is stored, because
-//! reading all entities again takes only about a second per 500,000.
+//! A view belongs to one node, outside the rows, the digest and snapshots. It is built from the rows
+//! and then follows the feed ([`follower`]), so it can be dropped and rebuilt at any time, and a later
+//! release can change it without an upgrade of the cluster. Its large tables are in files, and a
+//! restart continues from their savepoint.
 //!
 //! | module | subject |
 //! |---|---|
 //! | [`view`] | the trait of all views |
 //! | [`follower`] | builds a view and keeps it up to date |
+//! | `paged`, `savepoint` | tables in files, and their state at one log index |
 //! | [`text`] | how texts are compared in a search |
 //! | [`skus`], [`customers`], [`orders`] | tables with the fields that lists are filtered and sorted by |
 //! | `spelling`, `phrase`, `word_index`, [`products`] | the search for products |
@@ -31,9 +32,11 @@ pub mod id_hash;
 pub mod listings;
 pub mod order_numbers;
 pub mod orders;
+mod paged;
 mod phrase;
 pub mod products;
 pub mod sales;
+mod savepoint;
 pub mod skus;
 pub mod sorting;
 mod spelling;
@@ -43,8 +46,9 @@ mod translations;
 pub mod view;
 mod word_index;
 
-pub use follower::{Follower, ViewExtent};
+pub use follower::{Follower, ViewExtent, ViewHome};
 pub use orders::{OrderQuery, OrderText};
+pub use paged::SharedPages;
 pub use phrase::Closeness;
 pub use sorting::{SortedPage, sorted_page};
 pub use tables::ShopTables;

@@ -1,11 +1,5 @@
 //! The numbers of parcels, payments, refunds, reversals and after-sales cases, by which staff find their order.
 
-use std::{
-    collections::BTreeMap,
-    hash::{DefaultHasher, Hash, Hasher},
-    num::NonZeroU64,
-};
-
 use agora_domain::{
     OrderId, Uid,
     aftersales::Aftersale,
@@ -14,11 +8,15 @@ use agora_domain::{
     payments::{Payment, Refund, Reversal},
 };
 
-use crate::text::compact;
+use crate::{
+    paged::{ALL_IDS, FieldPacker, PackedEntry, PagedTable, TableShape},
+    text::compact,
+};
 
-/// Maximum number of documents in the table. Older ones are left out, which limits the table to about
-/// 100 MB.
+/// Maximum number of documents in the table. Older ones are left out, which limits the time of a search.
 const DOCUMENTS_MAX: usize = 1_000_000;
+/// About 80,000 documents stay in memory.
+const SHAPE: TableShape = TableShape { name: "numbers", memory_bytes_max: 4 << 20, is_personal: true };
 
 const SHIPMENTS: u16 = Shipment::KIND.number;
 const PAYMENTS: u16 = Payment::KIND.number;
@@ -27,21 +25,43 @@ const REVERSALS: u16 = Reversal::KIND.number;
 const CASES: u16 = Aftersale::KIND.number;
 
 /// Stands for a number, whatever its case and separators, in 8 bytes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct NumberHash(NonZeroU64);
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct NumberHash(pub(crate) u64);
 
 impl NumberHash {
     /// Returns `None` for a text without letters and digits.
     pub(crate) fn of(text: &str) -> Option<Self> {
-        let (number, mut hasher) = (compact(text), DefaultHasher::new());
-        number.hash(&mut hasher);
-        NonZeroU64::new(hasher.finish()).filter(|_| !number.is_empty()).map(Self)
+        let number = compact(text);
+        (!number.is_empty()).then(|| Self(Uid::hash_of(number.as_bytes()).0 as u64))
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct NumberedDocument {
+    order: OrderId,
+    numbers: Vec<NumberHash>,
+}
+
+impl PackedEntry for NumberedDocument {
+    fn blank() -> Self {
+        Self { order: OrderId(Uid(0)), numbers: Vec::new() }
+    }
+
+    fn fields(&mut self, packer: &mut impl FieldPacker) {
+        packer.id(&mut self.order.0);
+        packer.list(&mut self.numbers, NumberHash::default, |packer, number| packer.unsigned(&mut number.0));
     }
 }
 
 /// The order and the numbers of each document, by its id.
-#[derive(Debug, Default, PartialEq, Eq)]
-pub(crate) struct OrderNumbers(BTreeMap<Uid, (OrderId, Box<[NumberHash]>)>);
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct OrderNumbers(pub PagedTable<NumberedDocument>);
+
+impl Default for OrderNumbers {
+    fn default() -> Self {
+        Self(PagedTable::new(SHAPE))
+    }
+}
 
 impl OrderNumbers {
     /// Adds or replaces a document. Those of other kinds are ignored.
@@ -69,15 +89,16 @@ impl OrderNumbers {
             _ => return,
         };
         let Ok((order, numbers)) = read else { return };
-        self.0.insert(id, (order, numbers.iter().filter_map(|number| NumberHash::of(number)).collect()));
-        if self.0.len() > DOCUMENTS_MAX {
+        let numbers = numbers.iter().filter_map(|number| NumberHash::of(number)).collect();
+        self.0.insert(id.0, NumberedDocument { order, numbers });
+        if self.0.count() > DOCUMENTS_MAX {
             self.0.pop_first();
         }
     }
 
     pub fn delete(&mut self, kind: u16, id: Uid) {
         if [SHIPMENTS, PAYMENTS, REFUNDS, REVERSALS, CASES].contains(&kind) {
-            self.0.remove(&id);
+            self.0.remove(id.0);
         }
     }
 
@@ -85,8 +106,10 @@ impl OrderNumbers {
     pub fn orders(&self, text: &str) -> Vec<OrderId> {
         let id = compact(text.rsplit('_').next().unwrap_or_default()).parse::<Uid>().ok();
         let Some(number) = NumberHash::of(text) else { return Vec::new() };
-        let found = self.0.iter().filter(|(known, (_, numbers))| id == Some(**known) || numbers.contains(&number));
-        let mut orders: Vec<OrderId> = found.map(|(_, (order, _))| *order).collect();
+        let found = self.0.pass(ALL_IDS).select(|known, document| {
+            (id == Some(Uid(known)) || document.numbers.contains(&number)).then_some(document.order)
+        });
+        let mut orders: Vec<OrderId> = found.collect();
         orders.sort_unstable();
         orders
     }

@@ -1,11 +1,11 @@
 //! The newest orders, with the fields that lists are filtered by and reports are made of.
 //!
-//! An order needs about 230 bytes, and a pass over a million of them takes some ten milliseconds. So
+//! An order needs about 200 bytes, and a pass over a million of them takes a fraction of a second. So
 //! every combination of filters, every count and every report is one pass, and no index has to be
 //! kept for any of them. Orders that are too old for the table are read from the rows.
 
 use std::{
-    collections::{BTreeMap, VecDeque},
+    collections::BTreeMap,
     ops::{Range, RangeInclusive},
 };
 
@@ -14,14 +14,21 @@ use agora_domain::{
     order::{Line, Part, RefundShares, Savings, changes_sale, unpriced_units},
     pricing::Bill,
 };
+use serde::{Deserialize, Serialize};
 
 use crate::{
     contacts::{ContactEntry, ContactQuery},
     order_numbers::NumberHash,
+    paged::{ALL_IDS, FieldPacker, MARKS, PackedEntry, PagedTable, TableShape},
     text::{compact, folded},
 };
 
-/// Maximum number of orders in the table.
+/// About 80,000 orders stay in memory.
+const SHAPE: TableShape = TableShape { name: "orders", memory_bytes_max: 16 << 20, is_personal: true };
+/// Positions in [`PackedEntry::marks`].
+pub(crate) const IS_TEST: usize = 0;
+const MAY_HAVE_LOSS: usize = 1;
+/// Maximum number of orders in the table, which limits the time of a pass.
 const ORDERS_MAX: usize = 1_000_000;
 /// Maximum number of lines of all orders in the table together.
 const LINES_MAX: usize = 4_000_000;
@@ -68,8 +75,8 @@ pub struct OrderEntry {
     pub needs_valuation: bool,
     /// See [`Order::changed_ms`].
     pub changed_ms: i64,
-    pub lines: Box<[OrderedUnits]>,
-    pub tags: Box<[String]>,
+    pub lines: Vec<OrderedUnits>,
+    pub tags: Vec<String>,
     pub recipient: ContactEntry,
     /// The tracking number of the last step that has one.
     pub tracking_no: Option<NumberHash>,
@@ -101,7 +108,7 @@ impl OrderEntry {
             was_shipped: false,
             changed_ms: 0,
             lines: lines.collect(),
-            tags: Box::default(),
+            tags: Vec::new(),
             recipient: ContactEntry::default(),
             tracking_no: None,
         }
@@ -139,7 +146,7 @@ impl OrderEntry {
         let mut after =
             Self { status: event.status(), was_paid: self.was_paid || event.completes_payment(), ..self.clone() };
         if let [Part::Tags(tags)] = event.parts() {
-            after.tags = tags.as_ref().into();
+            after.tags = tags.to_vec();
         }
         if let OrderEvent::Shipped(details) = event {
             after.tracking_no = NumberHash::of(&details.tracking_no).or(after.tracking_no);
@@ -185,6 +192,58 @@ impl OrderEntry {
     /// Whether goods have left and the shop still waits for their cash.
     fn is_uncollected(&self) -> bool {
         self.was_shipped && !self.was_paid && self.net_minor > 0 && self.status != OrderStatus::Closed
+    }
+}
+
+impl PackedEntry for OrderEntry {
+    fn blank() -> Self {
+        Self::placed(OrderId(Uid(0)), AccountId::NOBODY, Money::new(0, Currency::CNY), &[], None)
+    }
+
+    fn fields(&mut self, packer: &mut impl FieldPacker) {
+        let Self {
+            id,
+            account,
+            total_minor,
+            net_minor,
+            saved_minor,
+            currency,
+            status,
+            was_paid,
+            was_shipped,
+            is_replacement,
+            is_test,
+            has_reversal,
+            needs_valuation,
+            changed_ms,
+            lines,
+            tags,
+            recipient,
+            tracking_no,
+        } = self;
+        packer.id(&mut id.0);
+        packer.id(&mut account.0);
+        for number in [total_minor, net_minor, saved_minor, changed_ms] {
+            packer.signed(number);
+        }
+        packer.coded(currency);
+        packer.coded(status);
+        for flag in [was_paid, was_shipped, is_replacement, is_test, has_reversal, needs_valuation] {
+            packer.flag(flag);
+        }
+        let blank_line = || OrderedUnits { sku: SkuId(Uid(0)), quantity: 0, total_minor: 0 };
+        packer.list(lines, blank_line, |packer, OrderedUnits { sku, quantity, total_minor }| {
+            packer.id(&mut sku.0);
+            *quantity = packer.small(*quantity);
+            packer.signed(total_minor);
+        });
+        packer.list(tags, String::new, FieldPacker::text);
+        packer.text(&mut recipient.0);
+        packer.optional(tracking_no, |packer, number| packer.unsigned(&mut number.0));
+    }
+
+    fn marks(&self) -> [bool; MARKS] {
+        [self.is_test, (self.was_shipped || self.has_reversal) && self.changed_ms > 0]
     }
 }
 
@@ -370,9 +429,21 @@ pub struct RowCount {
 }
 
 /// The newest orders by id, and so by age, and the number of all orders.
-#[derive(Debug, Default, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq)]
 pub struct OrderTable {
-    orders: VecDeque<OrderEntry>,
+    pub(crate) orders: PagedTable<OrderEntry>,
+    pub(crate) tally: OrderTableTally,
+}
+
+impl Default for OrderTable {
+    fn default() -> Self {
+        Self { orders: PagedTable::new(SHAPE), tally: OrderTableTally::default() }
+    }
+}
+
+#[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct OrderTableTally {
+    /// Number of lines in the table.
     lines: usize,
     /// Number of all orders with each status, including those that are not in the table. The first
     /// place is unused.
@@ -388,25 +459,23 @@ pub struct OrderTable {
 impl OrderTable {
     pub(crate) fn insert(&mut self, entry: OrderEntry) {
         self.count(&entry, 1);
-        self.lines = self.lines.saturating_add(entry.lines.len());
-        // Orders that are decided at the same time may be applied in another order.
-        let at = self.orders.iter().rposition(|known| known.id < entry.id).map_or(0, |before| before.saturating_add(1));
-        self.orders.insert(at.min(self.orders.len()), entry);
-        while self.orders.len() > ORDERS_MAX || self.lines > LINES_MAX {
-            let Some(oldest) = self.orders.pop_front() else { return };
-            self.lines = self.lines.saturating_sub(oldest.lines.len());
-            self.is_cut = true;
+        self.tally.lines = self.tally.lines.saturating_add(entry.lines.len());
+        self.orders.insert(entry.id.0.0, entry);
+        while self.orders.count() > ORDERS_MAX || self.tally.lines > LINES_MAX {
+            let Some(oldest) = self.orders.pop_first() else { return };
+            self.tally.lines = self.tally.lines.saturating_sub(oldest.lines.len());
+            self.tally.is_cut = true;
         }
     }
 
     fn count(&mut self, order: &OrderEntry, change: i64) {
         if OrderStatus::TO_SHIP.contains(&order.status) && !order.is_replacement {
-            self.to_ship = self.to_ship.saturating_add_signed(change);
+            self.tally.to_ship = self.tally.to_ship.saturating_add_signed(change);
         }
         if order.is_uncollected() {
-            self.uncollected = self.uncollected.saturating_add_signed(change);
+            self.tally.uncollected = self.tally.uncollected.saturating_add_signed(change);
         }
-        if let Some(count) = self.by_status.get_mut(order.status as usize) {
+        if let Some(count) = self.tally.by_status.get_mut(order.status as usize) {
             *count = count.saturating_add_signed(change);
         }
     }
@@ -420,11 +489,13 @@ impl OrderTable {
         at_ms: i64,
         read: impl FnOnce() -> Result<Option<Order>, E>,
     ) -> Result<Option<[OrderEntry; 2]>, E> {
-        let found = self.orders.binary_search_by_key(&id, |entry| entry.id).ok();
-        let [before, after] = if let Some(entry) = found.and_then(|at| self.orders.get_mut(at)) {
+        let changed = self.orders.change(id.0.0, |entry| {
             let after = entry.after(event, at_ms);
-            self.lines = self.lines.saturating_sub(entry.lines.len()).saturating_add(after.lines.len());
             [std::mem::replace(entry, after.clone()), after]
+        });
+        let [before, after] = if let Some([before, after]) = changed {
+            self.tally.lines = self.tally.lines.saturating_sub(before.lines.len()).saturating_add(after.lines.len());
+            [before, after]
         } else {
             let Some(before) = read()?.as_ref().map(OrderEntry::from) else { return Ok(None) };
             let after = before.after(event, at_ms);
@@ -437,62 +508,56 @@ impl OrderTable {
 
     /// Takes the recipient and the tags from an order that has lost personal data.
     pub(crate) fn replace_texts(&mut self, redacted: OrderEntry) {
-        let found = self.orders.binary_search_by_key(&redacted.id, |entry| entry.id).ok();
-        if let Some(entry) = found.and_then(|at| self.orders.get_mut(at)) {
-            (entry.recipient, entry.tags) = (redacted.recipient, redacted.tags);
-        }
+        self.orders
+            .change(redacted.id.0.0, |entry| (entry.recipient, entry.tags) = (redacted.recipient, redacted.tags));
     }
 
     /// Returns an order, unless it is too old for the table.
-    pub fn get(&self, id: OrderId) -> Option<&OrderEntry> {
-        self.orders.binary_search_by_key(&id, |entry| entry.id).ok().and_then(|at| self.orders.get(at))
+    pub fn get(&self, id: OrderId) -> Option<OrderEntry> {
+        self.orders.get(id.0.0)
     }
 
     /// Returns the number of all orders with a status.
     pub fn count_of(&self, status: OrderStatus) -> u64 {
-        self.by_status.get(status as usize).copied().unwrap_or(0)
+        self.tally.by_status.get(status as usize).copied().unwrap_or(0)
     }
 
     pub fn count_to_ship(&self) -> u64 {
-        self.to_ship
+        self.tally.to_ship
     }
 
     pub fn count_uncollected(&self) -> u64 {
-        self.uncollected
+        self.tally.uncollected
     }
 
     /// Returns the id from which on the table contains all orders.
     pub fn complete_from(&self) -> u128 {
-        if self.is_cut { self.orders.front().map_or(u128::MAX, |oldest| oldest.id.0.0) } else { 0 }
+        if self.tally.is_cut { self.orders.first().map_or(u128::MAX, |(oldest, _)| oldest) } else { 0 }
     }
 
-    /// Returns the orders whose ids are in a range, oldest first.
-    pub fn with_ids(&self, ids: Range<u128>) -> impl DoubleEndedIterator<Item = &OrderEntry> {
-        let from = self.orders.partition_point(|order| order.id.0.0 < ids.start);
-        let to = self.orders.partition_point(|order| order.id.0.0 < ids.end);
-        self.orders.range(from..to.max(from))
+    /// Returns the results of `select` that are not `None` for the orders with these ids, newest first.
+    pub fn select<R>(
+        &self,
+        ids: Range<u128>,
+        mut select: impl FnMut(&OrderEntry) -> Option<R>,
+    ) -> impl Iterator<Item = R> {
+        self.orders.pass(ids).backwards(true).select(move |_, order| select(order))
     }
 
     /// Returns up to `limit` orders with a shipment or a reversal whose last change was in a period, the
     /// latest change first.
     pub fn changed_in(&self, period_ms: &Range<i64>, limit: usize) -> Vec<OrderId> {
         let changed =
-            self.orders.iter().filter(|order| (order.was_shipped || order.has_reversal) && order.changed_ms > 0);
-        let mut found: Vec<_> =
-            changed.map(|order| (order.changed_ms, order.id)).filter(|(at_ms, _)| period_ms.contains(at_ms)).collect();
+            self.orders.pass(ALL_IDS).marked(MAY_HAVE_LOSS).select(|_, order| Some((order.changed_ms, order.id)));
+        let mut found: Vec<_> = changed.filter(|(at_ms, _)| period_ms.contains(at_ms)).collect();
         found.sort_unstable();
         found.into_iter().rev().take(limit).map(|(_, id)| id).collect()
     }
 
     /// Returns up to `limit` orders that match.
     pub fn find(&self, query: &OrderQuery, newest_first: bool, limit: usize) -> Vec<OrderId> {
-        let all = self.with_ids(query.ids.clone());
-        let matches = |order: &&OrderEntry| query.matches(order);
-        if newest_first {
-            all.rev().filter(matches).take(limit).map(|order| order.id).collect()
-        } else {
-            all.filter(matches).take(limit).map(|order| order.id).collect()
-        }
+        let pass = self.orders.pass(query.ids.clone()).backwards(newest_first);
+        pass.select(|_, order| query.matches(order).then_some(order.id)).take(limit).collect()
     }
 
     /// Returns the number of orders that match. It is an estimate if some of them are too old for
@@ -503,12 +568,12 @@ impl OrderTable {
             let statuses = if query.statuses.is_empty() { &OrderStatus::ALL } else { query.statuses.as_slice() };
             return RowCount { value: total(statuses), is_exact: true };
         }
-        let found = self.with_ids(query.ids.clone()).filter(|order| query.matches(order)).count() as u64;
+        let found = self.select(query.ids.clone(), |order| query.matches(order).then_some(())).count() as u64;
         if query.ids.start >= self.complete_from() {
             return RowCount { value: found, is_exact: true };
         }
         // As many of the older orders match as of those in the table.
-        let (all, known) = (u128::from(total(&OrderStatus::ALL)), self.orders.len().max(1) as u128);
+        let (all, known) = (u128::from(total(&OrderStatus::ALL)), self.orders.count().max(1) as u128);
         let value = u128::from(found).saturating_mul(all) / known;
         RowCount { value: u64::try_from(value).unwrap_or(u64::MAX), is_exact: false }
     }
@@ -535,10 +600,10 @@ mod tests {
             is_test: false,
             was_shipped: false,
             changed_ms: 0,
-            lines: Box::new([line]),
+            lines: vec![line],
             recipient: ContactEntry::default(),
             tracking_no: None,
-            tags: Box::default(),
+            tags: Vec::new(),
         }
     }
 

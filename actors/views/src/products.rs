@@ -220,7 +220,7 @@ fn add_to_index(index: &mut WordIndex, row: u32, product: &Product, skus: &SkuTa
         index.add_text(row, label, IN_LABEL);
     }
     for variant in &product.variants {
-        for code in skus.get(variant.sku_id).map(|sku| &sku.terms.code).into_iter().chain(&variant.barcode) {
+        for code in skus.get(variant.sku_id).map(|sku| sku.terms.code).iter().chain(&variant.barcode) {
             index.add_code(row, code);
         }
     }

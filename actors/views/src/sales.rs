@@ -10,7 +10,8 @@ use agora_domain::{Currency, SkuId};
 
 use crate::{
     id_hash::{IdMap, IdSet},
-    orders::{OrderEntry, OrderTable, first_id_at},
+    orders::{IS_TEST, OrderEntry, OrderTable, first_id_at},
+    paged::TablePass,
 };
 
 /// Key figures of a period. Money is that of orders in one currency.
@@ -42,17 +43,17 @@ pub struct BestSeller {
 }
 
 impl OrderTable {
-    fn placed_between(&self, from_ms: i64, until_ms: i64) -> impl Iterator<Item = &OrderEntry> {
-        self.with_ids(first_id_at(from_ms)..first_id_at(until_ms)).filter(|order| !order.is_test)
+    fn placed_between(&self, from_ms: i64, until_ms: i64) -> TablePass<'_, OrderEntry> {
+        self.orders.pass(first_id_at(from_ms)..first_id_at(until_ms))
     }
 
     /// Returns the number of test orders that were not cancelled, and their money in one currency.
     pub fn test_sales(&self, from_ms: i64, until_ms: i64, currency: Currency) -> (u64, i64) {
-        let orders = self.with_ids(first_id_at(from_ms)..first_id_at(until_ms));
-        orders.filter(|order| order.is_test && !order.is_cancelled()).fold((0, 0), |(count, minor), order| {
+        let paid = self.placed_between(from_ms, until_ms).marked(IS_TEST).select(|_, order| {
             let paid_minor = if order.was_paid && order.currency == currency { order.net_minor } else { 0 };
-            (count.saturating_add(1), minor.saturating_add(paid_minor))
-        })
+            (!order.is_cancelled()).then_some(paid_minor)
+        });
+        paid.fold((0, 0), |(count, minor), paid_minor| (count.saturating_add(1), minor.saturating_add(paid_minor)))
     }
 
     /// Returns the number of orders that were not cancelled, for each step. `steps` are the times at
@@ -60,8 +61,11 @@ impl OrderTable {
     pub fn orders_per_step(&self, steps: &[i64]) -> Vec<u64> {
         let mut counts = vec![0_u64; steps.len().saturating_sub(1)];
         let [first, .., last] = steps else { return counts };
-        for order in self.placed_between(*first, *last).filter(|order| !order.is_cancelled() && !order.is_replacement) {
-            let begun = steps.partition_point(|step| *step <= order.id.0.time_ms());
+        let times = self.placed_between(*first, *last).select(|_, order| {
+            (!order.is_test && !order.is_cancelled() && !order.is_replacement).then(|| order.id.0.time_ms())
+        });
+        for time_ms in times {
+            let begun = steps.partition_point(|step| *step <= time_ms);
             if let Some(count) = begun.checked_sub(1).and_then(|step| counts.get_mut(step)) {
                 *count = count.saturating_add(1);
             }
@@ -74,7 +78,11 @@ impl OrderTable {
         let mut sales = SalesFigures::default();
         let mut customers = IdSet::default();
         let add = |sum: &mut u64, more: u64| *sum = sum.saturating_add(more);
-        for order in self.placed_between(from_ms, until_ms) {
+        let mut placed = self.placed_between(from_ms, until_ms);
+        while let Some((_, order)) = placed.advance() {
+            if order.is_test {
+                continue;
+            }
             let is_revenue = order.was_paid && !order.is_cancelled() && order.currency == currency;
             if is_revenue {
                 sales.revenue_minor = sales.revenue_minor.saturating_add(order.net_minor);
@@ -102,7 +110,11 @@ impl OrderTable {
     /// Returns the SKUs of which most units were sold, the best first.
     pub fn best_sellers(&self, from_ms: i64, until_ms: i64, currency: Currency, limit: usize) -> Vec<BestSeller> {
         let mut sold: IdMap<SkuId, (u64, i64)> = IdMap::default();
-        for order in self.placed_between(from_ms, until_ms) {
+        let mut placed = self.placed_between(from_ms, until_ms);
+        while let Some((_, order)) = placed.advance() {
+            if order.is_test {
+                continue;
+            }
             if !order.was_paid || order.is_cancelled() || order.currency != currency || order.is_replacement {
                 continue;
             }
@@ -158,8 +170,8 @@ mod tests {
                 changed_ms: 0,
                 is_replacement: false,
                 is_test: false,
-                lines: Box::new([line]),
-                tags: Box::default(),
+                lines: vec![line],
+                tags: Vec::new(),
             });
         }
         table

@@ -1,25 +1,28 @@
 //! All SKUs with their terms and their stock.
 
-use std::{borrow::Cow, collections::BTreeMap, sync::Arc};
+use std::{borrow::Cow, collections::BTreeSet};
 
 use agora_actors::FeedItem;
-use agora_domain::{Entity, Sku, SkuEvent, SkuId, SkuTerms, sku::SkuLocations};
+use agora_domain::{Currency, Entity, Money, Sku, SkuEvent, SkuId, SkuTerms, Uid, sku::SkuLocations};
 
 use crate::{
-    sorting::{SortedPage, sorted_page},
+    paged::{ALL_IDS, FieldPacker, MARKS, PackedEntry, PagedTable, TableShape},
+    sorting::{PageCollector, SortedPage},
     text::{folded, has_code_part},
 };
 
 /// A SKU is low in stock when at most this many units are available.
 pub const LOW_STOCK_UNITS: u64 = 5;
-/// Maximum number of SKUs in the table. Later ones are left out, which limits the table to about 500
-/// MB.
-const SKUS_MAX: usize = 1_000_000;
+/// The storefront reads SKUs one by one, so about 400,000 stay in memory.
+const SHAPE: TableShape = TableShape { name: "skus", memory_bytes_max: 64 << 20, is_personal: false };
+/// Positions in [`PackedEntry::marks`].
+const FEW_UNITS: usize = 0;
+const UNKNOWN_CURRENCY: usize = 1;
 
 /// A SKU with the fields that lists show.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SkuEntry {
-    pub terms: Arc<SkuTerms>,
+    pub terms: SkuTerms,
     /// Includes reserved units.
     pub on_hand_units: u64,
     pub reserved_units: u64,
@@ -31,11 +34,11 @@ pub struct SkuEntry {
     /// Log time of the last change to the terms.
     pub updated_ms: i64,
     /// Code and name in the form in which they are searched.
-    search_text: Box<str>,
+    search_text: String,
 }
 
 impl SkuEntry {
-    fn new(terms: Arc<SkuTerms>, time_ms: i64) -> Self {
+    fn new(terms: SkuTerms, time_ms: i64) -> Self {
         let search_text = search_text(&terms);
         Self {
             terms,
@@ -46,6 +49,27 @@ impl SkuEntry {
             version: 1,
             updated_ms: time_ms,
             search_text,
+        }
+    }
+
+    fn fold(&mut self, event: &SkuEvent, item: &FeedItem) {
+        if let SkuEvent::Changed { terms } = event {
+            self.search_text = search_text(terms);
+            self.terms = SkuTerms::clone(terms);
+            self.version = self.version.saturating_add(1);
+            self.updated_ms = item.time_ms;
+        }
+        if matches!(event, SkuEvent::Moved(_)) && self.by_location.is_none() {
+            self.by_location = Some(Box::new(self.locations().into_owned()));
+        }
+        if let Some(locations) = &mut self.by_location
+            && let Some(movement) = event.movement()
+        {
+            locations.apply(&movement);
+        }
+        if let Some(stock) = &item.fact.stock {
+            self.stock_version += 1;
+            (self.on_hand_units, self.reserved_units) = (stock.on_hand_post, stock.reserved_post);
         }
     }
 
@@ -88,9 +112,36 @@ impl SkuEntry {
     }
 }
 
-fn search_text(terms: &SkuTerms) -> Box<str> {
+impl PackedEntry for SkuEntry {
+    fn blank() -> Self {
+        let price = Money::new(0, Currency::CNY);
+        Self::new(SkuTerms { code: String::new(), name: String::new(), price, sellable: false }, 0)
+    }
+
+    fn fields(&mut self, packer: &mut impl FieldPacker) {
+        let Self { terms, on_hand_units, reserved_units, stock_version, by_location, version, updated_ms, search_text } =
+            self;
+        let SkuTerms { code, name, price, sellable } = terms;
+        for text in [code, name, search_text] {
+            packer.text(text);
+        }
+        for number in [on_hand_units, reserved_units, stock_version, version] {
+            packer.unsigned(number);
+        }
+        packer.coded(price);
+        packer.flag(sellable);
+        packer.signed(updated_ms);
+        packer.optional(by_location, |packer, locations| packer.coded(&mut **locations));
+    }
+
+    fn marks(&self) -> [bool; MARKS] {
+        [self.available_units() <= LOW_STOCK_UNITS, self.terms.sellable && !self.terms.price.currency.is_iso()]
+    }
+}
+
+fn search_text(terms: &SkuTerms) -> String {
     // No text contains a line break, so none is found across code and name.
-    format!("{}\n{}", folded(&terms.code), folded(&terms.name)).into()
+    [folded(&terms.code), folded(&terms.name)].join("\n")
 }
 
 /// The field by which SKUs are sorted.
@@ -101,71 +152,94 @@ pub enum SkuSorting {
     Available,
 }
 
+/// The SKUs that a list has to read.
+pub enum SkuScope {
+    All,
+    /// Those with at most [`LOW_STOCK_UNITS`].
+    FewUnits,
+    Ids(BTreeSet<SkuId>),
+}
+
 /// All SKUs by id.
-#[derive(Debug, Default, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq)]
 pub struct SkuTable {
-    skus: BTreeMap<SkuId, SkuEntry>,
+    pub(crate) skus: PagedTable<SkuEntry>,
+}
+
+impl Default for SkuTable {
+    fn default() -> Self {
+        Self { skus: PagedTable::new(SHAPE) }
+    }
 }
 
 impl SkuTable {
     pub(crate) fn load(&mut self, sku: &Sku) {
-        let mut entry = SkuEntry::new(Arc::clone(&sku.terms), sku.updated_ms);
+        let mut entry = SkuEntry::new(SkuTerms::clone(&sku.terms), sku.updated_ms);
         (entry.on_hand_units, entry.reserved_units) = (sku.on_hand_units, sku.reserved_units);
         (entry.version, entry.stock_version) = (sku.version, sku.stock_version);
         entry.by_location = sku.extension().cloned().map(Box::new);
-        self.insert(sku.id, entry);
+        self.skus.insert(sku.id.0.0, entry);
     }
 
-    fn insert(&mut self, id: SkuId, entry: SkuEntry) {
-        if self.skus.len() < SKUS_MAX {
-            self.skus.insert(id, entry);
-        }
-    }
-
-    pub(crate) fn fold(&mut self, id: SkuId, event: &SkuEvent, item: &FeedItem) {
+    /// Applies an event, and returns the available units before and after it.
+    pub(crate) fn fold(&mut self, id: SkuId, event: &SkuEvent, item: &FeedItem) -> [u64; 2] {
         if let SkuEvent::Created { terms, .. } = event {
-            self.insert(id, SkuEntry::new(Arc::clone(terms), item.time_ms));
+            self.skus.insert(id.0.0, SkuEntry::new(SkuTerms::clone(terms), item.time_ms));
         }
-        let Some(entry) = self.skus.get_mut(&id) else { return };
-        if let SkuEvent::Changed { terms } = event {
-            entry.search_text = search_text(terms);
-            entry.terms = Arc::clone(terms);
-            entry.version = entry.version.saturating_add(1);
-            entry.updated_ms = item.time_ms;
-        }
-        if matches!(event, SkuEvent::Moved(_)) && entry.by_location.is_none() {
-            entry.by_location = Some(Box::new(entry.locations().into_owned()));
-        }
-        if let Some(locations) = &mut entry.by_location
-            && let Some(movement) = event.movement()
-        {
-            locations.apply(&movement);
-        }
-        if let Some(stock) = &item.fact.stock {
-            entry.stock_version += 1;
-            (entry.on_hand_units, entry.reserved_units) = (stock.on_hand_post, stock.reserved_post);
-        }
+        let units = self.skus.change(id.0.0, |entry| {
+            let before = entry.available_units();
+            entry.fold(event, item);
+            [before, entry.available_units()]
+        });
+        units.unwrap_or_default()
     }
 
-    pub fn get(&self, id: SkuId) -> Option<&SkuEntry> {
-        self.skus.get(&id)
+    pub fn get(&self, id: SkuId) -> Option<SkuEntry> {
+        self.skus.get(id.0.0)
     }
 
-    pub fn iter(&self) -> impl Iterator<Item = (SkuId, &SkuEntry)> {
-        self.skus.iter().map(|(id, entry)| (*id, entry))
+    /// Returns the results of `select` that are not `None`, oldest SKU first.
+    pub fn select<R>(&self, mut select: impl FnMut(SkuId, &SkuEntry) -> Option<R>) -> impl Iterator<Item = R> {
+        self.skus.pass(ALL_IDS).select(move |id, entry| select(SkuId(Uid(id)), entry))
     }
 
-    /// Returns a page of the SKUs that match, after the SKU `after`.
+    /// Returns the number of SKUs with at most [`LOW_STOCK_UNITS`].
+    pub(crate) fn count_with_few_units(&self) -> usize {
+        self.skus.count_marked(FEW_UNITS)
+    }
+
+    /// Returns the sellable SKUs whose currency is not in ISO 4217.
+    pub fn with_unknown_currency(&self) -> impl Iterator<Item = (SkuId, SkuEntry)> {
+        self.skus.pass(ALL_IDS).marked(UNKNOWN_CURRENCY).select(|id, entry| Some((SkuId(Uid(id)), entry.clone())))
+    }
+
+    /// Returns a page of the SKUs in `scope` that match, after the SKU `after`.
     pub fn page(
         &self,
-        matches: impl Fn(SkuId, &SkuEntry) -> bool,
+        scope: SkuScope,
+        matches: &dyn Fn(SkuId, &SkuEntry) -> bool,
         (sorting, descending): (SkuSorting, bool),
         after: Option<SkuId>,
         limit: usize,
     ) -> SortedPage {
-        let after = after.and_then(|id| self.get(id).map(|entry| (entry.sort_key(sorting), id.0.0)));
-        let rows = self.iter().filter(|(id, entry)| matches(*id, entry));
-        let rows = rows.map(|(id, entry)| (entry.sort_key(sorting), id.0.0));
-        sorted_page(rows, descending, after, limit)
+        let owned = |(number, text): (u64, &str)| (number, text.to_owned());
+        let after = after.and_then(|id| self.get(id).map(|entry| (owned(entry.sort_key(sorting)), id.0.0)));
+        let (mut page, mut row) = (PageCollector::new(descending, after, limit), ((0, String::new()), 0));
+        let passes = match scope {
+            SkuScope::All => vec![self.skus.pass(ALL_IDS)],
+            SkuScope::FewUnits => vec![self.skus.pass(ALL_IDS).marked(FEW_UNITS)],
+            SkuScope::Ids(ids) => ids.iter().map(|id| self.skus.pass(id.0.0..id.0.0.saturating_add(1))).collect(),
+        };
+        for mut pass in passes {
+            while let Some((id, entry)) = pass.advance() {
+                if matches(SkuId(Uid(id)), entry) {
+                    let (number, text) = entry.sort_key(sorting);
+                    (row.0.0, row.1) = (number, id);
+                    text.clone_into(&mut row.0.1);
+                    page.offer(&row);
+                }
+            }
+        }
+        page.finish()
     }
 }

@@ -2,7 +2,7 @@
 
 use std::{mem, panic::resume_unwind, sync::mpsc, thread};
 
-use agora_actors::{FeedItem, ReadView, StoredEntity};
+use agora_actors::{FeedItem, OrderFilter, ReadView, StoredEntity, read::PAGE_MAX};
 use agora_domain::{
     AccountEvent, AccountId, Change, DocumentEvent, Money, OrderEvent, OrderId, SkuEvent, SkuId, Uid,
     buyers::Customer,
@@ -10,17 +10,19 @@ use agora_domain::{
     document::{DocumentBody, ListKey},
     id::PrefixedId,
     order::Part,
-    privacy::Redaction,
+    payments::Refund,
+    privacy::{Erasure, Redaction},
     shop::OrderNumbering,
 };
-use agora_storage::{Error, Result};
+use agora_storage::{Error, Result, codec};
 
 use crate::{
     contacts::ContactQuery,
-    customers::{CustomerTable, CustomerText},
+    customers::{CustomerEntry, CustomerTable, CustomerText},
     listings::StateStamp,
     order_numbers::{NumberHash, OrderNumbers},
     orders::{NumberPart, OrderEntry, OrderTable, OrderText},
+    paged::{ALL_IDS, SharedPages},
     products::ProductTable,
     skus::{LOW_STOCK_UNITS, SkuEntry, SkuTable},
     text::folded,
@@ -45,6 +47,7 @@ const CUSTOMERS: u16 = Customer::KIND.number;
 const CATEGORIES: u16 = Category::KIND.number;
 const NUMBERING: u16 = OrderNumbering::KIND.number;
 const TRANSLATIONS: u16 = Translation::KIND.number;
+const ERASURES: u16 = Erasure::KIND.number;
 const REDACTION: u16 = Redaction::KIND.number;
 /// Maximum number of customers, and of SKUs, that a search text for orders stands for.
 const TEXT_MATCHES_MAX: usize = 10_000;
@@ -72,11 +75,11 @@ impl ShopTables {
     pub fn order_text(&self, text: &str, has_names: bool, has_postal_codes: bool) -> OrderText {
         let account = AccountId::parse_prefixed(text.trim()).ok();
         let (folded, contact) = (folded(text), ContactQuery::new(text, has_postal_codes));
-        let customers =
-            self.customers.newest_first().filter(|(_, customer)| has_names && customer.is_named_by(&contact));
-        let mut accounts: Vec<AccountId> = customers.map(|(id, _)| id).take(TEXT_MATCHES_MAX).chain(account).collect();
+        let customers = self.customers.select(|id, customer| customer.is_named_by(&contact).then_some(id));
+        let mut accounts: Vec<AccountId> =
+            customers.take(if has_names { TEXT_MATCHES_MAX } else { 0 }).chain(account).collect();
         accounts.sort_unstable();
-        let skus = self.skus.iter().filter(|(_, sku)| sku.contains(&folded)).map(|(id, _)| id);
+        let skus = self.skus.select(|id, sku| sku.contains(&folded).then_some(id));
         let variants = self.products.find(text, TEXT_MATCHES_MAX).flat_map(|product| &product.variants);
         let mut skus: Vec<SkuId> = skus.chain(variants.map(|variant| variant.sku)).take(TEXT_MATCHES_MAX).collect();
         skus.sort_unstable();
@@ -89,10 +92,9 @@ impl ShopTables {
         let contact = ContactQuery::new(text, has_postal_codes);
         let numbers = if has_numbers { self.own_order_text(text, false, false) } else { OrderText::default() };
         let of_orders = OrderText { recipient: Some(contact.clone()), ..numbers };
-        let orders = self.orders.with_ids(0..u128::MAX).rev().filter(|order| of_orders.matches(order));
+        let buyers = self.orders.select(ALL_IDS, |order| of_orders.matches(order).then_some(order.account));
         let given = AccountId::parse_prefixed(text.trim()).ok();
-        let mut accounts: Vec<AccountId> =
-            orders.map(|order| order.account).take(TEXT_MATCHES_MAX).chain(given).collect();
+        let mut accounts: Vec<AccountId> = buyers.take(TEXT_MATCHES_MAX).chain(given).collect();
         accounts.sort_unstable();
         CustomerText { contact, accounts }
     }
@@ -104,17 +106,19 @@ impl ShopTables {
     }
 
     pub fn low_count(&self) -> usize {
-        self.skus.iter().filter(|(id, sku)| self.is_low(*id, sku)).count()
+        let variants = self.products.iter().flat_map(|product| &product.variants);
+        let uncounted =
+            variants.filter(|variant| variant.handling.is_uncounted).filter_map(|variant| self.skus.get(variant.sku));
+        let exempt = uncounted.filter(|sku| sku.available_units() <= LOW_STOCK_UNITS).count();
+        self.skus.count_with_few_units().saturating_sub(exempt)
     }
 
     fn change_sku(&mut self, id: SkuId, event: &SkuEvent, item: &FeedItem) {
-        let available = |skus: &SkuTable| skus.get(id).map_or(0, SkuEntry::available_units);
-        let before = available(&self.skus);
-        self.skus.fold(id, event, item);
+        let [before, after] = self.skus.fold(id, event, item);
         if matches!(event, SkuEvent::Created { .. } | SkuEvent::Changed { .. }) {
             self.products.change_terms(id, &self.skus);
         } else {
-            self.products.change_stock(id, before, available(&self.skus));
+            self.products.change_stock(id, before, after);
         }
     }
 
@@ -130,10 +134,10 @@ impl ShopTables {
     }
 
     fn place(&mut self, entry: OrderEntry, placed_ms: i64) {
-        if let Some(customer) = self.customers.get_mut(entry.account) {
+        self.customers.change(entry.account, |customer| {
             customer.last_order_ms = customer.last_order_ms.max(Some(placed_ms));
-        }
-        self.count_for_customer(&entry, 1);
+            count_order(customer, &entry, 1);
+        });
         self.orders.insert(entry);
     }
 
@@ -141,8 +145,10 @@ impl ShopTables {
         let read =
             || rows.order(id).map(|order| order.map(|order| order.at_version(item.fact.version.saturating_sub(1))));
         if let Some([before, after]) = self.orders.change(id, event, item.time_ms, read)? {
-            self.count_for_customer(&before, -1);
-            self.count_for_customer(&after, 1);
+            self.customers.change(after.account, |customer| {
+                count_order(customer, &before, -1);
+                count_order(customer, &after, 1);
+            });
         }
         Ok(())
     }
@@ -157,15 +163,73 @@ impl ShopTables {
         Ok(())
     }
 
-    /// Adds an order to the figures of its customer if `sign` is 1, and removes it if it is -1.
-    fn count_for_customer(&mut self, order: &OrderEntry, sign: i64) {
-        let Some(customer) = self.customers.get_mut(order.account).filter(|_| !order.is_cancelled()) else { return };
-        if !order.is_replacement {
-            customer.orders = customer.orders.saturating_add_signed(sign);
+    /// Reads the refunds of an erased customer again. Their typed references change without an event.
+    fn redact_refunds(&mut self, erasure: &str, rows: &ReadView) -> Result<()> {
+        let Ok(erasure) = Erasure::parse(erasure) else { return Ok(()) };
+        let (filter, mut after) = (OrderFilter { account: Some(erasure.customer_id), status: None }, None);
+        loop {
+            let (page, last) = rows.orders(filter, after, false, PAGE_MAX)?;
+            for order in &page.items {
+                visit_listed::<Refund>(rows, Refund::of_order(order.id), &mut |refund| self.load(refund))?;
+            }
+            if !page.more {
+                return Ok(());
+            }
+            after = last;
         }
-        if order.was_paid {
-            customer.spend(Money::new(order.net_minor.saturating_mul(sign), order.currency));
+    }
+
+    /// Descriptions have most of the words, so a second thread indexes them.
+    fn load_described(&mut self, source: EntitySource<'_>) -> Result<()> {
+        let (sender, receiver) = mpsc::sync_channel::<Vec<(u32, String)>>(WAITING_CHUNKS_MAX);
+        let indexer = thread::Builder::new().name("agora-words".to_owned()).spawn(move || {
+            let mut terms = TermBatch::default();
+            for (row, description) in receiver.into_iter().flatten() {
+                terms.add_text(row, &description, IN_DESCRIPTION);
+            }
+            terms
+        });
+        let indexer = indexer.map_err(Error::io("the thread that indexes descriptions"))?;
+        let mut chunk = Vec::new();
+        source(&mut |entity| match entity {
+            StoredEntity::Document(product) if product.kind == PRODUCTS => {
+                chunk.extend(self.products.write_undescribed(product.id, &product.body, product.index, &self.skus));
+                if chunk.len() == DESCRIPTIONS_PER_CHUNK {
+                    // Sending fails only after a panic, which `join` reports.
+                    let _ = sender.send(mem::take(&mut chunk));
+                }
+            }
+            other => self.load(other),
+        })?;
+        let _ = sender.send(chunk);
+        drop(sender);
+        self.products.add_descriptions(indexer.join().unwrap_or_else(|panic| resume_unwind(panic)));
+        Ok(())
+    }
+}
+
+/// Passes entities to its argument.
+type EntitySource<'a> = &'a dyn Fn(&mut dyn FnMut(StoredEntity)) -> Result<()>;
+
+fn visit_listed<T: DocumentBody>(rows: &ReadView, list: ListKey, visit: &mut dyn FnMut(StoredEntity)) -> Result<()> {
+    for id in rows.document_ids::<T>(list, None, false) {
+        if let Some(document) = rows.document(id?)? {
+            visit(StoredEntity::Document(document));
         }
+    }
+    Ok(())
+}
+
+/// Adds an order to the figures of its customer if `sign` is 1, and removes it if it is -1.
+fn count_order(customer: &mut CustomerEntry, order: &OrderEntry, sign: i64) {
+    if order.is_cancelled() {
+        return;
+    }
+    if !order.is_replacement {
+        customer.orders = customer.orders.saturating_add_signed(sign);
+    }
+    if order.was_paid {
+        customer.spend(Money::new(order.net_minor.saturating_mul(sign), order.currency));
     }
 }
 
@@ -181,32 +245,32 @@ impl FeedView for ShopTables {
         }
     }
 
-    /// Descriptions have most of the words, so a second thread indexes them.
-    fn of_catalogue(rows: &ReadView) -> Result<Self> {
-        let (sender, receiver) = mpsc::sync_channel::<Vec<(u32, String)>>(WAITING_CHUNKS_MAX);
-        let indexer = thread::Builder::new().name("agora-words".to_owned()).spawn(move || {
-            let mut terms = TermBatch::default();
-            for (row, description) in receiver.into_iter().flatten() {
-                terms.add_text(row, &description, IN_DESCRIPTION);
-            }
-            terms
-        });
-        let indexer = indexer.map_err(Error::io("the thread that indexes descriptions"))?;
-        let (mut tables, mut chunk) = (Self::default(), Vec::new());
-        rows.visit_catalogue(&mut |entity| match entity {
-            StoredEntity::Document(product) if product.kind == PRODUCTS => {
-                chunk.extend(tables.products.write_undescribed(product.id, &product.body, product.index, &tables.skus));
-                if chunk.len() == DESCRIPTIONS_PER_CHUNK {
-                    // Sending fails only after a panic, which `join` reports.
-                    let _ = sender.send(mem::take(&mut chunk));
-                }
-            }
-            other => tables.load(other),
-        })?;
-        let _ = sender.send(chunk);
-        drop(sender);
-        tables.products.add_descriptions(indexer.join().unwrap_or_else(|panic| resume_unwind(panic)));
-        Ok(tables)
+    fn load_catalogue(&mut self, rows: &ReadView) -> Result<()> {
+        self.load_described(&|visit| rows.visit_catalogue(visit))
+    }
+
+    fn paged_tables(&self) -> Vec<SharedPages> {
+        let tables =
+            [&self.skus.skus.pages, &self.customers.customers.pages, &self.orders.orders.pages, &self.numbers.0.pages];
+        tables.into_iter().cloned().collect()
+    }
+
+    fn summary(&self) -> Vec<u8> {
+        codec::encode(&(&self.orders.tally, &self.numbering))
+    }
+
+    fn load_summary(&mut self, summary: &[u8]) -> Result<()> {
+        (self.orders.tally, self.numbering) = codec::decode(summary)?;
+        Ok(())
+    }
+
+    fn load_unsaved(&mut self, rows: &ReadView) -> Result<()> {
+        self.products = ProductTable::default();
+        self.load_described(&|visit| {
+            visit_listed::<Category>(rows, ListKey::ALL, visit)?;
+            visit_listed::<Translation>(rows, ListKey::ALL, visit)?;
+            visit_listed::<Product>(rows, ListKey::ALL, visit)
+        })
     }
 
     /// A visitor must not wait for the search of the storefront.
@@ -237,6 +301,7 @@ impl FeedView for ShopTables {
             },
             Change::Document(id, event) => match event.as_ref() {
                 DocumentEvent::Written { kind: REDACTION, body, .. } => self.redact_orders(body, rows)?,
+                DocumentEvent::Written { kind: ERASURES, body, .. } => self.redact_refunds(body, rows)?,
                 DocumentEvent::Written { kind, body, .. } => self.write_document(*kind, *id, body, item.index),
                 DocumentEvent::Removed { kind, .. } => match *kind {
                     PRODUCTS => self.products.delete(*id),

@@ -3,21 +3,39 @@
 use agora_actors::{FeedItem, ReadView, StoredEntity};
 use agora_storage::Result;
 
+use crate::paged::SharedPages;
+
 /// Data that is derived from the change feed. The default value is that of an empty shop.
 pub trait FeedView: Default + Send + Sync + 'static {
     /// Adds an entity as it is in the rows. Called once for each entity, in the order of
     /// [`ReadView::visit_entities`], before the first event.
     fn load(&mut self, entity: StoredEntity);
 
-    /// Returns the view with the entities of [`ReadView::visit_catalogue`], as if each had been loaded.
+    /// Loads the entities of [`ReadView::visit_catalogue`].
     ///
     /// # Errors
     /// Storage errors.
-    fn of_catalogue(rows: &ReadView) -> Result<Self> {
-        let mut view = Self::default();
-        rows.visit_catalogue(&mut |entity| view.load(entity))?;
-        Ok(view)
+    fn load_catalogue(&mut self, rows: &ReadView) -> Result<()> {
+        rows.visit_catalogue(&mut |entity| self.load(entity))
     }
+
+    /// Returns the tables that a savepoint contains, always in the same order.
+    fn paged_tables(&self) -> Vec<SharedPages>;
+
+    /// Returns the values that a savepoint contains beside the tables.
+    fn summary(&self) -> Vec<u8>;
+
+    /// Takes the values of [`Self::summary`].
+    ///
+    /// # Errors
+    /// They cannot be decoded.
+    fn load_summary(&mut self, summary: &[u8]) -> Result<()>;
+
+    /// Replaces the parts that no savepoint contains. The other parts are at the index of the rows.
+    ///
+    /// # Errors
+    /// Storage errors.
+    fn load_unsaved(&mut self, rows: &ReadView) -> Result<()>;
 
     /// Applies the next event of the feed. `rows` are at the index of the event or later, so only
     /// data that never changes may be read from them.

@@ -1,6 +1,8 @@
 //! Promise: a view is the same whether it was built from the rows or has followed the feed.
 
 use std::{
+    fs,
+    path::Path,
     sync::{
         Arc, Barrier,
         atomic::{AtomicU64, Ordering},
@@ -11,22 +13,29 @@ use std::{
 use agora_actors::{Consistency, FeedItem, RaftConfig, ReadView, Shop, ShopConfig, StoredEntity, World, WriteRequest};
 use agora_domain::{
     AccountId, AccountKind, Answer, Command, Currency, KeyRef, Money, OrderId, OrderStatus, PlaceOrder,
-    ShippingDetails, SkuId,
+    ShippingDetails, SkuId, Uid,
     order::{OrderAction, PaymentMethod, Provider, StaffOrderAction},
     people::{Actor, Requester},
     purchase::{OrderEdit, PurchaseRequest},
 };
 use agora_raft::{Boot, Member};
 use agora_storage::MemDisk;
-use agora_views::{FeedView, Follower, ShopTables, ViewExtent};
+use agora_views::{
+    FeedView, Follower, SharedPages, ShopTables, ViewExtent, ViewHome,
+    skus::{SkuScope, SkuSorting},
+};
 use tokio::time::Instant;
 
 static KEYS: AtomicU64 = AtomicU64::new(1);
 
 async fn shop() -> Shop {
+    shop_of(7).await
+}
+
+async fn shop_of(lineage: u128) -> Shop {
     let raft = RaftConfig { node_id: 1, cluster: "test".to_owned(), ..RaftConfig::default() };
     let me = Member { id: 1, peer_addr: "127.0.0.1:0".to_owned(), http_addr: String::new() };
-    let boot = Boot::Create { lineage: 7, members: vec![me] };
+    let boot = Boot::Create { lineage, members: vec![me] };
     Shop::start(World::real(Arc::new(MemDisk::new())), raft, boot, ShopConfig::default()).await.unwrap()
 }
 
@@ -150,7 +159,7 @@ fn from_feed(rows: &ReadView) -> ShopTables {
 async fn a_view_from_the_rows_equals_one_from_the_feed() {
     let shop = shop().await;
     let goods = goods(&shop).await;
-    let follower = Follower::<ShopTables>::new(shop.clone());
+    let follower = Follower::<ShopTables>::new(shop.clone(), None);
     assert_eq!(follower.read(|_, index| index), None, "a view is built when it is first used");
     for round in 0..3 {
         trade(&shop, &goods, round * 20..(round + 1) * 20).await;
@@ -170,7 +179,7 @@ async fn a_view_from_the_rows_equals_one_from_the_feed() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_unreachable_index_is_not_waited_for_longer_than_allowed() {
     let shop = shop().await;
-    let follower = Follower::<ShopTables>::new(shop.clone());
+    let follower = Follower::<ShopTables>::new(shop.clone(), None);
     follower.reach(rows(&shop).await.index(), Duration::from_secs(30)).await;
     let reached = follower.reach(u64::MAX, Duration::from_millis(400)).await;
     assert!(reached > 0 && reached <= rows(&shop).await.index(), "{reached}");
@@ -179,16 +188,19 @@ async fn an_unreachable_index_is_not_waited_for_longer_than_allowed() {
 
 static GATE: Barrier = Barrier::new(2);
 
-/// Tables whose first account is loaded only when the test has reached [`GATE`].
+/// Tables that count what they read. With `IS_GATED`, the first account is loaded only when the test has reached [`GATE`].
 #[derive(Default)]
-struct GatedTables {
+struct WatchedTables<const IS_GATED: bool> {
+    entities: usize,
+    events: usize,
     tables: ShopTables,
     has_passed: bool,
 }
 
-impl FeedView for GatedTables {
+impl<const IS_GATED: bool> FeedView for WatchedTables<IS_GATED> {
     fn load(&mut self, entity: StoredEntity) {
-        if matches!(entity, StoredEntity::Account(_)) && !self.has_passed {
+        self.entities += 1;
+        if IS_GATED && matches!(entity, StoredEntity::Account(_)) && !self.has_passed {
             GATE.wait();
             self.has_passed = true;
         }
@@ -196,7 +208,24 @@ impl FeedView for GatedTables {
     }
 
     fn fold(&mut self, event: &FeedItem, rows: &ReadView) -> agora_storage::Result<()> {
+        self.events += 1;
         self.tables.fold(event, rows)
+    }
+
+    fn paged_tables(&self) -> Vec<SharedPages> {
+        self.tables.paged_tables()
+    }
+
+    fn summary(&self) -> Vec<u8> {
+        self.tables.summary()
+    }
+
+    fn load_summary(&mut self, summary: &[u8]) -> agora_storage::Result<()> {
+        self.tables.load_summary(summary)
+    }
+
+    fn load_unsaved(&mut self, rows: &ReadView) -> agora_storage::Result<()> {
+        self.tables.load_unsaved(rows)
     }
 }
 
@@ -205,7 +234,7 @@ async fn the_catalogue_is_ready_before_customers_and_orders_are_loaded() {
     let shop = shop().await;
     trade(&shop, &goods(&shop).await, 0..10).await;
     let (rows, patience) = (rows(&shop).await, Duration::from_secs(30));
-    let follower = Follower::<GatedTables>::new(shop.clone());
+    let follower = Follower::<WatchedTables<true>>::new(shop.clone(), None);
     assert!(follower.reach_in(ViewExtent::Catalogue, rows.index(), patience).await >= rows.index());
     assert_eq!(follower.reach(0, Duration::ZERO).await, 0);
     GATE.wait();
@@ -213,4 +242,125 @@ async fn the_catalogue_is_ready_before_customers_and_orders_are_loaded() {
     follower.read(|gated, _| assert_eq!(gated.tables, from_feed(&rows))).unwrap();
     drop(rows);
     shop.shutdown().await;
+}
+
+const PATIENCE: Duration = Duration::from_secs(60);
+
+/// Starts a view in `dir`, and waits until it has written a savepoint.
+async fn start_in(shop: &Shop, dir: &Path) -> Follower<WatchedTables<false>> {
+    let savepoint = || fs::read(dir.join("savepoint")).ok();
+    let (before, deadline) = (savepoint(), Instant::now() + PATIENCE);
+    let follower = Follower::new(shop.clone(), Some(ViewHome { dir: dir.to_owned(), interval: Duration::MAX }));
+    follower.reach(rows(shop).await.index(), PATIENCE).await;
+    while savepoint().is_none_or(|now| Some(now) == before) {
+        assert!(Instant::now() < deadline, "no new savepoint");
+        tokio::time::sleep(Duration::from_millis(5)).await;
+    }
+    follower
+}
+
+/// Starts a view on a copy of the files in `from`. Returns the entities and events that it has read.
+async fn restart(shop: &Shop, from: &Path, change: fn(&Path)) -> (usize, usize) {
+    let copy = tempfile::tempdir().unwrap();
+    for file in fs::read_dir(from).unwrap().map(Result::unwrap) {
+        fs::copy(file.path(), copy.path().join(file.file_name())).unwrap();
+    }
+    change(copy.path());
+    let (follower, expected) = (start_in(shop, copy.path()).await, from_rows(&rows(shop).await));
+    let read = follower.read(|watched, _| {
+        assert_eq!(watched.tables, expected);
+        (watched.entities, watched.events)
+    });
+    read.unwrap()
+}
+
+/// github.com/prometheus/prometheus/issues/10823: the log was replayed despite a saved state.
+/// ReactiveDomain/reactive-domain/pull/279: an event at its position was lost or repeated.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_restart_reads_only_the_events_after_an_undamaged_savepoint() {
+    let (shop, dir) = (shop().await, tempfile::tempdir().unwrap());
+    let goods = goods(&shop).await;
+    trade(&shop, &goods, 0..20).await;
+    let saved = start_in(&shop, dir.path()).await.read(|_, index| index).unwrap();
+    trade(&shop, &goods, 20..30).await;
+    let later = rows(&shop).await.feed(saved, 10_000).unwrap().len();
+    assert_eq!(restart(&shop, dir.path(), |_| ()).await, (0, later));
+    let damages: [fn(&Path); 3] = [
+        |dir| fs::write(dir.join("savepoint"), "").unwrap(),
+        |dir| fs::remove_file(dir.join("customers")).unwrap(),
+        |dir| _ = fs::copy(dir.join("skus"), dir.join("orders")).unwrap(),
+    ];
+    for damage in damages {
+        assert!(restart(&shop, dir.path(), damage).await.0 > 30);
+    }
+    shop.shutdown().await;
+}
+
+/// github.com/liquidprojections/LiquidProjections/issues/60: after a restore, a projection was ahead of the events.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_savepoint_of_another_history_is_not_used() {
+    let (first, dir) = (shop().await, tempfile::tempdir().unwrap());
+    trade(&first, &goods(&first).await, 0..5).await;
+    start_in(&first, dir.path()).await;
+    for (lineage, orders) in [(8, 10), (7, 10), (7, 1)] {
+        let other = shop_of(lineage).await;
+        trade(&other, &goods(&other).await, 0..orders).await;
+        assert!(restart(&other, dir.path(), |_| ()).await.0 > orders);
+        other.shutdown().await;
+    }
+    first.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_page_that_is_damaged_later_gives_no_result_until_the_view_is_rebuilt() {
+    let (shop, dir) = (shop().await, tempfile::tempdir().unwrap());
+    goods(&shop).await;
+    let follower = Follower::<ManySkus>::new(shop.clone(), Some(dir.path().to_owned().into()));
+    let list =
+        |many: &ManySkus, _| many.0.skus.page(SkuScope::All, &|_, _| true, (SkuSorting::Name, false), None, 1).count;
+    follower.reach(1, PATIENCE).await;
+    assert_eq!(follower.read(list), Some(4_000));
+    fs::write(dir.path().join("skus"), "").unwrap();
+    assert_eq!(follower.read(list), None);
+    let deadline = Instant::now() + PATIENCE;
+    while follower.read(list).inspect(|count| assert_eq!(*count, 4_000)).is_none() {
+        assert!(Instant::now() < deadline, "not rebuilt");
+        tokio::time::sleep(Duration::from_millis(200)).await;
+    }
+    shop.shutdown().await;
+}
+
+/// Has each SKU a thousand times, with so long a name that they do not all stay in memory.
+#[derive(Default)]
+struct ManySkus(ShopTables);
+
+impl FeedView for ManySkus {
+    fn load(&mut self, entity: StoredEntity) {
+        let StoredEntity::Sku(mut sku) = entity else { return };
+        Arc::make_mut(&mut sku.terms).name = "x".repeat(9_000);
+        for _ in 0..1_000 {
+            sku.id = SkuId(Uid(sku.id.0.0 + (1 << 20)));
+            self.0.load(StoredEntity::Sku(sku.clone()));
+        }
+    }
+
+    fn fold(&mut self, _: &FeedItem, _: &ReadView) -> agora_storage::Result<()> {
+        Ok(())
+    }
+
+    fn paged_tables(&self) -> Vec<SharedPages> {
+        self.0.paged_tables()
+    }
+
+    fn summary(&self) -> Vec<u8> {
+        Vec::new()
+    }
+
+    fn load_summary(&mut self, _: &[u8]) -> agora_storage::Result<()> {
+        Ok(())
+    }
+
+    fn load_unsaved(&mut self, _: &ReadView) -> agora_storage::Result<()> {
+        Ok(())
+    }
 }

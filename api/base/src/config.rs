@@ -88,6 +88,8 @@ pub struct ApiConfig {
     pub certificates: Option<Arc<dyn Expiry>>,
     pub backups: BackupConfig,
     pub media: MediaConfig,
+    /// The files of lists and search. `None`, the default, keeps them in memory.
+    pub views: Option<agora_views::ViewHome>,
     /// Directory for the files that reports read. `None`, the default, keeps them in memory.
     pub reports_dir: Option<PathBuf>,
     /// Number of facts in memory at which they become files. Default: 100,000.
@@ -134,6 +136,7 @@ impl Default for ApiConfig {
             certificates: None,
             backups: BackupConfig::default(),
             media: MediaConfig::default(),
+            views: None,
             reports_dir: None,
             report_file_rows: 100_000,
             webhooks_reach_private_networks: false,

@@ -97,7 +97,7 @@ impl ApiState {
             stop: watch::Sender::new(false),
             trace_key: blake3::derive_key("agora-api 2026 trace ids", &seed),
             trace_count: AtomicU64::new(0),
-            tables: Follower::new(shop.clone()),
+            tables: Follower::new(shop.clone(), config.views.clone()),
             shop,
             config,
         }))

@@ -83,6 +83,7 @@ mod revocation;
 mod rules;
 #[path = "../../../actors/media/src/samples.rs"]
 mod samples;
+mod savepoints;
 mod search;
 mod setup;
 mod sign_in;

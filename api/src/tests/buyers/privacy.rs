@@ -19,6 +19,7 @@ use super::*;
 use crate::tests::{
     mailbox::Mailbox,
     samples::{turned, two_colours},
+    savepoints::{ListFiles, check_tables},
 };
 
 const REQUESTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/tests/files/personal-data.txt");
@@ -163,7 +164,8 @@ async fn import_customers(bench: &Bench, rows: &str) -> Value {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn no_row_has_the_data_of_an_erased_customer_and_another_one_keeps_all() {
-    let bench = Bench::with(Mailbox::config()).await;
+    let files = ListFiles::default();
+    let bench = Bench::with(files.added_to(Mailbox::config())).await;
     let [mut ada, mut bob] = Marked::pair(&bench).await;
     ada.play(&["channel"]).await;
     // At the same time, so that they share log entries.
@@ -186,6 +188,7 @@ async fn no_row_has_the_data_of_an_erased_customer_and_another_one_keeps_all() {
     let rows = || bench.state.shop.read_local().unwrap();
     let (ledger, of_bob) = (rows().ledger().unwrap(), bob.rows().len());
     ada.values.insert("index".to_owned(), rows().index().to_string());
+    files.wait_for("quixotula", true).await;
 
     ada.send("shop POST /customers/{account}/erase {} => 202").await;
     ada.wait("shop GET /erasures - => 200", false, "RUNNING").await;
@@ -203,6 +206,10 @@ async fn no_row_has_the_data_of_an_erased_customer_and_another_one_keeps_all() {
     for search in ["orders?q={m}", "orders?q={phone}", "orders?tag={m}", "customers?q={m}", "past-orders?q={m}"] {
         ada.wait(&format!("shop GET /{search} - => 200"), true, "\"data\":[]").await;
     }
+    for (mark, is_kept) in [("quixotula", false), (&ada.values["phone"], false), ("zuzulbert", true)] {
+        files.wait_for(mark, is_kept).await;
+    }
+    check_tables(&bench, &bench.state.tables).await;
     for (person, is_removed) in [(&ada, true), (&bob, false)] {
         let photo = rows().document_by_code::<MediaFile>(&person.values["photo"]).unwrap().unwrap();
         assert_eq!(photo.read::<MediaFile>().unwrap().is_removed(), is_removed);

@@ -53,9 +53,9 @@ impl AccountSelection {
                     && text.as_ref().is_none_or(|text| text.matches(id, customer))
             };
             let sorting = (selection.sorting, selection.descending);
-            let page = tables.customers.page(matches, sorting, after, limit);
+            let page = tables.customers.page(&matches, sorting, after, limit);
             let ids = page.ids.iter().map(|id| AccountId(Uid(*id)));
-            let entries: Vec<_> = ids.filter_map(|id| Some((id, tables.customers.get(id)?.clone()))).collect();
+            let entries: Vec<_> = ids.filter_map(|id| Some((id, tables.customers.get(id)?))).collect();
             (entries, page.more, page.count)
         };
         let ((entries, more, count), index) = call.tables(index, read).await?;

@@ -377,8 +377,7 @@ pub async fn describe(call: &Call, rows: &ReadView, id: AccountId) -> ApiResult<
     let account = rows.account(id)?;
     let account = account.ok_or_else(|| Problem::not_found(AccountId::KIND, id.to_string()))?;
     let currency = settings_in(rows, &call.api.shop)?.currency.unwrap_or(Currency::CNY);
-    let (figures, index) =
-        call.tables(rows.index(), move |tables: &ShopTables| tables.customers.get(id).cloned()).await?;
+    let (figures, index) = call.tables(rows.index(), move |tables: &ShopTables| tables.customers.get(id)).await?;
     let figures = figures.unwrap_or_else(|| CustomerEntry::new(account.kind, &account.name));
     Ok((CustomerView::read(call, rows, &account, &figures, currency)?, index))
 }

@@ -141,14 +141,15 @@ impl Candidate {
 
 /// Returns the sales that have savings or need a valuation, newest first.
 fn candidates(tables: &ShopTables, ids: Range<u128>) -> Vec<Candidate> {
-    let orders = tables.orders.with_ids(ids).rev();
-    let sales = orders.filter(|order| !order.is_replacement && (order.was_shipped || !order.is_cancelled()));
-    let found = sales.filter(|order| order.saved_minor > 0 || order.needs_valuation).map(|order| Candidate {
-        id: order.id,
-        currency: order.currency,
-        saved_minor: order.saved_minor,
-        needs_valuation: order.needs_valuation,
-        has_unvalued_goods: false,
+    let found = tables.orders.select(ids, |order| {
+        let is_sale = !order.is_replacement && (order.was_shipped || !order.is_cancelled());
+        (is_sale && (order.saved_minor > 0 || order.needs_valuation)).then_some(Candidate {
+            id: order.id,
+            currency: order.currency,
+            saved_minor: order.saved_minor,
+            needs_valuation: order.needs_valuation,
+            has_unvalued_goods: false,
+        })
     });
     found.collect()
 }

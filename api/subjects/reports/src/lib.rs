@@ -1,5 +1,6 @@
 //! Figures, tasks, warnings and the search across all subjects.
 
+mod busy_figures;
 mod cohorts;
 mod discounts;
 mod drops;

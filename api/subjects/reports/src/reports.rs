@@ -6,10 +6,12 @@
 use agora_actors::{OrderFilter, ReadView};
 use agora_api_base::{
     access::auth::Access,
+    config::ApiConfig,
     endpoint::{Call, Endpoint, disk_guard::disk_warning},
+    parts::Part,
     request::{
         cursor::{now_ms, now_s},
-        headers::Reading,
+        headers::{self, Reading},
         parameters,
     },
     response::{
@@ -43,8 +45,12 @@ use agora_views::{
 };
 use serde::Serialize;
 use serde_json::{Value, json};
+use tokio::time::Instant;
 
-use crate::sales::today::{self, SalesTodayView};
+use crate::{
+    busy_figures::BusyFigures,
+    sales::today::{self, SalesTodayView},
+};
 
 /// Number of best sellers in a report.
 const BEST_SELLERS: usize = 5;
@@ -374,14 +380,26 @@ struct LiveSalesView {
     /// The figures of one week earlier, up to the same time of day.
     earlier: SalesFiguresView,
     best: Vec<BestSellerView>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    buyers_today: Option<Value>,
     funnel: FunnelView,
     /// Orders that were paid with test keys or the mock, if there are any. No other figure has them.
     #[serde(skip_serializing_if = "Option::is_none")]
     test: Option<TestSalesView>,
     /// False if the shop had so many orders that the oldest of the period are not included.
     complete: bool,
+}
+
+impl Part for BusyFigures<LiveSalesView> {
+    fn new(_: &ApiConfig) -> Self {
+        Self::empty()
+    }
+}
+
+#[derive(Serialize)]
+struct LiveReportView<'a> {
+    #[serde(flatten)]
+    sales: &'a LiveSalesView,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    buyers_today: Option<Value>,
     #[serde(skip_serializing_if = "Option::is_none")]
     today: Option<SalesTodayView>,
     as_of_index: u64,
@@ -441,7 +459,8 @@ struct FunnelView {
 
 fn best_seller(tables: &ShopTables, best: BestSeller, currency: Currency) -> BestSellerView {
     let product = tables.products.of_sku(best.sku).map(|(product, _)| product);
-    let terms = tables.skus.get(best.sku).map(|sku| &sku.terms);
+    let sku = tables.skus.get(best.sku);
+    let terms = sku.as_ref().map(|sku| &sku.terms);
     BestSellerView {
         sku_id: Text(best.sku),
         sku_code: terms.map(|terms| terms.code.clone()).unwrap_or_default(),
@@ -489,20 +508,28 @@ async fn live(call: Call) -> ApiResult<Reply> {
                 currency,
             ),
             best: best.into_iter().map(|best| best_seller(tables, best, currency)).collect(),
-            buyers_today,
             funnel: FunnelView { placed: figures.placed, paid: figures.paid, shipped: figures.shipped },
             test: (test_orders > 0)
                 .then(|| TestSalesView { orders: test_orders, revenue: Money::new(test_minor, currency).into() }),
             figures: SalesFiguresView::new(&figures, currency),
             complete: orders.complete_from() <= first_id_at(from_earlier),
-            today: None,
-            as_of_index: 0,
         }
     };
-    let (body, as_of_index) = call.tables(0, report).await?;
+    let min_index = headers::freshness(&call.headers, Reading::Many)?.min_index.unwrap_or(0);
+    let busy = call.api.part::<BusyFigures<LiveSalesView>>();
+    let (sales, as_of_index) = match busy.get(span_name, min_index, Instant::now()) {
+        Some(kept) => kept,
+        None => {
+            let (sales, index) = call.tables(0, report).await?;
+            let orders = sales.funnel.placed
+                + sales.before.iter().sum::<u64>()
+                + sales.test.as_ref().map_or(0, |test| test.orders);
+            busy.keep(span_name, (sales, index), orders)
+        }
+    };
     let staleness = rows.staleness();
     // The other figures do not depend on the facts.
-    let body = LiveSalesView { today: today::read(&call, rows).await.ok(), as_of_index, ..body };
+    let body = LiveReportView { sales: &sales, buyers_today, today: today::read(&call, rows).await.ok(), as_of_index };
     Ok(Reply::json(Success::Ok, &body).read(as_of_index, staleness))
 }
 

@@ -117,12 +117,21 @@ fn products(tables: &ShopTables, text: &str, limit: usize) -> Vec<SearchResultVi
 /// name, because the product has it.
 fn skus(tables: &ShopTables, text: &str, limit: usize) -> Vec<SearchResultView> {
     let scanned = tables.products.skus_with_barcode(text);
-    let is_exact = |id: SkuId, sku: &SkuEntry| sku.code() == text || scanned.contains(&id);
-    let others = tables.skus.iter().filter(|&(id, sku)| {
-        sku.contains(text) && !is_exact(id, sku) && (tables.products.of_sku(id).is_none() || sku.code_contains(text))
+    let mut others = Vec::new();
+    let exact = tables.skus.select(|id, sku| {
+        let is_exact = sku.code() == text || scanned.contains(&id);
+        if !is_exact
+            && others.len() < limit
+            && sku.contains(text)
+            && (tables.products.of_sku(id).is_none() || sku.code_contains(text))
+        {
+            others.push((id, sku.clone()));
+        }
+        is_exact.then(|| (id, sku.clone()))
     });
-    let found = tables.skus.iter().filter(|&(id, sku)| is_exact(id, sku)).chain(others);
-    let view = |(id, sku): (SkuId, &SkuEntry)| SearchResultView {
+    let exact: Vec<_> = exact.take(limit).collect();
+    let found = exact.into_iter().chain(others);
+    let view = |(id, sku): (SkuId, SkuEntry)| SearchResultView {
         kind: "sku",
         id: id.to_string(),
         title: sku.terms.name.clone(),
@@ -134,8 +143,8 @@ fn skus(tables: &ShopTables, text: &str, limit: usize) -> Vec<SearchResultView> 
 fn customers(tables: &ShopTables, text: &str, limit: usize, sees_contacts: bool) -> Vec<SearchResultView> {
     // A number finds the order itself, which names its customer.
     let text = tables.customer_text(text, false, sees_contacts);
-    let found = tables.customers.newest_first().filter(|&(id, customer)| text.matches(id, customer));
-    let view = |(id, customer): (AccountId, &CustomerEntry)| SearchResultView {
+    let found = tables.customers.select(|id, customer| text.matches(id, customer).then(|| (id, customer.clone())));
+    let view = |(id, customer): (AccountId, CustomerEntry)| SearchResultView {
         kind: "customer",
         id: id.to_string(),
         title: customer.name.to_string(),

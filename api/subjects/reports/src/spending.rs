@@ -42,9 +42,10 @@ async fn report(call: Call) -> ApiResult<Reply> {
     let document = documents::find(&rows, id)?;
     let (promotion, currency) = (document.id, document.read::<Promotion>()?.currency);
     let find = move |tables: &ShopTables| {
-        let orders = tables.orders.with_ids(0..u128::MAX).rev();
-        let foreign = orders.filter(|order| order.currency != currency && order.saved_minor > 0);
-        let ids: Vec<OrderId> = foreign.map(|order| order.id).take(READ_ORDERS_MAX + 1).collect();
+        let foreign = tables
+            .orders
+            .select(0..u128::MAX, |order| (order.currency != currency && order.saved_minor > 0).then_some(order.id));
+        let ids: Vec<OrderId> = foreign.take(READ_ORDERS_MAX + 1).collect();
         (ids, tables.orders.complete_from() == 0)
     };
     let ((ids, has_all_orders), tables_index) = call.tables(rows.index(), find).await?;

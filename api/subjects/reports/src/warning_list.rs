@@ -122,7 +122,7 @@ fn in_catalogue<'a>(tables: &'a ShopTables, rules: &'a ShopRules) -> impl Iterat
             name: Some(product.title.clone()),
         })
     });
-    let skus = tables.skus.iter().filter(|(_, sku)| sku.terms.sellable && !sku.terms.price.currency.is_iso());
+    let skus = tables.skus.with_unknown_currency();
     classes.chain(skus.map(|(id, sku)| ListedWarning {
         warning: NameCheck::CurrencyCode.warning("/price/currency", sku.terms.price.currency.as_str()),
         resource: "Sku",
@@ -132,7 +132,7 @@ fn in_catalogue<'a>(tables: &'a ShopTables, rules: &'a ShopRules) -> impl Iterat
 }
 
 fn in_customers<'a>(tables: &'a ShopTables, rules: &'a ShopRules) -> impl Iterator<Item = ListedWarning> + 'a {
-    tables.customers.newest_first().filter_map(|(id, customer)| {
+    tables.customers.with_level().filter_map(|(id, customer)| {
         let level = customer.assigned_level.as_deref().filter(|level| NameCheck::Level.is_unknown(rules, level))?;
         let warning = NameCheck::Level.warning("/assigned_level", level);
         Some(ListedWarning {

@@ -83,7 +83,7 @@ pub async fn export(call: Call) -> ApiResult<Reply> {
             Handle::current().block_on(api.tables.reach(0, Duration::ZERO));
             let customers = page.items.iter().filter(|account| account.kind == AccountKind::Customer);
             let figures = api.tables.read(|tables: &ShopTables, _| {
-                customers.clone().map(|account| tables.customers.get(account.id).cloned()).collect::<Vec<_>>()
+                customers.clone().map(|account| tables.customers.get(account.id)).collect::<Vec<_>>()
             });
             let figures = figures.ok_or_else(|| io::Error::other("this node prepares its lists again"))?;
             for (account, figures) in customers.zip(figures) {

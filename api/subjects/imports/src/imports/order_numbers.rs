@@ -38,13 +38,13 @@ pub async fn resolve(api: &ApiState, texts: Vec<String>) -> ApiResult<Vec<Option
         let state = api.clone();
         let search = api.shop.run_blocking(move || {
             state.tables.read(move |tables, _| {
-                for order in tables.orders.with_ids(0..u128::MAX) {
-                    let counted = numbering.counted(order.id).map(|number| number.replace('-', "").to_lowercase());
+                for id in tables.orders.select(0..u128::MAX, |order| Some(order.id)) {
+                    let counted = numbering.counted(id).map(|number| number.replace('-', "").to_lowercase());
                     let starts: &[usize] = if counted.is_some() { &[0] } else { &[0, 5] };
-                    let number = counted.unwrap_or_else(|| time_and_sequence(order.id));
+                    let number = counted.unwrap_or_else(|| time_and_sequence(id));
                     for form in starts.iter().map(|start| &number[*start..]) {
                         if let Some(orders) = found.get_mut(form) {
-                            orders.push(order.id);
+                            orders.push(id);
                         }
                     }
                 }

@@ -30,7 +30,7 @@ use agora_domain::{
 };
 use agora_views::{
     ShopTables,
-    skus::{LOW_STOCK_UNITS, SkuEntry, SkuSorting},
+    skus::{LOW_STOCK_UNITS, SkuEntry, SkuScope, SkuSorting},
     text::folded,
 };
 use serde::Serialize;
@@ -232,10 +232,16 @@ async fn list(call: Call) -> ApiResult<Reply> {
                 && text.as_ref().is_none_or(|text| sku.contains(text) || scanned.contains(&id))
                 && stocked_at.is_none_or(|location| sku.locations().at(location).version > 0)
         };
-        let page = tables.skus.page(matches, sorting, after, limit);
+        let scope = match product.map(|id| tables.products.get(id)) {
+            Some(found) => SkuScope::Ids(found.iter().flat_map(|one| &one.variants).map(|one| one.sku).collect()),
+            None if !ids.is_empty() => SkuScope::Ids(ids.iter().copied().collect()),
+            None if is_low => SkuScope::FewUnits,
+            None => SkuScope::All,
+        };
+        let page = tables.skus.page(scope, &matches, sorting, after, limit);
         let found = page.ids.iter().map(|id| SkuId(Uid(*id)));
         let data: Vec<_> = found
-            .filter_map(|id| tables.skus.get(id).map(|sku| StockLevelView::new(id, sku, location, tables)))
+            .filter_map(|id| tables.skus.get(id).map(|sku| StockLevelView::new(id, &sku, location, tables)))
             .collect();
         (data, page.ids.last().copied().filter(|_| page.more), page.count)
     };

@@ -1,0 +1,83 @@
+//! Lists that start from their files. Damaged and foreign files are tested in `agora-views`.
+
+use std::{fs, time::Duration};
+
+use agora_views::{FeedView, Follower, ShopTables, ViewHome};
+use tempfile::TempDir;
+
+use super::*;
+
+const PATIENCE: Duration = Duration::from_secs(60);
+
+pub struct ListFiles(TempDir);
+
+impl Default for ListFiles {
+    fn default() -> Self {
+        Self(tempfile::tempdir().unwrap())
+    }
+}
+
+impl ListFiles {
+    fn home(&self, interval: Duration) -> Option<ViewHome> {
+        Some(ViewHome { dir: self.0.path().to_owned(), interval })
+    }
+
+    /// The shop then writes a savepoint after each change.
+    pub fn added_to(&self, config: ApiConfig) -> ApiConfig {
+        ApiConfig { views: self.home(Duration::ZERO), ..config }
+    }
+
+    /// Returns a view that writes only its first savepoint.
+    pub fn follower(&self, bench: &Bench) -> Follower<ShopTables> {
+        Follower::new(bench.state.shop.clone(), self.home(Duration::MAX))
+    }
+
+    /// Waits for a savepoint, and until a file has a text or, without `has`, until none has it.
+    pub async fn wait_for(&self, text: &str, has: bool) {
+        let began = std::time::Instant::now();
+        loop {
+            let mut files = fs::read_dir(self.0.path()).unwrap().flatten().flat_map(|file| fs::read(file.path()));
+            if self.0.path().join("savepoint").exists()
+                && files.any(|bytes| String::from_utf8_lossy(&bytes).contains(text)) == has
+            {
+                return;
+            }
+            assert!(began.elapsed() < PATIENCE, "{text} in the files: expected {has}");
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    }
+}
+
+/// Checks that a view equals one that is built from the rows.
+pub async fn check_tables(bench: &Bench, follower: &Follower<ShopTables>) {
+    let (rows, mut expected) = (bench.state.shop.read_local().unwrap(), ShopTables::default());
+    rows.visit_entities(|entity| expected.load(entity)).unwrap();
+    follower.reach(rows.index(), PATIENCE).await;
+    follower.read(|tables, _| assert_eq!(*tables, expected)).unwrap();
+}
+
+/// github.com/kurrent-io/KurrentDB/issues/2270: a part of a projection was stale after a stop and a start.
+#[tokio::test(flavor = "multi_thread")]
+async fn products_have_the_stock_that_was_ordered_after_the_savepoint() {
+    let (bench, files) = (Bench::start().await, ListFiles::default());
+    let create = async |title: &str| {
+        let variant = json!({"code": title, "price": money(100), "on_hand": 9});
+        let product = json!({"title": title, "status": "ACTIVE", "variants": [variant]});
+        text(&bench.write(post("/api/v2/products", product)).await.expect(201)["variants"][0]["sku_id"])
+    };
+    let (mug, account) = (create("Mug").await, bench.account(1_000).await);
+    let first = files.follower(&bench);
+    check_tables(&bench, &first).await;
+    files.wait_for("Mug", true).await;
+    drop(first);
+
+    bench.place(&account, &[(&mug, 4), (&create("Plate").await, 1)]).await.expect(201);
+    let second = files.follower(&bench);
+    check_tables(&bench, &second).await;
+    second
+        .read(|tables, _| {
+            let units = |text| tables.products.find(text, 9).map(|found| found.available_units).collect::<Vec<_>>();
+            assert_eq!((units("mugs"), units("plate"), tables.low_count()), (vec![5], vec![8], 1));
+        })
+        .unwrap();
+}
