@@ -28,6 +28,8 @@ pub(crate) struct Op {
     /// `None` for a removal.
     pub(crate) value_bytes: Option<usize>,
     pub(crate) old_bytes: usize,
+    /// Whether the row did not exist before.
+    pub(crate) is_new: bool,
 }
 
 /// One change, as the stores read it.
@@ -130,7 +132,7 @@ impl Batch {
         write: impl FnOnce(&mut Vec<u8>),
     ) -> RowMark {
         check_key(keyspace, key);
-        let value_bytes = self.push(keyspace, key, old.map_or(0, |old| old.bytes), Some(write));
+        let value_bytes = self.push(keyspace, key, old.map(|old| old.bytes), Some(write));
         let value = &self.bytes[self.bytes.len() - value_bytes..];
         let mark = RowMark::of(keyspace, key, value);
         self.add_to_digest(keyspace, mark.hash.wrapping_sub(old.map_or(0, |old| old.hash)));
@@ -147,13 +149,13 @@ impl Batch {
     pub fn remove_marked(&mut self, keyspace: Keyspace, key: &[u8], old: RowMark) {
         check_key(keyspace, key);
         self.add_to_digest(keyspace, old.hash.wrapping_neg());
-        self.push(keyspace, key, old.bytes, None::<fn(&mut Vec<u8>)>);
+        self.push(keyspace, key, Some(old.bytes), None::<fn(&mut Vec<u8>)>);
     }
 
     /// Writes a row of Meta, whether or not it exists. Meta is not part of the state digest.
     pub fn put_meta(&mut self, key: &'static [u8], value: Vec<u8>) {
         assert!(!key.is_empty() && key.len() <= KEY_BYTES_MAX, "key of {} bytes in Meta", key.len());
-        self.push(Keyspace::Meta, key, 0, Some(|out: &mut Vec<u8>| out.extend_from_slice(&value)));
+        self.push(Keyspace::Meta, key, Some(0), Some(|out: &mut Vec<u8>| out.extend_from_slice(&value)));
     }
 
     /// Drops a whole Outcomes bucket. `digest` is the sum of its rows' hashes, which the caller
@@ -230,7 +232,7 @@ impl Batch {
         &mut self,
         keyspace: Keyspace,
         key: &[u8],
-        old_bytes: usize,
+        old_bytes: Option<usize>,
         write: Option<impl FnOnce(&mut Vec<u8>)>,
     ) -> usize {
         let at = self.bytes.len();
@@ -244,7 +246,8 @@ impl Batch {
             assert!(bytes <= VALUE_BYTES_MAX, "value of {bytes} bytes is above the bound of {VALUE_BYTES_MAX} bytes");
             bytes
         });
-        self.ops.push(Op { keyspace, at, key_bytes: key.len(), value_bytes, old_bytes });
+        let (is_new, old_bytes) = (old_bytes.is_none(), old_bytes.unwrap_or(0));
+        self.ops.push(Op { keyspace, at, key_bytes: key.len(), value_bytes, old_bytes, is_new });
         value_bytes.unwrap_or(0)
     }
 

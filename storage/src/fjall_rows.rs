@@ -26,6 +26,7 @@ mod account;
 mod background;
 mod damage;
 mod memtables;
+mod reclaim;
 mod sealing;
 mod view;
 
@@ -41,7 +42,7 @@ use std::{
 
 use fjall::{
     CompressionType, Database, KeyspaceCreateOptions, OwnedWriteBatch, PersistMode, Readable, Snapshot,
-    config::PinningPolicy,
+    compaction::Leveled, config::PinningPolicy,
 };
 use parking_lot::{Mutex, RwLock};
 
@@ -49,6 +50,7 @@ use self::{
     account::{Accounted, account_for},
     background::{Background, sync_journal},
     damage::Damage,
+    reclaim::Reclaimer,
     sealing::Sealer,
     view::{FjallView, SnapshotLease, read_row},
 };
@@ -78,6 +80,14 @@ const BUCKET_PREFIX: &str = "outcomes-";
 
 /// Minimum size of a memtable, in bytes.
 const MEMTABLE_BYTES_MIN: u64 = 1024 * 1024;
+
+/// Number of flushed memtables that are merged into the first level together. Their markers make
+/// them overlap all of that level, so each merge rewrites it. Keyspaces keep the number with which
+/// they were created.
+const MERGED_MEMTABLES: u8 = 8;
+
+/// Size of a sorted file, in bytes. The first level holds [`MERGED_MEMTABLES`] of them.
+const TABLE_BYTES: u64 = 32 * 1024 * 1024;
 
 /// Maximum number of memtables that wait to be flushed during an ingest.
 const INGEST_FLUSHES_WAITING_MAX: usize = 2;
@@ -153,6 +163,7 @@ struct Writer {
     ingesting: bool,
     newest_view: Weak<SnapshotLease>,
     sealer: Sealer,
+    reclaimer: Reclaimer,
     key: Vec<u8>,
     value: Vec<u8>,
 }
@@ -409,6 +420,7 @@ impl FjallRows {
         out.commit().map_err(|error| self.failed(error))?;
         self.version.store(version, Ordering::Release);
         self.seal_overdue(writer, &handles)?;
+        writer.reclaimer.after_commit(&handles.feed.keyspace);
         if !dropped.is_empty() {
             self.delete_buckets(&dropped)?;
         }
@@ -597,6 +609,7 @@ impl Base for FjallRows {
 
 impl Drop for FjallRows {
     fn drop(&mut self) {
+        self.writer.get_mut().reclaimer.finish();
         if let Some(background) = self.background.take() {
             background.stop();
         }
@@ -626,7 +639,11 @@ fn memtable_bytes(name: &[u8], options: &RowOptions) -> u64 {
 }
 
 fn keyspace_options(memtable_bytes: u64) -> KeyspaceCreateOptions {
-    KeyspaceCreateOptions::default().manual_journal_persist(true).max_memtable_size(memtable_bytes)
+    let levels = Leveled::default().with_l0_threshold(MERGED_MEMTABLES).with_table_target_size(TABLE_BYTES);
+    KeyspaceCreateOptions::default()
+        .compaction_strategy(Arc::new(levels))
+        .manual_journal_persist(true)
+        .max_memtable_size(memtable_bytes)
 }
 
 /// Entities are read one at a time by id, at random places of the keyspace. Index and filter blocks

@@ -37,6 +37,12 @@ pub trait Rows: Send + Sync + 'static {
     /// as empty.
     fn get(&self, keyspace: Keyspace, key: &[u8]) -> Result<Option<Vec<u8>>>;
 
+    /// Returns false if [`Rows::get`] may wait for the disk. The row of an entity stays in memory
+    /// for a while after it was read.
+    fn is_in_memory(&self, _keyspace: Keyspace, _key: &[u8]) -> bool {
+        true
+    }
+
     /// Returns a consistent view of all keyspaces. It keeps the files and memtables of its
     /// state from being removed.
     fn view(&self) -> Result<Box<dyn RowView>>;
@@ -159,7 +165,7 @@ pub struct RowOptions {
     /// Maximum time before applied rows in memory are flushed, in milliseconds. After a crash,
     /// unflushed rows are applied again from the log. Default 2,000.
     pub overlay_ms: u64,
-    /// Size of the block cache, in bytes. Default 64 MiB.
+    /// Size of the block cache, in bytes. Single rows take up to a quarter more. Default 64 MiB.
     pub cache_bytes: u64,
     /// Size at which a keyspace's memtable is flushed, in bytes. Default 16 MiB.
     pub memtable_bytes: u64,

@@ -504,7 +504,15 @@ const KEYS: &[Key] = &[
         "bytes",
         "Log after which the rows are made durable, so that the log before may go. At most log_bytes_max.",
     ),
-    number("storage", "cache_bytes", 64 * MIB, MIB, 1024 * GIB, "bytes", "Blocks of rows kept in memory."),
+    number(
+        "storage",
+        "cache_bytes",
+        64 * MIB,
+        MIB,
+        1024 * GIB,
+        "bytes",
+        "Blocks of rows kept in memory. Single rows take a quarter more.",
+    ),
     number(
         "storage",
         "memtable_bytes",

@@ -37,8 +37,8 @@ const BLOCK_WORDS: usize = 8;
 /// took.
 const READ_AT_ONCE: usize = 4_096;
 
-/// The first sixteen bytes of a key, which are a hash.
-pub(super) type KeyHead = [u64; 2];
+/// The first bytes of a key, sixteen of which are a hash.
+pub(super) type KeyHead = [u64; 3];
 
 type Layer = Box<[AtomicU64]>;
 
@@ -205,7 +205,7 @@ mod tests {
 
     fn head(number: u64) -> KeyHead {
         let hash = xxh3_128(&number.to_le_bytes());
-        [(hash >> 64) as u64, hash as u64]
+        [(hash >> 64) as u64, hash as u64, 0]
     }
 
     #[test]

@@ -19,8 +19,11 @@
 //! - A batch that drops a bucket waits for a flush and is then written directly to the store,
 //!   because there a bucket is a set of files. Apply waits for this once in six hours.
 
+mod cache;
+mod gaps;
 mod keys;
 mod run;
+mod stored;
 #[cfg(test)]
 mod tests;
 mod view;
@@ -40,6 +43,7 @@ use parking_lot::{Condvar, Mutex, MutexGuard, RwLock};
 pub(crate) use self::run::Run;
 use self::{
     keys::{Known, Reader},
+    stored::StoreView,
     view::{OverlayState, OverlayView},
 };
 use crate::{
@@ -129,7 +133,8 @@ impl<B: Base> Overlay<B> {
         let (keys, reader) = keys::of_store(&view);
         let writer =
             OverlayWriter { reader, ingesting: false, urgency: FlushUrgency::Nothing, buckets: buckets_of(&*view) };
-        let state = OverlayState { base: view, frozen: Vec::new(), active: Vec::new(), keys, version };
+        let state =
+            OverlayState { base: StoreView::new(view, options), frozen: Vec::new(), active: Vec::new(), keys, version };
         let base_stats = Mutex::new(base.stats());
         let shared = Arc::new(OverlayShared {
             base,
@@ -194,7 +199,7 @@ impl<B: Base> OverlayShared<B> {
     }
 
     /// Publishes a view of the store that contains everything committed.
-    fn publish_base(&self, base: Arc<dyn RowView>, keys: Arc<Known>, version: u64) {
+    fn publish_base(&self, base: Arc<StoreView>, keys: Arc<Known>, version: u64) {
         self.publish(|_| OverlayState { base, frozen: Vec::new(), active: Vec::new(), keys, version });
         self.version.store(version, Ordering::Release);
     }
@@ -264,11 +269,12 @@ impl<B: Base> OverlayShared<B> {
         let merge = |newer: Arc<Run>, older: Arc<Run>| Arc::new(Run::merge(&older, &newer));
         let merged = runs.into_iter().rev().reduce(merge).unwrap_or_default();
         let written = self.base.commit_run(&merged, version.saturating_sub(1)).and_then(|()| self.base.view());
+        let written = written.map(|view| self.state().base.followed_by(view.into(), &merged));
         let _writer = self.writer.lock();
         let result = match written {
             Ok(view) => {
                 self.publish(|state| OverlayState {
-                    base: view.into(),
+                    base: view,
                     frozen: Vec::new(),
                     active: state.active.clone(),
                     keys: state.keys.clone(),
@@ -369,6 +375,8 @@ impl<B: Base> OverlayShared<B> {
             if !batch.dropped.is_empty() {
                 Arc::make_mut(&mut keys).retain(|bucket, _| !batch.dropped.contains(bucket));
             }
+            // Without an overlay every batch comes here, and the cache is not worth a copy of each.
+            let run = (self.options.overlay_bytes > 0).then(|| Run::of(batch.clone()));
             let written = self.base.commit(batch).and_then(|()| self.base.view());
             let view: Arc<dyn RowView> = match written {
                 Ok(view) => view.into(),
@@ -378,6 +386,10 @@ impl<B: Base> OverlayShared<B> {
                 }
             };
             writer.buckets = buckets_of(&*view);
+            let view = match run {
+                Some(run) => self.state().base.followed_by(view, &run),
+                None => StoreView::new(view, &self.options),
+            };
             self.publish_base(view, keys, applied + 1);
             return Ok(());
         }
@@ -387,6 +399,10 @@ impl<B: Base> OverlayShared<B> {
 impl<B: Base> Rows for Overlay<B> {
     fn get(&self, keyspace: Keyspace, key: &[u8]) -> Result<Option<Vec<u8>>> {
         self.shared.state().get(keyspace, key)
+    }
+
+    fn is_in_memory(&self, keyspace: Keyspace, key: &[u8]) -> bool {
+        self.shared.state().is_in_memory(keyspace, key)
     }
 
     fn view(&self) -> Result<Box<dyn RowView>> {
@@ -435,7 +451,8 @@ impl<B: Base> Rows for Overlay<B> {
         // fjall keeps everything in memory that was written since the newest view, even after
         // it was flushed. With the view of the empty store, this would be the whole snapshot.
         let (view, before) = (self.shared.base.view()?, self.shared.state());
-        self.shared.publish_base(view.into(), before.keys.clone(), before.version);
+        let view = StoreView::new(view.into(), &self.shared.options);
+        self.shared.publish_base(view, before.keys.clone(), before.version);
         Ok(())
     }
 
@@ -448,7 +465,7 @@ impl<B: Base> Rows for Overlay<B> {
         writer.buckets = buckets_of(&*base);
         let (keys, reader) = keys::of_store(&base);
         writer.reader = reader;
-        self.shared.publish_base(base, keys, applied + 1);
+        self.shared.publish_base(StoreView::new(base, &self.shared.options), keys, applied + 1);
         Ok(())
     }
 

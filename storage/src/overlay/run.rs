@@ -16,14 +16,23 @@ use crate::{
 /// almost always enough to order two changes.
 #[derive(Clone, Copy)]
 pub(super) struct RunSlot {
-    /// The first sixteen bytes of the key, big-endian. Shorter keys are padded with zeros.
-    head: [u64; 2],
+    /// The first 24 bytes of the key, big-endian. Shorter keys are padded with zeros.
+    head: [u64; 3],
     buffer: u32,
     at: u32,
     /// Length of the value, or [`REMOVED`].
     value_bytes: u32,
     old_bytes: u32,
     key_bytes: u32,
+    /// Whether the row did not exist before the run.
+    is_new: bool,
+}
+
+impl RunSlot {
+    /// A row that a run both inserts and removes needs no tombstone.
+    fn has_effect(&self) -> bool {
+        !self.is_new || self.value_bytes != REMOVED
+    }
 }
 
 const REMOVED: u32 = u32::MAX;
@@ -35,7 +44,7 @@ const BUFFER_BYTES: usize = 80;
 #[derive(Default)]
 pub(crate) struct Run {
     buffers: Vec<Arc<Vec<u8>>>,
-    /// Sorted by keyspace. No list is empty.
+    /// Sorted by keyspace.
     spaces: Vec<(Keyspace, Vec<RunSlot>)>,
     /// Approximate memory used by buffers and slots, in bytes.
     bytes: usize,
@@ -43,7 +52,7 @@ pub(crate) struct Run {
 
 /// A key to search for.
 pub(super) struct Probe<'a> {
-    pub(super) head: [u64; 2],
+    pub(super) head: [u64; 3],
     key: &'a [u8],
 }
 
@@ -53,13 +62,13 @@ impl<'a> Probe<'a> {
     }
 }
 
-/// The first sixteen bytes of a key, padded with zeros.
-pub(super) fn head_of(key: &[u8]) -> [u64; 2] {
-    let mut bytes = [0; 16];
-    let known = key.len().min(16);
+/// The first 24 bytes of a key, padded with zeros.
+pub(super) fn head_of(key: &[u8]) -> [u64; 3] {
+    let mut bytes = [0; 24];
+    let known = key.len().min(24);
     bytes[..known].copy_from_slice(&key[..known]);
-    let both = u128::from_be_bytes(bytes);
-    [(both >> 64) as u64, both as u64]
+    let (words, _) = bytes.as_chunks();
+    std::array::from_fn(|at| u64::from_be_bytes(words[at]))
 }
 
 impl Run {
@@ -83,6 +92,7 @@ impl Run {
                 value_bytes: op.value_bytes.map_or(REMOVED, |bytes| bytes as u32),
                 old_bytes: op.old_bytes as u32,
                 key_bytes: op.key_bytes as u32,
+                is_new: op.is_new,
             };
             match spaces.iter_mut().find(|(keyspace, _)| *keyspace == op.keyspace) {
                 Some((_, slots)) => slots.push(slot),
@@ -97,10 +107,11 @@ impl Run {
             slots.dedup_by(|later, first| {
                 let is_same = run.order(first, later) == Ordering::Equal;
                 if is_same {
-                    *first = RunSlot { old_bytes: first.old_bytes, ..*later };
+                    *first = RunSlot { old_bytes: first.old_bytes, is_new: first.is_new, ..*later };
                 }
                 is_same
             });
+            slots.retain(RunSlot::has_effect);
         }
         run.spaces = spaces;
         run.bytes = run.measured();
@@ -142,20 +153,24 @@ impl Run {
 
     fn merged(&self, older: &[RunSlot], newer: &[RunSlot], moved: impl Fn(&RunSlot) -> RunSlot) -> Vec<RunSlot> {
         let mut slots = Vec::with_capacity(older.len() + newer.len());
-        let mut older = older.iter().peekable();
+        // Keys that grow with time, as those of the feed do, need no comparison each.
+        let below = newer.first().map_or(0, |new| older.partition_point(|old| old.head < new.head));
+        slots.extend_from_slice(&older[..below]);
+        let mut older = older[below..].iter().peekable();
         for new in newer {
-            let new = moved(new);
-            let mut old_bytes = new.old_bytes;
+            let mut new = moved(new);
             while let Some(old) = older.peek() {
                 match self.order(old, &new) {
                     Ordering::Less => slots.push(**old),
                     // The oldest change knows the length of the value that is in the store.
-                    Ordering::Equal => old_bytes = old.old_bytes,
+                    Ordering::Equal => (new.old_bytes, new.is_new) = (old.old_bytes, old.is_new),
                     Ordering::Greater => break,
                 }
                 older.next();
             }
-            slots.push(RunSlot { old_bytes, ..new });
+            if new.has_effect() {
+                slots.push(new);
+            }
         }
         slots.extend(older);
         slots
@@ -257,8 +272,8 @@ mod tests {
         let mut batch = Batch::new(index);
         let mut now = old.clone();
         for (key, value) in changes {
-            // Some keys differ only after their first sixteen bytes, and one is a prefix of others.
-            let key = [&[7; 20][..usize::from(*key % 20)], &[*key][..]].concat();
+            // Some keys differ only after their first 24 bytes, and one is a prefix of others.
+            let key = [&[7; 30][..usize::from(*key % 30)], &[*key][..]].concat();
             match (now.get(&key).cloned(), value) {
                 (None, Some(value)) => batch.insert(Keyspace::Entity, &key, vec![*value; 3]),
                 (Some(old), Some(value)) => batch.replace(Keyspace::Entity, &key, &old, vec![*value; 3]),
@@ -310,7 +325,7 @@ mod tests {
             apply(&merged, &mut all);
             prop_assert_eq!(&all, &rows);
             for probe in probes {
-                let key = [&[7; 20][..usize::from(probe % 20)], &[probe][..]].concat();
+                let key = [&[7; 30][..usize::from(probe % 30)], &[probe][..]].concat();
                 let found = merged.find(Keyspace::Entity, &Probe::new(&key)).flatten();
                 prop_assert_eq!(found, rows.get(&key).map(Vec::as_slice));
                 let from = merged.range(Keyspace::Entity, Bound::Excluded(&key), Bound::Unbounded);

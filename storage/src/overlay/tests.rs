@@ -277,3 +277,42 @@ fn a_snapshot_on_its_way_in_is_not_held_in_memory_by_a_view_of_before() {
     scene.rows.ingest_finish(7).unwrap();
     assert_eq!((scene.rows.applied(), count(&*scene.rows.view().unwrap())), (7, 3));
 }
+
+#[test]
+fn a_row_that_was_read_stays_in_memory_and_current_on_both_paths_to_the_store() {
+    let (scene, key) = (scene(1_000_000), crate::key::entity(1, 7));
+    let rows = &scene.rows;
+    assert!(!rows.is_in_memory(Keyspace::Entity, &key));
+    assert_eq!(rows.get(Keyspace::Entity, &key).unwrap(), None);
+    let (mut flushed, mut direct) = (keyed(1, 0..1), batch(2));
+    flushed.insert(Keyspace::Entity, key, [1]);
+    direct.replace(Keyspace::Entity, key, &[1], [2]);
+    direct.drop_bucket(7, flushed.bucket_digest_delta(7));
+    for (batch, value) in [(flushed, 1), (direct, 2)] {
+        rows.commit(batch).unwrap();
+        rows.sync().unwrap();
+        assert!(rows.is_in_memory(Keyspace::Entity, &key));
+        assert_eq!(rows.get(Keyspace::Entity, &key).unwrap(), Some(vec![value]));
+    }
+}
+
+#[test]
+fn work_that_is_finished_between_two_flushes_leaves_no_tombstone() {
+    let scene = scene(1_000_000);
+    let bytes_after = |inserts: &[bool]| {
+        for is_insert in inserts {
+            let mut batch = Batch::new(scene.rows.applied() + 1);
+            if *is_insert {
+                batch.insert(Keyspace::Feed, b"due", [])
+            } else {
+                batch.remove(Keyspace::Feed, b"due", &[])
+            }
+            scene.rows.commit(batch).unwrap();
+        }
+        assert_eq!(scene.rows.sync().unwrap(), scene.rows.applied());
+        scene.rows.shared.base.stats().bytes_written
+    };
+    assert_eq!(bytes_after(&[true, false, true, false]), 0);
+    assert!(bytes_after(&[true]) < bytes_after(&[false, true, false]), "a row of the store needs one");
+    assert_eq!(count(&*scene.rows.view().unwrap()), 0);
+}

@@ -6,6 +6,7 @@ use std::{cmp::Ordering, collections::BTreeSet, iter::Peekable, ops::Bound, sync
 use super::{
     keys::Known,
     run::{Probe, Run, RunSlot},
+    stored::StoreView,
 };
 use crate::{
     error::Result,
@@ -17,7 +18,7 @@ use crate::{
 /// The state that readers see. It is never changed, only replaced.
 pub(super) struct OverlayState {
     /// View of the store on disk. It contains none of the runs.
-    pub(super) base: Arc<dyn RowView>,
+    pub(super) base: Arc<StoreView>,
     /// Runs that a flush is writing to the store, oldest first. Empty if there is no flush.
     pub(super) frozen: Vec<Arc<Run>>,
     /// Runs committed after the last flush began, oldest first. Each is larger than the next.
@@ -45,6 +46,11 @@ impl OverlayState {
             Some(found) => Ok(found.map(<[u8]>::to_vec)),
             None => self.base.get(keyspace, key),
         }
+    }
+
+    pub(super) fn is_in_memory(&self, keyspace: Keyspace, key: &[u8]) -> bool {
+        let probe = Probe::new(key);
+        self.base.is_cached(keyspace, key) || self.runs().any(|run| run.find(keyspace, &probe).is_some())
     }
 
     /// Memory used by the runs that are not being flushed, in bytes.
