@@ -101,15 +101,17 @@ impl DueQueue {
         if self.mark.0 != reign {
             self.mark = (reign, 0);
         }
-        let due =
-            match due_rows(node.raft.rows().as_ref(), &work.prefix(), (self.mark.1, now_ms), &self.skipped, node.now())
-            {
-                Ok(due) => due,
-                Err(error) => {
-                    tracing::warn!(?work, %error, "cannot read the due work; trying again at the next tick");
-                    return false;
-                }
-            };
+        let (rows, from_ms, skipped, now) = (node.raft.rows(), self.mark.1, self.skipped.clone(), node.now());
+        let scan = move || due_rows(rows.as_ref(), &work.prefix(), (from_ms, now_ms), &skipped, now);
+        // The first scan of an epoch may step over the tombstones of all finished work.
+        let scanned = if from_ms == 0 { node.run_blocking(scan).await } else { Ok(scan()) };
+        let due = match scanned.unwrap_or(Err(agora_storage::Error::Closed("the runtime"))) {
+            Ok(due) => due,
+            Err(error) => {
+                tracing::warn!(?work, %error, "cannot read the due work; trying again at the next tick");
+                return false;
+            }
+        };
         let attempts = if work == DueWork::Releases {
             release(leader, reign, due.rows).await
         } else {

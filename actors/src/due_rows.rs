@@ -42,7 +42,7 @@ pub(crate) enum Attempted {
 }
 
 /// Rows that scans skip, each until a certain monotonic time.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct SkippedRows(BTreeMap<DueRow, Duration>);
 
 impl SkippedRows {

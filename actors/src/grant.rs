@@ -83,6 +83,8 @@ pub enum HostMessage<E: Entity> {
     Journalled { reign: u64, id: u128, grant: u64 },
     /// A grant was dropped before its transaction reached the journal.
     Dropped { reign: u64, id: u128, grant: u64 },
+    /// The rows of these entities were read from disk.
+    Warmed(Vec<u128>),
     /// A log entry was applied.
     Applied(Arc<Feed>),
     /// The row of an entity has lost personal data.

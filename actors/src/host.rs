@@ -5,7 +5,8 @@
 //! A host is a `ractor` actor that holds the entities whose ids hash to it. Its handlers never
 //! await, so no message finds an entity half changed. An entity is loaded from its row on first
 //! use, with the index of its last change. Applied entries up to this index are ignored, so the load
-//! and the entry may arrive in either order.
+//! and the entry may arrive in either order. While a row is read from disk, the commands for its
+//! entity are parked, see [`ColdRows`].
 //!
 //! Entities stay in memory for one reign at most: the first message of a later reign removes them
 //! all, and messages of an earlier reign have no effect.
@@ -23,13 +24,17 @@ use agora_domain::{Change, Decision, Entity, Live};
 use ractor::{Actor, ActorProcessingErr, ActorRef};
 use tokio::{sync::oneshot, time::Instant};
 
-pub use crate::grant::{Ask, Feed, HostMessage, HostReply};
 use crate::{
     activity::{
         names::Inspected,
         ring::{CommandRecord, CommandResult, DecisionRing, HostActivity, KindCounters, PendingWork, SHOWN_MAX},
     },
+    cold_reads::ColdReads,
     grant::Grant,
+};
+pub use crate::{
+    cold_reads::ColdRows,
+    grant::{Ask, Feed, HostMessage, HostReply},
 };
 
 /// Maximum number of commands in one entity's queue. Further ones get [`HostReply::Overloaded`].
@@ -38,6 +43,8 @@ pub const QUEUE_MAX: usize = 4_096;
 const SETTLING_MAX: usize = 4_096;
 /// Maximum number of entities checked for eviction when another one is loaded.
 const EVICT_STEPS_MAX: usize = 64;
+/// Maximum number of parked commands of a host. Beyond it, the host waits for the disk itself.
+pub const PARKED_MAX: usize = 16_384;
 
 /// A kind of entity that a host can hold.
 pub trait Hosted: Inspected {
@@ -69,6 +76,8 @@ impl<E: Entity> Resident<E> {
 
 pub struct HostConfig<E: Entity> {
     pub load: Load<E>,
+    /// `None` if the host reads all rows itself.
+    pub cold: Option<Arc<dyn ColdRows>>,
     pub wrong: Wrong,
     /// Maximum number of entities in memory. Entities with pending grants or requests may exceed
     /// it; admission limits their number.
@@ -96,6 +105,10 @@ pub struct HostState<E: Entity> {
     /// Entities for which requests wait, so that a report need not search for them.
     awaited: BTreeSet<u128>,
     ring: DecisionRing,
+    reads: Option<Arc<ColdReads>>,
+    /// Commands of this reign for entities that are not in memory, in the order of arrival.
+    parked: HashMap<u128, Vec<Ask<E>>>,
+    parked_count: usize,
 }
 
 impl<E: Hosted> Actor for Host<E> {
@@ -105,11 +118,15 @@ impl<E: Hosted> Actor for Host<E> {
 
     async fn pre_start(
         &self,
-        _myself: ActorRef<Self::Msg>,
+        myself: ActorRef<Self::Msg>,
         config: HostConfig<E>,
     ) -> Result<HostState<E>, ActorProcessingErr> {
         let ring = DecisionRing { counters: Arc::clone(&config.counters), decisions: VecDeque::new() };
+        let notify = Box::new(move |ids| drop(myself.cast(HostMessage::Warmed(ids))));
         Ok(HostState {
+            reads: config.cold.clone().map(|rows| ColdReads::new(rows, notify)),
+            parked: HashMap::new(),
+            parked_count: 0,
             config,
             ring,
             reign: 0,
@@ -134,6 +151,7 @@ impl<E: Hosted> Actor for Host<E> {
             HostMessage::Dropped { reign, id, grant } => {
                 state.changed(&myself, reign, id, |live| live.dropped(grant));
             }
+            HostMessage::Warmed(ids) => ids.into_iter().for_each(|id| state.unpark(&myself, id)),
             HostMessage::Applied(feed) => state.applied(&myself, &feed),
             HostMessage::Rewritten { id, state: rewritten } => {
                 state.changed(&myself, state.reign, id, |live| live.rewritten(*rewritten));
@@ -166,6 +184,8 @@ impl<E: Hosted> HostState<E> {
         self.residents.clear();
         self.clock.clear();
         self.awaited.clear();
+        self.parked.clear();
+        self.parked_count = 0;
     }
 
     /// Commands wait meanwhile, so the time must not depend on the number of entities in memory.
@@ -215,6 +235,32 @@ impl<E: Hosted> HostState<E> {
             let _ = ask.reply.send(HostReply::Stale);
             return;
         }
+        if let Some(reads) = self.reads.as_ref().filter(|_| !self.residents.contains_key(&ask.id)) {
+            let is_reading = self.parked.contains_key(&ask.id);
+            if self.parked_count < PARKED_MAX && (is_reading || reads.rows.is_cold(ask.id)) {
+                if !is_reading {
+                    reads.start(ask.id);
+                }
+                self.parked_count += 1;
+                self.parked.entry(ask.id).or_default().push(ask);
+                return;
+            }
+            self.unpark(myself, ask.id);
+        }
+        self.decide(myself, ask);
+    }
+
+    fn unpark(&mut self, myself: &ActorRef<HostMessage<E>>, id: u128) {
+        for ask in self.parked.remove(&id).unwrap_or_default() {
+            self.parked_count -= 1;
+            if !ask.reply.is_closed() {
+                self.decide(myself, ask);
+            }
+        }
+    }
+
+    fn decide(&mut self, myself: &ActorRef<HostMessage<E>>, ask: Ask<E>) {
+        let reign = self.reign;
         let (resident, ring) = match self.resident(ask.id) {
             Ok(found) => found,
             Err(message) => {

@@ -23,7 +23,7 @@ use crate::{
     },
     document_watches::DocumentWatches,
     grant::{Ask, Asker, Feed, HostMessage, HostReply},
-    host::{Host, HostConfig, Hosted, Load, Wrong},
+    host::{ColdRows, Host, HostConfig, Hosted, Load, Wrong},
     items::SkuItems,
     read::ReservationsInUse,
     rulebook::Rulebook,
@@ -101,7 +101,7 @@ impl<E: Hosted> HostSet<E> {
     /// # Errors
     /// When an actor cannot be spawned.
     pub async fn start(count: usize, residents_max: usize, load: Load<E>) -> Result<Self, ractor::SpawnErr> {
-        Self::start_with(count, residents_max, load, Arc::new(|| ())).await
+        Self::start_with(count, residents_max, load, None, Arc::new(|| ())).await
     }
 
     /// Starts `count` hosts that together keep up to `residents_max` entities in memory. `wrong`
@@ -113,6 +113,7 @@ impl<E: Hosted> HostSet<E> {
         count: usize,
         residents_max: usize,
         load: Load<E>,
+        cold: Option<Arc<dyn ColdRows>>,
         wrong: Wrong,
     ) -> Result<Self, ractor::SpawnErr> {
         let count = count.clamp(1, HOSTS_MAX);
@@ -122,6 +123,7 @@ impl<E: Hosted> HostSet<E> {
             let residents = Arc::new(AtomicU64::new(0));
             let config = HostConfig {
                 load: Arc::clone(&load),
+                cold: cold.clone(),
                 wrong: Arc::clone(&wrong),
                 residents_max: (residents_max / count).max(1),
                 residents: Arc::clone(&residents),

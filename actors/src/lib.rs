@@ -46,6 +46,7 @@
 pub mod activity;
 pub mod admission;
 pub mod checkout;
+mod cold_reads;
 mod config;
 mod credentials;
 mod document_lists;

@@ -74,14 +74,30 @@ impl Shop {
         // are SKUs.
         let share = |part: usize| (config.live_entities_max / part).max(1);
         let hosts = Arc::new(Hosts::new(
-            HostSet::<Sku>::start_with(config.hosts, share(2), source.load(), source.wrong()).await.map_err(spawn)?,
-            HostSet::<Order>::start_with(config.hosts, share(4), source.load(), source.wrong()).await.map_err(spawn)?,
-            HostSet::<Account>::start_with(config.hosts, share(8), source.load(), source.wrong())
+            HostSet::<Sku>::start_with(
+                config.hosts,
+                share(2),
+                source.load(),
+                source.cold::<Sku>(world.exec),
+                source.wrong(),
+            )
+            .await
+            .map_err(spawn)?,
+            HostSet::<Order>::start_with(config.hosts, share(4), source.load(), None, source.wrong())
                 .await
                 .map_err(spawn)?,
-            HostSet::<Claim>::start_with(1, share(16), source.load(), source.wrong()).await.map_err(spawn)?,
-            HostSet::<Document>::start_with(1, share(32), source.load(), source.wrong()).await.map_err(spawn)?,
-            HostSet::<Quota>::start_with(1, share(32), source.load(), source.wrong()).await.map_err(spawn)?,
+            HostSet::<Account>::start_with(
+                config.hosts,
+                share(8),
+                source.load(),
+                source.cold::<Account>(world.exec),
+                source.wrong(),
+            )
+            .await
+            .map_err(spawn)?,
+            HostSet::<Claim>::start_with(1, share(16), source.load(), None, source.wrong()).await.map_err(spawn)?,
+            HostSet::<Document>::start_with(1, share(32), source.load(), None, source.wrong()).await.map_err(spawn)?,
+            HostSet::<Quota>::start_with(1, share(32), source.load(), None, source.wrong()).await.map_err(spawn)?,
             config.default_settings(),
         ));
         let settings = Arc::new(SettingsInForce::default());

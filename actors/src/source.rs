@@ -4,12 +4,13 @@
 use std::sync::{Arc, OnceLock};
 
 use agora_apply::schema;
-use agora_domain::Entity;
-use agora_raft::RaftNode;
-use agora_storage::rows::Rows;
+use agora_domain::{Claim, Entity, Kind, SkuId, Uid, catalogue::PRODUCT_SKUS};
+use agora_raft::{Exec, RaftNode};
+use agora_storage::{Keyspace, rows::Rows};
 
 use crate::{
-    host::{Load, Wrong},
+    host::{ColdRows, Load, Wrong},
+    ids::claim_id,
     machine::ShopMachine,
 };
 
@@ -34,6 +35,11 @@ impl RowSource {
         })
     }
 
+    /// Returns `None` in a simulation, which has no other threads.
+    pub(crate) fn cold<E: Entity>(self: &Arc<Self>, exec: Exec) -> Option<Arc<dyn ColdRows>> {
+        (exec == Exec::Threads).then(|| Arc::new(RowsOfKind { source: Arc::clone(self), kind: E::KIND }) as _)
+    }
+
     pub(crate) fn load<E: Entity>(self: &Arc<Self>) -> Load<E> {
         let source = Arc::clone(self);
         Arc::new(move |id| {
@@ -42,5 +48,29 @@ impl RowSource {
             let rows: Arc<dyn Rows> = raft.rows();
             schema::load_at(rows.as_ref(), id)
         })
+    }
+}
+
+struct RowsOfKind {
+    source: Arc<RowSource>,
+    kind: Kind,
+}
+
+impl ColdRows for RowsOfKind {
+    fn is_cold(&self, id: u128) -> bool {
+        let key = schema::entity(self.kind, id);
+        self.source.raft.get().is_some_and(|raft| !raft.rows().is_in_memory(Keyspace::Entity, &key))
+    }
+
+    fn warm(&self, id: u128) {
+        let Some(rows) = self.source.raft.get().map(RaftNode::rows) else { return };
+        let _ = rows.get(Keyspace::Entity, &schema::entity(self.kind, id));
+        if self.kind == Kind::Sku {
+            // An order reads the product next, see `items`.
+            let claim = claim_id(PRODUCT_SKUS, &SkuId(Uid(id)).to_string());
+            if let Ok(Some(claim)) = schema::load::<Claim>(rows.as_ref(), claim.0.0) {
+                let _ = rows.get(Keyspace::Entity, &schema::entity(Kind::Document, claim.owner.0));
+            }
+        }
     }
 }

@@ -11,13 +11,14 @@ use agora_actors::{
         ring::DECISIONS_MAX,
     },
     grant::Asker,
-    host::{Feed, HostMessage, HostReply, Load, Wrong},
+    host::{ColdRows, Feed, HostMessage, HostReply, Load, PARKED_MAX, Wrong},
     hosts::HostSet,
 };
 use agora_domain::{
     At, Change, Currency, Entity, Money, OrderId, Sku, SkuCommand, SkuEvent, SkuId, SkuTerms, Uid, people::Actor,
     sku::SkuRefusal,
 };
+use tokio::sync::oneshot;
 
 const SKU: SkuId = SkuId(Uid(10));
 
@@ -39,6 +40,10 @@ fn reserve(order: u128, quantity: u32) -> (SkuCommand, SkuEvent) {
 impl Rows {
     /// Creates rows at index 1 with a SKU of five units.
     async fn new() -> Self {
+        Self::with_disk(None).await
+    }
+
+    async fn with_disk(cold: Option<Arc<dyn ColdRows>>) -> Self {
         let mut sku = None;
         let price = Money::new(1, Currency::CNY);
         let terms = Arc::new(SkuTerms { code: "T".into(), name: "T".into(), price, sellable: true });
@@ -60,7 +65,7 @@ impl Rows {
                 wrong.fetch_add(1, Ordering::SeqCst);
             })
         };
-        let hosts = HostSet::start_with(1, 10, load, report).await.unwrap();
+        let hosts = HostSet::start_with(1, 10, load, cold, report).await.unwrap();
         Self { sku, wrong, hosts }
     }
 
@@ -126,4 +131,61 @@ async fn a_waiting_command_is_reported_until_its_reign_ends() {
     assert_eq!(rows.hosts.counters.undecided(), 1);
     drop(rows.decide(2, SkuCommand::Use).await);
     assert_eq!(rows.hosts.counters.undecided(), 0);
+}
+
+/// A disk that holds [`SKU`]. Its reads wait for the lock, which counts them.
+#[derive(Default)]
+struct SlowDisk(tokio::sync::Mutex<u32>);
+
+impl ColdRows for SlowDisk {
+    fn is_cold(&self, id: u128) -> bool {
+        id == SKU.0.0
+    }
+
+    fn warm(&self, _id: u128) {
+        *self.0.blocking_lock() += 1;
+    }
+}
+
+async fn cold_rows() -> (Rows, Arc<SlowDisk>) {
+    let disk = Arc::new(SlowDisk::default());
+    (Rows::with_disk(Some(disk.clone())).await, disk)
+}
+
+fn send(rows: &Rows, reign: u64, id: u128, quantity: u32) -> oneshot::Receiver<HostReply<Sku>> {
+    rows.hosts.ask(Asker { reign, caller: Actor::Shop }, id, reserve(quantity.into(), quantity).0, Vec::new(), false)
+}
+
+#[tokio::test]
+async fn a_cold_sku_is_read_once_delays_no_other_and_misses_no_entry() {
+    let (rows, disk) = cold_rows().await;
+    let stalled = disk.0.lock().await;
+    let [cancelled, mut first, second] = [1, 3, 2].map(|quantity| send(&rows, 1, SKU.0.0, quantity));
+    let (_, event) = reserve(9, 2);
+    assert!(matches!(send(&rows, 1, 11, 1).await, Ok(HostReply::Granted(_))));
+    assert!(first.try_recv().is_err());
+    rows.write_unnoticed(2, &event);
+    rows.feed(1, 2, event);
+    drop((cancelled, stalled));
+    assert!(matches!((first.await, second.await), (Ok(HostReply::Granted(_)), Ok(HostReply::NotNow))));
+    assert_eq!(*disk.0.lock().await, 1);
+}
+
+#[tokio::test]
+async fn a_parked_command_is_not_decided_in_the_next_reign() {
+    let (rows, disk) = cold_rows().await;
+    let stalled = disk.0.lock().await;
+    let [old, new] = [1, 2].map(|reign| send(&rows, reign, SKU.0.0, 5));
+    assert!(old.await.is_err());
+    drop(stalled);
+    assert!(matches!(new.await, Ok(HostReply::Granted(_))));
+}
+
+#[tokio::test]
+async fn a_host_with_too_many_parked_commands_reads_the_row_itself() {
+    let (rows, disk) = cold_rows().await;
+    let _stalled = disk.0.lock().await;
+    let first = send(&rows, 1, SKU.0.0, 5);
+    let last = (0..PARKED_MAX).fold(None, |_, _| Some(send(&rows, 1, SKU.0.0, 1))).unwrap();
+    assert!(matches!((first.await, last.await), (Ok(HostReply::Granted(_)), Ok(HostReply::NotNow))));
 }
