@@ -128,7 +128,7 @@ impl Barriers {
     pub(crate) async fn run(
         self: Arc<Self>,
         raft: Raft<TypeConfig, EngineMachine>,
-        is_writing: impl Fn() -> bool + Send,
+        entry_time: impl Fn() -> Option<Duration> + Send,
     ) {
         loop {
             self.bell.notified().await;
@@ -137,7 +137,8 @@ impl Barriers {
                 if waiting.is_empty() {
                     break;
                 }
-                let is_writing = is_writing();
+                // On average, the entry in flight is half done.
+                let is_writing = entry_time().is_some_and(|took| took / 2 < ENTRY_WAIT_MAX);
                 let answer = self.round(&raft, &waiting, is_writing).await;
                 for one in waiting {
                     let answer = match answer {

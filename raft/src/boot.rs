@@ -284,7 +284,7 @@ pub(crate) async fn boot<A: Apply>(
             pump.await;
         }
     });
-    tasks.spawn(barriers.run(raft.clone(), move || journal_gate.is_writing()));
+    tasks.spawn(barriers.run(raft.clone(), move || journal_gate.entry_time()));
     tasks.spawn(committed.run(move || committed_now(raft.clone())));
     tasks.spawn(observer::run(core.clone()));
     tasks.spawn(supervisor::watch_stalls(core.clone()));

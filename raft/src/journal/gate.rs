@@ -465,10 +465,10 @@ impl<O: Send + 'static> ReignGate<O> {
         state.pace.wait(state.queue.len(), self.clock.monotonic()).unwrap_or(otherwise)
     }
 
-    /// Whether an entry is in flight or about to be.
-    pub(crate) fn is_writing(&self) -> bool {
+    /// Returns the time that the last entry took, while another one is in flight.
+    pub(crate) fn entry_time(&self) -> Option<Duration> {
         let state = self.state.lock();
-        state.on_their_way > 0 || !state.queue.is_empty()
+        (state.on_their_way > 0).then_some(state.pace.took)
     }
 
     /// Closes the next entry, if one can be proposed now.

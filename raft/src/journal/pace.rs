@@ -13,6 +13,8 @@ const BUSY_COUNT_MIN: usize = 8;
 /// The default waits for nothing.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Pace {
+    /// Time for which the last entry was in flight.
+    pub(super) took: Duration,
     expected_count: usize,
     /// By the node's monotonic clock.
     until: Duration,
@@ -23,10 +25,9 @@ impl Pace {
     /// number of its transactions and of those in the queue. The wait is no longer than the entry
     /// took, and ends without the slowest quarter of the clients.
     pub(super) fn after(count: usize, closed: Duration, now: Duration) -> Self {
-        if count < BUSY_COUNT_MIN {
-            return Self::default();
-        }
-        Self { expected_count: count - count / 4, until: now + now.saturating_sub(closed).min(WAIT_MAX) }
+        let took = now.saturating_sub(closed);
+        let expected_count = if count < BUSY_COUNT_MIN { 0 } else { count - count / 4 };
+        Self { took, expected_count, until: now + took.min(WAIT_MAX) }
     }
 
     /// Returns the time for which this many queued transactions still wait, if they do.

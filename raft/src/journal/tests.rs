@@ -56,14 +56,18 @@ struct Desk {
 
 impl Desk {
     fn new(incarnation: u64, in_flight: usize) -> Desk {
+        Desk::with_limits(incarnation, in_flight, 3, 5)
+    }
+
+    fn with_limits(incarnation: u64, in_flight: usize, entry_count_max: usize, queue_count_max: usize) -> Desk {
         let clock = Arc::new(Hands::default());
         clock.wall_ms.store(START_MS, Ordering::Relaxed);
         let pulse = Arc::new(Pulse::new(clock.clone(), 500));
         let config = RaftConfig {
             node_id: 1,
-            entry_count_max: 3,
+            entry_count_max,
             entries_in_flight_max: in_flight,
-            queue_count_max: 5,
+            queue_count_max,
             ..RaftConfig::default()
         };
         let settings = Settings::new(&config, incarnation, 3);
@@ -157,7 +161,7 @@ impl Desk {
             state: StateDigest::default(),
             ends_reign: false,
         };
-        let times = AppliedTimes { begun: Duration::ZERO, done: Duration::ZERO };
+        let times = AppliedTimes { begun: Duration::ZERO, done: self.clock.monotonic() };
         self.gate.on_applied(LogPosition { index: self.index, term: header.term }, Some(header), applied, times);
     }
 
@@ -208,6 +212,27 @@ fn a_reign_begins_with_an_applied_fence_and_only_one_is_on_its_way() {
     desk.apply(fence.header);
     let reign = desk.gate.reign().unwrap();
     assert_eq!((reign.number, reign.term), (1, 4));
+}
+
+#[test]
+fn a_busy_journal_closes_an_entry_when_its_clients_are_back_or_late() {
+    let mut desk = Desk::with_limits(1, 2, 100, 100).reign();
+    let close_after = |desk: &Desk, proposed: usize| {
+        (0..proposed).for_each(|_| drop(desk.propose("a").unwrap()));
+        desk.close().map(|closed| closed.header)
+    };
+    let first = close_after(&desk, 16).unwrap();
+    desk.pass(2);
+    desk.apply(first);
+    assert!(close_after(&desk, 11).is_none());
+    assert_eq!(desk.gate.entry_time(), None, "a read barrier must not wait for an entry that waits itself");
+    let second = close_after(&desk, 1).unwrap();
+    assert_eq!((second.count, desk.gate.entry_time()), (12, Some(Duration::from_millis(2))));
+    desk.pass(2);
+    desk.apply(second);
+    assert!(close_after(&desk, 1).is_none());
+    desk.pass(2);
+    assert_eq!(close_after(&desk, 0).unwrap().count, 1);
 }
 
 #[test]
