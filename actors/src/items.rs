@@ -27,7 +27,7 @@ use agora_domain::{
 use agora_storage::{Result, rows::Rows};
 use parking_lot::RwLock;
 
-use crate::read::{ReadView, SkuProduct};
+use crate::read::ReadView;
 
 /// Maximum number of SKUs in memory. When there are more, all are removed.
 const SKUS_MAX: usize = 100_000;
@@ -92,14 +92,17 @@ impl SkuItems {
         };
         let view = open()?;
         let product = view.borrow().product_with(sku)?;
-        let found = product.as_deref().map_or_else(|| vec![(sku, SkuItem::default())], items_of);
+        let found = match &product {
+            Some((id, product)) => items_of(product, &view.borrow().categories_of(*id, product)?),
+            None => vec![(sku, SkuItem::default())],
+        };
         if found.iter().any(|(_, item)| item.facts.handling != Handling::default()) {
             self.has_met_handling.store(true, Ordering::Release);
         }
         let item = found.iter().find(|(id, _)| *id == sku).map(|(_, item)| item.clone());
         let mut known = self.known.write();
         if (known.reign, known.changes) == (reign, changes) {
-            known.remember(product.map(|product| product.id), found);
+            known.remember(product.map(|(id, _)| id), found);
         }
         Ok(item.unwrap_or_default())
     }
@@ -159,12 +162,12 @@ impl KnownItems {
 }
 
 /// Returns the items of all SKUs of a product.
-fn items_of(SkuProduct { product, categories, .. }: &SkuProduct) -> Vec<(SkuId, SkuItem)> {
+fn items_of(product: &Product, categories: &[Uid]) -> Vec<(SkuId, SkuItem)> {
     let items = product.variants.iter().map(|variant| {
         let picture = product.picture_of(variant).and_then(PictureHash::parse);
         let weight_g = variant.weight_g.filter(|_| variant.needs_shipping()).unwrap_or(0);
         let facts = ArticleFacts {
-            categories: categories.clone(),
+            categories: categories.to_vec(),
             weight_g,
             tax_class: product.tax_class.clone(),
             components: Vec::new(),

@@ -67,7 +67,6 @@ pub use ledger::PlacedPosting;
 pub use losses::LOSS_ORDERS_MAX;
 pub(crate) use other_account::OtherAccount;
 pub use past::{PastError, PastStock, ShopPast};
-pub use products::SkuProduct;
 pub(crate) use reservations::{HeldReservation, ReservationsInUse};
 pub(crate) use unbilled_parcels::ParcelMove;
 pub use worth::{CurrencySums, SaleWorth, UnvaluedGoods};

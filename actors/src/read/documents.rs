@@ -168,7 +168,7 @@ impl ReadView {
     /// Storage errors.
     pub fn handling_of(&self, sku: SkuId) -> Result<Handling> {
         let product = self.product_with(sku)?;
-        let variant = product.iter().flat_map(|found| &found.product.variants).find(|variant| variant.sku_id == sku);
+        let variant = product.iter().flat_map(|(_, product)| &product.variants).find(|variant| variant.sku_id == sku);
         Ok(variant.map(|variant| variant.handling()).unwrap_or_default())
     }
 

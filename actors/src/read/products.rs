@@ -14,32 +14,26 @@ use parking_lot::Mutex;
 use super::ReadView;
 use crate::ids::claim_id;
 
-/// Maximum number of SKUs for which one view keeps each result. When there are more, all are removed.
-const SKUS_MAX: usize = 32;
-
-pub struct SkuProduct {
-    pub id: Uid,
-    pub product: Product,
-    /// Its categories and all above them.
-    pub categories: Vec<Uid>,
-}
+/// Maximum number of results of each kind that one view keeps: more than the lines of an order.
+const KEPT_MAX: usize = 128;
 
 #[derive(Default)]
 pub(super) struct KeptProducts {
-    products: Mutex<BTreeMap<SkuId, Option<Arc<SkuProduct>>>>,
-    listed: Mutex<BTreeMap<SkuId, bool>>,
+    owners: Mutex<BTreeMap<Uid, Option<Uid>>>,
+    products: Mutex<BTreeMap<Uid, Option<Arc<Product>>>>,
+    categories: Mutex<BTreeMap<Uid, Vec<Uid>>>,
+    listed: Mutex<BTreeMap<Uid, bool>>,
 }
 
-fn kept<T: Clone>(known: &Mutex<BTreeMap<SkuId, T>>, sku: SkuId, read: impl FnOnce() -> Result<T>) -> Result<T> {
-    if let Some(found) = known.lock().get(&sku) {
+fn kept<T: Clone>(known: &Mutex<BTreeMap<Uid, T>>, id: Uid, read: impl FnOnce() -> Result<T>) -> Result<T> {
+    if let Some(found) = known.lock().get(&id) {
         return Ok(found.clone());
     }
     let found = read()?;
     let mut known = known.lock();
-    if known.len() >= SKUS_MAX {
-        known.clear();
+    if known.len() < KEPT_MAX {
+        known.insert(id, found.clone());
     }
-    known.insert(sku, found.clone());
     Ok(found)
 }
 
@@ -48,13 +42,15 @@ impl ReadView {
     ///
     /// # Errors
     /// Storage errors.
-    pub fn product_with(&self, sku: SkuId) -> Result<Option<Arc<SkuProduct>>> {
-        kept(&self.kept.products, sku, || {
-            let Some(id) = self.product_of(sku)?.map(PrefixedId::uid) else { return Ok(None) };
-            let Some(product) = self.content::<Product>(id)? else { return Ok(None) };
-            let categories = self.with_ancestors(&product.category_ids)?;
-            Ok(Some(Arc::new(SkuProduct { id, product, categories })))
-        })
+    pub fn product_with(&self, sku: SkuId) -> Result<Option<(Uid, Arc<Product>)>> {
+        let owner = kept(&self.kept.owners, sku.0, || Ok(self.product_of(sku)?.map(PrefixedId::uid)))?;
+        let Some(id) = owner else { return Ok(None) };
+        Ok(owner.zip(kept(&self.kept.products, id, || Ok(self.content(id)?.map(Arc::new)))?))
+    }
+
+    /// Returns the categories of a product of this view, and all above them.
+    pub(crate) fn categories_of(&self, id: Uid, product: &Product) -> Result<Vec<Uid>> {
+        kept(&self.kept.categories, id, || self.with_ancestors(&product.category_ids))
     }
 
     /// Returns whether visitors may order a SKU, if it is sellable. A removed variant is not listed.
@@ -62,7 +58,7 @@ impl ReadView {
     /// # Errors
     /// Storage errors.
     pub fn is_listed(&self, sku: SkuId) -> Result<bool> {
-        kept(&self.kept.listed, sku, || {
+        kept(&self.kept.listed, sku.0, || {
             Ok(self.entity::<Claim>(Kind::Claim, claim_id(UNLISTED_SKUS, &sku.to_string()).0.0)?.is_none())
         })
     }

@@ -204,7 +204,7 @@ fn show_line(call: &Call, view: &ReadView, priced: &CartQuote, line: &CartLine) 
     let (sellable, terms) = (is_for_sale(call, view, &sku)?, sku.terms);
     // A product that is not for sale may be a draft, whose page and next price are not public.
     let product = view.product_with(line.sku_id)?.filter(|_| sellable);
-    let product = product.as_ref().map(|found| &found.product);
+    let product = product.as_ref().map(|(_, product)| product);
     let picture = product
         .and_then(|product| product.picture_of(product.variants.iter().find(|variant| variant.sku_id == line.sku_id)?));
     Ok(CartLineView {
