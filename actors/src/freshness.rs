@@ -125,6 +125,7 @@ impl FreshRows {
 
     fn open(&self, staleness: Option<Duration>) -> Result<ReadView, ReadError> {
         ReadView::open(self.node.raft.rows().as_ref(), self.node.id, self.node.raft.leader(), staleness)
+            .map(|view| view.with_archive(self.node.feed_archive.get().cloned()))
             .map_err(|error| ReadError::Storage(error.to_string()))
     }
 

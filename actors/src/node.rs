@@ -2,11 +2,11 @@
 //! clocks.
 
 use std::{
-    sync::{Arc, atomic::AtomicU64},
+    sync::{Arc, OnceLock, atomic::AtomicU64},
     time::Duration,
 };
 
-use agora_apply::TransactionResult;
+use agora_apply::{TransactionResult, archive::SegmentStore};
 use agora_raft::{Exec, Journal, RaftNode, World};
 use tokio::{sync::watch, task::JoinError};
 
@@ -43,6 +43,7 @@ pub(crate) struct ShopNode {
     pub(crate) lanes: Arc<CallLanes>,
     pub(crate) stock: Arc<StockSignals>,
     pub(crate) services: LeaderServices,
+    pub(crate) feed_archive: OnceLock<Arc<dyn SegmentStore>>,
 }
 
 impl ShopNode {

@@ -7,6 +7,7 @@ use std::{ops::Bound, time::Duration};
 
 use agora_apply::{
     answer,
+    archive::TieredView,
     schema::{self, Moves},
 };
 use agora_domain::{
@@ -28,6 +29,7 @@ use crate::ids::claim_id;
 mod aftersales;
 mod agent_money;
 mod agents;
+mod archive;
 mod at_sale;
 mod audit;
 mod books;
@@ -59,6 +61,7 @@ mod worth;
 pub use aftersales::CaseError;
 pub use agora_apply::audit::AuditSubject;
 pub use agora_apply::chain_check::ChainReport;
+pub use agora_apply::{archive::UNAVAILABLE as ARCHIVE_UNAVAILABLE, trim_plan::TrimLimits};
 pub use audit::{AuditEvent, AuditFilter, AuditRecord, EarlierState};
 pub use books::BooksScan;
 pub use entities::StoredEntity;
@@ -120,7 +123,7 @@ pub struct FeedItem {
 
 /// One consistent view of this node's rows.
 pub struct ReadView {
-    view: Box<dyn RowView>,
+    view: TieredView,
     state: StateHeader,
     position: LogPosition,
     node: u64,
@@ -138,6 +141,7 @@ impl ReadView {
         let view = rows.view()?;
         let state = decode_meta(view.as_ref(), meta::STATE)?;
         let position = decode_meta(view.as_ref(), meta::APPLIED)?;
+        let view = TieredView::new(view, None);
         Ok(Self { view, state, position, node, leader, staleness, kept: Default::default() })
     }
 
@@ -442,11 +446,16 @@ impl ReadView {
     /// # Errors
     /// Storage errors.
     pub fn feed(&self, after: u64, limit: usize) -> Result<Vec<FeedItem>> {
+        self.feed_between(after, u64::MAX, limit)
+    }
+
+    fn feed_between(&self, after: u64, last: u64, limit: usize) -> Result<Vec<FeedItem>> {
         let limit = limit.max(1);
         let from = key::feed(after, u32::MAX);
+        let to = key::feed(last, u32::MAX);
         let mut items: Vec<FeedItem> = Vec::new();
         let mut entry: Option<EntryFact> = None;
-        for row in self.view.scan(Keyspace::Feed, Bound::Excluded(&from), Bound::Unbounded, false) {
+        for row in self.view.scan(Keyspace::Feed, Bound::Excluded(&from), Bound::Included(&to), false) {
             let (row_key, value) = row?;
             let (index, sub) = place(&row_key)?;
             if sub == 0 {
@@ -464,11 +473,14 @@ impl ReadView {
         Ok(items)
     }
 
-    /// Returns the log index of the oldest entry in the feed, or 0 if the feed is empty.
+    /// Returns the log index of the oldest entry in the feed or its archive, or 0 if there is none.
     ///
     /// # Errors
     /// Storage errors.
     pub fn feed_oldest(&self) -> Result<u64> {
+        if let first @ 1.. = self.archive()?.first {
+            return Ok(first);
+        }
         match self.view.scan(Keyspace::Feed, Bound::Unbounded, Bound::Unbounded, false).next() {
             Some(row) => Ok(place(&row?.0)?.0),
             None => Ok(0),

@@ -3,8 +3,9 @@
 //! An `async fn` or a generic function is compiled in each crate that uses it, with all others that
 //! it calls. So the methods here return boxed futures, or pass their work to one that does.
 
-use std::sync::{Arc, atomic::AtomicU64};
+use std::sync::{Arc, OnceLock, atomic::AtomicU64};
 
+use agora_apply::archive::SegmentStore;
 use agora_domain::{
     Account, Claim, Document, Order, OrderId, PAYMENTS_LEVEL, Quota, Rejection, Sku, Uid,
     purchase::Purchase,
@@ -121,6 +122,7 @@ impl Shop {
             lanes,
             stock,
             services: LeaderServices::default(),
+            feed_archive: OnceLock::new(),
         });
         let leader = Arc::new(Leader::new(Arc::clone(&node)));
         desk.open(&leader);
@@ -148,6 +150,11 @@ impl Shop {
     /// Watches the applied index, for long polls of the feed.
     pub fn feed_wake(&self) -> watch::Receiver<u64> {
         self.inner.node.raft.applied_watch()
+    }
+
+    /// Lets the views of this node read archived events. Only the first call has an effect.
+    pub fn set_feed_archive(&self, store: Arc<dyn SegmentStore>) {
+        self.inner.node.feed_archive.get_or_init(|| store);
     }
 
     /// Watches a document for changes that this node applies.

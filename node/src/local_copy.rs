@@ -9,7 +9,7 @@ use anyhow::{Context, ensure};
 
 use crate::{
     config::Config,
-    init::{Plan, Secrets, write_new},
+    init::{Plan, Secrets, backup_key, write_new},
 };
 
 pub const FILE: &str = "copy.toml";
@@ -31,7 +31,7 @@ pub fn create(
         peer_port: http_port.checked_add(1).context("--http-port must be below 65535")?,
         data_dir: Some("data".to_owned()),
         header: "A copy of a shop for reading, written by `agora backup restore --into`.".to_owned(),
-        changed: vec![("backup", "copy", true.into()), ("log", "format", "text".into())],
+        changed: vec![("backup", "copy", true.into()), ("log", "format", "text".into()), backup_key()?],
         ..Plan::new(1)
     };
     let currency = shop.currency.map(|currency| currency.to_string());

@@ -188,6 +188,12 @@ fn fill(
         "the backup has {}: use an intact copy, or add --ignore-damaged-pictures",
         counted(pictures.damaged, "missing or altered picture")
     );
+    // The shop sells without its archive, so a store that is down must not prevent the restore.
+    match open_library(&config.backup).adopt_feed(source, &*rows.view()?, &progress) {
+        Ok(0) => {}
+        Ok(lost) => eprintln!("the archive of the feed lacks {}: copy feed/ from a replica", counted(lost, "segment")),
+        Err(error) => eprintln!("the archive of the feed was not copied, so old events cannot be read: {error}"),
+    }
     let skipped_reigns = beginning.state.reign - source.header().state.reign;
     beginning.state = replayed.state;
     beginning.state.reign += skipped_reigns;

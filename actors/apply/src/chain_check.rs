@@ -3,13 +3,19 @@
 //!
 //! An entry that has lost personal data has another hash. It is valid only if a [`Redaction`] in a
 //! later entry attests that hash, and the chain continues with the head that is attested with it.
+//!
+//! Archived entries were verified when they left. Only their catalogue is read, and compared with the
+//! record of its last change.
 
 use std::ops::Bound;
 
 use agora_domain::{Change, DocumentEvent, document::DocumentBody, fact::EntryFact, privacy::Redaction};
 use agora_storage::{Error, Keyspace, Result, StateHeader, codec, key, meta, rows::RowView};
 
-use crate::{feed, schema};
+use crate::{
+    archive::{self, ArchiveState, FeedSegment},
+    feed, schema,
+};
 
 /// Approximate maximum number of rows that one step reads. An entry is always read as a whole.
 const STEP_ROWS_MAX: usize = 1_000;
@@ -62,6 +68,8 @@ pub struct ChainCheck {
     last: Option<ChangedEntry>,
     /// Index of the entry that attests `last`, if that was rewritten.
     last_attested_at: Option<u64>,
+    /// The combined hashes of the segments before `next_index`.
+    segment_hashes: [u8; 32],
 }
 
 impl ChainCheck {
@@ -70,6 +78,10 @@ impl ChainCheck {
     /// # Errors
     /// Storage errors.
     pub fn step(&mut self, view: &dyn RowView) -> Result<Option<ChainReport>> {
+        let archive = ArchiveState::read(view)?;
+        if archive.last > 0 && self.next_index <= archive.last {
+            return self.step_over(view, &archive);
+        }
         let entries = read_entries(view, self.next_index, STEP_ROWS_MAX)?;
         if entries.is_empty() {
             if stored_head(view, self.next_index)? != Some(self.head) {
@@ -102,6 +114,26 @@ impl ChainCheck {
         Ok(None)
     }
 
+    fn step_over(&mut self, view: &dyn RowView, state: &ArchiveState) -> Result<Option<ChainReport>> {
+        let began = self.next_index;
+        for segment in FeedSegment::since(view, began).take(STEP_ROWS_MAX) {
+            let segment = segment?;
+            archive::fold_hash(&mut self.segment_hashes, &segment.hash);
+            self.next_index = segment.last.saturating_add(1);
+        }
+        if began < self.next_index && self.next_index <= state.last {
+            return Ok(None);
+        }
+        if self.next_index <= state.last || self.segment_hashes != state.hashes || !is_attested(view, state)? {
+            return Ok(Some(self.broken_at(ChangedEntry { index: state.last, time_ms: Some(state.last_ms) })));
+        }
+        let ArchiveState { entries, head, rewritten, .. } = *state;
+        let last_rewrite_index = state.last_rewrite_index.min(Some(archive::attested_at(view)?));
+        self.head = head;
+        self.confirmed = ChainReport { entries, head, rewritten, last_rewrite_index, first_changed: None };
+        Ok(None)
+    }
+
     fn confirm_last(&mut self) {
         self.confirmed.entries += u64::from(self.last.take().is_some());
         self.confirmed.head = self.head;
@@ -121,20 +153,32 @@ pub(crate) fn original_head(view: &dyn RowView, index: u64, hash: [u8; 32]) -> R
         view.get(Keyspace::Index, &schema::redacted(index))?.and_then(|row| schema::decode::<u64>(&row).ok());
     // No entry may vouch for itself or for one that vouches for it.
     let Some(attested_at) = attested_at.filter(|later| *later > index) else { return Ok((hash, None)) };
-    let rows = read_entries(view, attested_at, 1)?.into_iter().flat_map(|entry| entry.rows);
     let hash_text = blake3::Hash::from(hash).to_string();
-    for (_, fact) in rows.flat_map(|row| schema::decode_facts(&row, 1).unwrap_or_default()) {
-        if let Change::Document(_, event) = &fact.change
-            && let DocumentEvent::Written { kind, body, .. } = event.as_ref()
-            && *kind == Redaction::KIND.number
-            && let Ok(record) = Redaction::parse(body)
-            && let Some(entry) = record.entries.iter().find(|entry| entry.index == index && entry.hash == hash_text)
+    for record in records_at(view, attested_at)? {
+        if let Some(entry) = record.entries.iter().find(|entry| entry.index == index && entry.hash == hash_text)
             && let Ok(head) = blake3::Hash::from_hex(&entry.head)
         {
             return Ok((head.into(), Some(attested_at)));
         }
     }
     Ok((hash, None))
+}
+
+/// Whether an entry that is still in the rows has recorded this state of the archive.
+pub(crate) fn is_attested(view: &dyn RowView, state: &ArchiveState) -> Result<bool> {
+    let index = archive::attested_at(view)?;
+    let has_hash = |record: &Redaction| record.archive.as_ref().is_some_and(|archive| archive.hash == state.hash());
+    Ok(state.last == 0 || (index > state.last && records_at(view, index)?.iter().any(has_hash)))
+}
+
+fn records_at(view: &dyn RowView, index: u64) -> Result<Vec<Redaction>> {
+    let rows = read_entries(view, index, 1)?.into_iter().flat_map(|entry| entry.rows);
+    let records = rows.flat_map(|row| schema::decode_facts(&row, 1).unwrap_or_default()).filter_map(|(_, fact)| {
+        let Change::Document(_, event) = &fact.change else { return None };
+        let DocumentEvent::Written { kind, body, .. } = event.as_ref() else { return None };
+        (*kind == Redaction::KIND.number).then(|| Redaction::parse(body).ok())?
+    });
+    Ok(records.collect())
 }
 
 struct FeedEntry {
@@ -164,7 +208,7 @@ fn read_entries(view: &dyn RowView, first_index: u64, rows_max: usize) -> Result
 }
 
 /// Returns the stored head of the chain before `index`, or `None` if it is unreadable.
-fn stored_head(view: &dyn RowView, index: u64) -> Result<Option<[u8; 32]>> {
+pub(crate) fn stored_head(view: &dyn RowView, index: u64) -> Result<Option<[u8; 32]>> {
     if let Some(entry) = read_entries(view, index, 1)?.pop() {
         return Ok(entry.fact.map(|fact| fact.prev_head));
     }

@@ -10,6 +10,7 @@
 //! from its stored form.
 
 pub mod answer;
+pub mod archive;
 pub mod audit;
 pub mod chain_check;
 pub mod feed;
@@ -22,6 +23,7 @@ pub mod rewrite_plan;
 pub mod schema;
 pub mod table;
 mod tables;
+pub mod trim_plan;
 mod uncharged;
 
 pub use ledger_history::{Posting, decode_postings, summary_account};

@@ -1,13 +1,21 @@
 //! Applies a [`Rewrite`]. Keys, positions of events, versions and balances stay as they are.
 
+use std::ops::Bound;
+
 use agora_domain::{
     Account, Claim, Document, Impossible, Order,
-    rewrite::{Rewrite, RewrittenEntity},
+    rewrite::{FeedTrim, Rewrite, RewrittenEntity},
     transaction::OutcomeRow,
 };
-use agora_storage::{Batch, Keyspace, Result, key, rows::Rows};
+use agora_storage::{
+    Batch, Keyspace, Result,
+    batch::row_hash,
+    key,
+    rows::{Row, Rows},
+};
 
 use crate::{
+    archive::{ATTESTED_AT, ArchiveState},
     indexes::{DocumentRows, IndexChanges},
     schema,
     tables::Tables,
@@ -37,7 +45,30 @@ pub(crate) fn check(rows: &dyn Rows, rewrite: &Rewrite) -> Result<std::result::R
             return Ok(Err(Impossible::because("a rewrite gives a key to another request")));
         }
     }
+    check_archive(rows, rewrite)
+}
+
+/// Checks that a trim removes exactly the rows that were archived, and leaves no gap.
+fn check_archive(rows: &dyn Rows, rewrite: &Rewrite) -> Result<std::result::Result<(), Impossible>> {
+    let is_allowed = |(row_key, new): &(Vec<u8>, Option<Vec<u8>>)| match row_key.first() {
+        Some(&schema::ARCHIVE) => *row_key != ATTESTED_AT && new.iter().all(|new| schema::fits(new).is_ok()),
+        first => first == Some(&schema::REDACTED) && new.is_none() && rewrite.trim.is_some(),
+    };
+    if !rewrite.archive.is_sorted_by(|a, b| a.0 < b.0) || !rewrite.archive.iter().all(is_allowed) {
+        return Ok(Err(Impossible::because("a rewrite has invalid rows for the archive")));
+    }
+    let Some(trim) = rewrite.trim else { return Ok(Ok(())) };
+    let hashes = trimmed_rows(rows, trim)?.into_iter().map(|row| row_hash(Keyspace::Feed, &row.0, &row.1));
+    let is_exact = hashes.fold(0, u128::wrapping_add) == trim.digest && rewrite.feed.is_empty();
+    if !is_exact || ArchiveState::read(&*rows.view()?)?.last != trim.after {
+        return Ok(Err(Impossible::because(format!("the entries up to {} are not those archived", trim.through))));
+    }
     Ok(Ok(()))
+}
+
+fn trimmed_rows(rows: &dyn Rows, trim: FeedTrim) -> Result<Vec<Row>> {
+    let (from, to) = (key::feed(trim.after, u32::MAX), key::feed(trim.through, u32::MAX));
+    rows.view()?.scan(Keyspace::Feed, Bound::Excluded(&from), Bound::Included(&to), false).collect()
 }
 
 /// Replaces the entities, and leaves in the rewrite only those that were replaced.
@@ -104,11 +135,28 @@ pub(crate) fn write(rows: &dyn Rows, rewrite: &Rewrite, oldest_bucket: u32, batc
     }
     let attested_at = schema::encode(&batch.applied());
     for entry in rewrite.feed.chunk_by(|a, b| a.0.0 == b.0.0) {
-        let row_key = schema::redacted(entry[0].0.0);
-        match rows.get(Keyspace::Index, &row_key)? {
-            Some(old) => batch.replace(Keyspace::Index, &*row_key, &old, &attested_at),
-            None => batch.insert(Keyspace::Index, &*row_key, &attested_at),
+        set_index_row(rows, &schema::redacted(entry[0].0.0), Some(&attested_at), batch)?;
+    }
+    for (row_key, new) in &rewrite.archive {
+        set_index_row(rows, row_key, new.as_deref(), batch)?;
+    }
+    if !rewrite.archive.is_empty() {
+        set_index_row(rows, &ATTESTED_AT, Some(&attested_at), batch)?;
+    }
+    if let Some(trim) = rewrite.trim {
+        for (row_key, old) in trimmed_rows(rows, trim)? {
+            batch.remove(Keyspace::Feed, row_key, &old);
         }
+    }
+    Ok(())
+}
+
+fn set_index_row(rows: &dyn Rows, row_key: &[u8], new: Option<&[u8]>, batch: &mut Batch) -> Result<()> {
+    match (rows.get(Keyspace::Index, row_key)?, new) {
+        (Some(old), Some(new)) => batch.replace(Keyspace::Index, row_key, &old, new),
+        (None, Some(new)) => batch.insert(Keyspace::Index, row_key, new),
+        (Some(old), None) => batch.remove(Keyspace::Index, row_key, &old),
+        (None, None) => {}
     }
     Ok(())
 }

@@ -13,9 +13,16 @@ use agora_domain::{
     rewrite::{Rewrite, RewrittenEntity},
     transaction::{OutcomeRow, StoredAnswer},
 };
-use agora_storage::{Error, Keyspace, Result, codec, key, rows::RowView};
+use agora_storage::{
+    Error, Keyspace, Result, codec, key,
+    rows::{Row, RowView},
+};
 
-use crate::{chain_check::original_head, feed, schema};
+use crate::{
+    archive::{ArchiveChange, FeedSegment, SegmentStore, TieredView, unavailable},
+    chain_check::original_head,
+    feed, schema,
+};
 
 /// Size of the new rows with which a plan is full, in bytes.
 const PLAN_BYTES_MAX: usize = 128 * 1024;
@@ -33,11 +40,19 @@ pub struct RewritePlan<'a> {
     rewrite: Rewrite,
     record: Redaction,
     bytes: usize,
+    store: Option<&'a dyn SegmentStore>,
+    /// The one archived segment that this plan changes, with its new rows.
+    archived: Option<(FeedSegment, Vec<Row>)>,
 }
 
 impl<'a> RewritePlan<'a> {
     pub fn new(view: &'a dyn RowView) -> Self {
-        Self { view, rewrite: Rewrite::default(), record: Redaction::default(), bytes: 0 }
+        Self { view, rewrite: Rewrite::default(), record: Redaction::default(), bytes: 0, store: None, archived: None }
+    }
+
+    /// Returns a plan that also rewrites archived entries.
+    pub fn with_archive(view: &'a TieredView) -> Self {
+        Self { store: view.store.as_deref(), ..Self::new(view) }
     }
 
     pub fn is_full(&self) -> bool {
@@ -63,6 +78,16 @@ impl<'a> RewritePlan<'a> {
         let entry: EntryFact = schema::decode(&entry)?;
         let scan = self.view.scan(Keyspace::Feed, Bound::Excluded(&first), Bound::Included(&last), false);
         let (keys, mut rows): (Vec<_>, Vec<_>) = scan.collect::<Result<Vec<_>>>()?.into_iter().unzip();
+        if let Some(segment) = FeedSegment::since(self.view, index).next().transpose()? {
+            if self.is_full() || self.archived.as_ref().is_some_and(|(own, _)| *own != segment) {
+                return Ok(false);
+            }
+            let redacted = keys.into_iter().zip(redacted_rows(&rows, redact)?);
+            for (new, _) in redacted.zip(rows).filter(|(new, old)| new.1 != *old) {
+                self.archived.get_or_insert_with(|| (segment, Vec::new())).1.push(new);
+            }
+            return Ok(true);
+        }
         let hash = |rows: &[Vec<u8>]| feed::chain(&entry, index, rows.iter().map(Vec::as_slice));
         // Calculated, and not taken from the next entry: an entry that was tampered with must not
         // become valid by being rewritten.
@@ -122,17 +147,26 @@ impl<'a> RewritePlan<'a> {
     /// # Errors
     /// Storage errors.
     pub fn into_command(mut self) -> Result<Option<Command>> {
-        if self.bytes == 0 {
+        if let Some((segment, rows)) = self.archived {
+            let store = self.store.ok_or_else(|| unavailable("this plan has no backup store"))?;
+            let mut change = ArchiveChange::new(self.view)?;
+            change.rewrite(store, segment, rows)?;
+            change.store(store, &mut self.rewrite, &mut self.record)?;
+        } else if self.bytes == 0 {
             return Ok(None);
         }
         self.rewrite.feed.sort_unstable_by_key(|(place, _)| *place);
-        let id = Redaction::KIND.only_id();
-        let row = self.view.get(Keyspace::Entity, &schema::entity(Kind::Document, id.0))?;
-        let latest = row.map(|row| schema::decode_entity::<Document>(&row)).transpose()?;
-        let version = version_before(latest.as_ref().map(|(document, _)| document), Redaction::KIND.number, id);
-        let (record, rewrite) = (Box::new(self.record), Box::new(self.rewrite));
-        Ok(Some(Command::Buyer(BuyerRequest::Rewrite { version, record, rewrite })))
+        command(self.view, self.record, self.rewrite).map(Some)
     }
+}
+
+/// Returns a command that is refused if another rewrite has followed `view`.
+pub(crate) fn command(view: &dyn RowView, record: Redaction, rewrite: Rewrite) -> Result<Command> {
+    let id = Redaction::KIND.only_id();
+    let row = view.get(Keyspace::Entity, &schema::entity(Kind::Document, id.0))?;
+    let latest = row.map(|row| schema::decode_entity::<Document>(&row)).transpose()?;
+    let version = version_before(latest.as_ref().map(|(document, _)| document), Redaction::KIND.number, id);
+    Ok(Command::Buyer(BuyerRequest::Rewrite { version, record: Box::new(record), rewrite: Box::new(rewrite) }))
 }
 
 /// Returns all rows of an entry after `redact`, each in the format that it had.

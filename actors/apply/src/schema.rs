@@ -65,6 +65,8 @@ const SKUS_BY_LOCATION: u8 = 10;
 pub const AUDIT: u8 = 11;
 /// (log index) → the log index of the entry that has rewritten this entry of the feed last.
 pub const REDACTED: u8 = 12;
+/// The catalogue of the feed's archive and what is kept of its entries, see [`crate::archive`].
+pub const ARCHIVE: u8 = 13;
 /// Number of log entries in a period. The ledger at an earlier index is calculated from the postings
 /// of one period and the sums of all later ones.
 pub const PERIOD_ENTRIES: u64 = 16_384;

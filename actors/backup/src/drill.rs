@@ -107,6 +107,11 @@ impl DrillReport {
             }
         };
         self.problems.extend(books.differences.iter().map(ToString::to_string));
+        match source.point().map_or(Ok(()), |point| point.repository.check_feed(&*rows.view()?)) {
+            // A new backup would not replace a segment.
+            Err(ArchiveError::Damaged(problem)) => self.problems.push(problem),
+            checked => checked?,
+        }
         let pictures = source.pictures(rows, &replayed, &mut |_, _| pace())?;
         self.pictures = pictures.intact;
         if pictures.never_stored > 0 {

@@ -13,6 +13,7 @@ use serde::de::DeserializeOwned;
 
 use crate::{
     error::{ArchiveError, Result},
+    feed_objects::{feed_list_name, segments_in},
     live::{LiveShop, Pace, founded_ms, pictures},
     repository::{BackupCause, Manifest, Repository, file_list_name, manifest_name, part_name},
     seal::BackupKey,
@@ -84,6 +85,10 @@ impl NewBackup<'_> {
             list.push(*hash.as_bytes());
         }
         self.store(&file_list_name(self.name), list.as_flattened())?;
+        let segments = segments_in(view)?;
+        if !segments.is_empty() {
+            self.store(&feed_list_name(self.name), &segments.iter().flat_map(codec::encode).collect::<Vec<u8>>())?;
+        }
         let mut parts = PartWriter { backup: self, part: Vec::new(), count: 0 };
         let stats = write_snapshot(view, &header, &mut parts, &mut |_| Ok(()))?;
         parts.flush()?;
@@ -98,6 +103,7 @@ impl NewBackup<'_> {
             missing_pictures: (hashes.len() - list.len()) as u64,
             has_unread_pictures,
             parts: count,
+            feed_segments: segments.len() as u64,
             raw_bytes: stats.raw_bytes,
             founded_ms: founded_ms(&*shop.rows())?,
             keyring: shop.keyring(),

@@ -7,6 +7,8 @@
 //! backups/{name}                        the manifest, written last: without it, there is no backup
 //! rows/{name}/{part}                    the snapshot stream, in parts
 //! rows/{name}/files                     the hashes of its pictures
+//! rows/{name}/feed                      the segments of the feed that its rows name
+//! feed/{key id}/{first}-{hash}          old entries of the feed, which the nodes no longer have
 //! files/{xx}/{keyed hash}               one picture, shared by all backups with that key
 //! log/{lineage}/{first}-{last}-{time}   applied entries, each with the digest after it
 //! promotions/{lineage}/{successor}      a standby has become the shop
@@ -23,6 +25,8 @@ mod bundle;
 mod directory;
 mod drill;
 mod error;
+mod feed_objects;
+mod feed_store;
 mod full;
 mod head;
 mod library;

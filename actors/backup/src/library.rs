@@ -9,7 +9,9 @@ use std::{
     time::Instant,
 };
 
+use agora_apply::archive::SegmentStore;
 use agora_storage::{
+    RowView,
     backup::{BackupDirectory, BackupTarget, backup_name, list_backups, surplus},
     snapshot::read_header,
 };
@@ -17,9 +19,11 @@ use parking_lot::Mutex;
 
 use crate::{
     bundle::{self, Bundle},
-    directory::require_space,
+    directory::{DirectoryStore, require_space},
     drill::{DRILLS, DrillRecord, DrillReport},
     error::{ArchiveError, Result},
+    feed_objects::{feed_list_name, segments_in},
+    feed_store::FeedStore,
     full::{NewBackup, header_of},
     live::{LiveShop, Pace},
     plan::{RestorePoint, RestoreTarget},
@@ -56,6 +60,26 @@ impl BackupLibrary {
     pub fn store(&self) -> Result<&Repository> {
         let advice = "this cluster has no schedule and no archive of its log: set backup.store to s3 or directory";
         self.store.as_ref().ok_or_else(|| ArchiveError::Refused(advice.to_owned()))
+    }
+
+    /// A node without a store has the archive of the feed in its directory, where a restore puts it.
+    fn feed_repository(&self) -> Repository {
+        let own = || Arc::new(DirectoryStore { dir: self.dir.clone(), reserve_bytes: self.reserve_bytes });
+        self.store.clone().unwrap_or_else(|| Repository::new(own(), self.keys.clone()))
+    }
+
+    pub fn feed_store(&self) -> Arc<dyn SegmentStore> {
+        Arc::new(FeedStore::new(self.feed_repository()))
+    }
+
+    /// Copies the segments that restored rows name and this library lacks. Returns the number of those
+    /// that the source lacks too.
+    pub fn adopt_feed(&self, source: &BackupSource, view: &dyn RowView, pace: Pace<'_>) -> Result<u64> {
+        let own = self.feed_repository();
+        let absent = own.absent_feed(segments_in(view)?)?;
+        let Some(point) = source.point().filter(|_| !absent.is_empty()) else { return Ok(absent.len() as u64) };
+        let put = &mut |name: &str, object| pace().and_then(|()| own.store.put(name, object));
+        point.repository.copy_feed(&absent, first_key(&self.keys)?, put)
     }
 
     /// Returns the files and then the backups in the store, each with the newest last.
@@ -139,6 +163,7 @@ impl BackupLibrary {
             require_space(&self.dir, self.reserve_bytes.saturating_add(object.len() as u64))?;
             Ok(bundle::append(&mut out, name, &object)?)
         };
+        self.feed_repository().copy_feed(&segments_in(&*view)?, key, put)?;
         let manifest = NewBackup { name, cause, key, stored, put, pace }.write(shop, &*view, header)?;
         out.finish()?;
         let mut made = ListedBackup::new(file_name, Ok(manifest));
@@ -203,12 +228,14 @@ impl BackupLibrary {
 }
 
 impl RestorePoint {
-    /// Writes the backup with its pictures as one file. It stays encrypted.
+    /// Writes the backup with its pictures and archived events as one file. It stays encrypted.
     pub fn export(&self, out: &mut dyn Write) -> io::Result<()> {
         let (name, files) = (&self.backup.name, self.repository.files_of(&self.backup).map_err(io::Error::other)?);
         let parts = (0..self.backup.parts).map(|part| part_name(name, part));
         let names = files.into_iter().map(|(_, name)| name).chain(parts);
         out.write_all(bundle::MAGIC)?;
+        self.export_feed(out).map_err(io::Error::other)?;
+        let names = names.chain((self.backup.feed_segments > 0).then(|| feed_list_name(name)));
         for name in names.chain([file_list_name(name), manifest_name(name)]) {
             match self.repository.store.get(&name).map_err(io::Error::other)? {
                 Some(object) => bundle::append(out, &name, &object)?,
@@ -218,5 +245,13 @@ impl RestorePoint {
             }
         }
         out.flush()
+    }
+
+    /// Uses the key of the backup, so that one key opens the whole file.
+    fn export_feed(&self, out: &mut dyn Write) -> Result<u64> {
+        let Self { repository, backup, .. } = self;
+        let key = repository.keys.iter().find(|key| key.id() == backup.key_id).unwrap_or(first_key(&repository.keys)?);
+        let put = &mut |name: &str, object: Vec<u8>| Ok(bundle::append(out, name, &object)?);
+        repository.copy_feed(&repository.feed_of(backup)?, key, put)
     }
 }

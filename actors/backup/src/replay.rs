@@ -130,6 +130,10 @@ impl BackupSource {
                 pace()?;
                 point.repository.require(&name)?;
             }
+            for segment in point.repository.feed_of(&point.backup)? {
+                pace()?;
+                point.repository.feed_rows(&segment)?;
+            }
         }
         Ok(stats.rows)
     }

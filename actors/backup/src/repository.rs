@@ -39,6 +39,8 @@ pub struct Manifest {
     /// Whether a later attempt may find some of them.
     pub(crate) has_unread_pictures: bool,
     pub(crate) parts: u64,
+    #[serde(default)]
+    pub(crate) feed_segments: u64,
     pub(crate) raw_bytes: u64,
     pub(crate) founded_ms: Option<i64>,
     pub(crate) keyring: Vec<u8>,

@@ -12,6 +12,7 @@ use crate::{
     directory::UNFINISHED,
     drill::DRILLS,
     error::Result,
+    feed_objects::segments_in,
     live::{LiveShop, Pace},
     repository::{ListedBackup, Repository, time_in_name},
     schedule::SCHEDULE,
@@ -75,13 +76,15 @@ impl Repository {
             own.map(|one| one.header.index).min().map_or(object.written_ms < unused_before_ms, |at| segment.last <= at)
         })?;
         let mut needed = BTreeSet::new();
-        for manifest in manifests {
+        for manifest in &manifests {
             pace()?;
             needed.extend(self.files_of(manifest)?.into_iter().map(|(_, name)| name));
         }
         sweep("files", &|file| {
             is_picture(&file.name) && file.written_ms < unused_before_ms && !needed.contains(&file.name)
-        })
+        })?;
+        let live = segments_in(&*shop.rows().view()?)?;
+        self.prune_feed(&live, &manifests, unused_before_ms, pace)
     }
 
     /// Encrypts the objects that never expire with the present key, so that older keys can be removed.

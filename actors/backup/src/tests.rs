@@ -1,5 +1,6 @@
 //! A shop whose entries upload pictures, with a store in memory and a clock that the tests set.
 
+mod feed;
 mod lineages;
 
 use std::{
@@ -169,7 +170,11 @@ impl TestShop {
             keys: file.list_keys(),
             due: None,
         };
-        let (changes, outcome) = (vec![Change::Document(id, Box::new(event))], Outcome::Document(id));
+        self.commit(vec![Change::Document(id, Box::new(event))], Outcome::Document(id));
+        self.pictures.push(picture);
+    }
+
+    fn commit(&mut self, changes: Vec<Change>, outcome: Outcome) {
         let mut entry = EntryBuilder::new();
         entry.push(&codec::encode(&Transaction {
             key: None,
@@ -194,7 +199,6 @@ impl TestShop {
         let result = Machine::open(&*self.rows).unwrap().apply_entry(&*self.rows, at, &bytes).unwrap();
         assert!(matches!(result.results[0], TransactionResult::Applied(_)), "{result:?}");
         self.log.push(AppliedEntry { index: at.index, term: 1, digest: Some(result.state.digest), bytes });
-        self.pictures.push(picture);
     }
 
     fn library(&self) -> BackupLibrary {

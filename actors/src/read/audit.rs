@@ -7,6 +7,7 @@
 use std::{ops::Bound, sync::Arc};
 
 use agora_apply::{
+    archive::kept::{self, KeptStep},
     audit::{AuditList, AuditSubject, Before},
     schema,
 };
@@ -151,7 +152,18 @@ impl ReadView {
         if self.before(id, first)? != Before::Nothing {
             return Ok(None);
         }
+        if let Some(actor) = kept::creator(&self.view, id)? {
+            return Ok(Some(Origin { actor, address: None }));
+        }
         Ok(self.record(first)?.origin)
+    }
+
+    /// Whether the audit trail lists any transaction of an actor.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn has_acted(&self, actor: Actor) -> Result<bool> {
+        Ok(self.end_of(AuditList::Actor(actor), (u64::MAX, 0), true)?.is_some())
     }
 
     /// Returns the last content of a document that was removed at feature level 8 or later.
@@ -203,15 +215,30 @@ impl ReadView {
     /// Storage errors.
     pub fn actors_of(&self, order: &Order) -> Result<Vec<Option<Actor>>> {
         let mut actors = vec![None; order.steps.len()];
-        for record in self.records_of(order)? {
+        for entry in order.steps.chunk_by(|a, b| a.index == b.index) {
             // The version of an order is the number of its steps.
-            for one in record.events.iter().filter(|one| changes_order(&one.event, order.id)) {
-                if let Some(actor) = actors.get_mut((one.event.version as usize).saturating_sub(1)) {
-                    *actor = record.origin.map(|origin| origin.actor);
+            for step in self.steps_in(entry[0].index, order.id)? {
+                if let Some(actor) = actors.get_mut((step.version as usize).saturating_sub(1)) {
+                    *actor = Some(step.actor);
                 }
             }
         }
         Ok(actors)
+    }
+
+    /// Returns the steps of an order in one entry that have an actor. It never reads the archive.
+    pub(super) fn steps_in(&self, index: u64, order: OrderId) -> Result<Vec<KeptStep>> {
+        let mut steps = Vec::new();
+        if index <= self.archived_through()? {
+            steps = kept::steps(&self.view, index)?;
+        } else {
+            for record in self.records((index, 1), u32::MAX)? {
+                let Some(origin) = record.origin else { continue };
+                steps.extend(KeptStep::among(origin.actor, record.events.iter().map(|one| &one.event)));
+            }
+        }
+        steps.retain(|step| step.order == order);
+        Ok(steps)
     }
 
     /// Returns the log index at which staff or a program first reset a customer's password after the
@@ -282,7 +309,7 @@ impl ReadView {
     }
 
     /// Returns the transactions that have changed an order, oldest first.
-    pub(super) fn records_of(&self, order: &Order) -> Result<Vec<AuditRecord>> {
+    fn records_of(&self, order: &Order) -> Result<Vec<AuditRecord>> {
         let mut entries: Vec<u64> = order.steps.iter().map(|step| step.index).collect();
         entries.dedup();
         let mut own = Vec::new();
@@ -337,6 +364,11 @@ impl ReadView {
     /// Returns the last content that the entry `index` wrote for a document, among the versions
     /// below `version`. Adds the number of events that it reads to `scanned`.
     fn content_at(&self, id: Uid, index: u64, version: u64, scanned: &mut usize) -> Result<Option<Arc<str>>> {
+        if index <= self.archived_through()?
+            && let Some((_, body)) = kept::content(&self.view, id, index)?.filter(|(own, _)| *own < version)
+        {
+            return Ok(Some(body.into()));
+        }
         let events = self.feed(index.saturating_sub(1), 1)?;
         *scanned += events.len();
         Ok(events.iter().rev().find_map(|item| match &item.fact.change {

@@ -18,7 +18,7 @@ use agora_apply::{
     schema,
 };
 use agora_domain::{
-    Change, Document, Kind, Order,
+    Change, Document, Kind, Order, SkuId,
     agents::{
         AgentBalance, AgentDelivery, AgentMovement, AgentStock, AgentStockBooks, BalanceEntry, Commission, Withdrawal,
     },
@@ -28,7 +28,7 @@ use agora_domain::{
     pricing::{Coupon, CouponBatch, Promotion},
     stock::{Reservation, StockBooks, StockFigure, Transfer},
 };
-use agora_storage::{Error, Keyspace, Result};
+use agora_storage::{Error, Keyspace, Result, key};
 
 use self::{budgets::BudgetSums, coupons::BatchCounts, tally::BooksTally};
 use super::{ReadView, place};
@@ -59,6 +59,8 @@ pub struct BooksScan {
     pass: Option<usize>,
     /// Key of the last row of this pass that was checked.
     after: Option<Vec<u8>>,
+    /// The last SKU whose archived movements were added.
+    resumed: Option<SkuId>,
     tally: BooksTally,
     stock: StockBooks,
     agent_stock: AgentStockBooks,
@@ -95,6 +97,15 @@ impl BooksScan {
         let Some(&(kind, check)) = PASSES.get(pass) else { return std::mem::take(self).finish(view).map(Some) };
         let (keyspace, first, end) =
             kind.map_or((Keyspace::Feed, [0], [u8::MAX]), |kind| (Keyspace::Entity, [kind as u8], [kind as u8 + 1]));
+        if kind.is_none() && self.after.is_none() {
+            let sums = view.archived_stock(self.resumed)?;
+            if let Some((last, _)) = sums.last() {
+                self.resumed = Some(*last);
+                self.stock.resume(sums);
+                return Ok(None);
+            }
+            self.after = Some(key::feed(view.archived_through()?, u32::MAX).to_vec());
+        }
         let after = self.after.take();
         let from = after.as_deref().map_or(Bound::Included(first.as_slice()), Bound::Excluded);
         for row in view.view.scan(keyspace, from, Bound::Excluded(&end), false).take(STEP_ROWS_MAX) {

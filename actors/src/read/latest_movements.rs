@@ -25,15 +25,20 @@ impl ReadView {
     ) -> Result<(RowPage<Movement>, Option<(u64, u32)>)> {
         let limit = limit.clamp(1, PAGE_MAX);
         match sku {
-            Some(sku) => self.latest_of_sku(sku, before, limit),
+            Some(sku) => self.latest_of_sku(sku, 0, before, limit),
             None => self.latest_of_all(before, limit),
         }
     }
 
+    /// Like [`Self::latest_movements`], but reads only the entries after the log index `after`.
+    ///
+    /// # Errors
+    /// Storage errors.
     #[allow(clippy::type_complexity)]
-    fn latest_of_sku(
+    pub fn latest_of_sku(
         &self,
         sku: SkuId,
+        after: u64,
         before: Option<(u64, u32)>,
         limit: usize,
     ) -> Result<(RowPage<Movement>, Option<(u64, u32)>)> {
@@ -47,8 +52,8 @@ impl ReadView {
         for moves in latest.into_iter().chain(rows.map(|row| schema::decode::<Moves>(&row?.1))) {
             let places: Vec<(u64, u32)> = moves?.places().collect();
             for (index, sub) in places.into_iter().rev().filter(|place| before.is_none_or(|before| *place < before)) {
-                if items.len() == limit {
-                    return Ok((RowPage { items, more: true }, last));
+                if index <= after || items.len() == limit {
+                    return Ok((RowPage { items, more: index > after }, last));
                 }
                 last = Some((index, sub));
                 let time_ms = self.entry_fact(index)?.time_ms;

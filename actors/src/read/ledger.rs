@@ -122,7 +122,7 @@ impl ReadView {
     /// # Errors
     /// Storage errors.
     pub fn index_at(&self, time_ms: i64) -> Result<u64> {
-        let (mut low, mut high) = (0, self.index());
+        let (mut low, mut high) = self.indexes_around(time_ms)?;
         while low < high {
             let middle = low.midpoint(high + 1);
             let is_earlier = self.time_at(middle)?.is_none_or(|entry_ms| entry_ms <= time_ms);
@@ -136,10 +136,15 @@ impl ReadView {
     /// # Errors
     /// Storage errors.
     pub fn time_at(&self, index: u64) -> Result<Option<i64>> {
-        let until = key::feed(index, 0);
-        let row = self.view.scan(Keyspace::Feed, Bound::Unbounded, Bound::Included(&until), true).next();
+        let archive = self.archive()?;
+        if archive.last > 0 && index == archive.first {
+            return Ok(Some(archive.first_ms));
+        }
+        let is_recent = archive.last > 0 && index >= archive.last;
+        let (from, until) = (key::feed(if is_recent { archive.last + 1 } else { 0 }, 0), key::feed(index, 0));
+        let row = self.view.scan(Keyspace::Feed, Bound::Included(&from), Bound::Included(&until), true).next();
         let entry: Option<EntryFact> = row.map(|row| self.entry_fact(place(&row?.0)?.0)).transpose()?;
-        Ok(entry.map(|entry| entry.time_ms))
+        Ok(entry.map(|entry| entry.time_ms).or(is_recent.then_some(archive.last_ms)))
     }
 
     /// Returns the index rows from `last` back to `first`.

@@ -1,8 +1,7 @@
 //! Queries for the merchant's pages. All but those that say so return pages without their bodies.
 
 use agora_domain::{
-    Change, DocumentEvent, Order, Uid,
-    buyers::Cart,
+    Order, Uid,
     content::{ConsentMode, LegalRole, Page, PageLink},
     document::DocumentBody,
     id::PrefixedId,
@@ -10,7 +9,7 @@ use agora_domain::{
 };
 use agora_storage::{Error, Result};
 
-use super::{AuditEvent, AuditRecord, ReadView};
+use super::ReadView;
 
 /// Maximum number of published pages that are listed.
 const LISTED_PAGES_MAX: usize = 1_000;
@@ -77,9 +76,10 @@ impl ReadView {
     /// # Errors
     /// Those of [`Self::content`].
     pub fn consent_of(&self, order: &Order) -> Result<Option<(ConsentMode, Vec<PageLink>)>> {
-        let Some(placed) = self.records_of(order)?.into_iter().next().filter(is_checkout_of_visitor) else {
+        let Some(placed) = order.steps.first() else { return Ok(None) };
+        if !self.steps_in(placed.index, order.id)?.first().is_some_and(|step| step.actor.is_buyer() && step.has_cart) {
             return Ok(None);
-        };
+        }
         let index = placed.index.saturating_sub(1);
         let settings = self.content_as_of::<CheckoutSettings>(CheckoutSettings::KIND.only_id(), index)?;
         let Some(mode) = settings.and_then(|settings| settings.consent) else { return Ok(None) };
@@ -91,12 +91,4 @@ impl ReadView {
         }
         Ok((!links.is_empty()).then_some((mode, links)))
     }
-}
-
-fn is_checkout_of_visitor(record: &AuditRecord) -> bool {
-    let closes_cart = |one: &AuditEvent| {
-        let Change::Document(_, event) = &one.event.change else { return false };
-        matches!(event.as_ref(), DocumentEvent::Written { kind, .. } if *kind == Cart::KIND.number)
-    };
-    record.origin.is_some_and(|origin| origin.actor.is_buyer()) && record.events.iter().any(closes_cart)
 }

@@ -8,7 +8,7 @@ use super::ReadView;
 
 impl ReadView {
     pub fn plan_rewrite(&self) -> RewritePlan<'_> {
-        RewritePlan::new(self.view.as_ref())
+        RewritePlan::with_archive(&self.view)
     }
 
     /// # Errors

@@ -2,6 +2,7 @@
 
 use std::{ops::Bound, sync::Arc};
 
+use agora_apply::archive::TieredView;
 use agora_storage::{
     Keyspace, Result,
     rows::{Row, RowView},
@@ -14,18 +15,14 @@ struct SharedRowView(Arc<ReadView>);
 impl ReadView {
     /// Returns another view of the same rows.
     pub fn share(self: &Arc<Self>) -> Self {
-        Self {
-            view: Box::new(SharedRowView(Arc::clone(self))),
-            state: self.state.clone(),
-            kept: Default::default(),
-            ..**self
-        }
+        let view = TieredView::new(Box::new(SharedRowView(Arc::clone(self))), self.view.store.clone());
+        Self { view, state: self.state.clone(), kept: Default::default(), ..**self }
     }
 }
 
 impl RowView for SharedRowView {
     fn get(&self, keyspace: Keyspace, key: &[u8]) -> Result<Option<Vec<u8>>> {
-        self.0.view.get(keyspace, key)
+        self.0.view.local().get(keyspace, key)
     }
 
     fn scan<'a>(
@@ -35,14 +32,14 @@ impl RowView for SharedRowView {
         to: Bound<&[u8]>,
         reverse: bool,
     ) -> Box<dyn Iterator<Item = Result<Row>> + 'a> {
-        self.0.view.scan(keyspace, from, to, reverse)
+        self.0.view.local().scan(keyspace, from, to, reverse)
     }
 
     fn applied(&self) -> u64 {
-        self.0.view.applied()
+        self.0.view.local().applied()
     }
 
     fn keyspaces(&self) -> Vec<Keyspace> {
-        self.0.view.keyspaces()
+        self.0.view.local().keyspaces()
     }
 }

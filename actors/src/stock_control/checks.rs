@@ -75,7 +75,15 @@ impl StockScan<'_> {
     }
 
     async fn movements(&self, books: &mut StockBooks) -> WorkResult {
-        let mut after = 0;
+        let (mut after, mut resumed) = (self.view.archived_through()?, None);
+        if after > 0 {
+            loop {
+                let sums = self.worker.read(&self.view, move |view| view.archived_stock(resumed)).await?;
+                let Some((last, _)) = sums.last() else { break };
+                resumed = Some(*last);
+                books.resume(sums);
+            }
+        }
         loop {
             let items = self.worker.read(&self.view, move |view| view.feed(after, EVENTS_MAX)).await?;
             let Some(last) = items.last() else { return Ok(()) };

@@ -54,8 +54,9 @@ async fn daily_sales(
     let days_ago = |time_ms: i64| ((now_ms - time_ms).max(0) / DAY_MS) as usize;
     let days = (days_ago(sku.0.time_ms()) + 1).max(DAYS_MIN).min(window_days);
     let (mut sales, mut before, mut day) = (BTreeMap::<LocationId, Vec<u64>>::new(), None, 0);
+    let (after, _) = view.indexes_around(now_ms - days as i64 * DAY_MS)?;
     for _ in 0..MOVEMENTS_MAX / PAGE_MAX {
-        let (page, last) = worker.read(&view, move |view| view.latest_movements(Some(sku), before, PAGE_MAX)).await?;
+        let (page, last) = worker.read(&view, move |view| view.latest_of_sku(sku, after, before, PAGE_MAX)).await?;
         for item in page.items {
             day = days_ago(item.time_ms);
             if day < days

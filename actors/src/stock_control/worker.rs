@@ -56,7 +56,8 @@ where
 
 impl StockWorker {
     pub(super) fn view(&self) -> WorkResult<Arc<ReadView>> {
-        Ok(Arc::new(ReadView::of(self.job.leader.node.raft.rows().as_ref())?))
+        let node = &self.job.leader.node;
+        Ok(Arc::new(ReadView::of(node.raft.rows().as_ref())?.with_archive(node.feed_archive.get().cloned())))
     }
 
     /// Reads one page of a long scan outside the threads of requests, and then rests as long as that

@@ -13,6 +13,7 @@ import { FormDialog } from '../components/dialog-form.js';
 import { Confirm, Item, Menu } from '../components/overlay.js';
 import { Card, Figure, Page, Pairs, UnloadedCard } from '../components/page.js';
 import { Banner, Fault, Loading, Reason } from '../components/state.js';
+import { FeedRetentionCard } from './feed-retention.js';
 
 /** @typedef {import('../types').BackupStatus} Status */
 /** @typedef {import('../types').BackupSchedule} Schedule */
@@ -90,6 +91,7 @@ export default function Backups() {
           <${Plan} />
           <${ScheduleCard} schedule=${status.schedule} />
         </div>
+        <${FeedRetentionCard} />
       `}
       <${List} isLocal=${status.store === 'node'} />
     <//>

@@ -20,6 +20,12 @@ test('an administrator schedules, makes and downloads a backup, and plans a rest
   await page.getByText('Saved', { exact: true }).waitFor();
   assert.equal((await api('GET', '/cluster/backup-schedule')).keep_days, 45);
 
+  await press('Set retention');
+  await fill('Days on the nodes', '90');
+  await press('Save');
+  await page.getByText('90 days', { exact: true }).waitFor();
+  assert.equal((await api('GET', '/cluster/feed-retention')).keep, '90d');
+
   await press('Back up now');
   await page.getByText('Backup created').waitFor({ timeout: 60_000 });
   await press('Show what would be lost');

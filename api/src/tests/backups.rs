@@ -10,9 +10,13 @@ use super::*;
 const BACKUPS: &str = "/api/v2/cluster/backups";
 
 async fn shop(dir: &Path, place: BackupPlace, keys: Vec<[u8; 32]>) -> Bench {
+    Bench::with(config(dir, place, keys)).await
+}
+
+pub(super) fn config(dir: &Path, place: BackupPlace, keys: Vec<[u8; 32]>) -> ApiConfig {
     let (data_dir, dir) = (dir.to_owned(), Some(dir.to_owned()));
     let backups = BackupConfig { dir, place, keys, data_dir, archive_interval_ms: 100, ..BackupConfig::default() };
-    Bench::with(ApiConfig { backups, ..ApiConfig::default() }).await
+    ApiConfig { backups, ..ApiConfig::default() }
 }
 
 /// Waits until everything that is applied can be restored, and returns its index.

@@ -127,7 +127,7 @@ fn named(key: &str) -> Value {
 
 /// Returns the number of texts in all rows that a keyring decrypts.
 fn texts_opened_by(bench: &Bench, keyring: &Keyring) -> usize {
-    let (view, vault) = (bench.state.shop.cluster().rows().view().unwrap(), KeyVault::new(keyring));
+    let (view, vault) = (bench.rows_with_archive(), KeyVault::new(keyring));
     let mut count = 0;
     for keyspace in view.keyspaces() {
         for row in view.scan(keyspace, Bound::Unbounded, Bound::Unbounded, false) {
@@ -170,6 +170,18 @@ async fn a_retired_key_opens_no_earlier_version_of_a_deleted_secret() {
     let before = trail().await;
     change_key(&bench).await;
     assert_eq!(trail().await, before);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_retired_key_opens_nothing_in_the_archive_of_the_feed() {
+    let bench = Bench::start().await;
+    for name in ["a", "b"] {
+        let issuer = format!("https://{name}.test");
+        let provider = json!({"name": name, "issuer": issuer, "client_id": name, "client_secret": "0"});
+        bench.write(post("/api/v2/identity-providers", provider)).await.expect(201);
+        bench.archive_feed().await;
+    }
+    change_key(&bench).await;
 }
 
 /// mosamlife/wpmgr#215: a key that was simply replaced locked everybody out.

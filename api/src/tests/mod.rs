@@ -28,6 +28,7 @@ mod downloads;
 mod events;
 mod exports;
 mod feed;
+mod feed_retention;
 mod figures;
 mod first_sale;
 mod front_ends;

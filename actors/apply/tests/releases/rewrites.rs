@@ -18,10 +18,14 @@ use super::{
 };
 
 /// Log index of the entry that creates the accounts.
-const OPENING: u64 = 5;
+pub const OPENING: u64 = 5;
 
 fn decided(plan: RewritePlan<'_>) -> Transaction {
-    let Some(Command::Buyer(BuyerRequest::Rewrite { version, record, rewrite })) = plan.into_command().unwrap() else {
+    transaction_of(plan.into_command().unwrap())
+}
+
+pub fn transaction_of(command: Option<Command>) -> Transaction {
+    let Some(Command::Buyer(BuyerRequest::Rewrite { version, record, rewrite })) = command else {
         panic!("nothing to rewrite")
     };
     let (kind, id) = (Redaction::KIND.number, Redaction::KIND.only_id());
@@ -31,7 +35,7 @@ fn decided(plan: RewritePlan<'_>) -> Transaction {
     transaction(vec![Change::Document(id, Box::new(event))], Vec::new(), Outcome::Rewritten(rewrite))
 }
 
-fn rename_in_feed(plan: &mut RewritePlan<'_>, new_name: &str) {
+pub fn rename_in_feed(plan: &mut RewritePlan<'_>, new_name: &str) {
     let added = plan.add_entry(OPENING, &|change, _| {
         if let Change::Account(ADA, AccountEvent::Created { name, .. }) = change {
             new_name.clone_into(name);
@@ -57,11 +61,11 @@ fn renaming(shop: &Recorder, name: &str) -> Transaction {
     decided(plan)
 }
 
-fn is_applied(shop: &mut Recorder, transaction: &Transaction) -> bool {
+pub fn is_applied(shop: &mut Recorder, transaction: &Transaction) -> bool {
     matches!(shop.apply(EntryKind::Transactions, &[codec::encode(transaction)])[0], TransactionResult::Applied(_))
 }
 
-fn rename(shop: &mut Recorder, name: &str) {
+pub fn rename(shop: &mut Recorder, name: &str) {
     let transaction = renaming(shop, name);
     assert!(is_applied(shop, &transaction));
 }
@@ -79,18 +83,18 @@ pub fn record(shop: &mut Recorder) {
     assert!(is_applied(shop, &decided(plan)));
 }
 
-fn shop_with(stored: Vec<Row>, index: u64) -> Recorder {
+pub fn shop_with(stored: Vec<Row>, index: u64) -> Recorder {
     let rows = MemRows::new();
     rows.ingest(stored).unwrap();
     rows.ingest_finish(index).unwrap();
     Recorder::open(rows, index)
 }
 
-fn shops() -> impl Iterator<Item = Recorder> {
+pub fn shops() -> impl Iterator<Item = Recorder> {
     releases().map(|(_, recording)| shop_with(recording.stored_rows(), recording.log.len() as u64))
 }
 
-fn first_changed(shop: &Recorder) -> Option<u64> {
+pub fn first_changed(shop: &Recorder) -> Option<u64> {
     verify_chain(shop.rows.view().unwrap().as_ref()).unwrap().first_changed.map(|entry| entry.index)
 }
 
@@ -99,7 +103,7 @@ fn rows_with(shop: &Recorder, text: &str) -> usize {
 }
 
 /// Returns a shop in which the feed rows of some entries are those of another one.
-fn with_entries_of(shop: &Recorder, other: &Recorder, indexes: &[u64]) -> Recorder {
+pub fn with_entries_of(shop: &Recorder, other: &Recorder, indexes: &[u64]) -> Recorder {
     let is_taken = |row: &Row| row.0 == Keyspace::Feed && indexes.contains(&key::parse_feed(&row.1).unwrap().0);
     let own = all_rows(&shop.rows).into_iter().filter(|row| !is_taken(row));
     shop_with(own.chain(all_rows(&other.rows).into_iter().filter(is_taken)).collect(), shop.index)

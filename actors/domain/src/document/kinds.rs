@@ -39,9 +39,9 @@ use crate::{
     },
     privacy::{Erasure, PrivacySettings, Redaction},
     shop::{
-        AlertRouting, AlertSilence, BackupChange, CheckoutSettings, Export, GeneralSettings, MaintenancePlan,
-        OpeningSettings, OrderNumbering, PublicCertificate, QueuePlace, Redirect, ReportExport, SalesDrop, VisitCount,
-        VisitSettings,
+        AlertRouting, AlertSilence, BackupChange, CheckoutSettings, Export, FeedRetention, GeneralSettings,
+        MaintenancePlan, OpeningSettings, OrderNumbering, PublicCertificate, QueuePlace, Redirect, ReportExport,
+        SalesDrop, VisitCount, VisitSettings,
     },
     stock::{
         AlertSettings, Location, Reservation, SafetyPolicy, SkuCost, SkuPolicy, StockAlert, StockCheck, StockSettings,
@@ -139,6 +139,7 @@ pub static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<Translation>(),
     DocumentRules::of::<OpeningSettings>(),
     DocumentRules::of::<MaintenancePlan>(),
+    DocumentRules::of::<FeedRetention>(),
     DocumentRules::of::<OrderNumbering>(),
     DocumentRules::of::<InvoiceSettings>(),
     DocumentRules::of::<Invoice>(),

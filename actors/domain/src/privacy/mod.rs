@@ -6,6 +6,6 @@ mod settings;
 
 pub use self::{
     erasure::{Erasure, ErasureStatus},
-    redaction::{RedactedEntry, Redaction},
+    redaction::{ArchiveRecord, RedactedEntry, Redaction},
     settings::PrivacySettings,
 };

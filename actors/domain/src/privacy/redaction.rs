@@ -26,6 +26,16 @@ pub struct Redaction {
     pub entries: Vec<RedactedEntry>,
     /// The orders that readers of the feed must read again.
     pub order_ids: Vec<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub archive: Option<ArchiveRecord>,
+}
+
+/// Attests a new state of the feed's archive, so that moved entries differ from deleted ones.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ArchiveRecord {
+    pub through_index: u64,
+    pub hash: String,
 }
 
 impl DocumentBody for Redaction {

@@ -5,6 +5,7 @@ mod alerting;
 mod backup_change;
 mod checkout;
 mod export;
+mod feed_retention;
 mod first_rules;
 mod language;
 mod link;
@@ -27,6 +28,7 @@ pub use alerting::{AlertLevel, AlertRoute, AlertRouting, AlertSilence, PagerDuty
 pub use backup_change::BackupChange;
 pub use checkout::CheckoutSettings;
 pub use export::Export;
+pub use feed_retention::FeedRetention;
 pub use first_rules::{FlatFee, HomeTax, ManualPayment};
 pub use language::{OfferedLanguages, ShopLanguage};
 pub use link::WebLink;

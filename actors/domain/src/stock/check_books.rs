@@ -19,6 +19,9 @@ pub const DIFFERENCES_LISTED_MAX: usize = 100;
 /// Figures of one SKU. Those that are absent are 0.
 type Figures = BTreeMap<(Option<LocationId>, StockFigure), i64>;
 
+/// The figures that some movements of a SKU add up to. Stored in rows: only append to [`StockFigure`].
+pub type StockSums = Vec<((Option<LocationId>, StockFigure), i64)>;
+
 /// Receives all events and holders first, and then the rows of the SKUs.
 #[derive(Default)]
 pub struct StockBooks {
@@ -29,6 +32,15 @@ pub struct StockBooks {
 }
 
 impl StockBooks {
+    /// Adds the sums of earlier events, before any later event of their SKU.
+    pub fn resume(&mut self, sums: impl IntoIterator<Item = (SkuId, StockSums)>) {
+        self.moved.extend(sums.into_iter().map(|(sku, sums)| (sku, sums.into_iter().collect())));
+    }
+
+    pub fn into_sums(self) -> impl Iterator<Item = (SkuId, StockSums)> {
+        self.moved.into_iter().map(|(sku, sums)| (sku, sums.into_iter().filter(|(_, units)| *units != 0).collect()))
+    }
+
     /// Adds an event, in the order of the feed. It avoids `evolve`, whose results are to be checked.
     pub fn add_event(&mut self, sku: SkuId, event: &SkuEvent) {
         if matches!(event, SkuEvent::Created { .. }) {

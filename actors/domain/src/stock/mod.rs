@@ -24,7 +24,7 @@ pub use allocation::{LocationRanking, UnitsDifference};
 pub use check::{
     CheckAction, CheckResult, CheckStatus, FigureSource, StockCheck, StockDifference, StockFigure, StockRepair,
 };
-pub use check_books::{DIFFERENCES_LISTED_MAX, StockBooks};
+pub use check_books::{DIFFERENCES_LISTED_MAX, StockBooks, StockSums};
 pub use cost::SkuCost;
 pub use location::{LOCATION_CODE_CHARS_MAX, Location, LocationPlace};
 pub use policy::{BUNDLE_COMPONENTS_MAX, BundleComponent, SkuPolicies, SkuPolicy, units_of};

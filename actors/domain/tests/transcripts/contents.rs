@@ -31,9 +31,9 @@ use agora_domain::{
     },
     privacy::{Erasure, PrivacySettings, Redaction},
     shop::{
-        AlertRouting, AlertSilence, BackupChange, CheckoutSettings, Export, GeneralSettings, MaintenancePlan,
-        OpeningSettings, OrderNumbering, PublicCertificate, QueuePlace, Redirect, ReportExport, SalesDrop, VisitCount,
-        VisitSettings,
+        AlertRouting, AlertSilence, BackupChange, CheckoutSettings, Export, FeedRetention, GeneralSettings,
+        MaintenancePlan, OpeningSettings, OrderNumbering, PublicCertificate, QueuePlace, Redirect, ReportExport,
+        SalesDrop, VisitCount, VisitSettings,
     },
     stock::{
         AlertSettings, Location, Reservation, SafetyPolicy, SkuCost, SkuPolicy, StockAlert, StockCheck, StockSettings,
@@ -175,6 +175,7 @@ fn stored_contents_are_read_and_written_unchanged() {
             r#"{"country":"CN","prices_include_tax":true,"tax_calculation":"LINE_ITEM_LEVEL","thresholds":"SEQUENTIAL","max_total_discount_bps":10000,"allow_free_orders":false}"#,
             r#"{"country":"CN","prices_include_tax":true,"tax_calculation":"RATE_LEVEL","thresholds":"SEQUENTIAL","max_total_discount_bps":10000,"allow_free_orders":false,"release_claimed_coupons":true}"#,
         ]),
+        check::<FeedRetention>(&[r#"{"keep":"90d"}"#, r#"{"keep":null}"#]),
         check::<MaintenancePlan>(&[
             r#"{"windows":[{"name":"disks","reason":"New disks","translations":{"de":"Neue Platten"},"starts_at":"2026-11-10T16:00:00.000Z","ends_at":"2026-11-10T17:00:00.000Z","until_ended":true}]}"#,
         ]),
@@ -340,7 +341,7 @@ fn stored_contents_are_read_and_written_unchanged() {
             r#"{"customer_id":"acc_01m7vzb9ad0000000100000006","text":"Call after six","author":"Ada"}"#,
         ]),
         check::<Redaction>(&[
-            r#"{"entries":[{"index":7,"head":"ab","hash":"cd"}],"order_ids":["ord_01m7vzb9ad0000000100000006"]}"#,
+            r#"{"entries":[{"index":7,"head":"ab","hash":"cd"}],"order_ids":["ord_01m7vzb9ad0000000100000006"],"archive":{"through_index":5,"hash":"ef"}}"#,
         ]),
         check::<Erasure>(&[
             r#"{"customer_id":"acc_01m7vzb9ad0000000100000006","status":"COMPLETED","requested_by":"shop","last_order_at":null,"completed_at":"2026-11-10T16:00:00.000Z","invoice_year":2026,"waits_for":null,"resumes_at":null}"#,

@@ -7,10 +7,12 @@ use agora_domain::{
     Command, KeyRef,
     people::{Actor, Requester},
 };
-use tokio::time::Instant;
+use tokio::{sync::Mutex, time::Instant};
 
 use crate::{
+    config::ApiConfig,
     documents::own_writes::accepted,
+    parts::Part,
     response::problem::{ApiResult, Problem},
     state::ApiState,
 };
@@ -23,6 +25,16 @@ const REST: Duration = Duration::from_millis(3);
 /// The write of a step, and whether the work is done with it.
 pub type StepResult = ApiResult<(Option<Command>, bool)>;
 
+/// Lets one step run at a time. A rewrite is refused if another one has followed its view, so the
+/// frequent trims of the feed would otherwise never let an erasure finish.
+struct StepTurn(Mutex<()>);
+
+impl Part for StepTurn {
+    fn new(_: &ApiConfig) -> Self {
+        Self(Mutex::new(()))
+    }
+}
+
 /// Repeats a step until it is done. Returns the state, and whether anything was written.
 ///
 /// # Errors
@@ -34,6 +46,7 @@ pub async fn run<S: Send + 'static>(
 ) -> ApiResult<(S, bool)> {
     let mut has_written = false;
     loop {
+        let turn = api.part::<StepTurn>().0.lock().await;
         let view = api.shop.read_local()?;
         let work = api.shop.run_blocking(move || step(&mut state, &view).map(|result| (state, result)));
         let (returned, (command, is_done)) = work.await.map_err(Problem::storage)??;
@@ -46,6 +59,7 @@ pub async fn run<S: Send + 'static>(
             accepted(api.shop.submit(request, deadline).await?)?;
             has_written = true;
         }
+        drop(turn);
         if is_done {
             return Ok((state, has_written));
         }

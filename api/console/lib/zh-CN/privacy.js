@@ -36,7 +36,8 @@ export default {
     '缩短账单的保留期限同样适用于已注销的顾客，删除的信息无法恢复。',
   'personal data, privacy, GDPR, erase': '个人信息、隐私、注销、删除',
   'Account closed for erasure': '账户已注销',
-  'Personal data or old secrets removed from the history': '已从历史记录中删除个人信息或旧密文',
+  'History archived, or personal data or old secrets removed from it': '历史记录已归档，或已从中删除个人信息或旧密文',
+  'Retention of events changed': '事件保留期限已修改',
   'Card orders keep their address in case of a dispute. Erase again to remove it now.':
     '银行卡订单暂时保留地址，以备争议举证。如需立即删除，请再次删除。',
   'The erasure waits for open business. Erase again to see what to finish.':

@@ -364,6 +364,17 @@ async fn a_discount_is_judged_by_its_threshold_at_the_sale() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn returns_are_judged_by_the_terms_of_the_sale_while_the_archive_is_down() {
+    let bench = Bench::start().await;
+    let bought = four_of(&bench, &discounted_sku(&bench).await).await;
+    change_only_rule(&bench, "promotions", json!({"min_minor": 1})).await;
+    for expected in [false, true] {
+        bench.archive_feed().await.fail();
+        assert_eq!(is_flagged(&bought.open("RETURN_REFUND", json!({})).await).await, expected);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn free_shipping_is_judged_by_its_threshold_at_the_sale() {
     let bench = Bench::start().await;
     let hat = bench.sku("HAT", 1_000, 9).await;

@@ -305,6 +305,34 @@ async fn an_abandoned_cart_loses_its_address_by_itself_and_keeps_its_lines() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_erasure_reaches_the_archive_of_the_feed() {
+    let bench = Bench::without_jobs().await;
+    let [mut ada, mut bob] = Marked::pair(&bench).await;
+    for scene in ["abandon", "register"] {
+        ada.play(&[scene]).await;
+        bob.play(&[scene]).await;
+        bench.archive_feed().await;
+    }
+    assert!(bench.feed_has("quixotula"));
+    ada.send("shop POST /customers/{account}/erase {} => 202").await;
+    erase_due(&bench.state, bench.state.shop.wall_ms()).await.unwrap();
+    assert_eq!(["quixotula", "zuzulbert"].map(|name| bench.feed_has(name)), [false, true]);
+    assert_eq!(ada.rows(), NONE);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn old_carts_lose_their_contacts_in_the_archive_with_one_new_segment() {
+    let bench = Bench::without_jobs().await;
+    let [mut ada, _] = Marked::pair(&bench).await;
+    ada.play(&["abandon"]).await;
+    let store = bench.archive_feed().await;
+    for (days, expected) in [(29, (true, 1)), (31, (false, 2)), (32, (false, 2))] {
+        clear_old_carts(&bench.state, bench.state.shop.wall_ms() + days * DAY_MS).await.unwrap();
+        assert_eq!((bench.feed_has("quixotula"), store.count()), expected);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn an_erasure_removes_only_the_imports_that_name_the_person() {
     let bench = Bench::start().await;
     let [mut ada, _] = Marked::pair(&bench).await;

@@ -5,6 +5,8 @@
 //! responses.
 
 mod audit;
+pub(crate) mod feed_retention;
+mod feed_trimmer;
 mod jobs;
 mod regions;
 mod state;

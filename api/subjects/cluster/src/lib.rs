@@ -45,6 +45,7 @@ fn start(api: &ApiState) {
 fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     member_metrics::write(api, page);
     backups::write_metrics(api, page);
+    backups::feed_retention::write_metrics(api, page);
     telemetry::write_metrics(page);
     keys::write_metrics(api, page);
     maintenance::write_metrics(api, page);
@@ -61,6 +62,7 @@ fn endpoints() -> Vec<Endpoint> {
         actors::endpoints(),
         audit_chain::endpoints(),
         backups::endpoints(),
+        backups::feed_retention::endpoints(),
         upgrade::endpoints(),
         telemetry::endpoints(),
         keys::endpoints(),
@@ -79,6 +81,7 @@ fn schemas() -> Value {
         actors::view::schemas(),
         audit_chain::schemas(),
         backups::schemas(),
+        backups::feed_retention::schemas(),
         upgrade::schemas(),
         telemetry::schemas(),
         keys::schemas(),

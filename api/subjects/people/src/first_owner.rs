@@ -3,7 +3,7 @@
 //! After that, only the stored member counts. Staff are never deleted, so [`Staff::is_first_owner`]
 //! shows permanently that it has happened.
 
-use agora_actors::{Consistency, ReadView, read::AuditFilter};
+use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::identity::read,
     documents::{json_text, write_unkeyed},
@@ -88,8 +88,7 @@ fn unused_owner(call: &Call, view: &ReadView, email: &str, member: Option<&Docum
 
 /// Sessions are deleted, but the audit trail keeps their beginning.
 fn has_signed_in(view: &ReadView, member: Uid) -> ApiResult<bool> {
-    let filter = AuditFilter { actor: Some(Actor::Staff(member)), ..AuditFilter::default() };
-    Ok(!view.audit_trail(&filter, (view.index(), u32::MAX), 1)?.0.items.is_empty())
+    Ok(view.has_acted(Actor::Staff(member))?)
 }
 
 pub fn owner(call: &Call, email: &str, password_hash: String) -> Staff {

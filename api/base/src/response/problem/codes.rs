@@ -156,6 +156,8 @@ pub enum Code {
     StaleRead,
     /// The node has not caught up with the cluster.
     Syncing,
+    /// The request needs old events, and the backup store does not supply them.
+    ArchiveUnavailable,
     /// The request needs a feature that the cluster only has after its upgrade.
     Upgrading,
     /// A maintenance window is active.
@@ -168,7 +170,7 @@ pub enum Code {
 
 impl Code {
     /// All codes, for the documentation and the tests.
-    pub const ALL: [Self; 88] = [
+    pub const ALL: [Self; 89] = [
         Self::ValidationFailed,
         Self::UnknownParameter,
         Self::UnknownField,
@@ -253,6 +255,7 @@ impl Code {
         Self::Overloaded,
         Self::StaleRead,
         Self::Syncing,
+        Self::ArchiveUnavailable,
         Self::Upgrading,
         Self::Maintenance,
         Self::OutcomeUnknown,
@@ -422,6 +425,9 @@ impl Code {
             Self::NoLeader => (503, "NO_LEADER", "There is no leader at the moment", "暂无主节点"),
             Self::Overloaded => (503, "OVERLOADED", "The node cannot accept the request at the moment", "系统繁忙"),
             Self::StaleRead => (503, "STALE_READ", "The data of this node is not recent enough", "数据不够新"),
+            Self::ArchiveUnavailable => {
+                (503, "ARCHIVE_UNAVAILABLE", "Archived events cannot be read at the moment", "暂时无法读取已归档的事件")
+            }
             Self::Syncing => (503, "SYNCING", "The node is still catching up", "节点正在同步"),
             Self::Upgrading => (503, "UPGRADING", "The cluster is being upgraded", "系统正在升级，请稍后重试"),
             Self::Maintenance => {
@@ -482,6 +488,7 @@ impl Code {
                 | Self::Overloaded
                 | Self::StaleRead
                 | Self::Syncing
+                | Self::ArchiveUnavailable
                 | Self::Upgrading
                 | Self::Maintenance
                 | Self::ProviderError

@@ -330,6 +330,11 @@ impl Problem {
 
     /// 500 for a read that failed because of the storage, such as a broken disk.
     pub fn storage(error: impl std::fmt::Display) -> Box<Self> {
+        let error = error.to_string();
+        // Many readers pass on only the text of an error.
+        if error.contains(agora_actors::read::ARCHIVE_UNAVAILABLE) {
+            return Self::new(Code::ArchiveUnavailable, error);
+        }
         Self::new(Code::Internal, format!("the storage failed: {error}"))
     }
 

@@ -12,6 +12,7 @@ use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::{
     audit::record_restore,
+    feed_trimmer,
     regions::watch_promotions,
     state::{BackupOverview, BackupTask, BackupWorker, NodeBackups, blocking, is_backing_up, refresh},
 };
@@ -31,6 +32,7 @@ pub fn start(api: &ApiState) {
     if api.config.backups.dir.is_none() {
         return;
     }
+    feed_trimmer::start(api);
     let state = api.clone();
     api.shop.start_job("restore record", move |_| record_restore(state.clone()));
     let state = api.clone();

@@ -64,7 +64,7 @@ impl SecretSweep {
         if self.unstored_events >= UNSTORED_EVENTS_MAX && self.cursor.after <= self.retired_index {
             return Ok((Some(self.store()), false));
         }
-        let (mut plan, mut items) = (view.plan_rewrite(), view.feed(self.cursor.after, EVENTS_AT_ONCE)?);
+        let (mut plan, mut items) = (view.plan_rewrite(), view.feed_to_rewrite(self.cursor.after, EVENTS_AT_ONCE)?);
         for entry in items.chunk_by_mut(|a, b| a.index == b.index) {
             let (index, mut is_old) = (entry[0].index, false);
             self.unstored_events += entry.len();

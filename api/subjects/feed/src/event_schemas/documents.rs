@@ -135,7 +135,12 @@ fn stored_fields(kind: &str, components: &Value) -> Vec<(&'static str, Value)> {
                 ("head", about(string(), "The head of the audit chain after the original entry.")),
                 ("hash", about(string(), "The head that its new rows give instead.")),
             ]);
+            let archive = object([
+                ("through_index", about(count(), "The log index of the last archived entry.")),
+                ("hash", about(string(), "The hash of the archive's state.")),
+            ]);
             vec![
+                ("archive?", about(archive, "Present if entries were archived, or rewritten in the archive.")),
                 ("entries", about(array(entry), "The earlier entries that have lost personal data.")),
                 ("order_ids", about(array(id("ord_")), "The orders that have lost personal data.")),
             ]

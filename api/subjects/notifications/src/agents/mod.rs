@@ -77,7 +77,8 @@ pub fn message(
             let Some(decision) = decisions::of_withdrawal(&withdrawal) else { return Ok(None) };
             // Each query of the provider, and each repeated callback, writes the withdrawal again.
             if event_type == "agent.withdrawal.changed" {
-                let before = view.content_as_of::<Withdrawal>(id, item.index - 1)?;
+                // If the archive of the feed is down, a second message is better than none.
+                let before = view.content_as_of::<Withdrawal>(id, item.index - 1).unwrap_or_default();
                 if before.as_ref().and_then(decisions::of_withdrawal) == Some(decision) {
                     return Ok(None);
                 }

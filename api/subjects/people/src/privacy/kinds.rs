@@ -161,7 +161,7 @@ mod tests {
         aftersale_settings agent_balance agent_settings agent_stock alert_settings api_key backup_change books_check \
         bulk_change carrier_account category checkout_settings commission_settings coupon_batch customer_levels \
         erasure export feed_cursor flash_sale identity_provider import invoice_counter invoice_settings keyring \
-        location maintenance_plan \
+        feed_retention location maintenance_plan \
         notification_channel notification_template opening_settings order_numbering page page_link \
         parked_delivery payout_guard price_list privacy_settings product promotion provider_account \
         public_certificate queue_place reconciliation redaction redirect refund_settings report_export \

@@ -63,7 +63,11 @@ impl CartSweep {
     }
 
     fn clear(&mut self, view: &ReadView) -> StepResult {
-        let (mut plan, mut items) = (view.plan_rewrite(), view.feed(self.after, EVENTS_AT_ONCE)?);
+        // An archived segment is rewritten once, when all of it is due. It spans at most a day.
+        if view.segment_after(self.after)?.is_some_and(|segment| segment.last_ms > self.until_ms) {
+            return Ok((None, true));
+        }
+        let (mut plan, mut items) = (view.plan_rewrite(), view.feed_to_rewrite(self.after, EVENTS_AT_ONCE)?);
         items.retain(|item| item.time_ms <= self.until_ms);
         for entry in items.chunk_by_mut(|a, b| a.index == b.index) {
             let (index, mut has_data) = (entry[0].index, false);

@@ -77,8 +77,8 @@ fn prove(view: &ReadView, sku: &Sku, index: u64) -> ApiResult<StockProof> {
     let mut proof = StockProof::of(sku, index);
     let (mut before, mut undone, mut has_later) = (None, 0, index < sku.index);
     while has_later {
-        let (page, last) = view.latest_movements(Some(sku.id), before, PAGE_MAX)?;
-        for later in page.items.iter().take_while(|movement| movement.index > index) {
+        let (page, last) = view.latest_of_sku(sku.id, index, before, PAGE_MAX)?;
+        for later in &page.items {
             if undone == UNDONE_MAX {
                 let oldest = later.index;
                 return Err(invalid_index(format!(

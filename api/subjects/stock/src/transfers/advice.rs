@@ -29,11 +29,8 @@ impl AdvisedTransfer {
     pub fn later_transfer(self, view: &ReadView) -> ApiResult<Option<Document>> {
         let mut before = None;
         for _ in 0..PAGES_MAX {
-            let (page, last) = view.latest_movements(Some(self.sku), before, MOVEMENTS_PER_PAGE)?;
+            let (page, last) = view.latest_of_sku(self.sku, self.index, before, MOVEMENTS_PER_PAGE)?;
             for item in &page.items {
-                if item.index <= self.index {
-                    return Ok(None);
-                }
                 if let Change::Sku(_, event) = &item.fact.change
                     && let Some(movement) = event.movement()
                     && (movement.kind, movement.location) == (MoveKind::Expected, self.to)

@@ -62,7 +62,11 @@ pub fn stored_previous_index(view: &ReadView, webhook: Uid) -> ApiResult<u64> {
 /// Returns the last selected event of the entry that a cursor names.
 fn last_event(view: &ReadView, wanted: &WebhookSubscription, index: Option<u64>) -> ApiResult<Option<EventId>> {
     let Some(before) = index.and_then(|index| index.checked_sub(1)) else { return Ok(None) };
-    Ok(view.feed(before, 1)?.iter().rfind(|item| wanted.selects(item)).map(id_of))
+    match view.feed(before, 1) {
+        // New events must not wait for the backup store. The next one then has no `previous_id`.
+        Err(_) if before < view.archived_through()? => Ok(None),
+        items => Ok(items?.iter().rfind(|item| wanted.selects(item)).map(id_of)),
+    }
 }
 
 /// Returns `None` if the webhook does not exist.

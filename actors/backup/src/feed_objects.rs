@@ -1,0 +1,155 @@
+//! The segments of the feed's archive as objects. Like pictures, they are shared by all backups, and
+//! each backup lists those that its rows name.
+
+use std::collections::BTreeSet;
+
+use agora_apply::archive::FeedSegment;
+use agora_storage::{RowView, codec, rows::Row};
+
+use crate::{
+    error::{ArchiveError, Result},
+    live::Pace,
+    repository::{Manifest, Repository, first_key},
+    seal::BackupKey,
+};
+
+/// Identifies the content of a segment under any key.
+fn stem(segment: &FeedSegment) -> String {
+    format!("{:020}-{}", segment.first, &blake3::Hash::from(segment.hash).to_hex()[..32])
+}
+
+fn object_name(key: &BackupKey, stem: &str) -> String {
+    format!("feed/{:016x}/{stem}", key.id())
+}
+
+/// Returns `None` for the objects of a bucket's owner.
+fn stem_in(name: &str) -> Option<&str> {
+    let (key, stem) = name.strip_prefix("feed/")?.split_once('/')?;
+    let is_hex = |text: &str, length| text.len() == length && text.bytes().all(|byte| byte.is_ascii_hexdigit());
+    let (first, hash) = stem.split_once('-')?;
+    (is_hex(key, 16) && is_hex(first, 20) && is_hex(hash, 32)).then_some(stem)
+}
+
+pub fn feed_list_name(backup: &str) -> String {
+    format!("rows/{backup}/feed")
+}
+
+pub fn segments_in(view: &dyn RowView) -> Result<Vec<FeedSegment>> {
+    Ok(FeedSegment::since(view, 0).collect::<agora_storage::Result<_>>()?)
+}
+
+fn lost(segment: &FeedSegment) -> ArchiveError {
+    ArchiveError::Damaged(format!(
+        "feed/*/{} is missing or altered: copy the folder feed from the former store or a replica, and keep its key \
+         in backup.old_keys",
+        stem(segment)
+    ))
+}
+
+impl Repository {
+    pub(crate) fn put_feed(&self, segment: &FeedSegment, content: &[u8]) -> Result<()> {
+        self.put(&object_name(first_key(&self.keys)?, &stem(segment)), &lz4_flex::compress_prepend_size(content))
+    }
+
+    fn compressed_feed(&self, segment: &FeedSegment) -> Result<Vec<u8>> {
+        // The first key is tried again, because the object may have been moved to it meanwhile.
+        for key in self.keys.iter().chain(self.keys.first().filter(|_| self.keys.len() > 1)) {
+            match self.get(&object_name(key, &stem(segment))) {
+                Ok(Some(compressed)) => return Ok(compressed),
+                Ok(None) | Err(ArchiveError::Damaged(_)) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        Err(lost(segment))
+    }
+
+    pub(crate) fn feed_rows(&self, segment: &FeedSegment) -> Result<Vec<Row>> {
+        let content = lz4_flex::decompress_size_prepended(&self.compressed_feed(segment)?);
+        content.ok().and_then(|content| segment.decode(&content)).ok_or_else(|| lost(segment))
+    }
+
+    /// Passes segments to `put`, encrypted with `key`. Returns the number of lost ones: the rows are
+    /// worth having without them.
+    pub(crate) fn copy_feed(
+        &self,
+        segments: &[FeedSegment],
+        key: &BackupKey,
+        put: &mut dyn FnMut(&str, Vec<u8>) -> Result<()>,
+    ) -> Result<u64> {
+        let mut missing = 0;
+        for segment in segments {
+            let name = object_name(key, &stem(segment));
+            match self.compressed_feed(segment) {
+                Err(ArchiveError::Damaged(_)) => missing += 1,
+                compressed => put(&name, key.seal(&name, &compressed?)?)?,
+            }
+        }
+        if missing > 0 {
+            tracing::warn!(missing, "a copy lacks segments of the feed's archive");
+        }
+        Ok(missing)
+    }
+
+    /// Returns the segments that a backup names.
+    pub(crate) fn feed_of(&self, manifest: &Manifest) -> Result<Vec<FeedSegment>> {
+        if manifest.feed_segments == 0 {
+            return Ok(Vec::new());
+        }
+        let (list, mut segments) = (self.require(&feed_list_name(&manifest.name))?, Vec::new());
+        let mut rest = list.as_slice();
+        while !rest.is_empty() {
+            let (segment, after) = codec::take(rest)?;
+            segments.push(segment);
+            rest = after;
+        }
+        Ok(segments)
+    }
+
+    /// Returns the segments that are not here under a known key. It downloads none.
+    pub(crate) fn absent_feed(&self, mut segments: Vec<FeedSegment>) -> Result<Vec<FeedSegment>> {
+        if !segments.is_empty() {
+            let names: BTreeSet<String> = self.store.list("feed")?.into_iter().map(|object| object.name).collect();
+            segments.retain(|one| !self.keys.iter().any(|key| names.contains(&object_name(key, &stem(one)))));
+        }
+        Ok(segments)
+    }
+
+    /// Checks that all segments of some rows are here, and reads one, which their index selects.
+    pub(crate) fn check_feed(&self, view: &dyn RowView) -> Result<()> {
+        let segments = segments_in(view)?;
+        if let Some(at) = (view.applied() as usize).checked_rem(segments.len()) {
+            self.feed_rows(&segments[at])?;
+        }
+        self.absent_feed(segments)?.first().map_or(Ok(()), |segment| Err(lost(segment)))
+    }
+
+    /// Deletes the segments from before `unused_before_ms` that neither the shop nor a backup names. Moves
+    /// the others to the present key, because they never expire.
+    pub(crate) fn prune_feed(
+        &self,
+        live: &[FeedSegment],
+        manifests: &[&Manifest],
+        unused_before_ms: i64,
+        pace: Pace<'_>,
+    ) -> Result<()> {
+        let mut needed: BTreeSet<String> = live.iter().map(stem).collect();
+        for manifest in manifests {
+            pace()?;
+            needed.extend(self.feed_of(manifest)?.iter().map(stem));
+        }
+        for object in self.store.list("feed")? {
+            let Some(stem) = stem_in(&object.name) else { continue };
+            pace()?;
+            if object.written_ms < unused_before_ms && !needed.contains(stem) {
+                self.store.delete(&object.name)?;
+            } else if let present = object_name(first_key(&self.keys)?, stem)
+                && present != object.name
+                && self.keys.iter().any(|key| object_name(key, stem) == object.name)
+            {
+                self.put(&present, &self.require(&object.name)?)?;
+                self.store.delete(&object.name)?;
+            }
+        }
+        Ok(())
+    }
+}

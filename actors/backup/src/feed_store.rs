@@ -1,0 +1,105 @@
+//! The archive of the feed as a running node uses it. Any thread may read it, so a store that hangs
+//! must hold up only the readers of old events, and only briefly.
+
+use std::{
+    collections::VecDeque,
+    sync::{Arc, mpsc},
+    thread,
+    time::{Duration, Instant},
+};
+
+use agora_apply::archive::{FeedSegment, SegmentStore, unavailable};
+use agora_storage::{Result, rows::Row};
+use parking_lot::Mutex;
+use tokio::{
+    runtime::{Handle, RuntimeFlavor},
+    sync::Semaphore,
+};
+
+use crate::{error::ArchiveError, repository::Repository};
+
+/// Maximum size of the segments in memory, in bytes.
+const CACHE_BYTES_MAX: u64 = 32 << 20;
+/// Maximum number of segments in memory.
+const CACHED_MAX: usize = 1_024;
+/// Maximum number of concurrent downloads.
+const FETCHES_MAX: usize = 32;
+const FETCH_TIMEOUT: Duration = Duration::from_secs(10);
+/// Time after a failure of the store in which reads fail at once.
+const FAILURE_PAUSE: Duration = Duration::from_secs(2);
+
+pub(crate) struct FeedStore {
+    repository: Repository,
+    /// The one that was used last comes first.
+    cache: Mutex<VecDeque<(FeedSegment, Arc<Vec<Row>>)>>,
+    fetches: Arc<Semaphore>,
+    failure: Mutex<Option<(Instant, String)>>,
+}
+
+impl FeedStore {
+    pub(crate) fn new(repository: Repository) -> Self {
+        let fetches = Arc::new(Semaphore::new(FETCHES_MAX));
+        Self { repository, cache: Mutex::default(), fetches, failure: Mutex::default() }
+    }
+
+    fn cached(&self, segment: &FeedSegment) -> Option<Arc<Vec<Row>>> {
+        let mut cache = self.cache.lock();
+        let at = cache.iter().position(|(known, _)| known == segment)?;
+        let found = cache.remove(at)?;
+        cache.push_front(found.clone());
+        Some(found.1)
+    }
+
+    fn fetch(&self, segment: FeedSegment) -> Result<Vec<Row>> {
+        if let Some((_, reason)) = self.failure.lock().as_ref().filter(|(at, _)| at.elapsed() < FAILURE_PAUSE) {
+            return Err(unavailable(reason));
+        }
+        let turn = Arc::clone(&self.fetches).try_acquire_owned();
+        let turn = turn.map_err(|_| unavailable("too many requests read it: try again"))?;
+        let (repository, (sender, receiver)) = (self.repository.clone(), mpsc::sync_channel(1));
+        let download = move || {
+            let _turn = turn;
+            // The reader may have timed out.
+            let _ = sender.send(repository.feed_rows(&segment));
+        };
+        thread::Builder::new().name("agora-feed".into()).spawn(download).map_err(unavailable)?;
+        let wait = || receiver.recv_timeout(FETCH_TIMEOUT);
+        let has_workers = Handle::try_current().is_ok_and(|own| own.runtime_flavor() == RuntimeFlavor::MultiThread);
+        let received = if has_workers { tokio::task::block_in_place(wait) } else { wait() };
+        let rows = received.unwrap_or_else(|_| Err(ArchiveError::failed("the backup store does not respond")));
+        if let Err(ArchiveError::Failed(reason)) = &rows {
+            *self.failure.lock() = Some((Instant::now(), reason.clone()));
+        }
+        rows.map_err(unavailable)
+    }
+}
+
+impl SegmentStore for FeedStore {
+    fn read(&self, segment: &FeedSegment) -> Result<Arc<Vec<Row>>> {
+        if let Some(rows) = self.cached(segment) {
+            return Ok(rows);
+        }
+        let rows = Arc::new(self.fetch(*segment)?);
+        let (mut cache, mut bytes) = (self.cache.lock(), segment.bytes);
+        cache.retain(|(known, _)| {
+            bytes += known.bytes;
+            known.last != segment.last && bytes <= CACHE_BYTES_MAX
+        });
+        cache.push_front((*segment, Arc::clone(&rows)));
+        cache.truncate(CACHED_MAX);
+        Ok(rows)
+    }
+
+    fn write(&self, segments: &[(FeedSegment, Vec<u8>)]) -> Result<()> {
+        thread::scope(|scope| {
+            let mut uploads = Vec::new();
+            for (segment, content) in segments {
+                let upload = || self.repository.put_feed(segment, content).map_err(unavailable);
+                uploads.push(thread::Builder::new().spawn_scoped(scope, upload).map_err(unavailable)?);
+            }
+            uploads
+                .into_iter()
+                .try_for_each(|upload| upload.join().map_err(|_| unavailable("an upload has panicked"))?)
+        })
+    }
+}

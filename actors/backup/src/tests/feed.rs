@@ -1,0 +1,107 @@
+//! The archive of the feed among backups.
+
+use agora_actors::{ReadView, read::TrimLimits};
+use agora_domain::{Command, buyers::BuyerRequest, privacy::Redaction};
+
+use super::*;
+
+fn view(shop: &TestShop, library: &BackupLibrary) -> ReadView {
+    ReadView::of(&*shop.rows).unwrap().with_archive(Some(library.feed_store()))
+}
+
+fn plan(shop: &TestShop) -> agora_storage::Result<Option<Command>> {
+    view(shop, &shop.library()).plan_trim(TrimLimits { index: u64::MAX, time_ms: i64::MAX, overdue_ms: i64::MAX })
+}
+
+/// Returns a shop with six entries, all but the last of them in two segments.
+fn trimmed() -> TestShop {
+    let mut shop = TestShop::new();
+    for uploads in [2, 1] {
+        shop.upload(uploads).archive().unwrap();
+        let Some(Command::Buyer(BuyerRequest::Rewrite { version, record, rewrite })) = plan(&shop).unwrap() else {
+            panic!("nothing to trim")
+        };
+        let (kind, id, version) = (Redaction::KIND.number, Redaction::KIND.only_id(), version + 1);
+        let (event_type, body) =
+            (Redaction::KIND.event_type("changed"), serde_json::to_string(&record).unwrap().into());
+        let event = DocumentEvent::Written { kind, id, version, event_type, body, keys: Vec::new(), due: None };
+        shop.commit(vec![Change::Document(id, Box::new(event))], Outcome::Rewritten(rewrite));
+    }
+    shop.archive().unwrap();
+    shop
+}
+
+fn events(shop: &TestShop, library: &BackupLibrary) -> Option<usize> {
+    view(shop, library).feed(0, 100).ok().map(|events| events.len())
+}
+
+#[test]
+fn every_point_around_a_trim_is_restored_with_its_whole_feed() {
+    let shop = trimmed();
+    for index in 1..=6 {
+        assert_eq!(events(&shop.restore(Index(index)).unwrap(), &shop.library()), Some(index as usize));
+    }
+    let view = view(&shop, &shop.library());
+    let indexes = (0..6).map(|second| view.index_at(START_MS + second * 1_000).unwrap());
+    assert_eq!(indexes.collect::<Vec<_>>(), [0, 1, 2, 4, 6, 6]);
+}
+
+/// apache/kafka #13561: nothing may be deleted before it is in the store.
+#[test]
+fn a_failing_store_prevents_the_trim_and_is_no_damage_of_the_node() {
+    let mut shop = trimmed();
+    shop.upload(1);
+    *shop.store.failing.lock() = Some("feed/");
+    assert_eq!(plan(&shop).unwrap_err().damage(), None);
+    assert_eq!(view(&shop, &shop.library()).feed(0, 1).unwrap_err().damage(), None);
+    shop.back_up().unwrap();
+}
+
+/// apache/kafka #15817: segments that nothing named stayed in the store.
+#[test]
+fn pruning_deletes_only_abandoned_segments_and_moves_the_others_to_a_new_key() {
+    let mut shop = trimmed();
+    plan(shop.upload(1)).unwrap().unwrap();
+    shop.store.put("feed/products.xml", Vec::new()).unwrap();
+    shop.prune().unwrap();
+    assert_eq!(shop.store.names("feed").len(), 4, "its trim may be in flight");
+    for _ in 0..2 {
+        shop.wait(40 * DAY_MS);
+        shop.back_up().unwrap();
+    }
+    shop.keys = vec![[2; 32], KEY];
+    assert_eq!(events(&shop, &shop.library()), Some(7));
+    shop.prune().unwrap();
+    shop.keys.pop();
+    assert_eq!((shop.store.names("feed").len(), events(&shop, &shop.library())), (3, Some(7)));
+}
+
+#[test]
+fn a_download_has_the_archive_and_so_has_a_backup_of_the_node_that_was_restored_from_it() {
+    let shop = trimmed();
+    shop.back_up().unwrap();
+    let mut path = shop.dir.path().join("download");
+    shop.library().open("latest").unwrap().point().unwrap().export(&mut std::fs::File::create(&path).unwrap()).unwrap();
+    for name in ["first", "second"] {
+        let dir = shop.dir.path().join(name);
+        let library = BackupLibrary::new(dir.clone(), None, &[KEY], 0);
+        let source = library.open_file(&path).unwrap();
+        source.verify(&|| Ok(())).unwrap();
+        assert_eq!(events(&shop, &library), None);
+        assert_eq!(library.adopt_feed(&source, &*shop.rows.view().unwrap(), &|| Ok(())), Ok(0));
+        assert_eq!(events(&shop, &library), Some(6));
+        path = dir.join(library.create(&shop, BackupCause::Request, &|| Ok(())).unwrap().backup.name);
+    }
+}
+
+#[test]
+fn a_drill_downloads_one_segment_and_notices_that_another_is_lost() {
+    let shop = trimmed();
+    *shop.store.failing.lock() = Some("/00000000000000000004-");
+    shop.back_up().unwrap();
+    assert_eq!(shop.drill().problems, [""; 0]);
+    *shop.store.failing.lock() = None;
+    shop.store.delete(&shop.store.names("feed")[1]).unwrap();
+    assert!(shop.drill().problems[0].contains("missing or altered"));
+    refused(shop.library().open("latest").unwrap().verify(&|| Ok(())), "missing or altered");
+}

@@ -1,0 +1,91 @@
+//! Queries about the archive of the feed. Only the views of a [`crate::Shop`] reach its store; those
+//! of decisions do not.
+
+use std::sync::Arc;
+
+use agora_apply::{
+    archive::{ArchiveState, FeedSegment, SegmentStore, kept, unavailable},
+    trim_plan::{TrimLimits, plan_trim},
+};
+use agora_domain::{Command, SkuId, stock::StockSums};
+use agora_storage::Result;
+
+use super::{FeedItem, PAGE_MAX, ReadView};
+
+impl ReadView {
+    pub fn with_archive(mut self, store: Option<Arc<dyn SegmentStore>>) -> Self {
+        self.view.store = store;
+        self
+    }
+
+    /// # Errors
+    /// Storage errors.
+    pub fn archive(&self) -> Result<&ArchiveState> {
+        self.view.archive()
+    }
+
+    /// Returns the log index up to which all entries have left the node's rows, or 0.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn archived_through(&self) -> Result<u64> {
+        Ok(self.archive()?.last)
+    }
+
+    /// Returns the segment with the first entry after an index, if that is archived.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn segment_after(&self, index: u64) -> Result<Option<FeedSegment>> {
+        FeedSegment::since(self.view.local(), index.saturating_add(1)).next().transpose()
+    }
+
+    /// Like [`Self::feed`], but returns all the rest of a segment, so that it is rewritten only once.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn feed_to_rewrite(&self, mut after: u64, limit: usize) -> Result<Vec<FeedItem>> {
+        while let Some(segment) = self.segment_after(after)? {
+            let items = self.feed_between(after, segment.last, usize::MAX)?;
+            if !items.is_empty() {
+                return Ok(items);
+            }
+            after = segment.last;
+        }
+        self.feed(after, limit)
+    }
+
+    /// # Errors
+    /// Those of [`plan_trim`].
+    pub fn plan_trim(&self, limits: TrimLimits) -> Result<Option<Command>> {
+        let store = self.view.store.as_deref().ok_or_else(|| unavailable("set backup.store"))?;
+        plan_trim(self.view.local(), store, limits)
+    }
+
+    pub(crate) fn archived_stock(&self, after: Option<SkuId>) -> Result<Vec<(SkuId, StockSums)>> {
+        kept::stock_sums(self.view.local(), after, PAGE_MAX)
+    }
+
+    /// Returns the bounds of [`Self::index_at`] that the catalogue gives, at most a segment apart if the
+    /// time is archived.
+    pub(crate) fn indexes_around(&self, time_ms: i64) -> Result<(u64, u64)> {
+        let archive = self.archive()?;
+        if archive.last == 0 || time_ms >= archive.last_ms {
+            return Ok((archive.last, self.index()));
+        }
+        if time_ms < archive.first_ms {
+            return Ok((archive.first - 1, archive.first - 1));
+        }
+        let (mut low, mut high, mut last) = (0, archive.last, archive.last);
+        while low < high
+            && let Some(segment) = self.segment_after(low.midpoint(high))?
+        {
+            if segment.last_ms <= time_ms {
+                low = segment.last;
+            } else {
+                (high, last) = (low.midpoint(high), segment.last);
+            }
+        }
+        Ok((self.segment_after(low)?.map_or(low, |segment| segment.first - 1), last))
+    }
+}

@@ -1,0 +1,67 @@
+// The card that sets when old events move from the nodes to the backup store.
+
+import { send, useResource } from '../lib/api.js';
+import { number, time } from '../lib/format.js';
+import { t } from '../lib/i18n.js';
+import { may } from '../lib/session.js';
+import { html, useState } from '../lib/ui.js';
+import { Text } from '../components/fields.js';
+import { FormDialog } from '../components/dialog-form.js';
+import { Card, Pairs, UnloadedCard } from '../components/page.js';
+import { Banner } from '../components/state.js';
+
+const PATH = '/cluster/feed-retention';
+
+/** A number means days. The API can also set other units. @param {Record<string, string>} values */
+const write = values => send('PUT', PATH, { keep: values.keep.trim().replace(/^\d+$/, '$&d') || null });
+
+export function FeedRetentionCard() {
+  const { data, error } = useResource(PATH);
+  const [editing, setEditing] = useState(false);
+  if (error || !data) return html`<${UnloadedCard} error=${error} rows=${3} />`;
+  const state = /** @type {import('../types').FeedRetention} */ (data);
+  const days = state.keep?.replace(/d$/, '') ?? '';
+  /** @type {Record<string, string>} */
+  const consumers = { notifier: t('Notifications'), invoicer: t('Invoices'), log_archive: t('Backups') };
+  const statuses = {
+    OFF: t('Events stay on the nodes'),
+    CURRENT: t('Nothing is due'),
+    MOVING: t('Moving old events'),
+    WAITING: t('Waiting for: {name}', { name: consumers[state.waiting_for ?? ''] ?? state.waiting_for }),
+    FAILING: t('Failed'),
+  };
+  return html`
+    ${state.problem && html`<${Banner} tone="bad" text=${t('Old events are not being archived.')} detail=${state.problem} />`}
+    <${Card}
+      title=${t('Archive of old events')}
+      end=${
+        may('cluster:write') && html`
+          <button type="button" class="btn" data-size="s" onClick=${() => setEditing(true)}>
+            ${t('Set retention')}
+          </button>
+        `
+      }>
+      <${Pairs}
+        end
+        of=${[
+          [t('Status'), statuses[state.status]],
+          [t('Kept on the nodes'), Number(days) ? t('{n} day|{n} days', { n: Number(days) }) : days || '–'],
+          [t('Archived up to'), state.archived_through_time ? time(state.archived_through_time) : '–'],
+          [t('Size before compression'), `${number(state.archived_bytes / 1e6, { maximumFractionDigits: 1 })} MB`],
+        ]}
+      />
+      ${editing && html`
+        <${FormDialog}
+          title=${t('Archive of old events')}
+          note=${t('Older events stay readable, but the backup store then has their only copy. They never move back.')}
+          initial=${{ keep: days }}
+          write=${write}
+          onClose=${() => setEditing(false)}>
+          ${(/** @type {import('../components/form.js').Binder} */ field) => html`
+            <${Text} ...${field('keep', t('Days on the nodes'))} help=${t('90 suits most shops. Leave it empty to move no more events.')} />
+          `}
+        <//>
+      `}
+    <//>
+  `;
+}

@@ -1,0 +1,223 @@
+//! The shop after its events have moved to the archive, with a store that works or fails.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fs,
+    sync::atomic::AtomicBool,
+    time::Duration,
+};
+
+use agora_actors::read::TrimLimits;
+use agora_api_base::{config::BackupPlace, documents::row_steps::run, parts::Part};
+use agora_apply::archive::{FeedSegment, SegmentStore, TieredView, unavailable};
+use agora_storage::{
+    Result,
+    rows::{Row, RowView},
+};
+use parking_lot::Mutex;
+
+use super::*;
+
+const RETENTION: &str = "/api/v2/cluster/feed-retention";
+
+/// A store without a cache.
+#[derive(Default)]
+pub(super) struct Segments {
+    objects: Mutex<BTreeMap<[u8; 32], Vec<u8>>>,
+    fetched: Mutex<BTreeSet<u64>>,
+    is_down: AtomicBool,
+}
+
+impl Segments {
+    pub(super) fn fail(&self) {
+        self.is_down.store(true, Ordering::Relaxed);
+    }
+
+    pub(super) fn count(&self) -> usize {
+        self.objects.lock().len()
+    }
+}
+
+impl SegmentStore for Segments {
+    fn read(&self, segment: &FeedSegment) -> Result<Arc<Vec<Row>>> {
+        if self.is_down.load(Ordering::Relaxed) {
+            return Err(unavailable("the test has stopped it"));
+        }
+        self.fetched.lock().insert(segment.first);
+        Ok(Arc::new(segment.decode(&self.objects.lock()[&segment.hash]).unwrap()))
+    }
+
+    fn write(&self, segments: &[(FeedSegment, Vec<u8>)]) -> Result<()> {
+        self.objects.lock().extend(segments.iter().map(|(segment, content)| (segment.hash, content.clone())));
+        Ok(())
+    }
+}
+
+struct OwnSegments(Arc<Segments>);
+
+impl Part for OwnSegments {
+    fn new(_: &ApiConfig) -> Self {
+        Self(Arc::default())
+    }
+}
+
+impl Bench {
+    /// Moves all events to a store in memory.
+    pub(super) async fn archive_feed(&self) -> &Segments {
+        let store = &self.state.part::<OwnSegments>().0;
+        self.state.shop.set_feed_archive(store.clone());
+        let limits = TrimLimits { index: u64::MAX, time_ms: i64::MAX, overdue_ms: i64::MAX };
+        while run(&self.state, limits, |limits, view| Ok((view.plan_trim(*limits)?, true))).await.unwrap().1 {}
+        store
+    }
+
+    pub(super) fn rows_with_archive(&self) -> Box<dyn RowView> {
+        let store = Arc::clone(&self.state.part::<OwnSegments>().0);
+        Box::new(TieredView::new(self.state.shop.cluster().rows().view().unwrap(), Some(store)))
+    }
+
+    /// Whether any event, archived or not, contains a text.
+    pub(super) fn feed_has(&self, text: &str) -> bool {
+        format!("{:?}", self.state.shop.read_local().unwrap().feed(0, usize::MAX).unwrap()).contains(text)
+    }
+}
+
+async fn read(bench: &Bench, path: &str) -> Value {
+    let mut body = bench.send(get(&format!("/api/v2/{path}"))).await.expect(200);
+    body.get_mut("data").map(Value::take).unwrap_or(body)
+}
+
+async fn keep(bench: &Bench, keep: Value) -> Got {
+    bench.send(ask(Method::PUT, RETENTION).json(&json!({"keep": keep}))).await
+}
+
+async fn until(bench: &Bench, path: &str, is_reached: impl Fn(&Value) -> bool) -> Value {
+    for _ in 0..1_200 {
+        let state = read(bench, path).await;
+        if is_reached(&state) {
+            return state;
+        }
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+    panic!("{}", read(bench, path).await);
+}
+
+/// ConductionNL/openregister #2327: a purge destroyed the audit trail of objects that still existed.
+#[tokio::test(flavor = "multi_thread")]
+async fn history_reads_the_same_from_the_archive_and_only_history_needs_the_store() {
+    let bench = Bench::start().await;
+    let (sku, account) = (bench.sku("A", 100, 9).await, bench.account(1_000).await);
+    let placed = bench.place(&account, &[(&sku, 2)]).await.expect(201);
+    let (order, index) = (format!("orders/{}", text(&placed["order_no"])), &placed["log_index"]);
+    bench.write(post(&format!("/api/v2/{order}/pay"), json!({"provider": "balance"}))).await.expect(200);
+    bench.write(patch(&format!("/api/v2/skus/{sku}"), 1, json!({"price": money(200)}))).await.expect(200);
+    let history = [
+        "changes?after=0&limit=5".to_owned(),
+        "audit?actor=shop".to_owned(),
+        format!("{order}?as_of={index}"),
+        format!("skus/{sku}?as_of={index}"),
+        format!("stock/movements?sku_id={sku}"),
+    ];
+    let read_all = || futures_util::future::join_all(history.iter().map(|path| read(&bench, path)));
+    let (before, shown) = (read_all().await, read(&bench, &order).await);
+    let store = bench.archive_feed().await;
+    assert_eq!(read_all().await, before);
+
+    store.fail();
+    for path in &history {
+        bench.send(get(&format!("/api/v2/{path}"))).await.problem(503, "ARCHIVE_UNAVAILABLE");
+    }
+    assert_eq!(read(&bench, &order).await, shown);
+    bench.write(post(&format!("/api/v2/{order}/ship"), json!({}))).await.expect(200);
+    bench.archive_feed().await;
+    bench.place(&account, &[(&sku, 1)]).await.expect(201);
+    assert_eq!(bench.send(post("/api/v2/cluster/audit-chain/verify", json!({}))).await.expect(200)["ok"], true);
+    let check = text(&bench.write(post("/api/v2/stock/checks", json!({}))).await.json()["id"]);
+    let check = until(&bench, &format!("stock/checks/{check}"), |check| check["status"] != "RUNNING").await;
+    let found = [&check["diff_count"], &check["checked"]["skus"], &check["checked"]["skus_without_history"]];
+    assert_eq!(found, [0, 1, 0], "{check}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn finding_a_time_or_an_event_fetches_only_its_segment() {
+    let bench = Bench::without_jobs().await;
+    for number in 0..9 {
+        bench.sku(&format!("S{number}"), 1, 1).await;
+        bench.archive_feed().await;
+    }
+    let (store, view) = (bench.archive_feed().await, bench.state.shop.read_local().unwrap());
+    let events = view.feed(0, usize::MAX).unwrap();
+    assert_eq!(std::mem::take(&mut *store.fetched.lock()).len(), 9);
+    for event in &events {
+        for time_ms in [event.time_ms - 1, event.time_ms] {
+            let later = events.iter().find(|later| later.time_ms > time_ms);
+            assert_eq!(view.index_at(time_ms).unwrap(), later.map_or(view.index(), |later| later.index - 1));
+            assert!(std::mem::take(&mut *store.fetched.lock()).len() <= 1);
+        }
+        assert_eq!(view.feed_item(event.index, event.sub).unwrap().as_ref(), Some(event));
+        assert!(std::mem::take(&mut *store.fetched.lock()).len() <= 1);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_former_rule_stays_on_the_nodes_only_if_something_was_ordered_under_it() {
+    let bench = Bench::start().await;
+    let (sku, account) = (bench.sku("A", 100, 9).await, bench.account(0).await);
+    let list = json!({"code": "BULK", "name": "Bulk", "currency": "CNY"});
+    let list = text(&bench.write(post("/api/v2/price-lists", list)).await.expect(201)["id"]);
+    let mut indexes = Vec::new();
+    for version in 1..=5 {
+        let renamed = patch(&format!("/api/v2/price-lists/{list}"), version, json!({"name": version.to_string()}));
+        indexes.push(bench.write(renamed).await.expect(200)["log_index"].as_u64().unwrap());
+        if version != 1 {
+            bench.archive_feed().await.fail();
+        }
+        if version == 3 {
+            bench.place(&account, &[(&sku, 1)]).await.expect(201);
+        }
+    }
+    let (view, id) = (bench.state.shop.read_local().unwrap(), list.split_once('_').unwrap().1.parse().unwrap());
+    let is_kept = |index| view.content_written_at::<agora_domain::catalogue::PriceList>(id, index).is_ok();
+    assert_eq!(indexes.into_iter().map(is_kept).collect::<Vec<_>>(), [false, false, true, false, true]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn retention_is_off_by_default_and_needs_a_store_and_a_duration() {
+    let bench = Bench::start().await;
+    assert_eq!(read(&bench, "cluster/feed-retention").await["status"], "OFF");
+    assert!(text(&keep(&bench, json!("90d")).await.problem(409, "BACKUP_REFUSED")["detail"]).contains("backup.store"));
+    for wrong in [json!("0s"), json!("-1d"), json!("90"), json!("3651d"), json!(""), json!(90)] {
+        keep(&bench, wrong).await.expect(400);
+    }
+    bench.send(ask(Method::PUT, RETENTION).json(&json!({}))).await.expect(400);
+    assert_eq!(keep(&bench, Value::Null).await.expect(200)["status"], "OFF");
+}
+
+/// apache/kafka #21361 and Aiven-Open/tiered-storage-for-apache-kafka #596: disks filled up unnoticed
+/// while uploads failed, and only a restart made the retention continue.
+#[tokio::test(flavor = "multi_thread")]
+async fn retention_reports_a_failing_store_and_waits_for_a_webhook_until_it_is_paused() {
+    let (dir, path) = (tempfile::tempdir().unwrap(), "cluster/feed-retention");
+    let mut config = backups::config(dir.path(), BackupPlace::Directory, vec![[1; 32]]);
+    config.webhooks_reach_private_networks = true;
+    let bench = Bench::with(config).await;
+    bench.account(0).await;
+    let silent = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let hook = json!({"url": format!("http://{}/", silent.local_addr().unwrap()), "types": ["catalog.sku.created"]});
+    let hook = bench.write(post("/api/v2/webhooks", hook)).await.expect(201);
+    bench.sku("A", 1, 1).await;
+    let created = read(&bench, "changes?after=0&types=catalog.sku.created").await[0]["index"].as_u64();
+    fs::write(dir.path().join("feed"), "not a folder").unwrap();
+    keep(&bench, json!("1s")).await.expect(200);
+    assert_eq!(until(&bench, path, |state| state["status"] == "FAILING").await["segments"], 0);
+    assert!(String::from_utf8_lossy(&bench.send(get("/metrics")).await.body).contains("retention_stuck 1"));
+
+    fs::remove_file(dir.path().join("feed")).unwrap();
+    let held = until(&bench, path, |state| state["waiting_for"] == hook["id"] && state["segments"] != 0).await;
+    assert!(held["archived_through_index"].as_u64() < created, "{held}");
+    let pause = patch(&format!("/api/v2/webhooks/{}", text(&hook["id"])), 1, json!({"status": "PAUSED"}));
+    bench.write(pause).await.expect(200);
+    until(&bench, path, |state| state["archived_through_index"].as_u64() >= created).await;
+    keep(&bench, Value::Null).await.expect(200);
+    assert_eq!(read(&bench, "changes?after=0&types=catalog.sku.created").await[0]["index"].as_u64(), created);
+}

@@ -1,0 +1,128 @@
+//! `/cluster/feed-retention`: the time for which the nodes keep events, and the state of their archive.
+
+use std::time::Duration;
+
+use agora_actors::ReadView;
+use agora_api_base::{
+    access::auth::Access,
+    documents::{json_text, write_unkeyed},
+    endpoint::{Call, Endpoint},
+    prometheus::MetricsPage,
+    request::{body::parse, check::Check, headers::Reading},
+    response::{
+        problem::{ApiResult, Code, Success},
+        reply::Reply,
+        schema::{body, count, object, or_null, string, time},
+        time::Time,
+    },
+    state::ApiState,
+};
+use agora_domain::{
+    document::{DocumentBody, DocumentOperation},
+    people::Permission,
+    shop::FeedRetention,
+    time::{DAY_MS, TimeSpan},
+};
+use http::Method;
+use serde::Deserialize;
+use serde_json::{Value, json};
+use tokio::time::Instant;
+
+use super::{
+    feed_trimmer::{FeedTrimmer, SERVICE, TrimProgress, settings},
+    state::{NodeBackups, problem},
+};
+
+const PATH: &str = "/api/v2/cluster/feed-retention";
+const KEEP_MIN: TimeSpan = TimeSpan { ms: 1_000 };
+const KEEP_MAX: TimeSpan = TimeSpan { ms: 3_650 * DAY_MS.unsigned_abs() };
+const LEADER_TIMEOUT: Duration = Duration::from_secs(2);
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get(PATH, Access::Admin, "getFeedRetention", read)
+            .needs(Permission::ClusterRead)
+            .about("Returns how long the nodes keep events, and how far these are archived.")
+            .gives("FeedRetention"),
+        Endpoint::act(Method::PUT, PATH, "setFeedRetention", set)
+            .needs(Permission::ClusterWrite)
+            .about("Sets the age at which events move from the nodes to the backup store.")
+            .takes("NewFeedRetention")
+            .may_fail_with(&[Code::BackupRefused])
+            .gives("FeedRetention"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    json!({
+        "FeedRetention": object([
+            ("keep", or_null(string())),
+            ("status", json!({"type": "string", "enum": ["OFF", "CURRENT", "MOVING", "WAITING", "FAILING"]})),
+            ("waiting_for", or_null(string())),
+            ("problem", or_null(string())),
+            ("head_index", count()),
+            ("archived_through_index", count()),
+            ("archived_through_time", or_null(time())),
+            ("archived_entries", count()),
+            ("archived_bytes", count()),
+            ("segments", count()),
+        ]),
+        "NewFeedRetention": body([("keep", or_null(string()))]),
+    })
+}
+
+pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
+    let is_stuck = api.part::<FeedTrimmer>().0.lock().is_stuck;
+    page.gauge("agora_feed_retention_stuck", "1 on a leader that cannot archive old events.", is_stuck.into());
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NewFeedRetention {
+    /// Required, so that an empty body turns nothing off.
+    #[serde(deserialize_with = "Option::deserialize")]
+    keep: Option<String>,
+}
+
+async fn read(call: Call) -> ApiResult<Reply> {
+    let rows = call.view(Reading::One).await?;
+    Ok(show(&call.api, &rows, settings(&rows)?.keep).await?.read(rows.index(), rows.staleness()))
+}
+
+async fn set(mut call: Call) -> ApiResult<Reply> {
+    let (given, mut keep) = (parse::<NewFeedRetention>(&call.body().await?)?, None);
+    if let Some(text) = given.keep {
+        let mut check = Check::default();
+        let span = check.time_span(format_args!("/keep"), &text, KEEP_MIN, KEEP_MAX);
+        keep = Some(check.done(span)?);
+        call.api.part::<NodeBackups>().library.store().map_err(problem)?;
+    }
+    let operation = DocumentOperation::Put(json_text(&FeedRetention { keep }));
+    let written = write_unkeyed::<FeedRetention>(&call, Some(FeedRetention::KIND.only_id()), None, operation).await?;
+    Ok(show(&call.api, &call.api.shop.read_local()?, keep).await?.written(written.index, false))
+}
+
+async fn progress(api: &ApiState) -> TrimProgress {
+    let reply = api.shop.ask_leader(SERVICE, &[], Instant::now() + LEADER_TIMEOUT).await;
+    let silent = || TrimProgress { problem: Some("the leader does not respond".into()), ..TrimProgress::default() };
+    reply.ok().and_then(|reply| serde_json::from_slice(&reply).ok()).unwrap_or_else(silent)
+}
+
+async fn show(api: &ApiState, rows: &ReadView, keep: Option<TimeSpan>) -> ApiResult<Reply> {
+    let progress = if keep.is_some() { progress(api).await } else { TrimProgress::default() };
+    let status = match &progress {
+        _ if keep.is_none() => "OFF",
+        TrimProgress { problem: Some(_), .. } => "FAILING",
+        TrimProgress { is_moving: true, .. } => "MOVING",
+        TrimProgress { waiting_for: Some(_), .. } => "WAITING",
+        TrimProgress { .. } => "CURRENT",
+    };
+    let archive = rows.archive()?;
+    let body = json!({
+        "keep": keep, "status": status, "waiting_for": progress.waiting_for, "problem": progress.problem,
+        "head_index": rows.index(), "archived_through_index": archive.last,
+        "archived_through_time": (archive.last > 0).then_some(Time(archive.last_ms)),
+        "archived_entries": archive.entries, "archived_bytes": archive.bytes, "segments": archive.segments,
+    });
+    Ok(Reply::json(Success::Ok, &body))
+}

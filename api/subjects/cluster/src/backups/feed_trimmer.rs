@@ -1,0 +1,158 @@
+//! The leader's job that moves old entries of the feed to the backup store.
+//!
+//! Every reader finds archived events. It waits for the active consumers all the same, so that their
+//! deliveries never depend on the store.
+
+use std::{sync::Arc, time::Duration};
+
+use agora_actors::{Job, JobResult, ReadView, read::TrimLimits};
+use agora_api_base::{
+    config::ApiConfig,
+    documents::row_steps::run,
+    parts::Part,
+    response::problem::{ApiResult, Code, Problem},
+    state::ApiState,
+};
+use agora_domain::{
+    document::{DocumentBody, DocumentId, ListKey},
+    feed_cursor::FeedCursor,
+    id::PrefixedId,
+    invoices::InvoiceSettings,
+    shop::FeedRetention,
+    time::DAY_MS,
+    webhooks::{ParkedDelivery, ParkedStatus, Sink, Webhook, WebhookStatus},
+};
+use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
+use tokio::time::{Instant, sleep, timeout};
+
+use super::state::{NodeBackups, problem};
+
+/// The name under which the leader reports its progress.
+pub const SERVICE: &str = "feed retention";
+/// Bounds of the interval between two searches for old entries, which is a tenth of the retention.
+const POLL_MS: [u64; 2] = [100, 30_000];
+/// Number of log entries that a consumer must hold back to count as stuck. A healthy one stores its
+/// position only after 10,000 events that do not concern it.
+const HELD_ENTRIES_MAX: u64 = 100_000;
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub struct TrimProgress {
+    pub is_moving: bool,
+    pub waiting_for: Option<String>,
+    pub problem: Option<String>,
+    pub is_stuck: bool,
+}
+
+/// Has the default on every node but the leader.
+pub struct FeedTrimmer(pub Arc<Mutex<TrimProgress>>);
+
+impl Part for FeedTrimmer {
+    fn new(_: &ApiConfig) -> Self {
+        Self(Arc::default())
+    }
+}
+
+struct TrimLease<'a>(&'a Mutex<TrimProgress>);
+
+impl Drop for TrimLease<'_> {
+    fn drop(&mut self) {
+        *self.0.lock() = TrimProgress::default();
+    }
+}
+
+pub fn start(api: &ApiState) {
+    api.shop.set_feed_archive(api.part::<NodeBackups>().library.feed_store());
+    let progress = Arc::clone(&api.part::<FeedTrimmer>().0);
+    api.shop.serve_as_leader(SERVICE, Arc::new(move |_: &[u8], _: i64| serde_json::to_vec(&*progress.lock()).ok()));
+    let state = api.clone();
+    api.shop.start_job(SERVICE, move |job| follow(state.clone(), job));
+}
+
+pub fn settings(view: &ReadView) -> ApiResult<FeedRetention> {
+    Ok(view.content(FeedRetention::KIND.only_id())?.unwrap_or_default())
+}
+
+async fn follow(api: ApiState, job: Job) -> JobResult {
+    let lease = TrimLease(&api.part::<FeedTrimmer>().0);
+    let mut watch = api.shop.watch_document(FeedRetention::KIND.only_id());
+    loop {
+        let read = || settings(&api.shop.read_local()?);
+        let Some(keep) = read().map_err(|problem| problem.detail.into_owned())?.keep else {
+            *lease.0.lock() = TrimProgress::default();
+            watch.changed().await;
+            continue;
+        };
+        let began = Instant::now();
+        let progress = round(&api, job.log_time_ms(), keep.ms.cast_signed()).await.unwrap_or_else(|problem| {
+            if lease.0.lock().problem.is_none() {
+                tracing::warn!(error = %problem.detail, "cannot archive the feed; trying again");
+            }
+            TrimProgress { problem: Some(problem.detail.into_owned()), is_stuck: true, ..TrimProgress::default() }
+        });
+        lease.0.lock().clone_from(&progress);
+        let pause = Duration::from_millis((keep.ms / 10).clamp(POLL_MS[0], POLL_MS[1]));
+        if progress.is_moving {
+            sleep((began.elapsed() / 4).min(pause)).await;
+        } else {
+            let _ = timeout(pause, watch.changed()).await;
+        }
+    }
+}
+
+async fn round(api: &ApiState, now_ms: i64, keep_ms: i64) -> ApiResult<TrimProgress> {
+    let (time_ms, logged, view) = (now_ms - keep_ms, logged_index(api)?, api.shop.read_local()?);
+    if time_ms < view.archive()?.last_ms {
+        return Ok(TrimProgress::default());
+    }
+    let slowest = consumers(api, &view)?.into_iter().fold((logged, "log_archive".to_owned()), Ord::min);
+    let (index, held) = (slowest.0, view.index_at(time_ms)?.saturating_sub(slowest.0));
+    drop(view);
+    let limits = TrimLimits { index, time_ms, overdue_ms: time_ms - keep_ms.min(DAY_MS) };
+    let (_, is_moving) = run(api, limits, |limits, view| Ok((view.plan_trim(*limits)?, true))).await?;
+    let waiting_for = (held > 0 && !is_moving).then_some(slowest.1);
+    Ok(TrimProgress { is_moving, waiting_for, problem: None, is_stuck: !is_moving && held > HELD_ENTRIES_MAX })
+}
+
+/// Returns the end of the log's archive. Only the cluster that owns the store has one, so a copy of the
+/// shop archives nothing there.
+fn logged_index(api: &ApiState) -> ApiResult<u64> {
+    let backups = api.part::<NodeBackups>();
+    backups.library.store().map_err(problem)?;
+    if let Some(failure) = backups.failures.lock().get("archive") {
+        return Err(Problem::new(Code::BackupRefused, failure.clone()));
+    }
+    Ok(backups.overview.lock().own_head(api).map_or(0, |head| head.end.index))
+}
+
+/// Returns the log index after which a new leader would continue each active consumer, with its name.
+fn consumers(api: &ApiState, view: &ReadView) -> ApiResult<Vec<(u64, String)>> {
+    let cursor = |name: &str| -> ApiResult<u64> {
+        Ok(view.content::<FeedCursor>(FeedCursor::id_of(name))?.map_or(0, |cursor| cursor.after))
+    };
+    let (lineage, mut all) = (format!("{:032x}", api.lineage().unwrap_or(0)), Vec::new());
+    if let after @ 1.. = cursor(&format!("notifier:{lineage}"))? {
+        all.push((after, "notifier".to_owned()));
+    }
+    if view.content::<InvoiceSettings>(InvoiceSettings::KIND.only_id())?.is_some_and(|invoices| invoices.enabled) {
+        all.push((cursor("invoicer")?, "invoicer".to_owned()));
+    }
+    for id in view.document_ids::<Webhook>(ListKey::ALL, None, false) {
+        let id: DocumentId<Webhook> = id?;
+        let webhook = view.content::<Webhook>(id.uid())?;
+        let Some(webhook) = webhook.filter(|one| one.status == WebhookStatus::Active) else { continue };
+        let mut after = cursor(&id.to_string())?.max(webhook.start_index);
+        for parked in view.document_ids::<ParkedDelivery>(ParkedStatus::Parked.list(id.uid()), None, false) {
+            let events = view.content::<ParkedDelivery>(parked?.uid())?.map(|one| one.events).unwrap_or_default();
+            after = events.iter().filter_map(|event| event.id.index.checked_sub(1)).fold(after, u64::min);
+        }
+        all.push((after, id.to_string()));
+    }
+    for id in view.document_ids::<Sink>(ListKey::ALL, None, false) {
+        let id: DocumentId<Sink> = id?;
+        if let Some(sink) = view.content::<Sink>(id.uid())?.filter(|one| one.status == WebhookStatus::Active) {
+            all.push((cursor(&id.to_string())?.max(sink.from_index.saturating_sub(1)), id.to_string()));
+        }
+    }
+    Ok(all)
+}
