@@ -298,7 +298,8 @@ impl<V: FeedView> FollowerShared<V> {
         let at = self.state.read().as_ref().map(|followed| followed.files.check().map(|()| followed.progress.index));
         let is_done = match at.transpose().inspect_err(|_| self.remove_files())? {
             Some(at) if rows.index() <= at => true,
-            Some(at) if has_events_after(&rows, at)? => self.fold(at, &rows)?,
+            // A rebuild can take longer than a short retention, so a working archive is preferred.
+            Some(at) if has_events_after(&rows, at)? || next_batch(&rows, at).is_ok() => self.fold(at, &rows)?,
             Some(_) => self.rebuild(&rows).map(|()| false)?,
             None => self.start(&rows)?,
         };
@@ -428,12 +429,12 @@ impl<V: FeedView> FollowerShared<V> {
 }
 
 fn has_events_after(rows: &ReadView, index: u64) -> Result<bool> {
-    Ok(rows.feed_oldest()? <= index.saturating_add(1))
+    Ok(rows.archived_through()? <= index)
 }
 
 /// Returns the time of the last event up to `index`, if the feed still has it.
 fn last_event_ms(rows: &ReadView, index: u64) -> Result<Option<i64>> {
-    rows.time_at(index)
+    if has_events_after(rows, index)? { rows.time_at(index) } else { Ok(None) }
 }
 
 /// Returns the next events after an index, and the index up to which they are complete.

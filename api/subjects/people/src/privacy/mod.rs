@@ -40,9 +40,10 @@ async fn work(api: ApiState, job: Job) -> JobResult {
     loop {
         tokio::time::sleep(INTERVAL).await;
         let (began, now_ms) = (tokio::time::Instant::now(), job.log_time_ms());
-        erase_due(&api, now_ms).await.map_err(|problem| problem.detail.to_string())?;
+        let erased = erase_due(&api, now_ms).await;
         // Anybody can register and erase an account, and each run reads the whole feed.
         tokio::time::sleep(began.elapsed() * REST_RATIO).await;
+        erased.map_err(|problem| problem.detail.to_string())?;
         if now_ms >= carts_ms && !clear_old_carts(&api, now_ms).await.map_err(|problem| problem.detail.to_string())? {
             carts_ms = now_ms + CARTS_INTERVAL_MS;
         }
