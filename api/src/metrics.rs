@@ -112,8 +112,12 @@ fn write_feed_lag(api: &ApiState, subjects: &[Subject], page: &mut MetricsPage) 
     let Ok(view) = api.shop.read_local() else { return };
     for (consumer, index) in positions {
         // A position moves only with events, and entries of refusals have none.
-        let Ok(waiting) = view.feed(index, 1) else { continue };
-        let lag = waiting.first().map_or(0, |oldest| (view.index() + 1).saturating_sub(oldest.index));
+        let oldest = view.segment_after(index).and_then(|archived| match archived {
+            Some(segment) => Ok(Some(segment.first.max(index + 1))),
+            None => Ok(view.feed(index, 1)?.first().map(|oldest| oldest.index)),
+        });
+        let Ok(oldest) = oldest else { continue };
+        let lag = oldest.map_or(0, |oldest| (view.index() + 1).saturating_sub(oldest));
         page.sample(NAME, &format!("consumer=\"{consumer}\""), lag);
     }
 }

@@ -110,10 +110,22 @@ def run(work: pathlib.Path) -> None:
     assert node.backup("drill")["ok"]
     kill(node)
     OUTAGE.set()
+    node.backup("restore", work / "download", refusal="--ignore-feed-archive")
     node.backup("restore", work / "download", "--into", work / "copy", "--http-port", COPY)
     start(copy := Node(work / "copy/copy.toml"))
     compare(copy)
     print("a restored shop continues the archive, and a downloaded backup needs no store")
+
+
+def refuse_separate_directories(work: pathlib.Path) -> None:
+    nodes = install(work / "apart", 3, PORT + 30, "path")
+    for node in nodes:
+        node.configure("backup", store="directory", dir=f"backups-{node.port}")
+    start(*nodes)
+    keep(nodes[0], "1s")
+    wait("the refusal", lambda: "no other node" in str(nodes[0].api(RETENTION)["problem"]))
+    assert nodes[0].api(RETENTION)["segments"] == 0
+    print("nothing moves to a directory of the leader alone")
 
 
 def main() -> None:
@@ -122,6 +134,7 @@ def main() -> None:
         try:
             start_store(work)
             run(work)
+            refuse_separate_directories(work)
         except Exception:
             for log in work.glob("*/*.log"):
                 print(log, log.read_text()[-1500:], sep="\n")

@@ -79,7 +79,8 @@ fn command(args: &RestoreArgs, source: &BackupSource) -> String {
         None => args.backup.clone().unwrap_or_default(),
     };
     let pictures = if args.ignore_damaged_pictures { " --ignore-damaged-pictures" } else { "" };
-    format!("agora backup restore {state} --config {}{pictures}", args.config.display())
+    let feed = if args.ignore_feed_archive { " --ignore-feed-archive" } else { "" };
+    format!("agora backup restore {state} --config {}{pictures}{feed}", args.config.display())
 }
 
 fn restore_node(args: &RestoreArgs, config: &Config, source: &BackupSource) -> anyhow::Result<()> {
@@ -188,11 +189,14 @@ fn fill(
         "the backup has {}: use an intact copy, or add --ignore-damaged-pictures",
         counted(pictures.damaged, "missing or altered picture")
     );
-    // The shop sells without its archive, so a store that is down must not prevent the restore.
-    match open_library(&config.backup).adopt_feed(source, &*rows.view()?, &progress) {
-        Ok(0) => {}
-        Ok(lost) => eprintln!("the archive of the feed lacks {}: copy feed/ from a replica", counted(lost, "segment")),
-        Err(error) => eprintln!("the archive of the feed was not copied, so old events cannot be read: {error}"),
+    let fault = match open_library(&config.backup).adopt_feed(source, &*rows.view()?, &progress) {
+        Ok(0) => None,
+        Ok(lost) => Some(format!("the archive of the feed lacks {}", counted(lost, "segment"))),
+        Err(error) => Some(format!("the archive of the feed was not copied ({error})")),
+    };
+    if let Some(fault) = fault {
+        ensure!(args.ignore_feed_archive, "{fault}: repair the store and try again, or add --ignore-feed-archive");
+        eprintln!("{fault}: keep this backup; reports and erasures wait until feed/ in the store is complete");
     }
     let skipped_reigns = beginning.state.reign - source.header().state.reign;
     beginning.state = replayed.state;

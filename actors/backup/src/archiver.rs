@@ -82,7 +82,9 @@ impl Archiver {
             if is_done {
                 head.end.time_ms = time_ms;
             }
-            head.event_ms = ReadView::of(&*shop.rows())?.time_at(head.end.index)?;
+            let view = ReadView::of(&*shop.rows())?;
+            // The head in an old copy of the store can be behind the feed. Its time is then not compared.
+            head.event_ms = view.time_at(head.end.index.max(view.archived_through()?))?;
             // Later than the next round, and early enough for a successor to keep the interval too.
             head.alive_until_ms = shop.now_ms() + self.interval_ms * 3 / 4;
             repository.put_json(HEAD, &head)?;

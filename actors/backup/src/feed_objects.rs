@@ -137,6 +137,7 @@ impl Repository {
             pace()?;
             needed.extend(self.feed_of(manifest)?.iter().map(stem));
         }
+        let mut outcome = Ok(());
         for object in self.store.list("feed")? {
             let Some(stem) = stem_in(&object.name) else { continue };
             pace()?;
@@ -146,10 +147,12 @@ impl Repository {
                 && present != object.name
                 && self.keys.iter().any(|key| object_name(key, stem) == object.name)
             {
-                self.put(&present, &self.require(&object.name)?)?;
-                self.store.delete(&object.name)?;
+                match self.require(&object.name) {
+                    Err(damage @ ArchiveError::Damaged(_)) => outcome = Err(damage),
+                    content => self.put(&present, &content?).and_then(|()| self.store.delete(&object.name))?,
+                }
             }
         }
-        Ok(())
+        outcome
     }
 }

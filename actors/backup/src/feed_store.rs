@@ -13,7 +13,7 @@ use agora_storage::{Result, rows::Row};
 use parking_lot::Mutex;
 use tokio::{
     runtime::{Handle, RuntimeFlavor},
-    sync::Semaphore,
+    sync::{OwnedSemaphorePermit, Semaphore},
 };
 
 use crate::{error::ArchiveError, repository::Repository};
@@ -24,6 +24,8 @@ const CACHE_BYTES_MAX: u64 = 32 << 20;
 const CACHED_MAX: usize = 1_024;
 /// Maximum number of concurrent downloads.
 const FETCHES_MAX: usize = 32;
+/// Maximum number of threads that download a segment or wait for one.
+const READERS_MAX: usize = 128;
 const FETCH_TIMEOUT: Duration = Duration::from_secs(10);
 /// Time after a failure of the store in which reads fail at once.
 const FAILURE_PAUSE: Duration = Duration::from_secs(2);
@@ -32,14 +34,18 @@ pub(crate) struct FeedStore {
     repository: Repository,
     /// The one that was used last comes first.
     cache: Mutex<VecDeque<(FeedSegment, Arc<Vec<Row>>)>>,
-    fetches: Arc<Semaphore>,
+    readers: Arc<Semaphore>,
+    /// A segment's hash selects one, so its other readers wait and then find it in the cache.
+    turns: [Mutex<()>; FETCHES_MAX],
+    /// False for a directory of this node alone, in which no other would find a new segment.
+    is_shared: bool,
     failure: Mutex<Option<(Instant, String)>>,
 }
 
 impl FeedStore {
-    pub(crate) fn new(repository: Repository) -> Self {
-        let fetches = Arc::new(Semaphore::new(FETCHES_MAX));
-        Self { repository, cache: Mutex::default(), fetches, failure: Mutex::default() }
+    pub(crate) fn new(repository: Repository, is_shared: bool) -> Self {
+        let (readers, turns) = (Arc::new(Semaphore::new(READERS_MAX)), Default::default());
+        Self { repository, cache: Mutex::default(), readers, turns, is_shared, failure: Mutex::default() }
     }
 
     fn cached(&self, segment: &FeedSegment) -> Option<Arc<Vec<Row>>> {
@@ -50,36 +56,34 @@ impl FeedStore {
         Some(found.1)
     }
 
-    fn fetch(&self, segment: FeedSegment) -> Result<Vec<Row>> {
+    fn fetch(&self, segment: FeedSegment, permit: OwnedSemaphorePermit) -> Result<Vec<Row>> {
         if let Some((_, reason)) = self.failure.lock().as_ref().filter(|(at, _)| at.elapsed() < FAILURE_PAUSE) {
             return Err(unavailable(reason));
         }
-        let turn = Arc::clone(&self.fetches).try_acquire_owned();
-        let turn = turn.map_err(|_| unavailable("too many requests read it: try again"))?;
         let (repository, (sender, receiver)) = (self.repository.clone(), mpsc::sync_channel(1));
         let download = move || {
-            let _turn = turn;
+            let _permit = permit;
             // The reader may have timed out.
             let _ = sender.send(repository.feed_rows(&segment));
         };
         thread::Builder::new().name("agora-feed".into()).spawn(download).map_err(unavailable)?;
-        let wait = || receiver.recv_timeout(FETCH_TIMEOUT);
-        let has_workers = Handle::try_current().is_ok_and(|own| own.runtime_flavor() == RuntimeFlavor::MultiThread);
-        let received = if has_workers { tokio::task::block_in_place(wait) } else { wait() };
+        let received = receiver.recv_timeout(FETCH_TIMEOUT);
         let rows = received.unwrap_or_else(|_| Err(ArchiveError::failed("the backup store does not respond")));
         if let Err(ArchiveError::Failed(reason)) = &rows {
             *self.failure.lock() = Some((Instant::now(), reason.clone()));
         }
         rows.map_err(unavailable)
     }
-}
 
-impl SegmentStore for FeedStore {
-    fn read(&self, segment: &FeedSegment) -> Result<Arc<Vec<Row>>> {
+    fn load(&self, segment: &FeedSegment) -> Result<Arc<Vec<Row>>> {
+        let busy = || unavailable("too many requests read it: try again");
+        let permit = Arc::clone(&self.readers).try_acquire_owned().map_err(|_| busy())?;
+        let _turn =
+            self.turns[usize::from(segment.hash[0]) % FETCHES_MAX].try_lock_for(FETCH_TIMEOUT).ok_or_else(busy)?;
         if let Some(rows) = self.cached(segment) {
             return Ok(rows);
         }
-        let rows = Arc::new(self.fetch(*segment)?);
+        let rows = Arc::new(self.fetch(*segment, permit)?);
         let (mut cache, mut bytes) = (self.cache.lock(), segment.bytes);
         cache.retain(|(known, _)| {
             bytes += known.bytes;
@@ -89,8 +93,21 @@ impl SegmentStore for FeedStore {
         cache.truncate(CACHED_MAX);
         Ok(rows)
     }
+}
+
+impl SegmentStore for FeedStore {
+    fn read(&self, segment: &FeedSegment) -> Result<Arc<Vec<Row>>> {
+        if let Some(rows) = self.cached(segment) {
+            return Ok(rows);
+        }
+        let has_workers = Handle::try_current().is_ok_and(|own| own.runtime_flavor() == RuntimeFlavor::MultiThread);
+        if has_workers { tokio::task::block_in_place(|| self.load(segment)) } else { self.load(segment) }
+    }
 
     fn write(&self, segments: &[(FeedSegment, Vec<u8>)]) -> Result<()> {
+        if !self.is_shared {
+            return Err(unavailable("it can only be read: set backup.store, and copy feed/ from backup.dir there"));
+        }
         thread::scope(|scope| {
             let mut uploads = Vec::new();
             for (segment, content) in segments {

@@ -94,7 +94,7 @@ impl Repository {
         let head = self.head()?;
         let view = ReadView::of(&*shop.rows())?;
         if let Some(head) = head.as_ref().filter(|head| head.end.lineage == shop.lineage())
-            && head.end.index <= view.index()
+            && (view.archived_through()?..=view.index()).contains(&head.end.index)
             && head.event_ms != view.time_at(head.end.index)?
         {
             return Err(foreign());

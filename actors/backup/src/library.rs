@@ -69,7 +69,7 @@ impl BackupLibrary {
     }
 
     pub fn feed_store(&self) -> Arc<dyn SegmentStore> {
-        Arc::new(FeedStore::new(self.feed_repository()))
+        Arc::new(FeedStore::new(self.feed_repository(), self.store.is_some()))
     }
 
     /// Copies the segments that restored rows name and this library lacks. Returns the number of those

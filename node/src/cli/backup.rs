@@ -128,6 +128,9 @@ pub struct RestoreArgs {
     /// Restore even if pictures in the backup are damaged
     #[arg(long)]
     pub ignore_damaged_pictures: bool,
+    /// Restore even if archived events are lost, or cannot be copied to the configured store
+    #[arg(long)]
+    pub ignore_feed_archive: bool,
     /// Configuration file of the node on this host
     #[arg(long, value_name = "FILE")]
     pub config: PathBuf,

@@ -51,7 +51,7 @@ pub struct ArchiveState {
     pub rewritten: u64,
     /// `u64::MAX` stands for the entry that has written this state.
     pub(crate) last_rewrite_index: Option<u64>,
-    /// Log index of the last archived entry with an event of an order.
+    /// Log index of the last archived entry with an event of an order, or without origins.
     pub(crate) last_order_index: u64,
     /// The hashes of all segments, combined by [`fold_hash`].
     pub(crate) hashes: [u8; 32],

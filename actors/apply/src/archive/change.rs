@@ -20,6 +20,7 @@ pub(crate) struct ArchiveChange<'a> {
     /// Index rows. `None` removes one.
     pub(crate) rows: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
     pub(crate) segments: Vec<(FeedSegment, Vec<u8>)>,
+    rewritten: Option<[u64; 2]>,
 }
 
 impl<'a> ArchiveChange<'a> {
@@ -28,7 +29,7 @@ impl<'a> ArchiveChange<'a> {
         if state.last_rewrite_index == Some(u64::MAX) {
             state.last_rewrite_index = Some(attested_at(view)?);
         }
-        Ok(Self { view, state, rows: BTreeMap::new(), segments: Vec::new() })
+        Ok(Self { view, state, rows: BTreeMap::new(), segments: Vec::new(), rewritten: None })
     }
 
     /// Gives a segment new rows. A new one has no bytes and a hash of zeros.
@@ -48,6 +49,7 @@ impl<'a> ArchiveChange<'a> {
         let index = |row: &Row| key::parse_feed(&row.0).map(|(index, _)| index);
         self.state.rewritten += new.chunk_by(|a, b| index(a) == index(b)).count() as u64;
         self.state.last_rewrite_index = Some(u64::MAX);
+        self.rewritten = new.iter().filter_map(index).min().zip(new.iter().filter_map(index).max()).map(Into::into);
         for (row_key, value) in new {
             let at = rows.binary_search_by(|row| row.0.cmp(&row_key));
             rows[at.map_err(|_| Error::corrupt("a rewritten row is not in its segment"))?].1 = value;
@@ -66,7 +68,8 @@ impl<'a> ArchiveChange<'a> {
         store.write(&self.segments)?;
         self.rows.insert(STATE.to_vec(), Some(schema::encode(&self.state)));
         rewrite.archive = self.rows.into_iter().collect();
-        record.archive = Some(ArchiveRecord { through_index: self.state.last, hash: self.state.hash() });
+        record.archive =
+            Some(ArchiveRecord { through_index: self.state.last, rewritten: self.rewritten, hash: self.state.hash() });
         Ok(())
     }
 }

@@ -136,7 +136,11 @@ impl KeptRows {
         index: u64,
         facts: &[(FactRow, FactSource)],
     ) -> Result<()> {
-        if facts.iter().flat_map(|(row, _)| &row.events).any(|one| matches!(one.change, Change::Order(..))) {
+        // Before feature level 8, no list leads to earlier versions, so older orders use the last one.
+        let is_unlisted = facts.iter().any(|(_, source)| source.origin.is_none());
+        if is_unlisted
+            || facts.iter().flat_map(|(row, _)| &row.events).any(|one| matches!(one.change, Change::Order(..)))
+        {
             change.state.last_order_index = index;
         }
         let mut steps = Vec::new();

@@ -90,6 +90,7 @@ fn a_download_has_the_archive_and_so_has_a_backup_of_the_node_that_was_restored_
         assert_eq!(events(&shop, &library), None);
         assert_eq!(library.adopt_feed(&source, &*shop.rows.view().unwrap(), &|| Ok(())), Ok(0));
         assert_eq!(events(&shop, &library), Some(6));
+        refused(library.feed_store().write(&[]).map_err(ArchiveError::failed), "set backup.store");
         path = dir.join(library.create(&shop, BackupCause::Request, &|| Ok(())).unwrap().backup.name);
     }
 }
@@ -104,4 +105,12 @@ fn a_drill_downloads_one_segment_and_notices_that_another_is_lost() {
     shop.store.delete(&shop.store.names("feed")[1]).unwrap();
     assert!(shop.drill().problems[0].contains("missing or altered"));
     refused(shop.library().open("latest").unwrap().verify(&|| Ok(())), "missing or altered");
+}
+
+#[test]
+fn a_head_from_before_the_trims_does_not_stop_the_backups() {
+    let (shop, earlier) = (trimmed(), TestShop::new());
+    shop.store.put("state/head", earlier.store.get("state/head").unwrap().unwrap()).unwrap();
+    assert_eq!(shop.archive().unwrap().end.index, 6);
+    shop.back_up().unwrap();
 }

@@ -35,6 +35,8 @@ pub struct Redaction {
 #[serde(deny_unknown_fields)]
 pub struct ArchiveRecord {
     pub through_index: u64,
+    /// The first and the last of the archived entries that were rewritten.
+    pub rewritten: Option<[u64; 2]>,
     pub hash: String,
 }
 

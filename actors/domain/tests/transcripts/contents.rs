@@ -341,7 +341,7 @@ fn stored_contents_are_read_and_written_unchanged() {
             r#"{"customer_id":"acc_01m7vzb9ad0000000100000006","text":"Call after six","author":"Ada"}"#,
         ]),
         check::<Redaction>(&[
-            r#"{"entries":[{"index":7,"head":"ab","hash":"cd"}],"order_ids":["ord_01m7vzb9ad0000000100000006"],"archive":{"through_index":5,"hash":"ef"}}"#,
+            r#"{"entries":[{"index":7,"head":"ab","hash":"cd"}],"order_ids":["ord_01m7vzb9ad0000000100000006"],"archive":{"through_index":5,"rewritten":[2,4],"hash":"ef"}}"#,
         ]),
         check::<Erasure>(&[
             r#"{"customer_id":"acc_01m7vzb9ad0000000100000006","status":"COMPLETED","requested_by":"shop","last_order_at":null,"completed_at":"2026-11-10T16:00:00.000Z","invoice_year":2026,"waits_for":null,"resumes_at":null}"#,

@@ -359,7 +359,9 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     // Read before the write, so that a failed read does not hide its success.
     let api_keys = (loses_access && call.may(Permission::ApiKeysRead)).then(|| keys_of(&call, id)).transpose()?;
     let reset_customers = if loses_access && call.may(Permission::CustomersRead) {
-        customers_reset_by(&call.api.shop.read_local()?, id)?
+        // Taking access away must not depend on the archive of the feed.
+        let view = call.api.shop.read_local()?;
+        customers_reset_by(&view, id, view.archived_through()? + 1)?
     } else {
         Vec::new()
     };
@@ -408,15 +410,15 @@ async fn list_reset_customers(call: Call) -> ApiResult<Reply> {
     if !call.may(Permission::CustomersRead) {
         return Err(Problem::new(Code::Forbidden, "this list also needs the permission customers:read"));
     }
-    let body = json!({"data": customers_reset_by(&view, id)?});
+    let body = json!({"data": customers_reset_by(&view, id, 0)?});
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
 }
 
 /// Returns the customers whose password a member of staff was the last to reset.
-fn customers_reset_by(view: &ReadView, member: DocumentId<Staff>) -> ApiResult<Vec<Value>> {
+fn customers_reset_by(view: &ReadView, member: DocumentId<Staff>, first_index: u64) -> ApiResult<Vec<Value>> {
     let mut customers = BTreeMap::new();
     let (actor, subjects) = (Some(Actor::Staff(member.uid())), vec![AuditSubject::Passwords]);
-    let filter = AuditFilter { actor, subjects, ..AuditFilter::default() };
+    let filter = AuditFilter { actor, subjects, first_index, ..AuditFilter::default() };
     let (mut resets, mut until) = (Vec::new(), (view.index(), u32::MAX));
     for _ in 0..SEARCHED_RESETS_MAX / RESETS_PER_PAGE {
         let (page, next) = view.audit_trail(&filter, until, RESETS_PER_PAGE)?;

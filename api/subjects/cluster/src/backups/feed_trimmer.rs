@@ -30,6 +30,10 @@ use super::state::{NodeBackups, problem};
 
 /// The name under which the leader reports its progress.
 pub const SERVICE: &str = "feed retention";
+/// The name under which each node reports the time of the head that it sees in its store.
+const HEAD_SERVICE: &str = "backup head";
+const LOG_ARCHIVE: &str = "log_archive";
+const ASK_TIMEOUT: Duration = Duration::from_secs(2);
 /// Bounds of the interval between two searches for old entries, which is a tenth of the retention.
 const POLL_MS: [u64; 2] = [100, 30_000];
 /// Number of log entries that a consumer must hold back to count as stuck. A healthy one stores its
@@ -65,6 +69,9 @@ pub fn start(api: &ApiState) {
     api.shop.set_feed_archive(api.part::<NodeBackups>().library.feed_store());
     let progress = Arc::clone(&api.part::<FeedTrimmer>().0);
     api.shop.serve_as_leader(SERVICE, Arc::new(move |_: &[u8], _: i64| serde_json::to_vec(&*progress.lock()).ok()));
+    let overview = Arc::clone(&api.part::<NodeBackups>().overview);
+    let seen = move |_: &[u8], _: i64| Some(overview.lock().head.as_ref()?.end.time_ms.to_be_bytes().to_vec());
+    api.shop.serve_as_leader(HEAD_SERVICE, Arc::new(seen));
     let state = api.clone();
     api.shop.start_job(SERVICE, move |job| follow(state.clone(), job));
 }
@@ -76,6 +83,7 @@ pub fn settings(view: &ReadView) -> ApiResult<FeedRetention> {
 async fn follow(api: ApiState, job: Job) -> JobResult {
     let lease = TrimLease(&api.part::<FeedTrimmer>().0);
     let mut watch = api.shop.watch_document(FeedRetention::KIND.only_id());
+    let mut unproven_since_ms = Some(job.log_time_ms());
     loop {
         let read = || settings(&api.shop.read_local()?);
         let Some(keep) = read().map_err(|problem| problem.detail.into_owned())?.keep else {
@@ -84,12 +92,14 @@ async fn follow(api: ApiState, job: Job) -> JobResult {
             continue;
         };
         let began = Instant::now();
-        let progress = round(&api, job.log_time_ms(), keep.ms.cast_signed()).await.unwrap_or_else(|problem| {
-            if lease.0.lock().problem.is_none() {
-                tracing::warn!(error = %problem.detail, "cannot archive the feed; trying again");
-            }
-            TrimProgress { problem: Some(problem.detail.into_owned()), is_stuck: true, ..TrimProgress::default() }
-        });
+        let progress = round(&api, job.log_time_ms(), keep.ms.cast_signed(), &mut unproven_since_ms)
+            .await
+            .unwrap_or_else(|problem| {
+                if lease.0.lock().problem.is_none() {
+                    tracing::warn!(error = %problem.detail, "cannot archive the feed; trying again");
+                }
+                TrimProgress { problem: Some(problem.detail.into_owned()), is_stuck: true, ..TrimProgress::default() }
+            });
         lease.0.lock().clone_from(&progress);
         let pause = Duration::from_millis((keep.ms / 10).clamp(POLL_MS[0], POLL_MS[1]));
         if progress.is_moving {
@@ -100,18 +110,48 @@ async fn follow(api: ApiState, job: Job) -> JobResult {
     }
 }
 
-async fn round(api: &ApiState, now_ms: i64, keep_ms: i64) -> ApiResult<TrimProgress> {
-    let (time_ms, logged, view) = (now_ms - keep_ms, logged_index(api)?, api.shop.read_local()?);
+async fn round(
+    api: &ApiState,
+    now_ms: i64,
+    keep_ms: i64,
+    unproven_since_ms: &mut Option<i64>,
+) -> ApiResult<TrimProgress> {
+    let logged = logged_index(api)?;
+    if let Some(since_ms) = *unproven_since_ms
+        && !is_right_store(api, since_ms, now_ms).await?
+    {
+        return Ok(TrimProgress { waiting_for: Some(LOG_ARCHIVE.to_owned()), ..TrimProgress::default() });
+    }
+    *unproven_since_ms = None;
+    let (time_ms, view) = (now_ms - keep_ms, api.shop.read_local()?);
     if time_ms < view.archive()?.last_ms {
         return Ok(TrimProgress::default());
     }
-    let slowest = consumers(api, &view)?.into_iter().fold((logged, "log_archive".to_owned()), Ord::min);
+    let slowest = consumers(api, &view)?.into_iter().fold((logged, LOG_ARCHIVE.to_owned()), Ord::min);
     let (index, held) = (slowest.0, view.index_at(time_ms)?.saturating_sub(slowest.0));
     drop(view);
     let limits = TrimLimits { index, time_ms, overdue_ms: time_ms - keep_ms.min(DAY_MS) };
     let (_, is_moving) = run(api, limits, |limits, view| Ok((view.plan_trim(*limits)?, true))).await?;
     let waiting_for = (held > 0 && !is_moving).then_some(slowest.1);
     Ok(TrimProgress { is_moving, waiting_for, problem: None, is_stuck: !is_moving && held > HELD_ENTRIES_MAX })
+}
+
+/// Checks that the store has the newest segment, and that another node sees what this leader has
+/// written there since a time. Returns false while it is too early to know.
+async fn is_right_store(api: &ApiState, since_ms: i64, now_ms: i64) -> ApiResult<bool> {
+    run(api, (), |(), view| Ok(view.feed_item(view.archived_through()?, 1).map(|_| (None, true))?)).await?;
+    let others: Vec<u64> = api.status().members.iter().map(|member| member.id).filter(|id| *id != api.node).collect();
+    for member in &others {
+        let seen = api.shop.ask_member(*member, HEAD_SERVICE, &[], Instant::now() + ASK_TIMEOUT).await;
+        if seen.and_then(|seen| seen.try_into().ok()).is_some_and(|seen| i64::from_be_bytes(seen) > since_ms) {
+            return Ok(true);
+        }
+    }
+    if others.is_empty() || now_ms.abs_diff(since_ms) < 4 * api.config.backups.archive_interval_ms {
+        return Ok(others.is_empty());
+    }
+    let advice = "no other node sees the leader's backup store: give all the same bucket, or mount the same backup.dir";
+    Err(Problem::new(Code::BackupRefused, advice))
 }
 
 /// Returns the end of the log's archive. Only the cluster that owns the store has one, so a copy of the

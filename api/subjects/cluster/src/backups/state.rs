@@ -83,7 +83,7 @@ pub struct NodeBackups {
     pub archiver: Mutex<Archiver>,
     /// Notified after each round of the archive.
     pub archived: Notify,
-    pub overview: Mutex<BackupOverview>,
+    pub overview: Arc<Mutex<BackupOverview>>,
     /// The problem of each kind of work whose last attempt has failed.
     pub failures: Arc<Mutex<BTreeMap<String, String>>>,
     turns: [Arc<Semaphore>; 4],
@@ -95,7 +95,7 @@ impl Part for NodeBackups {
             library: open_library(&config.backups),
             archiver: Mutex::new(Archiver::new(config.backups.archive_interval_ms, config.backups.data_dir.clone())),
             archived: Notify::new(),
-            overview: Mutex::default(),
+            overview: Arc::default(),
             failures: Arc::default(),
             turns: THREADS_MAX.map(|threads| Arc::new(Semaphore::new(threads))),
         }

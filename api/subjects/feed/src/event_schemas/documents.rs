@@ -137,6 +137,10 @@ fn stored_fields(kind: &str, components: &Value) -> Vec<(&'static str, Value)> {
             ]);
             let archive = object([
                 ("through_index", about(count(), "The log index of the last archived entry.")),
+                (
+                    "rewritten",
+                    about(or_null(array(count())), "The first and the last archived entry that has lost data."),
+                ),
                 ("hash", about(string(), "The hash of the archive's state.")),
             ]);
             vec![

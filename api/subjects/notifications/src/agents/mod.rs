@@ -78,7 +78,10 @@ pub fn message(
             // Each query of the provider, and each repeated callback, writes the withdrawal again.
             if event_type == "agent.withdrawal.changed" {
                 // If the archive of the feed is down, a second message is better than none.
-                let before = view.content_as_of::<Withdrawal>(id, item.index - 1).unwrap_or_default();
+                let before = match view.content_as_of::<Withdrawal>(id, item.index - 1) {
+                    Err(error) if error.to_string().starts_with(agora_actors::read::ARCHIVE_UNAVAILABLE) => None,
+                    before => before?,
+                };
                 if before.as_ref().and_then(decisions::of_withdrawal) == Some(decision) {
                     return Ok(None);
                 }

@@ -4,7 +4,7 @@
 //! feed is rewritten last, from the newest entry to the oldest, and the events of customers, which
 //! have the e-mail addresses, after all others.
 
-use std::{cmp::Reverse, collections::BTreeSet, mem};
+use std::{cmp::Reverse, collections::BTreeSet, mem, thread, time::Duration};
 
 use agora_actors::{FeedItem, ReadView};
 use agora_api_base::{
@@ -42,6 +42,9 @@ const ROUNDS_MAX: usize = 10;
 const STEP_ITEMS_MAX: usize = 200;
 /// Number of times that one step reads [`EVENTS_AT_ONCE`].
 const STEP_READS: usize = 10;
+/// Number of times in a row that a read of the archive is repeated, before the work begins again.
+const RETRIES_MAX: u32 = 20;
+const RETRY_PAUSE: Duration = Duration::from_secs(3);
 /// First pause of an erasure that has found open business, in milliseconds. It doubles up to a day.
 const PAUSE_MS_MIN: i64 = 1_000;
 
@@ -65,6 +68,7 @@ struct Eraser {
     pending: Vec<Uid>,
     /// The feed is read after the first index, at least up to the second.
     unread: (u64, u64),
+    retries: u32,
     /// The imports that are still to be searched.
     imports: Vec<Uid>,
     entries: BTreeSet<PendingEntry>,
@@ -173,7 +177,15 @@ impl Eraser {
 
     fn read_feed(&mut self, view: &ReadView, visit: impl Fn(&mut Self, &[FeedItem]) -> ApiResult<()>) -> StepResult {
         for _ in 0..STEP_READS {
-            let items = view.feed(self.unread.0, EVENTS_AT_ONCE)?;
+            let items = match view.feed(self.unread.0, EVENTS_AT_ONCE) {
+                Err(_) if self.unread.0 < view.archived_through()? && self.retries < RETRIES_MAX => {
+                    self.retries += 1;
+                    thread::sleep(RETRY_PAUSE);
+                    break;
+                }
+                items => items?,
+            };
+            self.retries = 0;
             for entry in items.chunk_by(|a, b| a.index == b.index) {
                 visit(self, entry)?;
             }

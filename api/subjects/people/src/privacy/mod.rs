@@ -43,7 +43,10 @@ async fn work(api: ApiState, job: Job) -> JobResult {
         let erased = erase_due(&api, now_ms).await;
         // Anybody can register and erase an account, and each run reads the whole feed.
         tokio::time::sleep(began.elapsed() * REST_RATIO).await;
-        erased.map_err(|problem| problem.detail.to_string())?;
+        if let Err(problem) = erased {
+            tracing::warn!(error = %problem.detail, "an erasure has failed; beginning again");
+            tokio::time::sleep(5 * INTERVAL).await;
+        }
         if now_ms >= carts_ms && !clear_old_carts(&api, now_ms).await.map_err(|problem| problem.detail.to_string())? {
             carts_ms = now_ms + CARTS_INTERVAL_MS;
         }

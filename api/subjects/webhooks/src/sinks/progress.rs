@@ -138,16 +138,21 @@ impl SinkProgress {
         };
         let run = run.cloned().unwrap_or_default();
         let after = run.after.max(stored_position(view, id, sink)?);
-        // Behind a full page of other events, the next selected one is not searched.
-        let (items, wanted) = (view.feed(after, READ_EVENTS_MAX)?, subscription(api, sink)?);
-        let waiting = items.iter().find(|item| wanted.selects(item)).or(items.get(READ_EVENTS_MAX - 1));
+        let waiting = if let Some(segment) = view.segment_after(after)? {
+            Some((segment.first.max(after + 1), segment.last_ms))
+        } else {
+            // Behind a full page of other events, the next selected one is not searched.
+            let (items, wanted) = (view.feed(after, READ_EVENTS_MAX)?, subscription(api, sink)?);
+            let next = items.iter().find(|item| wanted.selects(item)).or(items.get(READ_EVENTS_MAX - 1));
+            next.map(|item| (item.index, item.time_ms))
+        };
         let (error, last_error_at) = run.last_error.unzip();
         let (last_error_code, last_error) = error.map(|error| (error.code, error.message)).unzip();
         Ok(Self {
             state,
             delivered_index: after,
-            lag_entries: waiting.map_or(0, |item| (view.index() + 1).saturating_sub(item.index)),
-            lag_ms: waiting.map_or(0, |item| (api.shop.wall_ms() - item.time_ms).max(0).unsigned_abs()),
+            lag_entries: waiting.map_or(0, |(index, _)| (view.index() + 1).saturating_sub(index)),
+            lag_ms: waiting.map_or(0, |(_, time_ms)| (api.shop.wall_ms() - time_ms).max(0).unsigned_abs()),
             sent_events: run.sent_events,
             shortened_events: run.shortened_events,
             last_sent_at: run.last_sent_at,
