@@ -29,8 +29,9 @@ def sell(node: Node, code: str) -> Any:
     items = [{"sku_id": sku, "quantity": 1}]
     node.api("/stock/receive", {"lines": items, "reason": "delivery"})
     account = node.api("/accounts", {"name": code, "kind": "customer"})["id"]
+    node.api(f"/wallets/{account}/adjust", {"amount": {"amount": 100, "currency": "CNY"}, "reason": "top up"})
     order = node.api("/orders", {"user_id": account, "items": items})
-    return node.api(f"/orders/{order['order_no']}/pay", {"provider": "mock"})
+    return node.api(f"/orders/{order['order_no']}/pay", {"provider": "balance"})
 
 
 def wait_trimmed(node: Node, order: Any) -> None:

@@ -7,13 +7,15 @@ use std::{
 };
 
 use agora_apply::{
-    archive::{FeedSegment, SegmentStore, TieredView},
+    archive::{FeedSegment, SegmentStore, TieredView, kept},
     chain_check::verify_chain,
     rewrite_plan::RewritePlan,
     schema,
     trim_plan::{TrimLimits, plan_trim},
 };
-use agora_domain::{Command, transaction::Outcome};
+use agora_domain::{
+    Change, Command, DocumentEvent, Uid, document::DocumentBody, pricing::Promotion, transaction::Outcome,
+};
 use agora_storage::{
     Keyspace, Result, key,
     rows::{Row, RowView, Rows},
@@ -22,7 +24,7 @@ use agora_storage::{
 
 use super::{
     all_rows,
-    record::Recorder,
+    record::{Recorder, transaction},
     rewrites::{
         OPENING, first_changed, is_applied, rename, rename_in_feed, shop_with, shops, transaction_of, with_entries_of,
     },
@@ -86,6 +88,20 @@ fn the_archive_of_release_0_7_is_golden() {
     let mut shop = shops().nth(6).unwrap();
     trim(&mut shop, &[u64::MAX]);
     assert_eq!(format!("{:032x}", shop.machine.state().digest), "GOLDEN");
+}
+
+#[test]
+fn rules_from_before_the_audit_trail_are_kept_even_without_a_sale() {
+    let (mut shop, id, kind) = (shops().next().unwrap(), Uid(77), Promotion::KIND.number);
+    for version in [1, 2] {
+        let (event_type, body) = (Promotion::KIND.event_type("changed"), "{}".into());
+        let event = DocumentEvent::Written { kind, id, version, event_type, body, keys: Vec::new(), due: None };
+        let changes = vec![Change::Document(id, Box::new(event))];
+        assert!(is_applied(&mut shop, &transaction(changes, Vec::new(), Outcome::None)));
+    }
+    let first = shop.index - 1;
+    trim(&mut shop, &[u64::MAX]);
+    assert_eq!(kept::content(&*shop.rows.view().unwrap(), id, first).unwrap(), Some((1, "{}".to_owned())));
 }
 
 /// pgEdge/ai-dba-workbench #502: deleting the oldest entries looked like retention.
