@@ -7,7 +7,7 @@
 //! are removed with it, because no erasure would reach them.
 //!
 //! The catalogue is loaded first and can be read at once, so that buyers do not wait for the orders.
-//! A view that has missed events, as when a snapshot was installed, is read until it is replaced.
+//! A view whose next events are in an unreachable archive is read until it is replaced.
 
 use std::{
     path::{Path, PathBuf},
@@ -22,6 +22,7 @@ use parking_lot::{Mutex, RwLock};
 use tokio::sync::watch;
 
 use crate::{
+    paged::FullDiskProbe,
     savepoint::{Savepoint, ViewFiles, has_savepoint, remove_files},
     view::FeedView,
 };
@@ -45,8 +46,10 @@ const IDLE_INTERVAL: Duration = Duration::from_secs(1);
 const ERROR_PAUSE: Duration = Duration::from_secs(1);
 /// Time from the start in which a savepoint waits for rows that are applied again after a crash.
 const REPLAY_PATIENCE: Duration = Duration::from_secs(3);
-/// Maximum number of batches after a savepoint. Buyers wait for these, but not for the orders of a new view.
-const RESUMED_BATCHES_MAX: usize = 1_000;
+/// Maximum time for the events after a savepoint. Buyers wait for these, but not for the orders of a new view.
+const RESUME_MAX: Duration = Duration::from_secs(5);
+/// Maximum pause after a failed build on a full disk.
+const FULL_DISK_PAUSE_MAX: Duration = Duration::from_secs(300);
 
 /// The place of a view's files.
 #[derive(Clone, Debug)]
@@ -268,7 +271,7 @@ impl<V: FeedView> FollowerShared<V> {
 
     fn empty_view(&self) -> (V, ViewFiles) {
         let view = V::default();
-        let files = ViewFiles::create(self.dir(), view.paged_tables());
+        let files = ViewFiles::create(self.dir(), view.paged_tables(), self.disk_probe());
         (view, files)
     }
 
@@ -282,7 +285,6 @@ impl<V: FeedView> FollowerShared<V> {
 
     /// Changes the view, which then has reached `progress`.
     fn change(&self, progress: ViewProgress, change: impl FnOnce(&mut V) -> Result<()>) -> Result<()> {
-        let _passes = self.passes.write();
         if let Some(followed) = self.state.write().as_mut() {
             change(&mut followed.view)?;
             followed.progress = progress;
@@ -295,16 +297,34 @@ impl<V: FeedView> FollowerShared<V> {
     fn advance(&self) -> Result<bool> {
         // While the node joins or receives a snapshot, the view stays as it is.
         let Ok(rows) = self.shop.read_local() else { return Ok(true) };
-        let at = self.state.read().as_ref().map(|followed| followed.files.check().map(|()| followed.progress.index));
-        let is_done = match at.transpose().inspect_err(|_| self.remove_files())? {
+        self.check()?;
+        let at = self.state.read().as_ref().map(|followed| followed.progress.index);
+        let is_done = match at {
             Some(at) if rows.index() <= at => true,
             // A rebuild can take longer than a short retention, so a working archive is preferred.
-            Some(at) if has_events_after(&rows, at)? || next_batch(&rows, at).is_ok() => self.fold(at, &rows)?,
-            Some(_) => self.rebuild(&rows).map(|()| false)?,
+            // With a short retention, a rebuilt view could be behind the archive again. So that is tried first.
+            Some(at) => match next_batch(&rows, at) {
+                Err(_) if at < rows.archived_through()? => self.rebuild(&rows).map(|()| false)?,
+                batch => self.fold(batch?, &rows)?,
+            },
             None => self.start(&rows)?,
         };
         self.save(&rows)?;
         Ok(is_done)
+    }
+
+    /// Fails, and removes the files, if a table has lost a page.
+    fn check(&self) -> Result<()> {
+        self.state
+            .read()
+            .as_ref()
+            .map_or(Ok(()), |followed| followed.files.check())
+            .inspect_err(|_| self.remove_files())
+    }
+
+    fn disk_probe(&self) -> FullDiskProbe {
+        let shop = self.shop.clone();
+        Arc::new(move || shop.cluster().is_disk_full())
     }
 
     /// Writes a savepoint if one is due.
@@ -317,7 +337,7 @@ impl<V: FeedView> FollowerShared<V> {
         {
             return Ok(());
         }
-        let (lineage, event_ms) = (self.shop.cluster().status().lineage, last_event_ms(rows, index)?);
+        let (lineage, event_ms) = (self.shop.cluster().status().lineage, last_event_ms(rows, index));
         let saved = followed.files.save(&Savepoint { lineage, index, event_ms, summary: followed.view.summary() });
         if let Err(error) = &saved
             && saving.is_none_or(|last| last.index.is_some())
@@ -343,22 +363,23 @@ impl<V: FeedView> FollowerShared<V> {
     /// Continues from the savepoint. Returns false while the rows may still reach it.
     fn resume(&self, dir: &Path, rows: &ReadView) -> Result<bool> {
         let (began, mut view) = (Instant::now(), V::default());
-        let (files, saved) = ViewFiles::open(dir, view.paged_tables())?;
+        let (files, saved) = ViewFiles::open(dir, view.paged_tables(), self.disk_probe())?;
         if saved.index > rows.index() && self.created.elapsed() < REPLAY_PATIENCE {
             return Ok(false);
         }
         if saved.lineage != self.shop.cluster().status().lineage
             || saved.index > rows.index()
-            || last_event_ms(rows, saved.index)?.is_some_and(|event_ms| Some(event_ms) != saved.event_ms)
+            || last_event_ms(rows, saved.index).zip(saved.event_ms).is_some_and(|(own, saved)| own != saved)
         {
             return Err(Error::Foreign(format!("its entry {} is not in the history of these rows", saved.index)));
         }
-        if !has_events_after(rows, saved.index)? {
+        // Buyers must not wait for the archive.
+        if saved.index < rows.archived_through()? {
             return Err(Error::Missing(format!("the events after its entry {} have left the feed", saved.index)));
         }
         view.load_summary(&saved.summary)?;
-        let mut index = saved.index;
-        for _ in 0..RESUMED_BATCHES_MAX {
+        let (mut index, opened) = (saved.index, Instant::now());
+        while opened.elapsed() < RESUME_MAX {
             let (events, reached) = next_batch(rows, index)?;
             events.iter().try_for_each(|event| view.fold(event, rows))?;
             index = reached;
@@ -383,6 +404,7 @@ impl<V: FeedView> FollowerShared<V> {
         let (began, rests, index) = (Instant::now(), self.was_used(), rows.index());
         let (mut view, files) = self.empty_view();
         view.load_catalogue(rows)?;
+        files.check()?;
         self.publish(view, files, ViewProgress { index, is_whole: false });
         let catalogue_ms = began.elapsed().as_millis();
         let load = |batch: &mut Vec<StoredEntity>| {
@@ -404,6 +426,7 @@ impl<V: FeedView> FollowerShared<V> {
         })?;
         load(&mut batch);
         tracing::debug!(index, catalogue_ms, ms = began.elapsed().as_millis(), "view built from the rows");
+        self.check()?;
         self.change(ViewProgress { index, is_whole: true }, |_| Ok(()))
     }
 
@@ -420,21 +443,26 @@ impl<V: FeedView> FollowerShared<V> {
         Ok(())
     }
 
-    fn fold(&self, at: u64, rows: &ReadView) -> Result<bool> {
-        let (events, index) = next_batch(rows, at)?;
-        let progress = ViewProgress { index, is_whole: true };
-        self.change(progress, |view| events.iter().try_for_each(|event| view.fold(event, rows)))?;
-        Ok(index == rows.index())
+    /// Applies a batch, and further ones for as long as it has waited for passes, which could otherwise
+    /// make the view lag without a limit.
+    fn fold(&self, (mut events, mut index): (Vec<FeedItem>, u64), rows: &ReadView) -> Result<bool> {
+        let began = Instant::now();
+        let _passes = self.passes.write();
+        let until = Instant::now() + began.elapsed();
+        loop {
+            let progress = ViewProgress { index, is_whole: true };
+            self.change(progress, |view| events.iter().try_for_each(|event| view.fold(event, rows)))?;
+            if index == rows.index() || Instant::now() >= until || index < rows.archived_through()? {
+                return Ok(index == rows.index());
+            }
+            (events, index) = next_batch(rows, index)?;
+        }
     }
 }
 
-fn has_events_after(rows: &ReadView, index: u64) -> Result<bool> {
-    Ok(rows.archived_through()? <= index)
-}
-
-/// Returns the time of the last event up to `index`, if the feed still has it.
-fn last_event_ms(rows: &ReadView, index: u64) -> Result<Option<i64>> {
-    if has_events_after(rows, index)? { rows.time_at(index) } else { Ok(None) }
+/// Returns the time of the last event up to `index`, if the node has it.
+fn last_event_ms(rows: &ReadView, index: u64) -> Option<i64> {
+    if rows.archived_through().ok()? < index { rows.time_at(index).ok()? } else { None }
 }
 
 /// Returns the next events after an index, and the index up to which they are complete.
@@ -468,12 +496,16 @@ fn follow<V: FeedView>(shared: &Weak<FollowerShared<V>>) {
                 tracing::warn!(%error, "cannot read the rows or files of lists and search; building them again");
             }
         }
+        let is_disk_full = shared.shop.cluster().is_disk_full();
         has_failed = advanced.is_err() && shared.was_used();
         drop(shared);
         thread::sleep(worked.saturating_mul(REST_RATIO).min(REST_MAX));
         match advanced {
             Ok(true) => thread::park_timeout(INTERVAL),
             Ok(false) => {}
+            Err(_) if is_disk_full => {
+                thread::sleep(worked.saturating_mul(REST_RATIO).clamp(ERROR_PAUSE, FULL_DISK_PAUSE_MAX))
+            }
             Err(_) => thread::sleep(ERROR_PAUSE),
         }
     }

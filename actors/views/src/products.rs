@@ -167,12 +167,6 @@ impl ProductEntry {
         self.available_units <= LOW_STOCK_UNITS && self.variants.iter().all(|variant| !variant.handling.is_uncounted)
     }
 
-    /// Whether the title, a tag or the code of a SKU contains a text, which must be [`folded`].
-    fn contains(&self, text: &str, skus: &SkuTable) -> bool {
-        let mut entries = self.variants.iter().filter_map(|variant| skus.get(variant.sku));
-        self.search_text.contains(text) || entries.any(|sku| sku.code_contains(text))
-    }
-
     /// Returns the number by which the product is sorted by price. Products without a price come last.
     fn price_key(&self, descending: bool) -> i64 {
         self.listing().price.map_or(if descending { i64::MIN } else { i64::MAX }, |price| price.minor)
@@ -676,8 +670,9 @@ impl ProductTable {
 
     /// Returns the products that [`ProductFilter::text`] selects.
     fn with_text(&self, text: &str, skus: &SkuTable) -> IdSet<Uid> {
-        let scanned = self.skus_with_barcode(text).into_iter().filter_map(|sku| Some(self.of_sku(sku)?.0));
-        let found = self.iter().filter(|product| product.contains(text, skus)).chain(scanned);
+        let coded = skus.select(|id, sku| sku.code_contains(text).then_some(id));
+        let scanned = coded.chain(self.skus_with_barcode(text)).filter_map(|sku| Some(self.of_sku(sku)?.0));
+        let found = self.iter().filter(|product| product.search_text.contains(text)).chain(scanned);
         let found: IdSet<Uid> = found.map(|product| product.id).collect();
         if found.is_empty() { self.matching(text).map(|(product, _)| product.id).collect() } else { found }
     }

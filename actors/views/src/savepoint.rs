@@ -16,7 +16,7 @@ use std::{
 use agora_storage::{Error, Result, codec};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
-use crate::paged::{SharedPages, TableFailure};
+use crate::paged::{FullDiskProbe, SharedPages, TableFailure};
 
 /// Changes with the entries or their meaning within a release.
 const FORMAT: u8 = 1;
@@ -40,6 +40,7 @@ pub(crate) struct ViewFiles {
     dir: Option<PathBuf>,
     tables: Vec<SharedPages>,
     failure: TableFailure,
+    is_disk_full: FullDiskProbe,
 }
 
 pub(crate) fn has_savepoint(dir: &Path) -> bool {
@@ -60,26 +61,30 @@ fn take<T: DeserializeOwned>(bytes: &mut &[u8]) -> Result<T> {
 }
 
 impl ViewFiles {
-    fn new(dir: Option<&Path>, tables: Vec<SharedPages>) -> Self {
+    fn new(dir: Option<&Path>, tables: Vec<SharedPages>, is_disk_full: FullDiskProbe) -> Self {
         let failure = TableFailure::default();
         tables.iter().for_each(|table| table.0.write().failure = failure.clone());
-        Self { dir: dir.map(Path::to_owned), tables, failure }
+        Self { dir: dir.map(Path::to_owned), tables, failure, is_disk_full }
     }
 
+    /// Opens or creates the files of the tables that have none.
     fn attach(&self, dir: &Path, is_new: bool) -> io::Result<()> {
-        self.tables.iter().try_for_each(|table| {
+        self.tables.iter().filter(|table| table.0.read().file.is_none()).try_for_each(|table| {
+            if !dir.exists() {
+                fs::create_dir(dir)?;
+            }
             let mut table = table.0.write();
             let file = File::options().read(true).write(true).create_new(is_new).open(dir.join(table.shape.name))?;
-            table.attach(file)
+            table.attach(file, self.is_disk_full.clone())
         })
     }
 
     /// Replaces the files in `dir` with those of empty tables.
-    pub fn create(dir: Option<&Path>, tables: Vec<SharedPages>) -> Self {
-        let files = Self::new(dir, tables);
+    pub fn create(dir: Option<&Path>, tables: Vec<SharedPages>, is_disk_full: FullDiskProbe) -> Self {
+        let files = Self::new(dir, tables, is_disk_full);
         if let Some(dir) = dir {
             remove_files(dir);
-            if let Err(error) = fs::create_dir(dir).and_then(|()| files.attach(dir, true)) {
+            if let Err(error) = files.attach(dir, true) {
                 tracing::warn!(dir = %dir.display(), %error, "cannot create the files of the lists; keeping them in memory");
             }
         }
@@ -87,7 +92,7 @@ impl ViewFiles {
     }
 
     /// Gives empty tables the pages of the savepoint in `dir`.
-    pub fn open(dir: &Path, tables: Vec<SharedPages>) -> Result<(Self, Savepoint)> {
+    pub fn open(dir: &Path, tables: Vec<SharedPages>, is_disk_full: FullDiskProbe) -> Result<(Self, Savepoint)> {
         let frame = fs::read(dir.join(SAVEPOINT)).map_err(Error::io("read the savepoint"))?;
         let bytes = &mut codec::payload(FORMAT..=FORMAT, &frame)?.1;
         let release: String = take(bytes)?;
@@ -101,7 +106,7 @@ impl ViewFiles {
             table.count = count;
             table.pages = (0..pages).map(|_| take(bytes)).collect::<Result<_>>()?;
         }
-        let files = Self::new(Some(dir), tables);
+        let files = Self::new(Some(dir), tables, is_disk_full);
         files.attach(dir, false).map_err(Error::io("open the tables"))?;
         // A crash can have left replaced pages.
         files.wipe_replaced();
@@ -129,6 +134,7 @@ impl ViewFiles {
 
     fn write(&self, dir: &Path, savepoint: &Savepoint) -> io::Result<()> {
         self.check().map_err(io::Error::other)?;
+        self.attach(dir, true)?;
         for table in &self.tables {
             table.0.write().extra_bytes = 0;
             let resident = table.0.read().resident.clone();

@@ -81,3 +81,26 @@ async fn products_have_the_stock_that_was_ordered_after_the_savepoint() {
         })
         .unwrap();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn running_restarted_and_new_lists_need_no_archive() {
+    let (bench, files) = (Bench::start().await, ListFiles::default());
+    let (sku, account) = (bench.sku("TEA", 100, 9).await, bench.account(1_000).await);
+    let first = files.follower(&bench);
+    check_tables(&bench, &first).await;
+    files.wait_for("TEA", true).await;
+    drop(first);
+    let running = &bench.state.tables;
+    check_tables(&bench, running).await;
+    let trade = async {
+        for _ in 0..3 {
+            bench.place(&account, &[(&sku, 1)]).await.expect(201);
+            bench.archive_feed().await.fail();
+        }
+    };
+    // A view does not advance while it is read.
+    tokio::task::block_in_place(|| running.read(|_, _| tokio::runtime::Handle::current().block_on(trade))).unwrap();
+    for follower in [running, &files.follower(&bench), &Follower::new(bench.state.shop.clone(), None)] {
+        check_tables(&bench, follower).await;
+    }
+}

@@ -2,11 +2,14 @@
 //!
 //! Invariant: a block that the latest savepoint names is not overwritten.
 
-use std::{fs::File, io, os::unix::fs::FileExt};
+use std::{fs::File, io, os::unix::fs::FileExt, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
 pub(crate) const BLOCK_BYTES: usize = 8 << 10;
+
+/// Returns whether the disk has only the reserve of the log and the rows left.
+pub(crate) type FullDiskProbe = Arc<dyn Fn() -> bool + Send + Sync>;
 
 /// The place of a page in the file. Only a page with one very large entry has several blocks.
 #[derive(Clone, Serialize, Deserialize)]
@@ -18,6 +21,7 @@ pub(crate) struct PagePlace {
 
 pub(crate) struct BlockFile {
     file: File,
+    is_disk_full: FullDiskProbe,
     /// Number of blocks.
     end: u32,
     /// Replaced blocks that the latest savepoint still names.
@@ -33,14 +37,18 @@ fn offset_of(block: u32) -> u64 {
 
 impl BlockFile {
     /// Opens a file in which all blocks are free except those of `places`.
-    pub fn open<'a>(file: File, places: impl Iterator<Item = &'a PagePlace>) -> io::Result<Self> {
+    pub fn open<'a>(
+        file: File,
+        is_disk_full: FullDiskProbe,
+        places: impl Iterator<Item = &'a PagePlace>,
+    ) -> io::Result<Self> {
         let end = u32::try_from(file.metadata()?.len().div_ceil(BLOCK_BYTES as u64)).map_err(io::Error::other)?;
         let mut is_free = vec![true; end as usize];
         for block in places.flat_map(|place| &place.blocks) {
             *is_free.get_mut(*block as usize).ok_or(io::ErrorKind::UnexpectedEof)? = false;
         }
         let stale = (0..end).zip(is_free).filter_map(|(block, is_free)| is_free.then_some(block)).collect();
-        Ok(Self { file, end, retired: Vec::new(), stale, wiped: Vec::new() })
+        Ok(Self { file, is_disk_full, end, retired: Vec::new(), stale, wiped: Vec::new() })
     }
 
     pub fn read(&self, place: &PagePlace, page: &mut Vec<u8>) -> io::Result<()> {
@@ -52,6 +60,9 @@ impl BlockFile {
     }
 
     pub fn write(&mut self, page: &[u8]) -> io::Result<PagePlace> {
+        if self.stale.is_empty() && self.wiped.is_empty() && (self.is_disk_full)() {
+            return Err(io::ErrorKind::StorageFull.into());
+        }
         let blocks: Box<[u32]> = page.chunks(BLOCK_BYTES).map(|_| self.allocate()).collect();
         let mut parts = page.chunks(BLOCK_BYTES).zip(&blocks);
         if let Err(error) = parts.try_for_each(|(part, block)| self.overwrite(*block, part)) {

@@ -12,6 +12,7 @@ use parking_lot::RwLock;
 
 use self::pages::{PageRecord, TablePages, records};
 pub(crate) use self::{
+    blocks::FullDiskProbe,
     packing::{FieldPacker, MARKS, PackedEntry},
     pages::{TableFailure, TableShape},
 };

@@ -16,7 +16,7 @@ use std::{
 use serde::{Deserialize, Serialize};
 
 use super::{
-    blocks::{BLOCK_BYTES, BlockFile, PagePlace},
+    blocks::{BLOCK_BYTES, BlockFile, FullDiskProbe, PagePlace},
     packing::MARKS,
 };
 
@@ -106,11 +106,12 @@ impl TablePages {
     }
 
     /// Gives the table the file that has its pages, and reads the last of them into memory.
-    pub fn attach(&mut self, file: File) -> io::Result<()> {
-        let file = BlockFile::open(file, self.pages.values().filter_map(|page| page.place.as_ref()))?;
+    pub fn attach(&mut self, file: File, is_disk_full: FullDiskProbe) -> io::Result<()> {
+        let file = BlockFile::open(file, is_disk_full, self.pages.values().filter_map(|page| page.place.as_ref()))?;
         for (first, page) in self.pages.iter_mut().rev().take(self.shape.memory_bytes_max / BLOCK_BYTES) {
+            let Some(place) = &page.place else { continue };
             let content = page.content.get_or_insert_default();
-            file.read(page.place.as_ref().ok_or(io::ErrorKind::InvalidData)?, content)?;
+            file.read(place, content)?;
             self.resident_bytes += content.len();
             self.resident.push_front(*first);
         }

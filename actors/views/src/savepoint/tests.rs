@@ -1,6 +1,12 @@
 //! Tables in files against a map in memory, through restarts, damage and failed writes.
 
-use std::collections::BTreeMap;
+use std::{
+    collections::BTreeMap,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+};
 
 use agora_domain::Uid;
 use tempfile::TempDir;
@@ -35,7 +41,7 @@ impl TextFiles {
     fn with(count: u128) -> Self {
         let (root, mut table) = (tempfile::tempdir().unwrap(), PagedTable::new(SHAPE));
         let dir = root.path().join("views");
-        let files = ViewFiles::create(Some(&dir), vec![table.pages.clone()]);
+        let files = ViewFiles::create(Some(&dir), vec![table.pages.clone()], Arc::new(|| false));
         (0..count).for_each(|id| table.insert(id, format!("<name {id}>{:80}", "")));
         let texts = Self { _root: root, dir, table, files };
         texts.save(1).unwrap();
@@ -48,7 +54,7 @@ impl TextFiles {
 
     fn restart(&mut self) -> Result<u64> {
         self.table = PagedTable::new(SHAPE);
-        let (files, saved) = ViewFiles::open(&self.dir, vec![self.table.pages.clone()])?;
+        let (files, saved) = ViewFiles::open(&self.dir, vec![self.table.pages.clone()], Arc::new(|| false))?;
         self.files = files;
         Ok(saved.index)
     }
@@ -200,8 +206,28 @@ fn a_replaced_text_leaves_the_disk_also_if_saving_fails() {
 #[test]
 fn pages_that_cannot_be_written_stay_in_memory() {
     let mut texts = TextFiles::with(0);
-    texts.table.pages.0.write().attach(File::open(texts.dir.join(SHAPE.name)).unwrap()).unwrap();
+    texts.table.pages.0.write().attach(File::open(texts.dir.join(SHAPE.name)).unwrap(), Arc::new(|| false)).unwrap();
     (0..1_000).for_each(|id| texts.table.insert(id, "x".repeat(100)));
     assert!(texts.save(2).is_err());
     assert!(texts.all().len() == 1_000 && texts.files.check().is_ok());
+}
+
+#[test]
+fn files_are_created_and_grow_only_when_the_disk_allows_it() {
+    static IS_FULL: AtomicBool = AtomicBool::new(true);
+    let mut texts = TextFiles::with(0);
+    let parent = texts.dir.join("missing");
+    (texts.dir, texts.table) = (parent.join("views"), PagedTable::new(SHAPE));
+    texts.files = ViewFiles::create(
+        Some(&texts.dir),
+        vec![texts.table.pages.clone()],
+        Arc::new(|| IS_FULL.load(Ordering::Relaxed)),
+    );
+    (0..1_000).for_each(|id| texts.table.insert(id, "x".repeat(100)));
+    fs::create_dir(parent).unwrap();
+    assert!(texts.save(2).is_err() && texts.bytes().is_empty());
+    IS_FULL.store(false, Ordering::Relaxed);
+    texts.save(3).unwrap();
+    assert!(texts.table.pages.0.read().resident_bytes <= SHAPE.memory_bytes_max);
+    assert_eq!((texts.restart().unwrap(), texts.all().len()), (3, 1_000));
 }

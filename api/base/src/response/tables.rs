@@ -31,6 +31,8 @@ const SOON: Duration = Duration::from_secs(1);
 
 /// Reads of the tables that run at the same time. Each of them needs a processor.
 static READERS: Semaphore = Semaphore::const_new(2);
+/// Reads of the catalogue, which must not wait behind the long passes of staff.
+static CATALOGUE_READERS: Semaphore = Semaphore::const_new(2);
 
 /// Waits until the tables contain everything up to `index`, unless that takes too long. Returns the
 /// index that they have reached, or 0 if they are still being built.
@@ -79,7 +81,8 @@ impl Call {
             return Err(ReadError::MinIndexNotReached { applied: reached }.into());
         }
         let api = self.api.clone();
-        let permit = READERS.acquire().await.map_err(Problem::storage)?;
+        let readers = if extent == ViewExtent::Catalogue { &CATALOGUE_READERS } else { &READERS };
+        let permit = readers.acquire().await.map_err(Problem::storage)?;
         let result = tokio::task::spawn_blocking(move || {
             let _permit = permit;
             api.tables.read_in(extent, |tables, index| (read(tables), index))

@@ -37,3 +37,29 @@ async fn facts_are_built_at_their_first_use_and_then_follow_the_feed() {
     assert_eq!(fs::read_dir(&home).unwrap().count(), 1);
     assert!(store.reach(u64::MAX, Duration::ZERO).await.index >= indexes[1]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn new_facts_come_from_the_archive_and_a_restart_needs_only_their_files() {
+    let (bench, home) = (Bench::start().await, tempfile::tempdir().unwrap());
+    let (shop, patience) = (&bench.state.shop, Duration::from_secs(60));
+    let start = |home| FactStore::new(shop.clone(), home, FactLimits { segment_rows: 1, ..FactLimits::default() });
+    let (sku, account) = (bench.sku("TEA", 100, 10).await, bench.account(1_000).await);
+    bench.place(&account, &[(&sku, 1)]).await.expect(201);
+    let archive = bench.archive_feed().await;
+    let (first, index) = (start(Some(home.path().to_owned())), shop.read_local().unwrap().index());
+    first.reach(index, patience).await;
+    assert_eq!(placed(&first, index), 1);
+    // The second of two more turns begins after the files are written.
+    for _ in 0..2 {
+        bench.account(0).await;
+        first.reach(shop.read_local().unwrap().index(), patience).await;
+    }
+    drop(first);
+
+    archive.fail();
+    bench.place(&account, &[(&sku, 1)]).await.expect(201);
+    let (restarted, index) = (start(Some(home.path().to_owned())), shop.read_local().unwrap().index());
+    assert!(restarted.reach(index, patience).await.is_built);
+    assert_eq!(placed(&restarted, index), 2);
+    assert!(!start(None).reach(index, Duration::from_millis(200)).await.is_built);
+}

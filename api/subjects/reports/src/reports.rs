@@ -487,6 +487,7 @@ async fn live(call: Call) -> ApiResult<Reply> {
     let currency = settings.currency.unwrap_or(Currency::CNY);
     let now_ms = i64::try_from(now_s()).unwrap_or(i64::MAX / 1_000) * 1_000;
     let (steps, earlier) = (span.steps(&zone, now_ms, 0), span.steps(&zone, now_ms, 7));
+    let period = (span_name, steps.first().copied(), currency);
     let buyers_today = crate::cohorts::buyers_today(&call).await;
     let report = move |tables: &ShopTables| {
         let orders = &tables.orders;
@@ -517,14 +518,14 @@ async fn live(call: Call) -> ApiResult<Reply> {
     };
     let min_index = headers::freshness(&call.headers, Reading::Many)?.min_index.unwrap_or(0);
     let busy = call.api.part::<BusyFigures<LiveSalesView>>();
-    let (sales, as_of_index) = match busy.get(span_name, min_index, Instant::now()) {
+    let (sales, as_of_index) = match busy.get(period, min_index, Instant::now()) {
         Some(kept) => kept,
         None => {
             let (sales, index) = call.tables(0, report).await?;
             let orders = sales.funnel.placed
                 + sales.before.iter().sum::<u64>()
                 + sales.test.as_ref().map_or(0, |test| test.orders);
-            busy.keep(span_name, (sales, index), orders)
+            busy.keep(period, (sales, index), orders)
         }
     };
     let staleness = rows.staleness();

@@ -2,7 +2,7 @@
 //!
 //! A page requests it every few seconds, so the steps and the buyers are continued from the last request.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use agora_api_base::{
     config::ApiConfig,
@@ -27,7 +27,8 @@ use super::{
     sums::{PeriodSums, RangeSums, StepReader, StepSums},
 };
 use crate::{
-    reading::{FactReading, RowSelection, is_too_many_rows},
+    range::HOUR_MS,
+    reading::{FactReading, RowSelection},
     visits::sketch::VisitorSketch,
 };
 
@@ -46,13 +47,13 @@ struct SummedDay {
     /// The steps before `steps_until_ms`.
     steps: StepSums,
     steps_until_ms: i64,
-    /// Has at least the buyers before `buyers_until_ms`.
-    buyers: DistinctBuyers,
+    /// Has at least the buyers before `buyers_until_ms`. Copies of the day share it.
+    buyers: Arc<Mutex<DistinctBuyers>>,
     buyers_until_ms: i64,
 }
 
 /// Counts each account once, in limited memory.
-#[derive(Clone, Default)]
+#[derive(Default)]
 struct DistinctBuyers {
     first: BTreeSet<AccountId>,
     /// The accounts that `first` has no room for.
@@ -84,21 +85,23 @@ impl Part for KnownDay {
 }
 
 impl SummedDay {
-    /// Returns `None` if the sales since the last request are too many to be read.
-    fn count_buyers(&mut self, reading: &FactReading) -> ApiResult<Option<i64>> {
-        let (edges, selection) = ([self.buyers_until_ms, self.edges[1]], from_carts(RowSelection::default()));
-        let scanned = reading.scan(FactSeries::Sales, &edges, FactDetail::Rows, &selection, &mut |_, row| {
-            if let Some(account) = row.account.filter(|_| row.kind == FactKind::Sale && row.sums.count > 0) {
-                self.buyers.add(account);
+    /// Reads an hour at a time, because a whole day can have too many rows for one scan.
+    fn count_buyers(&mut self, reading: &FactReading) -> ApiResult<i64> {
+        let selection = from_carts(RowSelection::default());
+        loop {
+            let hour_ms = Some(self.buyers_until_ms + HOUR_MS).filter(|end_ms| *end_ms < self.steps_until_ms);
+            let edges = [self.buyers_until_ms, hour_ms.unwrap_or(self.edges[1])];
+            reading.scan(FactSeries::Sales, &edges, FactDetail::Rows, &selection, &mut |_, row| {
+                if let Some(account) = row.account.filter(|_| row.kind == FactKind::Sale && row.sums.count > 0) {
+                    self.buyers.lock().add(account);
+                }
+                Ok(())
+            })?;
+            self.buyers_until_ms = hour_ms.unwrap_or(self.steps_until_ms);
+            if hour_ms.is_none() {
+                return Ok(self.buyers.lock().count());
             }
-            Ok(())
-        });
-        match scanned {
-            Err(problem) if is_too_many_rows(&problem) => return Ok(None),
-            other => other?,
         }
-        self.buyers_until_ms = self.steps_until_ms;
-        Ok(Some(self.buyers.count()))
     }
 
     fn add_steps(&mut self, reading: &FactReading, until_ms: i64) -> ApiResult<()> {
@@ -141,7 +144,7 @@ fn sum_today(api: &ApiState, reading: &FactReading) -> ApiResult<Value> {
         from_ms,
         to_ms,
         has_whole_days: true,
-        buyers: day.count_buyers(reading)?,
+        buyers: Some(day.count_buyers(reading)?),
         ..PeriodSums::default()
     };
     let mut sums = RangeSums { totals, periods: vec![PeriodSums { from_ms, to_ms, ..PeriodSums::default() }] };
