@@ -44,7 +44,10 @@ def history(node: Node, order: Any) -> Any:
     assert node.api("/cluster/audit-chain/verify", {})["ok"]
     events = [event for event in node.api("/changes?after=0&limit=500")["data"] if event["index"] <= index]
     sales = node.api(f"/reports/sales?as_of={index}")
-    return events, node.api(f"/orders/{order['order_no']}?as_of={index}"), sales["totals"]
+    # The token of a cell is valid only in its own lineage.
+    totals = [{**total, "cell": None} for total in sales["totals"]]
+    assert [total["figures"]["net_sales"]["amount"] for total in totals] == [100], totals
+    return events, node.api(f"/orders/{order['order_no']}?as_of={index}"), totals
 
 
 def join(work: pathlib.Path, member: Node) -> Node:
