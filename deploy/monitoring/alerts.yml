@@ -380,6 +380,15 @@ groups:
       summary: "Nothing is backed up automatically"
       description: "Probable cause: No store is configured. Fill in the section `[backup]` on every node."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/NoBackupStore'
+  - alert: FeedRetentionStuck
+    expr: 'max without (instance) (agora_feed_retention_stuck == 1)'
+    for: 30m
+    keep_firing_for: 20s
+    labels: {severity: P3, yields_to: BackupFailed}
+    annotations:
+      summary: "Old events do not move to the archive"
+      description: "Probable cause: The backup store fails, or a webhook or a sink is far behind. The disks fill up meanwhile. Read the reason under Backups in the console. Repair the store or the receiver, or pause the webhook or the sink: it loses no event."
+      runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/FeedRetentionStuck'
   - alert: BackupLacksPictures
     expr: 'max without (instance) (agora_backup_missing_pictures > 0)'
     for: 0s

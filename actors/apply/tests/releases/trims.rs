@@ -87,7 +87,7 @@ fn every_range_reads_the_same_after_trims_and_digest_and_chain_hold() {
 fn the_archive_of_release_0_7_is_golden() {
     let mut shop = shops().nth(6).unwrap();
     trim(&mut shop, &[u64::MAX]);
-    assert_eq!(format!("{:032x}", shop.machine.state().digest), "GOLDEN");
+    assert_eq!(format!("{:032x}", shop.machine.state().digest), "7e5c826a4c999a76c27ba9077733e86f");
 }
 
 #[test]
