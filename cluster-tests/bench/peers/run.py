@@ -46,6 +46,8 @@ VENDURE_TIMEOUT_S = 300
 PEERS = ["postgres", "postgres+standby", "redis", "redis+replica"]
 SKUS = {"hot": 1_000, "uniform": 10_000}
 ACCOUNTS = 1_000
+# A measurement with more errors for each order is not compared.
+ERROR_SHARE_MAX = 0.01
 # More than a run can sell.
 UNITS = 1_000_000_000
 # Above lies the range the kernel gives to outgoing connections, of which a benchmark makes many.
@@ -546,6 +548,9 @@ class Agora(Cell):
             CHECKOUT: ["checkout", "--warmup", args.warmup],
             SCARCE: ["checkout", "--units", SCARCE_UNITS],
         }.get(self.distribution, ["orders", "--distribution", self.distribution])
+        # Release 0.7 has no protections, and both programs must do the same work.
+        if args.checkout and not args.baseline:
+            work.append("--protections")
         command = [args.agora, "bench", *work, "--connections", self.connections, "--seconds", args.seconds, "--json",
                    *(["--program", self.program] if self.program else [])]
         # Its nodes keep their data where the peers keep theirs.
@@ -702,6 +707,9 @@ def run_all(args, servers, base, results):
                     finally:
                         servers.stop_all()
                         shutil.rmtree(cell.dir, ignore_errors=True)
+                    if distribution != SCARCE:
+                        allowed = ERROR_SHARE_MAX * figures["orders_per_second"] * args.seconds
+                        figures["is_sound"] = (figures.get("errors") or 0) <= allowed
                     rounds[system].append(figures)
                     if distribution == SCARCE:
                         say(f"{SCARCE_UNITS} units, round {number + 1}: {system} sold {figures['sold']}")
@@ -724,7 +732,7 @@ def rows(results):
             if not rounds or result["distribution"] == SCARCE:
                 continue
             ratios, costs, cost = [], [], "server_cpu_us_per_order"
-            if ours and system != AGORA:
+            if ours and system != AGORA and all(figures["is_sound"] for figures in ours + rounds):
                 ratios = [mine["orders_per_second"] / theirs["orders_per_second"] for mine, theirs in zip(ours, rounds)]
                 costs = [mine[cost] / theirs[cost] for mine, theirs in zip(ours, rounds)]
             keys = ["orders_per_second", "p50_ms", "p99_ms", "server_cpu_us_per_order", "generator_cpu_us_per_order"]
@@ -736,6 +744,7 @@ def rows(results):
                 **{key: median(rounds, key) for key in keys},
                 "orders_per_second_min": min(rates),
                 "orders_per_second_max": max(rates),
+                "errors": sum(figures.get("errors") or 0 for figures in rounds),
                 "agora_to_peer": statistics.median(ratios) if ratios else None,
                 "agora_cpu_to_peer": statistics.median(costs) if costs else None,
             }
@@ -743,13 +752,13 @@ def rows(results):
 
 def print_table(table):
     heads = ["distribution", "connections", "system", "orders/s", "(min – max)", "p50 ms", "p99 ms", "server µs/order",
-             "generator µs/order", "Agora/peer", "its CPU/peer"]
+             "generator µs/order", "Agora/peer", "its CPU/peer", "errors"]
     shown = lambda value, form: "–" if value is None else format(value, form)
     lines = [[row["distribution"], str(row["connections"]), row["system"], shown(row["orders_per_second"], ",.1f"),
               f"{row['orders_per_second_min']:,.0f} – {row['orders_per_second_max']:,.0f}", shown(row["p50_ms"], ".2f"),
               shown(row["p99_ms"], ".2f"), shown(row["server_cpu_us_per_order"], ".1f"),
               shown(row["generator_cpu_us_per_order"], ".1f"), shown(row["agora_to_peer"], ".2f"),
-              shown(row["agora_cpu_to_peer"], ".3f")] for row in table]
+              shown(row["agora_cpu_to_peer"], ".3f"), str(row["errors"])] for row in table]
     widths = [max(len(line[at]) for line in [heads, *lines]) for at in range(len(heads))]
     for number, line in enumerate([heads, *lines]):
         padded = enumerate(zip(line, widths))

@@ -42,7 +42,9 @@ impl PeriodLog {
         }
         let end = self.length * (self.figures.len() as u32 + 1);
         if self.started.elapsed() >= end && end.as_secs() < ground.load.seconds {
-            self.close(shared, ground.read().await, feed_entries(ground).await, Instant::now());
+            // Processor time is read last, at the same moment as the results.
+            let feed = feed_entries(ground).await;
+            self.close(shared, ground.read().await, feed, Instant::now());
         }
     }
 

@@ -133,8 +133,6 @@ pub struct Report {
     pub orders_per_fsync: Option<f64>,
     /// Number of failures and unexpected responses.
     pub errors: u64,
-    /// Errors as a share of all units, from 0 to 1.
-    pub error_share: Option<f64>,
     /// Name of the counted unit. All figures "per order" are per one of these.
     pub unit: &'static str,
     /// Successful units per second.
@@ -145,6 +143,8 @@ pub struct Report {
     pub seconds: f64,
     /// Number of units that the shop rejected.
     pub refused: u64,
+    /// Errors as a share of all units, from 0 to 1.
+    pub error_share: Option<f64>,
     pub mean_ms: Option<f64>,
     /// Orders per log entry.
     pub orders_per_entry: Option<f64>,

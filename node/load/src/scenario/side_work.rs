@@ -16,16 +16,26 @@ use tokio::{
 };
 
 use super::{micros_since, pages::create, reports::LiveWatcher, text_after};
-use crate::{args::SideWork, client::Client, ground::Ground, histogram::Histogram, response::ANSWER_BYTES_MAX};
+use crate::{
+    args::SideWork, client::Client, engine::wait, ground::Ground, histogram::Histogram, response::ANSWER_BYTES_MAX,
+};
 
 const BACKUP_TIMEOUT: Duration = Duration::from_secs(3_600);
+/// Time after the load within which a short run must have its first message.
+const WEBHOOK_TIMEOUT: Duration = Duration::from_secs(30);
 
 #[derive(Default)]
 pub struct SideJobs {
-    /// The id of the webhook, and the delays of its events.
-    webhook: Option<(String, Rc<RefCell<Histogram>>)>,
+    webhook: Option<BenchWebhook>,
     reports: Option<LiveWatcher>,
     backup: Option<JoinHandle<anyhow::Result<String>>>,
+}
+
+struct BenchWebhook {
+    id: String,
+    delays: Rc<RefCell<Histogram>>,
+    /// Returns only if it fails.
+    receiver: JoinHandle<std::io::Result<()>>,
 }
 
 impl SideJobs {
@@ -37,9 +47,9 @@ impl SideJobs {
         if with.contains(&SideWork::Webhook) {
             let (listener, delays) = (TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?, Rc::default());
             let webhook = json!({"url": format!("http://{}/", listener.local_addr()?), "types": ["order.*"]});
-            spawn_local(receive(listener, Rc::clone(&delays)));
+            let receiver = spawn_local(receive(listener, Rc::clone(&delays)));
             let id = create(&ground.shop()?, "webhooks", &format!("{}-webhook", ground.run), webhook).await?;
-            jobs.webhook = Some((id, delays));
+            jobs.webhook = Some(BenchWebhook { id, delays, receiver });
         }
         if with.contains(&SideWork::Backups) {
             let halfway = Duration::from_secs(ground.load.warmup.unwrap_or(0) + ground.load.seconds / 2);
@@ -51,9 +61,14 @@ impl SideJobs {
     /// Returns the lines for the report, after the load.
     pub async fn remarks(self, ground: &Ground) -> anyhow::Result<Vec<(String, String)>> {
         let mut remarks = Vec::new();
-        if let Some((id, delays)) = self.webhook {
+        if let Some(BenchWebhook { id, delays, receiver }) = self.webhook {
+            if receiver.is_finished() {
+                receiver.await?.context("cannot receive the messages of the webhook")?;
+            }
+            wait(Instant::now() + WEBHOOK_TIMEOUT, || delays.borrow().count() > 0).await;
             let status = ground.shop()?.get(&format!("/api/v2/webhooks/{id}/deliveries?limit=1")).await?.body;
             let (delays, lag_ms) = (delays.borrow(), &status["progress"]["lag_ms"]);
+            ensure!(delays.count() > 0 && lag_ms.is_number(), "the webhook does not work: {status}");
             remarks.push(("commit to webhook".to_owned(), delays.summary()));
             remarks.push(("lag of the webhook at the end".to_owned(), format!("{lag_ms} ms")));
         }
@@ -79,8 +94,9 @@ async fn back_up(admin: Client, after: Duration) -> anyhow::Result<String> {
 }
 
 /// Acknowledges all messages, and records the time since each event.
-async fn receive(listener: TcpListener, delays: Rc<RefCell<Histogram>>) {
-    while let Ok((stream, _)) = listener.accept().await {
+async fn receive(listener: TcpListener, delays: Rc<RefCell<Histogram>>) -> std::io::Result<()> {
+    loop {
+        let (stream, _) = listener.accept().await?;
         let delays = Rc::clone(&delays);
         spawn_local(async move {
             let accept = service_fn(|request: Request<Incoming>| async {
