@@ -63,6 +63,7 @@ pub use agora_media::{
     worker::{PictureProgram, decode_picture},
 };
 pub use configuration::{ConfigFile, ConfigFinding, ReloadOutcome, attach_config};
+pub use metrics::process::free_memory_bytes;
 pub use rehearsals::{Rehearsal, RehearsalBoard, RehearsalRequest, RehearsalStatus};
 pub use resources::{invented_event, limitable_endpoints, router, start};
 pub use serve::serve;

@@ -1,7 +1,7 @@
 //! `/metrics`: counters and histograms in the text format of Prometheus. The values of the shop and
 //! the cluster are read for each request.
 
-mod process;
+pub mod process;
 
 use agora_api_base::{
     access::auth::Access,

@@ -8,6 +8,7 @@ use agora_load::{
     table::{figures, render, words},
 };
 use anyhow::{Context, bail};
+use http::Method;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
@@ -62,7 +63,12 @@ async fn find(client: &Client, name: &str) -> anyhow::Result<String> {
 
 /// Starts a rehearsal, and returns it when it is finished. Its node limits the time.
 pub async fn complete(client: &Client, sale: &str, body: &Value) -> anyhow::Result<Value> {
-    let started = client.post(&format!("{SALES}/{sale}/rehearse"), &random_hex(16)?, body).await?.body;
+    let answer =
+        client.send(Method::POST, &format!("{SALES}/{sale}/rehearse"), Some(&random_hex(16)?), Some(body)).await?;
+    if let Some(error) = list(&answer.body, "errors").first() {
+        bail!("{} {}", text(error, "pointer").replace('/', "--").replace('_', "-"), text(error, "message"));
+    }
+    let started = answer.success()?.body;
     let (node, mut seen) = (&started["node"], Instant::now());
     while seen.elapsed() < TIMEOUT {
         sleep(POLL_INTERVAL).await;
@@ -73,7 +79,7 @@ pub async fn complete(client: &Client, sale: &str, body: &Value) -> anyhow::Resu
             "FINISHED" => return Ok(own.clone()),
             "STOPPED" => bail!("another client has stopped the rehearsal"),
             "SHOP_BUSY" => bail!("the rehearsal was abandoned because real buyers had to wait: choose a quieter time"),
-            "DISK_FULL" => bail!("the copy has no room on the disk of node {node}: free some, or give fewer --buyers"),
+            "NO_ROOM" => bail!("node {node} lacks memory or disk space: free some, or give fewer --buyers"),
             _ => bail!("the rehearsal has failed: {}", text(own, "error")),
         }
     }

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { assertAccessible, dialog, open, page, PHONE, signIn, visit } from './browser.mjs';
+import { assertAccessible, dialog, open, page, PHONE, signIn, trouble, visit } from './browser.mjs';
 import { fill, press, see } from './buyer.mjs';
 import { api, cny, run, signInApi } from './shop.mjs';
 
@@ -19,6 +19,7 @@ test('a rehearsal reports the sale and leaves its units, and another can be stop
   await fill('Virtual buyers', '50001');
   await press('Start rehearsal');
   await dialog().locator('[aria-invalid="true"]').waitFor();
+  assert.match(trouble.splice(0).join(), /400/);
   await fill('Virtual buyers', '12');
   await assertAccessible('the start of a rehearsal');
   await press('Start rehearsal');

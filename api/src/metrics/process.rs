@@ -82,10 +82,22 @@ fn groups(root: &Path, controller: &str) -> Vec<PathBuf> {
     dirs
 }
 
-fn memory_limit(root: &Path) -> Option<f64> {
+fn group_memory_limit(dir: &Path) -> Option<f64> {
+    number(&read(dir, "memory.max"), 0).or_else(|| named(&read(dir, "memory.stat"), "hierarchical_memory_limit"))
+}
+
+/// Returns the memory that this process and its children can still get. Cached files count as free.
+pub fn free_memory_bytes(root: &Path) -> Option<f64> {
     let of_groups = groups(root, "memory").into_iter().filter_map(|dir| {
-        number(&read(&dir, "memory.max"), 0).or_else(|| named(&read(&dir, "memory.stat"), "hierarchical_memory_limit"))
+        let stat = read(&dir, "memory.stat");
+        Some(group_memory_limit(&dir)? - named(&stat, "anon ").or_else(|| named(&stat, "total_rss "))?)
     });
+    let of_host = named(&read(root, "proc/meminfo"), "MemAvailable:").map(|kibibytes| kibibytes * 1_024.0);
+    of_groups.chain(of_host).reduce(f64::min)
+}
+
+fn memory_limit(root: &Path) -> Option<f64> {
+    let of_groups = groups(root, "memory").into_iter().filter_map(|dir| group_memory_limit(&dir));
     let of_host = named(&read(root, "proc/meminfo"), "MemTotal:").map(|kibibytes| kibibytes * 1_024.0);
     // Version 1 writes the absence of a limit as a number near 2^63.
     of_groups.filter(|bytes| *bytes < 1e18).chain(of_host).reduce(f64::min)

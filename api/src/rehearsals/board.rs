@@ -27,7 +27,7 @@ pub enum RehearsalStatus {
     Finished,
     Stopped,
     ShopBusy,
-    DiskFull,
+    NoRoom,
     Failed,
 }
 

@@ -111,10 +111,13 @@ async fn ask_all(api: &ApiState, query: &RehearsalQuery) -> Vec<Rehearsal> {
 
 /// Returns the member that runs a new rehearsal: a follower, because every real order waits for the
 /// leader. All nodes choose the same one, which admits one rehearsal at a time.
-fn choose_member(api: &ApiState) -> u64 {
-    let members = api.status().members.into_iter();
-    let followers = members.filter(|member| member.role == Role::Follower && member.failure.is_empty());
-    followers.map(|member| member.id).min().unwrap_or(api.node)
+fn choose_member(api: &ApiState) -> ApiResult<u64> {
+    let members = api.status().members;
+    if let Some(lost) = members.iter().find(|member| member.role != Role::Learner && !member.failure.is_empty()) {
+        let detail = format!("node {} does not respond, so real orders need all others: repair it first", lost.id);
+        return Err(Problem::new(Code::InvalidTransition, detail));
+    }
+    Ok(members.iter().filter(|member| member.role == Role::Follower).map(|member| member.id).min().unwrap_or(api.node))
 }
 
 async fn rehearse(mut call: Call) -> ApiResult<Reply> {
@@ -140,7 +143,7 @@ async fn rehearse(mut call: Call) -> ApiResult<Reply> {
         if left == 0 && units.is_none() {
             return Err(Problem::new(Code::InvalidTransition, "the flash sale is sold out: give `units` to rehearse"));
         }
-        let node = choose_member(&call.api);
+        let node = choose_member(&call.api)?;
         let new = Rehearsal {
             id: id.clone(),
             request,

@@ -30,7 +30,7 @@ pub fn schemas() -> Value {
             ("units", maybe_count()),
             ("node", count()),
             ("created_at", time()),
-            ("status", one_of(&["RUNNING", "FINISHED", "STOPPED", "SHOP_BUSY", "DISK_FULL", "FAILED"])),
+            ("status", one_of(&["RUNNING", "FINISHED", "STOPPED", "SHOP_BUSY", "NO_ROOM", "FAILED"])),
             ("error", or_null(string())),
             ("yielded", boolean()),
             ("assumptions", json!({"type": "array", "items": assumption})),

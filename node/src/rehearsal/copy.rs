@@ -21,7 +21,11 @@ use agora_domain::{
     time::Timestamp,
 };
 use agora_load::rush::RushPlan;
+use agora_storage::codec;
 use anyhow::{Context, ensure};
+
+/// Maximum size of the events, in bytes. They are sent as one encoded value.
+const BYTES_MAX: usize = codec::FRAME_BYTES_MAX / 2;
 
 pub struct ShopCopy {
     pub changes: Vec<Change>,
@@ -78,7 +82,19 @@ pub fn of(
         id,
         &FlashSale { quota: units, starts_at: None, ends_at: None, status: RuleStatus::Active, ..sale },
     )?;
+    check_size(&copier.copy.changes)?;
     Ok(copier.copy)
+}
+
+fn check_size(changes: &[Change]) -> anyhow::Result<()> {
+    let bytes: usize = changes.iter().map(|change| codec::encode(change).len()).sum();
+    ensure!(bytes <= BYTES_MAX, "rules and gifts have {bytes} bytes, at most {BYTES_MAX}: pause some promotions");
+    Ok(())
+}
+
+/// No buyer has a coupon, and the code of a promotion is often that of its coupons.
+fn is_automatic(rule: &Promotion) -> bool {
+    rule.status == RuleStatus::Active && !rule.needs_coupon
 }
 
 impl Copier<'_> {
@@ -144,8 +160,7 @@ impl Copier<'_> {
             self.advance([&mut list.starts_at, &mut list.ends_at]);
             self.document(*id, &list)?;
         }
-        // No buyer has a coupon, and the code of such a promotion is often that of its coupons.
-        for (id, rule) in set.promotions.iter().filter(|(_, rule)| !rule.needs_coupon) {
+        for (id, rule) in set.promotions.iter().filter(|(_, rule)| is_automatic(rule)) {
             let mut rule = Promotion::clone(rule);
             self.advance([
                 &mut rule.starts_at,
@@ -169,7 +184,8 @@ impl Copier<'_> {
     /// products. Returns the copied SKUs.
     fn goods(&mut self, on_sale: SkuId, units_min: u64) -> anyhow::Result<BTreeSet<SkuId>> {
         let (rows, rules) = (self.rows, self.rules);
-        let gifts = rules.pricing.set().promotions.values().flat_map(|rule| &rule.gifts);
+        let gifts =
+            rules.pricing.set().promotions.values().filter(|rule| is_automatic(rule)).flat_map(|rule| &rule.gifts);
         let mut pending: Vec<SkuId> = gifts.map(|gift| gift.sku_id).chain([on_sale]).collect();
         let needed = units_of(&rules.policies, [(on_sale, 1)]);
         let (mut skus, mut documents) = (BTreeSet::new(), BTreeSet::new());
@@ -215,5 +231,17 @@ impl Copier<'_> {
             self.copy.changes.extend((units > 0).then(|| Change::Sku(id, SkuEvent::Moved(Arc::new(received)))));
         }
         self.quotas(&[QuotaKey::Awaited(id), QuotaKey::Backordered(id), QuotaKey::Presold(id)])
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_copy_that_the_codec_would_panic_on_is_an_error() {
+        let taken = ClaimEvent::Taken { name: "x".repeat(1 << 20), owner: Uid(1) };
+        let changes = vec![Change::Claim(Uid(1).into(), taken); 17];
+        assert!(check_size(&changes[..7]).is_ok() && check_size(&changes).is_err());
     }
 }

@@ -1,41 +1,51 @@
-//! Keeps a rehearsal from taking the processor time and the disk that real buyers need.
+//! Keeps a rehearsal from taking the processor time, the memory and the disk that real buyers need.
 
 use std::{fs, path::Path};
 
-use agora_api::ApiState;
+use agora_api::{ApiState, free_memory_bytes};
+use agora_raft::HISTOGRAM_BOUNDS_US;
 
 /// Time above which a response to a real buyer is slow, in microseconds.
 const SLOW_US: u64 = 1_000_000;
-/// Number of slow responses at which a rehearsal is abandoned.
-const SLOW_RESPONSES_MAX: u64 = 5;
+/// Time above which a write of the log is slow, in microseconds.
+const SLOW_LOG_US: u64 = 250_000;
+/// Number of delays at which a rehearsal is abandoned.
+const DELAYS_MAX: u64 = 5;
 /// Maximum size of the copy on disk, in bytes.
 const DISK_BYTES_MAX: u64 = 4 << 30;
 /// Free bytes that remain above the limit at which the shop refuses writes.
 const DISK_MARGIN_BYTES: u64 = 512 << 20;
+/// Memory that remains free, in bytes.
+const MEMORY_MARGIN_BYTES: u64 = 256 << 20;
+const BUYER_ROUTES: [&str; 8] =
+    ["/api/v2/carts", "/api/v2/storefront", "/api/v2/callbacks", "/p/", "/c/", "/search", "/cart", "/checkout"];
 
 /// Counters that only grow.
 #[derive(Clone, Copy, Default)]
 pub struct BuyerTraffic {
     /// Orders in the whole cluster, and this node's responses to buyers.
     events: u64,
-    slow_responses: u64,
+    /// Slow and failed responses to buyers, and slow writes of the log, which delay those of other nodes.
+    delays: u64,
+    term: u64,
 }
 
 impl BuyerTraffic {
     pub fn of(api: &ApiState) -> Self {
-        let mut traffic = Self { events: api.shop.metrics().orders_placed, slow_responses: 0 };
-        api.metrics.count_responses([SLOW_US; 2], &mut |method, route, _, all, [slow, _]| {
-            traffic.add(method, route, all, slow);
+        let (writes, _) = api.shop.cluster().counters().log_commit_us.read();
+        let delays = writes[HISTOGRAM_BOUNDS_US.partition_point(|bound| *bound <= SLOW_LOG_US)..].iter().sum();
+        let mut traffic = Self { events: api.shop.metrics().orders_placed, delays, term: api.status().term };
+        api.metrics.count_responses([SLOW_US; 2], &mut |method, route, status, all, [slow, _]| {
+            traffic.add(method, route, all, if status >= 500 { all } else { slow });
         });
         traffic
     }
 
-    fn add(&mut self, method: &str, route: &str, all: u64, slow: u64) {
-        let is_of_buyers =
-            ["/api/v2/carts", "/api/v2/storefront", "/p/", "/c/", "/search"].iter().any(|one| route.starts_with(one));
-        if is_of_buyers || route == "/" || (method, route) == ("POST", "/api/v2/orders") {
+    fn add(&mut self, method: &str, route: &str, all: u64, delayed: u64) {
+        let is_purchase = method == "POST" && ["/api/v2/orders", "/api/v2/payments"].contains(&route);
+        if is_purchase || route == "/" || BUYER_ROUTES.iter().any(|beginning| route.starts_with(beginning)) {
             self.events += all;
-            self.slow_responses += slow;
+            self.delays += delayed;
         }
     }
 
@@ -44,8 +54,13 @@ impl BuyerTraffic {
     }
 
     pub fn is_slow_since(self, before: Self) -> bool {
-        self.slow_responses >= before.slow_responses + SLOW_RESPONSES_MAX
+        self.has_buyers_since(before) && (self.delays >= before.delays + DELAYS_MAX || self.term > before.term)
     }
+}
+
+/// `root` is that of the file system.
+pub fn has_memory(root: &Path) -> bool {
+    free_memory_bytes(root).is_none_or(|bytes| bytes > MEMORY_MARGIN_BYTES as f64)
 }
 
 /// Whether the copy in `dir`, which need not exist yet, may grow.
@@ -74,10 +89,27 @@ mod tests {
             now.add("GET", route, 9, 9);
         }
         assert!(!now.has_buyers_since(before));
-        now.add("POST", "/api/v2/carts", 9, SLOW_RESPONSES_MAX - 1);
+        now.add("POST", "/api/v2/carts", 9, DELAYS_MAX - 1);
         assert!(now.has_buyers_since(before) && !now.is_slow_since(before));
         now.add("POST", "/api/v2/orders", 1, 1);
         assert!(now.is_slow_since(before) && !now.is_slow_since(now));
+    }
+
+    #[test]
+    fn the_host_and_the_container_must_both_have_memory() {
+        let root = tempfile::tempdir().unwrap();
+        for (file, text, expected) in [
+            ("proc/self/cgroup", "0::/", true),
+            ("proc/meminfo", "MemAvailable: 100000 kB", false),
+            ("proc/meminfo", "MemAvailable: 9000000 kB", true),
+            ("sys/fs/cgroup/memory.stat", "anon 900000000", true),
+            ("sys/fs/cgroup/memory.max", "1000000000", false),
+        ] {
+            let path = root.path().join(file);
+            fs::create_dir_all(path.parent().unwrap()).unwrap();
+            fs::write(path, text).unwrap();
+            assert_eq!(has_memory(root.path()), expected, "{text}");
+        }
     }
 
     #[test]

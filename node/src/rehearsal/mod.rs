@@ -41,7 +41,7 @@ pub const DIR: &str = "rehearsal";
 /// Maximum time that a rehearsal takes beside its rush.
 const PREPARATION_MAX: Duration = Duration::from_secs(120);
 const GUARD_INTERVAL: Duration = Duration::from_millis(100);
-const DISK_INTERVAL: Duration = Duration::from_secs(1);
+const ROOM_INTERVAL: Duration = Duration::from_millis(500);
 const LOWEST_PRIORITY: i32 = 19;
 /// Maximum length of the child's error message, in bytes.
 const ERROR_BYTES_MAX: u64 = 2_000;
@@ -172,10 +172,11 @@ impl RehearsalJob {
         let group = child.id().and_then(|pid| Pid::from_raw(pid.cast_signed())).context("no process id")?;
         let (mut stdin, stdout) = child.stdin.take().zip(child.stdout.take()).context("no pipes")?;
         let before = BuyerTraffic::of(&self.api);
-        stdin.write_all(input).await.context("cannot send the copy to its process")?;
-        let (mut lines, mut guard, mut disk) =
-            (BufReader::new(stdout).lines(), interval(GUARD_INTERVAL), interval(DISK_INTERVAL));
-        [&mut guard, &mut disk].into_iter().for_each(|ticks| ticks.set_missed_tick_behavior(MissedTickBehavior::Delay));
+        // This fails if the child has exited, whose own error is reported below.
+        let _ = stdin.write_all(input).await;
+        let (mut lines, mut guard, mut room) =
+            (BufReader::new(stdout).lines(), interval(GUARD_INTERVAL), interval(ROOM_INTERVAL));
+        [&mut guard, &mut room].into_iter().for_each(|ticks| ticks.set_missed_tick_behavior(MissedTickBehavior::Delay));
         loop {
             tokio::select! {
                 line = lines.next_line() => {
@@ -193,10 +194,11 @@ impl RehearsalJob {
                         return Ok(RehearsalStatus::Stopped);
                     }
                 }
-                _ = disk.tick() => {
+                _ = room.tick() => {
                     let (dir, free_bytes_min) = (self.data_dir.join(DIR), self.free_bytes_min);
-                    if !spawn_blocking(move || guard::has_room(&dir, free_bytes_min)).await? {
-                        return Ok(RehearsalStatus::DiskFull);
+                    let has_room = move || guard::has_room(&dir, free_bytes_min) && guard::has_memory(Path::new("/"));
+                    if !spawn_blocking(has_room).await? {
+                        return Ok(RehearsalStatus::NoRoom);
                     }
                 }
             }

@@ -12,7 +12,7 @@ use http::Method;
 use rustix::process::{Pid, Signal, getpriority_pgrp, kill_process};
 use serde_json::{Value, json};
 
-use crate::machine::{Machine, Process, agora, wait_for};
+use crate::machine::{self, Machine, Process, agora, wait_for};
 
 struct LiveShop {
     node: Process,
@@ -132,7 +132,7 @@ fn buyers_get_what_is_left_of_quota_and_budget_and_the_live_shop_keeps_both() {
     assert_eq!(state(), before);
     assert!(!shop.copy().exists());
     assert!(shop.rehearse("NIGHT").unwrap_err().contains("no flash sale has the code"));
-    assert!(shop.rehearse("NOON --buyers 0").unwrap_err().contains("buyers"));
+    assert!(shop.rehearse("NOON --buyers 0").unwrap_err().contains("--buyers must be a whole number"));
 }
 
 #[test]
@@ -152,6 +152,22 @@ fn a_future_sale_of_a_draft_has_its_queue_its_stock_and_the_promotions_of_its_da
     check(&rehearsal, expected);
     assert!(rehearsal["report"]["sold_out_ms"].is_u64());
     assert_eq!(rehearsal["assumptions"], json!(["PUBLISHED", "RESUMED", "STARTED"]));
+}
+
+#[test]
+fn guests_buy_a_bundle_in_a_second_currency_under_all_protections() {
+    let shop = LiveShop::start("ACTIVE", json!({}));
+    shop.post("/setup", json!({"country": "US", "currency": "CNY", "time_zone": "UTC", "opening": "COMING_SOON"}));
+    let bundle =
+        shop.post("/skus", json!({"sku_code": "PAIR", "name": "Pair", "price": {"amount": 900, "currency": "USD"}}));
+    let policy = json!({"bundle": [{"sku_id": shop.sku, "quantity": 2}]}).to_string();
+    let headers = format!("authorization: Bearer {}\r\nif-match: *\r\n", shop.machine.shop_key);
+    let (client, id) = (machine::Client::connect(&shop.machine.http).unwrap(), bundle["id"].as_str().unwrap());
+    assert_eq!(client.request_with("PUT", &format!("/api/v2/skus/{id}/policy"), &headers, &policy).unwrap().0, 200);
+    shop.post("/flash-sales", json!({"code": "PAIR", "sku_id": id, "price_minor": 500, "currency": "USD", "quota": 1}));
+    let rehearsal: Value = serde_json::from_str(&shop.rehearse("PAIR --buyers 25 --units 20 --json").unwrap()).unwrap();
+    check(&rehearsal, json!({"paid": 20, "discount": {"amount": 8_000, "currency": "USD"}}));
+    assert_eq!(rehearsal["assumptions"], json!(["OPEN", "RESTOCKED"]));
 }
 
 /// msupply-foundation/open-msupply#8278: a load test ran for hours beyond its duration.

@@ -15,7 +15,7 @@ export default {
   'Copying the shop…': '正在复制店铺…',
   'The rehearsal was stopped.': '演练已停止。',
   'Stopped, because real buyers had to wait. Choose a quieter time.': '真实买家的访问变慢，演练已中止。请在空闲时段重试。',
-  'The copy has no room on the disk. Free some, or use fewer buyers.': '磁盘空间不足以容纳副本。请清理磁盘或减少买家人数。',
+  'The server lacks memory or disk space for the copy. Try fewer buyers.': '服务器的内存或磁盘空间不足，请减少买家人数。',
   'The rehearsal has failed.': '演练失败。',
   'More units were sold than the sale has.': '售出件数超过了秒杀限量。',
   'Not sold out when the time was over.': '时间结束时仍未售罄。',

@@ -80,7 +80,7 @@ function verdict({ status, report, buyers }) {
   if (status === 'RUNNING') return { text: report ? t('Virtual buyers are ordering…') : t('Copying the shop…') };
   if (status === 'STOPPED') return { text: t('The rehearsal was stopped.') };
   if (status === 'SHOP_BUSY') return { tone: 'warn', text: t('Stopped, because real buyers had to wait. Choose a quieter time.') };
-  if (status === 'DISK_FULL') return { tone: 'warn', text: t('The copy has no room on the disk. Free some, or use fewer buyers.') };
+  if (status === 'NO_ROOM') return { tone: 'warn', text: t('The server lacks memory or disk space for the copy. Try fewer buyers.') };
   if (status === 'FAILED' || !report) return { tone: 'bad', text: t('The rehearsal has failed.') };
   if (report.oversold) return { tone: 'bad', text: t('More units were sold than the sale has.') };
   if (report.sold_out_ms === null)
