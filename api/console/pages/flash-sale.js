@@ -23,7 +23,15 @@ export default function FlashSale({ id }) {
     admissions_per_second: 50,
   };
   return html`
-    <${RulePage} path="/flash-sales" id=${id} list=${t('Flash sales')} untitled=${t('New flash sale')} blank=${blank} form=${Form} action=${RehearseButton} />
+    <${RulePage}
+      path="/flash-sales"
+      id=${id}
+      list=${t('Flash sales')}
+      untitled=${t('New flash sale')}
+      blank=${blank}
+      form=${Form}
+      action=${RehearseButton}
+    />
   `;
 }
 

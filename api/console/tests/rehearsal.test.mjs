@@ -25,7 +25,10 @@ test('a rehearsal reports the sale and leaves its units, and another can be stop
   await press('Start rehearsal');
   await page.getByText('Nothing was oversold.').waitFor({ timeout: 60_000 });
   const report = await page.getByRole('region', { name: 'Rehearsal' }).innerText();
-  assert.match(report, new RegExp(`5 / 5.*Came too late\\s+7.*Discount by ${code}\\s+\\D*200\\.00.*Busiest actor\\s+${code}`, 's'));
+  assert.match(
+    report,
+    new RegExp(`5 / 5.*Came too late\\s+7.*Discount by ${code}\\s+\\D*200\\.00.*Busiest actor\\s+${code}`, 's'),
+  );
   assert.equal((await api('GET', `${path}/usage`)).left, 5);
 
   await visit({ ...PHONE, bypassCSP: true, reducedMotion: 'reduce' });

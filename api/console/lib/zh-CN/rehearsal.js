@@ -3,7 +3,8 @@
 export default {
   Rehearse: '演练',
   Rehearsal: '演练报告',
-  'Virtual buyers rush for the saved sale in a copy of your shop. Your real shop is not changed.': '虚拟买家将在店铺副本中抢购已保存的秒杀活动，真实店铺的数据不会改变。',
+  'Virtual buyers rush for the saved sale in a copy of your shop. Your real shop is not changed.':
+    '虚拟买家将在店铺副本中抢购已保存的秒杀活动，真实店铺的数据不会改变。',
   'Start rehearsal': '开始演练',
   'Stop rehearsal': '停止演练',
   'Rehearsal started': '演练已开始',

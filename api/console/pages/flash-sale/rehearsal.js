@@ -42,7 +42,10 @@ export function RehearseButton({ rule }) {
             <${Count} ...${field('buyers', t('Virtual buyers'))} />
             <${Count} ...${field('at_once', t('At the same time'))} />
           </div>
-          <${Count} ...${field('units', t('Units to rehearse with'))} help=${t('Leave it empty to use the units and the stock that are left.')} />
+          <${Count}
+            ...${field('units', t('Units to rehearse with'))}
+            help=${t('Leave it empty to use the units and the stock that are left.')}
+          />
         `}
       <//>
     `}
@@ -67,9 +70,11 @@ export function RehearsalCard({ id, locked }) {
     <${Card} title=${t('Rehearsal')} note=${time(latest.created_at)} end=${isRunning && !locked && stop}>
       <div class="stack">
         <${Reason} of=${problem} />
-        <div aria-live="polite"><${Banner} ...${verdict(latest)} detail=${latest.error ?? remarks(latest).join(' ')} /></div>
+        <div aria-live="polite">
+          <${Banner} ...${verdict(latest)} detail=${latest.error ?? remarks(latest).join(' ')} />
+        </div>
         ${isRunning && html`<${Meter} part=${(latest.report?.buyers_finished ?? 0) / latest.buyers} />`}
-        ${latest.report && html`<${Pairs} end of=${figures(latest.report, latest.buyers)} />`}
+        ${latest.report && html`<${Pairs} of=${figures(latest.report, latest.buyers)} />`}
       </div>
     <//>
   `;
@@ -79,14 +84,20 @@ export function RehearsalCard({ id, locked }) {
 function verdict({ status, report, buyers }) {
   if (status === 'RUNNING') return { text: report ? t('Virtual buyers are ordering…') : t('Copying the shop…') };
   if (status === 'STOPPED') return { text: t('The rehearsal was stopped.') };
-  if (status === 'SHOP_BUSY') return { tone: 'warn', text: t('Stopped, because real buyers had to wait. Choose a quieter time.') };
-  if (status === 'NO_ROOM') return { tone: 'warn', text: t('The server lacks memory or disk space for the copy. Try fewer buyers.') };
+  if (status === 'SHOP_BUSY')
+    return { tone: 'warn', text: t('Stopped, because real buyers had to wait. Choose a quieter time.') };
+  if (status === 'NO_ROOM')
+    return { tone: 'warn', text: t('The server lacks memory or disk space for the copy. Try fewer buyers.') };
   if (status === 'FAILED' || !report) return { tone: 'bad', text: t('The rehearsal has failed.') };
   if (report.oversold) return { tone: 'bad', text: t('More units were sold than the sale has.') };
   if (report.sold_out_ms === null)
-    return { tone: 'warn', text: report.buyers_finished < buyers ? t('Not sold out when the time was over.') : t('Not sold out.') };
+    return {
+      tone: 'warn',
+      text: report.buyers_finished < buyers ? t('Not sold out when the time was over.') : t('Not sold out.'),
+    };
   const s = number(report.sold_out_ms / 1_000, { maximumSignificantDigits: 3 });
-  if (report.sold < report.units) return { tone: 'warn', text: t('The stock ran out after {s} s, before all units of the sale were sold.', { s }) };
+  if (report.sold < report.units)
+    return { tone: 'warn', text: t('The stock ran out after {s} s, before all units of the sale were sold.', { s }) };
   return { tone: 'good', text: t('Sold out in {s} s. Nothing was oversold.', { s }) };
 }
 
