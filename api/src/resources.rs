@@ -119,6 +119,7 @@ pub fn router(state: ApiState) -> axum::Router {
 /// When a key is empty or both keys are the same: a node must not start without access control.
 pub fn start(shop: Shop, config: ApiConfig) -> ApiState {
     let state = without_jobs(shop, config);
+    agora_api_cluster::backups::attach_feed_archive(&state);
     if state.config.backups.is_copy {
         // Without the earlier keys, only stored secrets are unreadable.
         let _ = state.shop.read_local().map(|view| state.config.keyring.follow(&view));

@@ -41,7 +41,8 @@ def wait_trimmed(node: Node, order: Any) -> None:
 def history(node: Node, order: Any) -> Any:
     """Returns the events, an order and the sales at the index of that order."""
     index = order["log_index"]
-    assert node.api("/cluster/audit-chain/verify", {})["ok"]
+    # A copy refuses every POST.
+    assert node.port == COPY or node.api("/cluster/audit-chain/verify", {})["ok"]
     events = [event for event in node.api("/changes?after=0&limit=500")["data"] if event["index"] <= index]
     sales = node.api(f"/reports/sales?as_of={index}")
     # The token of a cell is valid only in its own lineage.

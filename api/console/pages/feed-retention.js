@@ -22,7 +22,7 @@ export function FeedRetentionCard() {
   const state = /** @type {import('../types').FeedRetention} */ (data);
   const days = state.keep?.replace(/d$/, '') ?? '';
   /** @type {Record<string, string>} */
-  const consumers = { notifier: t('Notifications'), invoicer: t('Invoices'), log_archive: t('Backups') };
+  const consumers = { notifier: t('Messages'), invoicer: t('Invoices'), log_archive: t('Backups') };
   const statuses = {
     OFF: t('Events stay on the nodes'),
     CURRENT: t('Nothing is due'),
@@ -58,7 +58,10 @@ export function FeedRetentionCard() {
           write=${write}
           onClose=${() => setEditing(false)}>
           ${(/** @type {import('../components/form.js').Binder} */ field) => html`
-            <${Text} ...${field('keep', t('Days on the nodes'))} help=${t('90 suits most shops. Leave it empty to move no more events.')} />
+            <${Text}
+              ...${field('keep', t('Days on the nodes'))}
+              help=${t('90 suits most shops. Leave it empty to move no more events.')}
+            />
           `}
         <//>
       `}

@@ -38,7 +38,7 @@ pub(crate) use self::regions::is_cut_off;
 use self::state::{BackupTask, blocking, problem};
 pub use self::{
     jobs::{archive_before_stop, start},
-    state::{is_backing_up, open_library},
+    state::{attach_feed_archive, is_backing_up, open_library},
     status::{plan_view, write_metrics},
 };
 

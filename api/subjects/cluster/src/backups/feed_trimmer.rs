@@ -66,7 +66,6 @@ impl Drop for TrimLease<'_> {
 }
 
 pub fn start(api: &ApiState) {
-    api.shop.set_feed_archive(api.part::<NodeBackups>().library.feed_store());
     let progress = Arc::clone(&api.part::<FeedTrimmer>().0);
     api.shop.serve_as_leader(SERVICE, Arc::new(move |_: &[u8], _: i64| serde_json::to_vec(&*progress.lock()).ok()));
     let overview = Arc::clone(&api.part::<NodeBackups>().overview);

@@ -123,6 +123,13 @@ pub fn is_backing_up(api: &ApiState) -> bool {
     [BackupTask::Writing, BackupTask::Checking].iter().any(|task| turns[*task as usize].available_permits() == 0)
 }
 
+/// Lets the node read archived events. A copy needs that too, although it starts no job.
+pub fn attach_feed_archive(api: &ApiState) {
+    if api.config.backups.dir.is_some() {
+        api.shop.set_feed_archive(api.part::<NodeBackups>().library.feed_store());
+    }
+}
+
 /// Connects to nothing yet.
 pub fn open_library(config: &BackupConfig) -> BackupLibrary {
     let (dir, reserve_bytes) = (config.dir.clone().unwrap_or_default(), config.reserve_bytes);
