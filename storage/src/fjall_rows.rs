@@ -420,7 +420,7 @@ impl FjallRows {
         out.commit().map_err(|error| self.failed(error))?;
         self.version.store(version, Ordering::Release);
         self.seal_overdue(writer, &handles)?;
-        writer.reclaimer.after_commit(&handles.feed.keyspace);
+        writer.reclaimer.after_commit(&self.database, &handles);
         if !dropped.is_empty() {
             self.delete_buckets(&dropped)?;
         }
@@ -609,7 +609,7 @@ impl Base for FjallRows {
 
 impl Drop for FjallRows {
     fn drop(&mut self) {
-        self.writer.get_mut().reclaimer.finish();
+        self.writer.get_mut().reclaimer.stop();
         if let Some(background) = self.background.take() {
             background.stop();
         }
@@ -625,6 +625,7 @@ fn open_database(dir: &Path, options: &RowOptions) -> fjall::Result<Database> {
         .manual_journal_persist(true)
         // With more, each flush asks for several compactions, which one of the workers only puts back.
         // Under a long load they fill the queue, and all workers block: see `sealing`.
+        // `reclaim` is correct only with one.
         .worker_threads(1)
         .max_cached_files(Some(options.open_files.max(16)))
         .max_journaling_size(options.journal_bytes_max.max(64 * 1024 * 1024))

@@ -1,111 +1,277 @@
-//! Frees the disk space of rows that were removed from the start of the feed.
+//! Frees the disk space of a trimmed feed, by deleting the sorted files that have no rows left.
 //!
-//! From a full level, fjall moves down the files that overlap the least. In the feed these are always
-//! those with new rows, so tombstones do not reach the rows that they remove. The only other merge
-//! that fjall offers is that of a whole keyspace. Its worker may have to wait for it, so the size of
-//! such a merge is limited.
+//! From a full level, fjall moves down the files that overlap the least. In the feed these are those
+//! with new rows, so tombstones do not reach the rows that they remove. A merge of the whole feed
+//! would stop all flushes for minutes.
+//!
+//! Invariant: no read can tell whether a file was deleted. Its range has no row in the files
+//! themselves, whatever becomes of the journal, and none of its tombstones hides a remaining value.
 
-use std::{ops::RangeInclusive, thread::JoinHandle};
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    thread::JoinHandle,
+    time::Duration,
+};
 
-use lsm_tree::AbstractTree;
+use fjall::Database;
+use lsm_tree::{AbstractTree, SeqNo, Table, Tree};
 
-/// Sizes of a feed that is merged, in bytes on disk. fjall itself merges a smaller one as a whole.
-const MERGED_BYTES: RangeInclusive<u64> = 256 << 20..=4 << 30;
-/// A merge starts at one tombstone in this many entries, which is when a third of the rows is removed.
-const ENTRIES_PER_TOMBSTONE: u64 = 4;
+use super::Handle;
+use crate::{keyspaces::Keyspaces, row_format::MARKER};
 
+/// Maximum number of files that are deleted in one pause of fjall's worker.
+const FILES_MAX: usize = 16;
+/// Maximum time for the worker to reach its pause, in milliseconds.
+const PAUSE_WAIT_MS_MAX: usize = 200;
+
+/// Runs one [`FeedSweep`] at a time on a thread of its own.
+#[derive(Default)]
 pub(super) struct Reclaimer {
-    merged_bytes: RangeInclusive<u64>,
-    merge: Option<JoinHandle<()>>,
-    /// Tombstones after the last attempt. They are not counted, so a failure is not repeated at once.
-    tombstones_left: u64,
+    sweep: Option<JoinHandle<Vec<EmptyFile>>>,
+    /// fjall's version of the feed's files at the last search.
+    searched: Option<u64>,
+    stop: Arc<AtomicBool>,
 }
 
-impl Default for Reclaimer {
-    fn default() -> Self {
-        Self { merged_bytes: MERGED_BYTES, merge: None, tombstones_left: 0 }
-    }
+struct FeedSweep {
+    database: Database,
+    feed: fjall::Keyspace,
+    meta: fjall::Keyspace,
+    stop: Arc<AtomicBool>,
+}
+
+/// A file whose range has no rows.
+struct EmptyFile {
+    id: u64,
+    /// The files within that range when it was scanned.
+    covered: Vec<u64>,
 }
 
 impl Reclaimer {
-    pub(super) fn after_commit(&mut self, feed: &fjall::Keyspace) {
-        if self.merge.as_ref().is_some_and(|merge| !merge.is_finished()) {
+    pub(super) fn after_commit(&mut self, database: &Database, handles: &Keyspaces<Handle>) {
+        if self.sweep.as_ref().is_some_and(|sweep| !sweep.is_finished()) {
             return;
         }
-        let (tombstones, bytes) = (feed.tree.tombstone_count(), feed.disk_space());
-        if self.merge.take().is_some() || tombstones < self.tombstones_left {
-            self.tombstones_left = tombstones;
-        }
-        let is_due = (tombstones - self.tombstones_left) * ENTRIES_PER_TOMBSTONE >= feed.approximate_len() as u64;
-        if !is_due || bytes < *self.merged_bytes.start() {
+        let (feed, meta) = (handles.feed.keyspace.clone(), handles.meta.keyspace.clone());
+        let (waiting, version) = (self.join(), feed.tree.current_version().id());
+        if waiting.is_empty() && (self.searched.replace(version) == Some(version) || feed.tree.tombstone_count() == 0) {
             return;
         }
-        self.tombstones_left = tombstones;
-        let free_bytes = rustix::fs::statvfs(feed.path()).map_or(0, |disk| disk.f_bavail.saturating_mul(disk.f_frsize));
-        if !self.merged_bytes.contains(&bytes) || free_bytes < 2 * bytes {
-            tracing::warn!(bytes, free_bytes, "feed too large to compact; replace this node to free its space");
-            return;
-        }
-        let feed = feed.clone();
-        let merge = move || match feed.major_compact() {
-            Ok(()) => tracing::info!(bytes_before = bytes, bytes = feed.disk_space(), "feed compacted"),
-            Err(error) => tracing::warn!(%error, "feed not compacted; retrying after further removals"),
-        };
-        let started = std::thread::Builder::new().name("rows-reclaim".into()).spawn(merge);
-        self.merge = started.inspect_err(|error| tracing::warn!(%error, "compaction of the feed not started")).ok();
+        let sweep = FeedSweep { database: database.clone(), feed, meta, stop: self.stop.clone() };
+        let started = std::thread::Builder::new().name("rows-reclaim".into()).spawn(move || {
+            let found = if waiting.is_empty() { sweep.search() } else { Ok(waiting) };
+            found.and_then(|files| sweep.delete(files)).inspect_err(warn).unwrap_or_default()
+        });
+        self.sweep = started.inspect_err(warn).ok();
     }
 
-    /// Waits for a merge in progress.
-    pub(super) fn finish(&mut self) {
-        if let Some(merge) = self.merge.take() {
-            // The panic hook has reported a panic of the thread.
-            merge.join().ok();
+    fn join(&mut self) -> Vec<EmptyFile> {
+        // The panic hook has reported a panic of the thread.
+        self.sweep.take().and_then(|sweep| sweep.join().ok()).unwrap_or_default()
+    }
+
+    pub(super) fn stop(&mut self) {
+        self.stop.store(true, Ordering::Release);
+        self.join();
+    }
+}
+
+fn warn(error: &impl std::fmt::Display) {
+    tracing::warn!(%error, "space of the trimmed feed not freed; retrying after its next flush");
+}
+
+/// Returns the ids of the files within the range of `file`, which fjall deletes with it. Returns `None`
+/// if that could uncover a value, or if older files should be deleted first.
+fn covered_by(file: &Table, newest_first: &[Table]) -> Option<Vec<u64>> {
+    let is_covered = |other: &Table| file.metadata.key_range.contains_range(&other.metadata.key_range);
+    let covered = newest_first.iter().enumerate().filter(|(_, one)| is_covered(one));
+    let ids = covered.map(|(at, one)| {
+        let may_hide = |older: &Table| {
+            older.metadata.item_count > older.tombstone_count()
+                && older.metadata.key_range.overlaps_with_key_range(&one.metadata.key_range)
+                && (one.id() == file.id() || !is_covered(older))
+        };
+        (one.tombstone_count() == 0 || !newest_first[at + 1..].iter().any(may_hide)).then(|| one.id())
+    });
+    ids.collect()
+}
+
+impl FeedSweep {
+    fn files(&self) -> Vec<Table> {
+        self.feed.tree.current_version().iter_tables().cloned().collect()
+    }
+
+    fn search(&self) -> fjall::Result<Vec<EmptyFile>> {
+        // In this order, the scans see everything in `files`, and nothing that is only in memory.
+        let files = self.files();
+        let state = self.feed.tree.get_version_history_lock().latest_version();
+        let seqno = self.feed.tree.get_highest_persisted_seqno().map_or(0, |highest| highest + 1);
+        let mut empty = Vec::new();
+        for file in files.iter().rev() {
+            if empty.len() == FILES_MAX || self.stop.load(Ordering::Acquire) {
+                break;
+            }
+            let (first, last) = (file.metadata.key_range.min(), file.metadata.key_range.max());
+            if **first == *MARKER || self.feed.tree.contains_key(last, SeqNo::MAX)? {
+                continue;
+            }
+            let Some(covered) = covered_by(file, &files) else { continue };
+            if Tree::create_internal_range(state.clone(), &(first.clone()..=last.clone()), seqno, None)
+                .next_back()
+                .transpose()?
+                .is_none()
+            {
+                empty.push(EmptyFile { id: file.id(), covered });
+            }
         }
+        Ok(empty)
+    }
+
+    /// Deletes files, or returns them if the worker is busy.
+    ///
+    /// fjall deletes by range, so no compaction may put other files into a range after its check.
+    /// The only worker is therefore given a flush of Meta, whose lock is held here.
+    fn delete(&self, empty: Vec<EmptyFile>) -> fjall::Result<Vec<EmptyFile>> {
+        let work = self.database.active_compactions() + self.database.outstanding_flushes();
+        if empty.is_empty() || work + self.meta.tree.sealed_memtable_count() > 0 {
+            return Ok(empty);
+        }
+        let _pause = self.meta.tree.get_flush_lock();
+        let has_taken_flush = |_| {
+            std::thread::sleep(Duration::from_millis(1));
+            self.database.outstanding_flushes() == 0
+        };
+        if !self.meta.rotate_memtable()? || !(0..PAUSE_WAIT_MS_MAX).any(has_taken_flush) {
+            return Ok(empty);
+        }
+        for EmptyFile { id, covered } in empty {
+            let files = self.files();
+            if let Some(file) = files.iter().find(|file| file.id() == id)
+                && covered_by(file, &files).is_some_and(|now| now.iter().all(|id| covered.contains(id)))
+            {
+                let keys = &file.metadata.key_range;
+                self.feed.tree.drop_range(keys.min().clone()..=keys.max().clone())?;
+            }
+        }
+        Ok(Vec::new())
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use std::ops::{Bound::Unbounded, Range};
+    use std::{
+        collections::BTreeMap,
+        ops::{Bound::Unbounded, Range},
+    };
 
-    use crate::{Batch, Keyspace, RowOptions, RowView, Rows, fjall_rows::FjallRows};
+    use fjall::compaction::Leveled;
+    use proptest::{collection::vec, prelude::*};
 
-    /// Removes some of 1,000 rows, and returns the percentage of their disk space that is still used.
-    fn percent_left(removed: u32, bytes_max: u64) -> u64 {
-        let dir = tempfile::tempdir().unwrap();
-        let path = dir.path().join("rows");
-        let rows = FjallRows::create(&path, &RowOptions::default()).unwrap();
-        rows.writer.lock().reclaimer.merged_bytes = 1..=bytes_max;
-        let feed_bytes = |rows: &FjallRows| rows.handles.read().feed.keyspace.disk_space();
-        let write = |keys: Range<u32>, change: fn(&mut Batch, [u8; 4], &[u8])| {
-            let mut batch = Batch::new(rows.applied() + 1);
-            for key in keys.map(u32::to_be_bytes) {
-                let noise = (0..190).flat_map(|at| crate::row_hash(Keyspace::Feed, &key, &[at]).to_le_bytes());
-                change(&mut batch, key, &noise.collect::<Vec<u8>>());
+    use super::*;
+    use crate::{Batch, Keyspace, RowOptions, RowView, Rows, fjall_rows::FjallRows, rows::Row};
+
+    /// A feed in files of a few rows, and the rows that it must have.
+    struct SmallFiles {
+        rows: FjallRows,
+        model: BTreeMap<Vec<u8>, Vec<u8>>,
+        dir: tempfile::TempDir,
+    }
+
+    fn all(view: &dyn RowView) -> BTreeMap<Vec<u8>, Vec<u8>> {
+        view.scan(Keyspace::Feed, Unbounded, Unbounded, false).map(Result::<Row, _>::unwrap).collect()
+    }
+
+    fn key_of(number: u32) -> Vec<u8> {
+        // Long keys let tombstones fill files of their own.
+        [&number.to_be_bytes()[..], &noise(number.into(), 20)].concat()
+    }
+
+    fn noise(seed: u64, words: u8) -> Vec<u8> {
+        (0..words).flat_map(|at| crate::row_hash(Keyspace::Feed, &seed.to_le_bytes(), &[at]).to_le_bytes()).collect()
+    }
+
+    impl SmallFiles {
+        fn new() -> Self {
+            let dir = tempfile::tempdir().unwrap();
+            let rows = FjallRows::create(&dir.path().join("rows"), &RowOptions::default()).unwrap();
+            Self { rows, model: BTreeMap::new(), dir }
+        }
+
+        fn feed(&self) -> fjall::Keyspace {
+            self.rows.handles.read().feed.keyspace.clone()
+        }
+
+        /// Commits while the sweep of the previous commit may be running. Some rows have continuations.
+        fn commit(&mut self, removed: Range<u32>, written: Range<u32>) {
+            let mut batch = Batch::new(self.rows.applied() + 1);
+            for key in removed.chain(written.clone()).map(key_of) {
+                self.model.remove(&key).inspect(|old| batch.remove(Keyspace::Feed, &key, old));
             }
-            rows.commit(batch).unwrap();
-            let view = rows.view().unwrap();
-            rows.flush(Keyspace::Feed);
-            view
-        };
-        let count = |view: Box<dyn RowView>| view.scan(Keyspace::Feed, Unbounded, Unbounded, false).flatten().count();
-        let old = write(0..1_000, |batch, key, value| batch.insert(Keyspace::Feed, key, value));
-        let before = feed_bytes(&rows);
-        write(0..removed, |batch, key, value| batch.remove(Keyspace::Feed, key, value));
-        write(1_000..1_001, |batch, key, value| batch.insert(Keyspace::Feed, key, value));
-        rows.writer.lock().reclaimer.finish();
-        assert_eq!(count(old), 1_000);
-        drop(rows);
-        let rows = FjallRows::open(&path, &RowOptions::default(), 3).unwrap().unwrap();
-        assert_eq!(count(rows.view().unwrap()), 1_001 - removed as usize);
-        100 * feed_bytes(&rows) / before
+            for number in written {
+                let value = noise(batch.applied() << 32 | u64::from(number), if number % 8 == 0 { 200 } else { 60 });
+                batch.insert(Keyspace::Feed, key_of(number), &value);
+                self.model.insert(key_of(number), value);
+            }
+            let applied = batch.applied();
+            crate::overlay::Base::commit_run(&self.rows, &crate::overlay::Run::of(batch), applied).unwrap();
+        }
+
+        /// Waits for the sweep first, because it pauses only fjall's own compactions.
+        fn flush_and_compact(&self) {
+            while self.rows.writer.lock().reclaimer.sweep.as_ref().is_some_and(|sweep| !sweep.is_finished()) {
+                std::thread::sleep(Duration::from_millis(1));
+            }
+            self.rows.flush(Keyspace::Feed);
+            let levels = Arc::new(Leveled::default().with_l0_threshold(1).with_table_target_size(8_000));
+            (0..4).for_each(|_| self.feed().tree.compact(levels.clone(), 0).unwrap());
+        }
+
+        fn check_after_restart(self) {
+            let Self { rows, model, dir } = self;
+            let applied = rows.sync().unwrap();
+            drop(rows);
+            let rows = FjallRows::open(&dir.path().join("rows"), &RowOptions::default(), applied).unwrap().unwrap();
+            assert!(all(&*rows.view().unwrap()) == model);
+        }
     }
 
     // cockroachdb/pebble#3881: tombstones stayed in the lowest levels.
     #[test]
-    fn a_trimmed_feed_is_merged_if_that_frees_much_and_takes_a_limited_time() {
-        assert_eq!(percent_left(600, u64::MAX), 40);
-        assert!(percent_left(100, u64::MAX) >= 100);
-        assert!(percent_left(600, 1_000) >= 100);
+    fn the_files_of_trimmed_rows_are_deleted_and_an_old_view_keeps_them() {
+        let mut store = SmallFiles::new();
+        store.commit(0..0, 0..500);
+        store.rows.flush(Keyspace::Feed);
+        store.feed().tree.major_compact(8_000, 0).unwrap();
+        let (old, before, files) = (store.rows.view().unwrap(), store.model.clone(), store.feed().table_count());
+        store.commit(0..400, 200..201);
+        store.rows.flush(Keyspace::Feed);
+        let has_shrunk = (0..10_000).any(|_| {
+            store.commit(0..0, 500..501);
+            std::thread::sleep(Duration::from_millis(5));
+            store.feed().table_count() < files / 3
+        });
+        assert!(has_shrunk && all(&*old) == before && all(&*store.rows.view().unwrap()) == store.model);
+        drop(old);
+        store.check_after_restart();
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig { cases: 6, max_shrink_iters: 0, ..ProptestConfig::default() })]
+
+        #[test]
+        fn no_row_is_lost_and_no_removed_row_returns(steps in vec((0..300_u32, 0..150_u32, 0..300_u32, 0..60_u32), 12)) {
+            let mut store = SmallFiles::new();
+            store.commit(0..0, 0..300);
+            for (removed, removed_count, written, written_count) in steps {
+                store.commit(removed..removed + removed_count, 0..0);
+                store.commit(0..0, written..written + written_count);
+                store.flush_and_compact();
+                prop_assert!(all(&*store.rows.view().unwrap()) == store.model);
+            }
+            store.check_after_restart();
+        }
     }
 }
