@@ -76,7 +76,8 @@ fn every_kind_has_a_resource_and_every_resource_a_kind() {
         let aggregates = schemas["Event"]["properties"]["aggregate"]["enum"].as_array().unwrap();
         assert!(aggregates.contains(&json!(kind.name)), "{aggregates:?}");
     }
-    let mut prefixes = vec!["sku_", "ord_", "acc_", "(default|loc_"];
+    // A rehearsal is only in the memory of its node.
+    let mut prefixes = vec!["sku_", "ord_", "acc_", "(default|loc_", "rhs_"];
     prefixes.extend(KINDS.iter().map(|rules| rules.kind.id_prefix));
     for (name, schema) in schemas {
         let Some(pattern) = schema["properties"]["id"]["pattern"].as_str() else { continue };
