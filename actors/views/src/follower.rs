@@ -301,7 +301,6 @@ impl<V: FeedView> FollowerShared<V> {
         let at = self.state.read().as_ref().map(|followed| followed.progress.index);
         let is_done = match at {
             Some(at) if rows.index() <= at => true,
-            // A rebuild can take longer than a short retention, so a working archive is preferred.
             // With a short retention, a rebuilt view could be behind the archive again. So that is tried first.
             Some(at) => match next_batch(&rows, at) {
                 Err(_) if at < rows.archived_through()? => self.rebuild(&rows).map(|()| false)?,
