@@ -93,4 +93,27 @@ mod tests {
         let figures = log.figures.iter().map(|period| (period.per_second, period.latency.max_ms, period.errors));
         assert_eq!(Vec::from_iter(figures), [(0.5, Some(5.0), 1), (0.0, None, 0)]);
     }
+
+    /// scylladb/scylla-bench#80: a period that ended late had twice its real rate.
+    #[test]
+    fn the_rate_of_a_late_or_short_period_is_that_of_its_real_length() {
+        assert_eq!([rate_after(4, &[Some(0)]), rate_after(1, &[Some(0)])], [0.25, 1.0]);
+    }
+
+    /// hyrise/hyrise#2677: work that finished after the time limit was counted.
+    #[test]
+    fn a_response_after_the_end_does_not_raise_the_last_rate() {
+        assert_eq!(rate_after(2, &[Some(0), None]), 0.5);
+    }
+
+    /// Closes a period of nominally two seconds. A response without a time arrives after the run.
+    fn rate_after(seconds: u64, responses_us: &[Option<u64>]) -> f64 {
+        let (mut recorder, start) = (Recorder::new(&["order"], 4), Instant::now());
+        for at_us in responses_us {
+            recorder.answer(0, Count::DONE, 5_000, *at_us, true);
+        }
+        let mut log = PeriodLog::new(2, start, Reading::default());
+        log.close(&Shared::new(recorder, None), Reading::default(), None, start + Duration::from_secs(seconds));
+        log.figures[0].per_second
+    }
 }

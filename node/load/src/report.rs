@@ -557,4 +557,10 @@ pub mod tests {
         }
         assert!(text.lines().all(|line| line == line.trim_end()));
     }
+
+    /// locustio/locust#384: failures were divided by the successes instead of all requests.
+    #[test]
+    fn the_share_of_errors_is_that_of_all_units() {
+        assert_eq!(report().error_share, Some(1.0 / 1_001.0));
+    }
 }

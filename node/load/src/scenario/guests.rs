@@ -101,7 +101,7 @@ struct GuestProgress {
 
 impl GuestLine {
     fn new(shop: Rc<BenchShop>, plan: fn(usize) -> &'static [GuestStep], connection: usize, seed: u64) -> Self {
-        let dice = Dice::new(seed ^ (connection as u64 + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15));
+        let dice = Dice::new(seed.wrapping_add(connection as u64));
         Self { shop, plan, dice, connection, guests: 0, guest: GuestProgress::default() }
     }
 
@@ -218,19 +218,23 @@ impl Script for GuestLine {
 
 #[cfg(test)]
 mod tests {
-    use std::cell::RefCell;
+    use std::{cell::RefCell, collections::BTreeSet};
 
     use super::*;
     use crate::scenario::storefront::SalesTally;
 
     const SUCCESS: &[u8] = br#"{"id":"c","token":"ct","version":4,"order_no":"o","order_token":"ot","pay_no":"p"}"#;
 
-    /// Gives a response after some `successes`. Returns its count, and the numbers of possible and paid orders.
-    fn after(successes: usize, status: u16, body: &str) -> (Count, i64, i64) {
+    fn line_of(connection: usize) -> GuestLine {
         let paid = RefCell::new(SalesTally(vec![0; 2]));
         let (skus, categories, shipping_method) = (vec!["a".into(), "b".into()], Vec::new(), "m".into());
         let shop = BenchShop { skus, categories, shipping_method, scarce_units: None, ordered: paid.clone(), paid };
-        let mut line = GuestLine::new(Rc::new(shop), |_| CHECKOUT, 0, 1);
+        GuestLine::new(Rc::new(shop), |_| CHECKOUT, connection, 1)
+    }
+
+    /// Gives a response after some `successes`. Returns its count, and the numbers of possible and paid orders.
+    fn after(successes: usize, status: u16, body: &str) -> (Count, i64, i64) {
+        let mut line = line_of(0);
         let mut request = Request::new(&["127.0.0.1:1".parse().unwrap()], "key", "r", 0);
         for _ in 0..successes {
             line.next(&mut request);
@@ -258,5 +262,18 @@ mod tests {
         for (successes, status) in (0..CHECKOUT.len()).flat_map(|successes| [(successes, 429), (successes, 302)]) {
             assert_eq!(after(successes, status, "").0, Count::ERROR);
         }
+    }
+
+    /// processone/tsung#102: virtual users drew the same random values.
+    #[test]
+    fn connections_do_not_repeat_the_guests_of_others() {
+        let mut networks = BTreeSet::new();
+        for mut line in (0..50).map(line_of) {
+            for _ in 0..20 {
+                line.arrive();
+                networks.insert(line.guest.network.clone());
+            }
+        }
+        assert!(networks.len() > 950, "1,000 guests have {} addresses", networks.len());
     }
 }
