@@ -336,6 +336,7 @@ impl ReadView {
     }
 
     fn entry_fact(&self, index: u64) -> Result<EntryFact> {
+        self.require_entries(index..=index)?;
         let row = self.view.get(Keyspace::Feed, &key::feed(index, 0))?;
         let row = row.ok_or_else(|| Error::corrupt(format!("the feed has no row for entry {index}")))?;
         schema::decode(&row)
@@ -343,6 +344,7 @@ impl ReadView {
 
     /// Returns one event. It is in the last row of its entry that begins at or before `sub`.
     fn fact(&self, index: u64, sub: u32) -> Result<Fact> {
+        self.require_entries(index..=index)?;
         let missing = || Error::corrupt(format!("the feed has no event {index}.{sub}"));
         let (from, to) = (key::feed(index, 0), key::feed(index, sub));
         let mut rows = self.view.scan(Keyspace::Feed, Bound::Excluded(&from), Bound::Included(&to), true);
@@ -384,7 +386,7 @@ impl ReadView {
         let (mut items, mut last) = (Vec::new(), None);
         for moves in rows.map(|row| schema::decode::<Moves>(&row?.1)).chain(latest) {
             for (index, sub) in moves?.places() {
-                if after.is_some_and(|after| (index, sub) <= after) {
+                if after.is_some_and(|after| (index, sub) <= after) || self.has_lost(index..=index)? {
                     continue;
                 }
                 if items.len() == limit {

@@ -133,6 +133,23 @@ def refuse_separate_directories(work: pathlib.Path) -> None:
     print("nothing moves to a directory of the leader alone")
 
 
+def accept_a_loss(work: pathlib.Path) -> None:
+    nodes = install(work / "lossy", 3, PORT + 10, "path")
+    for node in nodes:
+        node.configure("backup", store="directory", dir=str(work / "shared"))
+    start(*nodes)
+    keep(nodes[0], "1s")
+    wait_trimmed(nodes[0], sell(nodes[0], "LOST"))
+    min(work.glob("shared/feed/*/0*")).unlink()
+    follower = nodes[wait("a leader", lambda: nodes[0].api("/cluster/status")["leader"]) % 3]
+    # A trim at the same moment rejects the request.
+    wait("the loss", lambda: follower.send(f"/api/v2{RETENTION}/check", {"accept_loss_of": 1})[0] == 200)
+    wait_trimmed(follower, sell(follower, "NEXT"))
+    assert b"FEED_TRUNCATED" in follower.send("/api/v2/changes?after=0")[1]
+    assert all(node.api("/cluster/audit-chain/verify", {})["ok"] for node in nodes)
+    print("a follower accepts the loss of a segment, and the archive continues")
+
+
 def main() -> None:
     with tempfile.TemporaryDirectory() as folder, PROCESSES:
         work = pathlib.Path(folder)
@@ -140,6 +157,7 @@ def main() -> None:
             start_store(work)
             run(work)
             refuse_separate_directories(work)
+            accept_a_loss(work)
         except Exception:
             for log in work.glob("*/*.log"):
                 print(log, log.read_text()[-1500:], sep="\n")

@@ -1,17 +1,20 @@
 //! The segments of the feed's archive as objects. Like pictures, they are shared by all backups, and
 //! each backup lists those that its rows name.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, ops::RangeInclusive};
 
 use agora_apply::archive::FeedSegment;
 use agora_storage::{RowView, codec, rows::Row};
 
 use crate::{
     error::{ArchiveError, Result},
-    live::Pace,
+    live::{LiveShop, Pace},
     repository::{Manifest, Repository, first_key},
     seal::BackupKey,
 };
+
+/// Maximum number of missing segments that one check returns, so that their loss fits into a log entry.
+const MISSING_MAX: usize = 1_000;
 
 /// Identifies the content of a segment under any key.
 fn stem(segment: &FeedSegment) -> String {
@@ -34,14 +37,16 @@ pub fn feed_list_name(backup: &str) -> String {
     format!("rows/{backup}/feed")
 }
 
+/// Omits those whose loss was accepted.
 pub fn segments_in(view: &dyn RowView) -> Result<Vec<FeedSegment>> {
-    Ok(FeedSegment::since(view, 0).collect::<agora_storage::Result<_>>()?)
+    let stored = FeedSegment::since(view, 0).filter(|one| !one.as_ref().is_ok_and(FeedSegment::is_lost));
+    Ok(stored.collect::<agora_storage::Result<_>>()?)
 }
 
 fn lost(segment: &FeedSegment) -> ArchiveError {
     ArchiveError::Damaged(format!(
         "feed/*/{} is missing or altered: copy the folder feed from the former store or a replica, and keep its key \
-         in backup.old_keys",
+         in backup.old_keys; if no copy exists, accept the loss with POST /cluster/feed-retention/check",
         stem(segment)
     ))
 }
@@ -121,6 +126,41 @@ impl Repository {
             self.feed_rows(&segments[at])?;
         }
         self.absent_feed(segments)?.first().map_or(Ok(()), |segment| Err(lost(segment)))
+    }
+
+    /// Downloads the segments with some entries, and returns the first that are missing or altered. A
+    /// store that fails, another cluster's, or a key that is not configured is an error, and no loss.
+    pub fn missing_feed(
+        &self,
+        shop: &dyn LiveShop,
+        indexes: RangeInclusive<u64>,
+        pace: Pace<'_>,
+    ) -> Result<Vec<FeedSegment>> {
+        self.require_owner(shop)?;
+        if self.head()?.is_none() {
+            let advice = "the leader has not written to this node's backup store: give all nodes the same one";
+            return Err(ArchiveError::Refused(advice.to_owned()));
+        }
+        let (segments, mut missing) = (segments_in(&*shop.rows().view()?)?, Vec::new());
+        for segment in segments.into_iter().filter(|one| one.last >= *indexes.start() && one.first <= *indexes.end()) {
+            pace()?;
+            match self.feed_rows(&segment) {
+                Err(ArchiveError::Damaged(_)) => missing.push(segment),
+                rows => drop(rows?),
+            }
+            if missing.len() == MISSING_MAX {
+                break;
+            }
+        }
+        let absent: BTreeSet<String> = self.absent_feed(missing.clone())?.iter().map(stem).collect();
+        let objects = self.store.list("feed")?;
+        if let Some(object) = objects.iter().find(|one| stem_in(&one.name).is_some_and(|stem| absent.contains(stem))) {
+            return Err(ArchiveError::Refused(format!(
+                "{} has another key: add that to backup.old_keys, or move its folder away if the key is lost",
+                object.name
+            )));
+        }
+        Ok(missing)
     }
 
     /// Deletes the segments from before `unused_before_ms` that neither the shop nor a backup names. Moves

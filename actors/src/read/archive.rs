@@ -1,10 +1,10 @@
 //! Queries about the archive of the feed. Only the views of a [`crate::Shop`] reach its store; those
 //! of decisions do not.
 
-use std::sync::Arc;
+use std::{ops::RangeInclusive, sync::Arc};
 
 use agora_apply::{
-    archive::{ArchiveState, FeedSegment, SegmentStore, kept, unavailable},
+    archive::{ArchiveState, FeedSegment, SegmentStore, kept, losses, unavailable},
     trim_plan::{TrimLimits, plan_trim},
 };
 use agora_domain::{Command, SkuId, stock::StockSums};
@@ -60,6 +60,65 @@ impl ReadView {
     pub fn plan_trim(&self, limits: TrimLimits) -> Result<Option<Command>> {
         let store = self.view.store.as_deref().ok_or_else(|| unavailable("set backup.store"))?;
         plan_trim(self.view.local(), store, limits)
+    }
+
+    /// # Errors
+    /// Those of [`losses::plan`].
+    pub fn plan_loss(&self, segments: &[FeedSegment]) -> Result<Command> {
+        let store = self.view.store.as_deref().ok_or_else(|| unavailable("set backup.store"))?;
+        losses::plan(self.view.local(), store, segments)
+    }
+
+    /// Returns the first run of lost entries that ends after an index. The feed skips them.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn gap_after(&self, index: u64) -> Result<Option<RangeInclusive<u64>>> {
+        let Some(FeedSegment { first, mut last, .. }) = self.lost_since(index.saturating_add(1))? else {
+            return Ok(None);
+        };
+        for next in FeedSegment::since(self.view.local(), last + 1) {
+            match next? {
+                next if next.is_lost() => last = next.last,
+                _ => break,
+            }
+        }
+        Ok(Some(first..=last))
+    }
+
+    /// Returns all runs of lost entries, oldest first.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn gaps(&self) -> Result<Vec<RangeInclusive<u64>>> {
+        let mut gaps: Vec<RangeInclusive<u64>> = Vec::new();
+        while let Some(gap) = self.gap_after(gaps.last().map_or(0, |gap| *gap.end()))? {
+            gaps.push(gap);
+        }
+        Ok(gaps)
+    }
+
+    /// Whether any of these entries is lost.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn has_lost(&self, indexes: RangeInclusive<u64>) -> Result<bool> {
+        Ok(self.lost_since(*indexes.start())?.is_some_and(|segment| segment.first <= *indexes.end()))
+    }
+
+    pub(super) fn require_entries(&self, indexes: RangeInclusive<u64>) -> Result<()> {
+        if self.has_lost(indexes)? {
+            Err(unavailable("this read needs events that are permanently lost"))
+        } else {
+            Ok(())
+        }
+    }
+
+    fn lost_since(&self, index: u64) -> Result<Option<FeedSegment>> {
+        if index > self.archived_through()? {
+            return Ok(None);
+        }
+        losses::since(self.view.local(), index).next().transpose()
     }
 
     pub(crate) fn archived_stock(&self, after: Option<SkuId>) -> Result<Vec<(SkuId, StockSums)>> {

@@ -133,10 +133,12 @@ impl ReadView {
             if items.len() == limit.clamp(1, PAGE_MAX) || events >= PAGE_EVENTS_MAX || scanned >= SCAN_MAX {
                 break;
             }
-            let mut record = self.record(found)?;
-            self.add_earlier_states(&mut record, &mut scanned)?;
-            events += record.events.len();
-            items.push(record);
+            if !self.has_lost(found.0..=found.0)? {
+                let mut record = self.record(found)?;
+                self.add_earlier_states(&mut record, &mut scanned)?;
+                events += record.events.len();
+                items.push(record);
+            }
             // Events are numbered from 1.
             until = (found.0, found.1 - 1);
         }
@@ -155,7 +157,7 @@ impl ReadView {
         if let Some(actor) = kept::creator(&self.view, id)? {
             return Ok(Some(Origin { actor, address: None }));
         }
-        Ok(self.record(first)?.origin)
+        Ok(if self.has_lost(first.0..=first.0)? { None } else { self.record(first)?.origin })
     }
 
     /// Whether the audit trail lists any transaction of an actor.
@@ -264,10 +266,11 @@ impl ReadView {
         let (mut payments, mut read) = (Vec::new(), 0);
         for row in self.view.scan(Keyspace::Index, Bound::Included(&from), Bound::Included(&to), false).take(SCAN_MAX) {
             let (row_key, before) = row?;
-            if !matches!(schema::decode(&before)?, Before::Balance(_)) {
+            let at = listed_place(&row_key)?;
+            if !matches!(schema::decode(&before)?, Before::Balance(_)) || self.has_lost(at.0..=at.0)? {
                 continue;
             }
-            let record = self.record(listed_place(&row_key)?)?;
+            let record = self.record(at)?;
             read += 1;
             if record.index > last_index || read > WALLET_CHANGES_MAX {
                 break;
@@ -369,7 +372,7 @@ impl ReadView {
         {
             return Ok(Some(body.into()));
         }
-        let events = self.feed(index.saturating_sub(1), 1)?;
+        let events = self.feed_between(index.saturating_sub(1), index, 1)?;
         *scanned += events.len();
         Ok(events.iter().rev().find_map(|item| match &item.fact.change {
             Change::Document(changed, event) if *changed == id && item.fact.version < version => content_of(event),

@@ -4,10 +4,11 @@ use std::ops::{Bound, Range};
 
 use agora_apply::schema;
 use agora_domain::{
-    Account, Claim, Document, Entity, Kind, Order, OrderId, Sku, Uid,
+    Account, Change, Claim, ClaimEvent, Document, DocumentEvent, Entity, Kind, Order, OrderId, Sku, Uid,
     catalogue::{Category, PRODUCT_OLD_SLUGS, Product, Translation},
     claim,
     document::{DocumentBody, DocumentId, ListKey},
+    fact::Fact,
 };
 use agora_storage::{Error, Keyspace, Result, key};
 
@@ -73,6 +74,34 @@ impl ReadView {
             }
         })?;
         Ok(slugs)
+    }
+
+    /// Calls `visit` with a substitute for the last event of each document and claim, if that is lost.
+    /// Reads all of them, so the caller must run on a thread of its own.
+    ///
+    /// # Errors
+    /// Storage errors, and the first one of `visit`.
+    pub fn visit_lost(&self, visit: &mut dyn FnMut(&Fact) -> Result<()>) -> Result<()> {
+        if !self.has_lost(0..=u64::MAX)? {
+            return Ok(());
+        }
+        let mut outcome: Result<()> = Ok(());
+        let mut offer = |index: u64, version: u64, change: Change| {
+            if outcome.is_ok() {
+                let fact = Fact { trace: 0, origin: None, version, change, stock: None };
+                outcome = self.has_lost(index..=index).and_then(|is_lost| if is_lost { visit(&fact) } else { Ok(()) });
+            }
+        };
+        self.visit(|Document { kind, id, version, body, keys, due, index, .. }: Document| {
+            let event = DocumentEvent::Written { kind, id, version, event_type: String::new(), body, keys, due };
+            offer(index, version, Change::Document(id, Box::new(event)));
+        })?;
+        self.visit(|Claim { name, owner, index }: Claim| {
+            let (realm, code) = claim::parts(&name);
+            let id = claim::claim_id(realm, code);
+            offer(index, 1, Change::Claim(id, ClaimEvent::Taken { name, owner }));
+        })?;
+        outcome
     }
 
     fn visit_listed<T: DocumentBody>(&self, visit: &mut dyn FnMut(StoredEntity)) -> Result<()> {

@@ -55,6 +55,9 @@ impl ReadView {
                 if index <= after || items.len() == limit {
                     return Ok((RowPage { items, more: index > after }, last));
                 }
+                if self.has_lost(index..=index)? {
+                    continue;
+                }
                 last = Some((index, sub));
                 let time_ms = self.entry_fact(index)?.time_ms;
                 items.push(Movement { index, sub, time_ms, fact: self.fact(index, sub)? });

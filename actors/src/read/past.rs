@@ -72,6 +72,9 @@ impl ReadView {
     /// Storage errors, and [`PastError::TooFar`] if log time has stood still for very many events.
     pub fn past(&self, index: u64) -> Result<ShopPast<'_>, PastError> {
         let index = index.min(self.index());
+        if let Some(gap) = self.gap_after(index.saturating_sub(1))?.filter(|gap| gap.contains(&index)) {
+            return Err(PastError::NotRecorded { oldest_index: gap.end() + 1 });
+        }
         let mut events = self.feed(index, 1)?;
         let mut past = ShopPast {
             rows: self,
@@ -163,6 +166,8 @@ impl<'a> ShopPast<'a> {
             return Ok(Some((sku.on_hand_units, sku.reserved_units)));
         }
         let (latest, _) = self.rows.latest_movements(Some(sku.id), Some((self.index + 1, 0)), 1)?;
+        // A later movement may be among the lost ones.
+        self.rows.require_entries(latest.items.first().map_or(0, |movement| movement.index)..=self.index)?;
         let after = latest.items.first().and_then(|movement| movement.fact.stock);
         Ok(Some(after.map_or((0, 0), |after| (after.on_hand_post, after.reserved_post))))
     }

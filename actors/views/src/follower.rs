@@ -301,7 +301,7 @@ impl<V: FeedView> FollowerShared<V> {
         let at = self.state.read().as_ref().map(|followed| followed.progress.index);
         let is_done = match at {
             Some(at) if rows.index() <= at => true,
-            // With a short retention, a rebuilt view could be behind the archive again. So that is tried first.
+            Some(at) if rows.has_lost(at + 1..=u64::MAX)? => self.rebuild(&rows).map(|()| false)?,
             Some(at) => match next_batch(&rows, at) {
                 Err(_) if at < rows.archived_through()? => self.rebuild(&rows).map(|()| false)?,
                 batch => self.fold(batch?, &rows)?,

@@ -59,6 +59,7 @@ export async function cluster(tour) {
   await tour.call('verifyBackup');
   await tour.call('setBackupSchedule', { keep_days: 60 });
   await tour.call('setFeedRetention', { keep: '90d' });
+  await tour.call('checkFeedArchive', {});
   await tour.call('runBackupDrill');
   await tour.call('deleteBackup');
   const { name: backupName } = tour.ids;

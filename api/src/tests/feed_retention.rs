@@ -71,6 +71,14 @@ impl Bench {
         store
     }
 
+    /// Archives the events that are on the node, and accepts their loss.
+    pub(super) async fn lose_feed(&self) {
+        let after = self.state.shop.read_local().unwrap().archived_through().unwrap();
+        self.archive_feed().await;
+        let lost: Vec<_> = FeedSegment::since(&*self.rows_with_archive(), after + 1).map(Result::unwrap).collect();
+        run(&self.state, lost, |lost, view| Ok((Some(view.plan_loss(lost)?), true))).await.unwrap();
+    }
+
     pub(super) fn rows_with_archive(&self) -> Box<dyn RowView> {
         let store = Arc::clone(&self.state.part::<OwnSegments>().0);
         Box::new(TieredView::new(self.state.shop.cluster().rows().view().unwrap(), Some(store)))
@@ -93,7 +101,7 @@ async fn keep(bench: &Bench, keep: Value) -> Got {
 
 async fn until(bench: &Bench, path: &str, is_reached: impl Fn(&Value) -> bool) -> Value {
     for _ in 0..1_200 {
-        let state = read(bench, path).await;
+        let state = bench.send(get(&format!("/api/v2/{path}"))).await.expect(200);
         if is_reached(&state) {
             return state;
         }
@@ -220,4 +228,54 @@ async fn retention_reports_a_failing_store_and_waits_for_a_webhook_until_it_is_p
     until(&bench, path, |state| state["archived_through_index"].as_u64() >= created).await;
     keep(&bench, Value::Null).await.expect(200);
     assert_eq!(read(&bench, "changes?after=0&types=catalog.sku.created").await[0]["index"].as_u64(), created);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn readers_continue_after_lost_events_and_report_the_gap() {
+    let bench = Bench::without_jobs().await;
+    let (sku, account) = (bench.sku("A", 100, 9).await, bench.account(1_000).await);
+    bench.archive_feed().await;
+    let placed = bench.place(&account, &[(&sku, 2)]).await.expect(201);
+    bench.write(patch(&format!("/api/v2/skus/{sku}"), 1, json!({"price": money(200)}))).await.expect(200);
+    bench.lose_feed().await;
+    let pay = format!("/api/v2/orders/{}/pay", text(&placed["order_no"]));
+    bench.write(post(&pay, json!({"provider": "balance"}))).await.expect(200);
+
+    let changes = |after: &Value| bench.send(get(&format!("/api/v2/changes?after={after}")));
+    let before = changes(&json!(0)).await.expect(200);
+    assert!(before["next_after"].as_u64() < placed["log_index"].as_u64(), "{before}");
+    let gap = changes(&before["next_after"]).await.problem(410, "FEED_TRUNCATED");
+    let end = &read(&bench, "cluster/feed-retention").await["lost"][0]["through_index"];
+    assert_eq!(gap["details"]["oldest_after"], *end, "{gap}");
+    changes(end).await.expect(200);
+    bench.send(get(&format!("/api/v2/skus/{sku}?as_of={end}"))).await.expect(410);
+    for path in ["audit?actor=shop".to_owned(), format!("stock/movements?sku_id={sku}")] {
+        assert_ne!(read(&bench, &path).await, json!([]));
+    }
+    let sales = until(&bench, "reports/sales", |sales| sales["building"] == false).await;
+    assert!(sales["events_lost"] == true && sales["totals"][0]["figures"]["net_sales"]["amount"] == 200, "{sales}");
+    assert_eq!(bench.send(post("/api/v2/cluster/audit-chain/verify", json!({}))).await.expect(200)["ok"], true);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_loss_is_accepted_only_with_the_number_of_missing_segments() {
+    let (dir, path) = (tempfile::tempdir().unwrap(), "cluster/feed-retention");
+    let bench = Bench::with(backups::config(dir.path(), BackupPlace::Directory, vec![[1; 32]])).await;
+    bench.account(0).await;
+    until(&bench, "cluster/backup-status", |status| status["archived_index"].is_u64()).await;
+    let limits = TrimLimits { index: u64::MAX, time_ms: i64::MAX, overdue_ms: i64::MAX };
+    run(&bench.state, limits, |limits, view| Ok((view.plan_trim(*limits)?, true))).await.unwrap();
+    let check = |body: Value| bench.send(post(&format!("{RETENTION}/check"), body));
+    check(json!({"accept_loss_of": 1})).await.problem(409, "BACKUP_REFUSED");
+    check(json!({"from_index": 2, "through_index": 1})).await.expect(400);
+    fs::remove_dir_all(dir.path().join("feed")).unwrap();
+    let missing = check(json!({})).await.expect(200)["missing"].take();
+    check(json!({"accept_loss_of": 2})).await.problem(409, "BACKUP_REFUSED");
+    assert_eq!(read(&bench, path).await["lost"], json!([]));
+
+    assert_eq!(check(json!({"accept_loss_of": 1})).await.expect(200)["accepted"], true);
+    assert_eq!(read(&bench, path).await["lost"], missing);
+    assert_eq!(check(json!({})).await.expect(200), json!({"missing": [], "accepted": false}));
+    bench.send(post("/api/v2/cluster/backups", json!({}))).await.expect(201);
+    assert_eq!(bench.send(post("/api/v2/cluster/backups/latest/verify", json!({}))).await.expect(200)["ok"], true);
 }

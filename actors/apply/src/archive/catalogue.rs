@@ -88,6 +88,11 @@ pub struct FeedSegment {
 }
 
 impl FeedSegment {
+    /// See [`super::losses`].
+    pub fn is_lost(&self) -> bool {
+        self.hash == [0; 32]
+    }
+
     pub(super) fn key(last: u64) -> Vec<u8> {
         key::index_entry(ARCHIVE, &[SEGMENTS], &last.to_be_bytes())
     }

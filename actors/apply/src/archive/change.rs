@@ -20,7 +20,7 @@ pub(crate) struct ArchiveChange<'a> {
     /// Index rows. `None` removes one.
     pub(crate) rows: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
     pub(crate) segments: Vec<(FeedSegment, Vec<u8>)>,
-    rewritten: Option<[u64; 2]>,
+    pub(super) rewritten: Option<[u64; 2]>,
 }
 
 impl<'a> ArchiveChange<'a> {

@@ -4,11 +4,12 @@
 //! A segment never changes. The leader stores it first, and then proposes a
 //! [`agora_domain::rewrite::Rewrite`] that names it, so apply never uses the store.
 //!
-//! Reading order: `catalogue`, `tiered` (reads), `change`, `kept`, then [`crate::trim_plan`].
+//! Reading order: `catalogue`, `tiered` (reads), `change`, `kept`, `losses`, then [`crate::trim_plan`].
 
 mod catalogue;
 mod change;
 pub mod kept;
+pub mod losses;
 mod tiered;
 
 pub(crate) use self::{

@@ -78,6 +78,9 @@ impl TieredView {
     }
 
     fn scan_segment(&self, segment: &FeedSegment, (from, to): &KeyRange, reverse: bool) -> Result<RowScan<'static>> {
+        if segment.is_lost() {
+            return Ok(Box::new(iter::empty()));
+        }
         let store = self.store.as_ref().ok_or_else(|| unavailable("this reader has no backup store"))?;
         let rows = store.read(segment)?;
         let start = rows.partition_point(|(row_key, _)| !(from.as_ref(), Bound::Unbounded).contains(&row_key));

@@ -114,3 +114,17 @@ fn a_head_from_before_the_trims_does_not_stop_the_backups() {
     assert_eq!(shop.archive().unwrap().end.index, 6);
     shop.back_up().unwrap();
 }
+
+#[test]
+fn neither_an_outage_nor_a_forgotten_key_counts_as_a_loss() {
+    let shop = trimmed();
+    let missing = |first| shop.repository().missing_feed(&shop, first..=9, &|| Ok(())).map(|found| found.len());
+    let name = shop.store.names("feed").remove(0);
+    shop.store.put(&name, b"altered".to_vec()).unwrap();
+    assert_eq!([missing(0), missing(4)], [Ok(1), Ok(0)]);
+    shop.store.delete(&name).unwrap();
+    shop.store.put(&format!("feed/{:016x}/{}", 7, name.rsplit('/').next().unwrap()), Vec::new()).unwrap();
+    refused(missing(0), "has another key");
+    *shop.store.failing.lock() = Some("feed/");
+    assert_eq!(missing(0), Err(ArchiveError::failed("503")));
+}

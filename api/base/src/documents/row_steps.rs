@@ -41,6 +41,19 @@ impl Part for StepTurn {
 /// Those of the step and of its write.
 pub async fn run<S: Send + 'static>(
     api: &ApiState,
+    state: S,
+    step: fn(&mut S, &ReadView) -> StepResult,
+) -> ApiResult<(S, bool)> {
+    run_as(api, Requester::of(Actor::Timer), state, step).await
+}
+
+/// Like [`run`], with another author in the audit trail.
+///
+/// # Errors
+/// Those of the step and of its write.
+pub async fn run_as<S: Send + 'static>(
+    api: &ApiState,
+    requester: Requester,
     mut state: S,
     step: fn(&mut S, &ReadView) -> StepResult,
 ) -> ApiResult<(S, bool)> {
@@ -55,7 +68,7 @@ pub async fn run<S: Send + 'static>(
             let deadline = Instant::now() + Duration::from_millis(api.config.request_timeout_ms);
             // A key that is used once needs no fingerprint, and a rewrite has no JSON to make one from.
             let key = KeyRef { hash: api.new_trace(), fingerprint: 0 };
-            let request = WriteRequest { key, trace: api.new_trace(), command, requester: Requester::of(Actor::Timer) };
+            let request = WriteRequest { key, trace: api.new_trace(), command, requester };
             accepted(api.shop.submit(request, deadline).await?)?;
             has_written = true;
         }

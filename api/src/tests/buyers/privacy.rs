@@ -321,6 +321,20 @@ async fn an_erasure_reaches_the_archive_of_the_feed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_erasure_finds_the_rows_whose_events_are_lost() {
+    let bench = Bench::without_jobs().await;
+    let [mut ada, mut bob] = Marked::pair(&bench).await;
+    ada.play(&["abandon", "guest", "register", "buy", "deliver"]).await;
+    bob.play(&["abandon", "register"]).await;
+    bench.lose_feed().await;
+    let of_bob = bob.rows();
+    ada.send("shop POST /customers/{account}/erase {} => 202").await;
+    erase_after(&bench, 0).await;
+    assert_eq!(ada.rows(), NONE);
+    assert_eq!(bob.rows(), of_bob);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn old_carts_lose_their_contacts_in_the_archive_with_one_new_segment() {
     let bench = Bench::without_jobs().await;
     let [mut ada, _] = Marked::pair(&bench).await;

@@ -188,8 +188,18 @@ pub async fn page(view: &ReadView, lineage: u128, wanted: &mut Wanted) -> ApiRes
     let step = if wanted.is_filtered() { EVENTS_MAX } else { wanted.limit };
     let mut data = Vec::new();
     loop {
-        let items = view.feed(wanted.after, step)?;
-        let is_last = items.len() < step;
+        let mut items = view.feed(wanted.after, step)?;
+        let mut is_last = items.len() < step;
+        // A consumer gets the events before a gap, and must then skip it explicitly.
+        if view.has_lost(wanted.after.saturating_add(1)..=items.last().map_or(0, |last| last.index))?
+            && let Some(gap) = view.gap_after(wanted.after)?
+        {
+            items.retain(|item| item.index < *gap.start());
+            if items.is_empty() {
+                return Err(truncated(gap.end() + 1, head_index, lineage));
+            }
+            is_last = false;
+        }
         wanted.events_left = wanted.events_left.saturating_sub(items.len());
         let is_full = wanted.take(items, &mut data);
         if is_last && !is_full {
@@ -214,7 +224,7 @@ fn is_cut(view: &ReadView, oldest: u64) -> ApiResult<bool> {
 
 fn truncated(oldest: u64, head_index: u64, lineage: u128) -> Box<Problem> {
     let oldest_after = oldest.saturating_sub(1);
-    let detail = format!("the events up to index {oldest_after} were deleted");
+    let detail = format!("the events up to index {oldest_after} were deleted or lost");
     let lineage = Trace(lineage).to_string();
     Problem::new(Code::FeedTruncated, detail).with(Details::Feed { oldest_after, head_index, lineage, hint: HINT })
 }

@@ -295,6 +295,7 @@ impl FactReading {
             complete_from: self.progress.first_ms.map(Time),
             is_final: self.progress.is_built && self.as_of_ms >= to_ms,
             building: !self.progress.is_built,
+            events_lost: self.rows.has_lost(0..=self.as_of).unwrap_or(true),
             scoped: !self.scope.is_empty(),
         }
     }
@@ -336,12 +337,14 @@ pub struct ReportHead {
     #[serde(rename = "final")]
     pub is_final: bool,
     building: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    events_lost: bool,
     scoped: bool,
 }
 
 /// Returns the schema of a report: the described fields of [`ReportHead`], and its own.
 pub fn report_schema<'a>(fields: impl IntoIterator<Item = (&'a str, Value)>) -> Value {
-    let head: [(&'a str, Value); 9] = [
+    let head: [(&'a str, Value); 10] = [
         ("from", about(time(), "The first instant of the range, with the shop's offset.")),
         ("to", about(time(), "The first instant after the range.")),
         ("time_zone", about(string(), "The shop's time zone, in which days begin.")),
@@ -350,6 +353,10 @@ pub fn report_schema<'a>(fields: impl IntoIterator<Item = (&'a str, Value)>) -> 
         ("complete_from", about(or_null(time()), "The time of the shop's earliest figure; null without any.")),
         ("final", about(boolean(), "Whether only imports of past orders can still change the figures.")),
         ("building", about(boolean(), "True while this node is reading the shop's history. Figures are incomplete.")),
+        (
+            "events_lost?",
+            about(boolean(), "True if archived events are lost. Figures of their time may be incomplete."),
+        ),
         ("scoped", about(boolean(), "Whether the caller's `report_scope` restricts the figures.")),
     ];
     object(head.into_iter().chain(fields))

@@ -177,9 +177,11 @@ async fn attempts(call: Call) -> ApiResult<Reply> {
 
 fn show(subscription: &WebhookSubscription, view: &ReadView, document: &Document) -> ApiResult<Value> {
     let delivery: ParkedDelivery = document.read()?;
-    let event = subscription.message(view, first_event(&delivery)?)?;
+    let first = first_event(&delivery)?;
     let mut shown = json!(DocumentView::with(delivery, document, document.index));
-    shown["event"] = event;
+    if !view.has_lost(first.id.index..=first.id.index)? {
+        shown["event"] = subscription.message(view, first)?;
+    }
     Ok(shown)
 }
 

@@ -5,14 +5,18 @@ use std::time::Duration;
 use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
-    documents::{json_text, write_unkeyed},
+    documents::{json_text, row_steps::run_as, write_unkeyed},
     endpoint::{Call, Endpoint},
     prometheus::MetricsPage,
-    request::{body::parse, check::Check, headers::Reading},
+    request::{
+        body::{parse, parse_or_empty},
+        check::Check,
+        headers::Reading,
+    },
     response::{
-        problem::{ApiResult, Code, Success},
+        problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
-        schema::{body, count, object, or_null, string, time},
+        schema::{body, boolean, count, list, object, or_null, string, time},
         time::Time,
     },
     state::ApiState,
@@ -30,7 +34,7 @@ use tokio::time::Instant;
 
 use super::{
     feed_trimmer::{FeedTrimmer, SERVICE, TrimProgress, settings},
-    state::{NodeBackups, problem},
+    state::{BackupTask, NodeBackups, blocking, problem},
 };
 
 const PATH: &str = "/api/v2/cluster/feed-retention";
@@ -50,6 +54,12 @@ pub fn endpoints() -> Vec<Endpoint> {
             .takes("NewFeedRetention")
             .may_fail_with(&[Code::BackupRefused])
             .gives("FeedRetention"),
+        Endpoint::act(Method::POST, "/api/v2/cluster/feed-retention/check", "checkFeedArchive", check)
+            .needs(Permission::ClusterWrite)
+            .about("Finds the archived events that the backup store lacks, and accepts their loss on request.")
+            .may_take("NewFeedArchiveCheck")
+            .may_fail_with(&[Code::BackupRefused])
+            .gives("FeedArchiveCheck"),
     ]
 }
 
@@ -66,7 +76,11 @@ pub fn schemas() -> Value {
             ("archived_entries", count()),
             ("archived_bytes", count()),
             ("segments", count()),
+            ("lost", list("FeedGap")),
         ]),
+        "FeedGap": object([("from_index", count()), ("through_index", count()), ("through_time", time())]),
+        "NewFeedArchiveCheck": body([("from_index?", count()), ("through_index?", count()), ("accept_loss_of?", count())]),
+        "FeedArchiveCheck": object([("missing", list("FeedGap")), ("accepted", boolean())]),
         "NewFeedRetention": body([("keep", or_null(string()))]),
     })
 }
@@ -82,6 +96,47 @@ struct NewFeedRetention {
     /// Required, so that an empty body turns nothing off.
     #[serde(deserialize_with = "Option::deserialize")]
     keep: Option<String>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NewFeedArchiveCheck {
+    from_index: Option<u64>,
+    through_index: Option<u64>,
+    accept_loss_of: Option<usize>,
+}
+
+fn gap_view(first: u64, last: u64, last_ms: i64) -> Value {
+    json!({"from_index": first, "through_index": last, "through_time": Time(last_ms)})
+}
+
+async fn check(mut call: Call) -> ApiResult<Reply> {
+    let NewFeedArchiveCheck { from_index, through_index, accept_loss_of } = parse_or_empty(&call.body().await?)?;
+    let indexes = from_index.unwrap_or(0)..=through_index.unwrap_or(u64::MAX);
+    if indexes.is_empty() {
+        return Err(Problem::invalid(FieldError::body(
+            "/through_index",
+            "OUT_OF_RANGE",
+            "must not be below from_index",
+        )));
+    }
+    let missing = blocking(&call.api, BackupTask::Checking, move |node| {
+        node.library().store()?.missing_feed(node, indexes, &|| node.pace())
+    })
+    .await?;
+    let found = missing.len();
+    if let Some(named) = accept_loss_of.filter(|named| *named != found) {
+        let detail = format!("accept_loss_of is {named}, but the number of missing segments is {found}: check again");
+        return Err(Problem::new(Code::BackupRefused, detail));
+    }
+    let listed: Vec<Value> = missing.iter().map(|one| gap_view(one.first, one.last, one.last_ms)).collect();
+    let accepted = accept_loss_of.is_some() && found > 0;
+    if accepted {
+        run_as(&call.api, call.requester(), missing, |missing, view| Ok((Some(view.plan_loss(missing)?), true)))
+            .await?;
+        tracing::warn!(segments = found, "archived events are accepted as lost; continuing without them");
+    }
+    Ok(Reply::json(Success::Ok, &json!({"missing": listed, "accepted": accepted})))
 }
 
 async fn read(call: Call) -> ApiResult<Reply> {
@@ -117,12 +172,16 @@ async fn show(api: &ApiState, rows: &ReadView, keep: Option<TimeSpan>) -> ApiRes
         TrimProgress { waiting_for: Some(_), .. } => "WAITING",
         TrimProgress { .. } => "CURRENT",
     };
-    let archive = rows.archive()?;
+    let (archive, mut lost) = (rows.archive()?, Vec::new());
+    for gap in rows.gaps()? {
+        lost.extend(rows.segment_after(gap.end() - 1)?.map(|end| gap_view(*gap.start(), end.last, end.last_ms)));
+    }
     let body = json!({
         "keep": keep, "status": status, "waiting_for": progress.waiting_for, "problem": progress.problem,
         "head_index": rows.index(), "archived_through_index": archive.last,
         "archived_through_time": (archive.last > 0).then_some(Time(archive.last_ms)),
         "archived_entries": archive.entries, "archived_bytes": archive.bytes, "segments": archive.segments,
+        "lost": lost,
     });
     Ok(Reply::json(Success::Ok, &body))
 }

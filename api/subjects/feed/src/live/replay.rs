@@ -63,7 +63,7 @@ pub async fn missed(view: &ReadView, topic: LiveTopic, after: u64) -> Result<(Ve
     }
     let mut notices = Vec::new();
     for index in entries {
-        for item in view.feed(index - 1, 1)? {
+        for item in view.feed(index - 1, 1)?.into_iter().filter(|item| item.index == index) {
             let own = OrderNotice::of(&item).filter(|notice| orders.iter().any(|order| order.id == notice.order));
             notices.extend(own.map(|notice| (item.index, LiveNotice::Order(notice))));
         }

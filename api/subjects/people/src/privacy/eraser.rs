@@ -90,12 +90,17 @@ pub async fn erase_due(api: &ApiState, now_ms: i64) -> ApiResult<()> {
     if eraser.erasures.is_empty() {
         return Ok(());
     }
+    let gaps = api.shop.read_local()?.gaps()?;
+    eraser = run(api, eraser, Eraser::find_lost_contacts).await?.0;
     eraser = run(api, eraser.reading(api, 0)?, Eraser::find_contacts).await?.0;
     // Otherwise any visitor could take the failed rows of an import away from staff.
     if eraser.scope.has_proven_person {
         eraser = run(api, eraser, Eraser::remove_imports).await?.0;
     }
+    eraser = run(api, eraser, Eraser::survey_lost).await?.0;
     eraser = run(api, eraser.reading(api, 0)?, Eraser::survey).await?.0;
+    // An object from the feed can own one from the rows, and the reverse.
+    eraser = run(api, eraser, Eraser::survey_lost).await?.0;
     for _ in 0..ROUNDS_MAX {
         let mut has_written = false;
         for phase in [Eraser::remove, Eraser::rewrite_entities, Eraser::delete_photos, Eraser::rewrite_outcomes] {
@@ -105,6 +110,10 @@ pub async fn erase_due(api: &ApiState, now_ms: i64) -> ApiResult<()> {
         }
         let after = if mem::take(&mut eraser.scope.has_late_finds) { 0 } else { eraser.unread.0 };
         eraser = run(api, eraser.reading(api, after)?, Eraser::survey).await?.0;
+        // A loss that was accepted meanwhile may hide something, so the next call begins again.
+        if api.shop.read_local()?.gaps()? != gaps {
+            return Ok(());
+        }
         if !has_written && eraser.entries.is_empty() {
             return run(api, eraser, Eraser::complete).await.map(drop);
         }
@@ -198,6 +207,16 @@ impl Eraser {
         self.read_feed(view, |eraser, entry| {
             Ok(entry.iter().try_for_each(|item| eraser.scope.learn_contacts(&item.fact.change))?)
         })
+    }
+
+    fn find_lost_contacts(&mut self, view: &ReadView) -> StepResult {
+        view.visit_lost(&mut |fact| self.scope.learn_contacts(&fact.change))?;
+        Ok((None, true))
+    }
+
+    fn survey_lost(&mut self, view: &ReadView) -> StepResult {
+        view.visit_lost(&mut |fact| self.scope.learn(view, fact))?;
+        Ok((None, true))
     }
 
     /// Problems are removed before their file, which may be the only one to tell whose they are.

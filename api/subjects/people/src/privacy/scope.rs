@@ -128,6 +128,16 @@ impl ErasureScope {
         {
             self.marks.add_text(name);
         }
+        // If the customer's earlier events are lost, only the release of the address has it.
+        if let Change::Claim(_, ClaimEvent::Released { name, owner }) = change
+            && let ("customer_code", code) = claim::parts(name)
+            && let Some((_, email)) = code.split_once(':')
+            && let Some(last) = self.vouched.get_mut(owner).filter(|last| last.is_empty() && email.contains('@'))
+        {
+            email.clone_into(last);
+            self.emails.entry(email.to_owned()).or_default();
+            self.marks.add_text(email);
+        }
         let Change::Document(id, event) = change else { return Ok(()) };
         let DocumentEvent::Written { kind, body, .. } = event.as_ref() else { return Ok(()) };
         if [CustomerIdentity::KIND.number, PastOrder::KIND.number].contains(kind) {

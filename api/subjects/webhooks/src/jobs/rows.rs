@@ -65,7 +65,7 @@ fn last_event(view: &ReadView, wanted: &WebhookSubscription, index: Option<u64>)
     match view.feed(before, 1) {
         // New events must not wait for the backup store. The next one then has no `previous_id`.
         Err(_) if before < view.archived_through()? => Ok(None),
-        items => Ok(items?.iter().rfind(|item| wanted.selects(item)).map(id_of)),
+        items => Ok(items?.iter().rfind(|item| Some(item.index) == index && wanted.selects(item)).map(id_of)),
     }
 }
 
@@ -82,6 +82,8 @@ pub fn load(api: &ApiState, id: Uid) -> ApiResult<Option<DeliverySchedule>> {
         let Some(delivery) = view.content::<ParkedDelivery>(stored)? else { continue };
         let object = match delivery.events.first().map(|first| first.id) {
             Some(EventId::RESTORE) => HISTORY,
+            // Its attempts fail, which must not stop the other deliveries.
+            Some(first) if view.has_lost(first.index..=first.index)? => stored,
             Some(first) => object_of(&item_of(&view, first)?.fact.change),
             None => continue,
         };
