@@ -102,9 +102,10 @@ async fn request(command: &OnlineCommand) -> anyhow::Result<()> {
             ensure!(answer.body["ok"] == true, "the drill has failed");
             Ok(())
         }
-        OnlineCommand::Download { backup, output, access } => {
+        OnlineCommand::Download { backup, output, ignore_feed_archive, access } => {
             let client = connect(access, BACKUP_TIMEOUT)?.first_only();
-            let bytes = export::save(&client, &format!("{PATH}/{backup}/download"), output).await?;
+            let query = if *ignore_feed_archive { "?ignore_feed_archive=true" } else { "" };
+            let bytes = export::save(&client, &format!("{PATH}/{backup}/download{query}"), output).await?;
             let saved = local(json!({"file": output.display().to_string(), "bytes": bytes}));
             let note =
                 "it has no write after that backup: `agora backup list` shows its time, `create` makes a new one";
@@ -134,11 +135,14 @@ fn local(body: Value) -> Answer {
 fn created_text(made: &Value) -> String {
     let deleted = list(made, "deleted").len();
     let old = if deleted == 0 { String::new() } else { format!("; old ones deleted: {deleted}") };
-    let lack = match made["missing_pictures"].as_u64() {
+    let mut lack = match made["missing_pictures"].as_u64() {
         Some(0) => String::new(),
         Some(count) => format!("it lacks {} that no node could supply\n", counted(count, "picture")),
         None => "it is not encrypted and has no pictures: set backup.key\n".to_owned(),
     };
+    if let Some(count) = made["missing_segments"].as_u64() {
+        lack = format!("{lack}it lacks {} of archived events: put feed/ back\n", counted(count, "segment"));
+    }
     format!("backup {}: {} bytes, index {}{old}\n{lack}", text(made, "name"), text(made, "bytes"), text(made, "index"))
 }
 

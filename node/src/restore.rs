@@ -196,7 +196,9 @@ fn fill(
     };
     if let Some(fault) = fault {
         ensure!(args.ignore_feed_archive, "{fault}: repair the store and try again, or add --ignore-feed-archive");
-        eprintln!("{fault}: keep this backup; reports and erasures wait until feed/ in the store is complete");
+        eprintln!(
+            "{fault}: keep this backup; reports and erasures wait until feed/ is complete or its loss is accepted"
+        );
     }
     let skipped_reigns = beginning.state.reign - source.header().state.reign;
     beginning.state = replayed.state;

@@ -89,9 +89,6 @@ impl Repository {
                 compressed => put(&name, key.seal(&name, &compressed?)?)?,
             }
         }
-        if missing > 0 {
-            tracing::warn!(missing, "a copy lacks segments of the feed's archive");
-        }
         Ok(missing)
     }
 

@@ -27,6 +27,7 @@ const PICTURE_FAILURES_MAX: u32 = 20;
 pub struct NewBackup<'a> {
     pub name: &'a str,
     pub cause: BackupCause,
+    pub missing_segments: u64,
     pub key: &'a BackupKey,
     /// The sizes of the pictures that the store has already, by the names of their objects.
     pub stored: BTreeMap<String, u64>,
@@ -104,6 +105,7 @@ impl NewBackup<'_> {
             has_unread_pictures,
             parts: count,
             feed_segments: segments.len() as u64,
+            missing_segments: backup.missing_segments,
             raw_bytes: stats.raw_bytes,
             founded_ms: founded_ms(&*shop.rows())?,
             keyring: shop.keyring(),

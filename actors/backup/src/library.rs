@@ -144,7 +144,8 @@ impl BackupLibrary {
         let (name, file_name) = (&new_name(header.created_ms)?, backup_name(&header));
         if let Some(store) = &self.store {
             let put = &mut |name: &str, object| store.store.put(name, object);
-            let made = NewBackup { name, cause, key, stored, put, pace }.write(shop, &*view, header);
+            let made =
+                NewBackup { name, cause, missing_segments: 0, key, stored, put, pace }.write(shop, &*view, header);
             // If this fails too, the retention removes the parts.
             return Ok(ListedBackup::new(name.clone(), Ok(made.inspect_err(|_| drop(store.delete(name)))?)));
         }
@@ -163,8 +164,9 @@ impl BackupLibrary {
             require_space(&self.dir, self.reserve_bytes.saturating_add(object.len() as u64))?;
             Ok(bundle::append(&mut out, name, &object)?)
         };
-        self.feed_repository().copy_feed(&segments_in(&*view)?, key, put)?;
-        let manifest = NewBackup { name, cause, key, stored, put, pace }.write(shop, &*view, header)?;
+        let missing_segments = self.feed_repository().copy_feed(&segments_in(&*view)?, key, put)?;
+        let manifest =
+            NewBackup { name, cause, missing_segments, key, stored, put, pace }.write(shop, &*view, header)?;
         out.finish()?;
         let mut made = ListedBackup::new(file_name, Ok(manifest));
         made.backup.bytes = self.dir.join(&made.backup.name).metadata()?.len();
@@ -227,14 +229,32 @@ impl BackupLibrary {
     }
 }
 
+fn require_none_missing(segments: u64) -> Result<()> {
+    if segments == 0 {
+        return Ok(());
+    }
+    Err(ArchiveError::Damaged(format!(
+        "segments of archived events are missing or altered ({segments}): put them back into feed/, or download the \
+         rest with --ignore-feed-archive (in the API, ignore_feed_archive=true)"
+    )))
+}
+
 impl RestorePoint {
+    /// Refuses if the store lacks a segment of the backup. It downloads none.
+    pub fn require_feed(&self) -> Result<()> {
+        require_none_missing(self.repository.absent_feed(self.repository.feed_of(&self.backup)?)?.len() as u64)
+    }
+
     /// Writes the backup with its pictures and archived events as one file. It stays encrypted.
-    pub fn export(&self, out: &mut dyn Write) -> io::Result<()> {
+    pub fn export(&self, out: &mut dyn Write, needs_feed: bool) -> io::Result<()> {
         let (name, files) = (&self.backup.name, self.repository.files_of(&self.backup).map_err(io::Error::other)?);
         let parts = (0..self.backup.parts).map(|part| part_name(name, part));
         let names = files.into_iter().map(|(_, name)| name).chain(parts);
         out.write_all(bundle::MAGIC)?;
-        self.export_feed(out).map_err(io::Error::other)?;
+        let missing = self.export_feed(out).map_err(io::Error::other)?;
+        if needs_feed {
+            require_none_missing(missing).map_err(io::Error::other)?;
+        }
         let names = names.chain((self.backup.feed_segments > 0).then(|| feed_list_name(name)));
         for name in names.chain([file_list_name(name), manifest_name(name)]) {
             match self.repository.store.get(&name).map_err(io::Error::other)? {

@@ -41,6 +41,9 @@ pub struct Manifest {
     pub(crate) parts: u64,
     #[serde(default)]
     pub(crate) feed_segments: u64,
+    /// Segments that a file names and does not contain.
+    #[serde(default)]
+    pub missing_segments: u64,
     pub(crate) raw_bytes: u64,
     pub(crate) founded_ms: Option<i64>,
     pub(crate) keyring: Vec<u8>,

@@ -479,7 +479,7 @@ fn a_single_file_has_everything_and_is_refused_if_it_is_cut() {
     let files = BackupLibrary::new(shop.dir.path().to_owned(), None, &[KEY], 0);
     let path = shop.dir.path().join(files.create(&shop, BackupCause::Request, &|| Ok(())).unwrap().backup.name);
     let mut downloaded = Vec::new();
-    shop.library().open("latest").unwrap().point().unwrap().export(&mut downloaded).unwrap();
+    shop.library().open("latest").unwrap().point().unwrap().export(&mut downloaded, true).unwrap();
     for bytes in [std::fs::read(&path).unwrap(), downloaded] {
         for length in (0..=bytes.len()).rev().step_by(13) {
             std::fs::write(&path, &bytes[..length]).unwrap();

@@ -272,6 +272,10 @@ async fn a_loss_is_accepted_only_with_the_number_of_missing_segments() {
     let missing = check(json!({})).await.expect(200)["missing"].take();
     check(json!({"accept_loss_of": 2})).await.problem(409, "BACKUP_REFUSED");
     assert_eq!(read(&bench, path).await["lost"], json!([]));
+    bench.send(post("/api/v2/cluster/backups", json!({}))).await.expect(201);
+    let download = "/api/v2/cluster/backups/latest/download";
+    bench.send(get(download)).await.problem(409, "BACKUP_REFUSED");
+    assert_eq!(bench.send(get(&format!("{download}?ignore_feed_archive=true"))).await.status, 200);
 
     assert_eq!(check(json!({"accept_loss_of": 1})).await.expect(200)["accepted"], true);
     assert_eq!(read(&bench, path).await["lost"], missing);

@@ -90,6 +90,9 @@ pub enum OnlineCommand {
         /// The file to write
         #[arg(long, value_name = "FILE")]
         output: PathBuf,
+        /// Save it even if archived events are missing
+        #[arg(long)]
+        ignore_feed_archive: bool,
         /// How to reach the cluster.
         #[command(flatten)]
         access: ClusterAccess,

@@ -81,7 +81,13 @@ fn a_download_has_the_archive_and_so_has_a_backup_of_the_node_that_was_restored_
     let shop = trimmed();
     shop.back_up().unwrap();
     let mut path = shop.dir.path().join("download");
-    shop.library().open("latest").unwrap().point().unwrap().export(&mut std::fs::File::create(&path).unwrap()).unwrap();
+    shop.library()
+        .open("latest")
+        .unwrap()
+        .point()
+        .unwrap()
+        .export(&mut std::fs::File::create(&path).unwrap(), true)
+        .unwrap();
     for name in ["first", "second"] {
         let dir = shop.dir.path().join(name);
         let library = BackupLibrary::new(dir.clone(), None, &[KEY], 0);
@@ -127,4 +133,17 @@ fn neither_an_outage_nor_a_forgotten_key_counts_as_a_loss() {
     refused(missing(0), "has another key");
     *shop.store.failing.lock() = Some("feed/");
     assert_eq!(missing(0), Err(ArchiveError::failed("503")));
+}
+
+#[test]
+fn a_download_a_file_and_a_restore_report_the_segments_that_they_lack() {
+    let shop = trimmed();
+    shop.back_up().unwrap();
+    shop.store.put(&shop.store.names("feed")[0], b"altered".to_vec()).unwrap();
+    let source = shop.library().open("latest").unwrap();
+    let is_exported = |needs_feed| source.point().unwrap().export(&mut Vec::new(), needs_feed).is_ok();
+    assert_eq!([true, false].map(is_exported), [false, true]);
+    let library = BackupLibrary::new(shop.dir.path().join("own"), None, &[KEY], 0);
+    assert_eq!(library.adopt_feed(&source, &*shop.rows.view().unwrap(), &|| Ok(())), Ok(1));
+    assert_eq!(library.create(&shop, BackupCause::Request, &|| Ok(())).unwrap().manifest.unwrap().missing_segments, 1);
 }

@@ -62,6 +62,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/cluster/backups/{name}/download", Access::Admin, "downloadBackup", download)
             .needs(Permission::ClusterWrite)
             .about("Returns a backup with its pictures as one encrypted file.")
+            .reads(&["ignore_feed_archive"])
             .describes(parameter)
             .may_fail_with(&[Code::BackupRefused]),
         Endpoint::act(Method::DELETE, "/api/v2/cluster/backups/{name}", "deleteBackup", |call| {
@@ -87,7 +88,11 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 fn parameter(name: &str) -> Option<Value> {
-    (name == "name").then(|| about(string(), "The `name` of a backup."))
+    match name {
+        "name" => Some(about(string(), "The `name` of a backup.")),
+        "ignore_feed_archive" => Some(about(boolean(), "Returns the file even if archived events are missing.")),
+        _ => None,
+    }
 }
 
 pub fn schemas() -> Value {
@@ -107,6 +112,7 @@ pub fn schemas() -> Value {
             ("cause?", one_of(&["REQUEST", "SCHEDULE", "REPAIR"])),
             ("pictures?", count()),
             ("missing_pictures?", count()),
+            ("missing_segments?", count()),
             ("problem?", string()),
             ("deleted?", names),
         ]),
@@ -155,6 +161,8 @@ struct ManifestView {
     cause: BackupCause,
     pictures: u64,
     missing_pictures: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    missing_segments: Option<u64>,
 }
 
 impl<'a> From<&'a ListedBackup> for BackupView<'a> {
@@ -164,6 +172,7 @@ impl<'a> From<&'a ListedBackup> for BackupView<'a> {
             cause: manifest.cause,
             pictures: manifest.pictures,
             missing_pictures: manifest.missing_pictures,
+            missing_segments: Some(manifest.missing_segments).filter(|count| *count > 0),
         });
         let header = backup.header.as_ref().ok().map(|header| HeaderView {
             index: header.index,
@@ -292,14 +301,26 @@ async fn verify(mut call: Call) -> ApiResult<Reply> {
 
 async fn download(call: Call) -> ApiResult<Reply> {
     let name = call.param("name").to_owned();
-    let source = blocking(&call.api, BackupTask::Reading, move |node| node.library().open(&name)).await?;
+    let needs_feed =
+        call.query()?.read("ignore_feed_archive", "true or false", |text| text.parse::<bool>().ok())? != Some(true);
+    let source = blocking(&call.api, BackupTask::Reading, move |node| {
+        let source = node.library().open(&name)?;
+        if let Some(point) = source.point().filter(|_| needs_feed) {
+            point.require_feed()?;
+        }
+        Ok(source)
+    })
+    .await?;
     let BackupSource::Point(point) = source else {
         let detail =
             "this backup is not encrypted, and would show all customers: copy it on the node, or make a new one";
         return Err(Problem::new(Code::BackupRefused, detail));
     };
     let (rows, file_name) = (call.api.shop.read_local()?, format!("{}.agora", point.backup.name));
-    download_file(&call, rows, file_name, "application/octet-stream", move |_, mut out| point.export(&mut out)).await
+    download_file(&call, rows, file_name, "application/octet-stream", move |_, mut out| {
+        point.export(&mut out, needs_feed)
+    })
+    .await
 }
 
 async fn delete(call: Call) -> ApiResult<Reply> {
