@@ -429,6 +429,11 @@ async fn disabling_a_member_names_the_customers_whose_password_they_may_know() {
     assert_eq!(set("ACTIVE").await, Value::Null);
     bench.write(reset).await.expect(200);
     assert_eq!(set("DISABLED").await, Value::Null);
+
+    set("ACTIVE").await;
+    bench.archive_feed().await.fail();
+    bench.send(get(&format!("/api/v2/{path}"))).await.problem(503, "ARCHIVE_UNAVAILABLE");
+    assert_eq!(set("DISABLED").await, Value::Null, "it needs no archive");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -26,6 +26,7 @@ pub(super) struct Segments {
     objects: Mutex<BTreeMap<[u8; 32], Vec<u8>>>,
     fetched: Mutex<BTreeSet<u64>>,
     is_down: AtomicBool,
+    pub(super) fails_once: AtomicBool,
 }
 
 impl Segments {
@@ -40,7 +41,7 @@ impl Segments {
 
 impl SegmentStore for Segments {
     fn read(&self, segment: &FeedSegment) -> Result<Arc<Vec<Row>>> {
-        if self.is_down.load(Ordering::Relaxed) {
+        if self.is_down.load(Ordering::Relaxed) || self.fails_once.swap(false, Ordering::Relaxed) {
             return Err(unavailable("the test has stopped it"));
         }
         self.fetched.lock().insert(segment.first);

@@ -139,6 +139,16 @@ async fn an_outage_and_a_new_epoch_lose_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_lag_of_a_sink_needs_no_archive() {
+    let (bench, bucket) = start().await;
+    create(&bench, new_sink(&bucket, json!({"status": "PAUSED"}))).await;
+    bench.sku("A", 300, 0).await;
+    bench.archive_feed().await.fail();
+    let listed = bench.send(get(SINKS)).await.expect(200);
+    assert!(listed["data"][0]["progress"]["lag_entries"].as_u64() > Some(0), "{listed}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_paused_sink_shows_its_lag_and_a_failing_one_recovers() {
     let (bench, bucket) = start().await;
     let path = create(&bench, new_sink(&bucket, json!({"status": "PAUSED"}))).await;

@@ -14,7 +14,8 @@ use agora_apply::{
     trim_plan::{TrimLimits, plan_trim},
 };
 use agora_domain::{
-    Change, Command, DocumentEvent, Uid, document::DocumentBody, pricing::Promotion, transaction::Outcome,
+    Change, Command, DocumentEvent, Uid, buyers::BuyerRequest, document::DocumentBody, pricing::Promotion,
+    transaction::Outcome,
 };
 use agora_storage::{
     Keyspace, Result, key,
@@ -166,7 +167,10 @@ fn a_rewrite_in_the_archive_is_reported_and_leaves_earlier_states_readable() {
     let before = open(&shop);
     let mut plan = RewritePlan::with_archive(&before);
     rename_in_feed(&mut plan, "Lovelace");
-    assert!(is_applied(&mut shop, &transaction_of(plan.into_command().unwrap())));
+    let command = plan.into_command().unwrap();
+    let Some(Command::Buyer(BuyerRequest::Rewrite { record, .. })) = &command else { panic!() };
+    assert_eq!(record.archive.as_ref().unwrap().rewritten, Some([OPENING; 2]));
+    assert!(is_applied(&mut shop, &transaction_of(command)));
     let rewritten_at = shop.index;
     trim(&mut shop, &[11]);
     let rows = [before, open(&shop)].map(|view| view.get(Keyspace::Feed, &key::feed(OPENING, 1)).unwrap().unwrap());

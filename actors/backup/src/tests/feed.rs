@@ -13,19 +13,22 @@ fn plan(shop: &TestShop) -> agora_storage::Result<Option<Command>> {
     view(shop, &shop.library()).plan_trim(TrimLimits { index: u64::MAX, time_ms: i64::MAX, overdue_ms: i64::MAX })
 }
 
+fn trim(shop: &mut TestShop) {
+    let Some(Command::Buyer(BuyerRequest::Rewrite { version, record, rewrite })) = plan(shop).unwrap() else {
+        panic!("nothing to trim")
+    };
+    let (kind, id, version) = (Redaction::KIND.number, Redaction::KIND.only_id(), version + 1);
+    let (event_type, body) = (Redaction::KIND.event_type("changed"), serde_json::to_string(&record).unwrap().into());
+    let event = DocumentEvent::Written { kind, id, version, event_type, body, keys: Vec::new(), due: None };
+    shop.commit(vec![Change::Document(id, Box::new(event))], Outcome::Rewritten(rewrite));
+}
+
 /// Returns a shop with six entries, all but the last of them in two segments.
 fn trimmed() -> TestShop {
     let mut shop = TestShop::new();
     for uploads in [2, 1] {
         shop.upload(uploads).archive().unwrap();
-        let Some(Command::Buyer(BuyerRequest::Rewrite { version, record, rewrite })) = plan(&shop).unwrap() else {
-            panic!("nothing to trim")
-        };
-        let (kind, id, version) = (Redaction::KIND.number, Redaction::KIND.only_id(), version + 1);
-        let (event_type, body) =
-            (Redaction::KIND.event_type("changed"), serde_json::to_string(&record).unwrap().into());
-        let event = DocumentEvent::Written { kind, id, version, event_type, body, keys: Vec::new(), due: None };
-        shop.commit(vec![Change::Document(id, Box::new(event))], Outcome::Rewritten(rewrite));
+        trim(&mut shop);
     }
     shop.archive().unwrap();
     shop
@@ -146,4 +149,54 @@ fn a_download_a_file_and_a_restore_report_the_segments_that_they_lack() {
     let library = BackupLibrary::new(shop.dir.path().join("own"), None, &[KEY], 0);
     assert_eq!(library.adopt_feed(&source, &*shop.rows.view().unwrap(), &|| Ok(())), Ok(1));
     assert_eq!(library.create(&shop, BackupCause::Request, &|| Ok(())).unwrap().manifest.unwrap().missing_segments, 1);
+}
+
+#[test]
+fn a_promoted_standby_reads_and_continues_the_archive() {
+    let mut shop = trimmed();
+    let mut promoted = shop.upload(1).successor(2, 7, Some(4));
+    // The standby has not received the first region's last trim.
+    trim(&mut shop);
+    assert_eq!(events(&promoted, &promoted.library()), Some(7));
+    promoted.upload(1).take_over();
+    trim(&mut promoted);
+    promoted.archive().unwrap();
+    assert_eq!(events(&promoted.restore(Latest).unwrap(), &promoted.library()), Some(9));
+    for _ in 0..2 {
+        promoted.wait(40 * DAY_MS);
+        promoted.back_up().unwrap();
+    }
+    promoted.prune().unwrap();
+    assert_eq!((shop.store.names("feed").len(), events(&promoted, &promoted.library())), (3, Some(9)));
+}
+
+#[test]
+fn a_damaged_segment_does_not_keep_the_others_under_an_old_key() {
+    let mut shop = trimmed();
+    let old = shop.store.names("feed");
+    shop.store.put(&old[0], b"altered".to_vec()).unwrap();
+    shop.keys = vec![[2; 32], KEY];
+    refused(shop.prune(), "altered");
+    let new = shop.store.names("feed");
+    assert!(new.len() == 2 && !new.contains(&old[1]), "{new:?}");
+}
+
+#[test]
+fn many_readers_of_a_segment_share_one_download() {
+    let shop = trimmed();
+    let (store, segment) =
+        (shop.library().feed_store(), view(&shop, &shop.library()).segment_after(0).unwrap().unwrap());
+    let started = std::sync::Barrier::new(41);
+    let read = || {
+        started.wait();
+        store.read(&segment).unwrap()
+    };
+    std::thread::scope(|scope| {
+        let stalled = shop.store.objects.lock();
+        let readers = [(); 40].map(|()| scope.spawn(read));
+        started.wait();
+        drop(stalled);
+        let rows = readers.map(|reader| reader.join().unwrap());
+        assert!(rows.iter().all(|own| Arc::ptr_eq(own, &rows[0])));
+    });
 }

@@ -8,7 +8,7 @@ use super::*;
 
 impl TestShop {
     /// Returns a new lineage with this shop's entries up to `last`: a promoted standby, or a restore.
-    fn successor(&self, lineage: u128, last: u64, standby: Option<u64>) -> Self {
+    pub(super) fn successor(&self, lineage: u128, last: u64, standby: Option<u64>) -> Self {
         let mut shop = Self { pictures: self.pictures.clone(), ..Self::empty(self.store.clone(), lineage) };
         let offset = if standby.is_some() { 0 } else { 100 };
         let rows = Arc::new(RenumberedRows { rows: shop.rows.clone(), offset });
@@ -34,7 +34,7 @@ impl TestShop {
     }
 
     /// Waits until the predecessor counts as stopped.
-    fn take_over(&self) -> ArchiveHead {
+    pub(super) fn take_over(&self) -> ArchiveHead {
         self.wait(45_000);
         self.archive().unwrap()
     }

@@ -305,7 +305,7 @@ async fn an_abandoned_cart_loses_its_address_by_itself_and_keeps_its_lines() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_erasure_reaches_the_archive_of_the_feed() {
+async fn an_erasure_reaches_the_archive_of_the_feed_despite_a_failed_read() {
     let bench = Bench::without_jobs().await;
     let [mut ada, mut bob] = Marked::pair(&bench).await;
     for scene in ["abandon", "register"] {
@@ -315,6 +315,7 @@ async fn an_erasure_reaches_the_archive_of_the_feed() {
     }
     assert!(bench.feed_has("quixotula"));
     ada.send("shop POST /customers/{account}/erase {} => 202").await;
+    bench.archive_feed().await.fails_once.store(true, std::sync::atomic::Ordering::Relaxed);
     erase_due(&bench.state, bench.state.shop.wall_ms()).await.unwrap();
     assert_eq!(["quixotula", "zuzulbert"].map(|name| bench.feed_has(name)), [false, true]);
     assert_eq!(ada.rows(), NONE);
