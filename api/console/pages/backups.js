@@ -270,6 +270,7 @@ function Row({ backup }) {
     `${number(Math.max(0.1, backup.bytes / 1e6), { maximumFractionDigits: 1 })} MB`,
     backup.key_id ? t('{n} picture|{n} pictures', { n: backup.pictures ?? 0 }) : t('not encrypted'),
     backup.missing_pictures && t('{n} picture missing|{n} pictures missing', { n: backup.missing_pictures }),
+    backup.missing_segments && t('Archived events are missing'),
     backup.name,
   ];
   return html`
@@ -277,7 +278,7 @@ function Row({ backup }) {
       <${Icon} name="database" />
       <span class="two-lines">
         <b class="strong">${backup.created_at ? html`<${Time} at=${backup.created_at} exact />` : backup.name}</b>
-        <small class=${backup.problem || backup.missing_pictures ? 'bad' : 'faint'}>
+        <small class=${backup.problem || backup.missing_pictures || backup.missing_segments ? 'bad' : 'faint'}>
           ${backup.problem ?? facts.filter(Boolean).join(' · ')}
         </small>
       </span>

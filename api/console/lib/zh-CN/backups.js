@@ -13,6 +13,14 @@ export default {
   'Set retention': '设置保留期限',
   'Kept on the nodes': '节点保留时长',
   'Archived up to': '已归档至',
+  'Check archive': '检查归档',
+  'The check has found nothing missing.': '检查未发现缺失。',
+  'Archived events are missing': '部分已归档事件缺失',
+  'Copy them back to the backup store if you can. Otherwise accept the loss, so that erasures and reports continue without them. This cannot be undone.':
+    '如有副本，请将其复制回备份存储。否则请确认丢失，个人数据删除和报表将跳过这些事件继续进行。此操作无法撤销。',
+  'Accept the loss': '确认丢失',
+  'Missing segments': '缺失的分段',
+  'Last lost event': '最后丢失的事件',
   'Size before compression': '压缩前大小',
   'Older events stay readable, but the backup store then has their only copy. They never move back.':
     '更早的事件仍可读取，但其唯一副本将位于备份存储中，且不会迁回节点。',

@@ -1,6 +1,7 @@
 // Reports of sales and tax, and what all reports share.
 
 export default {
+  'Some old events are lost, so figures of their time may be incomplete.': '部分历史事件已丢失，相应时段的数据可能不完整。',
   'Check the first and the last day': '请检查开始和结束日期',
   'Choose a period of at most {n} years': '时间范围最长 {n} 年',
   'This report is too large. Choose a longer interval or a shorter period.': '报表过大，请选择更大的时间粒度或缩短时间范围。',

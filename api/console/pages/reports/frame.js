@@ -142,6 +142,9 @@ export function ReportBody({ report: { data, error, old }, children }) {
         text=${t('The shop’s history is still being read, so figures are incomplete. This page updates itself.')}
       />
     `}
+    ${data?.events_lost && html`
+      <${Banner} tone="warn" text=${t('Some old events are lost, so figures of their time may be incomplete.')} />
+    `}
     ${data?.scoped && html`<${ScopeBanner} />`}
     ${data ? html`
       <div class="stack report" aria-busy=${old}>

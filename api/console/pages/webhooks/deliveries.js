@@ -126,7 +126,7 @@ export const ParkedDeliveries = ({ path, busy, onCall }) => html`
         phone: 'title',
         cell: (/** @type {Parked} */ { event, events }) =>
           eventCell(
-            /** @type {any} */ (event).type,
+            /** @type {any} */ (event)?.type ?? '–',
             html`
               <a href=${href('/changes', { q: events[0].id })}>${events[0].id}</a>
               ${events.length > 1 && ` · ${t('{n} more waiting', { n: events.length - 1 })}`}
