@@ -9,11 +9,12 @@ use std::{
     path::Path,
     process::{self, Stdio},
     thread,
+    time::Duration,
 };
 
 use agora_apply::{FEATURE_LEVEL, Machine, TransactionResult};
 use agora_connectors::MockProvider;
-use agora_domain::{Change, Transaction, transaction::Outcome};
+use agora_domain::{Change, ClaimEvent, Transaction, Uid, transaction::Outcome};
 use agora_load::{
     Cluster,
     client::Client,
@@ -23,6 +24,7 @@ use agora_raft::{FOUNDED_GENERATION, found_node, founding_members};
 use agora_storage::{
     Disk, FileDisk, LogPosition, codec,
     entry::{EntryBuilder, EntryHeader, EntryKind},
+    rows::RowOptions,
 };
 use anyhow::{Context, ensure};
 use serde_json::Value;
@@ -32,13 +34,17 @@ use crate::{
     config::{Config, keys::setting},
     diagnostics,
     fleet::READY_TIMEOUT,
-    init::{Plan, Secrets},
+    init::{Plan, Secrets, random_hex},
     limits, neighbours, output,
     rehearsal::{DIR, StagePlan, remove_copy, stage_command},
     start,
 };
 
 const CHANGES_PER_ENTRY: usize = 16;
+/// Size of one row of [`ballast`], in bytes.
+const BALLAST_ROW_BYTES: usize = 1_024;
+/// Time in which the new nodes become idle, as those of a shop are before a sale.
+const SETTLING_TIME: Duration = Duration::from_millis(500);
 
 /// Without input, it only removes the directory of an earlier copy.
 pub async fn run(data_dir: &Path) -> anyhow::Result<()> {
@@ -48,7 +54,7 @@ pub async fn run(data_dir: &Path) -> anyhow::Result<()> {
         return Ok(());
     }
     io::stdin().take(u64::from_be_bytes(length)).read_to_end(&mut input)?;
-    let plan: StagePlan = codec::decode(&input)?;
+    let mut plan: StagePlan = codec::decode(&input)?;
     let rush: RushPlan = serde_json::from_str(&plan.rush)?;
     clean_up_after_parent(data_dir)?;
     start::abort_on_panic();
@@ -58,10 +64,25 @@ pub async fn run(data_dir: &Path) -> anyhow::Result<()> {
     let _ = rustix::thread::disable_transparent_huge_pages(!plan.may_use_huge_pages);
     limits::raise_open_files(2 * rush.at_once);
     MockProvider::always_succeed();
+    plan.changes.extend(ballast(plan.memtable_bytes)?);
     let cluster = start_nodes(&data_dir.join(DIR), &plan).await?;
+    tokio::time::sleep(SETTLING_TIME).await;
     let print = |report: Value| drop(output::print(&format!("{report}\n")));
     print(rush::run(&rush, &cluster, &print).await?);
     Ok(())
+}
+
+/// Returns claims of random names, which fill the memtables about as far as the live node's. Empty ones
+/// would hold a whole sale, while the slowest real responses are those during the flush of a full one.
+fn ballast(memtable_bytes: u64) -> anyhow::Result<Vec<Change>> {
+    // A claim is both an entity and an event. Neither memtable may be full before the sale.
+    let bytes = (memtable_bytes / 2).min(RowOptions::default().memtable_bytes / 4 * 3);
+    let claim = |_| {
+        let name = format!("ballast:{}", random_hex(BALLAST_ROW_BYTES / 2)?);
+        let owner = Uid::hash_of(name.as_bytes());
+        Ok(Change::Claim(owner.into(), ClaimEvent::Taken { name, owner }))
+    };
+    (0..bytes / BALLAST_ROW_BYTES as u64).map(claim).collect()
 }
 
 /// When the node exits, this process replaces itself by one without input. That stops all threads,

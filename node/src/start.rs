@@ -98,6 +98,7 @@ pub fn run_embedded(config: &Config) -> anyhow::Result<()> {
         let state = agora_api::start(shop.clone(), api_config(config)?);
         state.tables.prepare();
         allocator::start(&state);
+        agora_api::start_alerts(&state, config.data_dir.join("alerts.json"));
         tokio::spawn(agora_api::serve(socket.listen(BACKLOG_MAX)?, state, Box::pin(std::future::pending())));
         Err(anyhow!("node {} must stop: {}", config.node_id, shop.cluster().fatal().await))
     })

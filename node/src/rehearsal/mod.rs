@@ -61,6 +61,8 @@ pub struct StagePlan {
     pub nodes: u16,
     /// The child inherits that an idle node has turned them off.
     pub may_use_huge_pages: bool,
+    /// Size of the rows that the node has not written to sorted files yet.
+    pub memtable_bytes: u64,
     /// Each as `section.key=value`.
     pub settings: Vec<String>,
     pub changes: Vec<Change>,
@@ -149,6 +151,7 @@ impl RehearsalJob {
         let plan = codec::encode(&StagePlan {
             nodes: self.nodes(),
             may_use_huge_pages: self.may_use_huge_pages,
+            memtable_bytes: self.api.shop.cluster().rows().stats().memtable_bytes,
             settings,
             changes,
             rush,

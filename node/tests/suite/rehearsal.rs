@@ -190,8 +190,8 @@ fn a_copy_has_no_people_and_no_secrets_and_yields_to_real_buyers() {
     shop.post("/coupons/batches", json!({"code": "SESAME", "promotion_id": promotion["id"], "public": true}));
     let child = shop.begin();
     let copied = content(&shop.copy()) + &process_file(child.as_raw_pid(), "environ");
-    let found = ["Oolong", "Lovelace", "SESAME", &shop.machine.shop_key].map(|text| copied.contains(text));
-    assert_eq!(found, [true, false, false, false]);
+    let found = ["Oolong", "ballast:", "Lovelace", "SESAME", &shop.machine.shop_key].map(|text| copied.contains(text));
+    assert_eq!(found, [true, true, false, false, false]);
     assert_eq!(shop.latest()["yielded"], false);
     shop.order(1);
     wait_for("the copy to yield", || shop.latest()["yielded"] == true);
