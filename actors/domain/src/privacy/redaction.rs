@@ -26,7 +26,6 @@ pub struct Redaction {
     pub entries: Vec<RedactedEntry>,
     /// The orders that readers of the feed must read again.
     pub order_ids: Vec<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub archive: Option<ArchiveRecord>,
 }
 

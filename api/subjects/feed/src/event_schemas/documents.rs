@@ -144,7 +144,7 @@ fn stored_fields(kind: &str, components: &Value) -> Vec<(&'static str, Value)> {
                 ("hash", about(string(), "The hash of the archive's state.")),
             ]);
             vec![
-                ("archive?", about(archive, "Present if entries were archived, or rewritten in the archive.")),
+                ("archive", about(or_null(archive), "Null unless entries were archived, or rewritten in the archive.")),
                 ("entries", about(array(entry), "The earlier entries that have lost personal data.")),
                 ("order_ids", about(array(id("ord_")), "The orders that have lost personal data.")),
             ]
