@@ -38,6 +38,21 @@ impl Timestamp {
     pub fn ms(self) -> i64 {
         self.0
     }
+
+    /// Every document that is read or written needs this, and `write!` pads numbers slowly.
+    fn ascii(self) -> [u8; 24] {
+        let (year, month, day) = date(self.0 / DAY_MS);
+        let ms = self.0 % DAY_MS;
+        let numbers = [year, month, day, ms / HOUR_MS, ms / MINUTE_MS % 60, ms / 1_000 % 60, ms % 1_000];
+        let mut text = *b"0000-00-00T00:00:00.000Z";
+        for (digits, mut number) in text.split_mut(|byte| *byte != b'0').zip(numbers) {
+            for digit in digits.iter_mut().rev() {
+                *digit += (number % 10).to_le_bytes()[0];
+                number /= 10;
+            }
+        }
+        text
+    }
 }
 
 /// Returns year, month and day of a day since the Unix epoch (H. Hinnant, `civil_from_days`).
@@ -64,10 +79,7 @@ fn day((year, month, day): (i64, i64, i64)) -> i64 {
 
 impl fmt::Display for Timestamp {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (year, month, day) = date(self.0 / DAY_MS);
-        let ms = self.0 % DAY_MS;
-        let (hour, minute, second, ms) = (ms / 3_600_000, ms / 60_000 % 60, ms / 1_000 % 60, ms % 1_000);
-        write!(f, "{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{ms:03}Z")
+        f.write_str(str::from_utf8(&self.ascii()).map_err(|_| fmt::Error)?)
     }
 }
 
@@ -87,7 +99,7 @@ impl FromStr for Timestamp {
             Self::from_ms(day(date) * DAY_MS + seconds * 1_000 + number(20, 23)?)
         };
         // A text with another separator or a date that does not exist is written differently.
-        read().filter(|time| time.to_string() == text).ok_or(BadTimestamp)
+        read().filter(|time| time.ascii() == text.as_bytes()).ok_or(BadTimestamp)
     }
 }
 
