@@ -56,7 +56,7 @@ case "${1:-}" in
     echo "1 of 3: a build that counts"
     # With fewer counters per place it complains that they run out, and knows less.
     build "-Cprofile-generate=$counts" -Cllvm-args=-vp-counters-per-site=8
-    echo "2 of 3: orders, payments and reads on three nodes, for a minute"
+    echo "2 of 3: orders, checkouts, pages and reads on three nodes, for a minute"
     while read -r scenario; do
         echo "  agora bench $scenario"
         # shellcheck disable=SC2086 # the scenario is several words
@@ -70,6 +70,8 @@ pay --connections 64 --seconds 6
 reads --connections 64 --seconds 4
 mixed --seconds 5
 marketplace --seconds 5
+checkout --connections 128 --seconds 8 --protections
+shop --connections 64 --seconds 6
 SCENARIOS
     "$profdata" merge -o "$target/agora.profdata" "$counts"/*.profraw
     rm -rf "$counts"
