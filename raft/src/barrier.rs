@@ -37,7 +37,7 @@ const ASK_TIMEOUT: Duration = Duration::from_millis(1_000);
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 
 /// Maximum time for which a round waits for the responses to entries, before it sends heartbeats.
-const ENTRY_WAIT_MAX: Duration = Duration::from_millis(3);
+const ENTRY_WAIT_MAX: Duration = Duration::from_millis(6);
 
 /// The read barriers of a node, shared by all readers.
 pub(crate) struct Barriers {

@@ -6,9 +6,9 @@
 use std::time::Duration;
 
 /// Maximum time for which the next entry waits.
-const WAIT_MAX: Duration = Duration::from_millis(4);
+const WAIT_MAX: Duration = Duration::from_millis(6);
 /// Minimum number of answered and queued transactions at which the journal counts as busy.
-const BUSY_COUNT_MIN: usize = 8;
+const BUSY_COUNT_MIN: usize = 6;
 
 /// The default waits for nothing.
 #[derive(Clone, Copy, Default)]
@@ -22,12 +22,12 @@ pub(super) struct Pace {
 
 impl Pace {
     /// Returns the pace after an entry that was in flight from `closed` until `now`. `count` is the
-    /// number of its transactions and of those in the queue. The wait is no longer than the entry
-    /// took, and ends without the slowest quarter of the clients.
+    /// number of its transactions and of those in the queue. The wait is at most twice as long
+    /// as the entry took.
     pub(super) fn after(count: usize, closed: Duration, now: Duration) -> Self {
         let took = now.saturating_sub(closed);
-        let expected_count = if count < BUSY_COUNT_MIN { 0 } else { count - count / 4 };
-        Self { took, expected_count, until: now + took.min(WAIT_MAX) }
+        let expected_count = if count < BUSY_COUNT_MIN { 0 } else { count };
+        Self { took, expected_count, until: now + (2 * took).min(WAIT_MAX) }
     }
 
     /// Returns the time for which this many queued transactions still wait, if they do.
@@ -46,18 +46,18 @@ mod tests {
 
     #[test]
     fn few_clients_never_wait() {
-        assert_eq!(Pace::after(7, ms(0), ms(10)).wait(1, ms(10)), None);
+        assert_eq!(Pace::after(5, ms(0), ms(10)).wait(1, ms(10)), None);
     }
 
     #[test]
-    fn a_busy_journal_waits_for_three_quarters_of_its_clients() {
+    fn a_busy_journal_waits_for_all_its_clients() {
         let pace = Pace::after(64, ms(8), ms(10));
-        assert_eq!([pace.wait(47, ms(10)), pace.wait(48, ms(10))], [Some(ms(2)), None]);
+        assert_eq!([pace.wait(63, ms(10)), pace.wait(64, ms(10))], [Some(ms(4)), None]);
     }
 
     #[test]
     fn the_wait_after_a_slow_entry_is_limited() {
         let pace = Pace::after(64, ms(0), ms(900));
-        assert_eq!([903, 904, 5_000].map(|now| pace.wait(1, ms(now))), [Some(ms(1)), None, None]);
+        assert_eq!([905, 906, 5_000].map(|now| pace.wait(1, ms(now))), [Some(ms(1)), None, None]);
     }
 }

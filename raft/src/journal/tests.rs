@@ -224,14 +224,14 @@ fn a_busy_journal_closes_an_entry_when_its_clients_are_back_or_late() {
     let first = close_after(&desk, 16).unwrap();
     desk.pass(2);
     desk.apply(first);
-    assert!(close_after(&desk, 11).is_none());
+    assert!(close_after(&desk, 15).is_none());
     assert_eq!(desk.gate.entry_time(), None, "a read barrier must not wait for an entry that waits itself");
     let second = close_after(&desk, 1).unwrap();
-    assert_eq!((second.count, desk.gate.entry_time()), (12, Some(Duration::from_millis(2))));
+    assert_eq!((second.count, desk.gate.entry_time()), (16, Some(Duration::from_millis(2))));
     desk.pass(2);
     desk.apply(second);
     assert!(close_after(&desk, 1).is_none());
-    desk.pass(2);
+    desk.pass(4);
     assert_eq!(close_after(&desk, 0).unwrap().count, 1);
 }
 
