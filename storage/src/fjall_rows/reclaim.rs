@@ -2,10 +2,11 @@
 //!
 //! From a full level, fjall moves down the files that overlap the least. In the feed these are those
 //! with new rows, so tombstones do not reach the rows that they remove. A merge of the whole feed
-//! would stop all flushes for minutes.
+//! would stop all flushes for minutes, and fjall accepts no compaction strategies but its own.
 //!
 //! Invariant: no read can tell whether a file was deleted. Its range has no row in the files
 //! themselves, whatever becomes of the journal, and none of its tombstones hides a remaining value.
+//! Files with a marker stay: they have the highest sequence number, after which fjall replays the journal.
 
 use std::{
     sync::{
@@ -16,7 +17,7 @@ use std::{
     time::Duration,
 };
 
-use fjall::Database;
+use fjall::{Database, PersistMode};
 use lsm_tree::{AbstractTree, SeqNo, Table, Tree};
 
 use super::Handle;
@@ -31,6 +32,8 @@ const PAUSE_WAIT_MS_MAX: usize = 200;
 #[derive(Default)]
 pub(super) struct Reclaimer {
     sweep: Option<JoinHandle<Vec<EmptyFile>>>,
+    /// Files that were found while the worker was busy.
+    waiting: Vec<EmptyFile>,
     /// fjall's version of the feed's files at the last search.
     searched: Option<u64>,
     stop: Arc<AtomicBool>,
@@ -55,12 +58,20 @@ impl Reclaimer {
         if self.sweep.as_ref().is_some_and(|sweep| !sweep.is_finished()) {
             return;
         }
-        let (feed, meta) = (handles.feed.keyspace.clone(), handles.meta.keyspace.clone());
-        let (waiting, version) = (self.join(), feed.tree.current_version().id());
-        if waiting.is_empty() && (self.searched.replace(version) == Some(version) || feed.tree.tombstone_count() == 0) {
+        self.join();
+        let (feed, meta) = (&handles.feed.keyspace, &handles.meta.keyspace);
+        let has_work = if self.waiting.is_empty() {
+            let version = feed.tree.current_version().id();
+            self.searched.replace(version) != Some(version) && feed.tree.tombstone_count() > 0
+        } else {
+            is_idle(database, meta)
+        };
+        if !has_work {
             return;
         }
-        let sweep = FeedSweep { database: database.clone(), feed, meta, stop: self.stop.clone() };
+        let sweep =
+            FeedSweep { database: database.clone(), feed: feed.clone(), meta: meta.clone(), stop: self.stop.clone() };
+        let waiting = std::mem::take(&mut self.waiting);
         let started = std::thread::Builder::new().name("rows-reclaim".into()).spawn(move || {
             let found = if waiting.is_empty() { sweep.search() } else { Ok(waiting) };
             found.and_then(|files| sweep.delete(files)).inspect_err(warn).unwrap_or_default()
@@ -68,15 +79,22 @@ impl Reclaimer {
         self.sweep = started.inspect_err(warn).ok();
     }
 
-    fn join(&mut self) -> Vec<EmptyFile> {
-        // The panic hook has reported a panic of the thread.
-        self.sweep.take().and_then(|sweep| sweep.join().ok()).unwrap_or_default()
+    fn join(&mut self) {
+        if let Some(sweep) = self.sweep.take() {
+            // The panic hook has reported a panic of the thread.
+            self.waiting = sweep.join().unwrap_or_default();
+        }
     }
 
     pub(super) fn stop(&mut self) {
         self.stop.store(true, Ordering::Release);
         self.join();
     }
+}
+
+/// Whether fjall's worker would begin a flush of Meta at once.
+fn is_idle(database: &Database, meta: &fjall::Keyspace) -> bool {
+    database.active_compactions() + database.outstanding_flushes() + meta.tree.sealed_memtable_count() == 0
 }
 
 fn warn(error: &impl std::fmt::Display) {
@@ -135,8 +153,7 @@ impl FeedSweep {
     /// fjall deletes by range, so no compaction may put other files into a range after its check.
     /// The only worker is therefore given a flush of Meta, whose lock is held here.
     fn delete(&self, empty: Vec<EmptyFile>) -> fjall::Result<Vec<EmptyFile>> {
-        let work = self.database.active_compactions() + self.database.outstanding_flushes();
-        if empty.is_empty() || work + self.meta.tree.sealed_memtable_count() > 0 {
+        if empty.is_empty() || !is_idle(&self.database, &self.meta) {
             return Ok(empty);
         }
         let _pause = self.meta.tree.get_flush_lock();
@@ -145,6 +162,9 @@ impl FeedSweep {
             self.database.outstanding_flushes() == 0
         };
         if !self.meta.rotate_memtable()? || !(0..PAUSE_WAIT_MS_MAX).any(has_taken_flush) {
+            // The worker may be paused in an earlier flush of Meta, after its sync of the journal. It would
+            // write this memtable too, and a power loss would leave Meta ahead of the other keyspaces.
+            self.database.persist(PersistMode::SyncAll)?;
             return Ok(empty);
         }
         for EmptyFile { id, covered } in empty {
@@ -164,23 +184,32 @@ impl FeedSweep {
 mod tests {
     use std::{
         collections::BTreeMap,
+        fs::{self, File},
+        io::{self, Read},
         ops::{Bound::Unbounded, Range},
+        path::Path,
     };
 
-    use fjall::compaction::Leveled;
+    use lsm_tree::compaction::{Leveled, MoveDown};
     use proptest::{collection::vec, prelude::*};
 
     use super::*;
-    use crate::{Batch, Keyspace, RowOptions, RowView, Rows, fjall_rows::FjallRows, rows::Row};
+    use crate::{Batch, Keyspace, RowOptions, RowView, Rows, fjall_rows::FjallRows, journal_cut, rows::Row};
+
+    const FILE_BYTES: u64 = 8_000;
+
+    type FeedRows = BTreeMap<Vec<u8>, Vec<u8>>;
 
     /// A feed in files of a few rows, and the rows that it must have.
     struct SmallFiles {
         rows: FjallRows,
-        model: BTreeMap<Vec<u8>, Vec<u8>>,
+        model: FeedRows,
+        /// The index and the rows of each commit, by its sequence number.
+        commits: BTreeMap<SeqNo, (u64, FeedRows)>,
         dir: tempfile::TempDir,
     }
 
-    fn all(view: &dyn RowView) -> BTreeMap<Vec<u8>, Vec<u8>> {
+    fn all(view: &dyn RowView) -> FeedRows {
         view.scan(Keyspace::Feed, Unbounded, Unbounded, false).map(Result::<Row, _>::unwrap).collect()
     }
 
@@ -193,11 +222,24 @@ mod tests {
         (0..words).flat_map(|at| crate::row_hash(Keyspace::Feed, &seed.to_le_bytes(), &[at]).to_le_bytes()).collect()
     }
 
+    fn copy_store(from: &Path, to: &Path, journal_bytes: u64) {
+        if from.is_dir() {
+            fs::create_dir_all(to).unwrap();
+            for item in fs::read_dir(from).unwrap().map(Result::unwrap) {
+                copy_store(&item.path(), &to.join(item.file_name()), journal_bytes);
+            }
+        } else if let Ok(file) = File::open(from) {
+            // A file that is no longer used may be gone by now.
+            let bytes = if from.extension().is_some_and(|end| end == "jnl") { journal_bytes } else { u64::MAX };
+            io::copy(&mut file.take(bytes), &mut File::create(to).unwrap()).unwrap();
+        }
+    }
+
     impl SmallFiles {
         fn new() -> Self {
             let dir = tempfile::tempdir().unwrap();
             let rows = FjallRows::create(&dir.path().join("rows"), &RowOptions::default()).unwrap();
-            Self { rows, model: BTreeMap::new(), dir }
+            Self { rows, model: BTreeMap::new(), commits: BTreeMap::new(), dir }
         }
 
         fn feed(&self) -> fjall::Keyspace {
@@ -217,20 +259,57 @@ mod tests {
             }
             let applied = batch.applied();
             crate::overlay::Base::commit_run(&self.rows, &crate::overlay::Run::of(batch), applied).unwrap();
+            self.commits.insert(self.feed().tree.get_highest_seqno().unwrap(), (applied, self.model.clone()));
         }
 
         /// Waits for the sweep first, because it pauses only fjall's own compactions.
         fn flush_and_compact(&self) {
-            while self.rows.writer.lock().reclaimer.sweep.as_ref().is_some_and(|sweep| !sweep.is_finished()) {
-                std::thread::sleep(Duration::from_millis(1));
-            }
+            self.rows.writer.lock().reclaimer.join();
             self.rows.flush(Keyspace::Feed);
-            let levels = Arc::new(Leveled::default().with_l0_threshold(1).with_table_target_size(8_000));
-            (0..4).for_each(|_| self.feed().tree.compact(levels.clone(), 0).unwrap());
+            let levels = Arc::new(Leveled::default().with_l0_threshold(1).with_table_target_size(FILE_BYTES));
+            let feed = self.feed();
+            for _ in 0..4 {
+                // `Leveled` moves a full level into an empty one, but a debug build of lsm-tree 3.1 panics first:
+                // "next level should be disjoint" is false of an empty level.
+                let bytes = |level: u8| feed.tree.current_version().level(level.into()).unwrap().size();
+                while let Some(full) = (1..6).find(|level| bytes(*level) > FILE_BYTES && bytes(level + 1) == 0) {
+                    feed.tree.compact(Arc::new(MoveDown(full, full + 1)), 0).unwrap();
+                }
+                feed.tree.compact(levels.clone(), 0).unwrap();
+            }
+        }
+
+        /// Waits until the sweep has deleted one of this many files, or has ended.
+        fn deletes_one_of(&self, files: usize) -> bool {
+            let is_sweeping = || self.rows.writer.lock().reclaimer.sweep.as_ref().is_some_and(|one| !one.is_finished());
+            while is_sweeping() && self.feed().table_count() == files {
+                std::thread::sleep(Duration::from_micros(100));
+            }
+            self.feed().table_count() < files
+        }
+
+        /// Opens the files as a kill would leave them now, and as a power loss would: with a journal that
+        /// ends at the last flush.
+        fn check_after_crashes(&self) {
+            let (path, copies) = (self.dir.path().join("rows"), tempfile::tempdir().unwrap());
+            let (killed, unpowered) = (copies.path().join("killed"), copies.path().join("unpowered"));
+            let handles = self.rows.handles.read().clone();
+            let trees = [&handles.feed.keyspace.tree, &handles.meta.keyspace.tree];
+            let frozen = trees.map(AbstractTree::get_version_history_lock);
+            let ends = journal_cut::batch_ends(&journal_cut::journal_files(&path).unwrap()[0].1);
+            copy_store(&path, &killed, ends.last().unwrap().0);
+            drop(frozen);
+            let flushed = trees.into_iter().filter_map(AbstractTree::get_highest_persisted_seqno).max().unwrap();
+            let (flushed, last) = (&self.commits[&flushed], self.commits.values().next_back().unwrap());
+            copy_store(&killed, &unpowered, ends[flushed.0 as usize].0);
+            for (copy, (index, model)) in [(killed, last), (unpowered, flushed)] {
+                let rows = FjallRows::open(&copy, &RowOptions::default(), *index).unwrap().unwrap();
+                assert!(all(&*rows.view().unwrap()) == *model, "{} at index {index}", copy.display());
+            }
         }
 
         fn check_after_restart(self) {
-            let Self { rows, model, dir } = self;
+            let Self { rows, model, dir, .. } = self;
             let applied = rows.sync().unwrap();
             drop(rows);
             let rows = FjallRows::open(&dir.path().join("rows"), &RowOptions::default(), applied).unwrap().unwrap();
@@ -244,7 +323,7 @@ mod tests {
         let mut store = SmallFiles::new();
         store.commit(0..0, 0..500);
         store.rows.flush(Keyspace::Feed);
-        store.feed().tree.major_compact(8_000, 0).unwrap();
+        store.feed().tree.major_compact(FILE_BYTES, 0).unwrap();
         let (old, before, files) = (store.rows.view().unwrap(), store.model.clone(), store.feed().table_count());
         store.commit(0..400, 200..201);
         store.rows.flush(Keyspace::Feed);
@@ -255,6 +334,7 @@ mod tests {
         });
         assert!(has_shrunk && all(&*old) == before && all(&*store.rows.view().unwrap()) == store.model);
         drop(old);
+        store.check_after_crashes();
         store.check_after_restart();
     }
 
@@ -266,8 +346,12 @@ mod tests {
             let mut store = SmallFiles::new();
             store.commit(0..0, 0..300);
             for (removed, removed_count, written, written_count) in steps {
+                let files = store.feed().table_count();
                 store.commit(removed..removed + removed_count, 0..0);
                 store.commit(0..0, written..written + written_count);
+                if store.deletes_one_of(files) {
+                    store.check_after_crashes();
+                }
                 store.flush_and_compact();
                 prop_assert!(all(&*store.rows.view().unwrap()) == store.model);
             }
