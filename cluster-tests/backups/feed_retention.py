@@ -76,9 +76,9 @@ def run(work: pathlib.Path) -> None:
     def compare(node: Node) -> None:
         assert (found := wait("the history", lambda: history(node, order))) == expected, (found, expected)
 
-    def fill() -> Any:
+    def fill(node: Node = nodes[0]) -> Any:
         variant = {"code": secrets.token_hex(8), "price": {"amount": 1, "currency": "CNY"}}
-        return nodes[0].api("/products", {"title": variant["code"], "description": "茶" * 9_000, "variants": [variant]})
+        return node.api("/products", {"title": variant["code"], "description": "茶" * 9_000, "variants": [variant]})
 
     keep(nodes[1], "1s")
     wait("a purge", lambda: fill() and fill() and all(node.api("/cluster/status")["purged_index"] for node in nodes))
@@ -91,6 +91,9 @@ def run(work: pathlib.Path) -> None:
     compare(joined)
     print("the next leader continues, and a new node derives its reports from the archive")
 
+    # All nodes are killed just after a trim, while later entries wait for the next one.
+    trimmed = other.api(RETENTION)["archived_through_index"]
+    wait("a trim between writes", lambda: fill(other) and other.api(RETENTION)["archived_through_index"] > trimmed)
     kill(joined, *nodes)
     OUTAGE.set()
     start(*nodes)
