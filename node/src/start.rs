@@ -422,6 +422,7 @@ fn api_config(config: &Config) -> anyhow::Result<ApiConfig> {
         webhooks_reach_private_networks: config.webhooks_reach_private_networks,
         font_dirs: config.font_dirs.clone(),
         limits: config.limits.clone(),
+        payment_calls_max: config.payment_calls_max,
         services: if config.backup.is_copy { Default::default() } else { config.services.clone() },
         notifications: config.notifications,
         ..ApiConfig::default()

@@ -103,6 +103,8 @@ pub struct ApiConfig {
     /// The limits at the start. Those in force are in [`crate::state::ApiParts::limits`].
     pub limits: LimitsConfig,
     pub services: ServiceUrls,
+    /// Maximum number of concurrent calls to one payment provider. Default: 32.
+    pub payment_calls_max: usize,
     pub notifications: NotificationsConfig,
 }
 
@@ -144,6 +146,7 @@ impl Default for ApiConfig {
             is_production: false,
             limits: LimitsConfig::default(),
             services: ServiceUrls::default(),
+            payment_calls_max: 32,
             notifications: NotificationsConfig::default(),
         }
     }

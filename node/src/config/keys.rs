@@ -100,7 +100,7 @@ pub const SECTIONS: &[(&str, &str)] = &[
     ),
     ("webhooks", "The servers to which events are sent, the same in all files."),
     ("papers", "Labels and packing slips."),
-    ("payments", "Addresses of the payment providers, the same in all files. Their keys are entered in the console."),
+    ("payments", "Calls to the payment providers, the same in all files. Their keys are entered in the console."),
     ("carriers", "Addresses of the tracking services, the same in all files. Their keys are entered in the console."),
     ("notifications", "E-mail, SMS and chat messages, the same in all files. The channels are entered in the console."),
     ("outbound", "How this node reaches payment providers, tracking services, message services and webhooks."),
@@ -656,6 +656,16 @@ const KEYS: &[Key] = &[
     key("payments", "wechat_url", Rule::Text { default: WECHAT_URL }, "Address of WeChat Pay."),
     key("payments", "alipay_url", Rule::Text { default: ALIPAY_URL }, "Address of Alipay or its sandbox."),
     key("payments", "stripe_url", Rule::Text { default: STRIPE_URL }, "Address of Stripe."),
+    number(
+        "payments",
+        "calls_max",
+        32,
+        1,
+        512,
+        "calls",
+        "Concurrent calls to one provider. At 300 ms per call, 32 are about 100 a second. Raise it if your providers \
+         allow more.",
+    ),
     key("carriers", "sf_url", Rule::Text { default: SF_URL }, "Address of SF Express or its sandbox."),
     key("carriers", "kuaidi100_url", Rule::Text { default: KUAIDI100_URL }, "Address of Kuaidi100."),
     key(

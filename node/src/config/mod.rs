@@ -125,6 +125,7 @@ pub struct Config {
     /// Directories with fonts for papers: the configured one, then those of the system.
     pub font_dirs: Vec<PathBuf>,
     pub services: ServiceUrls,
+    pub payment_calls_max: usize,
     pub notifications: NotificationsConfig,
     pub telemetry: TelemetrySettings,
     pub log_format: LogFormat,
@@ -404,6 +405,7 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
     let private_webhooks = reader.text("webhooks", "private_networks").map(|choice| choice == "allow");
     let font_dirs = font_dirs(reader, folder);
     let services = services::urls(reader, folder);
+    let payment_calls_max = reader.size("payments", "calls_max");
     let notifications = services::notifications(reader);
     let telemetry = telemetry::telemetry(reader, folder);
     let log_format =
@@ -440,6 +442,7 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
         webhooks_reach_private_networks: private_webhooks?,
         font_dirs: font_dirs?,
         services: services?,
+        payment_calls_max: payment_calls_max?,
         notifications: notifications?,
         telemetry: telemetry?,
         log_format: log_format?,

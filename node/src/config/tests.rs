@@ -443,6 +443,13 @@ fn the_outbound_proxy_and_authorities_are_checked() {
 }
 
 #[test]
+fn a_merchant_with_a_higher_quota_can_call_providers_more_often() {
+    let with = |line: &str| format!("{}[payments]\n{line}\n", good());
+    let calls_max = |line: &str| parse(&with(line)).unwrap().payment_calls_max;
+    assert_eq!([calls_max(""), calls_max("calls_max = 300")], [32, 300]);
+}
+
+#[test]
 fn keys_of_payment_providers_never_leave_the_host_without_tls() {
     let with = |url: &str| format!("{}[payments]\nstripe_url = '{url}'\n", good());
     assert_eq!(parse(&with("http://127.0.0.1:8420/")).unwrap().services.stripe, "http://127.0.0.1:8420");

@@ -32,9 +32,6 @@ use super::{
 };
 use crate::reversals::{query_reversals, record_reversals};
 
-/// Maximum number of concurrent calls to a provider. At 300 ms per call, these are about the 100
-/// per second that providers allow a merchant.
-const CALLS_MAX: usize = 32;
 /// Maximum number of concurrent calls to the mock. They only wait for their commit.
 const MOCK_CALLS_MAX: usize = 512;
 /// Maximum time for a call, which can consist of several requests.
@@ -44,7 +41,7 @@ const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 pub fn start(api: &ApiState) {
     for method in PaymentMethod::ALL {
         let Some(number) = method.lane() else { continue };
-        let calls_max = if method == PaymentMethod::Mock { MOCK_CALLS_MAX } else { CALLS_MAX };
+        let calls_max = if method == PaymentMethod::Mock { MOCK_CALLS_MAX } else { api.config.payment_calls_max };
         let config = LaneConfig { number, name: method.as_str(), calls_max, timeout: CALL_TIMEOUT };
         api.shop.start_lane(config, PaymentConnector { api: api.clone(), mock_callbacks: MockCallbacks::default() });
     }
