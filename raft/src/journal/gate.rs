@@ -465,10 +465,11 @@ impl<O: Send + 'static> ReignGate<O> {
         state.pace.wait(state.queue.len(), self.clock.monotonic()).unwrap_or(otherwise)
     }
 
-    /// Returns the time that the last entry took, while another one is in flight.
+    /// Returns the time that the last entry took, while another one is in flight and more will follow.
     pub(crate) fn entry_time(&self) -> Option<Duration> {
         let state = self.state.lock();
-        (state.on_their_way > 0).then_some(state.pace.took)
+        let has_more = state.pace.is_busy() || !state.queue.is_empty();
+        (state.on_their_way > 0 && has_more).then_some(state.pace.took)
     }
 
     /// Closes the next entry, if one can be proposed now.

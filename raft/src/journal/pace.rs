@@ -23,11 +23,15 @@ pub(super) struct Pace {
 impl Pace {
     /// Returns the pace after an entry that was in flight from `closed` until `now`. `count` is the
     /// number of its transactions and of those in the queue. The wait is at most twice as long
-    /// as the entry took.
+    /// as the entry took, rounded up by the timer.
     pub(super) fn after(count: usize, closed: Duration, now: Duration) -> Self {
         let took = now.saturating_sub(closed);
         let expected_count = if count < BUSY_COUNT_MIN { 0 } else { count };
         Self { took, expected_count, until: now + (2 * took).min(WAIT_MAX) }
+    }
+
+    pub(super) fn is_busy(self) -> bool {
+        self.expected_count > 0
     }
 
     /// Returns the time for which this many queued transactions still wait, if they do.

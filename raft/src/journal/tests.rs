@@ -222,6 +222,7 @@ fn a_busy_journal_closes_an_entry_when_its_clients_are_back_or_late() {
         desk.close().map(|closed| closed.header)
     };
     let first = close_after(&desk, 16).unwrap();
+    assert_eq!(desk.gate.entry_time(), None, "no later entry would confirm a read barrier");
     desk.pass(2);
     desk.apply(first);
     assert!(close_after(&desk, 15).is_none());

@@ -12,6 +12,16 @@ use crate::common::{Cluster, PATIENCE, eventually};
 /// second acknowledgement is as old as the first, and must not count as the response to that.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn late_acknowledgements_do_not_confirm_a_replaced_leader() {
+    read_on_a_replaced_leader(0).await;
+}
+
+/// With queued writes, a read first waits for the responses to entries, and sends no heartbeats.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_replaced_leader_that_is_writing_confirms_no_read() {
+    read_on_a_replaced_leader(8).await;
+}
+
+async fn read_on_a_replaced_leader(queued_count: usize) {
     let cluster = Cluster::new(3).await;
     cluster.write("first").await;
     let (old, reign) = cluster.leader().await;
@@ -22,6 +32,7 @@ async fn late_acknowledgements_do_not_confirm_a_replaced_leader() {
     }
     let _late = journal.propose(reign.number, Bytes::from_static(b"late")).unwrap();
     tokio::time::sleep(Duration::from_millis(100)).await;
+    (0..queued_count).for_each(|_| drop(journal.propose(reign.number, Bytes::from_static(b"queued"))));
     for other in &others {
         cluster.wires.lose_requests(old, *other);
         cluster.wires.lose_requests(*other, old);
