@@ -9,6 +9,7 @@ pub(crate) mod feed_retention;
 mod feed_trimmer;
 mod jobs;
 mod regions;
+mod rush;
 mod state;
 mod status;
 

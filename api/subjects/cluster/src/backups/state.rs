@@ -61,10 +61,14 @@ pub struct BackupOverview {
 }
 
 impl BackupOverview {
-    /// Returns the time of this lineage's newest backup.
-    pub fn last_backup_ms(&self, api: &ApiState) -> Option<i64> {
+    /// Returns the times of this lineage's backups.
+    pub fn backup_times_ms(&self, api: &ApiState) -> impl Iterator<Item = i64> {
         let headers = self.backups.iter().filter_map(|one| one.backup.header.as_ref().ok());
-        headers.filter(|header| Some(header.lineage) == api.lineage()).map(|header| header.created_ms).max()
+        headers.filter(|header| Some(header.lineage) == api.lineage()).map(|header| header.created_ms)
+    }
+
+    pub fn last_backup_ms(&self, api: &ApiState) -> Option<i64> {
+        self.backup_times_ms(api).max()
     }
 
     pub fn next_backup_ms(&self, api: &ApiState) -> Option<i64> {
@@ -232,7 +236,28 @@ impl BackupWorker {
     }
 
     pub fn drill(&self) -> Result<DrillReport> {
-        let report = self.library().drill(self, &self.api.config.backups.data_dir.join("drill"), &|| self.pace())?;
+        self.drill_with(&|| self.pace())
+    }
+
+    /// Runs a drill, and abandons it without a report when `is_wanted` returns false.
+    pub fn drill_while(&self, is_wanted: &dyn Fn() -> bool) -> Result<()> {
+        let is_abandoned = Cell::new(false);
+        let result = self.drill_with(&|| {
+            if self.rested.get().elapsed() >= SLICE && !is_wanted() {
+                is_abandoned.set(true);
+                return Err(ArchiveError::failed("the drill is abandoned"));
+            }
+            self.pace()
+        });
+        if is_abandoned.get() {
+            tracing::info!("the drill is abandoned for a rush or a new leader; repeating it later");
+            return Ok(());
+        }
+        result.map(drop)
+    }
+
+    fn drill_with(&self, pace: &dyn Fn() -> Result<()>) -> Result<DrillReport> {
+        let report = self.library().drill(self, &self.api.config.backups.data_dir.join("drill"), pace)?;
         match report.problems.first() {
             None => tracing::info!(backup = report.backup, duration_ms = report.duration_ms, "the drill has passed"),
             Some(problem) => {
