@@ -27,7 +27,7 @@ const SEEDS_MAX: u32 = 20;
 /// Maximum real time of one seed.
 const SEED_SECONDS_MAX: u64 = 300;
 /// Maximum number of runs against real processes, and the duration of each attack.
-const ROUNDS_MAX: u32 = 4;
+const ROUNDS_MAX: u32 = 8;
 const ROUND_SECONDS: u64 = 40;
 /// Maximum real time of such a run, including healing and checks.
 const ROUND_SECONDS_MAX: u64 = 400;
@@ -169,7 +169,11 @@ pub fn places(bug: &str) -> Vec<Place> {
         "unordered-iteration-in-apply" => &["replicas_are_equal@calm", "replicas_are_equal"],
         "rule-change-not-waited-for" | "quota-left-after-cancel" => &["rules_are_in_force@calm", "rules_are_in_force"],
         "rules-kept-across-reigns" => &["rules_are_in_force@N1", "rules_are_in_force"],
-        "callback-credited-twice" => &["refunds_match_payments@calm", "refunds_match_payments"],
+        "callback-credited-twice" => {
+            // An order takes a payment only once, so two reports of a surplus payment must overlap.
+            // Slow links keep the first one in flight for longer.
+            &["refunds_match_payments@N3", "refunds_match_payments@calm", "refunds_match_payments"]
+        }
         "outdated-count-accepted" | "unit-in-two-cases" => &["locations@calm", "locations"],
         "money-as-float" => &["money_is_conserved@calm"],
         "key-forgotten" | "altered-body-answered" => &["one_key_one_effect@calm", "one_key_one_effect"],
