@@ -14,7 +14,7 @@ use std::{
         atomic::{AtomicBool, Ordering},
     },
     thread::JoinHandle,
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use fjall::{Database, PersistMode};
@@ -27,6 +27,8 @@ use crate::{keyspaces::Keyspaces, row_format::MARKER};
 const FILES_MAX: usize = 16;
 /// Maximum time for the worker to reach its pause, in milliseconds.
 const PAUSE_WAIT_MS_MAX: usize = 200;
+/// Each search reads from every file, so a long feed is searched less often.
+const SEARCHED_FILES_PER_SECOND: u64 = 100;
 
 /// Runs one [`FeedSweep`] at a time on a thread of its own.
 #[derive(Default)]
@@ -36,6 +38,7 @@ pub(super) struct Reclaimer {
     waiting: Vec<EmptyFile>,
     /// fjall's version of the feed's files at the last search.
     searched: Option<u64>,
+    next_search: Option<Instant>,
     stop: Arc<AtomicBool>,
 }
 
@@ -62,13 +65,17 @@ impl Reclaimer {
         let (feed, meta) = (&handles.feed.keyspace, &handles.meta.keyspace);
         let has_work = if self.waiting.is_empty() {
             let version = feed.tree.current_version().id();
-            self.searched.replace(version) != Some(version) && feed.tree.tombstone_count() > 0
+            self.next_search.is_none_or(|next| next <= Instant::now())
+                && self.searched.replace(version) != Some(version)
+                && feed.tree.tombstone_count() > 0
         } else {
             is_idle(database, meta)
         };
         if !has_work {
             return;
         }
+        let pause = Duration::from_secs(feed.table_count() as u64 / SEARCHED_FILES_PER_SECOND);
+        self.next_search = Some(Instant::now() + pause);
         let sweep =
             FeedSweep { database: database.clone(), feed: feed.clone(), meta: meta.clone(), stop: self.stop.clone() };
         let waiting = std::mem::take(&mut self.waiting);
