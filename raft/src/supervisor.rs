@@ -69,6 +69,9 @@ const SILENT_MS: u64 = 3_000;
 const MISSING_MS: u64 = 2_000;
 /// Pause before a failed transfer of leadership is repeated.
 const HAND_OVER_PAUSE: Duration = Duration::from_millis(500);
+/// Factor by which rows may stall longer while their files are merged. All nodes merge at about the same
+/// time, so all would stop together.
+const THROTTLED_FACTOR: u64 = 30;
 
 /// Progress of a thread that executes queued tasks.
 struct Gauge {
@@ -88,6 +91,12 @@ impl Gauge {
     }
 }
 
+/// Returns the thread whose stall ends the node, given the name and the stall of each.
+fn hung_thread(threads: [(&str, u64); 3], exit_ms: u64, is_throttled: bool) -> Option<(&str, u64)> {
+    let factor = |name: &str| if is_throttled && name != "log" { THROTTLED_FACTOR } else { 1 };
+    threads.into_iter().find(|(name, stuck_ms)| stuck_ms / factor(name) >= exit_ms)
+}
+
 /// Transfers leadership if the log or apply thread of this leader makes no progress, and ends the
 /// process if that continues. Also handles damaged rows.
 pub(crate) async fn watch_stalls(core: Arc<Core>) {
@@ -96,6 +105,7 @@ pub(crate) async fn watch_stalls(core: Arc<Core>) {
     let mut apply = Gauge { done: 0, since_ms: start };
     let mut rows_written = Gauge { done: 0, since_ms: start };
     let mut damaged_since = None;
+    let mut is_throttled = false;
     loop {
         tokio::time::sleep(STALL_INTERVAL).await;
         let now = core.pulse.now_ms();
@@ -124,15 +134,12 @@ pub(crate) async fn watch_stalls(core: Arc<Core>) {
             return;
         }
         let written_for_ms = rows_written.stuck_ms(rows.flushes(), now);
-        if written_for_ms >= core.config.stall_exit_ms {
-            core.fatal.report(format!(
-                "the flush thread has not moved for {written_for_ms} ms with work waiting: check the disk"
-            ));
-            return;
-        }
         let stalled = stuck_ms >= core.config.stall_hand_over_ms;
         core.pulse.set_stalled(stalled);
-        if stuck_ms >= core.config.stall_exit_ms {
+        // Apply moves a moment after the flush for which it has waited.
+        is_throttled = rows.is_throttled() || is_throttled && stalled;
+        let threads = [("flush", written_for_ms), stuck[0], stuck[1]];
+        if let Some((name, stuck_ms)) = hung_thread(threads, core.config.stall_exit_ms, is_throttled) {
             core.fatal
                 .report(format!("the {name} thread has not moved for {stuck_ms} ms with work waiting: check the disk"));
             return;
@@ -500,6 +507,17 @@ fn purge_target(log: &Kept, needed_after: Option<u64>) -> Option<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_merge_excuses_the_rows_for_minutes_but_never_the_log() {
+        let hung = |rows_ms: u64, log_ms: u64, is_throttled: bool| {
+            hung_thread([("flush", rows_ms), ("log", log_ms), ("apply", rows_ms)], 10_000, is_throttled)
+        };
+        assert_eq!([hung(9_999, 9_999, false), hung(299_999, 0, true)], [None, None]);
+        assert_eq!(hung(10_000, 0, false), Some(("flush", 10_000)));
+        assert_eq!(hung(300_000, 0, true), Some(("flush", 300_000)));
+        assert_eq!(hung(20_000, 10_000, true), Some(("log", 10_000)));
+    }
 
     #[test]
     fn a_thread_is_stuck_only_while_work_waits() {

@@ -26,6 +26,7 @@ mod account;
 mod background;
 mod damage;
 mod memtables;
+mod merging;
 mod reclaim;
 mod sealing;
 mod view;
@@ -50,6 +51,7 @@ use self::{
     account::{Accounted, account_for},
     background::{Background, sync_journal},
     damage::Damage,
+    merging::Merger,
     reclaim::Reclaimer,
     sealing::Sealer,
     view::{FjallView, SnapshotLease, read_row},
@@ -118,6 +120,8 @@ pub struct FjallRows {
     /// Applied index plus one. Written under `writer`.
     version: AtomicU64,
     writer: Mutex<Writer>,
+    /// Written before each commit, because a disk that hangs would block a question to fjall.
+    is_throttled: AtomicBool,
     options: RowOptions,
     commits: Arc<AtomicU64>,
     background_syncs: Arc<AtomicU64>,
@@ -163,6 +167,7 @@ struct Writer {
     ingesting: bool,
     newest_view: Weak<SnapshotLease>,
     sealer: Sealer,
+    merger: Merger,
     reclaimer: Reclaimer,
     key: Vec<u8>,
     value: Vec<u8>,
@@ -316,6 +321,7 @@ impl FjallRows {
             handles: RwLock::new(Arc::new(handles)),
             version: AtomicU64::new(version),
             writer: Mutex::new(Writer::default()),
+            is_throttled: AtomicBool::new(false),
             options: *options,
             commits,
             background_syncs,
@@ -417,16 +423,29 @@ impl FjallRows {
             put_bucket_list(&mut out, &handles, version);
         }
         put_markers(&mut out, &handles, Marker { version, previous: self.version.load(Ordering::Acquire) });
+        self.merge_overdue(writer, &handles);
         out.commit().map_err(|error| self.failed(error))?;
         self.version.store(version, Ordering::Release);
         self.seal_overdue(writer, &handles)?;
-        writer.reclaimer.after_commit(&self.database, &handles);
+        if !writer.merger.is_running() {
+            writer.reclaimer.after_commit(&self.database, &handles);
+        }
         if !dropped.is_empty() {
             self.delete_buckets(&dropped)?;
         }
         self.commits.fetch_add(1, Ordering::Relaxed);
         self.bytes_written.fetch_add(bytes as u64, Ordering::Relaxed);
         Ok(())
+    }
+
+    fn merge_overdue(&self, writer: &mut Writer, handles: &Keyspaces<Handle>) {
+        let keyspaces = || handles.iter().map(|(_, handle)| &handle.keyspace);
+        self.is_throttled.store(keyspaces().any(merging::may_halt), Ordering::Relaxed);
+        if !writer.merger.is_running() && keyspaces().any(merging::is_behind) {
+            // It may delete files only while none are merged.
+            std::mem::take(&mut writer.reclaimer).stop();
+            writer.merger.start(self.database.clone(), keyspaces().cloned().collect());
+        }
     }
 
     fn seal_overdue(&self, writer: &mut Writer, handles: &Keyspaces<Handle>) -> Result<()> {
@@ -533,6 +552,7 @@ impl Rows for FjallRows {
                 put(&mut out, handle, name, bytes, 0, key, value);
             }
         }
+        self.merge_overdue(&mut writer, &handles);
         out.commit().map_err(|error| self.failed(error))?;
         self.seal_overdue(&mut writer, &handles)?;
         self.commits.fetch_add(1, Ordering::Relaxed);
@@ -590,6 +610,10 @@ impl Rows for FjallRows {
         stats
     }
 
+    fn is_throttled(&self) -> bool {
+        self.is_throttled.load(Ordering::Relaxed)
+    }
+
     fn damage(&self) -> Option<String> {
         self.damage.reason()
     }
@@ -610,6 +634,7 @@ impl Base for FjallRows {
 impl Drop for FjallRows {
     fn drop(&mut self) {
         self.writer.get_mut().reclaimer.stop();
+        self.writer.get_mut().merger.stop();
         if let Some(background) = self.background.take() {
             background.stop();
         }

@@ -78,6 +78,11 @@ pub trait Rows: Send + Sync + 'static {
         (0, 0)
     }
 
+    /// Whether a flush may be waiting for the store to merge its files, which takes long on a sound disk too.
+    fn is_throttled(&self) -> bool {
+        false
+    }
+
     /// Returns the error of a failed flush, after which nothing more can be written. The node
     /// must stop, even if no commit is pending.
     fn failed(&self) -> Option<String> {

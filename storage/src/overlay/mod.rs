@@ -495,6 +495,10 @@ impl<B: Base> Rows for Overlay<B> {
         (self.shared.begun.load(Ordering::Acquire), over)
     }
 
+    fn is_throttled(&self) -> bool {
+        self.shared.base.is_throttled()
+    }
+
     fn failed(&self) -> Option<String> {
         self.shared.failed.get().cloned()
     }
