@@ -6,7 +6,7 @@ use std::{sync::Arc, time::Duration};
 use agora_actors::{BoxFuture, JobResult};
 use agora_api_base::state::ApiState;
 use agora_backup::{ArchiveError, Archiver, BackupCause, BackupSchedule, LiveShop};
-use agora_domain::time::{DAY_MS, HOUR_MS};
+use agora_domain::time::DAY_MS;
 use agora_raft::DIGESTS_MAX;
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
@@ -16,7 +16,7 @@ use super::{
     feed_trimmer,
     regions::watch_promotions,
     rush::RushWatch,
-    state::{BackupOverview, BackupTask, BackupWorker, NodeBackups, blocking, is_backing_up, refresh},
+    state::{BackupOverview, BackupTask, BackupWorker, NodeBackups, blocking, is_busy, refresh},
 };
 
 /// Interval at which the growth of the log is checked.
@@ -27,8 +27,6 @@ const ARCHIVE_PAUSE_MAX: Duration = Duration::from_secs(2);
 const PAUSE_MAX: Duration = Duration::from_secs(30 * 60);
 /// Maximum time by which the last round delays the stop of a node.
 const STOP_TIMEOUT: Duration = Duration::from_secs(3);
-/// Maximum time for which a due drill yields to rushes.
-const DRILL_DELAY_MS_MAX: i64 = 12 * HOUR_MS;
 /// The name under which the leader reports its failures.
 pub const SERVICE: &str = "backups";
 
@@ -136,7 +134,7 @@ async fn is_under_way(api: &ApiState, overview: &BackupOverview) -> bool {
     let (known, quiet_ms) = (overview.backups.clone(), api.config.backups.archive_interval_ms);
     let grows = move |node: &BackupWorker| node.library().store()?.has_growing_backup(&known, node.now_ms(), quiet_ms);
     // If the store fails, the backup reports it.
-    is_backing_up(api) || blocking(api, BackupTask::Reading, grows).await.unwrap_or(false)
+    is_busy(api, BackupTask::Writing) || blocking(api, BackupTask::Reading, grows).await.unwrap_or(false)
 }
 
 #[derive(Default)]
@@ -193,23 +191,22 @@ impl BackupScheduler {
         if self.retention.run(api, ("retention", BackupTask::Writing), (self.pruned != state).then_some(prune)).await {
             self.pruned = state;
         }
-        self.run_drill(api, overview, schedule).await;
+        let is_due = last_ms.is_some_and(|last_ms| schedule.is_drill_due(&overview.drills, last_ms, now_ms));
+        self.run_drill(api, is_due).await;
     }
 
-    async fn run_drill(&mut self, api: &ApiState, overview: &BackupOverview, schedule: BackupSchedule) {
-        let is_due_at = |at_ms: i64| {
-            let backup_ms = overview.backup_times_ms(api).filter(|made_ms| *made_ms <= at_ms).max();
-            backup_ms.is_some_and(|backup_ms| schedule.is_drill_due(&overview.drills, backup_ms, at_ms))
-        };
-        let (now_ms, rush) = (api.shop.wall_ms(), Arc::clone(&self.rush));
-        let is_overdue = is_due_at(now_ms - DRILL_DELAY_MS_MAX);
+    async fn run_drill(&mut self, api: &ApiState, is_due: bool) {
+        let rush = Arc::clone(&self.rush);
         let is_wanted = move |api: &ApiState| {
             let is_calm =
                 rush.lock().is_calm(api.shop.wall_ms(), api.shop.cluster().counters().log_bytes_written.get());
             // The next leader begins a drill of its own.
-            (is_calm || is_overdue) && api.leader() == Some(api.node)
+            is_calm && api.leader() == Some(api.node)
         };
-        let is_due = is_wanted(api) && is_due_at(now_ms);
+        let must_wait = !is_wanted(api) || is_busy(api, BackupTask::Checking);
+        if is_due && must_wait {
+            return;
+        }
         let drill = move |node: &BackupWorker| node.drill_while(&|| is_wanted(&node.api));
         self.drill.run(api, ("drill", BackupTask::Checking), is_due.then_some(drill)).await;
     }

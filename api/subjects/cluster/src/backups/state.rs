@@ -61,14 +61,10 @@ pub struct BackupOverview {
 }
 
 impl BackupOverview {
-    /// Returns the times of this lineage's backups.
-    pub fn backup_times_ms(&self, api: &ApiState) -> impl Iterator<Item = i64> {
-        let headers = self.backups.iter().filter_map(|one| one.backup.header.as_ref().ok());
-        headers.filter(|header| Some(header.lineage) == api.lineage()).map(|header| header.created_ms)
-    }
-
+    /// Returns the time of this lineage's newest backup.
     pub fn last_backup_ms(&self, api: &ApiState) -> Option<i64> {
-        self.backup_times_ms(api).max()
+        let headers = self.backups.iter().filter_map(|one| one.backup.header.as_ref().ok());
+        headers.filter(|header| Some(header.lineage) == api.lineage()).map(|header| header.created_ms).max()
     }
 
     pub fn next_backup_ms(&self, api: &ApiState) -> Option<i64> {
@@ -123,8 +119,11 @@ impl NodeBackups {
 
 /// Whether this node writes or checks a backup.
 pub fn is_backing_up(api: &ApiState) -> bool {
-    let turns = &api.part::<NodeBackups>().turns;
-    [BackupTask::Writing, BackupTask::Checking].iter().any(|task| turns[*task as usize].available_permits() == 0)
+    is_busy(api, BackupTask::Writing) || is_busy(api, BackupTask::Checking)
+}
+
+pub fn is_busy(api: &ApiState, task: BackupTask) -> bool {
+    api.part::<NodeBackups>().turns[task as usize].available_permits() == 0
 }
 
 /// Lets the node read archived events. A copy needs that too, although it starts no job.
@@ -235,14 +234,10 @@ impl BackupWorker {
         Ok(made)
     }
 
-    pub fn drill(&self) -> Result<DrillReport> {
-        self.drill_with(&|| self.pace())
-    }
-
     /// Runs a drill, and abandons it without a report when `is_wanted` returns false.
     pub fn drill_while(&self, is_wanted: &dyn Fn() -> bool) -> Result<()> {
         let is_abandoned = Cell::new(false);
-        let result = self.drill_with(&|| {
+        let result = self.drill(&|| {
             if self.rested.get().elapsed() >= SLICE && !is_wanted() {
                 is_abandoned.set(true);
                 return Err(ArchiveError::failed("the drill is abandoned"));
@@ -256,7 +251,7 @@ impl BackupWorker {
         result.map(drop)
     }
 
-    fn drill_with(&self, pace: &dyn Fn() -> Result<()>) -> Result<DrillReport> {
+    pub fn drill(&self, pace: &dyn Fn() -> Result<()>) -> Result<DrillReport> {
         let report = self.library().drill(self, &self.api.config.backups.data_dir.join("drill"), pace)?;
         match report.problems.first() {
             None => tracing::info!(backup = report.backup, duration_ms = report.duration_ms, "the drill has passed"),

@@ -30,7 +30,7 @@ use tokio::time::{Instant, timeout};
 use super::{
     audit,
     jobs::SERVICE,
-    state::{BackupOverview, BackupTask, BackupWorker, NodeBackups, blocking, refresh},
+    state::{BackupOverview, BackupTask, NodeBackups, blocking, refresh},
 };
 
 /// Maximum time that the status waits for the store, and for the leader.
@@ -236,7 +236,7 @@ async fn set_schedule(mut call: Call) -> ApiResult<Reply> {
 
 async fn drill(mut call: Call) -> ApiResult<Reply> {
     let Nothing {} = parse_or_empty(&call.body().await?)?;
-    let report = blocking(&call.api, BackupTask::Checking, BackupWorker::drill).await?;
+    let report = blocking(&call.api, BackupTask::Checking, |node| node.drill(&|| node.pace())).await?;
     Ok(Reply::json(Success::Ok, &drill_view(&report)))
 }
 
