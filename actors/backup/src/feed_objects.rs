@@ -169,16 +169,27 @@ impl Repository {
         unused_before_ms: i64,
         pace: Pace<'_>,
     ) -> Result<()> {
-        let mut needed: BTreeSet<String> = live.iter().map(stem).collect();
+        let objects = self.store.list("feed")?;
+        let old = objects.iter().filter(|object| object.written_ms < unused_before_ms);
+        let mut unused: BTreeSet<&str> = old.filter_map(|object| stem_in(&object.name)).collect();
+        for segment in live {
+            unused.remove(stem(segment).as_str());
+        }
+        // Each backup lists the whole archive, and usually the shop still names all of it.
         for manifest in manifests {
+            if unused.is_empty() {
+                break;
+            }
             pace()?;
-            needed.extend(self.feed_of(manifest)?.iter().map(stem));
+            for segment in self.feed_of(manifest)? {
+                unused.remove(stem(&segment).as_str());
+            }
         }
         let mut outcome = Ok(());
-        for object in self.store.list("feed")? {
+        for object in &objects {
             let Some(stem) = stem_in(&object.name) else { continue };
             pace()?;
-            if object.written_ms < unused_before_ms && !needed.contains(stem) {
+            if object.written_ms < unused_before_ms && unused.contains(stem) {
                 self.store.delete(&object.name)?;
             } else if let present = object_name(first_key(&self.keys)?, stem)
                 && present != object.name
