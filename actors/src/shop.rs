@@ -22,7 +22,7 @@ use crate::{
     external::{Connector, LaneConfig, LaneStatus, worker},
     forward::{PeerDesk, lanes_of, query},
     freshness::FreshRows,
-    hosts::{HostSet, Hosts},
+    hosts::Hosts,
     jobs::{self, Job, JobResult},
     leader::{Leader, watch_reigns},
     leader_services::{LeaderService, LeaderServices},
@@ -70,35 +70,16 @@ impl Shop {
     async fn assemble(world: World, raft: RaftConfig, boot: Boot, config: ShopConfig) -> Result<Self, StartError> {
         let counters = Arc::new(ShopCounters::default());
         let source = Arc::new(RowSource::default());
-        let spawn = |error: ractor::SpawnErr| StartError::Other(format!("cannot start the actors: {error}"));
         // All kinds of entities share the limit. SKUs get half of it, because most entities in use
         // are SKUs.
         let share = |part: usize| (config.live_entities_max / part).max(1);
         let hosts = Arc::new(Hosts::new(
-            HostSet::<Sku>::start_with(
-                config.hosts,
-                share(2),
-                source.load(),
-                source.cold::<Sku>(world.exec),
-                source.wrong(),
-            )
-            .await
-            .map_err(spawn)?,
-            HostSet::<Order>::start_with(config.hosts, share(4), source.load(), None, source.wrong())
-                .await
-                .map_err(spawn)?,
-            HostSet::<Account>::start_with(
-                config.hosts,
-                share(8),
-                source.load(),
-                source.cold::<Account>(world.exec),
-                source.wrong(),
-            )
-            .await
-            .map_err(spawn)?,
-            HostSet::<Claim>::start_with(1, share(16), source.load(), None, source.wrong()).await.map_err(spawn)?,
-            HostSet::<Document>::start_with(1, share(32), source.load(), None, source.wrong()).await.map_err(spawn)?,
-            HostSet::<Quota>::start_with(1, share(32), source.load(), None, source.wrong()).await.map_err(spawn)?,
+            source.hosts::<Sku>(config.hosts, share(2), source.cold::<Sku>(world.exec)).await?,
+            source.hosts::<Order>(config.hosts, share(4), None).await?,
+            source.hosts::<Account>(config.hosts, share(8), source.cold::<Account>(world.exec)).await?,
+            source.hosts::<Claim>(1, share(16), None).await?,
+            source.hosts::<Document>(1, share(32), None).await?,
+            source.hosts::<Quota>(1, share(32), None).await?,
             config.default_settings(),
         ));
         let settings = Arc::new(SettingsInForce::default());

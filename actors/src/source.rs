@@ -5,11 +5,12 @@ use std::sync::{Arc, OnceLock};
 
 use agora_apply::schema;
 use agora_domain::{Claim, Entity, Kind, SkuId, Uid, catalogue::PRODUCT_SKUS};
-use agora_raft::{Exec, RaftNode};
+use agora_raft::{Exec, RaftNode, StartError};
 use agora_storage::{Keyspace, rows::Rows};
 
 use crate::{
-    host::{ColdRows, Load, Wrong},
+    host::{ColdRows, Hosted, Load, Wrong},
+    hosts::HostSet,
     ids::claim_id,
     machine::ShopMachine,
 };
@@ -26,7 +27,18 @@ impl RowSource {
         let _ = self.raft.set(raft);
     }
 
-    pub(crate) fn wrong(self: &Arc<Self>) -> Wrong {
+    /// Starts hosts that read their entities here.
+    pub(crate) async fn hosts<E: Hosted>(
+        self: &Arc<Self>,
+        count: usize,
+        residents_max: usize,
+        cold: Option<Arc<dyn ColdRows>>,
+    ) -> Result<HostSet<E>, StartError> {
+        let started = HostSet::start_with(count, residents_max, self.load(), cold, self.wrong()).await;
+        started.map_err(|error| StartError::Other(format!("cannot start the actors: {error}")))
+    }
+
+    fn wrong(self: &Arc<Self>) -> Wrong {
         let source = Arc::clone(self);
         Arc::new(move || {
             if let Some(raft) = source.raft.get() {
@@ -40,7 +52,7 @@ impl RowSource {
         (exec == Exec::Threads).then(|| Arc::new(RowsOfKind { source: Arc::clone(self), kind: E::KIND }) as _)
     }
 
-    pub(crate) fn load<E: Entity>(self: &Arc<Self>) -> Load<E> {
+    fn load<E: Entity>(self: &Arc<Self>) -> Load<E> {
         let source = Arc::clone(self);
         Arc::new(move |id| {
             let raft =
