@@ -45,6 +45,20 @@ async fn lane(shop: &Bench, name: &str) -> Value {
 }
 
 #[tokio::test]
+async fn payments_beyond_the_configured_calls_wait() {
+    let config = crate::ApiConfig { payment_calls_max: 2, ..Default::default() };
+    let shop = ProviderBench::among(Brand::Stripe, config, pausable_world()).await;
+    let (sku, before) = (shop.sku("TEA", 1_000, 5).await, shop.fake.requests());
+    shop.fake.set_outage(Some(Outage::Silence));
+    for _ in 0..5 {
+        start_payment(&shop, &sku, "stripe").await;
+    }
+    shop.until("/api/v2/lanes", |_| shop.fake.requests() >= before + 2).await;
+    let stripe = lane(&shop, "stripe").await;
+    assert!(stripe["waiting"] == 3 && shop.fake.requests() == before + 2, "{stripe}");
+}
+
+#[tokio::test]
 async fn an_outage_of_an_hour_delays_nothing_else_and_is_settled_after_it() {
     let shop = ProviderBench::in_world(Brand::Stripe, pausable_world()).await;
     let sku = shop.sku("TEA", 1_000, 100).await;

@@ -37,19 +37,24 @@ impl ProviderBench {
     }
 
     pub async fn in_world(brand: Brand, world: World) -> Self {
-        Self::among(brand, ServiceUrls::default(), world).await
+        Self::among(brand, ApiConfig::default(), world).await
     }
 
     /// Starts a shop with WeChat Pay, whose apps call the fake server at `apps_url`.
     pub async fn with_wechat_apps(apps_url: String) -> Self {
-        let others = ServiceUrls { wechat_messages: apps_url, ..ServiceUrls::default() };
-        Self::among(Brand::Wechat, others, World::real(Arc::new(MemDisk::new()))).await
+        let services = ServiceUrls { wechat_messages: apps_url, ..ServiceUrls::default() };
+        Self::among(
+            Brand::Wechat,
+            ApiConfig { services, ..ApiConfig::default() },
+            World::real(Arc::new(MemDisk::new())),
+        )
+        .await
     }
 
-    async fn among(brand: Brand, others: ServiceUrls, world: World) -> Self {
+    pub async fn among(brand: Brand, mut config: ApiConfig, world: World) -> Self {
         let fake = FakeProvider::start(brand);
-        let services = ServiceUrls { wechat: fake.url(), alipay: fake.url(), stripe: fake.url(), ..others };
-        let bench = Bench::in_world(ApiConfig { services, ..ApiConfig::default() }, world).await;
+        config.services = ServiceUrls { wechat: fake.url(), alipay: fake.url(), stripe: fake.url(), ..config.services };
+        let bench = Bench::in_world(config, world).await;
         let account = new_account(brand, json!(fake.keys()));
         let account_id = text(&bench.write(post("/api/v2/payment-providers", account)).await.expect(201)["id"]);
         bench.offer_all_methods().await;
