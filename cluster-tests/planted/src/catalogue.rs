@@ -98,6 +98,10 @@ pub static CATALOGUE: &[Plant] = &[
          applies that entry",
     ),
     plant(
+        "cached-row-outlives-flush",
+        "a flush leaves the old value of a row in the cache: the node reads it again, and loses the changes since",
+    ),
+    plant(
         "snapshot-without-outcomes",
         "a snapshot lacks the outcomes stored under idempotency keys: a node that installed it decides a repeated \
          request again",

@@ -136,6 +136,8 @@ pub fn places(bug: &str) -> Vec<Place> {
             // majority responds.
             return vec![Place::Processes { attacks: "N6", scenario: "acknowledged_survives" }];
         }
+        // The rows of the simulation have no cache.
+        "cached-row-outlives-flush" => return vec![Place::Processes { attacks: "N1", scenario: "never_oversell" }],
         "actor-state-kept-across-reigns" => &["old_leaders_are_fenced", "never_oversell@N5"],
         "apply-not-atomic-over-keyspaces" | "applied-index-written-first" => &["N6", "feed_has_no_gaps"],
         "snapshot-without-outcomes" | "snapshot-misses-keyspace" | "install-not-fsynced" => {
