@@ -42,6 +42,11 @@ const HOUSE_INTERVAL: Duration = Duration::from_millis(500);
 /// Maximum size of the log while peers need it to catch up, as a multiple of `log_bytes_max`.
 /// Beyond that, it is purged anyway.
 const LOG_HARD_FACTOR: u64 = 2;
+/// Maximum room that a purge makes below `log_bytes_max`, in bytes. Appends wait for it, on all nodes at once.
+const LOG_ROOM_BYTES_MAX: u64 = 1024 * 1024;
+/// Limits of what one purge may remove, in bytes. Between them, it is twice the log's growth since the last check.
+const PURGE_BYTES_MIN: u64 = 4 * 1024 * 1024;
+const PURGE_BYTES_MAX: u64 = 64 * 1024 * 1024;
 /// Number of searches for old entries within `log_age_ms_max`. Until the first one, the peers and the
 /// archive of a node that was stopped for long can catch up.
 const AGE_SEARCHES: u64 = 1_000;
@@ -410,6 +415,7 @@ pub(crate) async fn keep_house(core: Arc<Core>) {
     let mut written = core.counters.log_bytes_written.get();
     let mut synced_ms = core.pulse.now_ms();
     let mut searched_ms = synced_ms;
+    let (mut checked_bytes, mut expired) = (written, 0);
     let mut joint = Joint::default();
     loop {
         tokio::time::sleep(HOUSE_INTERVAL).await;
@@ -437,15 +443,19 @@ pub(crate) async fn keep_house(core: Arc<Core>) {
             synced,
         };
         let needed_after = core.sender.log_needed_after();
-        let mut target = purge_target(&log, needed_after);
-        if target.is_none() && now.saturating_sub(searched_ms) >= core.config.log_age_ms_max / AGE_SEARCHES {
+        let removable = synced.min(needed_after.unwrap_or(u64::MAX));
+        if now.saturating_sub(searched_ms) >= core.config.log_age_ms_max / AGE_SEARCHES {
             searched_ms = now;
-            let expired = expired_upto(&core, log.purged, synced.min(needed_after.unwrap_or(u64::MAX)));
-            target = (expired > log.purged).then_some(expired);
+            expired = expired_upto(&core, log.purged, removable);
         }
-        if let Some(upto) = target
-            && core.raft.trigger().purge_log(upto - 1).await.is_ok()
-        {
+        let bytes_before = std::mem::replace(&mut checked_bytes, core.counters.log_bytes_written.get());
+        let target = purge_target(&log, needed_after).unwrap_or(expired.min(removable));
+        if target <= log.purged {
+            continue;
+        }
+        let step_bytes = (2 * (checked_bytes - bytes_before)).clamp(PURGE_BYTES_MIN, PURGE_BYTES_MAX);
+        let upto = core.log.prepare_purge(target, step_bytes as usize).await;
+        if core.raft.trigger().purge_log(upto - 1).await.is_ok() {
             tracing::debug!(event = "log_purged", upto, "purging the log");
             if log.bytes > log.hard_max() {
                 cut_off_readers(&core, upto);
@@ -486,8 +496,8 @@ impl Kept {
     }
 }
 
-/// Returns the index up to which the log should be purged, so that about three quarters of its
-/// maximum size remain. It is never beyond the durable rows and, unless the log is far too large,
+/// Returns the index up to which the log should be purged, so that it is a little below its
+/// maximum size. It is never beyond the durable rows and, unless the log is far too large,
 /// never beyond the entries that a peer needs.
 fn purge_target(log: &Kept, needed_after: Option<u64>) -> Option<u64> {
     let Kept { bytes, bytes_max, purged, applied, synced } = *log;
@@ -495,7 +505,7 @@ fn purge_target(log: &Kept, needed_after: Option<u64>) -> Option<u64> {
     if bytes <= bytes_max || entries == 0 {
         return None;
     }
-    let excess = bytes - bytes_max / 4 * 3;
+    let excess = bytes - bytes_max + (bytes_max / 4).min(LOG_ROOM_BYTES_MAX);
     // This assumes that all entries have the same size. If too many remain, the next check purges
     // more.
     let count = (u128::from(entries) * u128::from(excess) / u128::from(bytes)) as u64;
@@ -566,5 +576,11 @@ mod tests {
         assert_eq!(target(200, 0, 1_000, 1_000, Some(300)), Some(300));
         assert_eq!(target(200, 300, 1_000, 1_000, Some(300)), None);
         assert_eq!(target(201, 300, 1_000, 1_000, Some(300)), Some(738));
+    }
+
+    #[test]
+    fn a_full_log_loses_a_megabyte_and_not_a_quarter() {
+        let log = Kept { bytes: 257 << 20, bytes_max: 256 << 20, purged: 0, applied: 257, synced: 257 };
+        assert_eq!(purge_target(&log, None), Some(2));
     }
 }

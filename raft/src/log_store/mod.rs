@@ -371,6 +371,20 @@ impl LogHandle {
         self.shared.store.read(range, READ_BYTES_MAX)
     }
 
+    /// Returns the index up to which the oldest entries have `bytes_max`, or `upto` if that is lower.
+    ///
+    /// redb reads every entry that it removes. After this read, the log thread finds them in memory.
+    pub(crate) async fn prepare_purge(&self, upto: u64, bytes_max: usize) -> u64 {
+        let store = Arc::clone(&self.shared.store);
+        let read = move || Some(store.read(0..upto + 1, bytes_max).ok()?.last()?.0);
+        let last = match self.shared.exec {
+            Exec::Inline => read(),
+            Exec::Threads => tokio::task::spawn_blocking(read).await.ok().flatten(),
+        };
+        // A damaged entry must not keep the log from shrinking.
+        last.unwrap_or(upto)
+    }
+
     fn save_memory(&self) {
         self.shared.hand(LogTask::Hard { done: None });
     }

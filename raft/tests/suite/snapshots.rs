@@ -194,6 +194,23 @@ async fn a_snapshot_file_is_complete_and_listed() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_long_log_is_purged_in_steps() {
+    let mut cluster = Cluster::tuned(1, |config| config.snapshot_age_ms = 100).await;
+    for _ in 0..160 {
+        cluster.write(&"x".repeat(64 * 1024)).await;
+    }
+    let written = cluster.node(1).status().applied;
+    cluster.kill(1).await;
+    cluster.tune = |config| (config.log_age_ms_max, config.snapshot_age_ms) = (1, 100);
+    cluster.restart(1).await;
+    let first = eventually("a step", || Some(cluster.node(1).status().purged).filter(|purged| *purged > 0)).await;
+    assert!(first < written, "ten megabytes were purged at once");
+    eventually("the rest", || (cluster.node(1).status().purged >= written).then_some(())).await;
+    assert_eq!(cluster.settled().await.len(), 160);
+    cluster.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_quiet_cluster_purges_old_entries_and_loses_nothing() {
     fn short_lived_log(config: &mut RaftConfig) {
         (config.log_age_ms_max, config.snapshot_age_ms) = (1_500, 100);
