@@ -1,4 +1,4 @@
-//! The engine's own test suite for storage, run with this crate's log and state machine.
+//! The engine's own test suite for storage, run with this crate's log and state machine, and the receipt of snapshots.
 
 use std::sync::Arc;
 
@@ -18,9 +18,11 @@ use crate::identity::Who;
 use crate::log_store::{LogAdapter, LogHandle};
 use crate::machine::{EngineMachine, Syncer};
 use crate::rows_cell::RowsCell;
-use crate::snapshot::{Making, Template};
+use crate::snapshot::{Making, Offer, Sender, Template, serve};
 use crate::stages::AppliedTimes;
-use crate::types::TypeConfig;
+use crate::transport::frame::{Frame, WriteQueue};
+use crate::transport::wire::{self, Install, kind};
+use crate::types::{TypeConfig, VoteRecord};
 use crate::world::{Exec, World};
 
 /// Writes only meta rows. The suite skips indexes, which the rows do not allow, so the skipped ones
@@ -94,6 +96,26 @@ impl StoreBuilder<TypeConfig, LogAdapter, EngineMachine, MemDisk> for SuiteBuild
         // The suite applies entries that it never appended.
         let machine = EngineMachine { apply, syncer, template, behind: None };
         Ok((disk, LogAdapter::new(log), machine))
+    }
+}
+
+#[tokio::test]
+async fn the_snapshot_of_a_new_leader_ends_that_of_a_silent_one() {
+    let (_disk, _log, machine) = SuiteBuilder { exec: Exec::Threads }.build().await.unwrap();
+    let sender = Sender::new(Arc::default(), Exec::Threads);
+    let offer: Offer<'_> = &|vote, _| Box::pin(async move { Ok(vote) });
+    let receive = async |term: u64| {
+        let ((mut leader, follower), mut frames) = (tokio::io::duplex(4_096), WriteQueue::default());
+        let vote = VoteRecord { term, node: term, committed: true };
+        frames.push(Frame { kind: kind::INSTALL, id: 0, body: wire::encode(&Install { vote }) });
+        frames.write_to(&mut leader).await.unwrap();
+        let rows = machine.apply.rows();
+        serve(Box::new(follower), term, &sender, rows, &machine.template, VoteRecord::default, offer).await
+    };
+    tokio::select! {
+        biased;
+        old = receive(2) => assert_eq!(old.unwrap_err().0, "a newer snapshot has replaced this one"),
+        new = receive(3) => panic!("the new transfer has ended: {new:?}"),
     }
 }
 

@@ -23,7 +23,7 @@ use agora_storage::snapshot::{SNAPSHOT_FORMAT, SnapshotHeader, install_snapshot,
 use bytes::{Buf, Bytes, BytesMut};
 use parking_lot::Mutex;
 use tokio::io::{ReadHalf, WriteHalf};
-use tokio::sync::{Semaphore, mpsc};
+use tokio::sync::{Notify, Semaphore, mpsc};
 use tokio::time::Instant;
 
 use crate::counters::Counters;
@@ -79,6 +79,8 @@ pub(crate) struct Template {
 pub(crate) struct Making {
     last: u64,
     busy: bool,
+    /// Notified when a leader begins to send a snapshot.
+    next_install: Arc<Notify>,
     /// The work with backups that is in progress.
     pub(crate) backup_work: BTreeSet<BackupWork>,
 }
@@ -483,7 +485,15 @@ pub(crate) async fn serve(
             }
             tracing::info!(from, "receiving a snapshot");
             let current = rows.current().0;
-            let prepared = match stream_in(&mut reader, template, current).await {
+            // A leader that has lost power closes no connection, and its successor may need this node for a majority.
+            let next_install = Arc::clone(&template.making.lock().next_install);
+            next_install.notify_waiters();
+            let received = tokio::select! {
+                biased;
+                received = stream_in(&mut reader, template, current) => received,
+                () = next_install.notified() => Err(error("a newer snapshot has replaced this one")),
+            };
+            let prepared = match received {
                 Ok(prepared) => prepared,
                 Err(failure) => return refuse(&mut write, &failure.to_string()).await,
             };
