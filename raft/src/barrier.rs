@@ -163,6 +163,10 @@ impl Barriers {
         is_writing: bool,
     ) -> (ReadIndex, bool) {
         if self.pulse.leading().is_some() {
+            // A round sends heartbeats, which would prevent the election for as long as clients read.
+            if self.pulse.silent() {
+                return (ReadIndex::NoQuorum, true);
+            }
             self.counters.barriers.one();
             self.counters.barrier_reads.add(waiting.len() as u64);
             return (read_index(raft, is_writing).await, true);

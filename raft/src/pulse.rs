@@ -45,6 +45,7 @@ pub(crate) struct Pulse {
     /// Whether this node's clock is close enough to those of the other voters to lead.
     clock_leads: AtomicBool,
     handing_over: AtomicBool,
+    silent: AtomicBool,
     stalled: AtomicBool,
     damaged: AtomicBool,
     stopping: AtomicBool,
@@ -67,6 +68,7 @@ impl Pulse {
             clock_trusted: AtomicBool::new(true),
             clock_leads: AtomicBool::new(true),
             handing_over: AtomicBool::new(false),
+            silent: AtomicBool::new(false),
             stalled: AtomicBool::new(false),
             damaged: AtomicBool::new(false),
             stopping: AtomicBool::new(false),
@@ -148,6 +150,15 @@ impl Pulse {
 
     pub(crate) fn handing_over(&self) -> bool {
         self.handing_over.load(Ordering::Acquire)
+    }
+
+    /// Records that this leader sends no heartbeats, so that another node can be elected.
+    pub(crate) fn set_silent(&self, on: bool) {
+        self.silent.store(on, Ordering::Release);
+    }
+
+    pub(crate) fn silent(&self) -> bool {
+        self.silent.load(Ordering::Acquire)
     }
 
     /// Records that the node is being stopped on purpose, so parts that stop are not a failure.

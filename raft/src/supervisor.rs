@@ -198,11 +198,13 @@ pub(crate) async fn watch_lateness(core: Arc<Core>) {
         );
         core.journal.set_draining(true);
         core.raft.runtime_config().heartbeat(false);
+        core.pulse.set_silent(true);
         let mut left_ms = SILENT_MS;
         while core.pulse.leading() == Some(term) && left_ms > 0 {
             tokio::time::sleep(STALL_INTERVAL).await;
             left_ms = left_ms.saturating_sub(passed_ms);
         }
+        core.pulse.set_silent(false);
         core.raft.runtime_config().heartbeat(true);
         core.journal.set_draining(false);
     }
