@@ -28,7 +28,7 @@ function LossDialog({ missing, onClose }) {
     <${FormDialog}
       title=${t('Archived events are missing')}
       note=${t(
-        'Copy them back to the backup store if you can. Otherwise accept the loss, so that erasures and reports continue without them. This cannot be undone.',
+        'Copy them back to the backup store if you can. Otherwise accept the loss, so that erasures and reports continue without them. Sales and tax reports of their time can then drop, so download those first. This cannot be undone.',
       )}
       verb=${t('Accept the loss')}
       danger

@@ -255,6 +255,8 @@ async fn readers_continue_after_lost_events_and_report_the_gap() {
     }
     let sales = until(&bench, "reports/sales", |sales| sales["building"] == false).await;
     assert!(sales["events_lost"] == true && sales["totals"][0]["figures"]["net_sales"]["amount"] == 200, "{sales}");
+    let file = bench.send(get("/api/v2/reports/tax?format=csv")).await;
+    assert!(file.header("content-disposition").unwrap().contains("tax-may-be-incomplete.csv"));
     assert_eq!(bench.send(post("/api/v2/cluster/audit-chain/verify", json!({}))).await.expect(200)["ok"], true);
 }
 

@@ -16,8 +16,8 @@ export default {
   'Check archive': '检查归档',
   'The check has found nothing missing.': '检查未发现缺失。',
   'Archived events are missing': '部分已归档事件缺失',
-  'Copy them back to the backup store if you can. Otherwise accept the loss, so that erasures and reports continue without them. This cannot be undone.':
-    '如有副本，请将其复制回备份存储。否则请确认丢失，个人数据删除和报表将跳过这些事件继续进行。此操作无法撤销。',
+  'Copy them back to the backup store if you can. Otherwise accept the loss, so that erasures and reports continue without them. Sales and tax reports of their time can then drop, so download those first. This cannot be undone.':
+    '如有副本，请将其复制回备份存储。否则请确认丢失，个人数据删除和报表将跳过这些事件继续进行。相应时段的销售和税务报表数字此后可能减少，请先下载这些报表。此操作无法撤销。',
   'Accept the loss': '确认丢失',
   'Missing segments': '缺失的分段',
   'Last lost event': '最后丢失的事件',

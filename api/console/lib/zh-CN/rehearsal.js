@@ -26,7 +26,7 @@ export default {
   'With the prices and promotions at the start of the sale.': '按秒杀开始时的价格和促销计算。',
   'The real sale is still paused.': '真实的秒杀活动仍处于暂停状态。',
   'The real product is not for sale yet.': '真实商品尚未上架。',
-  'The real shop is not open yet.': '真实店铺尚未营业。',
+  'Rehearsed as if the shop were open; it is still closed.': '演练按店铺已营业进行，真实店铺尚未营业。',
   'The real shop has less stock.': '真实店铺的库存少于演练件数。',
   'Real buyers had priority, so the times may be too long.': '演练期间优先处理了真实买家的请求，耗时可能偏长。',
   'Came too late': '未抢到',

@@ -107,7 +107,7 @@ function remarks({ assumptions, yielded }) {
     STARTED: t('With the prices and promotions at the start of the sale.'),
     RESUMED: t('The real sale is still paused.'),
     PUBLISHED: t('The real product is not for sale yet.'),
-    OPEN: t('The real shop is not open yet.'),
+    OPEN: t('Rehearsed as if the shop were open; it is still closed.'),
     RESTOCKED: t('The real shop has less stock.'),
   };
   return assumptions.map(one => texts[one]).concat(yielded ? t('Real buyers had priority, so the times may be too long.') : []);

@@ -295,9 +295,13 @@ impl FactReading {
             complete_from: self.progress.first_ms.map(Time),
             is_final: self.progress.is_built && self.as_of_ms >= to_ms,
             building: !self.progress.is_built,
-            events_lost: self.rows.has_lost(0..=self.as_of).unwrap_or(true),
+            events_lost: self.has_lost_events(),
             scoped: !self.scope.is_empty(),
         }
+    }
+
+    fn has_lost_events(&self) -> bool {
+        self.rows.has_lost(0..=self.as_of).unwrap_or(true)
     }
 
     pub fn json(&self, body: &impl Serialize) -> Reply {
@@ -312,8 +316,9 @@ impl FactReading {
         if !self.progress.is_built {
             return Err(not_ready());
         }
-        let (language, name) = (self.language, table.name);
-        download(call, self.rows, name, format, move |_, output| table.write(output, format, language)).await
+        let warning = if self.has_lost_events() { "-may-be-incomplete" } else { "" };
+        let (language, name) = (self.language, format!("{}{warning}", table.name));
+        download(call, self.rows, &name, format, move |_, output| table.write(output, format, language)).await
     }
 }
 
