@@ -27,7 +27,7 @@ pub struct MockCallbacks(Mutex<JoinSet<()>>);
 
 impl MockCallbacks {
     /// Delivers the callbacks of one payment, each at its time. A lost one ends the sequence, because
-    /// a late failure must not arrive without the success before it.
+    /// a late failure must not arrive without the success before it. Copies arrive in pairs, so that they race.
     pub fn schedule(&self, api: &ApiState, callbacks: Vec<MockCallback>, now_ms: i64) {
         let mut pending = self.0.lock();
         while pending.try_join_next().is_some() {}
@@ -36,10 +36,17 @@ impl MockCallbacks {
         }
         let (api, now) = (api.clone(), Instant::now());
         pending.spawn(async move {
-            for callback in callbacks {
+            let mut callbacks = callbacks.into_iter().peekable();
+            while let Some(callback) = callbacks.next() {
                 sleep_until(now + Duration::from_millis((callback.at_ms - now_ms).try_into().unwrap_or(0))).await;
                 // Boxed, so that a waiting task stays small.
-                if !Box::pin(deliver(&api, &callback)).await {
+                let first = Box::pin(deliver(&api, &callback));
+                let copy = callbacks.next_if(|next| next.body == callback.body);
+                let is_delivered = match copy {
+                    Some(copy) => tokio::join!(first, Box::pin(deliver(&api, &copy))).0,
+                    None => first.await,
+                };
+                if !is_delivered {
                     return;
                 }
             }
