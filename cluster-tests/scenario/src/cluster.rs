@@ -73,6 +73,11 @@ pub trait Cluster: Send + Sync + 'static {
     }
     /// Returns whether a node's process exists, even if it is paused.
     fn is_up(&self, node: NodeId) -> bool;
+    /// Returns whether the log on a stopped node's disk is known to be purged. A harness that cannot
+    /// read it without changing it returns false.
+    fn is_log_purged(&self, _node: NodeId) -> bool {
+        false
+    }
     /// Returns the time since the beginning of the run. Timers of tokio use the same clock.
     fn now(&self) -> Micros;
     /// Sends a request from the clients' place in the network.

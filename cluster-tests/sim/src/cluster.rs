@@ -13,7 +13,7 @@ use agora_history::{Micros, NodeId};
 use agora_scenario::cluster::{
     Act, BoxFuture, Cluster, Damage, DiskFault, HttpRequest, HttpResponse, Link, Part, Port, SendError, Syscall,
 };
-use agora_storage::{MemCall, MemDisk, MemFault, Spoil};
+use agora_storage::{MemCall, MemDisk, MemFault, Spoil, disk::Disk};
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
@@ -328,6 +328,12 @@ impl Cluster for SimCluster {
 
     fn is_up(&self, node: NodeId) -> bool {
         self.machine(node).is_some_and(|machine| machine.is_up())
+    }
+
+    fn is_log_purged(&self, node: NodeId) -> bool {
+        // Opening repairs the file after a power loss, which is left to the node.
+        let copy = self.machine(node).and_then(|machine| machine.disk().fork().open_log().ok());
+        copy.and_then(|log| log.bounds().ok()).is_some_and(|bounds| bounds.purged.is_some())
     }
 
     fn now(&self) -> Micros {

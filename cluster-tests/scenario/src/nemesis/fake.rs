@@ -34,6 +34,8 @@ pub enum Flaw {
     ListsNothing,
     /// The log is never purged.
     KeepsLog,
+    /// The logs of this many nodes are purged, which their status does not show.
+    HidesPurges(u64),
     /// A node continues although its log cannot be written.
     IgnoresWriteErrors,
 }
@@ -386,6 +388,10 @@ impl Cluster for Fake {
 
     fn is_up(&self, node: NodeId) -> bool {
         self.state().nodes.get(&node).is_some_and(|node| node.up)
+    }
+
+    fn is_log_purged(&self, node: NodeId) -> bool {
+        matches!(self.flaw, Flaw::HidesPurges(nodes) if node <= nodes)
     }
 
     fn now(&self) -> Micros {

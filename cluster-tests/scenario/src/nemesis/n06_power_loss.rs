@@ -76,12 +76,17 @@ fn holed_everywhere(rng: &mut Rng, scene: &Scene) -> Round {
         "power loss of all, rows' journal holed"
     };
     let mut round = Round::new(kind, scene.all()).act(Act::PowerLoss(scene.all()));
-    for node in victims {
+    for (damaged, node) in victims.into_iter().enumerate() {
         // More often near the end, where the unsynced data is.
         let at = if rng.per_mille(500) { rng.between(0, 999_999) } else { rng.between(900_000, 999_999) } as u32;
         let bit = rng.below(8) as u8;
         let damage = if rng.per_mille(500) { Damage::FlipBit { at, bit } } else { Damage::ZeroSector { at } };
-        round = round.act(hole(node, damage));
+        let act = hole(node, damage);
+        round = if damaged < scene.minority() {
+            round.act(act)
+        } else {
+            round.step(Step::IfLogsAreWhole { voters: scene.voters.clone(), act })
+        };
     }
     start_again(round.hold(rng.between(0, 500)), scene.all(), rng)
 }

@@ -24,6 +24,9 @@ const DETAIL_MAX: usize = 2_000;
 pub enum Step {
     /// An action on the cluster.
     Do(Act),
+    /// An action that is skipped unless a majority of these stopped voters have a log that was never
+    /// purged. A log may be purged after the round was planned.
+    IfLogsAreWhole { voters: Vec<NodeId>, act: Act },
     /// A pause in milliseconds.
     Wait(u64),
     /// Waits until the node has died by itself, but at most this many milliseconds.
@@ -135,6 +138,12 @@ pub async fn take(context: &Context, steps: &[Step]) -> Result<(), String> {
     for step in steps {
         match step {
             Step::Do(act) => act_if_there(context, act.clone()).await?,
+            Step::IfLogsAreWhole { voters, act } => {
+                let whole = voters.iter().filter(|node| !context.cluster().is_log_purged(**node)).count();
+                if whole > voters.len() / 2 {
+                    act_if_there(context, act.clone()).await?;
+                }
+            }
             Step::Wait(ms) => {
                 context.pause(Duration::from_millis(*ms)).await;
             }

@@ -128,6 +128,17 @@ async fn details_contain_the_actions() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn rows_of_all_nodes_are_damaged_only_if_a_majority_can_rebuild_them() {
+    for (purged, damaged) in [(0, 3), (1, 3), (2, 1)] {
+        let ran = attack(&["N6"], 3, 41, 60, Flaw::HidesPurges(purged)).await;
+        let rounds = ran.faults.iter().filter(|fault| fault.kind.contains("holed")).count();
+        let holes = ran.acts.iter().filter(|act| act.contains("RowsJournal")).count();
+        assert!(rounds > 0);
+        assert_eq!(holes, rounds * damaged, "{purged} logs are purged");
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn admission_of_a_forgetful_node_is_detected() {
     for name in ["N11", "N16"] {
         let ran = attack(&[name], 3, 51, 60, Flaw::AdmitsForgetfulNodes).await;
