@@ -60,6 +60,7 @@ export function FeedRetentionCard() {
   if (error || !data) return html`<${UnloadedCard} error=${error} rows=${3} />`;
   const state = /** @type {import('../types').FeedRetention} */ (data);
   const days = state.keep?.replace(/d$/, '') ?? '';
+  const megabytes = state.archived_bytes && Math.max(0.1, state.archived_bytes / 1e6);
   /** @type {Record<string, string>} */
   const consumers = { notifier: t('Messages'), invoicer: t('Invoices'), log_archive: t('Backups') };
   const statuses = {
@@ -88,7 +89,7 @@ export function FeedRetentionCard() {
             [t('Status'), statuses[state.status]],
             [t('Kept on the nodes'), Number(days) ? t('{n} day|{n} days', { n: Number(days) }) : days || '–'],
             [t('Archived up to'), state.archived_through_time ? time(state.archived_through_time) : '–'],
-            [t('Size before compression'), `${number(state.archived_bytes / 1e6, { maximumFractionDigits: 1 })} MB`],
+            [t('Size before compression'), `${number(megabytes, { maximumFractionDigits: 1 })} MB`],
             ...state.lost.slice(-1).map(gap => [t('Last lost event'), time(gap.through_time)]),
           ]}
         />
