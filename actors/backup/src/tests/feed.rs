@@ -4,6 +4,7 @@ use agora_actors::{ReadView, read::TrimLimits};
 use agora_domain::{Command, buyers::BuyerRequest, privacy::Redaction};
 
 use super::*;
+use crate::repository::Manifest;
 
 fn view(shop: &TestShop, library: &BackupLibrary) -> ReadView {
     ReadView::of(&*shop.rows).unwrap().with_archive(Some(library.feed_store()))
@@ -199,4 +200,39 @@ fn many_readers_of_a_segment_share_one_download() {
         let rows = readers.map(|reader| reader.join().unwrap());
         assert!(rows.iter().all(|own| Arc::ptr_eq(own, &rows[0])));
     });
+}
+
+#[test]
+fn a_segment_that_only_a_backup_names_is_kept_even_if_its_list_is_unreadable() {
+    let shop = trimmed();
+    let manifest = shop.library().create(&shop, BackupCause::Request, &|| Ok(())).unwrap().manifest.unwrap();
+    let live = shop.repository().feed_of(&manifest).unwrap();
+    let prune = |live, manifests: &[&Manifest]| {
+        let is_pruned = shop.repository().prune_feed(live, manifests, i64::MAX, &|| Ok(())).is_ok();
+        (is_pruned, shop.store.names("feed").len())
+    };
+    assert_eq!(prune(&live[1..], &[&manifest]), (true, 2));
+    *shop.store.failing.lock() = Some("");
+    assert_eq!(prune(&live, &[&manifest]), (true, 2), "no list is needed while the shop names all segments");
+    assert_eq!(prune(&live[1..], &[&manifest]), (false, 2));
+    assert_eq!(prune(&live[1..], &[]), (true, 1));
+}
+
+#[test]
+fn a_drill_that_is_abandoned_at_any_step_leaves_no_report_and_no_files() {
+    let shop = trimmed();
+    let (dir, steps) = (shop.dir.path().join("drill"), AtomicI64::new(0));
+    let abandon_at = |step: i64| {
+        steps.store(0, Relaxed);
+        let pace = || if steps.fetch_add(1, Relaxed) < step { Ok(()) } else { Err(ArchiveError::failed("abandoned")) };
+        shop.library().drill(&shop, &dir, &pace)
+    };
+    let passed = abandon_at(i64::MAX).unwrap();
+    let step_count = steps.load(Relaxed);
+    assert!(passed.problems.is_empty() && step_count > 3, "{step_count} steps: {passed:?}");
+    for step in 0..step_count {
+        refused(abandon_at(step), "abandoned");
+        assert!(!dir.exists(), "step {step}");
+    }
+    assert_eq!((shop.library().drills().unwrap().last, shop.urgent()), (Some(passed), None));
 }
