@@ -7,12 +7,17 @@ import { assertAccessible, open, page, signIn, visit } from './browser.mjs';
 import { fill, press, see } from './buyer.mjs';
 import { api, run, signInApi } from './shop.mjs';
 
-test('an administrator schedules, makes and downloads a backup, and plans a restore', async () => {
+/** @param {string} name */
+async function signInAsAdministrator(name) {
   await signInApi();
-  const email = `backups-${run}@example.com`;
+  const email = `${name}-${run}@example.com`;
   const { password } = await api('POST', '/staff', { email, name: 'Admin', role: 'CLUSTER_ADMIN' });
   await visit({ bypassCSP: true, reducedMotion: 'reduce' });
   await signIn(email, password);
+}
+
+test('an administrator schedules, makes and downloads a backup, and plans a restore', async () => {
+  await signInAsAdministrator('backups');
   await open('/backups');
   await press('Edit');
   await fill('Days to keep', '45');
@@ -39,6 +44,20 @@ test('an administrator schedules, makes and downloads a backup, and plans a rest
   const [file] = await Promise.all([page.waitForEvent('download'), page.getByText('Download', { exact: true }).first().click()]);
   const bytes = readFileSync(await file.path());
   assert.ok(bytes.indexOf('AGORABAK') === 0 && !bytes.includes('example.com'));
+});
+
+test('accepting a loss names only the segments that the check has found', async () => {
+  await signInAsAdministrator('archive');
+  const state = { ...(await api('GET', '/cluster/feed-retention')), segments: 3, archived_bytes: 900 };
+  const missing = [1, 21].map(from => ({ from_index: from, through_index: from + 9, through_time: '2026-03-01T06:05:00.000Z' }));
+  await page.route('**/cluster/feed-retention', route => route.fulfill({ json: state }));
+  await page.route('**/cluster/feed-retention/check', route => route.fulfill({ json: { accepted: false, missing } }));
+  await open('/backups');
+  await press('Check archive');
+  await page.getByText('This cannot be undone.').waitFor();
+  await assertAccessible('the loss of archived events');
+  const [request] = await Promise.all([page.waitForRequest('**/feed-retention/check'), press('Accept the loss')]);
+  assert.deepEqual(request.postDataJSON(), { from_index: 1, through_index: 30, accept_loss_of: 2 });
 });
 
 test('every page says that the shop is a copy, or was restored', async () => {
