@@ -1,7 +1,9 @@
 //! Filling and merging carts.
 
+use agora_domain::time::{DAY_MS, Timestamp};
+
 use super::*;
-use crate::LimitsConfig;
+use crate::{LimitsConfig, tests::reconciliations::shiftable_world};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cart_warns_about_prices_and_stock_and_survives_a_withdrawn_sku() {
@@ -209,4 +211,19 @@ async fn with_four_eyes_staff_get_no_token_of_a_guest() {
         let order = clerk.check_out(as_guest()).await.expect(201);
         assert_eq!((cart["token"].is_string(), order["order_token"].is_string()), (has_tokens, has_tokens));
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_cart_expires_by_the_clock_of_the_shop() {
+    let (world, clock) = shiftable_world();
+    clock.skip(40 * DAY_MS);
+    let bench = Bench::in_world(ApiConfig::default(), world).await;
+    let before_ms = bench.state.shop.wall_ms();
+    let days_left = |cart: Value| {
+        let expiry: Timestamp = serde_json::from_value(cart["expires_at"].clone()).unwrap();
+        (expiry.ms() - before_ms) / DAY_MS
+    };
+    let (tea, guest) = (bench.sku("TEA", 500, 3).await, Shopper::guest(&bench).await);
+    assert_eq!(days_left(guest.read().await), 1);
+    assert_eq!(days_left(guest.put(&tea, 1).await), 30);
 }

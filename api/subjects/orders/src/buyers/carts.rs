@@ -14,7 +14,6 @@ use agora_api_base::{
     request::{
         body::{parse, parse_or_empty},
         check::Check,
-        cursor::{now_ms, now_s},
         fields::{Object, Whole, nullable},
         headers::Reading,
     },
@@ -202,7 +201,7 @@ async fn open_cart_of(call: &Call, account: AccountId, invite_code: Option<&str>
         call.count_write()?;
         count_size(call, &stored.cart)?;
         let action = CartAction::Choose(vec![CartChoice::InviteCode(invite_code.map(str::to_owned))]);
-        let operation = DocumentOperation::Perform(json_text(&(action, now_ms())));
+        let operation = DocumentOperation::Perform(json_text(&(action, call.api.shop.wall_ms())));
         let written = write_unkeyed::<Cart>(call, Some(stored.id), None, operation).await?;
         return show_written(call, &view, &written, Success::Created).map(Some);
     }
@@ -212,7 +211,7 @@ async fn open_cart_of(call: &Call, account: AccountId, invite_code: Option<&str>
 
 async fn create(call: &Call, account: Option<AccountId>, invite_code: Option<&str>) -> ApiResult<Reply> {
     call.count_write()?;
-    let mut cart = Cart::new(account, Timestamp::from_s(now_s()));
+    let mut cart = Cart::new(account, Timestamp::clamped(call.api.shop.wall_ms()));
     cart.invite_code = invite_code.map(str::to_owned);
     count_size(call, &cart)?;
     let operation = DocumentOperation::Create(json_text(&cart));
@@ -304,7 +303,7 @@ async fn perform(
         let operation = DocumentOperation::Perform(json_text(&(action, now_ms)));
         Command::Document(DocumentRequest { kind: Cart::KIND.number, id: Some(id), if_version: None, operation })
     };
-    let written = call.write_under(call.key(&command(requested, 0))?, command(action, now_ms())).await?;
+    let written = call.write_under(call.key(&command(requested, 0))?, command(action, call.api.shop.wall_ms())).await?;
     show_written(call, view, &written, Success::Ok)
 }
 
