@@ -324,7 +324,7 @@ impl Bench {
     fn check(&self, ask: &Ask, got: &Got) {
         let what = format!("{} {}: {} {}", ask.method, ask.path, got.status, String::from_utf8_lossy(&got.body));
         assert_eq!(got.header("x-trace-id").map(str::len), Some(32), "{what}");
-        assert_eq!(got.header("x-node"), Some("1"), "{what}");
+        assert_eq!(got.header("x-node"), Some(self.state.node.to_string().as_str()), "{what}");
         let path = ask.path.split('?').next().unwrap();
         let matching = self.endpoints.iter().filter(|one| one.method == ask.method && matches_path(one.path, path));
         let found = matching.min_by_key(|one| one.path.matches('{').count());
