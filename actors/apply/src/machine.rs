@@ -47,7 +47,8 @@ use crate::{
 /// | 6 | 0.6 | payments through providers, refunds and reconciliations |
 /// | 7 | 0.7 | stock by location, reservations, transfers, alerts, shipments and after-sales cases |
 /// | 8 | 0.8 | the actor of each event, protections, disputes and corrected orders |
-pub const FEATURE_LEVEL: u32 = 8;
+/// | 9 | 0.9 | orders that keep their terms; more protections |
+pub const FEATURE_LEVEL: u32 = 9;
 
 /// Feature level from which stored responses are deleted by the number of newer buckets instead of
 /// by age.

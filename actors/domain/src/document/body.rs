@@ -29,6 +29,8 @@ pub const PAYMENTS_LEVEL: u32 = 6;
 pub const FULFILMENT_LEVEL: u32 = 7;
 /// Feature level from which events name their actor, and there are protections and disputes.
 pub const AUDIT_LEVEL: u32 = 8;
+/// Feature level of release 0.9, from which orders keep the terms on which they were placed.
+pub const TERMS_LEVEL: u32 = 9;
 
 /// Identifies one kind of documents.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -28,7 +28,7 @@ pub mod state;
 pub use self::{
     body::{
         AUDIT_LEVEL, BODY_BYTES_MAX, DOCUMENTS_LEVEL, DocumentBody, DocumentKind, FULFILMENT_LEVEL, NoAction,
-        PAYMENTS_LEVEL, SELLING_LEVEL, hide_secrets, to_json,
+        PAYMENTS_LEVEL, SELLING_LEVEL, TERMS_LEVEL, hide_secrets, to_json,
     },
     decide::DocumentRefusal,
     due::Due,

@@ -204,7 +204,8 @@ mod tests {
             assert_eq!(settings.turned_on(&(settings.initial)()).len(), settings.protections.len());
             for (field, _) in settings.protections {
                 assert!(names.insert(field), "{field} is there twice");
-                assert!(settings.kind.additions.contains(&(field, AUDIT_LEVEL)), "{field} has no feature level");
+                let waits = settings.kind.additions.iter().any(|(name, level)| name == field && *level >= AUDIT_LEVEL);
+                assert!(waits, "{field} has no feature level");
             }
         }
     }
