@@ -450,7 +450,7 @@ impl FjallRows {
 
     fn seal_overdue(&self, writer: &mut Writer, handles: &Keyspaces<Handle>) -> Result<()> {
         let keyspaces = handles.iter().map(|(_, handle)| &handle.keyspace);
-        writer.sealer.after_commit(keyspaces, &self.options).map_err(|error| self.failed(error))
+        writer.sealer.after_commit(&self.database, keyspaces, &self.options).map_err(|error| self.failed(error))
     }
 
     fn newest(&self, keyspace: Keyspace, key: &[u8]) -> Result<Option<Vec<u8>>> {

@@ -23,6 +23,7 @@ pub(super) struct Sealer {
 impl Sealer {
     pub(super) fn after_commit<'a>(
         &mut self,
+        database: &fjall::Database,
         keyspaces: impl Iterator<Item = &'a fjall::Keyspace>,
         options: &RowOptions,
     ) -> fjall::Result<()> {
@@ -32,6 +33,9 @@ impl Sealer {
         self.requests = if full.is_empty() { 0 } else { self.requests + full.len() };
         if self.requests >= REQUESTS_MAX {
             self.requests = 0;
+            // The worker may be in a flush, after its sync of the journal. It would write these memtables
+            // too, and a power loss would leave their keyspaces ahead of the others.
+            database.persist(fjall::PersistMode::SyncAll)?;
             for keyspace in full {
                 keyspace.rotate_memtable()?;
             }
@@ -43,7 +47,10 @@ impl Sealer {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fjall_rows::{MEMTABLE_BYTES_MIN, keyspace_options};
+    use crate::{
+        fjall_rows::{MEMTABLE_BYTES_MIN, keyspace_options},
+        journal_cut::{batch_ends, journal_files},
+    };
 
     #[test]
     fn the_writer_seals_a_full_memtable_that_no_worker_seals() {
@@ -55,13 +62,17 @@ mod tests {
         let mut sealed_after = |commits: usize, bytes: usize| {
             for _ in 0..commits {
                 keyspace.insert("key", vec![7; bytes]).unwrap();
-                sealer.after_commit([&keyspace].into_iter(), &options).unwrap();
+                sealer.after_commit(&database, [&keyspace].into_iter(), &options).unwrap();
             }
             keyspace.tree.sealed_memtable_count()
         };
         assert_eq!(sealed_after(2 * REQUESTS_MAX, 1), 0, "it is not full");
         assert_eq!(sealed_after(1, 1024 * 1024), 0, "a worker may still seal it");
         assert_eq!(sealed_after(REQUESTS_MAX - 1, 1), 1);
+
+        // These inserts stay in the journal's buffer until something syncs it.
+        let (_, journal) = journal_files(dir.path()).unwrap().remove(0);
+        assert_eq!(batch_ends(&journal).len(), 3 * REQUESTS_MAX, "the journal's file has every sealed row");
         assert_eq!(sealed_after(2 * REQUESTS_MAX, 1), 1, "the next one is not full");
     }
 }
