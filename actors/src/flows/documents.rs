@@ -13,8 +13,8 @@ use agora_domain::{
     Change, ClaimCommand, ClaimId, Document, DocumentCommand, DocumentEvent, Entity, Kind, Rejection, Uid,
     claim::ClaimRefusal,
     document::{
-        CodedRefusal, DocumentBody, DocumentOperation, DocumentRequest, DocumentRules, kinds::DocumentLinks,
-        state::parse_body,
+        CodedRefusal, DocumentBody, DocumentList, DocumentOperation, DocumentRequest, DocumentRules, ListKey,
+        ListLimit, kinds::DocumentLinks, state::parse_body,
     },
     transaction::Outcome,
 };
@@ -214,9 +214,50 @@ async fn change_document(
                 take_name(checkout, &realm, code, id, taken, decided).await?;
             }
         }
+        if let (Some(limit), DocumentEvent::Written { version: 1, keys, .. }) = (rules.limit, &event) {
+            Box::pin(hold_room(checkout, request.kind, keys, limit, decided)).await?;
+        }
         decided.changes.push(Change::Document(id, Box::new(event)));
     }
     Ok(())
+}
+
+/// Checks that the lists of a new document have room for it, and keeps other requests from taking
+/// that room before the transaction is in the journal.
+async fn hold_room(
+    checkout: &Checkout<'_>,
+    kind: u16,
+    keys: &[ListKey],
+    limit: ListLimit,
+    decided: &mut Decided,
+) -> FlowResult<()> {
+    const REALM: &str = "document_list";
+    let Some(key) = keys.iter().copied().find(|key| key.list == limit.list) else { return Ok(()) };
+
+    // The release of a name that has no owner writes nothing, but is granted to one request at a time.
+    let name = format!("{kind}/{}", key.value);
+    let is_held = !numbers_of(&decided.grants.claims, claim_id(REALM, &name).0.0).is_empty();
+    if !is_held {
+        release_name(checkout, REALM, &name, Uid(0), decided).await?;
+        journal_applied(checkout).await?;
+    }
+
+    let view = checkout.rows.view()?;
+    let mut count = decided.changes.iter().filter(|change| creates_in(change, DocumentList { kind, key })).count();
+    for stored in documents_in(view.as_ref(), DocumentList { kind, key }, None).take(limit.count_max) {
+        stored?;
+        count += 1;
+    }
+    if count >= limit.count_max {
+        return Err(Halt::Refuse(CodedRefusal::limit(limit.what, limit.count_max).into(), view.applied()));
+    }
+    Ok(())
+}
+
+fn creates_in(change: &Change, list: DocumentList) -> bool {
+    let Change::Document(_, event) = change else { return false };
+    matches!(event.as_ref(), DocumentEvent::Written { kind, version: 1, keys, .. }
+        if *kind == list.kind && keys.contains(&list.key))
 }
 
 /// Whether a transaction writes a document. It then holds it already, or has created it.

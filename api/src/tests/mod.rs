@@ -47,6 +47,7 @@ mod live;
 mod look;
 mod mailbox;
 mod maintenance;
+mod maximum_counts;
 mod media;
 mod member_addresses;
 mod metrics;

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::{
     due::Due,
-    lists::{DocumentList, DocumentReference, ListKey},
+    lists::{DocumentList, DocumentReference, ListKey, ListLimit},
     refusal::CodedRefusal,
 };
 use crate::{
@@ -147,6 +147,9 @@ pub trait DocumentBody: Clone + Debug + PartialEq + Serialize + DeserializeOwned
     const ENCRYPTED: &'static [&'static str] = &[];
     /// Maximum size of the content as JSON, in bytes.
     const BYTES_MAX: usize = BODY_BYTES_MAX;
+    /// No document is created in a list that has reached this limit. Releases before 0.9 may have
+    /// stored a few more, which can still be changed.
+    const LIMIT: Option<ListLimit> = None;
     /// Whether the document is removed at its due time, instead of being processed.
     const IS_REMOVED_WHEN_DUE: bool = false;
     /// Operations other than creating, patching and removing, such as `move`; [`NoAction`] if there

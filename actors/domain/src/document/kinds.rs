@@ -6,7 +6,7 @@ use super::{
     body::{DOCUMENTS_LEVEL, DocumentBody, DocumentKind, SELLING_LEVEL, to_json, value_of},
     decide::{self, DocumentRefusal, NextBody},
     field_names::field_names,
-    lists::{DocumentList, DocumentReference, ListKey},
+    lists::{DocumentList, DocumentReference, ListKey, ListLimit},
     request::{DocumentOperation, DocumentRequest},
     state::Document,
 };
@@ -168,6 +168,8 @@ pub struct DocumentRules {
     pub secrets: &'static [&'static str],
     /// [`DocumentBody::ENCRYPTED`]
     pub encrypted: &'static [&'static str],
+    /// [`DocumentBody::LIMIT`]
+    pub limit: Option<ListLimit>,
     pub(super) decide: DecideDocument,
     links: fn(&str) -> Result<DocumentLinks, serde_json::Error>,
     stored_form: fn(&str) -> Result<StoredForm, serde_json::Error>,
@@ -196,6 +198,7 @@ impl DocumentRules {
             kind: T::KIND,
             secrets: T::SECRETS,
             encrypted: T::ENCRYPTED,
+            limit: T::LIMIT,
             decide: decide::decide::<T>,
             links: links::<T>,
             stored_form: stored_form::<T>,

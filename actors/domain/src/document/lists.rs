@@ -22,6 +22,24 @@ impl ListKey {
     pub const ALL: Self = Self { list: 0, value: 0 };
 }
 
+/// The maximum number of documents that have the same key in one list.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ListLimit {
+    /// [`ListKey::list`]
+    pub list: u8,
+    /// Each creation reads up to this number of index rows.
+    pub count_max: usize,
+    /// The subject of the refusal's message, such as `the number of webhooks`.
+    pub what: &'static str,
+}
+
+impl ListLimit {
+    /// Returns a limit for all documents of a kind.
+    pub const fn of_all(what: &'static str, count_max: usize) -> Self {
+        Self { list: ListKey::ALL.list, count_max, what }
+    }
+}
+
 /// The documents of one kind that have the same list key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DocumentList {

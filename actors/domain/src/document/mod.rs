@@ -35,7 +35,7 @@ pub use self::{
     entity::{DocumentCommand, DocumentEvent},
     id::DocumentId,
     kinds::{DocumentRules, KINDS},
-    lists::{DocumentList, DocumentReference, LIST_KEYS_MAX, ListKey},
+    lists::{DocumentList, DocumentReference, LIST_KEYS_MAX, ListKey, ListLimit},
     refusal::{CodedRefusal, RefusalCode},
     request::{DocumentOperation, DocumentRequest},
     state::{Document, TREE_LEVELS_MAX},

@@ -3,7 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    document::{AUDIT_LEVEL, DOCUMENTS_LEVEL, DocumentBody, DocumentKind, FULFILMENT_LEVEL, ListKey, NoAction},
+    document::{
+        AUDIT_LEVEL, DOCUMENTS_LEVEL, DocumentBody, DocumentKind, FULFILMENT_LEVEL, ListKey, ListLimit, NoAction,
+    },
     id::OrderId,
     json_text::optional_id,
     people::{AuditTopic, Permission},
@@ -43,6 +45,8 @@ pub struct MediaFile {
 }
 
 impl MediaFile {
+    /// Maximum number of photos of one order.
+    pub const PER_ORDER_MAX: usize = 30;
     pub const DELETING: ListKey = ListKey { list: DELETING_LIST, value: 0 };
 
     /// Returns the key of the files that were deleted at a time.
@@ -99,6 +103,8 @@ impl DocumentBody for MediaFile {
         level: DOCUMENTS_LEVEL,
         additions: &[("order_id", FULFILMENT_LEVEL), ("is_deleting", AUDIT_LEVEL), ("deleted_at", AUDIT_LEVEL)],
     };
+    const LIMIT: Option<ListLimit> =
+        Some(ListLimit { list: BY_ORDER, count_max: Self::PER_ORDER_MAX, what: "the photos of the order" });
     type Action = NoAction;
 
     fn list_keys(&self) -> Vec<ListKey> {

@@ -11,7 +11,7 @@ use super::{
     scene::{Audience, Scene},
 };
 use crate::{
-    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind},
+    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListLimit},
     people::{AuditTopic, Permission},
 };
 
@@ -149,6 +149,7 @@ impl DocumentBody for NotificationChannel {
     };
     const SECRETS: &'static [&'static str] = &["encrypted_keys"];
     const ENCRYPTED: &'static [&'static str] = &["/encrypted_keys"];
+    const LIMIT: Option<ListLimit> = Some(ListLimit::of_all("the number of channels", Self::CHANNELS_MAX));
     type Action = ChannelAction;
 
     fn perform(self, action: ChannelAction) -> Result<(Self, &'static str), CodedRefusal> {

@@ -6,7 +6,7 @@ use crate::{
     buyers::Customer,
     document::{
         AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, DocumentOperation, DocumentRequest, Due, ListKey,
-        to_json,
+        ListLimit, to_json,
     },
     id::{SkuId, Uid, as_text},
     people::{AuditTopic, Permission},
@@ -113,6 +113,8 @@ impl DocumentBody for RestockRequest {
     };
     const SECRETS: &'static [&'static str] = &["email", "token_hash", "code"];
     const IS_REMOVED_WHEN_DUE: bool = true;
+    const LIMIT: Option<ListLimit> =
+        Some(ListLimit { list: BY_MAILBOX, count_max: Self::PER_MAILBOX_MAX, what: "the requests of this address" });
     type Action = RestockAction;
 
     fn perform(self, action: RestockAction) -> Result<(Self, &'static str), CodedRefusal> {

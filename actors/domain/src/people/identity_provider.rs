@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{audit_topic::AuditTopic, permission::Permission};
-use crate::document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction};
+use crate::document::{AUDIT_LEVEL, DocumentBody, DocumentKind, ListLimit, NoAction};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -34,5 +34,6 @@ impl DocumentBody for IdentityProvider {
     };
     const SECRETS: &'static [&'static str] = &["encrypted_secret"];
     const ENCRYPTED: &'static [&'static str] = &["/encrypted_secret"];
+    const LIMIT: Option<ListLimit> = Some(ListLimit::of_all("the number of identity providers", Self::COUNT_MAX));
     type Action = NoAction;
 }

@@ -4,7 +4,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, Due, NoAction},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, Due, ListLimit, NoAction},
     people::Permission,
     time::Timestamp,
 };
@@ -77,6 +77,8 @@ pub struct AlertSilence {
 }
 
 impl AlertSilence {
+    pub const COUNT_MAX: usize = 100;
+
     /// `instance` has labels that are separated by spaces. The end is compared here too, because
     /// nothing is removed without a majority.
     pub fn covers(&self, rule: &str, instance: &str, now_ms: i64) -> bool {
@@ -96,6 +98,7 @@ impl DocumentBody for AlertSilence {
         ..AlertRouting::KIND
     };
     const IS_REMOVED_WHEN_DUE: bool = true;
+    const LIMIT: Option<ListLimit> = Some(ListLimit::of_all("the number of silences", Self::COUNT_MAX));
     type Action = NoAction;
 
     fn due(&self) -> Option<Due> {

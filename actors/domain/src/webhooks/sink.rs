@@ -8,7 +8,7 @@ use super::webhook::{WebhookFault, WebhookStatus};
 use crate::{
     bucket::{BucketTarget, check_word},
     command::NAME_CHARS_MAX,
-    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListKey},
+    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListKey, ListLimit},
     people::{AuditTopic, Permission},
     pricing::{CheckedRule, RuleCheck, RuleFault},
     time::Timestamp,
@@ -207,6 +207,7 @@ impl DocumentBody for Sink {
     };
     const SECRETS: &'static [&'static str] = &["secret"];
     const ENCRYPTED: &'static [&'static str] = &["/secret"];
+    const LIMIT: Option<ListLimit> = Some(ListLimit::of_all("the number of sinks", Self::SINKS_MAX));
     type Action = SinkAction;
 
     fn perform(mut self, action: SinkAction) -> Result<(Self, &'static str), CodedRefusal> {

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::{
-    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListKey, RefusalCode},
+    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListKey, ListLimit, RefusalCode},
     people::{AuditTopic, Permission, Permissions},
     time::Timestamp,
 };
@@ -164,6 +164,7 @@ impl DocumentBody for Webhook {
     };
     const SECRETS: &'static [&'static str] = &["sealed_secret", "sealed_previous_secret"];
     const ENCRYPTED: &'static [&'static str] = &["/sealed_secret", "/sealed_previous_secret"];
+    const LIMIT: Option<ListLimit> = Some(ListLimit::of_all("the number of webhooks", WEBHOOKS_MAX));
     type Action = WebhookAction;
 
     fn perform(mut self, action: WebhookAction) -> Result<(Self, &'static str), CodedRefusal> {

@@ -179,7 +179,8 @@ async fn a_flood_for_one_address_causes_few_writes() {
         assert!([202, 409, 503].contains(&got.status), "{}", got.json());
     }
     pass_minutes(1).await;
-    assert_eq!(bench.state.shop.metrics().transactions - before, 20);
+    // Before it counts, each accepted request waits for an empty transaction. The others write nothing.
+    assert_eq!(bench.state.shop.metrics().transactions - before, 2 * 20);
     bench.send(request(&skus[0], ADA, "the token of a stranger")).await.problem(409, "LIMIT_EXCEEDED");
     for (at, status) in [202, 202, 429].into_iter().enumerate() {
         bench.send(request(&skus[at], "bob@example.com", TOKEN).from("203.0.113.7")).await.expect(status);

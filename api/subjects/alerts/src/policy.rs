@@ -11,9 +11,6 @@ use agora_domain::{
     shop::{AlertLevel, AlertRouting, AlertSilence, ShopLanguage},
 };
 
-/// Maximum number of silences.
-pub const SILENCES_MAX: usize = 100;
-
 #[derive(Default)]
 pub struct AlertPolicy {
     pub receivers: BTreeMap<String, AlertReceiver>,
@@ -41,8 +38,8 @@ pub enum AlertTarget {
 
 pub fn silences(view: &ReadView) -> ApiResult<Vec<AlertSilence>> {
     let mut all = Vec::new();
-    // Simultaneous requests can exceed the limit by a few.
-    for document in view.page_of_kind(&AlertSilence::KIND, None, 2 * SILENCES_MAX)?.items {
+    // Release 0.8 could exceed the limit by a few.
+    for document in view.page_of_kind(&AlertSilence::KIND, None, 2 * AlertSilence::COUNT_MAX)?.items {
         all.push(document.read::<AlertSilence>()?);
     }
     Ok(all)

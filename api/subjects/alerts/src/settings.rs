@@ -16,7 +16,7 @@ use agora_api_base::{
     request::headers::Reading,
     response::{
         page,
-        problem::{ApiResult, Code, Problem, Success},
+        problem::{ApiResult, Problem, Success},
         reply::Reply,
     },
     state::ApiState,
@@ -39,7 +39,7 @@ use serde_json::{Value, json};
 
 use crate::{
     delivery::PagerDutyClient,
-    policy::{SILENCES_MAX, lineage_text, silences},
+    policy::lineage_text,
     rules::{LEVELS, RULE_NAMES},
 };
 
@@ -222,9 +222,6 @@ fn silence(reader: &mut RuleReader<'_>, given: &Value, now_ms: i64) -> ApiResult
     let mut content = reader.object("", &new_silence_fields(), given, &Value::Null)?;
     if reader.check.has_errors() {
         return Ok(None);
-    }
-    if silences(reader.rows)?.len() >= SILENCES_MAX {
-        return Err(Problem::new(Code::LimitExceeded, format!("there are {SILENCES_MAX} silences: end one first")));
     }
     let ms = take(&mut content, "duration").and_then(|text| text.parse::<TimeSpan>().ok()).map_or(0, |span| span.ms);
     content["ends_at"] = json!(Timestamp::clamped(now_ms.saturating_add_unsigned(ms)));

@@ -30,7 +30,7 @@ use agora_domain::{
     id::PrefixedId,
     people::{Permission, Role},
     time::Timestamp,
-    webhooks::{WEBHOOKS_MAX, Webhook, WebhookAction, WebhookChange, WebhookReplay, WebhookStatus},
+    webhooks::{Webhook, WebhookAction, WebhookChange, WebhookReplay, WebhookStatus},
 };
 use http::Method;
 use serde::{Deserialize, Serialize};
@@ -221,11 +221,6 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
     check.done(Some(()))?;
     let permissions = granted(&call, Webhook::KIND.name, permissions.as_deref())?;
     let (view, lineage) = latest(&call).await?;
-    if view.document_ids::<Webhook>(ListKey::ALL, None, false).nth(WEBHOOKS_MAX - 1).is_some()
-        && !call.is_retry(&view)?
-    {
-        return Err(Problem::new(Code::LimitExceeded, format!("a shop can have {WEBHOOKS_MAX} webhooks: delete one")));
-    }
     let (board, secret) = (call.api.part::<WebhookBoard>(), WebhookSecret::text_of(&call.secret("webhook", &url)?));
     let webhook = Webhook {
         name,

@@ -27,8 +27,6 @@ use tokio::sync::{Mutex, Semaphore};
 
 use super::reads::own_orders;
 
-/// Maximum number of photos of one order. Simultaneous uploads can add one more for each other node.
-const ORDER_PHOTOS_MAX: usize = 30;
 /// Received photos that may wait for the decoder. A slow upload holds no permit.
 static UPLOADS: Semaphore = Semaphore::const_new(16);
 /// Held from counting an order's photos until the new one is stored.
@@ -71,11 +69,12 @@ async fn check_order(call: &Call, order: OrderId) -> ApiResult<()> {
     window.check(ignores_deadline).map_err(|refusal| Box::new(Problem::from(&refusal)))
 }
 
+/// Rejects a photo before its bytes are stored. The write decides the limit.
 async fn check_room(call: &Call, order: OrderId, hash: &str) -> ApiResult<()> {
     let view = read(&call.api, Consistency::Linearizable, None).await?;
-    let photos = view.documents::<MediaFile>(MediaFile::of_order(order), None, ORDER_PHOTOS_MAX)?;
-    if photos.items.len() < ORDER_PHOTOS_MAX || view.document_by_code::<MediaFile>(hash)?.is_some() {
+    let photos = view.documents::<MediaFile>(MediaFile::of_order(order), None, MediaFile::PER_ORDER_MAX)?;
+    if photos.items.len() < MediaFile::PER_ORDER_MAX || view.document_by_code::<MediaFile>(hash)?.is_some() {
         return Ok(());
     }
-    Err(Box::new(Problem::from(&CodedRefusal::limit("the photos of the order", ORDER_PHOTOS_MAX))))
+    Err(Box::new(Problem::from(&CodedRefusal::limit("the photos of the order", MediaFile::PER_ORDER_MAX))))
 }

@@ -222,14 +222,6 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
     check_owner(&call, new.medium())?;
     let channel = new.check(call.api.part::<ChannelClients>(), own_lineage(&call.api)?)?;
     check_reader(&call, &channel)?;
-    {
-        const MAX: usize = NotificationChannel::CHANNELS_MAX;
-        let view = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
-        let count = view.document_ids::<NotificationChannel>(ListKey::ALL, None, false).take(MAX).count();
-        if count == MAX && !call.is_retry(&view)? {
-            return Err(Problem::new(Code::LimitExceeded, format!("a shop has at most {MAX} channels: delete one")));
-        }
-    }
     let operation = DocumentOperation::Create(json_text(&channel));
     let request = DocumentRequest { kind: NotificationChannel::KIND.number, id: None, if_version: None, operation };
     let written = call.write(Command::Document(request)).await.map_err(explain_second_channel)?;

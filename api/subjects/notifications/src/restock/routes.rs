@@ -36,12 +36,12 @@ use super::{mail::mailbox_in, rows::orderable_units};
 
 const TOKEN_CHARS_MIN: usize = 16;
 const TOKEN_CHARS_MAX: usize = 100;
-/// Maximum number of requests that are read of a mailbox or a token. Each node may have exceeded the
-/// limit of a mailbox by one.
+/// Maximum number of requests that are read of a mailbox or a token. Release 0.8 could exceed the
+/// limit of a mailbox by a few.
 const READ_MAX: usize = 2 * RestockRequest::PER_MAILBOX_MAX;
 
-/// A node handles one request of a mailbox at a time. Simultaneous ones would all pass its limit, and
-/// each rejected duplicate would be an entry in the log.
+/// A node handles one request of a mailbox at a time. Otherwise each one that the leader rejects, as a
+/// duplicate or above the limit, would be an entry in the log.
 #[derive(Default)]
 struct MailboxTurns([Mutex<()>; 32]);
 

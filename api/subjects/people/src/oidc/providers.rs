@@ -17,7 +17,7 @@ use agora_api_base::{
     parts::Part,
     response::{
         page,
-        problem::{ApiResult, Code, Problem, Success},
+        problem::{ApiResult, Success},
         reply::Reply,
         schema::label,
     },
@@ -138,10 +138,6 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
     let write = RuleWrite::receive(&mut call, None).await?;
     let command = |write: &RuleWrite| {
         let content = write.read(|reader| content(&call, reader, &write.given, SchemaPurpose::New))?;
-        if all(&call.api.shop.read_local()?)?.len() == IdentityProvider::COUNT_MAX {
-            let detail = format!("a shop has at most {} identity providers: delete one", IdentityProvider::COUNT_MAX);
-            return Err(Problem::new(Code::LimitExceeded, detail));
-        }
         write.request::<IdentityProvider>(DocumentOperation::Create(content)).map(Command::Document)
     };
     let written = write.submit(&call, command).await?;

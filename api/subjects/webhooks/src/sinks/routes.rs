@@ -196,7 +196,6 @@ fn check_endpoint(call: &Call, sink: &Sink) -> ApiResult<()> {
 async fn create(mut call: Call) -> ApiResult<Reply> {
     let write = receive(&mut call, None).await?;
     let (view, lineage) = latest(&call).await?;
-    let is_full = view.document_ids::<Sink>(ListKey::ALL, None, false).nth(Sink::SINKS_MAX - 1).is_some();
     let next_index = view.index() + 1;
     drop(view);
     let command = |write: &RuleWrite| {
@@ -204,10 +203,6 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
         check_endpoint(&call, &sink)?;
         let wanted = write.given["permissions"].is_array().then_some(sink.permissions.as_slice());
         sink.permissions = granted(&call, Sink::KIND.name, wanted)?;
-        if is_full {
-            let detail = format!("a shop can have {} sinks: delete one", Sink::SINKS_MAX);
-            return Err(Problem::new(Code::LimitExceeded, detail));
-        }
         if sink.from_index == 0 {
             sink.from_index = next_index;
         }
