@@ -13,6 +13,7 @@ mod http_metrics;
 pub mod https;
 pub mod integrators;
 pub mod keyring;
+pub mod long_work;
 pub mod parts;
 pub mod prometheus;
 pub mod request;

@@ -44,6 +44,7 @@ mod links;
 mod listed_prices;
 mod lists;
 mod live;
+mod long_work;
 mod look;
 mod mailbox;
 mod maintenance;

@@ -5,9 +5,10 @@
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
+    long_work::WorkTurn,
     request::headers::Reading,
     response::{
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Success},
         reply::Reply,
         schema::{about, boolean, list, object, one_of},
         tables::catch_up,
@@ -32,7 +33,6 @@ use crate::{
     finding::find,
     list_choice::ListChoice,
     rows::{ProductTile, StoreRows, TILES_MAX},
-    turns,
 };
 
 /// In the order in which a merchant takes them.
@@ -85,12 +85,9 @@ async fn read(call: Call) -> ApiResult<Reply> {
     let view = call.view(Reading::One).await?;
     let (index, staleness) = (view.index(), view.staleness());
     catch_up(&call.api, ViewExtent::Catalogue, index, 0).await;
-    let (permit, api) = (turns::wait(&call.api).await?, call.api.clone());
-    let made = tokio::task::spawn_blocking(move || {
-        let _permit = permit;
-        checklist(&api, &StoreRows::new(&api, view, None)?)
-    });
-    let body = made.await.map_err(Problem::storage)??;
+    let api = call.api.clone();
+    let turn = WorkTurn::wait(&api, None).await?;
+    let body = turn.run(move || checklist(&api, &StoreRows::new(&api, view, None)?)).await??;
     Ok(Reply::json(Success::Ok, &body).read(index, staleness))
 }
 

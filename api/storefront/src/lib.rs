@@ -5,7 +5,7 @@
 //! Pages need no key, contain only what all buyers may see, and are made from this node's rows,
 //! which are at most a few seconds old. With a customer's token, the catalogue has that customer's
 //! prices. The work for a page is limited, as is the number of pages that are made at the same time
-//! ([`turns`]), so that orders are not delayed.
+//! ([`WorkTurn`]), so that orders are not delayed.
 //!
 //! | module | subject |
 //! |---|---|
@@ -54,7 +54,6 @@ mod terms;
 mod texts;
 mod theme;
 mod tiles;
-mod turns;
 mod visit;
 
 use std::sync::Arc;
@@ -63,6 +62,7 @@ use agora_api_base::{
     access::{auth::Principal, identity::identify, shop_pass::may_enter},
     access_log::AccessEntry,
     endpoint::unknown_path,
+    long_work::WorkTurn,
     request::query::SEARCH_CHARS_MAX,
     response::{
         problem::{ApiResult, Code, Problem},
@@ -291,7 +291,7 @@ async fn answer(api: &ApiState, kind: StorePage, request: Request) -> Response {
         return failed(api, &visit, &problem);
     }
     if kind == StorePage::Status && !status::is_taken(api, &visit) {
-        return respond(&visit, StatusCode::OK, Box::pin(status::page(api, &visit)).await);
+        return respond(&visit, StatusCode::OK, Box::pin(status::page(api, &visit, network)).await);
     }
     let is_wrong = match gate::knock(api, &visit, form, network).await {
         Ok(Knock::Admitted(response)) => return *response,
@@ -309,23 +309,21 @@ async fn answer(api: &ApiState, kind: StorePage, request: Request) -> Response {
         let customer = if kind.has_prices() { customer_of(api, &visit.headers).await? } else { None };
         let rows = StoreRows::recent_view(api).await?;
         wake_index(api, &rows).await;
-        ApiResult::Ok((customer, turns::wait(api).await?, rows))
+        ApiResult::Ok((customer, WorkTurn::wait(api, network).await?, rows))
     };
-    let (customer, permit, rows) = match prepared.await {
+    let (customer, turn, rows) = match prepared.await {
         Ok(prepared) => prepared,
         Err(problem) => return failed(api, &visit, &problem),
     };
     let shared = api.clone();
-    let made = tokio::task::spawn_blocking(move || {
-        // Held until the page is made, also if the client has gone.
-        let _permit = permit;
+    let made = turn.run(move || {
         let response = StoreRows::new(&shared, rows, customer)
             .and_then(|rows| rows.in_language(visit.language))
             .and_then(|rows| make_or_gate(&shared, kind, &name, &visit, &rows, is_wrong));
         response.unwrap_or_else(|problem| failed(&shared, &visit, &problem))
     });
-    made.await.unwrap_or_else(|error| {
-        tracing::error!(%error, "a page of the storefront failed");
+    made.await.unwrap_or_else(|problem| {
+        tracing::error!(error = %problem.detail, "a page of the storefront failed");
         web::respond(StatusCode::INTERNAL_SERVER_ERROR, "this page failed: try again later\n".into())
     })
 }

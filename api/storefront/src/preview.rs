@@ -8,6 +8,7 @@ use agora_api_base::{
     access::auth::Access,
     documents::forms::{replace::IGNORED, write::RuleWrite},
     endpoint::{Call, Endpoint},
+    long_work::WorkTurn,
     request::{headers::Reading, parameters::like},
     response::{
         problem::{ApiResult, Problem, Success},
@@ -28,7 +29,7 @@ use axum::{body::to_bytes, response::Response};
 use http::{Method, Request, header::LOCATION};
 use serde_json::{Value, json};
 
-use crate::{look::ShownLook, menus::ShownLink, rows::StoreRows, turns, visit::Visit};
+use crate::{look::ShownLook, menus::ShownLink, rows::StoreRows, visit::Visit};
 
 /// Maximum size of a page, in bytes.
 const PAGE_BYTES_MAX: usize = 8 * 1_024 * 1_024;
@@ -78,12 +79,8 @@ async fn with_rows<T: Send + 'static>(
     work: impl FnOnce(&ApiState, StoreRows) -> ApiResult<T> + Send + 'static,
 ) -> ApiResult<T> {
     let (view, api) = (call.view(Reading::One).await?, call.api.clone());
-    let permit = turns::wait(&api).await?;
-    let made = tokio::task::spawn_blocking(move || {
-        let _permit = permit;
-        work(&api, StoreRows::new(&api, view, None)?)
-    });
-    made.await.map_err(Problem::storage)?
+    let turn = WorkTurn::wait(&api, None).await?;
+    turn.run(move || work(&api, StoreRows::new(&api, view, None)?)).await?
 }
 
 async fn saved_links(call: Call) -> ApiResult<Reply> {

@@ -1,7 +1,11 @@
 //! The public status page. It waits for no other node, and does without the merchant's look if the rows
 //! cannot be read.
 
-use agora_api_base::{response::problem::ApiResult, shared::redirects::redirect_target, state::ApiState};
+use std::net::IpAddr;
+
+use agora_api_base::{
+    long_work::WorkTurn, response::problem::ApiResult, shared::redirects::redirect_target, state::ApiState,
+};
 use agora_api_objectives::{
     services::ShopService,
     status::{PublicStatus, ServiceDay, ServiceState, ServiceStatus},
@@ -15,7 +19,6 @@ use crate::{
     own_words,
     rows::StoreRows,
     terms::time_text,
-    turns,
     visit::Visit,
 };
 
@@ -31,8 +34,8 @@ pub fn is_taken(api: &ApiState, visit: &Visit) -> bool {
         })
 }
 
-pub async fn page(api: &ApiState, visit: &Visit) -> String {
-    let shop = frame(api, visit).await.unwrap_or_else(|| ShopFrame::plain(api));
+pub async fn page(api: &ApiState, visit: &Visit, network: Option<IpAddr>) -> String {
+    let shop = frame(api, visit, network).await.unwrap_or_else(|| ShopFrame::plain(api));
     let status = PublicStatus::read(api, shop.time_zone.as_deref());
     let title = visit.say("Shop status", "商店运行状态");
     let summary = match status.status {
@@ -88,11 +91,10 @@ pub async fn page(api: &ApiState, visit: &Visit) -> String {
     layout::page(visit, &shop, &head, &main)
 }
 
-async fn frame(api: &ApiState, visit: &Visit) -> Option<ShopFrame> {
-    let permit = turns::wait(api).await.ok()?;
+async fn frame(api: &ApiState, visit: &Visit, network: Option<IpAddr>) -> Option<ShopFrame> {
+    let turn = WorkTurn::wait(api, network).await.ok()?;
     let (shared, view, language) = (api.clone(), api.shop.read_local().ok()?, visit.language);
-    let read = tokio::task::spawn_blocking(move || {
-        let _permit = permit;
+    let read = turn.run(move || {
         let rows = StoreRows::new(&shared, view, None)?.in_language(language)?;
         ApiResult::Ok((gate::frame(&rows)?, rows))
     });

@@ -32,6 +32,10 @@ use crate::{
 const MINUTE_NS: u64 = 60_000_000_000;
 /// Number of proxies that one request may have passed.
 const PROXIES_PASSED_MAX: usize = 16;
+/// The long work of a network has priority while it takes one part in this many of a processor's time.
+const WORK_SHARE: u64 = 50;
+/// Time over which the share of long work is averaged.
+const WORK_PERIOD_NS: u64 = MINUTE_NS / 6;
 const X_FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 
 /// How many requests clients may send to one node. 0 means that there is no limit.
@@ -173,6 +177,7 @@ enum LimitedAction {
     SmsCode,
     CartKib,
     PageView,
+    LongWork,
     Endpoint(&'static str),
     Order,
 }
@@ -414,14 +419,33 @@ impl RequestLimits {
         Ok(())
     }
 
+    /// Whether a network is within its share of [long work](crate::long_work).
+    pub fn has_work_left(&self, network: Option<IpAddr>) -> bool {
+        self.charge_work(network, Duration::ZERO)
+    }
+
+    /// Adds processor time that a network has used, and returns whether it is still within its share.
+    /// A minute without work clears any debt.
+    pub fn charge_work(&self, network: Option<IpAddr>, used: Duration) -> bool {
+        let Some(client) = network.map(LimitedClient::Address) else { return true };
+        let now = nanos(self.started.elapsed());
+        let clients_max = self.config.read().clients_max;
+
+        let mut busy = self.busy.lock();
+        let busy_until = busy.get_mut((client, LimitedAction::LongWork), clients_max);
+        let ahead = busy_until.saturating_sub(now).saturating_add(nanos(used).saturating_mul(WORK_SHARE));
+        *busy_until = now.saturating_add(ahead.min(MINUTE_NS));
+        ahead <= WORK_PERIOD_NS
+    }
+
     /// Counts `times` actions, if the client is allowed at least one more.
     fn count_client(&self, (client, action): CounterKey, limit: u64, times: u64) -> ApiResult<Option<Allowance>> {
         if limit == 0 {
             return Ok(None);
         }
-        let now = u64::try_from(self.started.elapsed().as_nanos()).unwrap_or(u64::MAX);
+        let now = nanos(self.started.elapsed());
         let (period_ns, what) = match action {
-            LimitedAction::Request => (MINUTE_NS, "requests in a minute"),
+            LimitedAction::Request | LimitedAction::LongWork => (MINUTE_NS, "requests in a minute"),
             LimitedAction::Endpoint(_) => (MINUTE_NS, "requests to this endpoint in a minute"),
             LimitedAction::Order => (MINUTE_NS, "orders of all buyers for one SKU in a minute"),
             LimitedAction::Write => (MINUTE_NS, "writes and quotes in a minute"),
@@ -496,6 +520,10 @@ impl RequestLimits {
         let help = "1 if a proxy that is not in limits.proxies has sent a request in the last hour.";
         page.gauge("agora_proxy_unlisted", help, self.unlisted_proxy.address().is_some().into());
     }
+}
+
+fn nanos(duration: Duration) -> u64 {
+    u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
 }
 
 /// Returns the customer, if one has signed in, and then the address.

@@ -16,6 +16,7 @@ use agora_api_base::{
         shop_pass::behind_gate,
     },
     endpoint::{Call, Endpoint},
+    long_work::WorkTurn,
     request::{
         cursor::{Cursor, now_s},
         headers::Reading,
@@ -52,7 +53,6 @@ use crate::{
     look_json::with_look,
     rows::{CategoryId, StoreRows, TILES_MAX, or_standby_rows},
     tiles::TilePage,
-    turns,
 };
 
 /// Number of categories after which no further ones are read for one response.
@@ -162,18 +162,16 @@ async fn answer(
     let is_strict = ["consistency", "max-staleness", "min-index"].iter().any(|name| call.headers.contains_key(*name));
     let view = if is_strict { read.await? } else { or_standby_rows(&call.api, read).await? };
     let (index, staleness) = (view.index(), view.staleness());
-    let permit = turns::wait(&call.api).await?;
+    let turn = WorkTurn::wait(&call.api, call.network).await?;
     let (api, headers) = (call.api.clone(), call.headers.clone());
-    let made = tokio::task::spawn_blocking(move || -> ApiResult<Reply> {
-        // Held until the response is made, also if the client has disconnected.
-        let _permit = permit;
+    let made = turn.run(move || -> ApiResult<Reply> {
         let rows = StoreRows::new(&api, view, customer)?;
         let wanted = language::accepted(&headers, &rows.offers.rules.languages);
         let rows = rows.in_language(wanted)?;
         let body = make(&api, &CatalogueJson { rows: &rows, origin: shop_address(&headers).unwrap_or_default() })?;
         Ok(Reply::file(serve_text(&headers, StatusCode::OK, "application/json", body.to_string())))
     });
-    let reply = made.await.map_err(Problem::storage)??;
+    let reply = made.await??;
     let reply = reply.read(index, staleness).with_header(VARY, "accept-encoding, accept-language, authorization");
     let is_shared = call.principal() == Principal::Anyone && call.api.shop.rules()?.opening.is_open();
     Ok(if is_shared { reply.with_header(CACHE_CONTROL, "public, max-age=5") } else { reply })

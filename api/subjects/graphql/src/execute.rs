@@ -8,6 +8,7 @@ use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
+    long_work::in_turns,
     response::problem::{ApiResult, Code, Problem},
 };
 use async_graphql::Value as Constant;
@@ -31,6 +32,7 @@ const READS_PER_REQUEST: usize = 100;
 type GraphAnswer = Result<Arc<Value>, Value>;
 
 /// What one request or one socket may use.
+#[derive(Clone, Copy)]
 pub struct GraphBudget {
     /// Reads that have not yet been counted as a request. The updates of a socket add up here.
     uncounted_reads: usize,
@@ -51,6 +53,24 @@ pub fn aborted(call: &Call, problem: &Problem) -> String {
 /// Returns the GraphQL response or the limit that has ended the run, and the newest log index that it has
 /// read. `root` has the embedded root fields.
 pub async fn execute(
+    graph: &'static ShopGraph,
+    call: &Arc<Call>,
+    plan: &Arc<GraphPlan>,
+    root: Value,
+    view: Arc<ReadView>,
+    budget: &mut GraphBudget,
+) -> ApiResult<(ApiResult<String>, u64)> {
+    let shared = Arc::clone(call);
+    let plan = Arc::clone(plan);
+    let mut left = *budget;
+    let running = async move { (respond(graph, &shared, &plan, &root, view, &mut left).await, left) };
+
+    let (response, left) = in_turns(&call.api, call.network, Box::pin(running)).await?;
+    *budget = left;
+    Ok(response)
+}
+
+async fn respond(
     graph: &ShopGraph,
     call: &Call,
     plan: &GraphPlan,
@@ -117,6 +137,7 @@ impl GraphRun<'_> {
                         self.enter(place, place.into());
                         self.write(owner, item, fields, as_of).await?;
                         self.path.pop();
+                        tokio::task::yield_now().await;
                     }
                     self.out.push(b']');
                 }
@@ -204,7 +225,7 @@ impl GraphRun<'_> {
             self.budget.uncounted_reads -= READS_PER_REQUEST;
             call.api.limits.count(call.principal(), &call.headers, &call.extensions)?;
         }
-        // Handlers that find their rows at once never let other tasks of this thread run.
+        // Handlers that find their rows at once would never give up the turn.
         tokio::task::yield_now().await;
         Ok(())
     }

@@ -1,13 +1,17 @@
 //! Turns a request into a valid tree of fields without fragments, variables and directives, and counts its cost.
 
-use std::collections::{BTreeMap, HashMap};
+use std::{
+    collections::{BTreeMap, HashMap},
+    sync::Arc,
+};
 
 use agora_api_base::{
     endpoint::Call,
+    long_work::WorkTurn,
     response::problem::{ApiResult, FIELD_ERRORS_MAX, Problem},
 };
 use async_graphql::{
-    Pos, Positioned, Request, Response, ServerError, Value as Constant, Variables,
+    Pos, Positioned, Request, ServerError, Value as Constant, Variables,
     parser::{
         parse_query,
         types::{Directive, ExecutableDocument, Field, OperationDefinition, OperationType, Selection, SelectionSet},
@@ -16,7 +20,7 @@ use async_graphql::{
 use futures_util::StreamExt;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
-use tokio::{runtime::Handle, sync::Semaphore};
+use tokio::runtime::Handle;
 
 use crate::{
     errors::{error_of, invalid, too_many},
@@ -64,7 +68,20 @@ pub struct GraphSelection {
 }
 
 /// Returns the plan, or the GraphQL errors with which the request is refused.
-pub async fn prepare(graph: &'static ShopGraph, call: &Call, request: GraphRequest) -> Result<GraphPlan, Vec<Value>> {
+///
+/// # Errors
+/// 503 if too much other work is waiting.
+pub async fn prepare(
+    graph: &'static ShopGraph,
+    call: &Arc<Call>,
+    request: GraphRequest,
+) -> ApiResult<Result<Arc<GraphPlan>, Vec<Value>>> {
+    let call = Arc::clone(call);
+    let turn = WorkTurn::wait(&call.api, call.network).await?;
+    turn.run(move || validated_plan(graph, &call, request).map(Arc::new)).await
+}
+
+fn validated_plan(graph: &ShopGraph, call: &Call, request: GraphRequest) -> Result<GraphPlan, Vec<Value>> {
     let located = |error: ServerError| {
         let mut shown = error_of(call, &invalid(error.message));
         if !error.locations.is_empty() {
@@ -78,33 +95,13 @@ pub async fn prepare(graph: &'static ShopGraph, call: &Call, request: GraphReque
     let mut checked = Request::new(request.query).variables(variables).only_introspection();
     checked.operation_name = request.operation_name.filter(|name| !name.is_empty());
     checked.set_parsed_query(document);
-    let response = if plan.fields.iter().any(|field| matches!(field.name.as_str(), "__schema" | "__type")) {
-        introspect(graph, checked).await.map_err(|problem| vec![error_of(call, &problem)])?
-    } else {
-        validate(graph, checked).await
-    };
+    // A valid subscription has no response.
+    let response = Handle::current().block_on(graph.schema.execute_stream(checked).next()).unwrap_or_default();
     if !response.errors.is_empty() {
         return Err(response.errors.into_iter().take(FIELD_ERRORS_MAX).map(located).collect());
     }
     plan.introspected = response.data;
     Ok(plan)
-}
-
-/// Returns the errors of a request, or the results of its introspection.
-async fn validate(graph: &ShopGraph, request: Request) -> Response {
-    // A valid subscription has no response.
-    graph.schema.execute_stream(request).next().await.unwrap_or_default()
-}
-
-/// An introspection is long work that needs no key. So one runs at a time, and not on a thread that serves orders.
-async fn introspect(graph: &'static ShopGraph, request: Request) -> ApiResult<Response> {
-    static TURN: Semaphore = Semaphore::const_new(1);
-    let (permit, runtime) = (TURN.acquire().await.map_err(Problem::storage)?, Handle::current());
-    let running = tokio::task::spawn_blocking(move || {
-        let _permit = permit;
-        runtime.block_on(validate(graph, request))
-    });
-    running.await.map_err(Problem::storage)
 }
 
 fn plan(graph: &ShopGraph, document: &ExecutableDocument, request: &GraphRequest) -> ApiResult<(GraphPlan, Variables)> {

@@ -89,7 +89,7 @@ async fn sdl(rest: RestApi) -> ApiResult<Reply> {
 
 async fn post(mut call: Call, rest: RestApi) -> ApiResult<Reply> {
     let request = body::parse(&call.body().await?)?;
-    answer(&call, rest, request).await
+    answer(&Arc::new(call), rest, request).await
 }
 
 async fn get(call: Call, rest: RestApi) -> ApiResult<Reply> {
@@ -101,21 +101,22 @@ async fn get(call: Call, rest: RestApi) -> ApiResult<Reply> {
         variables: json_object(&query, "variables")?,
         _extensions: json_object(&query, "extensions")?,
     };
-    answer(&call, rest, request).await
+    answer(&Arc::new(call), rest, request).await
 }
 
 fn json_object(query: &Query<'_>, name: &'static str) -> ApiResult<Option<Map<String, Value>>> {
     Ok(query.read_given(name, "a JSON object", |text| serde_json::from_str(text).ok())?.flatten())
 }
 
-async fn answer(call: &Call, rest: RestApi, request: GraphRequest) -> ApiResult<Reply> {
+async fn answer(call: &Arc<Call>, rest: RestApi, request: GraphRequest) -> ApiResult<Reply> {
     let (graph, content_type) = (ShopGraph::get(rest).await?, content_type(&call.headers));
-    let errors = match prepare(graph, call, request).await {
+    let errors = match prepare(graph, call, request).await? {
         Ok(plan) if plan.root == QUERY => {
             let view = Arc::new(call.view(Reading::One).await?);
             let staleness = view.staleness();
             let bytes_max = if call.caller.is_buyer() { SMALL_RESPONSE_BYTES_MAX } else { DATA_BYTES_MAX };
-            let (result, index) = execute(graph, call, &plan, &json!({}), view, &mut GraphBudget::new(bytes_max)).await;
+            let (result, index) =
+                execute(graph, call, &plan, json!({}), view, &mut GraphBudget::new(bytes_max)).await?;
             let response = result.unwrap_or_else(|problem| aborted(call, &problem));
             return Ok(Reply::text(response, content_type).read(index, staleness));
         }

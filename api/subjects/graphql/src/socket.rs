@@ -68,14 +68,14 @@ fn closing(code: u16, reason: &'static str) -> GraphClosing {
 
 struct GraphStream {
     id: String,
-    plan: GraphPlan,
+    plan: Arc<GraphPlan>,
     session: LiveSession,
 }
 
 struct GraphSocket {
     socket: WebSocket,
     graph: &'static ShopGraph,
-    call: Call,
+    call: Arc<Call>,
     streams: Vec<GraphStream>,
     budget: GraphBudget,
     send_timeout: Duration,
@@ -85,6 +85,7 @@ struct GraphSocket {
 pub async fn open(mut call: Call, rest: RestApi) -> ApiResult<Reply> {
     let upgrade = live::handshake(&mut call).await?;
     call.caller = live::redeem(&call).await?;
+    call.network = call.network.filter(|_| call.caller.is_buyer());
     // The ticket of a guest may come from a link that only pays.
     if matches!(call.principal(), Principal::GuestOrder(_)) {
         return Err(Problem::new(
@@ -97,6 +98,7 @@ pub async fn open(mut call: Call, rest: RestApi) -> ApiResult<Reply> {
     let upgrade = upgrade.protocols([PROTOCOL]).max_message_size(MESSAGE_BYTES_MAX).max_frame_size(MESSAGE_BYTES_MAX);
     Ok(Reply::file(upgrade.on_upgrade(move |socket| async move {
         let api = call.api.clone();
+        let call = Arc::new(call);
         let budget = GraphBudget::new(SMALL_RESPONSE_BYTES_MAX);
         let send_timeout = Duration::from_millis(api.config.write_timeout_ms);
         let mut open =
@@ -183,13 +185,13 @@ impl GraphSocket {
     async fn start(&mut self, id: String, request: GraphRequest) -> ApiResult<()> {
         let call = &self.call;
         let prepared = match call.api.limits.count(call.principal(), &call.headers, &call.extensions) {
-            Ok(_) => prepare(self.graph, call, request).await,
+            Ok(_) => prepare(self.graph, call, request).await?,
             Err(problem) => Err(vec![error_of(call, &problem)]),
         };
         let errors = match prepared {
             Ok(plan) if plan.root == QUERY => {
                 let view = read(&call.api, Consistency::Linearizable, None).await?;
-                let (result, _) = execute(self.graph, call, &plan, &json!({}), Arc::new(view), &mut self.budget).await;
+                let (result, _) = execute(self.graph, call, &plan, json!({}), Arc::new(view), &mut self.budget).await?;
                 let response = result.unwrap_or_else(|problem| aborted(call, &problem));
                 self.checked_view()?;
                 self.send_next(&id, &response).await?;
@@ -221,7 +223,7 @@ impl GraphSocket {
             });
             let root = json!({&stream.plan.fields[0].name: update});
             let view = self.checked_view()?;
-            let (result, _) = execute(self.graph, &self.call, &stream.plan, &root, view, &mut self.budget).await;
+            let (result, _) = execute(self.graph, &self.call, &stream.plan, root, view, &mut self.budget).await?;
             let response = match result {
                 Ok(response) => response,
                 // An error in its place would lose the update. After a closing, the client resumes before it.

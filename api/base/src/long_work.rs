@@ -1,0 +1,185 @@
+//! Runs work whose size a client chooses, such as a page or a GraphQL query, away from the threads
+//! that serve orders.
+//!
+//! The work waits for a turn, and its processor time is charged to the buyer's network. A network that
+//! has used its share waits in a second queue, whose threads have a low priority. It is not rejected,
+//! because all buyers behind a front end's server have one address.
+
+use std::{
+    cell::Cell,
+    net::IpAddr,
+    num::NonZero,
+    sync::{Arc, LazyLock},
+    task::{Context, Poll, Wake, Waker},
+    thread::available_parallelism,
+    time::Duration,
+};
+
+use agora_views::ViewExtent;
+use futures_util::{FutureExt, future::BoxFuture};
+use rustix::{
+    process::setpriority_process,
+    time::{ClockId, clock_gettime},
+};
+use tokio::{
+    runtime::{Builder, Handle, Runtime},
+    sync::{Notify, OwnedSemaphorePermit, Semaphore},
+    time::timeout,
+};
+
+use crate::{
+    config::ApiConfig,
+    parts::Part,
+    response::problem::{ApiResult, Code, Problem},
+    state::ApiState,
+};
+
+/// Maximum number of turns of one queue at the same time.
+const TURNS_MAX: usize = 2;
+/// Maximum time that work waits for its turn.
+const PATIENCE: Duration = Duration::from_secs(3);
+/// Processor time after which a future that yields loses its turn.
+const SLICE: Duration = Duration::from_millis(10);
+/// The nice value of the slow queue's threads. They take locks that orders need, so it is not the lowest.
+const SLOW_NICE: i32 = 10;
+
+/// A thread cannot raise its priority again, so the slow queue needs threads of its own.
+static SLOW_THREADS: LazyLock<Option<Runtime>> = LazyLock::new(|| {
+    let mut builder = Builder::new_multi_thread();
+    builder.worker_threads(1).thread_name("agora-slow").enable_time();
+    // Other systems would lower the priority of the whole process.
+    if cfg!(target_os = "linux") {
+        builder.on_thread_start(|| _ = setpriority_process(None, SLOW_NICE));
+    }
+    builder.build().ok()
+});
+
+thread_local! {
+    static HAS_TURN: Cell<bool> = const { Cell::new(false) };
+}
+
+struct WorkQueues {
+    ordinary: Arc<Semaphore>,
+    slow: Arc<Semaphore>,
+}
+
+impl Part for WorkQueues {
+    fn new(_: &ApiConfig) -> Self {
+        let cores = available_parallelism().map_or(1, NonZero::get);
+        let slow_turns = (cores / 2).clamp(1, TURNS_MAX);
+        Self { ordinary: Arc::new(Semaphore::new(TURNS_MAX)), slow: Arc::new(Semaphore::new(slow_turns)) }
+    }
+}
+
+/// The permission to use a thread for long work.
+pub struct WorkTurn {
+    api: ApiState,
+    network: Option<IpAddr>,
+    /// `None` within another turn, where waiting for a second one could deadlock.
+    place: Option<(OwnedSemaphorePermit, Handle)>,
+}
+
+impl WorkTurn {
+    /// Waits for a turn. Staff and programs have no `network`, and are not charged.
+    ///
+    /// # Errors
+    /// 503 if the work of others takes too long.
+    pub async fn wait(api: &ApiState, network: Option<IpAddr>) -> ApiResult<Self> {
+        let busy = |_| Problem::new(Code::Overloaded, "too many pages and queries are waiting: repeat the request");
+        timeout(PATIENCE, Self::take(api, network)).await.map_err(busy)?
+    }
+
+    async fn take(api: &ApiState, network: Option<IpAddr>) -> ApiResult<Self> {
+        let turn = |place| Self { api: api.clone(), network, place };
+        if HAS_TURN.get() {
+            return Ok(turn(None));
+        }
+
+        let queues = api.part::<WorkQueues>();
+        if api.limits.has_work_left(network) {
+            let permit = Arc::clone(&queues.ordinary).acquire_owned().await.map_err(Problem::storage)?;
+            // Requests that were sent together are charged while the later ones wait.
+            if api.limits.has_work_left(network) {
+                return Ok(turn(Some((permit, Handle::current()))));
+            }
+        }
+
+        // The thread of the tables would inherit the low priority if the work started it.
+        api.tables.reach_in(ViewExtent::Catalogue, 0, Duration::ZERO).await;
+        let permit = Arc::clone(&queues.slow).acquire_owned().await.map_err(Problem::storage)?;
+        let threads = SLOW_THREADS.as_ref().map_or_else(Handle::current, |slow| slow.handle().clone());
+        Ok(turn(Some((permit, threads))))
+    }
+
+    /// Runs the work. It keeps its turn and is charged even if the client disconnects.
+    ///
+    /// # Errors
+    /// 500 if the node stops.
+    pub async fn run<T: Send + 'static>(self, work: impl FnOnce() -> T + Send + 'static) -> ApiResult<T> {
+        let Some((permit, threads)) = self.place else { return Ok(work()) };
+        let running = threads.spawn_blocking(move || {
+            let started = thread_time();
+            HAS_TURN.set(true);
+            let result = work();
+            HAS_TURN.set(false);
+
+            self.api.limits.charge_work(self.network, thread_time() - started);
+            drop(permit);
+            result
+        });
+        running.await.map_err(Problem::storage)
+    }
+}
+
+/// Runs a future in turns, and holds none while it waits. It continues work that [`WorkTurn::wait`]
+/// has admitted, so a long queue does not reject it.
+///
+/// The future must not call other nodes: a connection that it opens would stay on the slow threads.
+///
+/// # Errors
+/// 500 if the node stops.
+pub async fn in_turns<T: Send + 'static>(
+    api: &ApiState,
+    network: Option<IpAddr>,
+    mut future: BoxFuture<'static, T>,
+) -> ApiResult<T> {
+    let wakeup = Arc::new(WorkWakeup::default());
+    loop {
+        let shared = Arc::clone(&wakeup);
+        let turn = WorkTurn::take(api, network).await?;
+        match turn.run(move || (shared.poll_for_a_slice(&mut future), future)).await? {
+            (Poll::Ready(result), _) => return Ok(result),
+            (Poll::Pending, rest) => future = rest,
+        }
+        wakeup.0.notified().await;
+    }
+}
+
+#[derive(Default)]
+struct WorkWakeup(Notify);
+
+impl Wake for WorkWakeup {
+    fn wake(self: Arc<Self>) {
+        self.0.notify_one();
+    }
+}
+
+impl WorkWakeup {
+    fn poll_for_a_slice<T>(self: Arc<Self>, future: &mut BoxFuture<'static, T>) -> Poll<T> {
+        let waker = Waker::from(Arc::clone(&self));
+        let until = thread_time() + SLICE;
+        loop {
+            let polled = future.poll_unpin(&mut Context::from_waker(&waker));
+            let can_continue =
+                polled.is_pending() && thread_time() < until && self.0.notified().now_or_never().is_some();
+            if !can_continue {
+                return polled;
+            }
+        }
+    }
+}
+
+/// Returns the processor time that this thread has used.
+fn thread_time() -> Duration {
+    clock_gettime(ClockId::ThreadCPUTime).try_into().unwrap_or_default()
+}
