@@ -340,6 +340,28 @@ async fn a_query_beyond_a_limit_is_refused_with_advice() {
     data(&bench, &format!("{{ orders(limit: 200) {{ data {{ customer {{ name }} {line} }} }} }}")).await;
 }
 
+/// fxa #6876: aliases and fragments multiplied the work. graphene-django #1478: repeated fields and directives.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_short_document_that_multiplies_its_work_is_refused_before_the_validation() {
+    let bench = Bench::without_jobs().await;
+    let aliases = |count, field: &str| (0..count).map(|n| format!("a{n}: {field}")).collect::<Vec<_>>().join(" ");
+    let spread = |field: String| format!("{{ {} }} fragment f on Query {{ {field} }}", "...f ".repeat(3_000));
+    let arguments = format!("fragment f on __Type {{ fields {{ args {{ {} }} }} }}", aliases(75, "type { name }"));
+
+    for (document, advice) in [
+        (spread(format!("__typename @skip(if: [{}])", "1 ".repeat(8_500))), "true, false or a variable"),
+        (spread(format!("__typename @include({} if: true)", "a:1 ".repeat(100))), "takes one argument"),
+        (format!("{{ {} }} {arguments}", aliases(60, "__type(name: \"Query\") { ...f }")), "standard introspection"),
+        (format!("{{ __schema {{ {} }} }} {arguments}", aliases(60, "queryType { ...f }")), "standard introspection"),
+        (format!("{{ order(orderNo: \"1\") {{ {} }} }}", "a ".repeat(9_900)), "such as Order.a"),
+        (format!("{{ {} }}", aliases(51, "nothing")), "such as Query.nothing"),
+    ] {
+        let response = bench.send(query(&document).without("authorization")).await.expect(200);
+        assert!(text(&response["errors"][0]["message"]).contains(advice), "{document:.200}: {response}");
+    }
+    data(&bench, "{ __type(name: \"Query\") { fields { name args { name type { name ofType { name } } } } } }").await;
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn long_lists_inside_objects_count_while_the_query_runs() {
     let bench = Bench::without_jobs().await;

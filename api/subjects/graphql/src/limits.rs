@@ -2,7 +2,10 @@
 //! the validation expands fragments.
 
 use agora_api_base::response::problem::{ApiResult, Problem};
-use async_graphql::parser::types::{ExecutableDocument, Selection, SelectionSet};
+use async_graphql::{
+    Value as Constant,
+    parser::types::{Directive, ExecutableDocument, Selection, SelectionSet},
+};
 
 use crate::errors::{invalid, too_many};
 
@@ -75,6 +78,22 @@ pub fn check_expansion(document: &ExecutableDocument) -> ApiResult<()> {
     operations.chain(fragments).try_for_each(|set| expansion.visit(&set.node, 0))
 }
 
+/// The library evaluates `@skip` and `@include` without validating them, and their value is copied for
+/// each use of a fragment.
+fn check_condition(directive: &Directive) -> ApiResult<()> {
+    let name = directive.name.node.as_str();
+    if !matches!(name, "skip" | "include") {
+        return Ok(());
+    }
+
+    let condition = directive.get_argument("if").filter(|_| directive.arguments.len() == 1);
+    let any_variable = |_| Ok::<_, ()>(Constant::Boolean(true));
+    match condition.map(|value| value.node.clone().into_const_with(any_variable)) {
+        Some(Ok(Constant::Boolean(_))) => Ok(()),
+        _ => Err(invalid(format!("@{name} takes one argument, `if`: give it true, false or a variable"))),
+    }
+}
+
 struct GraphExpansion<'a> {
     document: &'a ExecutableDocument,
     /// The fragments that are being expanded.
@@ -93,6 +112,7 @@ impl<'a> GraphExpansion<'a> {
                 let advice = "repeat fragments less often, since each use counts";
                 return Err(too_many("fields, arguments and directives", PARTS_MAX, advice));
             }
+            selection.node.directives().iter().try_for_each(|directive| check_condition(&directive.node))?;
             match &selection.node {
                 Selection::Field(field) if field.node.response_key().node.len() > NAME_CHARS_MAX => {
                     return Err(too_many("characters in a name", NAME_CHARS_MAX, "use a shorter alias"));

@@ -65,6 +65,8 @@ pub struct GraphSelection {
     /// As in a query string. Those that are `null` are absent.
     pub arguments: BTreeMap<String, String>,
     pub children: Vec<Self>,
+    /// Number of fields in the document that were merged into this one.
+    uses: usize,
 }
 
 /// Returns the plan, or the GraphQL errors with which the request is refused.
@@ -133,10 +135,11 @@ fn plan(graph: &ShopGraph, document: &ExecutableDocument, request: &GraphRequest
     if root == SUBSCRIPTION && fields[0].name.starts_with("__") {
         return Err(invalid("a subscription cannot introspect: send a query"));
     }
+    check_unknown_fields(graph, root, &fields, &mut 0)?;
     if nodes(graph, root, &fields, None, 0)? > NODES_MAX {
         return Err(too_many_nodes());
     }
-    if schema_values(fields.iter().filter(|field| field.name.starts_with("__"))) > SCHEMA_VALUES_MAX {
+    if schema_values(graph, fields.iter().filter(|field| field.name.starts_with("__")), None) > SCHEMA_VALUES_MAX {
         return Err(too_many("values of the schema", SCHEMA_VALUES_MAX, "use the standard introspection query"));
     }
     Ok((GraphPlan { root, fields, introspected: Constant::Null }, variables))
@@ -191,11 +194,12 @@ impl<'a> GraphCollector<'a> {
                 if first.name != name || first.arguments != arguments {
                     return Err(invalid(format!("{key} stands for different fields or arguments: give one an alias")));
                 }
+                first.uses += 1;
                 sets.push(&field.selection_set.node);
                 continue;
             }
             let (key, name) = (key.to_owned(), name.to_owned());
-            let selection = GraphSelection { key, name, position: *pos, arguments, children: Vec::new() };
+            let selection = GraphSelection { key, name, position: *pos, arguments, children: Vec::new(), uses: 1 };
             merged.push((selection, vec![&field.selection_set.node]));
         }
         merged.into_iter().map(|(field, sets)| Ok(GraphSelection { children: self.merged(&sets)?, ..field })).collect()
@@ -217,15 +221,16 @@ impl<'a> GraphCollector<'a> {
     }
 
     fn includes(&self, directive: &Directive) -> bool {
+        let wanted = match directive.name.node.as_str() {
+            "skip" => false,
+            "include" => true,
+            _ => return true,
+        };
         let condition = directive.get_argument("if").map(|value| value.node.clone());
         let is_true =
             |name| self.variables.get(&name).map(|value| (*value == Constant::Boolean(true)).into()).ok_or(());
         let is_met = condition.is_some_and(|value| value.into_const_with(is_true) == Ok(Constant::Boolean(true)));
-        match directive.name.node.as_str() {
-            "skip" => !is_met,
-            "include" => is_met,
-            _ => true,
-        }
+        is_met == wanted
     }
 
     fn arguments(&mut self, field: &Field) -> ApiResult<BTreeMap<String, String>> {
@@ -257,6 +262,28 @@ fn long_arguments() -> Box<Problem> {
     too_many("bytes of arguments", ARGUMENT_BYTES_MAX, "repeat long values less often")
 }
 
+/// Refuses more unknown fields than a response lists, because the validation searches similar names for each.
+fn check_unknown_fields(
+    graph: &ShopGraph,
+    owner: &str,
+    fields: &[GraphSelection],
+    unknown: &mut usize,
+) -> ApiResult<()> {
+    for selection in fields.iter().filter(|selection| !selection.name.starts_with("__")) {
+        match graph.field(owner, &selection.name) {
+            Some(field) => check_unknown_fields(graph, &field.target, &selection.children, unknown)?,
+            None => *unknown += selection.uses,
+        }
+        if *unknown > FIELD_ERRORS_MAX {
+            let name = &selection.name;
+            return Err(invalid(format!(
+                "many fields are unknown, such as {owner}.{name:.80}: see /api/v2/graphql/schema"
+            )));
+        }
+    }
+    Ok(())
+}
+
 /// Returns the nodes of one object. `page_size` is present if the object is a page.
 fn nodes(
     graph: &ShopGraph,
@@ -286,15 +313,29 @@ fn nodes(
     Ok(sum)
 }
 
-/// Estimates the size of an introspection from the usual lengths of its lists.
-fn schema_values<'a>(fields: impl Iterator<Item = &'a GraphSelection>) -> usize {
+/// Estimates the size of an introspection from the usual lengths of its lists. Those of a type that the
+/// query has `chosen` are known, and can be far longer.
+fn schema_values<'a>(
+    graph: &ShopGraph,
+    fields: impl Iterator<Item = &'a GraphSelection>,
+    chosen: Option<&str>,
+) -> usize {
+    let known = chosen.and_then(|name| graph.schema.registry().types.get(name)?.fields());
     let values = fields.map(|field| {
-        let items = match field.name.as_str() {
-            "types" => 100,
-            "fields" | "enumValues" | "directives" => 10,
+        let items = match (field.name.as_str(), known) {
+            ("fields", Some(known)) => known.len(),
+            ("args", Some(known)) => known.values().map(|field| field.args.len()).sum::<usize>().div_ceil(known.len()),
+            ("types", _) => 100,
+            ("fields" | "enumValues" | "directives", _) => 10,
             _ => 1,
         };
-        schema_values(field.children.iter()).saturating_add(1).saturating_mul(items)
+        let chosen_below = match field.name.as_str() {
+            "__type" => field.arguments.get("name").map(String::as_str),
+            "queryType" => Some(QUERY),
+            "fields" => chosen,
+            _ => None,
+        };
+        schema_values(graph, field.children.iter(), chosen_below).saturating_add(1).saturating_mul(items)
     });
     values.fold(0, usize::saturating_add)
 }
