@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    document::{AUDIT_LEVEL, DocumentRequest, SELLING_LEVEL, kinds::required_level},
+    document::{AUDIT_LEVEL, DocumentRequest, SELLING_LEVEL, TERMS_LEVEL, kinds::required_level},
     id::{AccountId, Uid},
     shop::{FlatFee, ShopSetup},
 };
@@ -19,6 +19,8 @@ pub enum RuleRequest {
     SetUp(Box<ShopSetup>),
     /// Creates a shipping method with a template of its own.
     AddFlatFee(Box<FlatFee>),
+    /// Turns on the protections with these names, and declines the others that are off.
+    ReviewDefaults(Vec<String>),
 }
 
 impl RuleRequest {
@@ -27,6 +29,7 @@ impl RuleRequest {
             Self::ChangeTrade { trade, general } => required_level(trade).max(required_level(general)),
             Self::JoinQueue { .. } => SELLING_LEVEL,
             Self::SetUp(_) | Self::AddFlatFee(_) => AUDIT_LEVEL,
+            Self::ReviewDefaults(_) => TERMS_LEVEL,
         }
     }
 }

@@ -42,6 +42,7 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &RuleRequest) -> F
             Ok(decided)
         }
         RuleRequest::SetUp(shop) => setup::set_up(checkout, shop).await,
+        RuleRequest::ReviewDefaults(taken) => setup::review_defaults(checkout, taken).await,
         RuleRequest::AddFlatFee(fee) => flat_fees::add(checkout, fee).await,
         RuleRequest::JoinQueue { flash_sale, customer } => queues::join(checkout, *flash_sale, *customer).await,
     }

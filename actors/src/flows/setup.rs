@@ -1,7 +1,7 @@
-//! Sets up a shop. All of its settings change in one transaction.
+//! Sets up a shop, or gives it the defaults of a later release. All settings change in one transaction.
 
 use agora_domain::{
-    document::{CodedRefusal, DocumentBody, DocumentKind, DocumentOperation, DocumentRequest},
+    document::{CodedRefusal, DocumentBody, DocumentKind, DocumentOperation, DocumentRequest, TERMS_LEVEL},
     pricing::{CheckedRule, TaxSettings, TradeSettings},
     shop::{CheckoutSettings, GeneralSettings, ManualPayment, OpeningSettings, PROTECTED, ShopLanguage, ShopSetup},
     time::Timestamp,
@@ -20,6 +20,7 @@ fn request(kind: DocumentKind, operation: DocumentOperation) -> DocumentRequest 
 
 pub(super) async fn set_up(checkout: &Checkout<'_>, setup: &ShopSetup) -> FlowResult<Decided> {
     let lock = checkout.change_rules().await?;
+    let level = checkout.journal.feature_level();
     let (general, others) = {
         let rows = ReadView::of(checkout.rows.as_ref())?;
         let before: GeneralSettings = rows.content(GeneralSettings::KIND.only_id())?.unwrap_or_default();
@@ -34,12 +35,13 @@ pub(super) async fn set_up(checkout: &Checkout<'_>, setup: &ShopSetup) -> FlowRe
             further_languages: before.further_languages.or_else(|| Some(vec![ShopLanguage::English])),
             public_url: setup.public_url.clone().or(before.public_url),
             set_up_at: before.set_up_at.or(Some(Timestamp::clamped(checkout.now_ms))),
+            defaults_level: (level >= TERMS_LEVEL).then_some(level),
             ..before
         };
         let mut others = Vec::new();
         for settings in PROTECTED {
             let mut content = rows.protected_content(settings)?;
-            let mut patch = settings.set_up(&content, earlier, setup.currency);
+            let mut patch = settings.set_up(&content, earlier, setup.currency, level);
             if let Some(payment) = setup.payment.as_ref().filter(|_| settings.kind == CheckoutSettings::KIND) {
                 offer(payment, &mut patch);
             }
@@ -51,6 +53,8 @@ pub(super) async fn set_up(checkout: &Checkout<'_>, setup: &ShopSetup) -> FlowRe
                 }
                 patch.into_iter().for_each(|(field, value)| content[field] = value);
                 DocumentOperation::Put(content.to_string())
+            } else if patch.is_empty() {
+                continue;
             } else {
                 DocumentOperation::Patch(Value::from(patch).to_string())
             };
@@ -82,6 +86,32 @@ pub(super) async fn set_up(checkout: &Checkout<'_>, setup: &ShopSetup) -> FlowRe
     if let Some(fee) = &setup.shipping {
         flat_fees::write(checkout, fee, flat_fees::SETUP_CODE, &setup.country, setup.currency, &mut decided).await?;
     }
+    decided.grants.rules = Some(lock);
+    Ok(decided)
+}
+
+/// Turns on the protections in `taken` that are off, with the values that a setup would give them.
+pub(super) async fn review_defaults(checkout: &Checkout<'_>, taken: &[String]) -> FlowResult<Decided> {
+    let lock = checkout.change_rules().await?;
+    let level = checkout.journal.feature_level();
+    let reviewed = json!({"defaults_level": level});
+    let mut requests = vec![request(GeneralSettings::KIND, DocumentOperation::Patch(reviewed.to_string()))];
+    {
+        let rows = ReadView::of(checkout.rows.as_ref())?;
+        let currency = checkout.applied_rules()?.pricing.set().currency;
+        let earlier = rows.is_set_up()?.then_some(currency);
+        for settings in PROTECTED {
+            let content = rows.protected_content(settings)?;
+            let off = settings.turned_on(&content, level);
+            let mut patch = settings.set_up(&content, earlier, currency, level);
+            patch.retain(|field, _| off.contains_key(field) && taken.contains(field));
+            if !patch.is_empty() {
+                requests.push(request(settings.kind, DocumentOperation::Patch(Value::from(patch).to_string())));
+            }
+        }
+    }
+
+    let mut decided = documents::together(checkout, &requests).await?;
     decided.grants.rules = Some(lock);
     Ok(decided)
 }

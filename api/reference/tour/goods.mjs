@@ -166,5 +166,6 @@ export async function settings(tour) {
   await tour.call('replaceTaxSettings', {
     classes: ['standard', 'ware'].map(code => ({ code, rates: [{ country: 'CN', rate_ppm: 130_000 }] })),
   });
+  await tour.call('reviewDefaults', { take: ['bank_transfer_overtime'] });
   await tour.call('setUpShop', { name: 'Three Hills Tea', ...trade });
 }

@@ -1,6 +1,7 @@
 //! Setting up a shop.
 
 use agora_api_base::response::schema::merge;
+use agora_domain::document::AUDIT_LEVEL;
 
 use super::{
     rules::{check_fields, check_invalid},
@@ -9,6 +10,8 @@ use super::{
 };
 
 const SETUP: &str = "/api/v2/setup";
+const DEFAULTS: &str = "/api/v2/setup/defaults";
+const CHECKOUT: &str = "/api/v2/config/checkout";
 
 impl Bench {
     /// Turns all protections on.
@@ -139,4 +142,86 @@ async fn default_limits_follow_the_currency_and_chosen_ones_stay() {
         let chosen = json!({"support_limit_minor": 100, "support_daily_limit_minor": 400});
         check_fields(&bench.send(get("/api/v2/config/aftersales")).await.expect(200), chosen);
     }
+}
+
+async fn offered(bench: &Bench) -> Vec<String> {
+    let setup = bench.send(get(SETUP)).await.expect(200);
+    let offered = setup["protections"].as_array().unwrap().iter().filter(|one| one["is_offered"] == true);
+    offered.map(|one| text(&one["name"])).collect()
+}
+
+/// Returns a shop that was set up at the level of release 0.8, has changed its checkout, and is upgraded.
+async fn upgraded_shop(place: Value, checkout: Value) -> Bench {
+    let bench = Bench::at_level(AUDIT_LEVEL).await;
+    bench.write(post(SETUP, place)).await.expect(200);
+    bench.write(ask(Method::PATCH, CHECKOUT).json(&checkout).header("if-match", "*")).await.expect(200);
+    bench.state.shop.cluster().finish_upgrade().await.unwrap();
+    bench
+}
+
+/// Returns the stored contents of all documents with protections.
+fn protected_contents(bench: &Bench) -> Vec<Value> {
+    let rows = bench.state.shop.read_local().unwrap();
+    agora_domain::shop::PROTECTED.iter().map(|settings| rows.protected_content(settings).unwrap()).collect()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_setup_during_an_upgrade_writes_only_what_the_last_release_reads() {
+    let bench = Bench::at_level(AUDIT_LEVEL).await;
+    let setup = bench.write(post(SETUP, germany())).await.expect(200);
+    assert_eq!(bench.send(get(SETUP)).await.expect(200), setup);
+    assert!(off(&bench).await.is_empty() && offered(&bench).await.is_empty(), "{setup}");
+    bench.write(post(DEFAULTS, json!({"take": []}))).await.problem(503, "UPGRADING");
+
+    assert_eq!(bench.send(get("/api/v2/settings")).await.expect(200).get("defaults_level"), None);
+    for (settings, content) in agora_domain::shop::PROTECTED.iter().zip(protected_contents(&bench)) {
+        for (field, _) in settings.kind.additions.iter().filter(|(_, level)| *level > AUDIT_LEVEL) {
+            assert_eq!(content.get(*field), None, "{field}");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_older_shop_that_takes_the_offered_defaults_equals_a_new_one() {
+    let place = merge([germany(), json!({"currency": "IDR"})]);
+    let older = upgraded_shop(place.clone(), json!({"public_checkout": true})).await;
+    assert_eq!(older.send(get(CHECKOUT)).await.expect(200)["bank_transfer_overtime"], "3d");
+    older.write(post(DEFAULTS, json!({"take": offered(&older).await}))).await.expect(200);
+    assert_eq!(older.send(get(CHECKOUT)).await.expect(200)["bank_transfer_overtime"], "7d");
+
+    let new = Bench::start().await;
+    new.write(post(SETUP, place)).await.expect(200);
+    assert_eq!(protected_contents(&older), protected_contents(&new));
+    assert!(offered(&older).await.is_empty() && offered(&new).await.is_empty());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn taking_the_offered_defaults_keeps_what_the_merchant_has_chosen() {
+    let chosen = json!({"line_quantity_max": null, "bank_transfer_overtime": "2d", "payment_methods": ["mock"]});
+    let bench = upgraded_shop(germany(), chosen.clone()).await;
+    let mut taken = offered(&bench).await;
+    taken.push("bank_transfer_overtime".to_owned());
+    bench.write(post(DEFAULTS, json!({"take": taken}))).await.expect(200);
+
+    check_fields(&bench.send(get(CHECKOUT)).await.expect(200), chosen);
+    assert_eq!(off(&bench).await, ["line_quantity_max"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn declined_defaults_are_not_offered_again_and_can_be_taken_later() {
+    let bench = Bench::start().await;
+    let all = off(&bench).await;
+    check_invalid(&bench.write(post(DEFAULTS, json!({}))).await, "/take");
+    check_invalid(&bench.write(post(DEFAULTS, json!({"take": ["payment_methods"]}))).await, "/take/0");
+    let decline = post(DEFAULTS, json!({"take": []}));
+    bench.write(with(decline.clone(), &bench.signed_in_as("MANAGER").await)).await.problem(403, "FORBIDDEN");
+    assert_eq!(offered(&bench).await, all);
+
+    bench.write(decline).await.expect(200);
+    assert!(offered(&bench).await.is_empty());
+    assert_eq!(off(&bench).await, all);
+
+    bench.write(post(DEFAULTS, json!({"take": all}))).await.expect(200);
+    assert!(off(&bench).await.is_empty());
+    assert_eq!(bench.send(get(SETUP)).await.expect(200)["set_up_at"], Value::Null);
 }

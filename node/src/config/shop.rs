@@ -40,6 +40,7 @@ fn general_settings(reader: &mut ConfigReader<'_>) -> Option<GeneralSettings> {
     });
     Some(GeneralSettings {
         set_up_at: None,
+        defaults_level: None,
         name: Some(name?),
         currency: Some(currency?),
         time_zone: Some(time_zone?),

@@ -44,6 +44,6 @@ pub use redirect::{FIXED_PAGES, REDIRECT_HOPS_MAX, Redirect};
 pub use report_export::{ReportExport, ReportExportAction};
 pub use sales_drop::{DropEnd, DropMetric, SalesDrop};
 pub use settings::{GeneralSettings, ORDER_OVERTIME_MAX, ORDER_OVERTIME_MIN, Rounding};
-pub use setup::{PROTECTED, ProtectedSettings, ProtectionValue, ShopSetup, show_protections};
+pub use setup::{PROTECTED, ProtectedSettings, ProtectionValue, ShopSetup, protection_names, show_protections};
 pub use visitors::{DeliveryGap, SHORT_HOLD_MS, ShippedGoods, UNPAID_ORDERS_MAX, VisitorRules, too_many_unpaid};
 pub use visits::{VisitCount, VisitSettings};

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::language::ShopLanguage;
 use crate::{
-    document::{AUDIT_LEVEL, DOCUMENTS_LEVEL, DocumentBody, DocumentKind, NoAction},
+    document::{AUDIT_LEVEL, DOCUMENTS_LEVEL, DocumentBody, DocumentKind, NoAction, TERMS_LEVEL},
     money::Currency,
     people::{AuditTopic, Permission},
     time::{TimeSpan, Timestamp},
@@ -72,12 +72,20 @@ pub struct GeneralSettings {
     /// Time at which the shop was first set up.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub set_up_at: Option<Timestamp>,
+    /// The feature level up to which the shop has taken or declined the protections.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub defaults_level: Option<u32>,
     /// Whether drops of sales are detected. By default they are in a shop that is set up or uses reports.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub drop_alerts: Option<bool>,
 }
 
 impl GeneralSettings {
+    /// Returns the feature level up to which no protection is offered. Release 0.8 did not store it.
+    pub fn reviewed_level(&self) -> u32 {
+        self.defaults_level.unwrap_or(if self.set_up_at.is_some() { AUDIT_LEVEL } else { 0 })
+    }
+
     /// Returns these settings with the missing ones taken from `defaults`.
     pub fn or(self, defaults: &Self) -> Self {
         Self {
@@ -90,6 +98,7 @@ impl GeneralSettings {
             further_languages: self.further_languages,
             public_url: self.public_url,
             set_up_at: self.set_up_at,
+            defaults_level: self.defaults_level,
             drop_alerts: self.drop_alerts,
         }
     }
@@ -107,6 +116,7 @@ impl DocumentBody for GeneralSettings {
         level: DOCUMENTS_LEVEL,
         additions: &[
             ("set_up_at", AUDIT_LEVEL),
+            ("defaults_level", TERMS_LEVEL),
             ("language", AUDIT_LEVEL),
             ("further_languages", AUDIT_LEVEL),
             ("public_url", AUDIT_LEVEL),

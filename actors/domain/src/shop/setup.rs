@@ -1,7 +1,8 @@
 //! Setting up a shop: its place in the world, and the protections.
 //!
-//! A protection is a setting that rejects requests which earlier releases accepted, so it is off by
-//! default. Its field is stored only while it is on.
+//! A protection is a safer default that rejects or changes what earlier releases accepted. It is off
+//! while its field has the initial value. A shop that was set up before its feature level is offered
+//! it once.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -14,7 +15,7 @@ use super::{
 };
 use crate::{
     aftersales::AftersaleSettings,
-    document::{DocumentBody, DocumentKind},
+    document::{DocumentBody, DocumentKind, TERMS_LEVEL},
     money::{AMOUNT_MINOR_MAX, Currency},
     payment_method::PaymentMethod,
     payments::RefundSettings,
@@ -74,6 +75,8 @@ pub enum ProtectionValue {
     Text(&'static str),
     /// A multiple of another field of the same document, or of its default if it is 0.
     Times(i64, &'static str),
+    /// A value with its feature level, for a field that is older than its protection.
+    Since(u32, &'static ProtectionValue),
 }
 
 impl ProtectionValue {
@@ -82,6 +85,7 @@ impl ProtectionValue {
             Self::Flag(flag) => flag.into(),
             Self::Number(number) => number.into(),
             Self::Text(text) => text.into(),
+            Self::Since(_, value) => value.on(content, initial),
             Self::Times(factor, field) => {
                 let base = content[field].as_i64().filter(|base| *base > 0).or(initial[field].as_i64());
                 base.unwrap_or(0).saturating_mul(factor).min(AMOUNT_MINOR_MAX).into()
@@ -91,7 +95,11 @@ impl ProtectionValue {
 
     /// Returns the value of a protection that is off.
     fn off(self) -> Value {
-        if let Self::Flag(flag) = self { (!flag).into() } else { Value::Null }
+        match self {
+            Self::Flag(flag) => (!flag).into(),
+            Self::Since(_, value) => value.off(),
+            _ => Value::Null,
+        }
     }
 }
 
@@ -108,18 +116,40 @@ impl ProtectedSettings {
         Self { kind: T::KIND, initial: || json!(T::initial()), protections }
     }
 
-    /// Returns the patch that turns on the protections which are off. The others keep their values.
-    pub fn turned_on(&self, content: &Value) -> Map<String, Value> {
-        let off = self.protections.iter().filter(|(field, _)| content.get(field).is_none());
-        off.map(|(field, value)| ((*field).to_owned(), value.on(content, &(self.initial)()))).collect()
+    /// Returns the protections that exist at a feature level.
+    fn at_level(&self, level: u32) -> impl Iterator<Item = (&'static str, ProtectionValue)> {
+        self.protections.iter().copied().filter(move |(field, value)| self.level_of(field, *value) <= level)
+    }
+
+    fn level_of(&self, field: &str, value: ProtectionValue) -> u32 {
+        if let Since(level, _) = value {
+            return level;
+        }
+        let addition = self.kind.additions.iter().find(|(name, _)| *name == field);
+        addition.map_or(self.kind.level, |(_, level)| *level)
+    }
+
+    /// Returns the patch that turns on the protections of a feature level which are off. The others
+    /// keep their values.
+    pub fn turned_on(&self, content: &Value, level: u32) -> Map<String, Value> {
+        let initial = (self.initial)();
+        let is_off = |field: &str| content.get(field).is_none_or(|value| *value == initial[field]);
+        let off = self.at_level(level).filter(|(field, _)| is_off(field));
+        off.map(|(field, value)| (field.to_owned(), value.on(content, &initial))).collect()
     }
 
     /// Returns the patch of a setup. `earlier` is the currency of a shop that was set up before.
     ///
     /// Besides turning the protections on, it converts the limits that have their defaults, and removes
     /// the payment method that collects no money.
-    pub fn set_up(&self, content: &Value, earlier: Option<Currency>, currency: Currency) -> Map<String, Value> {
-        let mut patch = self.turned_on(content);
+    pub fn set_up(
+        &self,
+        content: &Value,
+        earlier: Option<Currency>,
+        currency: Currency,
+        level: u32,
+    ) -> Map<String, Value> {
+        let mut patch = self.turned_on(content, level);
         for (field, hundredths) in DEFAULT_LIMITS {
             let default = earlier.map_or(hundredths, |earlier| default_in(earlier, hundredths));
             let is_default = match patch.get(field) {
@@ -139,7 +169,7 @@ impl ProtectedSettings {
     }
 }
 
-use ProtectionValue::{Flag, Number, Text, Times};
+use ProtectionValue::{Flag, Number, Since, Text, Times};
 
 /// All protections. No two have the same name.
 pub static PROTECTED: &[ProtectedSettings] = &[
@@ -149,6 +179,7 @@ pub static PROTECTED: &[ProtectedSettings] = &[
         ("abandoned_holds_max", Number(3)),
         ("line_quantity_max", Number(100)),
         ("bank_transfer_max_minor", Times(10, "cash_on_delivery_max_minor")),
+        ("bank_transfer_overtime", Since(TERMS_LEVEL, &Text("7d"))),
         ("cash_on_delivery_listed_only", Flag(true)),
         ("coupons_per_order_max", Number(1)),
         ("free_skus_blocked", Flag(true)),
@@ -164,6 +195,11 @@ pub static PROTECTED: &[ProtectedSettings] = &[
         ("private_photos", Flag(true)),
     ]),
 ];
+
+/// Returns the names of the protections that exist at a feature level.
+pub fn protection_names(level: u32) -> Vec<&'static str> {
+    PROTECTED.iter().flat_map(|settings| settings.at_level(level)).map(|(name, _)| name).collect()
+}
 
 /// Adds the protections that are off to the content of a document, for responses.
 pub fn show_protections(kind: DocumentKind, content: &mut Value) {
@@ -187,7 +223,7 @@ mod tests {
         for (field, hundredths) in DEFAULT_LIMITS {
             let value = |settings: &ProtectedSettings| {
                 let initial = (settings.initial)();
-                settings.turned_on(&initial).get(field).or(initial.get(field)).and_then(Value::as_i64)
+                settings.turned_on(&initial, u32::MAX).get(field).or(initial.get(field)).and_then(Value::as_i64)
             };
             assert_eq!(PROTECTED.iter().find_map(value), Some(hundredths), "{field}");
         }
@@ -201,12 +237,12 @@ mod tests {
     fn every_protection_has_its_own_name_is_off_at_first_and_waits_for_the_upgrade() {
         let mut names = BTreeSet::new();
         for settings in PROTECTED {
-            assert_eq!(settings.turned_on(&(settings.initial)()).len(), settings.protections.len());
+            assert_eq!(settings.turned_on(&(settings.initial)(), u32::MAX).len(), settings.protections.len());
             for (field, _) in settings.protections {
                 assert!(names.insert(field), "{field} is there twice");
-                let waits = settings.kind.additions.iter().any(|(name, level)| name == field && *level >= AUDIT_LEVEL);
-                assert!(waits, "{field} has no feature level");
             }
         }
+        assert_eq!(protection_names(AUDIT_LEVEL - 1), [""; 0], "a protection has no feature level");
+        assert_eq!(protection_names(AUDIT_LEVEL).len(), 18, "a new protection of an older field needs `Since`");
     }
 }

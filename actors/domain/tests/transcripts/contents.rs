@@ -80,6 +80,7 @@ fn stored_contents_are_read_and_written_unchanged() {
             r#"{"name":"Tea","currency":"CNY","time_zone":"Asia/Shanghai","rounding":"HALF_EVEN","normal_order_overtime":"15m"}"#,
             "{}",
             r#"{"set_up_at":"2026-11-10T16:00:00.000Z"}"#,
+            r#"{"defaults_level":9}"#,
             r#"{"drop_alerts":false}"#,
             r#"{"language":"de","further_languages":["en","zh-CN"]}"#,
             r#"{"public_url":"https://shop.example"}"#,

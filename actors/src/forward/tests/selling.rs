@@ -137,6 +137,7 @@ pub(super) fn commands() -> impl Iterator<Item = Command> {
     commands
         .into_iter()
         .chain(setups)
+        .chain([Command::Rule(RuleRequest::ReviewDefaults(vec!["four_eyes".into()]))])
         .chain([Command::Rule(RuleRequest::AddFlatFee(Box::new(fee)))])
         .chain(order_actions().map(|action| Command::OrderAction { order: ORDER, action }))
 }

@@ -98,6 +98,7 @@ pub fn schemas() -> Value {
             ("further_languages?", languages()),
             ("public_url?", string()),
             ("set_up_at?", time()),
+            ("defaults_level?", count()),
             ("drop_alerts?", boolean()),
             ("version", count()),
             ("log_index", count()),

@@ -1,14 +1,18 @@
-//! `/setup`: sets up a shop, and shows which protections are on.
+//! `/setup`: sets up a shop, shows which protections are on, and offers those that are new to it.
+
+use std::sync::LazyLock;
 
 use agora_domain::{
     Command, Currency,
     command::{NAME_CHARS_MAX, TEXT_CHARS_MAX},
-    document::DocumentBody,
+    document::{AUDIT_LEVEL, DocumentBody},
     order::PaymentMethod,
     people::Permission,
     pricing::{TradeSettings, WHOLE_PPM, country_of_region, is_known_country},
     rule_request::RuleRequest,
-    shop::{CheckoutSettings, GeneralSettings, HomeTax, ManualPayment, PROTECTED, ShopLanguage, ShopSetup},
+    shop::{
+        CheckoutSettings, GeneralSettings, HomeTax, ManualPayment, PROTECTED, ShopLanguage, ShopSetup, protection_names,
+    },
 };
 use http::Method;
 use serde_json::{Value, json};
@@ -25,7 +29,7 @@ use crate::{
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{boolean, list, object, one_of, or_null, string, time},
+        schema::{boolean, count, list, object, one_of, or_null, string, time},
     },
     shared::{
         flat_fee,
@@ -34,6 +38,8 @@ use crate::{
 };
 
 const PATH: &str = "/api/v2/setup";
+
+static NAMES: LazyLock<Vec<&'static str>> = LazyLock::new(|| protection_names(u32::MAX));
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -46,7 +52,16 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Sets place, language, tax, a shipping fee and a payment method, and turns on all protections.")
             .takes("NewSetup")
             .gives("Setup"),
+        Endpoint::write(Method::POST, "/api/v2/setup/defaults", "reviewDefaults", review_defaults)
+            .needs(Permission::SettingsWrite)
+            .about("Turns on some protections, and stops offering the others. Changes no other setting.")
+            .takes("DefaultsChoice")
+            .gives("ReviewedDefaults"),
     ]
+}
+
+fn choice_fields() -> Vec<FormField> {
+    vec![required("take", FieldType::List(Box::new(FieldType::Choice(NAMES.as_slice()))))]
 }
 
 fn fields() -> Vec<FormField> {
@@ -74,13 +89,14 @@ fn fields() -> Vec<FormField> {
 }
 
 pub fn schemas() -> Value {
-    let names: Vec<&str> = PROTECTED.iter().flat_map(|settings| settings.protections).map(|(name, _)| *name).collect();
     let mut new = form_schema(&fields(), SchemaPurpose::New);
     new["properties"]["payment"]["oneOf"][0]["properties"]["bank_details"]["oneOf"][0]["maxLength"] =
         TEXT_CHARS_MAX.into();
     json!({
         "NewSetup": new,
-        "Protection": object([("name", one_of(&names)), ("is_on", boolean())]),
+        "DefaultsChoice": form_schema(&choice_fields(), SchemaPurpose::New),
+        "ReviewedDefaults": object([("defaults_level", count())]),
+        "Protection": object([("name", one_of(&NAMES)), ("is_on", boolean()), ("is_offered", boolean())]),
         "Setup": object([
             ("name", string()),
             ("country", string()),
@@ -94,10 +110,13 @@ pub fn schemas() -> Value {
     })
 }
 
-/// `off` contains the names of the protections that are off.
-fn show(general: &GeneralSettings, country: &str, off: &[String]) -> Reply {
-    let names = PROTECTED.iter().flat_map(|settings| settings.protections).map(|(name, _)| *name);
-    let protections = names.map(|name| json!({"name": name, "is_on": off.iter().all(|off| off != name)}));
+/// `off` contains the names of the protections of the feature `level` that are off.
+fn show(general: &GeneralSettings, country: &str, level: u32, off: &[String]) -> Reply {
+    let reviewed = protection_names(general.reviewed_level());
+    let protections = protection_names(level).into_iter().map(|name| {
+        let is_on = off.iter().all(|off| off != name);
+        json!({"name": name, "is_on": is_on, "is_offered": !is_on && !reviewed.contains(&name)})
+    });
     let body = json!({
         "name": general.name,
         "country": country,
@@ -114,12 +133,13 @@ fn show(general: &GeneralSettings, country: &str, off: &[String]) -> Reply {
 async fn read(call: Call) -> ApiResult<Reply> {
     let rows = call.view(Reading::One).await?;
     let trade = rows.content::<TradeSettings>(TradeSettings::KIND.only_id())?;
+    let level = rows.state().feature_level.max(AUDIT_LEVEL);
     let mut off = Vec::new();
     for settings in PROTECTED {
         let content = rows.protected_content(settings)?;
-        off.extend(settings.turned_on(&content).into_iter().map(|(name, _)| name));
+        off.extend(settings.turned_on(&content, level).into_iter().map(|(name, _)| name));
     }
-    let reply = show(&settings_in(&rows, &call.api.shop)?, &trade.unwrap_or_default().country, &off);
+    let reply = show(&settings_in(&rows, &call.api.shop)?, &trade.unwrap_or_default().country, level, &off);
     Ok(reply.read(rows.index(), rows.staleness()))
 }
 
@@ -186,5 +206,20 @@ async fn set_up(mut call: Call) -> ApiResult<Reply> {
     let country = setup.country.clone();
     let written = write.submit(&call, |_| Ok(Command::Rule(RuleRequest::SetUp(Box::new(setup))))).await?;
     let general: GeneralSettings = written_document(&written)?.read()?;
-    Ok(show(&general.or(&call.api.shop.default_settings()), &country, &[]).written(written.index, written.replayed))
+    let level = general.reviewed_level();
+    let reply = show(&general.or(&call.api.shop.default_settings()), &country, level, &[]);
+    Ok(reply.written(written.index, written.replayed))
+}
+
+async fn review_defaults(mut call: Call) -> ApiResult<Reply> {
+    let write = RuleWrite::receive(&mut call, None).await?;
+    let taken = write.read(|reader| {
+        let given = reader.object("", &choice_fields(), &write.given, &Value::Null)?;
+        Ok(serde_json::from_value::<Vec<String>>(given["take"].clone()).ok())
+    })?;
+
+    let written = write.submit(&call, |_| Ok(Command::Rule(RuleRequest::ReviewDefaults(taken)))).await?;
+    let general: GeneralSettings = written_document(&written)?.read()?;
+    let body = json!({"defaults_level": general.reviewed_level()});
+    Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
 }

@@ -10,19 +10,33 @@ use agora_storage::{
 
 use super::{files::compare, *};
 
-pub async fn upgrading_shop(brand: Brand) -> ProviderBench {
-    let (world, clock) = reconciliations::world_at_dawn();
+/// Writes the disk of a node whose cluster an earlier release has founded.
+fn found_at_level(world: &World, feature_level: u32) {
     let at = |index| LogPosition { index, term: 1 };
     found_node(&*world.disk, "test", 7, 1, 1, at(2)).unwrap();
     let rows = world.disk.create_rows(FOUNDED_GENERATION).unwrap();
     let mut machine = Machine::open(&*rows).unwrap();
     let me = Member { id: 1, peer_addr: "127.0.0.1:0".to_owned(), http_addr: "127.0.0.1:0".to_owned() };
     machine.apply_membership(&*rows, at(1), &founding_members(&[me])).unwrap();
-    let (kind, log_time_ms, feature_level) = (EntryKind::Fence, clock.wall_ms(), FULFILMENT_LEVEL);
+    let kind = EntryKind::Fence;
+    let log_time_ms = world.clock.wall_ms();
     let header = EntryHeader { kind, reign: 0, term: 1, node: 1, sequence: 1, log_time_ms, feature_level, count: 0 };
     machine.apply_entry(&*rows, at(2), &EntryBuilder::new().finish(header)).unwrap();
     rows.sync().unwrap();
-    drop(rows);
+}
+
+impl Bench {
+    /// Starts a shop whose upgrade from this feature level is not finished.
+    pub async fn at_level(feature_level: u32) -> Self {
+        let world = World::real(Arc::new(MemDisk::new()));
+        found_at_level(&world, feature_level);
+        Self::in_world(ApiConfig::default(), world).await
+    }
+}
+
+pub async fn upgrading_shop(brand: Brand) -> ProviderBench {
+    let (world, clock) = reconciliations::world_at_dawn();
+    found_at_level(&world, FULFILMENT_LEVEL);
     let shop = ProviderBench::in_world(brand, world).await;
     shop.fake.set_clock(clock.wall_ms());
     shop
