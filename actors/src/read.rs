@@ -33,6 +33,7 @@ mod archive;
 mod at_sale;
 mod audit;
 mod books;
+mod carts;
 mod case_review;
 mod documents;
 mod entities;

@@ -268,7 +268,7 @@ async fn place_after(
     let left_ms = quote.priced.bill.presale.map(|presale| presale.balance_until_ms.saturating_sub(checkout.now_ms));
     let ttl_ms = left_ms.map_or(ttl_ms, |left_ms| ttl_ms.min(left_ms.max(0).unsigned_abs()));
     // Transfers and cash on delivery were refused. Other methods remain, with less time to pay.
-    let ttl_ms = if quote.exceeds_unpaid_share { ttl_ms.min(SHORT_HOLD_MS) } else { ttl_ms };
+    let ttl_ms = if quote.unpaid_limit.is_some() { ttl_ms.min(SHORT_HOLD_MS) } else { ttl_ms };
     stock_parts.extend(counter.map(|counter| counter.part(ttl_ms)).into_iter().chain(agents).chain(manual));
     let note = purchase.note.clone();
     let other_method = method.filter(|method| *method != PaymentMethod::Balance);

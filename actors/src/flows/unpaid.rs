@@ -114,7 +114,8 @@ impl UnpaidCounter {
         quotas: &UnpaidQuotas,
         limits: &mut UnpaidQuotas,
     ) -> FlowResult<()> {
-        for (&quota, &units) in quotas.iter().filter(|(_, units)| rules.for_visitors().may_exceed_share(**units)) {
+        let allowance = rules.for_visitors().unpaid_allowance_units();
+        for (&quota, &units) in quotas.iter().filter(|(_, units)| **units <= allowance) {
             let (QuotaKey::UnpaidUnits(sku), Some(network), Some(&share)) = (quota, self.network, limits.get(&quota))
             else {
                 continue;

@@ -67,12 +67,13 @@ pub struct Quote {
     /// See [`Supply::shared_turn`]. `None` if the purchase has no limit per customer.
     pub(crate) shared_turn: Option<QuotaUse>,
     is_size_limited: bool,
-    pub(crate) exceeds_unpaid_share: bool,
+    /// The first SKU of which unpaid orders would hold too much, and the units that this order may hold.
+    pub unpaid_limit: Option<(SkuId, u64)>,
 }
 
 impl Quote {
     pub fn payment_case(&self, rules: &ShopRules) -> PaymentCase<'_> {
-        let (bill, exceeds_unpaid_share) = (&self.priced.bill, self.exceeds_unpaid_share);
+        let (bill, exceeds_unpaid_share) = (&self.priced.bill, self.unpaid_limit.is_some());
         let (total, is_visitor) = (bill.grand_total(), self.is_size_limited);
         PaymentCase {
             total,
@@ -161,7 +162,7 @@ pub(crate) fn quote(
         }
         exceeded.extend(excess.into_iter().chain(visitors.obstacles(&priced.bill, address.as_ref())));
     }
-    let exceeds_unpaid_share = is_size_limited && visitor::exceeds_unpaid_share(supply, &priced.bill, network)?;
+    let unpaid_limit = if is_size_limited { visitor::unpaid_limit(supply, &priced.bill, network)? } else { None };
     let (mut lines, mut pictures, mut terms) = (Vec::new(), Vec::new(), BTreeMap::new());
     for line in &priced.bill.lines {
         let sku = supply.sku(line.sku)?.ok_or_else(|| Rejection::SkusNotFound(vec![line.sku]))?;
@@ -189,7 +190,7 @@ pub(crate) fn quote(
         needs,
         shared_turn,
         is_size_limited,
-        exceeds_unpaid_share,
+        unpaid_limit,
     })
 }
 

@@ -51,20 +51,27 @@ impl ReadView {
     }
 }
 
-/// See [`agora_domain::shop::PaymentCase::exceeds_unpaid_share`]. An unknown network holds nothing.
-pub(super) fn exceeds_unpaid_share(supply: &Supply<'_>, bill: &Bill, network: Option<Uid>) -> Result<bool> {
+/// See [`super::Quote::unpaid_limit`]. An unknown network holds nothing.
+pub(super) fn unpaid_limit(supply: &Supply<'_>, bill: &Bill, network: Option<Uid>) -> Result<Option<(SkuId, u64)>> {
     if supply.rules.checkout.unpaid_share_max_bps.is_none() {
-        return Ok(false);
+        return Ok(None);
     }
     for (sku, units) in units_of(&supply.rules.policies, bill.lines.iter().map(|line| (line.sku, line.quantity))) {
         let handling = supply.handling(sku)?;
-        let held = supply.used(QuotaKey::UnpaidUnits(sku))?.saturating_add(units);
-        if !handling.is_uncounted && held > supply.view.unpaid_units_max(supply.rules, sku, handling)? {
-            let of_network = network.map_or(Ok(0), |network| supply.used(QuotaKey::NetworkUnits(network, sku)))?;
-            if of_network > 0 || !supply.rules.for_visitors().may_exceed_share(units) {
-                return Ok(true);
-            }
+        if handling.is_uncounted {
+            continue;
+        }
+        let share = supply.view.unpaid_units_max(supply.rules, sku, handling)?;
+        let left = share.saturating_sub(supply.used(QuotaKey::UnpaidUnits(sku))?);
+        if units <= left {
+            continue;
+        }
+
+        let of_network = network.map_or(Ok(0), |network| supply.used(QuotaKey::NetworkUnits(network, sku)))?;
+        let allowance = if of_network == 0 { supply.rules.for_visitors().unpaid_allowance_units() } else { 0 };
+        if units > allowance {
+            return Ok(Some((sku, left.max(allowance))));
         }
     }
-    Ok(false)
+    Ok(None)
 }

@@ -143,6 +143,11 @@ impl Cart {
         cart.changed_at(now.ms())
     }
 
+    /// Returns the timer of a cart with lines that was last changed at this time.
+    pub fn timer_after_change(changed_ms: i64) -> Due {
+        Due::timer(changed_ms.saturating_add(CART_MS))
+    }
+
     pub fn account(&self) -> Option<AccountId> {
         AccountId::parse_prefixed(self.user_id.as_deref()?).ok()
     }

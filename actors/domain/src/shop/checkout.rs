@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     content::ConsentMode,
-    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction, PAYMENTS_LEVEL, SELLING_LEVEL},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction, PAYMENTS_LEVEL, SELLING_LEVEL, TERMS_LEVEL},
     order::{Overtimes, PaymentMethod},
     people::{AuditTopic, Permission},
     time::TimeSpan,
@@ -48,6 +48,9 @@ pub struct CheckoutSettings {
     /// Share of a SKU's units that visitors' unpaid orders may hold for long, in basis points.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unpaid_share_max_bps: Option<u32>,
+    /// Units of a SKU that each network may order beyond that share, in a shop that guests cannot pay at once.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unpaid_allowance_units: Option<u32>,
     /// Maximum number of unpaid orders of all guests in one network, whatever their e-mail addresses.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unpaid_orders_per_network_max: Option<u32>,
@@ -90,6 +93,7 @@ impl Default for CheckoutSettings {
             cash_on_delivery_listed_only: false,
             bank_transfer_max_minor: None,
             unpaid_share_max_bps: None,
+            unpaid_allowance_units: None,
             unpaid_orders_per_network_max: None,
             abandoned_holds_max: None,
             line_quantity_max: None,
@@ -140,6 +144,7 @@ impl DocumentBody for CheckoutSettings {
             ("cash_on_delivery_listed_only", AUDIT_LEVEL),
             ("bank_transfer_max_minor", AUDIT_LEVEL),
             ("unpaid_share_max_bps", AUDIT_LEVEL),
+            ("unpaid_allowance_units", TERMS_LEVEL),
             ("unpaid_orders_per_network_max", AUDIT_LEVEL),
             ("abandoned_holds_max", AUDIT_LEVEL),
             ("line_quantity_max", AUDIT_LEVEL),

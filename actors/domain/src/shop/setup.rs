@@ -175,6 +175,7 @@ use ProtectionValue::{Flag, Number, Since, Text, Times};
 pub static PROTECTED: &[ProtectedSettings] = &[
     ProtectedSettings::of::<CheckoutSettings>(&[
         ("unpaid_share_max_bps", Number(5_000)),
+        ("unpaid_allowance_units", Number(20)),
         ("unpaid_orders_per_network_max", Number(10)),
         ("abandoned_holds_max", Number(3)),
         ("line_quantity_max", Number(100)),

@@ -237,13 +237,16 @@ impl VisitorRules<'_> {
         obstacles
     }
 
-    /// Whether a network that holds none of a SKU may order some units beyond the unpaid share. In a shop
-    /// that guests cannot pay at once, one unpaid order would otherwise stop all sales.
-    pub fn may_exceed_share(self, units: u64) -> bool {
+    /// Returns how many units a network that holds none of a SKU may order, whatever the unpaid share. In a
+    /// shop that guests cannot pay at once, the share would otherwise refuse ordinary orders.
+    pub fn unpaid_allowance_units(self) -> u64 {
         let mut methods = self.settings.payment_methods.iter();
-        units <= UNPAID_UNITS_MIN
-            && self.settings.abandoned_holds_max.is_some()
-            && methods.all(|method| method.is_manual() || *method == PaymentMethod::Balance)
+        let is_paid_later = methods.all(|method| method.is_manual() || *method == PaymentMethod::Balance);
+        let counts_networks = self.settings.abandoned_holds_max.is_some();
+        if !is_paid_later || !counts_networks {
+            return 0;
+        }
+        self.settings.unpaid_allowance_units.map_or(UNPAID_UNITS_MIN, u64::from)
     }
 
     /// Returns how many of the units that the shop can sell may be held by unpaid orders.

@@ -615,3 +615,60 @@ async fn a_shop_without_instant_payments_sells_a_few_units_to_each_network_beyon
     assert_eq!(accepted(&join_all([5; 4].map(elsewhere)).await, UNAVAILABLE).len(), 1);
     assert_eq!(bench.stock(&tea).await, (40, 25, 15));
 }
+
+/// Returns a shop with the proposed defaults, which is paid only by transfer.
+async fn transfer_shop() -> Bench {
+    let bench = shop_with(json!({"payment_methods": [TRANSFER, "balance"]})).await;
+    bench.set_up().await;
+    bench
+}
+
+async fn refused_carts(bench: &Bench) -> Value {
+    bench.send(get("/api/v2/carts/refused")).await.expect(200)["data"].take()
+}
+
+/// Transfers that were cancelled before the money could arrive: mollie/magento2#657, woocommerce/woocommerce#28236.
+#[tokio::test(flavor = "multi_thread")]
+async fn the_proposed_defaults_sell_a_small_stock_by_transfer_and_wait_a_week() {
+    let bench = transfer_shop().await;
+    let barrow = bench.sku("BARROW", 6_000, 8).await;
+    assert_eq!(Shopper::guest(&bench).await.put(&barrow, 8).await["payment_methods"], json!([TRANSFER]));
+
+    let order = buy(&bench, &barrow, 6, TRANSFER).await.expect(201);
+    let expires: jiff::Timestamp = text(&order["expire_time"]).parse().unwrap();
+    assert!(expires.as_second() - jiff::Timestamp::now().as_second() > 167 * 3_600, "{order}");
+    guest_orders(&bench, ("bob@example.com", "198.51.100.1"), (&barrow, 2), TRANSFER).await.expect(201);
+    assert_eq!(refused_carts(&bench).await, json!([]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_cart_names_the_largest_quantity_that_a_transfer_can_buy() {
+    let bench = transfer_shop().await;
+    for (code, stock, limit) in [("FEW", 30, 20_u32), ("MANY", 60, 30)] {
+        let sku = bench.sku(code, 100, stock).await;
+        let guest = Shopper::guest(&bench).await;
+        let named = json!([{"provider": TRANSFER, "reason": "UNPAID_STOCK", "sku_id": sku, "quantity_max": limit}]);
+        assert_eq!(guest.put(&sku, limit + 1).await["unavailable_payment_methods"], named);
+        assert_eq!(guest.put(&sku, 101).await["unavailable_payment_methods"][0].get("quantity_max"), None);
+
+        buy(&bench, &sku, limit + 1, TRANSFER).await.problem(409, UNAVAILABLE);
+        buy(&bench, &sku, limit, TRANSFER).await.expect(201);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_merchant_sees_refused_carts_until_their_limits_are_raised() {
+    let bench = transfer_shop().await;
+    let tea = bench.sku("TEA", 100, 30).await;
+    let piano = bench.sku("PIANO", 3_000_000, 1).await;
+    for (sku, units) in [(&tea, 1), (&tea, 25), (&tea, 31), (&piano, 1), (&tea, 101)] {
+        Shopper::guest(&bench).await.put(sku, units).await;
+    }
+    let refused = refused_carts(&bench).await;
+    assert_eq!(column(&refused, "reasons"), json!([["LINE_QUANTITY"], ["TOTAL_ABOVE"], ["UNPAID_STOCK"]]));
+    assert_eq!(refused[2]["total"], money(2_500));
+
+    let raised = json!({"unpaid_allowance_units": 25, "bank_transfer_max_minor": null, "line_quantity_max": null});
+    configure(&bench, raised).await.expect(200);
+    assert_eq!(refused_carts(&bench).await, json!([]));
+}

@@ -30,6 +30,7 @@ const CHAPTER: Chapter = Chapter {
 
 fn endpoints() -> Vec<Endpoint> {
     [
+        buyers::refused_carts::endpoints(),
         behind_gate(buyers::carts::endpoints()),
         buyers::checkout::endpoints(),
         orders::place::endpoints(),
@@ -45,6 +46,7 @@ fn schemas() -> Value {
         buyers::carts::schemas(),
         buyers::cart_view::schemas(),
         buyers::checkout::schemas(),
+        buyers::refused_carts::schemas(),
         orders::place::schemas(),
         orders::schemas(),
         past_orders::schemas(),

@@ -25,7 +25,7 @@ use agora_domain::{
     document::{DocumentBody, DocumentId},
     order::PaymentMethod,
     pricing::ShippingMethod,
-    shop::ShippedGoods,
+    shop::{MethodObstacle, ShippedGoods},
     time::Timestamp,
 };
 use serde::Serialize;
@@ -63,7 +63,14 @@ pub fn schemas() -> Value {
             ("unavailable_payment_methods", list("UnavailablePaymentMethod")),
             ("warnings", list("CartWarning")),
         ]),
-        "UnavailablePaymentMethod": object([("provider", of("PaymentMethod")), ("reason", string()), ("max?", of("Money")), ("minimum?", of("Money"))]),
+        "UnavailablePaymentMethod": object([
+            ("provider", of("PaymentMethod")),
+            ("reason", string()),
+            ("max?", of("Money")),
+            ("minimum?", of("Money")),
+            ("sku_id?", id("sku_")),
+            ("quantity_max?", count()),
+        ]),
         "CartLine": object([
             ("sku_id", id("sku_")),
             ("code", string()),
@@ -128,6 +135,17 @@ struct CartLineView {
     picture: Option<String>,
 }
 
+fn show_obstacle(obstacle: MethodObstacle, method: PaymentMethod, priced: &CartQuote) -> Value {
+    let mut details = obstacle.details(method);
+    // A huge quantity, which another limit refuses, must not disclose the stock.
+    let limit = priced.quote.as_ref().filter(|quote| quote.exceeded.is_empty()).and_then(|quote| quote.unpaid_limit);
+    if let (MethodObstacle::UnpaidStock, Some((sku, units))) = (obstacle, limit) {
+        details["sku_id"] = sku.to_string().into();
+        details["quantity_max"] = units.into();
+    }
+    details
+}
+
 /// Returns the response with a cart. Only that for a new cart of a guest contains its token, so that
 /// a client that may only read cannot obtain it.
 pub fn show_cart(call: &Call, view: &ReadView, stored: StoredCart, success: Success) -> ApiResult<Reply> {
@@ -158,7 +176,7 @@ pub fn show_cart(call: &Call, view: &ReadView, stored: StoredCart, success: Succ
             continue;
         }
         match case.and_then(|case| rules.checkout.obstacle(method, &case)) {
-            Some(obstacle) => unavailable_payment_methods.push(obstacle.details(method)),
+            Some(obstacle) => unavailable_payment_methods.push(show_obstacle(obstacle, method, &priced)),
             None => payment_methods.push(method),
         }
     }

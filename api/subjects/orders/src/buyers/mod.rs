@@ -4,3 +4,4 @@ mod cart_quote;
 pub mod cart_view;
 pub mod carts;
 pub mod checkout;
+pub mod refused_carts;

@@ -36,9 +36,10 @@ const AFTER_SHIPMENT_MAX: TimeSpan = TimeSpan { ms: 3_650 * 24 * 60 * 60 * 1_000
 /// Maximum number of countries, and of currencies with a limit.
 const CODES_MAX: usize = 300;
 /// The limits that are numbers and can be absent, with their ranges.
-const LIMITS: [(&str, i64, i64); 6] = [
+const LIMITS: [(&str, i64, i64); 7] = [
     ("bank_transfer_max_minor", 0, AMOUNT_MINOR_MAX),
     ("unpaid_share_max_bps", 0, 10_000),
+    ("unpaid_allowance_units", 1, QUANTITY_UNITS_MAX as i64),
     ("unpaid_orders_per_network_max", 1, 1_000_000),
     ("abandoned_holds_max", 1, 1_000_000),
     ("line_quantity_max", 1, QUANTITY_UNITS_MAX as i64),
@@ -125,6 +126,8 @@ struct CheckoutPatch {
     #[serde(default, deserialize_with = "nullable")]
     unpaid_share_max_bps: Option<Option<Whole>>,
     #[serde(default, deserialize_with = "nullable")]
+    unpaid_allowance_units: Option<Option<Whole>>,
+    #[serde(default, deserialize_with = "nullable")]
     unpaid_orders_per_network_max: Option<Option<Whole>>,
     #[serde(default, deserialize_with = "nullable")]
     abandoned_holds_max: Option<Option<Whole>>,
@@ -174,6 +177,7 @@ impl CheckoutPatch {
         let limits = [
             self.bank_transfer_max_minor,
             self.unpaid_share_max_bps,
+            self.unpaid_allowance_units,
             self.unpaid_orders_per_network_max,
             self.abandoned_holds_max,
             self.line_quantity_max,
