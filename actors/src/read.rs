@@ -51,6 +51,7 @@ mod products;
 mod protections;
 mod reservations;
 mod restocks;
+mod return_address;
 mod rewrites;
 mod shared;
 mod shipping_manifest;

@@ -241,7 +241,8 @@ impl CaseChange<'_> {
             self.case.replacement_order_id = Some(Box::pin(placing).await?);
             self.enter(CaseStatus::ReplacementReserved, "");
         }
-        self.case.return_address.clone_from(&self.context.settings.return_address);
+        let rules = self.checkout.applied_rules()?;
+        self.case.return_address = ReadView::of(self.checkout.rows.as_ref())?.return_address(&rules)?;
         self.enter(CaseStatus::AwaitingReturn, "");
         Ok(())
     }

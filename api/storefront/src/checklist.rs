@@ -36,7 +36,7 @@ use crate::{
 };
 
 /// In the order in which a merchant takes them.
-const STEPS: [&str; 14] = [
+const STEPS: [&str; 15] = [
     "SETUP",
     "PRODUCT",
     "PAYMENT",
@@ -50,6 +50,7 @@ const STEPS: [&str; 14] = [
     "PUBLIC_URL",
     "SELLER",
     "SENDER_ADDRESS",
+    "RETURN_ADDRESS",
     "OPEN",
 ];
 /// The countries in which a shop is advised to have a page that says who runs it.
@@ -130,6 +131,7 @@ fn checklist(api: &ApiState, rows: &StoreRows) -> ApiResult<Value> {
         ("PUBLIC_URL", false, rows.settings.public_url.is_some()),
         ("SELLER", false, invoices.seller_name.is_some() && invoices.seller_address.is_some()),
         ("SENDER_ADDRESS", false, has_sender),
+        ("RETURN_ADDRESS", false, !view.return_address(rules)?.is_empty()),
         ("OPEN", true, rules.opening.is_open() && rows.takes_orders),
     ];
     let is_ready = steps.iter().all(|(_, is_required, is_done)| *is_done || !is_required);

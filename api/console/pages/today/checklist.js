@@ -43,6 +43,7 @@ const stepTexts = list => ({
   PUBLIC_URL: ['/settings', t('Enter the shop’s public address'), t('Links in e-mails and other messages begin with it.')],
   SELLER: ['/settings/invoices', t('Enter your details for invoices'), t('The name and address of your business.')],
   SENDER_ADDRESS: ['/settings/locations', t('Enter the address you ship from'), t('It is printed on slips and labels.')],
+  RETURN_ADDRESS: ['/settings/aftersales', t('Enter your address for returns'), t('Buyers see it when you approve a return.')],
 });
 
 /** @param {{ isNew: boolean }} props `isNew`: the shop has no orders yet. */

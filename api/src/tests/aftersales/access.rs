@@ -206,3 +206,25 @@ async fn a_buyer_cannot_exchange_for_a_variant_that_is_only_a_gift() {
     bench.write(with(request.clone(), &token)).await.problem(409, "NOT_RETURNABLE");
     bench.write(request).await.expect(201);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_return_goes_to_the_seller_unless_the_shop_has_an_address_for_returns() {
+    let bench = Bench::start().await;
+    let is_done = async || {
+        let list = bench.send(get("/api/v2/setup/checklist")).await.expect(200);
+        list["steps"].as_array().unwrap().iter().any(|step| step["code"] == "RETURN_ADDRESS" && step["is_done"] == true)
+    };
+    let early = Bought::shipped(&bench).await.open("RETURN_REFUND", json!({})).await;
+    assert_eq!(early.walk("approve").await["return_address"], "");
+    assert!(!is_done().await);
+
+    let seller = json!({"seller_name": "Teehaus GmbH", "seller_address": "Ring 1, Bonn"});
+    bench.write(ask(Method::PUT, "/api/v2/config/invoices").json(&seller).header("if-match", "*")).await.expect(200);
+    assert!(is_done().await);
+    assert_eq!(early.read().await["return_address"], "Teehaus GmbH\nRing 1, Bonn");
+
+    let later = Bought::shipped(&bench).await.open("RETURN_REFUND", json!({})).await;
+    later.walk("approve").await;
+    configure(&bench, "aftersales", json!({"return_address": "Gate 2"})).await;
+    assert_eq!(later.read().await["return_address"], "Teehaus GmbH\nRing 1, Bonn");
+}

@@ -108,7 +108,12 @@ fn bring_up_to_date(call: &Call, view: &ReadView, case: &mut Aftersale, document
     Ok(())
 }
 
-fn show(call: &Call, view: &ReadView, case: Aftersale, document: &Document) -> ApiResult<CaseView> {
+fn show(call: &Call, view: &ReadView, mut case: Aftersale, document: &Document) -> ApiResult<CaseView> {
+    // The shop may have entered its address only after the approval.
+    if case.status == CaseStatus::AwaitingReturn && case.return_address.is_empty() {
+        case.return_address = view.return_address(&*call.api.shop.rules()?)?;
+    }
+
     let customer = case.customer_id;
     let expected_by = case.expected_by(&view.aftersale_settings()?);
     let mut shown = CaseView::new(call, view, &approval_rules(call, view)?, case, document, document.index)?;
