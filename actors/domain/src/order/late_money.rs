@@ -52,8 +52,13 @@ impl Order {
 
     /// Returns the order as it was before it expired, if a late transfer can still revive it.
     pub fn awaiting_transfer(&self, now_ms: i64) -> Option<Self> {
-        self.before_expiry()
-            .filter(|_| self.has_chosen_transfer() && now_ms <= self.expire_ms.saturating_add(LATE_TRANSFER_MS_MAX))
+        self.transfer_until_ms().filter(|until_ms| now_ms <= *until_ms).and_then(|_| self.before_expiry())
+    }
+
+    /// Returns the end of the time in which a transfer revives this expired order.
+    pub fn transfer_until_ms(&self) -> Option<i64> {
+        let is_revivable = self.has_chosen_transfer() && self.before_expiry().is_some();
+        is_revivable.then(|| self.expire_ms.saturating_add(LATE_TRANSFER_MS_MAX))
     }
 
     fn has_chosen_transfer(&self) -> bool {

@@ -109,3 +109,18 @@ async fn a_presale_waits_for_the_transfer_of_its_balance() {
     let balance = json!({"provider": "bank_transfer", "kind": "BALANCE"});
     assert_eq!(shop.write(post(&format!("{announced}/confirm-payment"), balance)).await.expect(200)["status"], "PAID");
 }
+
+/// Money for an order that was cancelled meanwhile: blockonomics/woocommerce-plugin#294.
+#[tokio::test]
+async fn an_expired_order_says_how_long_it_accepts_a_transfer() {
+    let shop = hasty_shop().await;
+    let sale = Sale::begin(&shop, "bank_transfer").await;
+    sale.expire().await;
+
+    let expired = sale.step("notes", json!({"text": "Asked the buyer"})).await.expect(200);
+    let second = |time: &Value| text(time).parse::<jiff::Timestamp>().unwrap().as_second();
+    assert_eq!(second(&expired["deadlines"]["transfer_until"]) - second(&expired["expire_time"]), 30 * 86_400);
+
+    let cancelled = sale.step("cancel", json!({})).await.expect(200);
+    assert_eq!(cancelled["deadlines"]["transfer_until"], Value::Null);
+}

@@ -157,6 +157,9 @@ fn deadlines(order: &Order) -> Vec<(&'static str, i64)> {
         }
         (OrderStatus::Shipped | OrderStatus::Delivered, _, Some(due)) => vec![("confirm_at", due.at_ms)],
         (OrderStatus::Completed, _, Some(due)) => vec![("close_at", due.at_ms)],
+        (OrderStatus::Cancelled, ..) => {
+            Vec::from_iter(order.transfer_until_ms().map(|at_ms| ("transfer_until", at_ms)))
+        }
         _ => Vec::new(),
     }
 }

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 pub fn schemas() -> Value {
     let array = |items: Value| json!({"type": "array", "items": items});
-    let deadlines = ["pay_by?", "balance_from?", "balance_until?", "confirm_at?", "close_at?"];
+    let deadlines = ["pay_by?", "transfer_until?", "balance_from?", "balance_until?", "confirm_at?", "close_at?"];
     let receipt = object([
         ("provider", of("PaymentMethod")),
         ("amount", of("Money")),
