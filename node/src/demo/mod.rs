@@ -111,6 +111,9 @@ async fn create(client: &Client, endpoints: &[Address], shop_key: &str) -> anyho
     let settings = json!({ "name": NAME, "further_languages": ["en", "de", "fr", "es", "ja"] });
     client.patch("/api/v2/settings", "demo-name", "*", &settings).await?.success()?;
     client.patch("/api/v2/config/order-numbers", "demo-prefix", "*", &json!({"prefix": "TEA"})).await?.success()?;
+    // The protections would refuse what programs, tests and benchmarks do with a demo, such as many orders of
+    // guests at one address.
+    client.post("/api/v2/setup/defaults", "demo-defaults", &json!({"take": []})).await?;
     // Before the first order, so that it has nothing to send until it is paused.
     create_webhook(client).await?;
     let stocking = async {

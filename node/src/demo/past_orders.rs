@@ -1,4 +1,7 @@
-//! The last 90 days of the demo shop, as orders that its former shop has taken.
+//! The last 90 days of the demo shop and the earlier hours of today, as orders that its former shop has taken.
+//!
+//! The demo's own orders cannot be backdated, so all are placed at its start. To make that an ordinary
+//! day, the last days have a rush at the same time, as after a daily live stream.
 
 use std::ops::Range;
 
@@ -26,8 +29,13 @@ const DAY_S: usize = 86_400;
 const OFFSET_S: usize = 8 * 3_600;
 /// The days on which the coupon was advertised.
 const CAMPAIGN: Range<usize> = 66..71;
-/// Orders from Sunday to Saturday, on the last days. The demo's own orders make today a day like those of the
-/// campaign.
+/// Number of days in which the daily rush, and the other orders with it, have grown to today's size.
+const GROWTH_DAYS: usize = 6;
+/// Orders in yesterday's rush. About as many of the demo's own orders are paid.
+const RUSH_ORDERS: usize = 44;
+/// Other orders of yesterday and of the whole of today.
+const BUSY_DAY_ORDERS: usize = 90;
+/// Orders from Sunday to Saturday, before that growth.
 const WEEKDAYS: [usize; 7] = [23, 15, 15, 16, 16, 19, 24];
 const HOURS: [usize; 24] = [2, 1, 0, 0, 0, 0, 1, 2, 4, 6, 8, 8, 9, 8, 6, 6, 6, 6, 7, 10, 13, 14, 10, 5];
 /// Region, city and weight.
@@ -64,9 +72,17 @@ const REGULARS: usize = 8;
 /// The customers of the former shop.
 pub struct FormerBuyers {
     pub ids: Vec<String>,
-    /// The day of their creation in the shop's zone, counted from 1970. A start that is continued on a later
-    /// day must send the same orders under its keys.
-    today: usize,
+    /// The time of their creation, in seconds from 1970. A start that is continued later must send the same
+    /// orders under its keys.
+    now_s: usize,
+}
+
+/// The times of an order, in seconds from 1970.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct PastSale {
+    placed_s: usize,
+    paid_s: usize,
+    is_campaign: bool,
 }
 
 pub fn name_of(buyer: usize) -> String {
@@ -77,8 +93,8 @@ pub async fn create_buyers(clients: &[Client]) -> anyhow::Result<FormerBuyers> {
     let buyer = |at: usize| json!({"name": name_of(at), "email": format!("buyer{}@example.com", at + 1)});
     let created = post_all(clients, "customers", &(0..BUYERS).map(buyer).collect::<Vec<_>>()).await?;
     let time: Timestamp = created[0].body["created_at"].as_str().context("the response contains no time")?.parse()?;
-    let today = (usize::try_from(time.as_second())? + OFFSET_S) / DAY_S;
-    Ok(FormerBuyers { ids: created.iter().map(Answer::id).collect::<anyhow::Result<_>>()?, today })
+    let now_s = usize::try_from(time.as_second())?;
+    Ok(FormerBuyers { ids: created.iter().map(Answer::id).collect::<anyhow::Result<_>>()?, now_s })
 }
 
 /// The SKUs and the coupon must exist. `customers` has the ids of [`CUSTOMERS`].
@@ -107,27 +123,39 @@ fn weighted(dice: &mut Dice, weights: &[usize]) -> usize {
     weights.iter().position(is_reached).unwrap_or(0)
 }
 
-/// Returns when each order was placed, in seconds from 1970, and whether that was during the campaign.
-fn times(dice: &mut Dice, today: usize) -> Vec<(usize, bool)> {
+/// Returns the times of all orders that were paid by `now_s`, the oldest first.
+fn times(dice: &mut Dice, now_s: usize) -> Vec<PastSale> {
+    let today = (now_s + OFFSET_S) / DAY_S;
     let mut times = Vec::new();
-    for (at, day) in (today - DAYS..today).enumerate() {
+    for (at, day) in (today - DAYS..=today).enumerate() {
         let is_campaign = CAMPAIGN.contains(&at);
         let percent = 70 + at / 5 + dice.below(30) + if is_campaign { 80 } else { 0 };
         // 1970 began on a Thursday.
-        for _ in 0..(WEEKDAYS[(day + 4) % 7] * percent + 50) / 100 {
-            times.push((day * DAY_S - OFFSET_S + weighted(dice, &HOURS) * 3_600 + dice.below(3_600), is_campaign));
+        let usual = (WEEKDAYS[(day + 4) % 7] * percent + 50) / 100;
+        let grown_days = (at + 1).saturating_sub(DAYS - GROWTH_DAYS).min(GROWTH_DAYS);
+        for _ in 0..usual.max(BUSY_DAY_ORDERS * grown_days / GROWTH_DAYS) {
+            let placed_s = day * DAY_S - OFFSET_S + weighted(dice, &HOURS) * 3_600 + dice.below(3_600);
+            times.push(PastSale { placed_s, paid_s: placed_s + dice.below(900), is_campaign });
+        }
+
+        let rush = if day == today { 0 } else { RUSH_ORDERS * grown_days / GROWTH_DAYS };
+        for _ in 0..rush {
+            let paid_s = now_s - (today - day) * DAY_S - dice.below(now_s % 3_600 + 1);
+            times.push(PastSale { placed_s: paid_s - dice.below(300), paid_s, is_campaign });
         }
     }
+
+    times.retain(|sale| sale.paid_s <= now_s);
     times.sort_unstable();
     times
 }
 
 fn orders(buyers: &FormerBuyers, customers: &[String]) -> Vec<Value> {
     let (mut dice, offers) = (Dice::new(SEED), goods::offers());
-    let times = times(&mut dice, buyers.today);
+    let times = times(&mut dice, buyers.now_s);
     let mut people: Vec<_> = (0..REGULARS).map(|at| (&customers[at], CUSTOMERS[at].to_owned(), PLACES[0])).collect();
     let mut orders = Vec::new();
-    for (at, (placed_s, is_campaign)) in times.iter().copied().enumerate() {
+    for (at, sale) in times.iter().copied().enumerate() {
         let next = people.len() - REGULARS;
         let is_new = next * times.len() < (at + 1) * buyers.ids.len();
         if is_new {
@@ -135,7 +163,7 @@ fn orders(buyers: &FormerBuyers, customers: &[String]) -> Vec<Value> {
         }
         let person = if is_new { people.len() - 1 } else { dice.below(people.len()) };
         let (id, name, (region, city, _)) = &people[person];
-        let coupon_percent = if is_campaign { 70 } else { 60 * usize::from(is_new) };
+        let coupon_percent = if sale.is_campaign { 70 } else { 60 * usize::from(is_new) };
         let mut order = basket(&mut dice, &offers, coupon_percent);
         order["number"] = format!("#{}", 5_001 + at).into();
         order["customer_id"] = json!(id);
@@ -143,7 +171,7 @@ fn orders(buyers: &FormerBuyers, customers: &[String]) -> Vec<Value> {
         let street = format!("{} Example Street", person + 1);
         order["shipping_address"] =
             json!({"name": name, "country": "CN", "region": region, "city": city, "line1": street});
-        add_steps(&mut dice, &mut order, placed_s, buyers.today * DAY_S - OFFSET_S);
+        add_steps(&mut dice, &mut order, sale, buyers.now_s);
         orders.push(order);
     }
     orders
@@ -175,11 +203,11 @@ fn basket(dice: &mut Dice, offers: &[DemoOffer], coupon_percent: usize) -> Value
     })
 }
 
-/// Adds the payment, the shipment and a refund. All times are before `end_s`.
-fn add_steps(dice: &mut Dice, order: &mut Value, placed_s: usize, end_s: usize) {
+/// Adds the payment, the shipment and a refund. No time is after `end_s`.
+fn add_steps(dice: &mut Dice, order: &mut Value, PastSale { placed_s, paid_s, .. }: PastSale, end_s: usize) {
     let time = |second: usize| {
         let time = i64::try_from(second).ok().and_then(|second| Timestamp::from_second(second).ok());
-        json!(time.filter(|_| second < end_s).map(|time| time.to_string()))
+        json!(time.filter(|_| second <= end_s).map(|time| time.to_string()))
     };
     order["placed_at"] = time(placed_s);
     order["payment_method"] = ["Alipay", "WeChat", "Bank transfer"][weighted(dice, &[10, 9, 1])].into();
@@ -190,7 +218,6 @@ fn add_steps(dice: &mut Dice, order: &mut Value, placed_s: usize, end_s: usize) 
         order["cancelled"] = true.into();
         return;
     }
-    let paid_s = placed_s + dice.below(900);
     let hours = [2, 8, 20, 44][weighted(dice, &[4, 8, 5, 1])];
     order["paid_at"] = time(paid_s);
     order["shipping_status"] = "SHIPPED".into();
@@ -209,19 +236,36 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_buyer_orders_in_the_ninety_days_before_today() {
+    fn every_buyer_orders_between_ninety_days_ago_and_now() {
         let ids = |prefix: &str, count: usize| (0..count).map(|at| format!("{prefix}{at}")).collect::<Vec<_>>();
         for today in 20_000..20_007 {
-            let orders = orders(&FormerBuyers { ids: ids("b", BUYERS), today }, &ids("c", REGULARS));
-            assert!((1_500..1_700).contains(&orders.len()), "{}", orders.len());
+            let now_s = today * DAY_S + 4 * 3_600;
+            let orders = orders(&FormerBuyers { ids: ids("b", BUYERS), now_s }, &ids("c", REGULARS));
+            assert!((1_850..2_150).contains(&orders.len()), "{}", orders.len());
             let texts = |field: &str| orders.iter().filter_map(|order| order[field].as_str()).collect::<BTreeSet<_>>();
             assert_eq!(texts("customer_id").iter().filter(|id| id.starts_with('b')).count(), BUYERS);
-            let day = |time: &str| (time.parse::<Timestamp>().unwrap().as_second() as usize + OFFSET_S) / DAY_S;
+            let second = |time: &str| time.parse::<Timestamp>().unwrap().as_second() as usize;
+            let day = |time: &str| (second(time) + OFFSET_S) / DAY_S;
             assert_eq!(
                 texts("placed_at").into_iter().map(day).collect::<BTreeSet<_>>(),
-                BTreeSet::from_iter(today - DAYS..today)
+                BTreeSet::from_iter(today - DAYS..=today)
             );
-            assert!(texts("paid_at").into_iter().chain(texts("shipped_at")).all(|time| day(time) < today));
+            assert!(texts("paid_at").into_iter().chain(texts("shipped_at")).all(|time| second(time) <= now_s));
+        }
+    }
+
+    #[test]
+    fn today_with_the_own_orders_resembles_yesterday_at_any_time_of_day() {
+        for minute in (0..7 * 24 * 60).step_by(97) {
+            let now_s = 20_000 * DAY_S - OFFSET_S + minute * 60;
+            let midnight_s = now_s - (now_s + OFFSET_S) % DAY_S;
+            let sales = times(&mut Dice::new(SEED), now_s);
+            let paid_so_far = |ago_s: usize| {
+                sales.iter().filter(|sale| (midnight_s..=now_s).contains(&(sale.paid_s + ago_s))).count()
+            };
+
+            let percent = 100 * (paid_so_far(0) + RUSH_ORDERS) / paid_so_far(DAY_S);
+            assert!((70..140).contains(&percent), "{percent} % at minute {minute}");
         }
     }
 }
