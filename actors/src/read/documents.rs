@@ -4,7 +4,7 @@
 //! and decoding rows to methods that are not generic.
 
 use agora_domain::{
-    AccountId, Claim, Document, Kind, Sku, SkuId, Uid,
+    AccountId, Claim, Document, Kind, Order, Sku, SkuId, Uid,
     annotation::{AnnotatedKind, Annotation},
     buyers::Customer,
     catalogue::{Category, Handling, PRODUCT_OLD_SLUGS, PRODUCT_SKUS, Product},
@@ -64,6 +64,18 @@ impl ReadView {
             Some(name) => Ok(Some(name)),
             None => Ok(self.account(id)?.map(|account| account.name)),
         }
+    }
+
+    /// Returns the name of an order's buyer, which may be empty. All guests with an e-mail address share
+    /// an account that is named after the first of them, so a guest has only the name in the order.
+    ///
+    /// # Errors
+    /// Those of [`Self::content`].
+    pub fn buyer_name(&self, order: &Order) -> Result<String> {
+        if self.content::<Customer>(order.account.0)?.is_some_and(|buyer| buyer.is_guest()) {
+            return Ok(order.address().map(|address| address.name.clone()).unwrap_or_default());
+        }
+        Ok(self.customer_name(order.account)?.unwrap_or_default())
     }
 
     /// Returns whether a key or a session gives the same access as when its client was admitted.

@@ -17,6 +17,7 @@ mod printed_codes;
 mod privacy;
 mod promotion_limits;
 mod restock;
+mod shared_addresses;
 
 use super::{sign_in::with, *};
 

@@ -203,7 +203,7 @@ impl<'a> InvoiceIssuer<'a> {
         let address_lines =
             if address.line1.is_empty() { Vec::new() } else { address.lines_seen_from(&self.languages.country) };
         let name = if address.name.is_empty() && details.company.is_none() {
-            self.view.customer_name(order.account)?.unwrap_or_default()
+            self.view.buyer_name(order)?
         } else {
             address.name
         };

@@ -49,15 +49,12 @@ pub fn facts(
     let of_buyer = order.as_ref().filter(|_| customer.is_some());
     let order = of_buyer.map_or(Ok(None), |order| view.translated_order(order, language))?.or(order);
     let mut facts = Variables::default();
-    if let Some(account) = message.customer_id.or(order.as_ref().map(|order| order.account)) {
+    if let Some(account) = message.customer_id {
         facts.name = view.customer_name(account)?.unwrap_or_default();
     }
     if let Some(order) = &order {
         let number = order.id.number();
-        // All guests with an address share an account, which has the name of the first.
-        if view.content::<Customer>(order.account.0)?.is_some_and(|buyer| buyer.is_guest()) {
-            facts.name = order.address().map(|address| address.name.clone()).unwrap_or_default();
-        }
+        facts.name = view.buyer_name(order)?;
         let signs_in = customer.as_ref().is_some_and(Customer::has_credentials);
         facts.link = Some(match &customer {
             None => console(&format!("/orders/{number}")),

@@ -69,7 +69,7 @@ impl CommissionView {
         let order = view.order(order_id)?;
         let buyer =
             order.ok_or_else(|| Problem::storage(format!("a commission names {order_id}, which has no row")))?;
-        let name = view.customer_name(buyer.account)?.unwrap_or_default();
+        let name = view.buyer_name(&buyer)?;
         let agent = view.content::<Agent>(commission.agent_id.uid())?;
         if is_agent {
             (commission.flags, commission.review) = (Vec::new(), None);

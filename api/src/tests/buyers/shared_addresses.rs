@@ -1,0 +1,34 @@
+//! Several people and accounts with one e-mail address, or with one mailbox.
+
+use super::*;
+
+async fn order_as_guest(bench: &Bench, sku: &str, address: Value) -> Value {
+    let methods = change("/api/v2/config/checkout", json!({"payment_methods": ["bank_transfer"]}));
+    bench.write(methods.header("if-match", "*")).await.expect(200);
+    let guest = Shopper::guest(bench).await;
+    guest.put(sku, 1).await;
+
+    let body = json!({"email": "ada@example.com", "payment_provider": "bank_transfer", "address": address});
+    guest.check_out(body).await.expect(201)
+}
+
+/// CoreShop #2217: a guest got the data of an earlier one. QloApps #1083: the second checkout emptied the name.
+#[tokio::test(flavor = "multi_thread")]
+async fn an_invoice_names_no_other_guest() {
+    let (bench, tea) = open_shop().await;
+    let seller = json!({"enabled": true, "seller_name": "Tea Ltd", "seller_address": "Weg 1"});
+    bench.write(ask(Method::PUT, "/api/v2/config/invoices").json(&seller).header("if-match", "*")).await.expect(200);
+    let first = order_as_guest(&bench, &tea, address()).await;
+    let second = order_as_guest(&bench, &tea, json!({"country": "CN"})).await;
+
+    for (order, name) in [(first, "Ada"), (second, "")] {
+        let number = text(&order["order_no"]);
+        bench
+            .write(post(&format!("/api/v2/orders/{number}/confirm-payment"), json!({"provider": "bank_transfer"})))
+            .await
+            .expect(200);
+        let path = format!("/api/v2/invoices?order_no={number}");
+        let page = bench.until(&path, |page| page["data"][0].is_object()).await;
+        assert_eq!(page["data"][0]["buyer"]["name"], name);
+    }
+}
