@@ -38,6 +38,21 @@ impl Inboxes {
         }
     }
 
+    /// Returns the mail that a query finds in the log.
+    async fn sent(&mut self, bench: &Bench, query: &str) -> Mail {
+        let log = format!("/api/v2/notifications?medium=EMAIL&status=SENT&{query}");
+        let page = bench.until(&log, |page| page["data"][0].is_object()).await;
+        let path = format!("/api/v2/notifications/{}", text(&page["data"][0]["id"]));
+        let subject = text(&bench.send(get(&path)).await.expect(200)["content"]["subject"]);
+        loop {
+            if let Some(at) = self.unread.iter().position(|mail| mail.subject == subject) {
+                return self.unread.remove(at);
+            }
+            let mail = self.server.next_mail().await;
+            self.unread.push(mail);
+        }
+    }
+
     async fn reset_link(&mut self, bench: &Bench, email: &str) -> String {
         bench.send(auth(RESET, json!({"email": email}))).await.expect(202);
         self.token(email, "#password=").await
@@ -338,7 +353,8 @@ async fn a_change_of_address_needs_the_password_and_ends_the_links_of_the_old_on
 
     let changed = ada.send(confirm("customer/email", &inboxes.token(NEW, "#change=").await)).await.expect(200);
     assert_eq!((&changed["customer"]["email"], &changed["customer"]["email_verified"]), (&json!(NEW), &json!(true)));
-    inboxes.token(ADA, NEW).await;
+    let notice = inboxes.sent(&bench, "scene=auth.email_changed").await;
+    assert!(notice.recipient == ADA && !notice.text.contains(NEW), "{notice:?}");
     bench.send(choose(RESET, &reset)).await.problem(410, "LINK_EXPIRED");
     bench.write(with(confirm("verify-email", &verification), &text(&changed["access_token"]))).await.expect(410);
     for sent in mails_of(&bench, Scene::PasswordReset) {

@@ -372,7 +372,8 @@ async fn inboxes_show_what_their_readers_may_see_and_each_has_an_own_mark() {
     let bench = &shop.bench;
     let (ada, _) = Shopper::customer(bench, "ada@example.com").await;
     let (bob, _) = Shopper::customer(bench, "bob@example.com").await;
-    let order_no = shop.buy(&ada, json!({"payment_provider": "cash_on_delivery"}), "en").await;
+    let order_no = shop.buy(&ada, json!({"payment_provider": "mock"}), "en").await;
+    shop.step(&order_no, "pay", json!({"provider": "mock"})).await;
     bench.write(patch("/api/v2/config/stock-alerts", 1, json!({"low_threshold": 1_000}))).await.expect(200);
     assert_eq!(shop.sent("scene=stock.low", 1).await[0]["recipient"], STAFF_ADDRESS);
     let mut staff = Vec::new();
@@ -380,13 +381,13 @@ async fn inboxes_show_what_their_readers_may_see_and_each_has_an_own_mark() {
         let (_, password) = bench.staff(email, role).await;
         staff.push(bench.sign_in(email, &password).await.0);
     }
-    let mail = shop.mail(&order_no, "order.confirmed").await;
+    let mail = shop.mail(&order_no, "order.paid").await;
     let masked = bench.send(with(get(&format!("{LOG}/{}", text(&mail["id"]))), &staff[0])).await.expect(200);
     assert_eq!(masked["recipient"], "a***@example.com");
     assert!(!masked.to_string().contains("西湖路") && mail.to_string().contains("西湖路"));
 
     for (path, token, scenes) in [
-        ("/api/v2/me/notifications", &ada.token, json!(["order.confirmed"])),
+        ("/api/v2/me/notifications", &ada.token, json!(["order.paid"])),
         ("/api/v2/me/notifications", &bob.token, json!([])),
         ("/api/v2/me/inbox", &staff[1], json!(["stock.low"])),
     ] {
@@ -463,8 +464,9 @@ async fn alerts_that_wait_for_a_robot_are_sent_together() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_key_with_few_permissions_gets_no_links_and_no_contacts() {
     let shop = Announcing::start().await;
-    let order_no = shop.buy_as_guest("cash_on_delivery", "en").await;
-    let mail = shop.mail(&order_no, "order.confirmed").await;
+    let order_no = shop.buy_as_guest("mock", "en").await;
+    shop.step(&order_no, "pay", json!({"provider": "mock"})).await;
+    let mail = shop.mail(&order_no, "order.paid").await;
     let permissions = ["settings:write", "notifications:read", "notifications:write", "orders:read"];
     let key = post("/api/v2/api-keys", json!({"name": "Tool", "permissions": permissions}));
     let key = text(&shop.bench.write(key).await.expect(201)["secret"]);
@@ -496,20 +498,57 @@ async fn a_key_with_few_permissions_gets_no_links_and_no_contacts() {
     assert!(text(&mail["content"]["text"]).contains("Ada") && !text(&seen["content"]["text"]).contains("Ada"));
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test(start_paused = true)]
 async fn unpaid_orders_cannot_flood_a_mailbox_and_a_paid_one_is_still_confirmed() {
-    let shop = Announcing::start().await;
+    let shop = Announcing::with_bench(Bench::in_world(previewing(), pausable_world()).await).await;
     for tag in 0..11 {
         let cart = shop.bench.write(new_cart().without("authorization")).await.expect(201);
         let body = json!({"email": format!("ada+{tag}@example.com"), "payment_provider": "cash_on_delivery"});
         shop.buy(&Shopper::new(&shop.bench, text(&cart["token"]), &cart), body, "en").await;
     }
-    let dropped = format!("{LOG}?scene=order.confirmed&status=DROPPED");
-    shop.bench.until(&dropped, |page| page["data"].as_array().unwrap().len() == 1).await;
-    assert_eq!(shop.sent("scene=order.confirmed", 10).await.len(), 10);
+    for (minutes, count) in [(1, 3), (11, 10)] {
+        pass_minutes(minutes).await;
+        assert_eq!(shop.sent("scene=order.confirmed", count).await.len(), count);
+    }
     let paid = shop.buy_as_guest("mock", "en").await;
     shop.step(&paid, "pay", json!({"provider": "mock"})).await;
     shop.mail(&paid, "order.paid").await;
+
+    pass_minutes(75).await;
+    assert_eq!(shop.sent("scene=order.confirmed", 11).await.len(), 11);
+}
+
+#[tokio::test(start_paused = true)]
+async fn cancelled_orders_send_few_mails_and_the_next_real_one_gets_its_bank_details() {
+    let shop = Announcing::with_bench(Bench::in_world(previewing(), pausable_world()).await).await;
+    for _ in 0..10 {
+        let order_no = shop.buy_as_guest("bank_transfer", "en").await;
+        pass_minutes(1).await;
+        shop.step(&order_no, "cancel", json!({})).await;
+    }
+    let real = shop.buy_as_guest("bank_transfer", "en").await;
+    pass_minutes(11).await;
+
+    assert!(text(&shop.mail(&real, "order.bank_details").await["content"]["text"]).contains("IBAN DE02 1203"));
+    for (scene, count) in [("order.bank_details", 4), ("order.cancelled", 3)] {
+        assert_eq!(shop.sent(&format!("scene={scene}"), count).await.len(), count, "{scene}");
+    }
+}
+
+/// PrestaShop/prestashop.github.io #520: shops mailed the links that strangers had entered as names.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_mail_repeats_what_a_visitor_has_typed_only_after_a_payment() {
+    let shop = Announcing::start().await;
+    let (unverified, _) = Shopper::customer(&shop.bench, "bob@example.com").await;
+    let of_customer = shop.buy(&unverified, json!({"payment_provider": "bank_transfer"}), "en").await;
+    let of_guest = shop.buy_as_guest("bank_transfer", "en").await;
+    let quotes = |mail: Value| ["Hello Ada", "西湖路"].map(|typed| mail["content"].to_string().contains(typed));
+
+    for order_no in [of_customer, of_guest] {
+        assert_eq!(quotes(shop.mail(&order_no, "order.bank_details").await), [false; 2]);
+        shop.step(&order_no, "confirm-payment", json!({"provider": "bank_transfer"})).await;
+        assert_eq!(quotes(shop.mail(&order_no, "order.paid").await), [true; 2]);
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -31,6 +31,7 @@ use crate::{
     recipients::{customer_of, staff_of},
     restock,
     templates::{MessageLine, MessageOrder, MessageParcel, Variables, default_text},
+    typed_text,
 };
 
 /// Returns `None` if what the message is about no longer exists.
@@ -63,6 +64,9 @@ pub fn facts(
         });
         facts.has_invoice = mentions_invoice(view, message.scene, order)?;
         facts.order = Some(summary(order, &view.order_numbering()?));
+    }
+    if customer.as_ref().is_some_and(|recipient| !typed_text::may_quote(message, recipient, order.as_ref())) {
+        typed_text::remove(&mut facts, message.medium, language);
     }
     if message.scene.audience() == Audience::Mailbox {
         facts.email = customer.and_then(|customer| customer.email).unwrap_or_default();

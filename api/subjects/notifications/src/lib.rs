@@ -14,6 +14,7 @@ mod log;
 mod recipients;
 mod restock;
 mod templates;
+mod typed_text;
 
 use agora_api_base::{
     endpoint::Endpoint,

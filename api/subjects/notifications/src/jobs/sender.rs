@@ -18,7 +18,10 @@ use agora_domain::{
     shop::ShopLanguage,
 };
 
-use super::{occasions::OVERDUE_MS, unpaid_orders::AnnouncedOrders};
+use super::{
+    occasions::OVERDUE_MS,
+    unpaid_orders::{AnnouncedOrders, postponement},
+};
 use crate::{
     channels::{self, SEND_TIMEOUT},
     demands::{NOT_DUE, is_needless},
@@ -82,7 +85,7 @@ enum SendPlan {
     Send(Box<ReadyMessage>),
     Skip(DocumentRequest),
     AwaitChannel,
-    /// Drops a `stock.back`, and lets its request wait again.
+    /// Ends the message, and provides for a later one.
     Postpone(Vec<DocumentRequest>),
 }
 
@@ -125,6 +128,9 @@ impl MessageSender {
             return dropped("the recipient has no address");
         }
         if !self.unpaid.admit(view, message, &recipient, now_ms)? {
+            if let Some(requests) = postponement(view, id, message, now_ms)? {
+                return Ok(SendPlan::Postpone(requests));
+            }
             return dropped("its recipient has had messages about too many unpaid orders in this hour");
         }
         let language = language_of(&self.api, view, message)?;

@@ -1,5 +1,8 @@
 //! Limits the messages that anybody can cause by ordering with another person's address or number.
 //!
+//! A stranger must not use up the limit of the real buyer either. So a confirmation beyond it waits
+//! while its order is open, and orders that end at once have only a small part of it.
+//!
 //! The leader counts in memory, so an order writes nothing for it, and a new leader begins again.
 
 use std::collections::HashMap;
@@ -7,16 +10,22 @@ use std::collections::HashMap;
 use agora_actors::ReadView;
 use agora_api_base::response::problem::ApiResult;
 use agora_domain::{
-    OrderId,
+    Order, OrderId, Uid,
     buyers::Customer,
+    calls::CallAttempts,
+    document::{DocumentBody, DocumentOperation, DocumentRequest},
     messages::{Medium, Notification, Scene},
+    time::{DAY_MS, MINUTE_MS, Timestamp},
 };
 use parking_lot::Mutex;
 
-use crate::recipients::customer_of;
+use crate::{recipients::customer_of, typed_text::is_committed};
 
 /// Maximum number of unpaid orders about which one recipient gets messages in a period.
 const ORDERS_MAX: usize = 10;
+/// The limit for an order that has not been open for [`LASTING_MS`].
+const FRESH_ORDERS_MAX: usize = 3;
+const LASTING_MS: i64 = 10 * MINUTE_MS;
 const PERIOD_MS: i64 = 60 * 60 * 1_000;
 /// Number of recipients at which a period ends early.
 const RECIPIENTS_MAX: usize = 100_000;
@@ -40,7 +49,8 @@ impl AnnouncedOrders {
         let is_limited = LIMITED.contains(&message.scene) && message.resend_of.is_none() && message.detail.is_none();
         let Some(id) = message.order_id.filter(|_| is_limited) else { return Ok(true) };
         let is_email = message.medium == Medium::Email;
-        if view.order(id)?.and_then(|order| order.received_minor()).is_some_and(|minor| minor > 0)
+        let Some(order) = view.order(id)? else { return Ok(true) };
+        if is_committed(&order)
             || (is_email && customer_of(view, message)?.is_some_and(|customer| customer.email_verified))
         {
             return Ok(true);
@@ -55,9 +65,39 @@ impl AnnouncedOrders {
             *period = AnnouncedPeriod { since_ms: now_ms, orders: HashMap::new() };
         }
         let orders = period.orders.entry(key).or_default();
-        if orders.len() < ORDERS_MAX && !orders.contains(&id) {
+        let orders_max = if open_ms(&order, now_ms) < LASTING_MS { FRESH_ORDERS_MAX } else { ORDERS_MAX };
+        if orders.len() < orders_max && !orders.contains(&id) {
             orders.push(id);
         }
         Ok(orders.contains(&id))
     }
+}
+
+/// Returns the time from the placing of an order to its cancellation, or to now.
+fn open_ms(order: &Order, now_ms: i64) -> i64 {
+    let cancellation = order.steps.last().filter(|step| step.status.is_cancelled());
+    cancellation.map_or(now_ms, |step| step.at_ms) - order.created_ms()
+}
+
+/// Returns the requests that replace a message beyond the limit by a later one, if its buyer needs it.
+/// The pause doubles each time, until the order is a day old.
+pub(super) fn postponement(
+    view: &ReadView,
+    id: Uid,
+    message: &Notification,
+    now_ms: i64,
+) -> ApiResult<Option<Vec<DocumentRequest>>> {
+    let Some(order) = message.order_id.map_or(Ok(None), |id| view.order(id))? else { return Ok(None) };
+    let is_confirmation = matches!(message.scene, Scene::OrderConfirmed | Scene::OrderBankDetails);
+    let age_ms = now_ms - order.created_ms();
+    if !is_confirmation || order.status().is_cancelled() || age_ms > DAY_MS {
+        return Ok(None);
+    }
+
+    let send_ms = now_ms.max(order.created_ms()) + age_ms.max(LASTING_MS);
+    let later =
+        Notification { send_at: Timestamp::clamped(send_ms), calls: CallAttempts::at(send_ms), ..message.clone() };
+    let operation = DocumentOperation::Remove;
+    let removal = DocumentRequest { kind: Notification::KIND.number, id: Some(id), if_version: None, operation };
+    Ok(Some(vec![later.create(), removal]))
 }

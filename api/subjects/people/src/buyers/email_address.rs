@@ -170,7 +170,9 @@ async fn change(mut call: Call) -> ApiResult<Reply> {
     let mut requests = vec![action_on::<Customer>(&document, &CustomerAction::ChangeEmail { kept })];
     if let Some(mails) = Mails::available(&call.api, &view)?.filter(|_| customer.email.is_some()) {
         let notice = mails.to_customer(Scene::EmailChanged, &customer);
-        requests.push(Notification { detail: customer.new_email, ..notice }.create());
+        // The new address is typed text, and an unverified old one may be anybody's.
+        let shown = if customer.is_known_to_shop() { customer.new_email } else { Some(String::new()) };
+        requests.push(Notification { detail: shown, ..notice }.create());
     }
     drop(view);
     let written = call.write_once(Command::Documents(requests)).await.map_err(|problem| match problem.code {
