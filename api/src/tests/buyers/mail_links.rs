@@ -451,9 +451,11 @@ async fn a_guest_gets_the_links_of_the_own_orders() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_reset_removes_what_a_stranger_has_entered_and_keeps_what_a_buyer_has() {
+async fn a_reset_keeps_an_unproven_profile_only_if_the_owner_of_the_mailbox_recognises_it() {
     let (bench, mut inboxes, tea) = mailing_shop().await;
-    for (email, has_paid) in [("eve@example.com", false), (ADA, true)] {
+    for (email, has_paid, is_kept) in
+        [("eve@example.com", false, false), ("eve@example.org", true, false), (ADA, true, true)]
+    {
         let (first, _) = Shopper::customer(&bench, email).await;
         first.send(post("/api/v2/me/addresses", json!({"address": address()}))).await.expect(201);
         first.send(change("/api/v2/me/profile", json!({"phone": "13800000000"}))).await.expect(200);
@@ -463,12 +465,17 @@ async fn a_reset_removes_what_a_stranger_has_entered_and_keeps_what_a_buyer_has(
             first.send(post(&format!("/api/v2/orders/{order}/pay"), json!({"provider": "mock"}))).await.expect(200);
         }
         let link = inboxes.reset_link(&bench, email).await;
-        let owner = bench.send(choose(RESET, &link)).await.expect(200);
+        let checked = bench.send(auth(&format!("{RESET}/check"), json!({"token": link}))).await.expect(200);
+        assert_eq!(checked["unproven_profile"]["addresses"][0]["line1"], address()["line1"]);
+
+        let keeping = json!({"token": link, "password": NEW_PASSWORD, "keeps_profile": true});
+        let request = if is_kept { auth(&format!("{RESET}/confirm"), keeping) } else { choose(RESET, &link) };
+        let owner = bench.send(request).await.expect(200);
         let (profile, token) = (&owner["customer"], text(&owner["access_token"]));
-        let expected = if has_paid { json!(["Ada", "13800000000"]) } else { json!(["eve", ""]) };
+        let expected = if is_kept { json!(["Ada", "13800000000"]) } else { json!(["eve", ""]) };
         assert_eq!(json!([profile["name"], profile["phone"]]), expected);
         let saved = bench.send(with(get("/api/v2/me/addresses"), &token)).await.expect(200);
-        assert_eq!(saved["data"].as_array().unwrap().len(), usize::from(has_paid));
+        assert_eq!(saved["data"].as_array().unwrap().len(), usize::from(is_kept));
         assert_eq!(bench.write(with(new_cart(), &token)).await.expect(201)["lines"], json!([]));
     }
 }

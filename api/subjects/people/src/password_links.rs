@@ -1,7 +1,7 @@
 //! `/auth/password-reset` and `/auth/customer/password-reset`: staff and customers choose a password
 //! with the link of a reset or of an invitation.
 
-use agora_actors::{Consistency, OrderFilter, ReadView};
+use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::{
         identity::read,
@@ -13,7 +13,7 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Code, Success},
         reply::Reply,
-        schema::{body, object, or_null, string},
+        schema::{body, boolean, list, object, or_null, string},
     },
     shared::settings::settings_in,
 };
@@ -39,8 +39,6 @@ use crate::{
 
 /// Maximum number of attempts to set a password while the account changes in other ways.
 const ATTEMPTS_MAX: usize = 3;
-/// Maximum number of an account's newest orders among which a paid one is sought.
-const ORDERS_MAX: usize = 100;
 
 pub fn endpoints() -> Vec<Endpoint> {
     let request = |endpoint: Endpoint| {
@@ -83,10 +81,11 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 pub fn schemas() -> Value {
+    let profile = object([("name", string()), ("phone", string()), ("addresses", list("Address"))]);
     json!({
         "PasswordResetRequest": body([("email", string())]),
-        "CheckedLink": object([("shop_name", or_null(string()))]),
-        "PasswordByLink": body([("token", string()), ("password", password())]),
+        "CheckedLink": object([("shop_name", or_null(string())), ("unproven_profile?", profile)]),
+        "PasswordByLink": body([("token", string()), ("password", password()), ("keeps_profile?", boolean())]),
     })
 }
 
@@ -101,6 +100,8 @@ struct PasswordResetRequest {
 struct PasswordByLink {
     token: String,
     password: String,
+    #[serde(default)]
+    keeps_profile: bool,
 }
 
 trait ResettablePerson: DescribedPerson + LinkHolder {
@@ -117,7 +118,13 @@ trait ResettablePerson: DescribedPerson + LinkHolder {
         view: &ReadView,
         document: &Document,
         password_hash: String,
+        keeps_profile: bool,
     ) -> ApiResult<Vec<DocumentRequest>>;
+
+    /// Returns the data that the link removes, unless its reader recognises them.
+    fn unproven_profile(&self, _view: &ReadView) -> ApiResult<Option<Value>> {
+        Ok(None)
+    }
 
     /// Whether the password may be that of a stranger to the address.
     fn is_unproven(&self) -> bool;
@@ -146,6 +153,7 @@ impl ResettablePerson for Staff {
         _: &ReadView,
         document: &Document,
         password_hash: String,
+        _: bool,
     ) -> ApiResult<Vec<DocumentRequest>> {
         Ok(vec![action_on::<Self>(document, &StaffAction::SetPassword { password_hash })])
     }
@@ -177,8 +185,9 @@ impl ResettablePerson for Customer {
         view: &ReadView,
         document: &Document,
         password_hash: String,
+        keeps_profile: bool,
     ) -> ApiResult<Vec<DocumentRequest>> {
-        let is_taken_over = may_be_a_strangers(view, self)?;
+        let is_taken_over = may_be_a_strangers(self) && !keeps_profile;
         let action = if is_taken_over {
             CustomerAction::TakeOver { password_hash }
         } else {
@@ -207,19 +216,20 @@ impl ResettablePerson for Customer {
         Ok(requests)
     }
 
+    fn unproven_profile(&self, view: &ReadView) -> ApiResult<Option<Value>> {
+        let name = view.customer_name(self.account_id)?.unwrap_or_default();
+        let addresses: Vec<_> = self.addresses.iter().map(|saved| &saved.address).collect();
+        Ok(may_be_a_strangers(self).then(|| json!({"name": name, "phone": self.phone, "addresses": addresses})))
+    }
+
     fn is_unproven(&self) -> bool {
         !self.email_verified
     }
 }
 
-/// Many real customers have never verified their address. Those who have paid keep their data.
-fn may_be_a_strangers(view: &ReadView, customer: &Customer) -> ApiResult<bool> {
-    if customer.is_known_to_shop() || customer.needs_password() {
-        return Ok(false);
-    }
-    let (orders, _) =
-        view.orders(OrderFilter { account: Some(customer.account_id), status: None }, None, true, ORDERS_MAX)?;
-    Ok(orders.items.iter().all(|order| order.received_minor().unwrap_or(0) == 0))
+/// A payment proves nothing about the mailbox: a stranger can pay once to plant a delivery address.
+fn may_be_a_strangers(customer: &Customer) -> bool {
+    !customer.is_known_to_shop() && !customer.needs_password()
 }
 
 async fn send_link<P: ResettablePerson>(mut call: Call) -> ApiResult<Reply> {
@@ -246,8 +256,11 @@ async fn check_link<P: ResettablePerson>(mut call: Call) -> ApiResult<Reply> {
     call.count_write()?;
     let MailLink { token } = parse(&call.body().await?)?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
-    holder_of::<P>(&call.api, &view, LinkPurpose::Password, &token)?;
-    let body = json!({"shop_name": settings_in(&view, &call.api.shop)?.name});
+    let (_, person) = holder_of::<P>(&call.api, &view, LinkPurpose::Password, &token)?;
+    let mut body = json!({"shop_name": settings_in(&view, &call.api.shop)?.name});
+    if let Some(profile) = person.unproven_profile(&view)? {
+        body["unproven_profile"] = profile;
+    }
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
 }
 
@@ -266,7 +279,8 @@ async fn use_link<P: ResettablePerson>(mut call: Call) -> ApiResult<Reply> {
         let salt = call.api.new_trace().to_be_bytes();
         let hash = call.api.part::<Passwords>().hash(password.clone(), salt).await?;
         person.check_second_factor(&call, document.id, &hash)?;
-        let requests = person.set_password_by_link(&call.api.shop.read_local()?, &document, hash)?;
+        let requests =
+            person.set_password_by_link(&call.api.shop.read_local()?, &document, hash, given.keeps_profile)?;
         attempts += 1;
         match call.write_once(Command::Documents(requests)).await {
             Err(problem) if problem.code == Code::VersionMismatch && attempts < ATTEMPTS_MAX => {}
