@@ -31,6 +31,8 @@ use crate::{
 pub const ADDRESSES_MAX: usize = 20;
 /// Maximum number of former e-mail addresses whose guest orders a customer keeps.
 pub const FORMER_GUESTS_MAX: usize = 2;
+/// Maximum number of former guests that a change of address, an export and an erasure still reach.
+const REMEMBERED_GUESTS_MAX: usize = 20;
 
 const BY_MAILBOX: u8 = 1;
 const BY_INVITATION: u8 = 8;
@@ -75,7 +77,7 @@ pub struct SavedAddress {
 pub struct FormerGuest {
     #[serde(with = "as_text")]
     pub account_id: AccountId,
-    /// The time in the id of the last order before the change.
+    /// The time in the id of the last order before the change; the latest possible one if [`Customer::is_adopted`].
     pub last_order_at: Timestamp,
 }
 
@@ -435,6 +437,17 @@ impl Customer {
         self.registration == Some(Registration::Guest)
     }
 
+    /// Returns the guest as part of a customer who has moved to this address. Its messages go there, and
+    /// it has no code, so no address leads to it and no checkout uses it again.
+    #[must_use]
+    pub fn adopted(self, email: &str) -> Self {
+        Self { email: Some(email_key(email)), code: None, ..self.signed_out() }
+    }
+
+    pub fn is_adopted(&self) -> bool {
+        self.is_guest() && self.email.is_some() && self.code.is_none()
+    }
+
     pub fn needs_password(&self) -> bool {
         self.registration == Some(Registration::Registered) && self.email.is_some() && self.password_hash.is_none()
     }
@@ -482,7 +495,7 @@ impl Customer {
         let Some(kept) = kept else { return };
         self.former_guests.retain(|guest| guest.account_id != kept.account_id);
         self.former_guests.insert(0, kept);
-        self.former_guests.truncate(FORMER_GUESTS_MAX);
+        self.former_guests.truncate(REMEMBERED_GUESTS_MAX);
     }
 
     fn signed_out(self) -> Self {
@@ -620,6 +633,10 @@ impl DocumentBody for Customer {
                     self = Self { email: Some(email), code, email_verified: true, ..self.signed_out() };
                 }
             }
+            CustomerAction::SetEmail { .. } if self.is_adopted() => {
+                let detail = "this guest has the address of a registered customer: change that customer's";
+                return Err(CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({})));
+            }
             CustomerAction::SetEmail { email, kept, by_staff } => {
                 let registration = self.registration.unwrap_or(Registration::Registered);
                 self.keep_guest(kept);
@@ -720,7 +737,7 @@ mod tests {
             customer.new_email = Some("ada@example.org".into());
             customer = customer.perform(CustomerAction::ChangeEmail { kept }).unwrap().0;
         }
-        assert_eq!(customer.former_guests, [guest(4, 4), guest(3, 2)]);
+        assert_eq!(customer.former_guests, [guest(4, 4), guest(3, 2), guest(2, 1)]);
     }
 
     #[test]

@@ -133,7 +133,7 @@ impl FirstSales {
 }
 
 fn guest_email(customer: Customer) -> Option<String> {
-    if customer.is_guest() { customer.email } else { None }
+    if customer.is_guest() && !customer.is_adopted() { customer.email } else { None }
 }
 
 fn past_email(order: &PastOrder) -> Option<String> {

@@ -1,14 +1,17 @@
 //! The orders that a customer has placed as a guest. They belong to the guests' accounts, of which the
 //! customer may use nothing else.
 
+use std::collections::BTreeSet;
+
 use agora_actors::{OrderFilter, ReadView};
 use agora_domain::{
     AccountId, OrderId, Uid,
-    buyers::{Customer, FORMER_GUESTS_MAX, FormerGuest, Registration},
+    buyers::{Customer, CustomerStatus, FORMER_GUESTS_MAX, FormerGuest, Registration},
+    document::{DocumentOperation, DocumentRequest, to_json},
     time::Timestamp,
 };
 
-use crate::response::problem::ApiResult;
+use crate::response::problem::{ApiResult, Problem};
 
 /// Unused places have [`AccountId::NOBODY`]. It is small, because each request copies it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -57,8 +60,44 @@ fn present_guest(view: &ReadView, customer: &Customer) -> ApiResult<Option<Accou
     Ok(view.document_by_code::<Customer>(&Registration::Guest.code(email))?.map(|guest| AccountId(guest.id)))
 }
 
-/// Returns what a customer keeps of the present address when it changes.
-pub fn kept_guest(view: &ReadView, customer: &Customer) -> ApiResult<Option<FormerGuest>> {
+/// The effect of a change of a customer's address on the orders that were placed as a guest.
+pub struct GuestMove {
+    /// The guest of the address that the customer leaves.
+    pub kept: Option<FormerGuest>,
+    /// They belong into the transaction of the change.
+    pub requests: Vec<DocumentRequest>,
+}
+
+impl GuestMove {
+    pub fn of(view: &ReadView, customer: &Customer, new_email: &str) -> ApiResult<Self> {
+        let mut kept = kept_guest(view, customer)?;
+        let accounts: BTreeSet<_> = kept.iter().chain(&customer.former_guests).map(|guest| guest.account_id).collect();
+
+        let mut requests = Vec::new();
+        for account in accounts {
+            let Some(document) = view.document::<Customer>(account.0.into())? else { continue };
+            let guest: Customer = document.read()?;
+            // A disabled guest stays, so that its address remains blocked.
+            let is_active = guest.status == CustomerStatus::Active;
+            if let Some(left) = kept.as_mut().filter(|left| left.account_id == account && is_active) {
+                // Its only later orders are replacements and those of staff.
+                left.last_order_at = Timestamp::clamped(i64::MAX);
+            } else if !guest.is_adopted() {
+                continue;
+            }
+
+            requests.push(DocumentRequest {
+                kind: document.kind,
+                id: Some(document.id),
+                if_version: Some(document.version),
+                operation: DocumentOperation::Put(to_json(&guest.adopted(new_email)).map_err(Problem::storage)?),
+            });
+        }
+        Ok(Self { kept, requests })
+    }
+}
+
+fn kept_guest(view: &ReadView, customer: &Customer) -> ApiResult<Option<FormerGuest>> {
     let Some(account_id) = present_guest(view, customer)? else { return Ok(None) };
     let (newest, _) = view.orders(OrderFilter { account: Some(account_id), status: None }, None, true, 1)?;
     let last_order_at = newest.items.first().map(|order| Timestamp::clamped(order.id.0.time_ms()));

@@ -167,7 +167,7 @@ fn customer_link(api: &ApiState, customer: &Customer, message: &Notification) ->
         // The orders of an account need its password, because its address may be somebody else's.
         // Only the shop sends a link to pay.
         let order = message.order_id?;
-        let has_token = customer.is_guest() || scene == Scene::PaymentLink;
+        let has_token = (customer.is_guest() && !customer.is_adopted()) || scene == Scene::PaymentLink;
         let token = if has_token { format!("#{}", api.tokens.orders.token(order.0)) } else { String::new() };
         Some(format!("/o/{}{token}", order.number()))
     }

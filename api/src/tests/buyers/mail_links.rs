@@ -301,6 +301,54 @@ async fn a_change_of_address_keeps_the_guest_orders_so_far_with_their_messages()
     assert!(frames.iter().all(|frame| frame["data"]["order_no"] != missed && frame["data"]["order_no"] != later));
 }
 
+/// Registers and verifies a customer, and returns it with the id of its account.
+async fn verified_ada<'a>(bench: &'a Bench, inboxes: &mut Inboxes) -> (Shopper<'a>, String) {
+    let (ada, account) = Shopper::customer(bench, ADA).await;
+    ada.send(confirm("verify-email", &inboxes.token(ADA, "#verify=").await)).await.expect(200);
+    (ada, account)
+}
+
+/// openfoodnetwork #1592: the next user of an address would get the guest orders of the previous one.
+#[tokio::test(flavor = "multi_thread")]
+async fn guest_orders_leave_the_old_mailbox_with_their_customer() {
+    let (bench, mut inboxes, tea) = mailing_shop().await;
+    let order = paid_guest_order(&bench, &tea).await;
+    guest_order(&bench, &tea).await;
+    bench.send(auth("order-link", json!({"email": ADA}))).await.expect(202);
+    let old_link = inboxes.token(ADA, "#guest=").await;
+
+    let (ada, _) = verified_ada(&bench, &mut inboxes).await;
+    ada.send(move_to(NEW)).await.expect(202);
+    ada.send(confirm("customer/email", &inboxes.token(NEW, "#change=").await)).await.expect(200);
+    assert!(inboxes.sent(&bench, "scene=auth.email_changed").await.text.contains(NEW));
+    bench.send(confirm("order-link", &old_link)).await.problem(410, "LINK_EXPIRED");
+
+    bench.write(post(&format!("/api/v2/orders/{order}/ship"), json!({}))).await.expect(200);
+    let mail = inboxes.sent(&bench, "scene=order.shipped").await;
+    assert!(mail.recipient == NEW && !mail.text.contains("#ot_"), "{mail:?}");
+
+    let own = guest_order(&bench, &tea).await;
+    let (next_owner, _) = verified_ada(&bench, &mut inboxes).await;
+    assert_eq!(orders_of(&bench, &next_owner.token).await, json!([own]));
+}
+
+/// craftcms/commerce #2203: staff could not direct the mails of a guest order to the right address.
+#[tokio::test(flavor = "multi_thread")]
+async fn guest_orders_follow_each_address_that_staff_give_their_customer() {
+    let (bench, mut inboxes, tea) = mailing_shop().await;
+    let order = format!("/api/v2/orders/{}", guest_order(&bench, &tea).await);
+    let (_, account) = verified_ada(&bench, &mut inboxes).await;
+    let correct = |id: &str, email: &str| post(&format!("/api/v2/customers/{id}/email"), json!({"email": email}));
+
+    for email in [NEW, "ada@example.net"] {
+        bench.write(correct(&account, email)).await.expect(200);
+        assert_eq!(bench.send(get(&order)).await.expect(200)["email"], email);
+    }
+
+    let guest = text(&bench.send(get(&order)).await.expect(200)["user_id"]);
+    bench.write(correct(&guest, "bob@example.com")).await.problem(409, "INVALID_TRANSITION");
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn an_address_that_was_never_verified_leaves_no_guest_orders() {
     let (bench, mut inboxes, tea) = mailing_shop().await;

@@ -10,7 +10,6 @@ use agora_domain::{
     Money, Order,
     aftersales::{Aftersale, CaseStatus},
     agents::{Agent, AgentBalance, BalanceEntry, Withdrawal},
-    buyers::Customer,
     catalogue::Import,
     document::{DocumentBody, DocumentId},
     fulfilment::{CarrierCode, Shipment, TrackingNo},
@@ -56,7 +55,7 @@ pub fn facts(
     if let Some(order) = &order {
         let number = order.id.number();
         facts.name = view.buyer_name(order)?;
-        let signs_in = customer.as_ref().is_some_and(Customer::has_credentials);
+        let signs_in = customer.as_ref().is_some_and(|buyer| buyer.has_credentials() || buyer.is_adopted());
         facts.link = Some(match &customer {
             None => console(&format!("/orders/{number}")),
             Some(_) if signs_in => format!("/o/{number}?lang={}", language.code()),

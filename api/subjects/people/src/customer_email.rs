@@ -2,7 +2,7 @@
 
 use agora_actors::Consistency;
 use agora_api_base::{
-    access::{auth::Principal, guest_accounts::kept_guest, identity::read},
+    access::{auth::Principal, guest_accounts::GuestMove, identity::read},
     documents::json_text,
     endpoint::{Call, Endpoint},
     request::{body::parse, check::Check},
@@ -76,8 +76,10 @@ async fn change(mut call: Call) -> ApiResult<Reply> {
     }
     let (by, at) = (call.principal().public_name(), Timestamp::clamped(call.api.shop.wall_ms()));
     let by_staff = matches!(call.principal(), Principal::Staff(_)).then_some(PasswordReset { by, at });
-    let action = CustomerAction::SetEmail { email: email.clone(), kept: kept_guest(&view, &customer)?, by_staff };
+    let guests = GuestMove::of(&view, &customer, &email)?;
+    let action = CustomerAction::SetEmail { email: email.clone(), kept: guests.kept, by_staff };
     let mut requests = vec![action_on::<Customer>(&document, &action)];
+    requests.extend(guests.requests);
     if let Some(mails) = Mails::available(&call.api, &view)?.filter(|_| !customer.is_guest()) {
         requests.push(mails.to(Scene::Invitation, Addressee::Customer(id), &email).create());
         // An address that nobody has used may be mistyped, and its owner must not learn the new one.

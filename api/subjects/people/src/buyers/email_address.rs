@@ -8,7 +8,7 @@ use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::{
         auth::Access,
-        guest_accounts::kept_guest,
+        guest_accounts::GuestMove,
         identity::read,
         mail_links::{LinkPurpose, holder_of},
         person::session_ended,
@@ -165,9 +165,11 @@ async fn request_change(mut call: Call) -> ApiResult<Reply> {
 
 async fn change(mut call: Call) -> ApiResult<Reply> {
     let (view, document, customer) = own_link(&mut call, LinkPurpose::NewAddress).await?;
-    check_not_disabled(&view, customer.new_email.as_deref().unwrap_or_default())?;
-    let kept = kept_guest(&view, &customer)?;
-    let mut requests = vec![action_on::<Customer>(&document, &CustomerAction::ChangeEmail { kept })];
+    let new_email = customer.new_email.as_deref().unwrap_or_default();
+    check_not_disabled(&view, new_email)?;
+    let guests = GuestMove::of(&view, &customer, new_email)?;
+    let mut requests = vec![action_on::<Customer>(&document, &CustomerAction::ChangeEmail { kept: guests.kept })];
+    requests.extend(guests.requests);
     if let Some(mails) = Mails::available(&call.api, &view)?.filter(|_| customer.email.is_some()) {
         let notice = mails.to_customer(Scene::EmailChanged, &customer);
         // The new address is typed text, and an unverified old one may be anybody's.
