@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, Due, ListKey, NoAction},
     id::{AccountId, as_text},
-    people::{AuditTopic, Permission},
+    people::{Actor, AuditTopic, Permission},
     time::Timestamp,
 };
 
@@ -49,6 +49,11 @@ impl Erasure {
             waits_for: None,
             resumes_at: None,
         }
+    }
+
+    /// Whether only a guest's time has passed. Nobody has then asked to forget the person.
+    pub fn is_automatic(&self) -> bool {
+        matches!(self.requested_by.parse::<Actor>(), Ok(Actor::Timer))
     }
 
     #[must_use]

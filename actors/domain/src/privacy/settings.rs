@@ -1,8 +1,8 @@
-//! How long the shop keeps personal data in invoices, carts and orders that can be disputed.
+//! How long the shop keeps personal data of guests, and in invoices, carts and orders that can be disputed.
 
 use serde::{Deserialize, Serialize};
 
-use crate::document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction};
+use crate::document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction, TERMS_LEVEL};
 
 /// There is always exactly one such document.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -15,11 +15,14 @@ pub struct PrivacySettings {
     pub cart_days: u32,
     /// Days after its shipment for which a customer's own erasure leaves an order that was paid by card.
     pub dispute_days: u32,
+    /// Days after the last change of a guest or of its orders at which it is erased; `None` for never.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub guest_days: Option<u32>,
 }
 
 impl Default for PrivacySettings {
     fn default() -> Self {
-        Self { invoice_years: 10, cart_days: 30, dispute_days: 120 }
+        Self { invoice_years: 10, cart_days: 30, dispute_days: 120, guest_days: None }
     }
 }
 
@@ -31,8 +34,10 @@ impl PrivacySettings {
 }
 
 impl DocumentBody for PrivacySettings {
-    const KIND: DocumentKind =
-        DocumentKind::settings(111, "privacy_settings", "pvs_", "shop.privacy_settings", AUDIT_LEVEL);
+    const KIND: DocumentKind = DocumentKind {
+        additions: &[("guest_days", TERMS_LEVEL)],
+        ..DocumentKind::settings(111, "privacy_settings", "pvs_", "shop.privacy_settings", AUDIT_LEVEL)
+    };
     type Action = NoAction;
 
     fn initial() -> Option<Self> {

@@ -348,7 +348,10 @@ fn stored_contents_are_read_and_written_unchanged() {
         check::<Erasure>(&[
             r#"{"customer_id":"acc_01m7vzb9ad0000000100000006","status":"COMPLETED","requested_by":"shop","last_order_at":null,"completed_at":"2026-11-10T16:00:00.000Z","invoice_year":2026,"waits_for":null,"resumes_at":null}"#,
         ]),
-        check::<PrivacySettings>(&[r#"{"invoice_years":10,"cart_days":30,"dispute_days":120}"#]),
+        check::<PrivacySettings>(&[
+            r#"{"invoice_years":10,"cart_days":30,"dispute_days":120}"#,
+            r#"{"invoice_years":10,"cart_days":30,"dispute_days":120,"guest_days":730}"#,
+        ]),
         check::<SmsChallenge>(&[
             r#"{"number_hash":"a","nonce":"b","sent_at":"2026-11-10T16:00:00.000Z","earlier":["2026-11-10T15:00:00.000Z"],"tries":1,"is_used":false}"#,
         ]),

@@ -1,6 +1,10 @@
 //! Promise: a link by e-mail works once, for the reader of its mailbox, and gives a stranger nothing.
 
-use agora_domain::messages::{Notification, Scene};
+use agora_api_people::privacy::OldGuests;
+use agora_domain::{
+    messages::{Notification, Scene},
+    time::DAY_MS,
+};
 use futures_util::future::join_all;
 
 use super::*;
@@ -347,6 +351,22 @@ async fn guest_orders_follow_each_address_that_staff_give_their_customer() {
 
     let guest = text(&bench.send(get(&order)).await.expect(200)["user_id"]);
     bench.write(correct(&guest, "bob@example.com")).await.problem(409, "INVALID_TRANSITION");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_guest_orders_of_a_customer_outlast_the_time_for_guests() {
+    let (bench, mut inboxes, tea) = mailing_shop().await;
+    let order = guest_order(&bench, &tea).await;
+    bench.write(post(&format!("/api/v2/orders/{order}/cancel"), json!({}))).await.expect(200);
+    let setting = ask(Method::PUT, "/api/v2/config/privacy").json(&json!({"guest_days": 30}));
+    bench.write(setting.header("if-match", "*")).await.expect(200);
+    let (_, account) = verified_ada(&bench, &mut inboxes).await;
+    let later_ms = bench.state.shop.wall_ms() + 32 * DAY_MS;
+
+    OldGuests::default().close(&bench.state, later_ms).await.unwrap();
+    bench.write(post(&format!("/api/v2/customers/{account}/email"), json!({"email": NEW}))).await.expect(200);
+    OldGuests::default().close(&bench.state, later_ms).await.unwrap();
+    assert_eq!(bench.send(get("/api/v2/erasures")).await.expect(200)["data"], json!([]));
 }
 
 #[tokio::test(flavor = "multi_thread")]

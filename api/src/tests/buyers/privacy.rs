@@ -1,6 +1,7 @@
 //! Export and erasure of personal data. `files/personal-data.txt` has the requests that leave it.
 
 mod bug_reports;
+mod old_guests;
 
 use std::{collections::BTreeMap, ops::Bound, time::Duration};
 

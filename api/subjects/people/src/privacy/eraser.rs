@@ -35,7 +35,7 @@ use super::{
 };
 
 /// Maximum number of erasures for which the feed is read once.
-const ERASURES_MAX: usize = 500;
+pub(super) const ERASURES_MAX: usize = 5_000;
 /// Maximum number of rounds. A round finds something only if it was written during the last one.
 const ROUNDS_MAX: usize = 10;
 /// Maximum number of ids or entries that one step checks.
@@ -172,9 +172,13 @@ impl Eraser {
             let (mut orders, mut held) = (Vec::new(), Vec::new());
             for id in orders_of(view, own)? {
                 let Some(order) = view.order(id)? else { continue };
-                self.scope.learn_recipients(&order);
+                if !erasure.is_automatic() {
+                    self.scope.learn_recipients(&order);
+                }
                 match disputable_until_ms(&order, self.dispute_days) {
-                    Some(until_ms) if is_by_buyer && until_ms > self.now_ms => held.push(until_ms),
+                    Some(until_ms) if (is_by_buyer || erasure.is_automatic()) && until_ms > self.now_ms => {
+                        held.push(until_ms)
+                    }
                     _ => orders.push(id),
                 }
             }

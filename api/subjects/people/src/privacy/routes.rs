@@ -6,7 +6,7 @@ use agora_api_base::{
     documents::{
         self, DocumentView,
         forms::{
-            form::{FieldType, FormField, preset},
+            form::{FieldType, FormField, optional, preset},
             reader::Form,
             replace,
         },
@@ -56,6 +56,9 @@ fn fields() -> Vec<FormField> {
             .about("Days after its last change at which a cart loses its e-mail address."),
         preset("dispute_days", FieldType::Whole(0..=540), defaults.dispute_days)
             .about("Days after its shipment for which a customer's own erasure leaves an order paid through Stripe."),
+        optional("guest_days", FieldType::Whole(30..=3_650)).about(
+            "Days after its last change or step of an order at which a guest is erased for good. Default: never.",
+        ),
     ]
 }
 
@@ -92,12 +95,12 @@ pub fn endpoints() -> Vec<Endpoint> {
             .gives("Erasure"),
         Endpoint::get(SETTINGS, Access::Shop, "getPrivacySettings", read_settings)
             .needs(Permission::SettingsRead)
-            .about("Returns how long invoices and carts keep personal data.")
+            .about("Returns how long guests, invoices and carts keep personal data.")
             .gives("PrivacySettings"),
         Endpoint::write(Method::PUT, SETTINGS, "replacePrivacySettings", put_settings)
             .versioned()
             .needs(Permission::SettingsWrite)
-            .about("Sets how long invoices and carts keep personal data. Shorter times also apply to earlier erasures.")
+            .about("Sets how long guests, invoices and carts keep personal data. Shorter times also apply to earlier erasures.")
             .takes("NewPrivacySettings")
             .gives("PrivacySettings"),
     ]
@@ -113,7 +116,13 @@ pub fn schemas() -> Value {
                 "Orders and the history can have data until it is completed.",
             ),
         ),
-        ("requested_by", about(string(), "The id of the customer, a member of staff or a key, or `shop`.")),
+        (
+            "requested_by",
+            about(
+                string(),
+                "The id of the customer, a member of staff or a key; `shop`; or `timer` after `guest_days`.",
+            ),
+        ),
         ("last_order_at", about(or_null(time()), "If set, only the guest's orders up to this time are erased.")),
         (
             "waits_for",
@@ -246,5 +255,21 @@ async fn read_settings(call: Call) -> ApiResult<Reply> {
 }
 
 async fn put_settings(call: Call) -> ApiResult<Reply> {
-    replace::put(&FORM, call, PrivacySettings::KIND.only_id(), |_| Ok(())).await
+    let id = PrivacySettings::KIND.only_id();
+    let view = read(&call.api, Consistency::Linearizable, None).await?;
+    let may_erase = call.may(Permission::CustomersWrite) && !approval_rules(&call, &view)?.needs_second_person();
+    let present_days = view.content::<PrivacySettings>(id)?.and_then(|settings| settings.guest_days);
+    drop(view);
+
+    let accept = move |new: &PrivacySettings| {
+        let erases_sooner = new.guest_days.unwrap_or(u32::MAX) < present_days.unwrap_or(u32::MAX);
+        if erases_sooner && !may_erase {
+            return Err(Problem::new(
+                Code::Forbidden,
+                "a shorter guest_days erases customers, which you may not: ask an owner",
+            ));
+        }
+        Ok(())
+    };
+    replace::put(&FORM, call, id, accept).await
 }

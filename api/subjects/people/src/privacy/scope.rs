@@ -106,7 +106,7 @@ impl ErasureScope {
         let account = erasure.customer_id;
         if erasure.last_order_at.is_none() {
             self.ids.extend([account.0, MessageRecipient::id_of(account.0)]);
-            if erasure.requested_by != account.to_string() {
+            if erasure.requested_by != account.to_string() && !erasure.is_automatic() {
                 self.vouched.insert(account.0, String::new());
                 self.has_proven_person = true;
             }
