@@ -32,3 +32,17 @@ async fn an_invoice_names_no_other_guest() {
         assert_eq!(page["data"][0]["buyer"]["name"], name);
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_disabled_address_with_a_tag_blocks_its_whole_mailbox() {
+    let (bench, _) = open_shop().await;
+    let (_, account) = Shopper::customer(&bench, "eve+1@example.com").await;
+    bench.set_up().await;
+
+    for (status, expected) in [("DISABLED", 403), ("ACTIVE", 201)] {
+        bench.write(change(&format!("/api/v2/customers/{account}"), json!({"status": status}))).await.expect(200);
+        for email in ["eve@example.com", "eve+2@example.com"] {
+            bench.send(registration(email)).await.expect(expected);
+        }
+    }
+}

@@ -5,6 +5,7 @@ use agora_domain::{
     AccountId, Document, Uid,
     buyers::{Cart, Customer, CustomerStatus, Registration},
     document::DocumentBody,
+    id::PrefixedId,
 };
 
 use crate::{
@@ -13,6 +14,10 @@ use crate::{
     endpoint::Call,
     response::problem::{ApiResult, Code, Problem},
 };
+
+/// Maximum number of a mailbox's newest accounts with a tag among which a disabled one is sought. No
+/// visitor can add more after that one is disabled.
+const TAGGED_ACCOUNTS_MAX: usize = 200;
 
 pub struct StoredCart {
     pub id: Uid,
@@ -53,16 +58,25 @@ pub fn guest_with(view: &ReadView, email: &str) -> ApiResult<Option<AccountId>> 
 
 /// # Errors
 /// 403 if staff have disabled the guest or the registered customer with an e-mail address or, in a
-/// shop that is set up, with its [`Customer::mailbox`].
+/// shop that is set up, with any spelling of its [`Customer::mailbox`].
 pub fn check_not_disabled(view: &ReadView, email: &str) -> ApiResult<()> {
-    let mailbox = Customer::mailbox(email);
-    let untagged = (mailbox != email && view.is_set_up()?).then_some(mailbox.as_str());
-    for email in [email].into_iter().chain(untagged) {
-        for registration in [Registration::Guest, Registration::Registered] {
-            if customer_with(view, registration, email)?.is_some_and(|found| found.status == CustomerStatus::Disabled) {
-                return Err(Problem::new(Code::Forbidden, "this e-mail address is blocked: contact the shop"));
-            }
+    let mut accounts = Vec::new();
+    let mut spellings = vec![email.to_owned()];
+    if view.is_set_up()? {
+        spellings.push(Customer::mailbox(email));
+        spellings.dedup();
+        for id in view.document_ids::<Customer>(Customer::tagged_like(email), None, true).take(TAGGED_ACCOUNTS_MAX) {
+            accounts.extend(view.content::<Customer>(id?.uid())?);
         }
+    }
+    for spelling in &spellings {
+        for registration in [Registration::Guest, Registration::Registered] {
+            accounts.extend(customer_with(view, registration, spelling)?);
+        }
+    }
+
+    if accounts.iter().any(|account| account.status == CustomerStatus::Disabled) {
+        return Err(Problem::new(Code::Forbidden, "this e-mail address is blocked: contact the shop"));
     }
     Ok(())
 }
