@@ -1,5 +1,7 @@
 //! Connects the accounts with one e-mail address, or with one mailbox.
 
+use std::collections::BTreeSet;
+
 use agora_domain::{
     AccountId,
     buyers::{Customer, Registration},
@@ -33,6 +35,17 @@ impl ReadView {
             Registration::Guest => Registration::Registered,
         };
         self.account_with(registration, &email)
+    }
+
+    /// Returns the guest or the registered customer with the same e-mail address, and the guests of a
+    /// customer's former addresses.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn related_accounts(&self, account: AccountId) -> Result<BTreeSet<AccountId>> {
+        let former = self.content::<Customer>(account.0)?.map(|customer| customer.former_guests).unwrap_or_default();
+        let present = self.other_account(account)?.map(|other| other.id);
+        Ok(former.iter().map(|guest| guest.account_id).chain(present).collect())
     }
 
     /// Returns the accounts whose orders count towards a buyer's limit. Those with a tag are left out

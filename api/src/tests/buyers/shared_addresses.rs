@@ -46,3 +46,16 @@ async fn a_disabled_address_with_a_tag_blocks_its_whole_mailbox() {
         }
     }
 }
+
+/// PrestaShop #23007 and vendure #762: a registered address could not order as a guest.
+#[tokio::test(flavor = "multi_thread")]
+async fn staff_get_from_a_guest_to_the_customer_with_its_address_and_back() {
+    let (bench, tea) = open_shop().await;
+    let (_, customer) = Shopper::customer(&bench, "ada@example.com").await;
+    let guest = text(&order_as_guest(&bench, &tea, address()).await["user_id"]);
+
+    for (one, other) in [(&guest, &customer), (&customer, &guest)] {
+        let shown = bench.send(get(&format!("/api/v2/customers/{one}"))).await.expect(200);
+        assert_eq!(shown["related_ids"], json!([other]));
+    }
+}

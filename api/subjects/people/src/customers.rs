@@ -132,6 +132,7 @@ pub fn schemas() -> Value {
             ("wallets", schema::list("CurrencyWallet")),
             ("orders", count()),
             ("past_orders?", count()),
+            ("related_ids?", json!({"type": "array", "items": id("acc_")})),
             ("spent", of("Money")),
             ("last_order_at?", time()),
             ("version", count()),
@@ -192,6 +193,8 @@ pub struct CustomerView {
     orders: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     past_orders: Option<NonZeroU64>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    related_ids: Vec<Text<AccountId>>,
     /// Total of the paid ones, in the currency of the shop.
     spent: MoneyView,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -263,6 +266,7 @@ impl CustomerView {
             wallets: wallets(account),
             orders: figures.orders,
             past_orders: None,
+            related_ids: Vec::new(),
             spent: MoneyView::from(figures.spent(currency)),
             last_order_at: figures.last_order_ms.map(Time),
             version: account.version,
@@ -322,11 +326,12 @@ impl CustomerView {
         Ok(view)
     }
 
-    fn with_past_orders(self, rows: &ReadView) -> ApiResult<Self> {
+    fn with_relations(self, rows: &ReadView) -> ApiResult<Self> {
         let (from, to) = PastOrderList::of_customer(self.id.0).keys_after(None);
         let mut ids = rows.document_ids_between::<PastOrder>(from, to).take(PAST_ORDERS_MAX);
         let count = ids.try_fold(0_u64, |count, id| id.map(|_| count + 1))?;
-        Ok(Self { past_orders: NonZeroU64::new(count), ..self })
+        let related_ids = rows.related_accounts(self.id.0)?.into_iter().map(Text).collect();
+        Ok(Self { past_orders: NonZeroU64::new(count), related_ids, ..self })
     }
 }
 
@@ -354,7 +359,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
             .accounts
             .iter()
             .map(|(account, figures)| {
-                CustomerView::read(&call, &rows, account, figures, currency)?.with_past_orders(&rows)
+                CustomerView::read(&call, &rows, account, figures, currency)?.with_relations(&rows)
             })
             .collect::<ApiResult<_>>()?,
         has_more: found.next.is_some(),
@@ -369,7 +374,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
     let id = call.account_id()?;
     let rows = call.view(Reading::One).await?;
     let (body, index) = describe(&call, &rows, id).await?;
-    Ok(Reply::json(Success::Ok, &body.with_past_orders(&rows)?).read(index, rows.staleness()))
+    Ok(Reply::json(Success::Ok, &body.with_relations(&rows)?).read(index, rows.staleness()))
 }
 
 /// Returns a customer, and the log index of the figures.
