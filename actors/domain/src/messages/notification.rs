@@ -14,7 +14,7 @@ use crate::{
     calls::{CallAttempts, ERROR_CHARS_MAX},
     document::{
         AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, DocumentOperation, DocumentRequest, Due,
-        ListKey, to_json,
+        ListKey, TERMS_LEVEL, to_json,
     },
     id::{AccountId, OrderId, PrefixedId, Uid},
     json_text::optional_id,
@@ -317,7 +317,7 @@ impl DocumentBody for Notification {
         read_permission: Permission::NotificationsRead,
         audit_topic: AuditTopic::Customers,
         level: AUDIT_LEVEL,
-        additions: &[],
+        additions: &[("scene=stock.confirm", TERMS_LEVEL)],
     };
     /// A service's response can repeat the address.
     const SECRETS: &'static [&'static str] = &["address", "code", "detail", "calls", "result"];

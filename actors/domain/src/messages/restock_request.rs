@@ -6,7 +6,7 @@ use crate::{
     buyers::Customer,
     document::{
         AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, DocumentOperation, DocumentRequest, Due, ListKey,
-        ListLimit, to_json,
+        ListLimit, TERMS_LEVEL, to_json,
     },
     id::{SkuId, Uid, as_text},
     people::{AuditTopic, Permission},
@@ -29,6 +29,8 @@ pub enum RestockStatus {
     /// Its e-mail was created.
     Notified,
     Withdrawn,
+    /// Waits for the owner of the mailbox, and is no demand until then.
+    Unconfirmed,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -58,14 +60,23 @@ pub enum RestockAction {
     },
     /// Its e-mail was not sent, so it waits in its old place.
     Reopen,
+    Confirm {
+        at: Timestamp,
+    },
 }
 
 impl RestockRequest {
     /// Time after which a request expires, in milliseconds.
     pub const LIFETIME_MS: i64 = 180 * DAY_MS;
+    /// Time after which an unconfirmed request expires, in milliseconds.
+    pub const UNCONFIRMED_MS: i64 = 2 * DAY_MS;
     /// Maximum number of requests of one mailbox, with those that have just ended. It limits the writes
     /// and the e-mails that a stranger can cause.
     pub const PER_MAILBOX_MAX: usize = 20;
+
+    pub fn is_open(&self) -> bool {
+        matches!(self.status, RestockStatus::Waiting | RestockStatus::Unconfirmed)
+    }
 
     pub fn waiting_for(sku: SkuId) -> ListKey {
         ListKey { list: BY_WAITING_SKU, value: sku.0.0 }
@@ -105,11 +116,11 @@ impl DocumentBody for RestockRequest {
         name: "restock_request",
         id_prefix: "rsr_",
         event_prefix: "notifications.restock_request",
-        event_verbs: &["created", "notified", "withdrawn", "reopened", "deleted"],
+        event_verbs: &["created", "confirmed", "notified", "withdrawn", "reopened", "deleted"],
         read_permission: Permission::StockRead,
         audit_topic: AuditTopic::Customers,
         level: AUDIT_LEVEL,
-        additions: &[],
+        additions: &[("status=UNCONFIRMED", TERMS_LEVEL), ("confirm", TERMS_LEVEL)],
     };
     const SECRETS: &'static [&'static str] = &["email", "token_hash", "code"];
     const IS_REMOVED_WHEN_DUE: bool = true;
@@ -122,6 +133,11 @@ impl DocumentBody for RestockRequest {
             RestockAction::Notify { at } => (RestockStatus::Notified, Some(at), "notified"),
             RestockAction::Withdraw { at } => (RestockStatus::Withdrawn, Some(at), "withdrawn"),
             RestockAction::Reopen => (RestockStatus::Waiting, None, "reopened"),
+            RestockAction::Confirm { at } if self.status == RestockStatus::Unconfirmed => {
+                let expires_at = Timestamp::clamped(at.ms() + Self::LIFETIME_MS);
+                return Ok((Self { status: RestockStatus::Waiting, expires_at, ..self }, "confirmed"));
+            }
+            RestockAction::Confirm { .. } => return Ok((self, "confirmed")),
         };
         Ok((if self.status == RestockStatus::Withdrawn { self } else { Self { status, ended_at, ..self } }, verb))
     }
@@ -138,7 +154,7 @@ impl DocumentBody for RestockRequest {
     }
 
     fn code(&self) -> Option<&str> {
-        (self.status == RestockStatus::Waiting).then_some(self.code.as_str())
+        self.is_open().then_some(self.code.as_str())
     }
 }
 

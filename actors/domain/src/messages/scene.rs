@@ -79,12 +79,14 @@ pub enum Scene {
     OrderLink,
     #[serde(rename = "order.payment_link")]
     PaymentLink,
+    #[serde(rename = "stock.confirm")]
+    StockConfirm,
     #[serde(rename = "auth.code")]
     SignInCode,
 }
 
 impl Scene {
-    pub const ALL: [Self; 28] = [
+    pub const ALL: [Self; 29] = [
         Self::OrderConfirmed,
         Self::OrderBankDetails,
         Self::OrderReminder,
@@ -112,6 +114,7 @@ impl Scene {
         Self::EmailChanged,
         Self::OrderLink,
         Self::PaymentLink,
+        Self::StockConfirm,
         Self::SignInCode,
     ];
 
@@ -145,6 +148,7 @@ impl Scene {
             Self::EmailChanged => "auth.email_changed",
             Self::OrderLink => "order.link",
             Self::PaymentLink => "order.payment_link",
+            Self::StockConfirm => "stock.confirm",
             Self::SignInCode => "auth.code",
         }
     }
@@ -193,7 +197,8 @@ impl Scene {
             | Self::ChangeEmail
             | Self::EmailChanged
             | Self::OrderLink
-            | Self::PaymentLink => Audience::Mailbox,
+            | Self::PaymentLink
+            | Self::StockConfirm => Audience::Mailbox,
             Self::SignInCode => Audience::Phone,
         }
     }

@@ -12,7 +12,7 @@ use super::{
     template_text::{LINK_VARIABLE, TemplateText, has_link_variable, scene_variables},
 };
 use crate::{
-    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction, TERMS_LEVEL},
     people::{AuditTopic, Permission},
     pricing::{CheckedRule, RuleCheck, RuleFault},
     shop::ShopLanguage,
@@ -178,7 +178,7 @@ impl DocumentBody for NotificationTemplate {
         read_permission: Permission::NotificationsRead,
         audit_topic: AuditTopic::Settings,
         level: AUDIT_LEVEL,
-        additions: &[],
+        additions: &[("scene=stock.confirm", TERMS_LEVEL)],
     };
     type Action = NoAction;
 

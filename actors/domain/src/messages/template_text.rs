@@ -56,6 +56,7 @@ pub fn scene_variables(scene: Scene) -> Vec<&'static str> {
         Scene::DisputeOpened => (true, &["name", "amount", "deadline", "note"]),
         Scene::OrderLink => (true, &["name"]),
         Scene::PaymentLink => (true, &["name", "amount", "deadline"]),
+        Scene::StockConfirm => (false, &[]),
         Scene::SignInCode => (false, &["code"]),
         Scene::StockBack => (false, &["name", "product"]),
         Scene::CommissionCredited => (false, &["name", "amount", "balance"]),

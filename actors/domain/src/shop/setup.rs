@@ -187,7 +187,10 @@ pub static PROTECTED: &[ProtectedSettings] = &[
         ("paused_shipping_blocked", Flag(true)),
     ]),
     ProtectedSettings::of::<TradeSettings>(&[("full_discounts", Flag(true)), ("release_claimed_coupons", Flag(true))]),
-    ProtectedSettings::of::<StockSettings>(&[("opening_stock_needs_permission", Flag(true))]),
+    ProtectedSettings::of::<StockSettings>(&[
+        ("opening_stock_needs_permission", Flag(true)),
+        ("requests_need_confirmation", Flag(true)),
+    ]),
     ProtectedSettings::of::<RefundSettings>(&[("four_eyes", Flag(true)), ("test_money_blocked", Flag(true))]),
     ProtectedSettings::of::<AftersaleSettings>(&[
         ("auto_approve_shipped", Flag(false)),

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::location::{Location, LocationPlace};
 use crate::{
-    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, FULFILMENT_LEVEL, NoAction},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, FULFILMENT_LEVEL, NoAction, TERMS_LEVEL},
     people::{AuditTopic, Permission},
     sku::LocationId,
 };
@@ -46,6 +46,9 @@ pub struct StockSettings {
     /// Whether a new variant may have stock only if its author may also receive goods.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub opening_stock_needs_permission: bool,
+    /// Whether a request for a sold-out SKU counts only after its address is confirmed.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub requests_need_confirmation: bool,
 }
 
 impl Default for StockSettings {
@@ -55,6 +58,7 @@ impl Default for StockSettings {
             allow_split: true,
             default_location: DefaultLocation::default(),
             opening_stock_needs_permission: false,
+            requests_need_confirmation: false,
         }
     }
 }
@@ -69,7 +73,7 @@ impl DocumentBody for StockSettings {
         read_permission: Permission::SettingsRead,
         audit_topic: AuditTopic::Settings,
         level: FULFILMENT_LEVEL,
-        additions: &[("opening_stock_needs_permission", AUDIT_LEVEL)],
+        additions: &[("opening_stock_needs_permission", AUDIT_LEVEL), ("requests_need_confirmation", TERMS_LEVEL)],
     };
     type Action = NoAction;
 

@@ -97,6 +97,7 @@ fn stored_contents_are_read_and_written_unchanged() {
         check::<StockSettings>(&[
             r#"{"strategy":"MOST_STOCK","allow_split":false,"default_location":{"name":"Shop","address":"","priority":1,"place":null}}"#,
             r#"{"strategy":"PRIORITY","allow_split":true,"default_location":{"name":"","address":"","priority":0,"place":null},"opening_stock_needs_permission":true}"#,
+            r#"{"strategy":"PRIORITY","allow_split":true,"default_location":{"name":"","address":"","priority":0,"place":null},"requests_need_confirmation":true}"#,
         ]),
         check::<PriceList>(&[
             r#"{"code":"GOLD","name":"Gold members","currency":"CNY","customer_levels":["GOLD"],"agent_tiers":["A"],"starts_at":"2026-11-10T16:00:00.000Z","ends_at":null,"status":"ACTIVE","prices":[{"sku_id":"sku_01m7vzb9ad0000000100000006","min_quantity":1,"price_minor":9000}]}"#,

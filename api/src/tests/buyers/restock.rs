@@ -187,6 +187,49 @@ async fn a_flood_for_one_address_causes_few_writes() {
     }
 }
 
+/// Returns the tokens in the e-mails that ask for a confirmation, the newest first.
+async fn confirmation_tokens(bench: &Bench) -> Vec<String> {
+    pass_minutes(1).await;
+    let page = bench.send(get("/api/v2/notifications?scene=stock.confirm&status=SENT")).await.expect(200);
+
+    let mut tokens = Vec::new();
+    for mail in page["data"].as_array().unwrap() {
+        let whole = bench.send(get(&format!("/api/v2/notifications/{}", text(&mail["id"])))).await.expect(200);
+        let content = text(&whole["content"]["text"]);
+        tokens.push(content.split_once("#notify=").unwrap().1.split_whitespace().next().unwrap().to_owned());
+    }
+    tokens
+}
+
+/// Shopify/hydrogen #2919: the API ignored the setting. mc-magento2 #163: two e-mails asked for one
+/// confirmation. openprescribing #1048: the response did not say that one was needed.
+#[tokio::test(start_paused = true)]
+async fn only_an_address_that_has_confirmed_its_requests_hears_of_a_product() {
+    let bench = mailing_shop(Mailbox::config()).await;
+    bench.write(patch("/api/v2/config/stock", 1, json!({"requests_need_confirmation": true}))).await.expect(200);
+    let (_, skus) = sold_out(&bench, "pen", 3).await;
+    let confirm = |token: &str| post(&format!("{REQUESTS}/confirm"), json!({"token": token})).without("authorization");
+    for (sku, email) in [(&skus[0], ADA), (&skus[0], ADA), (&skus[1], "ada+1@example.com")] {
+        assert_eq!(bench.send(request(sku, email, TOKEN)).await.expect(202)["needs_confirmation"], true);
+    }
+    let tokens = confirmation_tokens(&bench).await;
+    assert_eq!(tokens.len(), 1);
+
+    wait_for(&bench, &skus[0], "bob@example.com").await;
+    bench.receive(&[(&skus[0], 5)]).await.expect(200);
+    bench.send(confirm(TOKEN)).await.problem(410, "LINK_EXPIRED");
+    assert_eq!(sent(&bench).await, json!([]));
+    assert_eq!(demand(&bench, "").await, json!([]));
+
+    for _ in 0..2 {
+        bench.send(confirm(&tokens[0])).await.expect(202);
+        assert_eq!(column(&sent(&bench).await, "recipient"), json!([ADA]));
+    }
+    wait_for(&bench, &skus[2], ADA).await;
+    assert_eq!(confirmation_tokens(&bench).await.len(), 3);
+    assert_eq!(column(&demand(&bench, "").await, "sku_id"), json!([skus[1]]));
+}
+
 /// magento2 #22814 and #35550: a withdrawal was confirmed, but the request stayed.
 #[tokio::test(start_paused = true)]
 async fn only_its_own_token_withdraws_a_request() {

@@ -114,6 +114,7 @@ pub fn facts(
             ..facts
         }),
         Scene::OpsAlert => message.problem.map(|problem| alert(view, message, problem, language)).transpose()?,
+        Scene::StockConfirm => restock::confirmation::variables(api, message, language),
         Scene::StockBack => restock::mail::variables(view, message, language)?,
         Scene::CommissionCredited => match about::<AgentBalance>(view, message)? {
             Some(balance) => credits::facts(view, message, &balance, to_portal(facts, language, "#commissions"))?,

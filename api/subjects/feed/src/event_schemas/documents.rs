@@ -112,7 +112,7 @@ fn stored_fields(kind: &str, components: &Value) -> Vec<(&'static str, Value)> {
         "restock_request" => vec![
             ("sku_id", id("sku_")),
             ("language", about(string(), "The language of the e-mail.")),
-            ("status", about(string(), "`WAITING`, `NOTIFIED` or `WITHDRAWN`.")),
+            ("status", about(string(), "`UNCONFIRMED`, `WAITING`, `NOTIFIED` or `WITHDRAWN`.")),
             ("expires_at", time()),
             ("ended_at", about(or_null(time()), "When its e-mail was created, or it was withdrawn.")),
         ],

@@ -1,4 +1,4 @@
-//! `/stock/requests`: anybody requests an e-mail about a sold-out SKU, or withdraws the request.
+//! `/stock/requests`: anybody requests an e-mail about a sold-out SKU, and confirms or withdraws the request.
 //!
 //! A repeated request has the response of a new one, so nobody learns what an address waits for. For
 //! the same reason the client chooses the token that withdraws it.
@@ -16,14 +16,14 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{body, id, string},
+        schema::{body, boolean, id, object, string},
     },
     shared::buyers::language::accepted_language,
 };
 use agora_domain::{
     Command, SkuId, Uid,
     buyers::Customer,
-    document::{AUDIT_LEVEL, DocumentOperation, ListKey},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentOperation, ListKey},
     id::PrefixedId,
     messages::{RestockAction, RestockRequest, RestockStatus},
     time::Timestamp,
@@ -32,7 +32,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use tokio::{sync::Mutex, time::timeout};
 
-use super::{mail::mailbox_in, rows::orderable_units};
+use super::{confirmation, mail::mailbox_in, rows::orderable_units};
 
 const TOKEN_CHARS_MIN: usize = 16;
 const TOKEN_CHARS_MAX: usize = 100;
@@ -57,6 +57,11 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Requests one e-mail for the time at which a sold-out SKU can be ordered again.")
             .takes("NewRestockRequest")
             .may_fail_with(&[Code::MailUnavailable, Code::NotFound, Code::InvalidTransition, Code::LimitExceeded])
+            .accepts("RestockRequested"),
+        Endpoint::sign_in("/api/v2/stock/requests/confirm", "confirmRestockRequests", confirm)
+            .about("Confirms the requests of the address that was sent this link.")
+            .takes("RestockConfirmation")
+            .may_fail_with(&[Code::LinkExpired])
             .accepts("Nothing"),
         Endpoint::sign_in("/api/v2/stock/requests/withdraw", "withdrawRestockRequests", withdraw)
             .about("Withdraws the requests that were made with a token, or all of the address that was sent it.")
@@ -69,6 +74,8 @@ pub fn schemas() -> Value {
     let token = json!({"type": "string", "minLength": TOKEN_CHARS_MIN, "maxLength": TOKEN_CHARS_MAX});
     json!({
         "NewRestockRequest": body([("sku_id", id(SkuId::PREFIX)), ("email", string()), ("token?", token.clone())]),
+        "RestockRequested": object([("needs_confirmation?", boolean())]),
+        "RestockConfirmation": body([("token", string())]),
         "RestockWithdrawal": body([("token", token)]),
     })
 }
@@ -83,7 +90,7 @@ struct NewRestockRequest {
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct RestockWithdrawal {
+struct RestockToken {
     token: String,
 }
 
@@ -136,37 +143,71 @@ async fn request(mut call: Call) -> ApiResult<Reply> {
     let view = read(api, Consistency::Linearizable, None).await?;
     check_sold_out(&call, &view, sku_id)?;
     let known = requests_in(&view, RestockRequest::of_mailbox(mailbox))?;
-    drop(view);
-    let same = known.iter().find(|(_, one)| one.sku_id == sku_id && one.status == RestockStatus::Waiting);
+    let same = known.iter().find(|(_, one)| one.sku_id == sku_id && one.is_open());
     let is_retry = same.is_some_and(|(_, one)| token_hash.is_some() && one.token_hash == token_hash);
     if known.len() >= RestockRequest::PER_MAILBOX_MAX && !is_retry {
         let detail = format!("this address has {} requests: withdraw some, or wait", RestockRequest::PER_MAILBOX_MAX);
         return Err(Problem::new(Code::LimitExceeded, detail));
     }
+
+    let needs_confirmation = api.shop.rules()?.stock.requests_need_confirmation
+        || same.is_some_and(|(_, one)| one.status == RestockStatus::Unconfirmed);
+    let lifetime_ms = if needs_confirmation { RestockRequest::UNCONFIRMED_MS } else { RestockRequest::LIFETIME_MS };
+    let new = RestockRequest {
+        sku_id,
+        email,
+        language: accepted_language(&call)?.unwrap_or(api.shop.rules()?.languages.own),
+        status: if needs_confirmation { RestockStatus::Unconfirmed } else { RestockStatus::Waiting },
+        expires_at: Timestamp::clamped(api.shop.wall_ms() + lifetime_ms),
+        ended_at: None,
+        token_hash,
+        // The feed shows codes, so they must not reveal an address.
+        code: Uid::hash_of(&api.tokens.mark(&format!("restock:{mailbox} {sku_id}"), 0)).to_string(),
+    };
+    let mail = if needs_confirmation { confirmation::mail_for(api, &view, &new, &known)? } else { None };
+    drop(view);
+
     if same.is_none() {
-        let new = RestockRequest {
-            sku_id,
-            email,
-            language: accepted_language(&call)?.unwrap_or(api.shop.rules()?.languages.own),
-            status: RestockStatus::Waiting,
-            expires_at: Timestamp::clamped(api.shop.wall_ms() + RestockRequest::LIFETIME_MS),
-            ended_at: None,
-            token_hash,
-            // The feed shows codes, so they must not reveal an address.
-            code: Uid::hash_of(&api.tokens.mark(&format!("restock:{mailbox} {sku_id}"), 0)).to_string(),
-        };
-        match write_unkeyed::<RestockRequest>(&call, None, None, DocumentOperation::Create(json_text(&new))).await {
-            Err(problem) if problem.code != Code::DuplicateExternalId => return Err(problem),
-            // Another node may have stored the same request.
-            Ok(_) | Err(_) => {}
-        }
+        create_once(&call, &new).await?;
+    }
+    if let Some(mail) = mail {
+        create_once(&call, &mail).await?;
+    }
+    let body = if needs_confirmation { json!({"needs_confirmation": true}) } else { json!({}) };
+    Ok(Reply::json(Success::Accepted, &body))
+}
+
+/// Stores a document with a code, unless another node has just done so.
+async fn create_once<T: DocumentBody>(call: &Call, content: &T) -> ApiResult<()> {
+    match write_unkeyed::<T>(call, None, None, DocumentOperation::Create(json_text(content))).await {
+        Err(problem) if problem.code != Code::DuplicateExternalId => Err(problem),
+        Ok(_) | Err(_) => Ok(()),
+    }
+}
+
+async fn confirm(mut call: Call) -> ApiResult<Reply> {
+    call.count_write()?;
+    let RestockToken { token } = parse(&call.body().await?)?;
+    let expired = || Problem::new(Code::LinkExpired, "the link or its request has expired: make the request again");
+    let mailbox = confirmation::mailbox_in(&call.api, &token).ok_or_else(expired)?;
+    let mut known =
+        requests_in(&read(&call.api, Consistency::Linearizable, None).await?, RestockRequest::of_mailbox(mailbox))?;
+    if known.iter().all(|(_, request)| request.status == RestockStatus::Withdrawn) {
+        return Err(expired());
+    }
+
+    known.retain(|(_, request)| request.status == RestockStatus::Unconfirmed);
+    if !known.is_empty() {
+        let action = RestockAction::Confirm { at: Timestamp::clamped(call.api.shop.wall_ms()) };
+        let command = Command::Documents(known.iter().map(|(id, _)| action.on(*id, None)).collect());
+        call.write_once(command).await?;
     }
     Ok(Reply::json(Success::Accepted, &json!({})))
 }
 
 async fn withdraw(mut call: Call) -> ApiResult<Reply> {
     call.count_write()?;
-    let RestockWithdrawal { token } = parse(&call.body().await?)?;
+    let RestockToken { token } = parse(&call.body().await?)?;
     let mut check = Check::default();
     let hash = checked_hash(&mut check, &token);
     check.done(Some(()))?;

@@ -45,6 +45,7 @@ pub fn schemas() -> Value {
             ("strategy", strategy()),
             ("allow_split", boolean()),
             ("opening_stock_needs_permission?", boolean()),
+            ("requests_need_confirmation?", boolean()),
             ("default_location", object([
                 ("name", string()),
                 ("address", string()),
@@ -56,6 +57,7 @@ pub fn schemas() -> Value {
             ("strategy?", strategy()),
             ("allow_split?", boolean()),
             ("opening_stock_needs_permission?", boolean()),
+            ("requests_need_confirmation?", boolean()),
             ("default_location?", body([
                 ("name?", text(NAME_CHARS_MAX)),
                 ("address?", text(TEXT_CHARS_MAX)),
@@ -75,6 +77,8 @@ struct StockSettingsPatch {
     allow_split: Option<bool>,
     #[serde(default, deserialize_with = "present")]
     opening_stock_needs_permission: Option<bool>,
+    #[serde(default, deserialize_with = "present")]
+    requests_need_confirmation: Option<bool>,
     #[serde(default, deserialize_with = "present")]
     default_location: Option<Object<DefaultLocationPatch>>,
 }
@@ -98,6 +102,7 @@ impl StockSettingsPatch {
         changes.set("strategy", self.strategy);
         changes.set("allow_split", self.allow_split);
         changes.set("opening_stock_needs_permission", self.opening_stock_needs_permission);
+        changes.set("requests_need_confirmation", self.requests_need_confirmation);
         changes.set("default_location", self.default_location.map(|given| given.0.into_changes(&mut check)));
         changes.done(check)
     }
