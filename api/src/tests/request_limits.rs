@@ -1,6 +1,8 @@
 //! The limits in the schemas of requests equal the checks. All requests are made from the OpenAPI
 //! document, so a new schema is tested without a change here.
 
+mod missing_fields;
+
 use std::{
     cell::Cell,
     collections::{BTreeMap, BTreeSet},

@@ -66,3 +66,16 @@ async fn codes_of_alipay_use_the_product_of_the_merchant() {
     set_options(&shop, json!({"order_codes": true})).await.expect(200);
     assert_eq!(payment(&shop, &sale.start("alipay").await).await["status"], "PENDING");
 }
+
+/// vendurehq/vendure#2840: a change of one field of an object erased its other fields.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_patch_keeps_the_options_that_it_omits() {
+    let shop = ProviderBench::start(Brand::Wechat).await;
+    set_options(&shop, json!({"app_ids": ["wx2"], "shipping_app_ids": ["wx2"]})).await.expect(200);
+
+    let account = set_options(&shop, json!({"scenes": ["JSAPI"]})).await.expect(200);
+    assert_eq!(account["options"], json!({"scenes": ["JSAPI"], "app_ids": ["wx2"], "shipping_app_ids": ["wx2"]}));
+
+    let account = set_options(&shop, json!({"scenes": null, "shipping_app_ids": null})).await.expect(200);
+    assert_eq!(account["options"], json!({"app_ids": ["wx2"]}));
+}

@@ -8,6 +8,7 @@ use agora_api_base::{
     request::{
         body::parse,
         check::Check,
+        fields::required,
         headers::{Reading, if_match},
         parameters::switch,
     },
@@ -183,6 +184,7 @@ async fn put(mut call: Call) -> ApiResult<Reply> {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct FapiaoNumber {
+    #[serde(deserialize_with = "required")]
     fapiao_no: Option<String>,
 }
 

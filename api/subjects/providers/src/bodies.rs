@@ -20,7 +20,7 @@ use serde_json::Value;
 
 use crate::{
     families::ServiceFamily,
-    options::{check_account_options, check_wechat_options},
+    options::{AccountOptionsPatch, check_account_options, check_wechat_options},
     registry::ProviderRegistry,
 };
 
@@ -55,9 +55,8 @@ pub struct ProviderAccountPatch {
     status: Option<ProviderStatus>,
     #[serde(deserialize_with = "present")]
     keys: Option<KeyChanges>,
-    /// Replaces all options.
     #[serde(deserialize_with = "present", skip_serializing_if = "Option::is_none")]
-    options: Option<AccountOptions>,
+    options: Option<AccountOptionsPatch>,
 }
 
 impl<S: ServiceFamily> NewProviderAccount<S> {
@@ -102,7 +101,7 @@ impl ProviderAccountPatch {
         account.name = self.name.map_or(account.name, |text| name(&mut check, &text));
         account.public_url = self.public_url.map_or(account.public_url, |text| check.public_url(&text));
         account.status = self.status.unwrap_or(account.status);
-        account.options = self.options.unwrap_or(account.options);
+        account.options = self.options.unwrap_or_default().apply(account.options);
         check_account_options(&mut check, account.provider.name(), &account.options);
         if let Some(changes) = self.keys {
             change_keys(&mut check, api, &mut account, changes);

@@ -3,14 +3,15 @@
 use std::fmt;
 
 use agora_api_base::{
-    request::check::Check,
-    response::schema::{body, boolean, label, list, list_of, of, whole},
+    request::{check::Check, fields::nullable},
+    response::schema::{body, boolean, label, list, list_of, of, or_null, whole},
 };
 use agora_domain::{
     money::AMOUNT_MINOR_MAX,
     order::PaymentMethod,
-    payments::{AccountOptions, HUABEI_MONTHS, PaymentScene, TransferScene},
+    payments::{AccountOptions, HUABEI_MONTHS, HuabeiPlan, PaymentScene, TransferScene},
 };
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 /// WeChat Pay's limits for an AppID, the id of a transfer's scene, and the parts of a statement about it.
@@ -26,19 +27,52 @@ const INFOS_MAX: usize = 5;
 pub fn schemas() -> Value {
     let scenes = json!({"type": "array", "items": of("PaymentScene"), "minItems": 1});
     let app_ids = || list_of(label(APP_ID_CHARS_MAX), 0, APPS_MAX);
+    let options = [
+        ("scenes?", scenes),
+        ("huabei?", list("HuabeiPlan")),
+        ("order_codes?", boolean()),
+        ("app_ids?", app_ids()),
+        ("shipping_app_ids?", app_ids()),
+        ("transfer_scene?", of("TransferScene")),
+    ];
     json!({
-        "AccountOptions": body([
-            ("scenes?", scenes),
-            ("huabei?", list("HuabeiPlan")),
-            ("order_codes?", boolean()),
-            ("app_ids?", app_ids()),
-            ("shipping_app_ids?", app_ids()),
-            ("transfer_scene?", of("TransferScene")),
-        ]),
+        "AccountOptions": body(options.clone()),
+        "AccountOptionsPatch": body(options.map(|(name, schema)| (name, or_null(schema)))),
         "TransferScene": body([("scene_id", label(SCENE_ID_CHARS_MAX)), ("report_infos", list_of(of("SceneDetail"), 0, INFOS_MAX))]),
         "SceneDetail": body([("info_type", label(INFO_TYPE_CHARS_MAX)), ("info_content", label(INFO_CONTENT_CHARS_MAX))]),
         "HuabeiPlan": body([("months", of("HuabeiMonths")), ("interest_free?", boolean()), ("min_minor?", whole(0, AMOUNT_MINOR_MAX))]),
     })
+}
+
+/// A missing option keeps its value, and `null` restores its default.
+#[derive(Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct AccountOptionsPatch {
+    #[serde(deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    scenes: Option<Option<Vec<PaymentScene>>>,
+    #[serde(deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    huabei: Option<Option<Vec<HuabeiPlan>>>,
+    #[serde(deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    order_codes: Option<Option<bool>>,
+    #[serde(deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    app_ids: Option<Option<Vec<String>>>,
+    #[serde(deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    shipping_app_ids: Option<Option<Vec<String>>>,
+    #[serde(deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    transfer_scene: Option<Option<TransferScene>>,
+}
+
+impl AccountOptionsPatch {
+    pub(super) fn apply(self, stored: AccountOptions) -> AccountOptions {
+        AccountOptions {
+            scenes: self.scenes.unwrap_or(stored.scenes),
+            huabei: self.huabei.map_or(stored.huabei, Option::unwrap_or_default),
+            order_codes: self.order_codes.map_or(stored.order_codes, Option::unwrap_or_default),
+            app_ids: self.app_ids.map_or(stored.app_ids, Option::unwrap_or_default),
+            shipping_app_ids: self.shipping_app_ids.map_or(stored.shipping_app_ids, Option::unwrap_or_default),
+            transfer_scene: self.transfer_scene.unwrap_or(stored.transfer_scene),
+        }
+    }
 }
 
 /// Checks the options of an account at the service with this name.

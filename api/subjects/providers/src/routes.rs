@@ -134,7 +134,7 @@ pub fn schemas() -> Value {
             ("public_url?", text(PUBLIC_URL_CHARS_MAX)),
             ("status?", status()),
             ("keys?", map(or_null(text(KEY_BYTES_MAX)))),
-            ("options?", of("AccountOptions")),
+            ("options?", of("AccountOptionsPatch")),
         ]),
         "ProviderAccountCheck": object([("accepted", boolean())]),
     });
