@@ -109,15 +109,16 @@ impl<'a> OidcClient<'a> {
         let mut claims = id_token::signed_claims(tokens["id_token"].as_str().unwrap_or_default(), &keys)
             .ok_or("the ID token has no valid signature: the provider must sign with RS256 or ES256")?;
         let subject = id_token::subject(&claims, &self.metadata.issuer, self.client_id, &visit.nonce, now_s)?;
-        if (claims["email"].is_null() || claims["email_verified"].is_null())
+        if (claims["email"].is_null() || verification(&claims).is_null())
             && let (Some(address), Some(token)) = (&self.metadata.userinfo_endpoint, tokens["access_token"].as_str())
         {
             // Only the first sign-in needs the address, so a failure must not stop the others.
             let info = fetch("user info", self.http.get(address).await?.bearer_auth(token)).await;
             claims = info.ok().filter(|info| info["sub"] == subject).unwrap_or_default();
         }
+        let flag = verification(&claims);
         // Some providers send the flag as text.
-        let is_verified = claims["email_verified"] == true || claims["email_verified"] == "true";
+        let is_verified = *flag == true || *flag == "true" || *flag == "1";
         Ok(OidcUser { subject, verified_email: claims["email"].as_str().filter(|_| is_verified).map(str::to_owned) })
     }
 
@@ -139,6 +140,13 @@ impl<'a> OidcClient<'a> {
         }
         fetch("token", request.body(encode_form(&form))).await
     }
+}
+
+/// Returns the claim that says whether `email` is verified. Microsoft Entra has no `email_verified`, but
+/// reports whether the tenant has proven that it owns the domain.
+fn verification(claims: &Value) -> &Value {
+    let standard = &claims["email_verified"];
+    if standard.is_null() { &claims["xms_edov"] } else { standard }
 }
 
 fn secure_url(http: &TargetClient, address: &str) -> Result<Url, String> {

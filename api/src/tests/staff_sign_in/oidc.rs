@@ -209,3 +209,26 @@ async fn a_provider_ends_an_invitation_and_stays_linked_until_there_is_a_passwor
     bench.send(next_link().await).await.expect(200);
     shop.sign_in(json!({"email": null})).await.expect(401);
 }
+
+/// coder #26380, open-mercato #2026: Entra has no `email_verified`. `PatchMon` #1057: a denial counts.
+#[tokio::test(flavor = "multi_thread")]
+async fn entra_links_an_address_whose_domain_is_verified() {
+    for verified in [json!(true), json!("1")] {
+        let shop = FederatedShop::start(true).await;
+        let (id, _) = shop.bench.staff(ADA, "SUPPORT").await;
+        shop.responses.lock()["/userinfo_endpoint"] = json!({"sub": "7", "email": ADA});
+        for claims in [
+            json!({"email_verified": null}),
+            json!({"email_verified": null, "xms_edov": false}),
+            json!({"email_verified": null, "xms_edov": "0"}),
+            json!({"email_verified": false, "xms_edov": verified}),
+            // The token's claim does not vouch for an address in the user info.
+            json!({"email_verified": null, "xms_edov": verified, "email": null}),
+        ] {
+            assert_eq!(shop.sign_in(claims).await.expect(401)["details"]["reason"], "NOT_LINKED");
+        }
+
+        let session = shop.sign_in(json!({"email_verified": null, "xms_edov": verified})).await.expect(200);
+        assert_eq!(session["staff"]["id"], id);
+    }
+}
