@@ -40,6 +40,7 @@ pub fn layer(origins: &[String]) -> Option<CorsLayer> {
         HeaderName::from_static("x-log-index"),
         HeaderName::from_static("x-missing-fonts"),
         HeaderName::from_static("x-node"),
+        HeaderName::from_static("x-replaced-labels"),
         HeaderName::from_static("x-staleness-ms"),
         HeaderName::from_static("x-trace-id"),
         HeaderName::from_static("x-unprintable-orders"),

@@ -49,6 +49,8 @@ pub struct Parcels {
     pub wrong_signatures: u32,
     /// Whether the application lacks the service that prints labels.
     pub may_not_print: bool,
+    /// Whether waybills come without the code for sorting.
+    pub omits_routing_code: bool,
     /// Number of further requests for labels that do not find a new waybill yet.
     pub prints_too_early: u32,
     /// Replaces this server in the addresses of labels.
@@ -231,9 +233,9 @@ impl Parcels {
                     return Err("8114");
                 }
                 self.orders.push(data);
-                Ok(waybill(self.orders.len()))
+                Ok(waybill(self.orders.len(), self.omits_routing_code))
             }
-            ("EXP_RECE_SEARCH_ORDER_RESP", Some(index)) => Ok(waybill(index + 1)),
+            ("EXP_RECE_SEARCH_ORDER_RESP", Some(index)) => Ok(waybill(index + 1, self.omits_routing_code)),
             ("EXP_RECE_SEARCH_ROUTES", _) => {
                 let number = text(&data["trackingNumber"][0]);
                 let scans = self.scans.get(number).filter(|_| text(&data["checkPhoneNo"]).len() == 4);
@@ -249,11 +251,12 @@ fn waybill_no(serial: usize) -> String {
     format!("SF7{serial:012}")
 }
 
-fn waybill(serial: usize) -> Value {
+fn waybill(serial: usize, omits_routing_code: bool) -> Value {
+    let routing = json!([{"code": "1000", "routeLabelData": {"destRouteLabel": "571W-AB-012"}}]);
     json!({
         "filterResult": 2,
         "waybillNoInfoList": [{"waybillType": 1, "waybillNo": waybill_no(serial)}],
-        "routeLabelInfo": [{"code": "1000", "routeLabelData": {"destRouteLabel": "571W-AB-012"}}],
+        "routeLabelInfo": if omits_routing_code { Value::Null } else { routing },
     })
 }
 

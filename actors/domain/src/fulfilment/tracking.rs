@@ -39,7 +39,8 @@ pub struct Tracking {
     pub status: TrackingStatus,
     /// Oldest first.
     pub events: Vec<TrackingEvent>,
-    /// The carrier sorts parcels by this text on the label. Empty unless it has issued the waybill.
+    /// The carrier sorts parcels by this text on the label. Empty unless it has issued the waybill,
+    /// and `-` if that came without a code.
     pub routing_code: String,
     /// `None` if only staff enter events.
     pub service: Option<CarrierService>,
@@ -220,6 +221,9 @@ impl Tracking {
             CarrierResult::Waybill { tracking_no, routing_code } => {
                 self.tracking_no = Some(tracking_no);
                 self.routing_code = one_line(&routing_code, ROUTING_CODE_CHARS_MAX);
+                if self.routing_code.is_empty() {
+                    self.routing_code.push('-');
+                }
                 self.schedule_query(id, now_ms);
             }
             CarrierResult::Subscribed => {

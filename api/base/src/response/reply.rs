@@ -34,6 +34,8 @@ const X_LOG_INDEX: HeaderName = HeaderName::from_static("x-log-index");
 pub const X_UNPRINTABLE_ORDERS: HeaderName = HeaderName::from_static("x-unprintable-orders");
 /// Lists the packages with fonts that some papers need and the node lacks.
 pub const X_MISSING_FONTS: HeaderName = HeaderName::from_static("x-missing-fonts");
+/// Counts the parcels that got the shop's label in place of their carrier's.
+pub const X_REPLACED_LABELS: HeaderName = HeaderName::from_static("x-replaced-labels");
 /// Names the node that answered.
 pub const X_NODE: HeaderName = HeaderName::from_static("x-node");
 const X_LEADER: HeaderName = HeaderName::from_static("x-leader");

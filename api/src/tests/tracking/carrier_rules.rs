@@ -127,3 +127,33 @@ async fn events_that_no_callback_has_brought_are_reported_until_one_arrives() {
     depot.push(&depot.fake.callback("ZT0001")).await.expect(200);
     assert_eq!(depot.until(&id, |_| true).await.get("lacks_callbacks"), None);
 }
+
+#[tokio::test]
+async fn a_waybill_without_a_routing_code_gets_the_label_of_sf_express() {
+    let (depot, _) = Depot::with_sf().await;
+    depot.fake.parcels().omits_routing_code = true;
+
+    let got = depot.read(&format!("shipments/{}/label?layout=carrier", depot.waybill().await)).await;
+    assert!(printed(&got).ends_with("fm_150_standard_FAKEPARTNER SF7000000000001"));
+    assert_eq!(got.header("x-replaced-labels"), None);
+}
+
+#[tokio::test]
+async fn a_response_counts_the_labels_of_sf_express_that_the_shops_have_replaced() {
+    let (depot, _) = Depot::with_sf().await;
+    let issued = depot.waybill().await;
+    let typed = depot.ship(&depot.order().await, "sf", Some("SF1234567890123")).await;
+    let other = depot.ship(&depot.order().await, "zto", Some("1")).await;
+    depot.fake.parcels().may_not_print = true;
+
+    for (query, replaced) in [
+        (issued.clone(), Some("1")),
+        (format!("{issued},{typed},{other}"), Some("2")),
+        (format!("{typed}&layout=carrier"), Some("1")),
+        (format!("{issued}&layout=shop"), None),
+        (other.clone(), None),
+    ] {
+        let got = depot.read(&format!("shipments/labels?ids={query}")).await;
+        assert_eq!((got.status, got.header("x-replaced-labels")), (200, replaced), "{query}");
+    }
+}

@@ -88,7 +88,7 @@ fn stored_fields(kind: &str, components: &Value) -> Vec<(&'static str, Value)> {
         "shipment" => {
             let shared = ["carrier", "tracking_no", "status", "events", "service", "lacks_callbacks?"];
             let own = [
-                ("routing_code", about(string(), "The carrier's code for sorting the parcel; may be empty.")),
+                ("routing_code", about(string(), "The carrier's code for sorting the parcel; may be empty or `-`.")),
                 ("is_subscribed", about(boolean(), "Whether the service has agreed to send callbacks.")),
                 ("calls", components["PaymentAttempt"]["properties"]["calls"].clone()),
             ];

@@ -12,7 +12,7 @@ use agora_api_providers::registry::ProviderRegistry;
 use agora_connectors::{CARRIER_LABELS_MAX, CarrierClient, ProviderError};
 use agora_domain::{
     document::DocumentId,
-    fulfilment::{CarrierService, Shipment, TrackingNo},
+    fulfilment::{CarrierService, Shipment, Tracking, TrackingNo},
 };
 use agora_files::papers::ParcelPapers;
 use serde_json::json;
@@ -63,6 +63,12 @@ pub(super) async fn own_labels(
     };
     Err(Problem::new(code, format!("{detail}; layout=shop prints without the carrier"))
         .with(Details::Coded(json!({"layout": "carrier"}))))
+}
+
+/// Whether staff must learn that a parcel has got the shop's label. With an account at SF Express, they
+/// also expect its label for a number that they have typed.
+pub(super) fn expects_own_label(tracking: &Tracking) -> bool {
+    tracking.waybill().is_some() || tracking.service == Some(CarrierService::Sf)
 }
 
 async fn print(

@@ -11,7 +11,7 @@ use agora_api_base::{
     request::{headers::Reading, language::Language, parameters},
     response::{
         problem::{ApiResult, Code, FieldError, Problem},
-        reply::{Reply, X_MISSING_FONTS, X_UNPRINTABLE_ORDERS},
+        reply::{Reply, X_MISSING_FONTS, X_REPLACED_LABELS, X_UNPRINTABLE_ORDERS},
         schema::{about, one_of, string},
     },
 };
@@ -28,7 +28,7 @@ use serde_json::Value;
 use tokio::{task::spawn_blocking, time::timeout};
 
 use super::{
-    own_labels::own_labels,
+    own_labels::{expects_own_label, own_labels},
     papers::{add_return_address, papers_of},
     tracking::{current, track},
 };
@@ -105,7 +105,8 @@ pub(super) fn parameter(name: &str) -> Option<Value> {
         ),
         "layout" => about(
             one_of(&["carrier", "shop"]),
-            "Whose label a waybill of SF Express gets. Default: the carrier's, if it can print.",
+            "Whose label a waybill of SF Express gets. Default: the carrier's, if it can print. The header \
+             `X-Replaced-Labels` counts the parcels of SF Express that got the shop's label instead.",
         ),
         _ => return None,
     })
@@ -155,10 +156,14 @@ async fn print(call: Call, ids: Vec<DocumentId<Shipment>>, kind: PaperKind) -> A
     };
     let parcels = spawn_blocking(collect).await.map_err(Problem::storage)??;
     let mut file = None;
+    let mut replaced = 0;
     if kind == PaperKind::Label {
         parcels.iter().try_for_each(|(id, parcel)| check_waybill(*id, &parcel.tracking))?;
         if layout != Some("shop") {
             file = own_labels(&call, &parcels, layout.is_some()).await?;
+            if file.is_none() {
+                replaced = parcels.iter().filter(|(_, parcel)| expects_own_label(&parcel.tracking)).count();
+            }
         }
     }
     let parcels: Vec<_> = parcels.into_iter().map(|(_, parcel)| parcel).collect();
@@ -169,6 +174,7 @@ async fn print(call: Call, ids: Vec<DocumentId<Shipment>>, kind: PaperKind) -> A
         }
         PaperKind::PackingSlip => pdf(&call, SLIPS_FILE, move |fonts| packing_slips(&parcels, language, fonts)).await?,
     };
+    let reply = if replaced > 0 { reply.with_header(X_REPLACED_LABELS, &replaced.to_string()) } else { reply };
     Ok(reply.read(index, staleness))
 }
 
