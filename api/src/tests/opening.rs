@@ -178,3 +178,46 @@ async fn the_preview_link_lets_staff_see_and_buy() {
     let (_, outside) = visit(&bench, &format!("{link}A"), "").await;
     assert!(outside.contains("Opening soon") && !outside.contains("not open to the public"), "{outside}");
 }
+
+fn put_root_files(files: Value) -> Ask {
+    ask(Method::PUT, "/api/v2/config/root-files").json(&json!({"files": files})).header("if-match", "*")
+}
+
+/// eggjs/egg#2316, WildDogTeam/wilddog-doc2#29: there was no place for WeChat's file.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_closed_shop_serves_the_files_that_verify_its_domain_as_plain_text() {
+    let bench = Bench::start().await;
+    bench.write(change(json!({"mode": "COMING_SOON"}))).await.expect(200);
+    let files = [("MP_verify_aB1.txt", "aB1"), ("site-1.html", "<b>code</b>\n")];
+    let listed = files.map(|(name, content)| json!({"name": name, "text": content}));
+    bench.write(put_root_files(json!(listed))).await.expect(200);
+
+    for (name, content) in files {
+        let (got, served) = visit(&bench, &format!("/{name}"), "").await;
+        assert_eq!((got.status, served.as_str()), (200, content));
+        assert_eq!(got.header("content-type"), Some("text/plain; charset=utf-8"));
+        assert_eq!(got.header("x-content-type-options"), Some("nosniff"));
+    }
+
+    bench.write(put_root_files(json!([]))).await.expect(200);
+    assert_eq!(visit(&bench, "/MP_verify_aB1.txt", "").await.0.status, 403);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_root_file_is_small_and_replaces_no_page() {
+    let bench = Bench::start().await;
+    let file = |name: &str| json!({"name": name, "text": "a"});
+    for name in ["robots.txt", "sitemap.xml", "cart", "a.js", "a/b.txt", ".txt"] {
+        check_invalid(&bench.write(put_root_files(json!([file(name)]))).await, "/files/0/name");
+    }
+    check_invalid(&bench.write(put_root_files(json!([file("a.txt"), file("a.txt")]))).await, "/files/1/name");
+    let large = json!([{"name": "a.txt", "text": "a".repeat(2_001)}]);
+    check_invalid(&bench.write(put_root_files(large)).await, "/files/0/text");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn root_files_wait_for_the_end_of_the_upgrade() {
+    let bench = Bench::at_level(agora_domain::AUDIT_LEVEL).await;
+    bench.write(put_root_files(json!([{"name": "a.txt", "text": "a"}]))).await.problem(503, "UPGRADING");
+    assert_eq!(visit(&bench, "/a.txt", "").await.0.status, 404);
+}

@@ -19,6 +19,7 @@
 //! | [`look`] with [`theme`], [`own_frame`] with [`menus`] and [`price_note`], [`home`], [`preview`], [`look_json`] | the merchant's look |
 //! | [`json`] | the same catalogue for other front ends, at `/api/v2/storefront` |
 //! | [`gate`], [`checklist`] | a shop that is not open, and what it needs before it opens |
+//! | [`root_files`] | the files that verify the domain |
 //! | [`assets`] | style sheets, scripts, typeface |
 
 mod assets;
@@ -47,6 +48,7 @@ mod page;
 mod preview;
 mod price_note;
 mod product;
+mod root_files;
 mod rows;
 mod sitemap;
 mod status;
@@ -107,8 +109,8 @@ use self::{
 };
 
 pub const SUBJECT: Subject = Subject {
-    endpoints: || [(json::SUBJECT.endpoints)(), preview::endpoints(make_requested)].concat(),
-    schemas: || union([(json::SUBJECT.schemas)(), look_json::schemas(), preview::schemas()]),
+    endpoints: || [(json::SUBJECT.endpoints)(), preview::endpoints(make_requested), root_files::endpoints()].concat(),
+    schemas: || union([(json::SUBJECT.schemas)(), look_json::schemas(), preview::schemas(), root_files::schemas()]),
     ..json::SUBJECT
 };
 
@@ -292,6 +294,9 @@ async fn answer(api: &ApiState, kind: StorePage, request: Request) -> Response {
     }
     if kind == StorePage::Status && !status::is_taken(api, &visit) {
         return respond(&visit, StatusCode::OK, Box::pin(status::page(api, &visit, network)).await);
+    }
+    if let Some(file) = root_files::serve(api, &visit).await.transpose() {
+        return file.map_or_else(|problem| failed(api, &visit, &problem), cached);
     }
     let is_wrong = match gate::knock(api, &visit, form, network).await {
         Ok(Knock::Admitted(response)) => return *response,

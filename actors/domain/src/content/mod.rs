@@ -2,10 +2,12 @@
 
 mod page;
 mod page_link;
+mod root_files;
 mod words;
 
 pub use page::{ConsentMode, LegalRole, Page, PageStatus, PageTranslation};
 pub use page_link::PageLink;
+pub use root_files::{RootFile, RootFiles};
 pub use words::ShopWords;
 
 mod look;

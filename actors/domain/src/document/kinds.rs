@@ -24,7 +24,7 @@ use crate::{
     },
     catalogue::{BulkChange, Category, Import, ImportPart, PriceList, Product, Translation},
     content::ShopLook,
-    content::{Page, PageLink, ShopWords},
+    content::{Page, PageLink, RootFiles, ShopWords},
     feed_cursor::FeedCursor,
     fulfilment::{CarrierAccount, Shipment, ShippingReport},
     id::Uid,
@@ -159,6 +159,7 @@ pub static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<KeyringState>(),
     DocumentRules::of::<AlertRouting>(),
     DocumentRules::of::<AlertSilence>(),
+    DocumentRules::of::<RootFiles>(),
 ];
 
 /// The rules of one kind, for code that knows only its number.

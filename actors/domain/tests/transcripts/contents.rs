@@ -16,7 +16,7 @@ use agora_domain::{
     },
     catalogue::{BulkChange, Category, Import, ImportPart, PriceList, Product, Translation},
     content::ShopLook,
-    content::{Page, PageLink, ShopWords},
+    content::{Page, PageLink, RootFiles, ShopWords},
     document::{DocumentBody, KINDS},
     feed_cursor::FeedCursor,
     fulfilment::{CarrierAccount, Shipment, ShippingReport},
@@ -310,6 +310,7 @@ fn stored_contents_are_read_and_written_unchanged() {
         check::<PageLink>(&[
             r#"{"page_id":"pag_01m7vzb9ad0000000100000006","page_version":2,"page":{"title":"Terms","slug":"terms","status":"PUBLISHED"}}"#,
         ]),
+        check::<RootFiles>(&[r#"{"files":[{"name":"MP_verify_a1.txt","text":"a1"}]}"#]),
         check::<ShopWords>(&[r#"{"texts":{"Cart":"Basket"}}"#]),
         check::<FeedCursor>(&[r#"{"consumer":"notifier","after":7,"events":2,"mail_until_ms":1000}"#]),
         check::<Webhook>(&[

@@ -165,7 +165,7 @@ mod tests {
         notification_channel notification_template opening_settings order_numbering page page_link \
         parked_delivery payout_guard price_list privacy_settings product promotion provider_account \
         public_certificate queue_place reconciliation redaction redirect refund_settings report_export \
-        reservation safety_policy sales_drop second_factor session settings shipping_method shipping_template \
+        reservation root_files safety_policy sales_drop second_factor session settings shipping_method shipping_template \
         shop_look shop_words sign_in_settings sink sku_cost sku_policy sms_challenge sms_count staff \
         staff_settings stock_alert stock_check stock_settings tax_settings trade_settings transfer translation \
         visit_count visit_settings webhook";
