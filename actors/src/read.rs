@@ -58,6 +58,7 @@ mod shipping_manifest;
 mod translations;
 mod unbilled_parcels;
 mod waived_shipping;
+mod wechat_allowance;
 mod worth;
 
 pub use aftersales::CaseError;

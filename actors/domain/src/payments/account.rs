@@ -6,7 +6,7 @@ use serde_json::json;
 
 use super::account_options::unavailable;
 use crate::{
-    document::{AUDIT_LEVEL, CodedRefusal, DocumentKind, PAYMENTS_LEVEL},
+    document::{AUDIT_LEVEL, CodedRefusal, DocumentKind, PAYMENTS_LEVEL, TERMS_LEVEL},
     external_account::{ExternalAccount, ExternalService},
     order::PaymentMethod,
     people::{AuditTopic, Permission},
@@ -48,7 +48,7 @@ impl ExternalService for PaymentMethod {
         read_permission: Permission::PaymentsRead,
         audit_topic: AuditTopic::Money,
         level: PAYMENTS_LEVEL,
-        additions: &[("options", AUDIT_LEVEL)],
+        additions: &[("options", AUDIT_LEVEL), ("options/transfer_limits", TERMS_LEVEL)],
     };
 
     fn name(self) -> &'static str {

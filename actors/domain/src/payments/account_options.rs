@@ -35,6 +35,25 @@ pub struct AccountOptions {
     /// `None` means the default scene.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub transfer_scene: Option<TransferScene>,
+    /// `None` means the defaults under [`super::RefundSettings::wechat_payouts_limited`], and otherwise no limits.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub transfer_limits: Option<TransferLimits>,
+}
+
+/// The amounts that WeChat Pay lets a merchant transfer (转账额度), in fen.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct TransferLimits {
+    pub max_minor: i64,
+    /// Maximum sum for one payee in a day of China.
+    pub daily_limit_minor: i64,
+}
+
+/// The limits of a company that has not applied for higher ones.
+impl Default for TransferLimits {
+    fn default() -> Self {
+        Self { max_minor: 20_000, daily_limit_minor: 200_000 }
+    }
 }
 
 /// The purpose for which WeChat Pay lets a merchant pay people (转账场景).

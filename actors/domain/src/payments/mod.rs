@@ -27,7 +27,7 @@ mod statement;
 mod wallet_credit;
 
 pub use account::ProviderAccount;
-pub use account_options::{AccountOptions, HUABEI_MONTHS, HuabeiPlan, SceneDetail, TransferScene};
+pub use account_options::{AccountOptions, HUABEI_MONTHS, HuabeiPlan, SceneDetail, TransferLimits, TransferScene};
 pub use approval::{ApprovalRules, own_request};
 pub use comparison::{Comparison, LocalBooks, LocalTransfer, StatementSource, TOLERANCE_MS, TransferProgress};
 pub use difference::{DIFFERENCES_MAX, Difference, DifferenceStatus, OPEN_DIFFERENCES_MAX};

@@ -4,7 +4,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::{
-    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, NoAction, PAYMENTS_LEVEL, RefusalCode},
+    document::{
+        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, NoAction, PAYMENTS_LEVEL, RefusalCode, TERMS_LEVEL,
+    },
     order::{Order, OrderRefund, PaymentMethod},
     people::{AuditTopic, Permission},
 };
@@ -18,6 +20,9 @@ pub struct RefundSettings {
     /// Whether money from test keys is kept out of wallets, where it would buy real goods.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub test_money_blocked: bool,
+    /// Whether an account at WeChat Pay without limits of its own has the default [`super::TransferLimits`].
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub wechat_payouts_limited: bool,
     /// Maximum sum that one person or key credits to wallets in a day of UTC without approval, in
     /// minor units of the shop's currency.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -54,6 +59,7 @@ impl DocumentBody for RefundSettings {
         level: PAYMENTS_LEVEL,
         additions: &[
             ("test_money_blocked", AUDIT_LEVEL),
+            ("wechat_payouts_limited", TERMS_LEVEL),
             ("wallet_approval_above_minor", AUDIT_LEVEL),
             ("four_eyes", AUDIT_LEVEL),
         ],

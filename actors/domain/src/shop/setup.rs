@@ -191,7 +191,11 @@ pub static PROTECTED: &[ProtectedSettings] = &[
         ("opening_stock_needs_permission", Flag(true)),
         ("requests_need_confirmation", Flag(true)),
     ]),
-    ProtectedSettings::of::<RefundSettings>(&[("four_eyes", Flag(true)), ("test_money_blocked", Flag(true))]),
+    ProtectedSettings::of::<RefundSettings>(&[
+        ("four_eyes", Flag(true)),
+        ("test_money_blocked", Flag(true)),
+        ("wechat_payouts_limited", Flag(true)),
+    ]),
     ProtectedSettings::of::<AftersaleSettings>(&[
         ("auto_approve_shipped", Flag(false)),
         ("return_window", Text("14d")),

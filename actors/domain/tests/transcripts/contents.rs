@@ -216,6 +216,7 @@ fn stored_contents_are_read_and_written_unchanged() {
         check::<RefundSettings>(&[
             r#"{"approval_above_minor":50000}"#,
             r#"{"approval_above_minor":50000,"test_money_blocked":true}"#,
+            r#"{"approval_above_minor":50000,"wechat_payouts_limited":true}"#,
             r#"{"approval_above_minor":50000,"wallet_approval_above_minor":100,"four_eyes":true}"#,
         ]),
         check::<WalletCredit>(&[
@@ -256,6 +257,7 @@ fn stored_contents_are_read_and_written_unchanged() {
             r#"{"provider":"stripe","name":"Cards","status":"ACTIVE","public_url":"https://shop.example","ids":{"publishable_key":"pk_test_1"},"encrypted_keys":"AAAA"}"#,
             r#"{"provider":"alipay","name":"Alipay","status":"ACTIVE","public_url":"https://shop.example","ids":{},"encrypted_keys":"AAAA","options":{"scenes":["PAGE"],"huabei":[{"months":3,"interest_free":true,"min_minor":10000}],"order_codes":true}}"#,
             r#"{"provider":"wechat","name":"WeChat Pay","status":"ACTIVE","public_url":"https://shop.example","ids":{},"encrypted_keys":"AAAA","options":{"app_ids":["wx2"],"shipping_app_ids":["wx2"],"transfer_scene":{"scene_id":"1005","report_infos":[{"info_type":"岗位类型","info_content":"推广员"}]}}}"#,
+            r#"{"provider":"wechat","name":"WeChat Pay","status":"ACTIVE","public_url":"https://shop.example","ids":{},"encrypted_keys":"AAAA","options":{"transfer_limits":{"max_minor":20000,"daily_limit_minor":200000}}}"#,
         ]),
         check::<Reconciliation>(&[
             r#"{"provider":"wechat","provider_account_id":"pva_01m7vzb9ad0000000100000006","date":"2026-11-11","from":"2026-11-10T16:00:00.000Z","to":"2026-11-11T16:00:00.000Z","status":"CLOSED","result":{"source":"UPLOAD","compared_at":"2026-11-12T02:00:00.000Z","matched":1,"in_flight":0,"of_other_days":["a"],"deferred":["b"],"totals":[{"currency":"CNY","local":{"payments":1,"paid_minor":500,"refunds":0,"refunded_minor":0},"remote":{"payments":2,"paid_minor":900,"refunds":0,"refunded_minor":0},"fees_minor":5}]},"open_differences":0,"resolved_differences":1,"unlisted_differences":0,"failures":0,"last_error":null,"next_at":null,"closed":{"by":"shop","note":""}}"#,

@@ -46,6 +46,11 @@ async fn create(checkout: &Checkout<'_>, mut new: NewWithdrawal) -> FlowResult<D
     let (rules, shop_currency) = (&shop.agents.withdrawals, shop.pricing.set().currency);
     rules.check_channel(new.channel).map_err(|refusal| refuse(checkout, refusal))?;
     let mut booking = BalanceBooking::open(checkout, agent, amount.currency, &decided)?;
+    if new.channel == WithdrawalChannel::Wechat {
+        // These rows are no older than the balance, whose version makes the agent's requests take turns.
+        let allowance = ReadView::of(checkout.rows.as_ref())?.wechat_allowance(agent, rules, checkout.now_ms)?;
+        allowance.check_amount(amount, 0).map_err(|refusal| refuse(checkout, refusal))?;
+    }
     if amount.currency == shop_currency {
         let today_minor = booking.balance.requested_minor(&new.day);
         rules.check_amount(amount, today_minor).map_err(|refusal| booking.refuse(refusal))?;

@@ -14,7 +14,7 @@ use agora_domain::{
 };
 use agora_fake_providers::{FakeMessageServices, MINI_PROGRAM_ID, Quirk};
 
-use super::{wechat_apps::sign_in_member, *};
+use super::{options::set_options, wechat_apps::sign_in_member, *};
 use crate::tests::{provider_bench::ProviderBench, rules::check_invalid};
 
 const DEAD_LETTERS: &str = "/api/v2/lanes/dead-letters";
@@ -49,6 +49,15 @@ impl Payee {
         let path = format!("/api/v2/withdrawals/{}", text(&created["id"]));
         self.shop.write(post(&format!("{path}/approve"), json!({}))).await.expect(200);
         path
+    }
+
+    async fn request(&self, minor: i64) -> Got {
+        let body = json!({"amount": money(minor), "channel": "wechat"});
+        self.shop.write(with(post("/api/v2/withdrawals", body), &self.token)).await
+    }
+
+    async fn wechat_terms(&self) -> Value {
+        self.shop.send(get(&format!("{}/withdrawal-terms", self.agent))).await.expect(200)["wechat"].take()
     }
 
     async fn package(&self, path: &str) -> String {
@@ -173,7 +182,10 @@ async fn a_transfer_that_wechat_would_refuse_is_refused_at_the_request() {
     };
     // 202,020 fen less a fee of 2,020 are 2,000 yuan.
     let terms = shop.send(get(&format!("{}/withdrawal-terms", payee.agent))).await.expect(200);
-    assert_eq!(terms["wechat"], json!({"min": money(10), "account_name_required_from": money(202_020)}));
+    assert_eq!(
+        terms["wechat"],
+        json!({"min": money(10), "max": null, "left_today": null, "account_name_required_from": money(202_020)})
+    );
     check_invalid(&request(202_020, json!({})).await, "/account/name");
     check_invalid(&request(100, json!({"number": "oOTHER"})).await, "/account/number");
     check_invalid(&request(100, json!("张三")).await, "/account");
@@ -214,4 +226,37 @@ async fn a_test_in_another_language_confirms_a_transfer_once() {
         assert!(response.lines().next().unwrap().contains(status), "{response}");
     }
     assert_eq!(payee.shop.fake.transfers()[0].state, "SUCCESS");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_protected_shop_has_wechats_default_limits_until_its_account_has_others() {
+    let payee = Payee::start().await;
+    let protect = ask(Method::PATCH, "/api/v2/config/refunds").json(&json!({"wechat_payouts_limited": true}));
+    payee.shop.write(protect.header("if-match", "*")).await.expect(200);
+
+    check_fields(&payee.wechat_terms().await, json!({"max": money(20_202), "left_today": money(202_020)}));
+    let refused = payee.request(20_203).await.problem(409, "WITHDRAWAL_LIMIT");
+    check_fields(&refused["details"], json!({"reason": "MAX", "max": money(20_202)}));
+    assert_eq!(payee.request(20_202).await.expect(201)["payout"], money(20_000));
+
+    let raised = json!({"transfer_limits": {"max_minor": 50_000, "daily_limit_minor": 200_000}});
+    set_options(&payee.shop, raised).await.expect(200);
+    payee.request(50_000).await.expect(201);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn open_withdrawals_share_wechats_daily_limit_whenever_they_are_approved() {
+    let payee = Payee::start().await;
+    let limits = json!({"transfer_limits": {"max_minor": 20_000, "daily_limit_minor": 40_000}});
+    set_options(&payee.shop, limits).await.expect(200);
+
+    let responses = futures_util::future::join_all((0..6).map(|_| payee.request(20_202))).await;
+    let (created, refused): (Vec<Got>, Vec<Got>) = responses.into_iter().partition(|got| got.status == 201);
+    assert_eq!(created.len(), 2);
+    assert_eq!(refused[0].problem(409, "WITHDRAWAL_LIMIT")["details"]["reason"], "DAILY");
+    assert_eq!(payee.wechat_terms().await["left_today"], money(0));
+
+    let cancel = post(&format!("/api/v2/withdrawals/{}/cancel", text(&created[0].json()["id"])), json!({}));
+    payee.shop.write(with(cancel, &payee.token)).await.expect(200);
+    assert_eq!(payee.wechat_terms().await["left_today"], money(20_202));
 }

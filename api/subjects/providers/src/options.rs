@@ -3,13 +3,16 @@
 use std::fmt;
 
 use agora_api_base::{
-    request::{check::Check, fields::nullable},
+    request::{
+        check::Check,
+        fields::{Whole, nullable},
+    },
     response::schema::{body, boolean, label, list, list_of, of, or_null, whole},
 };
 use agora_domain::{
     money::AMOUNT_MINOR_MAX,
     order::PaymentMethod,
-    payments::{AccountOptions, HUABEI_MONTHS, HuabeiPlan, PaymentScene, TransferScene},
+    payments::{AccountOptions, HUABEI_MONTHS, HuabeiPlan, PaymentScene, TransferLimits, TransferScene},
 };
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -23,6 +26,9 @@ const INFO_CONTENT_CHARS_MAX: usize = 32;
 const APPS_MAX: usize = 50;
 /// Maximum number of statements about a transfer.
 const INFOS_MAX: usize = 5;
+/// The range of a limit of transfers, in fen: WeChat Pay's smallest transfer, and its limit for a month.
+const LIMIT_MINOR_MIN: i64 = 10;
+const LIMIT_MINOR_MAX: i64 = 3_000_000_000;
 
 pub fn schemas() -> Value {
     let scenes = json!({"type": "array", "items": of("PaymentScene"), "minItems": 1});
@@ -34,11 +40,13 @@ pub fn schemas() -> Value {
         ("app_ids?", app_ids()),
         ("shipping_app_ids?", app_ids()),
         ("transfer_scene?", of("TransferScene")),
+        ("transfer_limits?", of("TransferLimits")),
     ];
     json!({
         "AccountOptions": body(options.clone()),
         "AccountOptionsPatch": body(options.map(|(name, schema)| (name, or_null(schema)))),
         "TransferScene": body([("scene_id", label(SCENE_ID_CHARS_MAX)), ("report_infos", list_of(of("SceneDetail"), 0, INFOS_MAX))]),
+        "TransferLimits": body(["max_minor", "daily_limit_minor"].map(|name| (name, whole(LIMIT_MINOR_MIN, LIMIT_MINOR_MAX)))),
         "SceneDetail": body([("info_type", label(INFO_TYPE_CHARS_MAX)), ("info_content", label(INFO_CONTENT_CHARS_MAX))]),
         "HuabeiPlan": body([("months", of("HuabeiMonths")), ("interest_free?", boolean()), ("min_minor?", whole(0, AMOUNT_MINOR_MAX))]),
     })
@@ -60,6 +68,8 @@ pub(super) struct AccountOptionsPatch {
     shipping_app_ids: Option<Option<Vec<String>>>,
     #[serde(deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
     transfer_scene: Option<Option<TransferScene>>,
+    #[serde(deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    transfer_limits: Option<Option<TransferLimits>>,
 }
 
 impl AccountOptionsPatch {
@@ -71,6 +81,7 @@ impl AccountOptionsPatch {
             app_ids: self.app_ids.map_or(stored.app_ids, Option::unwrap_or_default),
             shipping_app_ids: self.shipping_app_ids.map_or(stored.shipping_app_ids, Option::unwrap_or_default),
             transfer_scene: self.transfer_scene.unwrap_or(stored.transfer_scene),
+            transfer_limits: self.transfer_limits.unwrap_or(stored.transfer_limits),
         }
     }
 }
@@ -110,6 +121,7 @@ pub(super) fn check_wechat_options(check: &mut Check, service: &str, options: &A
         ("app_ids", !options.app_ids.is_empty()),
         ("shipping_app_ids", !options.shipping_app_ids.is_empty()),
         ("transfer_scene", options.transfer_scene.is_some()),
+        ("transfer_limits", options.transfer_limits.is_some()),
     ];
     for (field, is_given) in given {
         if is_given && service != PaymentMethod::Wechat.as_str() {
@@ -124,6 +136,11 @@ pub(super) fn check_wechat_options(check: &mut Check, service: &str, options: &A
     check_app_ids(check, "shipping_app_ids", &options.shipping_app_ids, is_linked, "must be an AppID of this account");
     if let Some(scene) = &options.transfer_scene {
         check_transfer_scene(check, scene);
+    }
+    let Some(limits) = options.transfer_limits else { return };
+    for (field, minor) in [("max_minor", limits.max_minor), ("daily_limit_minor", limits.daily_limit_minor)] {
+        let given = Whole(Some(minor.into()));
+        check.whole(format_args!("/options/transfer_limits/{field}"), given, LIMIT_MINOR_MIN, LIMIT_MINOR_MAX);
     }
 }
 

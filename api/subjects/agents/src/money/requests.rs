@@ -87,7 +87,12 @@ pub(super) fn schemas() -> Value {
             ("left_today", or_null(of("Money"))),
             ("available", of("Money")),
             ("withdrawable", of("Money")),
-            ("wechat", or_null(object([("min", of("Money")), ("account_name_required_from", of("Money"))]))),
+            ("wechat", or_null(object([
+                ("min", of("Money")),
+                ("max", or_null(of("Money"))),
+                ("left_today", or_null(of("Money"))),
+                ("account_name_required_from", of("Money")),
+            ]))),
         ]),
     })
 }
@@ -112,9 +117,12 @@ async fn terms(call: Call) -> ApiResult<Reply> {
         channels.retain(|channel| *channel != WithdrawalChannel::Wechat);
     }
     let money = |minor| MoneyView::from(Money::new(minor, currency));
+    let allowance = view.wechat_allowance(id.uid(), rules, call.api.shop.wall_ms())?;
     let wechat = channels.contains(&WithdrawalChannel::Wechat).then(|| {
         json!({
             "min": money(rules.amount_minor_for(WECHAT_PAYOUT_MINOR_MIN)),
+            "max": allowance.max_minor.map(money),
+            "left_today": allowance.daily_limit_minor.map(money),
             "account_name_required_from": money(rules.amount_minor_for(WECHAT_NAME_FROM_MINOR)),
         })
     });

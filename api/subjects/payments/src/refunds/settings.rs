@@ -39,6 +39,7 @@ pub fn schemas() -> Value {
             ("wallet_approval_above_minor?", maybe_whole(0, AMOUNT_MINOR_MAX)),
             ("four_eyes?", boolean()),
             ("test_money_blocked?", boolean()),
+            ("wechat_payouts_limited?", boolean()),
         ]
     };
     json!({
@@ -54,6 +55,8 @@ struct RefundSettingsPatch {
     #[serde(default, deserialize_with = "nullable")]
     approval_above_minor: Option<Option<Whole>>,
     test_money_blocked: Option<bool>,
+    #[serde(default, deserialize_with = "present")]
+    wechat_payouts_limited: Option<bool>,
     #[serde(default, deserialize_with = "nullable")]
     wallet_approval_above_minor: Option<Option<Whole>>,
     #[serde(default, deserialize_with = "present")]
@@ -71,6 +74,7 @@ impl RefundSettingsPatch {
         }
         changes.set("four_eyes", self.four_eyes);
         changes.set("test_money_blocked", self.test_money_blocked);
+        changes.set("wechat_payouts_limited", self.wechat_payouts_limited);
         changes.done(check)
     }
 }
