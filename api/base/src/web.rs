@@ -27,10 +27,16 @@ const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; i
 
 /// Returns the policy of the storefront. The bridge that opens the payment sheet in WeChat's browser
 /// calls the app by loading these schemes into hidden frames. They reach no server.
-pub fn storefront_policy(cdn: Option<&str>) -> HeaderValue {
+///
+/// A page that `confirms_payouts` may also load WeChat's JS-SDK.
+pub fn storefront_policy(cdn: Option<&str>, confirms_payouts: bool) -> HeaderValue {
     let mut policy = format!("{POLICY}; frame-src weixin: weixinping: weixinpreinject:");
     if let Some(cdn) = cdn {
         policy = policy.replace("img-src 'self'", &format!("img-src 'self' {cdn}"));
+    }
+    if confirms_payouts {
+        policy =
+            policy.replace("script-src 'self'", "script-src 'self' https://res.wx.qq.com/open/js/jweixin-1.6.0.js");
     }
     HeaderValue::try_from(policy).expect("the policy is plain text")
 }

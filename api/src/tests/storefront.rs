@@ -19,7 +19,9 @@ pub async fn open(bench: &Bench, path: &str) -> Got {
 pub fn page(got: &Got, status: u16) -> String {
     let html = String::from_utf8(got.body.to_vec()).unwrap();
     assert_eq!((got.status, got.header("content-type")), (status, Some("text/html; charset=utf-8")), "{html}");
-    let policy = got.header("content-security-policy").unwrap();
+    // The tests of WeChat's apps check which page may load its script.
+    let wechat_script = " https://res.wx.qq.com/open/js/jweixin-1.6.0.js";
+    let policy = got.header("content-security-policy").unwrap().replace(wechat_script, "");
     assert!(policy.contains("script-src 'self';") && !policy.contains("unsafe"), "{policy}");
     assert!(policy.ends_with("; frame-src weixin: weixinping: weixinpreinject:"), "{policy}");
     assert!(html.starts_with("<!DOCTYPE html><html lang=\""), "{html}");

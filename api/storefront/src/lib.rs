@@ -571,7 +571,7 @@ fn respond(visit: &Visit, status: StatusCode, page: String) -> Response {
     let page = if let Some(origin) = &visit.cdn { cdn::move_pictures(&page, origin) } else { page };
     let mut response = cached(web::serve_text(&visit.headers, status, "text/html; charset=utf-8", page));
     let headers = response.headers_mut();
-    headers.insert(CONTENT_SECURITY_POLICY, web::storefront_policy(visit.cdn.as_deref()));
+    headers.insert(CONTENT_SECURITY_POLICY, web::storefront_policy(visit.cdn.as_deref(), visit.path() == "/agent"));
     headers.insert(CONTENT_LANGUAGE, HeaderValue::from_static(visit.language.tag()));
     headers.insert(VARY, HeaderValue::from_static("accept-encoding, accept-language, authorization, cookie"));
     if let Some(cookie) = visit.new_cookie().and_then(|cookie| HeaderValue::try_from(cookie).ok()) {

@@ -1,4 +1,4 @@
-//! A server that behaves like WeChat's management of a mini program's shipments.
+//! A server that behaves like WeChat's management of a mini program's shipments. It also issues tickets for pages.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -12,6 +12,8 @@ use crate::{
 };
 
 const OPENID: &str = "oBUYER";
+/// The ticket in the example of WeChat's manual for the JS-SDK.
+const TICKET: &str = "sM4AOVdWfPE4DxkXGEs8VMCPGGVi4C3VM0P37wVUCFvkVAy_90u5h9nbSlYy3-Sl-HhTdfl2fzFy1AOcHKP7qg";
 
 pub struct FakeOrderShipping {
     server: Server,
@@ -28,6 +30,7 @@ pub struct ShippingBooks {
     pub loses_response: bool,
     /// Increase it to let the token expire.
     pub token_serial: u32,
+    pub issued_tickets: u32,
 }
 
 impl FakeOrderShipping {
@@ -60,6 +63,10 @@ impl ShippingBooks {
                 let list = [("DHL", "DHL"), ("ANE", "安能物流"), ("YD", "韵达速递")];
                 let list = list.map(|(id, name)| json!({"delivery_id": id, "delivery_name": name}));
                 Ok(json!({"errcode": 0, "count": list.len(), "delivery_list": list}))
+            }
+            "/cgi-bin/ticket/getticket" if Form::of(request).get("type") == "jsapi" => {
+                self.issued_tickets += 1;
+                Ok(json!({"errcode": 0, "errmsg": "ok", "ticket": TICKET, "expires_in": 7_200}))
             }
             "/wxa/sec/order/get_order" => self.order(text(&body["transaction_id"])),
             "/wxa/sec/order/upload_shipping_info" => {

@@ -6,6 +6,7 @@
 use agora_domain::buyers::WechatAppKind;
 use parking_lot::Mutex;
 use reqwest::Client;
+use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -15,7 +16,7 @@ use super::{
 };
 use crate::{
     exchange::{ProviderResponse, RESPONSE_BYTES_MAX, send},
-    formats::encode_form,
+    formats::{encode_form, upper_hex},
 };
 
 /// The page on which a user lets an official account identify them.
@@ -32,6 +33,14 @@ pub struct WechatAppClient {
     client: Client,
     /// With the time until which it is used.
     token: Mutex<Option<(String, i64)>>,
+    /// The key that signs pages, with the time until which it is used.
+    ticket: Mutex<Option<(String, i64)>>,
+}
+
+#[derive(Deserialize)]
+struct JsapiTicket {
+    ticket: String,
+    expires_in: u32,
 }
 
 #[derive(Deserialize)]
@@ -72,7 +81,7 @@ impl WechatAppClient {
 
     pub fn new(app_id: String, app_secret: String, network: &MessageNetwork) -> Self {
         let (origin, client) = (network.wechat_url.clone(), network.client.get());
-        Self { app_id, app_secret, origin, client, token: Mutex::default() }
+        Self { app_id, app_secret, origin, client, token: Mutex::default(), ticket: Mutex::default() }
     }
 
     /// Calls WeChat's server API, and once more with a new token if the known one is stale. The call has
@@ -121,6 +130,47 @@ impl WechatAppClient {
         };
         *self.token.lock() = Some((access_token.clone(), now_ms + i64::from(expires_in) * 1_000 - TOKEN_MARGIN_MS));
         Ok(access_token)
+    }
+
+    /// Returns the parameters of `wx.config` for a page of an official account. `url` has no fragment.
+    /// The call has no deadline of its own.
+    ///
+    /// # Errors
+    /// WeChat has issued no ticket.
+    pub async fn page_config(&self, url: &str, nonce: &str, now_ms: i64) -> Result<Value, SendFailure> {
+        let ticket = self.jsapi_ticket(now_ms).await?;
+        let timestamp = now_ms / 1_000;
+        let signed = format!("jsapi_ticket={ticket}&noncestr={nonce}&timestamp={timestamp}&url={url}");
+        let signature = upper_hex(digest(&SHA1_FOR_LEGACY_USE_ONLY, signed.as_bytes()).as_ref()).to_lowercase();
+        Ok(json!({"appId": self.app_id, "timestamp": timestamp, "nonceStr": nonce, "signature": signature}))
+    }
+
+    async fn jsapi_ticket(&self, now_ms: i64) -> Result<String, SendFailure> {
+        let known = self.ticket.lock().clone();
+        if let Some((ticket, _)) = known.filter(|(_, until_ms)| now_ms < *until_ms) {
+            return Ok(ticket);
+        }
+
+        let mut response = self.request_ticket(now_ms).await?;
+        let is_stale = Self::STALE_TOKEN.contains(&response.json::<CodedReply>()?.errcode);
+        if is_stale {
+            *self.token.lock() = None;
+            response = self.request_ticket(now_ms).await?;
+        }
+
+        let Ok(JsapiTicket { ticket, expires_in }) = response.json::<JsapiTicket>() else {
+            let reply: CodedReply = response.json()?;
+            return Err(SendFailure::Outage(format!("WeChat has issued no ticket for pages: {reply}")));
+        };
+        *self.ticket.lock() = Some((ticket.clone(), now_ms + i64::from(expires_in) * 1_000 - TOKEN_MARGIN_MS));
+        Ok(ticket)
+    }
+
+    async fn request_ticket(&self, now_ms: i64) -> Result<ProviderResponse, SendFailure> {
+        let token = self.access_token(now_ms).await?;
+        let mut url = service_url(&self.origin, "/cgi-bin/ticket/getticket")?;
+        url.query_pairs_mut().extend_pairs([("access_token", token.as_str()), ("type", "jsapi")]);
+        Ok(send(self.client.get(url), RESPONSE_BYTES_MAX).await?)
     }
 
     /// Returns the page that leads to `redirect_uri` with a code. WeChat needs the parameters in this

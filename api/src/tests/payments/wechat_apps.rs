@@ -1,11 +1,11 @@
 //! Several apps of one merchant at WeChat Pay: their payments, openids and reports of shipments.
 
-use agora_api_base::shared::wechat_apps::openid_proof;
+use agora_api_base::shared::wechat_apps::{openid_proof, wechat_apps};
 use agora_domain::{document::ListKey, fulfilment::ShippingReport};
 use agora_fake_providers::{Brand, FakeMessageServices, FakeOrderShipping, FakeWechatUser, Forgery, MINI_PROGRAM_ID};
 
 use super::{options::set_options, *};
-use crate::tests::{provider_bench::ProviderBench, rules::check_invalid};
+use crate::tests::{console::load, provider_bench::ProviderBench, rules::check_invalid};
 
 const DEAD_LETTERS: &str = "/api/v2/lanes/dead-letters";
 
@@ -162,4 +162,39 @@ async fn shipments_of_a_mini_program_reach_wechat_or_the_dead_letters() {
     let (before, corrected) = (revisions(), json!({"carrier": "yto", "tracking_no": "3"}));
     shop.write(post(&format!("/api/v2/shipments/{second}/correct"), corrected)).await.expect(200);
     assert_eq!(revisions(), before);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn pages_of_the_shop_are_signed_as_in_wechats_example() {
+    let wechat = FakeOrderShipping::start();
+    let shop = ProviderBench::with_wechat_apps(wechat.url()).await;
+    let app =
+        json!({"app_id": MINI_PROGRAM_ID, "kind": "OFFICIAL_ACCOUNT", "app_secret": FakeOrderShipping::APP_SECRET});
+    for (path, body) in [
+        ("/api/v2/settings", json!({"public_url": "https://shop.example"})),
+        ("/api/v2/config/sign-in", json!({"wechat_apps": [app]})),
+    ] {
+        shop.write(ask(Method::PATCH, path).json(&body).header("if-match", "*")).await.expect(200);
+    }
+    let sign = |path: &str| post("/api/v2/auth/wechat/js-config", json!({"path": path})).without("authorization");
+    let config = shop.send(sign("/agent?lang=en")).await.expect(200);
+    check_invalid(&shop.send(sign(".other.example/")).await, "/path");
+
+    let client = wechat_apps(&shop.state, &shop.state.shop.read_local().unwrap()).unwrap().remove(0).client;
+    let example = client.page_config("http://mp.weixin.qq.com?params=value", "Wm3WZYTPz0wzccnW", 1_414_587_457_000);
+    assert_eq!(example.await.unwrap()["signature"], "0f9de62fce790f9a083d5c99e95740ceb90c27ed");
+
+    let nonce = text(&config["nonceStr"]);
+    let signed_ms = config["timestamp"].as_i64().unwrap() * 1_000;
+    assert_eq!(client.page_config("https://shop.example/agent?lang=en", &nonce, signed_ms).await.unwrap(), config);
+    assert_eq!(wechat.books().issued_tickets, 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_the_agents_portal_may_load_wechats_script() {
+    let bench = Bench::start().await;
+    for (path, may_load) in [("/agent", true), ("/checkout", false), ("/", false)] {
+        let got = load(&bench, Method::GET, path, &[]).await;
+        assert_eq!(got.header("content-security-policy").unwrap().contains("jweixin"), may_load, "{path}");
+    }
 }

@@ -26,7 +26,7 @@ use serde_json::{Value, json};
 use super::{
     owners::enter,
     sms::{prove_phone, send_code, sms_countries},
-    wechat::{WechatCode, authorize, prove_user},
+    wechat::{WechatCode, authorize, prove_user, sign_page},
 };
 use crate::session_steps::begin;
 
@@ -69,6 +69,11 @@ pub fn endpoints() -> Vec<Endpoint> {
             .takes("WechatCode")
             .may_fail_with(WECHAT_ERRORS)
             .gives("OpenidProof"),
+        Endpoint::sign_in("/api/v2/auth/wechat/js-config", "signWechatPage", js_config)
+            .about("Returns the parameters of `wx.config`, with which a page of the shop may use WeChat's JS-SDK.")
+            .takes("WechatPageToSign")
+            .may_fail_with(&[Code::SignInUnavailable, Code::ProviderUnavailable])
+            .gives("WechatJsConfig"),
     ]
 }
 
@@ -89,6 +94,8 @@ pub fn schemas() -> Value {
         "WechatLink": body([code(), app_id(), state(), ("current_password?", string())]),
         "WechatVisit": body([("return_to", string()), app_id(), ("silent?", boolean())]),
         "WechatPage": object([("url", string())]),
+        "WechatPageToSign": body([("path", string()), app_id()]),
+        "WechatJsConfig": object([("appId", string()), ("timestamp", count()), ("nonceStr", string()), ("signature", string())]),
         "OpenidProof": object([("app_id", string()), ("openid_proof", string()), ("expires_in", count())]),
     })
 }
@@ -206,4 +213,18 @@ async fn prove_openid(mut call: Call) -> ApiResult<Reply> {
     let app_id = app_id.unwrap_or_default();
     let proof = openid_proof(&call.api, &app_id, &subject);
     Ok(Reply::json(Success::Ok, &json!({"app_id": app_id, "openid_proof": proof, "expires_in": OPENID_PROOF_S})))
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct WechatPageToSign {
+    path: String,
+    app_id: Option<String>,
+}
+
+async fn js_config(mut call: Call) -> ApiResult<Reply> {
+    call.count_write()?;
+    let WechatPageToSign { path, app_id } = parse(&call.body().await?)?;
+    let config = sign_page(&call, app_id.as_deref(), &path).await?;
+    Ok(Reply::json(Success::Ok, &config))
 }

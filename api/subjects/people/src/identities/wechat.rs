@@ -18,7 +18,7 @@ use agora_api_base::{
 use agora_connectors::WechatCodeFailure;
 use agora_domain::buyers::{IdentityKind, ProvenIdentity, WechatAppKind};
 use serde::Deserialize;
-use serde_json::json;
+use serde_json::{Value, json};
 use tokio::time::timeout;
 
 use crate::session_steps::{cookie_value, named_cookie};
@@ -60,18 +60,45 @@ pub fn authorize(
     return_to: &str,
     is_silent: bool,
 ) -> ApiResult<(String, String)> {
-    let is_plain = return_to.bytes().all(|byte| byte.is_ascii_graphic() && !matches!(byte, b'\\' | b'#'));
-    if !is_plain || !return_to.starts_with('/') || return_to.starts_with("//") {
-        let message = "must be a path of this shop, such as /account";
-        return Err(Problem::invalid(FieldError::body("/return_to", "INVALID", message)));
-    }
+    check_path("/return_to", return_to)?;
     let app = app(call, view, WechatAppKind::OfficialAccount, app_id)?;
-    let origin = settings_in(view, &call.api.shop)?.public_url;
-    let origin = origin.ok_or_else(|| Problem::new(Code::SignInUnavailable, "WeChat needs the setting public_url"))?;
+    let origin = shop_origin(call, view)?;
     // WeChat allows only letters and digits.
     let state = format!("{:032x}", call.api.new_trace());
     let url = app.client.authorize_url(&format!("{origin}{return_to}"), !is_silent, &state);
     Ok((url, named_cookie(call, STATE_COOKIE, &state, STATE_S)))
+}
+
+/// Returns the parameters of `wx.config` for a page of the shop.
+pub async fn sign_page(call: &Call, app_id: Option<&str>, path: &str) -> ApiResult<Value> {
+    check_path("/path", path)?;
+    let view = read(&call.api, Consistency::Local, None).await?;
+    let app = app(call, &view, WechatAppKind::OfficialAccount, app_id)?;
+    let url = format!("{}{path}", shop_origin(call, &view)?);
+    drop(view);
+
+    let nonce = format!("{:032x}", call.api.new_trace());
+    let cause = match timeout(EXCHANGE_TIMEOUT, app.client.page_config(&url, &nonce, call.api.shop.wall_ms())).await {
+        Ok(Ok(config)) => return Ok(config),
+        Ok(Err(failure)) => failure.to_string(),
+        Err(_) => "no response in time".to_owned(),
+    };
+    tracing::warn!(app_id = %app.app_id, %cause, "WeChat has issued no ticket; leaving a page unsigned");
+    Err(Problem::new(Code::ProviderUnavailable, "WeChat has issued no ticket for the page: try again later"))
+}
+
+fn check_path(pointer: &'static str, path: &str) -> ApiResult<()> {
+    let is_plain = path.bytes().all(|byte| byte.is_ascii_graphic() && !matches!(byte, b'\\' | b'#'));
+    if !is_plain || !path.starts_with('/') || path.starts_with("//") {
+        let message = "must be a path of this shop, such as /account";
+        return Err(Problem::invalid(FieldError::body(pointer, "INVALID", message)));
+    }
+    Ok(())
+}
+
+fn shop_origin(call: &Call, view: &ReadView) -> ApiResult<String> {
+    let origin = settings_in(view, &call.api.shop)?.public_url;
+    origin.ok_or_else(|| Problem::new(Code::SignInUnavailable, "WeChat needs the setting public_url"))
 }
 
 /// Uses up a code. Returns the openid, and the unionid if WeChat has revealed it.
