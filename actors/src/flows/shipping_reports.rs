@@ -1,10 +1,11 @@
-//! Makes the report of an order's shipment to WeChat due, in the transaction that changes its parcels.
+//! Makes the report of an order's shipment to WeChat due, in the transaction that changes its parcels,
+//! delivers it, or pays a presale.
 //!
 //! Only a step of the order creates reports. It holds the order's grant, so the rows contain all
 //! earlier ones. A shop that reports no shipments reads no row here.
 
 use agora_domain::{
-    Change, Order, OrderId, Uid,
+    Change, Order, OrderId, OrderStatus, Uid,
     document::DocumentBody,
     fulfilment::{ShippingReport, ShippingReportAction},
     id::PrefixedId,
@@ -23,9 +24,12 @@ use crate::{
 /// Whether a step changes what WeChat may have to know. It reads no row.
 pub(super) fn concerns_wechat(before: &Order, after: &Order) -> bool {
     let progress = |order: &Order| (order.parcels().count(), order.receipt_sources().count());
-    after.was_shipped()
+    let becomes = |is_so: fn(OrderStatus) -> bool| is_so(after.status()) && !is_so(before.status());
+    (after.was_shipped() || after.presale().is_some())
         && after.receipts().any(|(_, receipt)| receipt.method == PaymentMethod::Wechat)
-        && (progress(before) != progress(after) || (after.status().is_shipped() && !before.status().is_shipped()))
+        && (progress(before) != progress(after)
+            || becomes(|status| status.is_shipped())
+            || becomes(|status| status == OrderStatus::Delivered))
 }
 
 /// Revises the reports of an order, and creates those that its payments lack.
@@ -34,7 +38,12 @@ pub(super) async fn report_step(checkout: &Checkout<'_>, order: &Order, decided:
     if !rules.reports_shipments() || has_report(decided) {
         return Ok(());
     }
-    let reported = revise(checkout, order.id, decided).await?;
+    let reported: Vec<Uid> = if order.was_shipped() {
+        revise(checkout, order.id, decided).await?
+    } else {
+        // Each payment of a presale is declared only once.
+        reports_of(&ReadView::of(checkout.rows.as_ref())?, order.id)?.into_iter().map(|(_, payment)| payment).collect()
+    };
     let payments: Vec<Uid> = order.receipt_sources().map(|source| source.payment).collect();
     for payment in payments.into_iter().filter(|payment| !reported.contains(payment)) {
         let Some(app_id) = reporting_app(&ReadView::of(checkout.rows.as_ref())?, &rules, payment)? else { continue };

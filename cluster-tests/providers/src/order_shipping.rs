@@ -24,6 +24,10 @@ pub struct FakeOrderShipping {
 pub struct ShippingBooks {
     /// The accepted reports of each payment that WeChat knows, by its transaction id.
     pub trades: BTreeMap<String, Vec<Value>>,
+    /// The declarations of presales, oldest first.
+    pub presales: Vec<Value>,
+    /// The requests to remind a buyer of the receipt, with those that were refused.
+    pub reminders: Vec<Value>,
     /// The error code for the next report.
     pub next_error: Option<i64>,
     /// Whether the next report is processed, and then a proxy responds with 502.
@@ -69,6 +73,15 @@ impl ShippingBooks {
                 Ok(json!({"errcode": 0, "errmsg": "ok", "ticket": TICKET, "expires_in": 7_200}))
             }
             "/wxa/sec/order/get_order" => self.order(text(&body["transaction_id"])),
+            "/wxa/sec/order/opspecialorder" => {
+                self.presales.push(body);
+                Ok(json!({"errcode": 0, "errmsg": "ok"}))
+            }
+            "/wxa/sec/order/notify_confirm_receive" => {
+                let is_used = self.reminders.iter().any(|earlier| earlier["transaction_id"] == body["transaction_id"]);
+                self.reminders.push(body);
+                if is_used { Err(10_060_030) } else { Ok(json!({"errcode": 0, "errmsg": "ok"})) }
+            }
             "/wxa/sec/order/upload_shipping_info" => {
                 let result = self.upload(body);
                 if std::mem::take(&mut self.loses_response) {

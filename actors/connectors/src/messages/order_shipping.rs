@@ -6,7 +6,10 @@
 
 use std::collections::BTreeSet;
 
-use agora_domain::fulfilment::{CarrierCode, Handover, ManifestParcel, ShippingManifest};
+use agora_domain::{
+    fulfilment::{CarrierCode, Handover, ManifestParcel, ShippingManifest},
+    time::DAY_MS,
+};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -22,6 +25,10 @@ const SPLIT: u8 = 2;
 const SHIPPED: u8 = 2;
 /// The code for a report that equals the previous one.
 const UNCHANGED: i64 = 10_060_023;
+/// The range of a presale's time from payment to shipment that WeChat accepts. It needs no declaration
+/// of a shorter one.
+const PRESALE_MS_MIN: i64 = 15 * DAY_MS;
+const PRESALE_MS_MAX: i64 = 329 * DAY_MS;
 /// WeChat's ids of common carriers. Others are found in its list.
 const CARRIER_IDS: [(&str, &str); 10] = [
     ("sf", "SF"),
@@ -124,6 +131,49 @@ impl WechatAppClient {
             body["is_all_delivered"] = json!(manifest.is_complete);
         }
         self.call_shipping("/wxa/sec/order/upload_shipping_info", &body, now_ms).await.map(drop)
+    }
+
+    /// Declares that the goods of a payment leave late (特殊发货报备). WeChat shows the time to the buyer.
+    ///
+    /// # Errors
+    /// The reason, in words for staff.
+    pub async fn declare_presale(
+        &self,
+        transaction_id: &str,
+        paid_ms: i64,
+        ships_ms: i64,
+        now_ms: i64,
+    ) -> Result<(), SendFailure> {
+        if ships_ms - paid_ms <= PRESALE_MS_MIN {
+            return Ok(());
+        }
+        // The query has a code for a payment that WeChat does not know yet.
+        let query = json!({"transaction_id": transaction_id});
+        let TradeReply { order } = self.call_shipping("/wxa/sec/order/get_order", &query, now_ms).await?.json()?;
+        if order.order_state >= SHIPPED {
+            return Ok(());
+        }
+
+        let delay_to = ships_ms.min(paid_ms + PRESALE_MS_MAX) / 1_000;
+        let body = json!({"order_id": transaction_id, "type": 1, "delay_to": delay_to});
+        self.call_shipping("/wxa/sec/order/opspecialorder", &body, now_ms).await.map(drop)
+    }
+
+    /// Lets WeChat ask the buyer to confirm the receipt, which releases the money earlier.
+    ///
+    /// # Errors
+    /// The call should be repeated. A refusal is no error: WeChat reminds only once, and settles anyway.
+    pub async fn remind_of_receipt(
+        &self,
+        transaction_id: &str,
+        delivered_ms: i64,
+        now_ms: i64,
+    ) -> Result<(), SendFailure> {
+        let body = json!({"transaction_id": transaction_id, "received_time": delivered_ms / 1_000});
+        match self.call_shipping("/wxa/sec/order/notify_confirm_receive", &body, now_ms).await {
+            Ok(_) | Err(SendFailure::Final(_)) => Ok(()),
+            Err(failure) => Err(failure),
+        }
     }
 
     async fn parcel_list(&self, manifest: &ShippingManifest, now_ms: i64) -> Result<Vec<Value>, SendFailure> {

@@ -1,7 +1,11 @@
 //! Several apps of one merchant at WeChat Pay: their payments, openids and reports of shipments.
 
 use agora_api_base::shared::wechat_apps::{openid_proof, wechat_apps};
-use agora_domain::{document::ListKey, fulfilment::ShippingReport};
+use agora_domain::{
+    document::ListKey,
+    fulfilment::ShippingReport,
+    time::{DAY_MS, Timestamp},
+};
 use agora_fake_providers::{Brand, FakeMessageServices, FakeOrderShipping, FakeWechatUser, Forgery, MINI_PROGRAM_ID};
 
 use super::{options::set_options, *};
@@ -196,5 +200,80 @@ async fn only_the_agents_portal_may_load_wechats_script() {
     for (path, may_load) in [("/agent", true), ("/checkout", false), ("/", false)] {
         let got = load(&bench, Method::GET, path, &[]).await;
         assert_eq!(got.header("content-security-policy").unwrap().contains("jweixin"), may_load, "{path}");
+    }
+}
+
+async fn reporting_shop(wechat: &FakeOrderShipping) -> ProviderBench {
+    let shop = ProviderBench::with_wechat_apps(wechat.url()).await;
+    set_options(&shop, json!({"app_ids": [MINI_PROGRAM_ID], "shipping_app_ids": [MINI_PROGRAM_ID]})).await.expect(200);
+    add_mini_program(&shop, json!(FakeOrderShipping::APP_SECRET)).await;
+    shop
+}
+
+/// Pays what is due in the mini program. Returns the transaction id.
+async fn pay_in_mini_program(shop: &ProviderBench, wechat: &FakeOrderShipping, sale: &Sale<'_>) -> String {
+    let request = json!({"provider": "wechat", "payer": {"openid": "oBUYER"}, "app_id": MINI_PROGRAM_ID});
+    let pay_no = text(&sale.start_with(request).await["pay_no"]);
+    let callback = shop.fake.pay(&pay_no);
+    let transaction = shop.fake.trade(&pay_no).unwrap().transaction_id;
+    wechat.books().trades.insert(transaction.clone(), Vec::new());
+    assert_eq!(shop.deliver(&callback).await.status, 200);
+    transaction
+}
+
+/// Waits until there are reports, and none is due or a dead letter.
+async fn reports_settled(shop: &ProviderBench) {
+    let are_idle = |_: &Value| {
+        let view = shop.state.shop.read_local().unwrap();
+        let reports = view.documents::<ShippingReport>(ListKey::ALL, None, 10).unwrap().items;
+        !reports.is_empty() && reports.iter().all(|report| report.read::<ShippingReport>().unwrap().calls.is_idle())
+    };
+    shop.until(DEAD_LETTERS, are_idle).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_presale_is_declared_if_it_ships_more_than_fifteen_days_after_its_payment() {
+    for (balance_days, declared_days) in [(5, None), (30, Some(37)), (340, Some(329))] {
+        let wechat = FakeOrderShipping::start();
+        let shop = reporting_shop(&wechat).await;
+        let start_ms = shop.state.shop.wall_ms();
+        let presale = json!({
+            "code": "PRE", "type": "PRESALE", "deposit_minor": 1_000, "worth_minor": 1_000, "missed": "FORFEIT",
+            "balance_starts_at": Timestamp::clamped(start_ms + DAY_MS),
+            "balance_ends_at": Timestamp::clamped(start_ms + balance_days * DAY_MS),
+        });
+        shop.write(post("/api/v2/promotions", presale)).await.expect(201);
+
+        let transaction = pay_in_mini_program(&shop, &wechat, &Sale::of(&shop, 5_000).await).await;
+        reports_settled(&shop).await;
+
+        let declared = wechat.books().presales.clone();
+        let days = |one: &Value| (one["delay_to"].as_i64().unwrap() * 1_000 - start_ms + DAY_MS / 2) / DAY_MS;
+        assert_eq!(declared.iter().map(days).collect::<Vec<i64>>(), Vec::from_iter(declared_days));
+        assert!(declared.iter().all(|one| one["order_id"] == transaction && one["type"] == 1), "{declared:?}");
+        assert!(wechat.books().trades[&transaction].is_empty(), "nothing is shipped yet");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_delivery_lets_wechat_remind_the_buyer_and_a_used_reminder_is_no_dead_letter() {
+    let wechat = FakeOrderShipping::start();
+    let shop = reporting_shop(&wechat).await;
+    for (price, is_used) in [(1_000, false), (2_000, true)] {
+        let sale = Sale::of(&shop, price).await;
+        let transaction = pay_in_mini_program(&shop, &wechat, &sale).await;
+        let parcel = json!({"order_no": sale.order_no, "carrier": "zto", "tracking_no": price.to_string()});
+        let id = text(&shop.write(post("/api/v2/shipments", parcel)).await.expect(201)["id"]);
+        reports_settled(&shop).await;
+        assert!(wechat.books().reminders.is_empty());
+
+        wechat.books().reminders.extend(is_used.then(|| json!({"transaction_id": transaction})));
+        shop.write(post(&format!("/api/v2/shipments/{id}/events"), json!({"status": "DELIVERED"}))).await.expect(200);
+        reports_settled(&shop).await;
+
+        let reminder = wechat.books().reminders.pop().unwrap();
+        let age_s = shop.state.shop.wall_ms() / 1_000 - reminder["received_time"].as_i64().unwrap();
+        assert!(reminder["transaction_id"] == transaction && age_s.abs() < 3_600, "{reminder}");
+        assert_eq!(wechat.books().trades[&transaction].len(), 1, "the one correction is left");
     }
 }

@@ -7,13 +7,14 @@ use agora_actors::{
     external::{CallFailure, Connector, LaneConfig},
 };
 use agora_api_base::{response::problem::ApiResult, shared::wechat_apps::wechat_apps, state::ApiState};
-use agora_connectors::SendFailure;
+use agora_connectors::{SendFailure, WechatAppClient};
 use agora_domain::{
-    Command, Document,
+    Command, Document, Order, OrderStatus,
     document::ListKey,
     fulfilment::{ShippingManifest, ShippingReport, ShippingReportAction, ShippingResult},
     id::PrefixedId,
     payments::Payment,
+    time::DAY_MS,
 };
 use futures_util::future::BoxFuture;
 use tokio::time::sleep;
@@ -26,6 +27,8 @@ const LANE: LaneConfig = LaneConfig {
 };
 /// Interval between checks for the first report.
 const FIRST_REPORT_PAUSE: Duration = Duration::from_secs(1);
+/// Time from the deadline of a presale's balance to the shipment that is declared for it.
+const PRESALE_HANDLING_MS: i64 = 7 * DAY_MS;
 
 /// Starts the lane once the shop has a report, so that other shops neither see nor run it.
 pub fn start(api: &ApiState) {
@@ -73,12 +76,12 @@ impl ShippingReporter {
             Ok((apps.into_iter().find(|app| app.app_id == report.app_id), self.shipped(report)?))
         };
         let (app, shipped) = read().map_err(|problem| single_failure(problem.detail))?;
-        let (transaction_id, manifest) = shipped.ok_or_else(|| single_failure("the order has no captured payment"))?;
+        let trade = shipped.ok_or_else(|| single_failure("the order has no captured payment"))?;
         let Some(app) = app else {
             let reason = format!("the shop has no secret of {}: add the app to the settings of sign-in", report.app_id);
             return Ok(ShippingResult::Refused(reason));
         };
-        match app.client.report_shipping(&transaction_id, &manifest, now_ms).await {
+        match trade.report(&app.client, now_ms).await {
             Ok(()) => Ok(ShippingResult::Current),
             Err(SendFailure::Final(reason)) => Ok(ShippingResult::Refused(reason)),
             Err(SendFailure::Temporary(message)) => Err(CallFailure { message, is_outage: false }),
@@ -86,12 +89,43 @@ impl ShippingReporter {
         }
     }
 
-    /// Returns the transaction id of the payment, and the goods.
-    fn shipped(&self, report: &ShippingReport) -> ApiResult<Option<(String, ShippingManifest)>> {
+    fn shipped(&self, report: &ShippingReport) -> ApiResult<Option<ReportedTrade>> {
         let (view, rules) = (self.api.shop.read_local()?, self.api.shop.rules()?);
-        let id = view.content::<Payment>(report.payment_id.uid())?.and_then(|payment| payment.transaction_id);
-        let Some((id, order)) = id.zip(view.order(report.order_id)?) else { return Ok(None) };
-        Ok(Some((id, view.shipping_manifest(&order, rules.pricing.set())?)))
+        let Some(payment) = view.content::<Payment>(report.payment_id.uid())? else { return Ok(None) };
+        let paid_ms = payment.paid_at.unwrap_or(report.revised_at).ms();
+        let Some((transaction_id, order)) = payment.transaction_id.zip(view.order(report.order_id)?) else {
+            return Ok(None);
+        };
+        let manifest = view.shipping_manifest(&order, rules.pricing.set())?;
+        Ok(Some(ReportedTrade { transaction_id, paid_ms, order, manifest }))
+    }
+}
+
+/// A payment at WeChat, and its goods.
+struct ReportedTrade {
+    transaction_id: String,
+    paid_ms: i64,
+    order: Order,
+    manifest: ShippingManifest,
+}
+
+impl ReportedTrade {
+    async fn report(&self, client: &WechatAppClient, now_ms: i64) -> Result<(), SendFailure> {
+        let Self { transaction_id, paid_ms, order, manifest } = self;
+        let awaits_goods = !order.was_shipped() && !order.status().is_cancelled();
+        if let Some(presale) = order.presale().filter(|_| awaits_goods) {
+            let ships_ms = presale.balance_until_ms.saturating_add(PRESALE_HANDLING_MS);
+            return client.declare_presale(transaction_id, *paid_ms, ships_ms, now_ms).await;
+        }
+
+        client.report_shipping(transaction_id, manifest, now_ms).await?;
+
+        // WeChat reminds only of parcels that a carrier has brought.
+        let awaits_confirmation = order.status() == OrderStatus::Delivered && !manifest.parcels.is_empty();
+        match order.delivered_ms().filter(|_| awaits_confirmation) {
+            Some(delivered_ms) => client.remind_of_receipt(transaction_id, delivered_ms, now_ms).await,
+            None => Ok(()),
+        }
     }
 }
 
