@@ -35,6 +35,7 @@ mod audit;
 mod books;
 mod carts;
 mod case_review;
+mod charges;
 mod documents;
 mod entities;
 mod events;

@@ -315,8 +315,11 @@ fn parts(checkout: &Checkout<'_>, quote: Quote, holdings: Holdings) -> impl Iter
     let always =
         [Part::Bill(Arc::new(quote.priced.bill)), Part::Holdings(holdings), Part::Pictures(quote.pictures.into())];
     let terms = Some(quote.priced.terms).filter(|terms| can_withhold || *terms != PromotionTerms::default());
+    let stores_fee_parts =
+        !quote.priced.fee_parts.is_empty() && checkout.journal.feature_level() >= agora_domain::document::TERMS_LEVEL;
     always
         .into_iter()
+        .chain(stores_fee_parts.then_some(Part::FeeParts(quote.priced.fee_parts)))
         .chain(terms.map(Arc::new).map(Part::PromotionTerms))
         .chain(quote.address.map(Box::new).map(Part::Address))
 }

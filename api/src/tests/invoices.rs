@@ -1,5 +1,7 @@
 //! Invoices and credit notes: their numbers, their amounts, and who gets them.
 
+mod agreement;
+
 use std::time::Duration;
 
 use agora_api_base::response::schema::merge;
@@ -482,7 +484,7 @@ async fn a_unit_that_is_removed_before_cash_on_delivery_is_credited() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_lost_dispute_is_credited_and_invoiced_again_when_it_is_won() {
+async fn a_dispute_that_is_lost_before_the_shipment_is_credited_and_invoiced_again_when_it_is_won() {
     let shop = Seller::start().await;
     let bench = &shop.bench;
     bench.offer_all_methods().await;
@@ -491,7 +493,6 @@ async fn a_lost_dispute_is_credited_and_invoiced_again_when_it_is_won() {
     let payment = post("/api/v2/payments?wait=30s", json!({"order_no": no, "provider": "mock"}));
     let path = format!("/api/v2/payments/{}/reversals", text(&bench.write(payment).await.expect(201)["pay_no"]));
     bench.until(&format!("/api/v2/orders/{no}"), |order| order["status"] == "PAID").await;
-    shop.step(&no, "ship", json!({})).await;
     shop.issue(&no).await.expect(200);
     for status in ["LOST", "WON"] {
         let report = json!({"provider_ref": "dispute", "status": status, "amount": money(2_000)});

@@ -1,35 +1,71 @@
 //! The charges of an order, as the lines of an invoice.
 //!
 //! Nothing is priced again: amounts and taxes are those that the ledger has booked, from the order's
-//! bill less its reductions and refunds.
+//! bill less its reductions and refunds. `chargebacks` are the ids of the refunds that lost disputes have
+//! caused, which only their documents tell.
 
 use std::collections::BTreeMap;
 
 use super::invoice::{InvoiceLine, InvoiceLineType};
 use crate::{
+    id::Uid,
     order::{LineShare, Order, Share},
-    pricing::{Bill, BillShipping, WHOLE_PPM, mean_rate_ppm, round, spread},
+    pricing::{Bill, BillShipping, FeePart, WHOLE_PPM, mean_rate_ppm, round, spread},
     shop::Rounding,
 };
 
 /// Maximum size of the names of all lines, in bytes, so that the largest order fits into a document.
 const NAMES_BYTES_MAX: usize = 16_000;
 
+/// A charge without units, at one rate. Invoices and reports both take it from here.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RatedCharge {
+    /// The position of the free item whose price is withheld, from 0. `None` for the shipping fee.
+    pub line: Option<u32>,
+    pub tax_rate_ppm: u32,
+    pub share: Share,
+}
+
 impl Order {
     /// Returns no line if the sale is undone.
-    pub fn charges(&self) -> Vec<InvoiceLine> {
-        if self.status().is_cancelled() {
-            return Vec::new();
-        }
-        let (kept, withheld_tax_minor) = self.kept_shares();
+    pub fn charges(&self, chargebacks: &[Uid]) -> Vec<InvoiceLine> {
+        let Some(kept) = self.kept_shares(chargebacks) else { return Vec::new() };
         let mut lines: Vec<_> = kept.lines.iter().map(|line| self.charged_item(line)).collect();
-        if let Some((bill, shipping)) = self.bill().and_then(|bill| Some((bill, bill.shipping.as_ref()?))) {
-            lines.extend(shipping_lines(bill, shipping, kept.shipping));
+
+        let shipping = self.bill().and_then(|bill| bill.shipping.as_ref());
+        for RatedCharge { line, tax_rate_ppm, share } in self.rated_charges(chargebacks) {
+            let kind = if line.is_some() { InvoiceLineType::Withheld } else { InvoiceLineType::Shipping };
+            let name = shipping.filter(|_| line.is_none()).map(|shipping| shipping.name.clone()).unwrap_or_default();
+            add(&mut lines, &InvoiceLine { name, ..money_line(kind, tax_rate_ppm, share) }, 1);
         }
-        let withheld = Share { amount_minor: -kept.withheld_minor, tax_minor: withheld_tax_minor };
-        lines.push(money_line(InvoiceLineType::Withheld, self.nearest_rate(withheld), withheld));
         lines.retain(has_content);
         lines
+    }
+
+    /// Returns what is left of the shipping fee, even if that is 0, and the withheld money.
+    pub fn rated_charges(&self, chargebacks: &[Uid]) -> Vec<RatedCharge> {
+        let Some(bill) = self.bill() else { return Vec::new() };
+        let Some(kept) = self.kept_shares(chargebacks) else { return Vec::new() };
+        let fee = match (self.fee_parts(), &bill.shipping) {
+            (Some(parts), _) => fee_by_parts(parts, kept.shipping),
+            (None, Some(shipping)) => fee_by_goods(bill, shipping, kept.shipping),
+            (None, None) => Vec::new(),
+        };
+        let mut charges = Vec::from_iter(fee.into_iter().map(|(tax_rate_ppm, share)| RatedCharge {
+            line: None,
+            tax_rate_ppm,
+            share,
+        }));
+
+        for ((share, billed), position) in self.withheld_by_line().into_iter().zip(&bill.lines).zip(0..) {
+            let tax_rate_ppm = if share.tax_minor == 0 { 0 } else { billed.tax_rate_ppm };
+            charges.extend((share != Share::default()).then_some(RatedCharge {
+                line: Some(position),
+                tax_rate_ppm,
+                share,
+            }));
+        }
+        charges
     }
 
     fn charged_item(&self, &LineShare { line_id, quantity, share }: &LineShare) -> InvoiceLine {
@@ -54,31 +90,6 @@ impl Order {
             ..money_line(InvoiceLineType::Item, rate, share)
         }
     }
-
-    /// Returns the rate of the order's goods that explains the tax in an amount best.
-    pub fn nearest_rate(&self, share: Share) -> u32 {
-        let (net, tax) = (i128::from(share.amount_minor - share.tax_minor), i128::from(share.tax_minor));
-        let rates = self.bill().into_iter().flat_map(|bill| &bill.lines).map(|line| line.tax_rate_ppm);
-        let nearest = rates.min_by_key(|rate| (net * i128::from(*rate) - tax * i128::from(WHOLE_PPM)).abs());
-        nearest.filter(|_| tax != 0).unwrap_or(0)
-    }
-}
-
-impl Bill {
-    /// Divides a share of the shipping fee, which can be negative, among the rates that its invoice shows.
-    pub fn shipping_by_rate(&self, share: Share) -> Vec<(u32, Share)> {
-        let Some(shipping) = &self.shipping else { return Vec::new() };
-        let whole = Share { amount_minor: shipping.payable_minor, tax_minor: shipping.tax_minor };
-        let lines = shipping_lines(self, shipping, whole);
-        let split = |minor: i64, weight: fn(&InvoiceLine) -> i64| {
-            let weights = Vec::from_iter(lines.iter().map(|line| i128::from(weight(line))));
-            spread(minor.abs(), &weights).into_iter().map(move |part| part * minor.signum())
-        };
-        let nets = split(share.amount_minor - share.tax_minor, |line| line.gross_minor - line.tax_minor);
-        let taxes = split(share.tax_minor, |line| line.tax_minor);
-        let shares = nets.zip(taxes).map(|(net, tax_minor)| Share { amount_minor: net + tax_minor, tax_minor });
-        lines.iter().map(|line| line.tax_rate_ppm).zip(shares).collect()
-    }
 }
 
 fn money_line(kind: InvoiceLineType, tax_rate_ppm: u32, share: Share) -> InvoiceLine {
@@ -100,9 +111,20 @@ fn has_content(line: &InvoiceLine) -> bool {
     (line.quantity, line.tax_minor, line.gross_minor) != (0, 0, 0)
 }
 
-/// A fee that is taxed like the goods has the mean of their rates in the bill. No law knows that rate,
-/// so the fee gets a line for each of theirs.
-fn shipping_lines(bill: &Bill, shipping: &BillShipping, kept: Share) -> Vec<InvoiceLine> {
+fn fee_by_parts(parts: &[FeePart], kept: Share) -> Vec<(u32, Share)> {
+    let divide = |minor: i64, weight: fn(&FeePart) -> i64| {
+        spread(minor, &Vec::from_iter(parts.iter().map(|part| i128::from(weight(part)))))
+    };
+    let nets = divide(kept.amount_minor - kept.tax_minor, |part| part.payable_minor - part.tax_minor);
+    let taxes = divide(kept.tax_minor, |part| part.tax_minor);
+
+    let shares = nets.into_iter().zip(taxes).map(|(net, tax_minor)| Share { amount_minor: net + tax_minor, tax_minor });
+    parts.iter().map(|part| part.tax_rate_ppm).zip(shares).collect()
+}
+
+/// Divides a fee without stored parts: it has one rate, or is from before feature level 9. If it is taxed
+/// like the goods, its bill has the mean of their rates. Issued invoices have this division.
+fn fee_by_goods(bill: &Bill, shipping: &BillShipping, kept: Share) -> Vec<(u32, Share)> {
     let purchased = || bill.lines.iter().filter(|line| !line.gift);
     let are_free = purchased().all(|line| line.payable_minor == 0);
     let (mut priced, mut gross) = (BTreeMap::<u32, i64>::new(), BTreeMap::<u32, i128>::new());
@@ -119,27 +141,29 @@ fn shipping_lines(bill: &Bill, shipping: &BillShipping, kept: Share) -> Vec<Invo
         i128::from(*minor) * i128::from(*rate) * 1_000 / (i128::from(WHOLE_PPM) + i128::from(*rate))
     };
     let taxes = spread(kept.tax_minor, &Vec::from_iter(gross.keys().zip(&amounts).map(tax_in)));
-    let line = |(rate, (amount_minor, tax_minor)): (u32, (i64, i64))| InvoiceLine {
-        name: shipping.name.clone(),
-        ..money_line(InvoiceLineType::Shipping, rate, Share { amount_minor, tax_minor })
-    };
-    gross.into_keys().zip(amounts.into_iter().zip(taxes)).map(line).collect()
+    let shares = amounts.into_iter().zip(taxes).map(|(amount_minor, tax_minor)| Share { amount_minor, tax_minor });
+    gross.into_keys().zip(shares).collect()
 }
 
 /// Returns what remains of `lines` without `others`. A line that only `others` have is negative.
 pub(super) fn less(mut lines: Vec<InvoiceLine>, others: &[InvoiceLine]) -> Vec<InvoiceLine> {
-    let key = |line: &InvoiceLine| (line.kind, line.line_id, line.tax_rate_ppm);
     for other in others {
-        let at = lines.iter().position(|line| key(line) == key(other)).unwrap_or(lines.len());
-        if at == lines.len() {
-            lines.push(InvoiceLine { quantity: 0, discount_minor: 0, tax_minor: 0, gross_minor: 0, ..other.clone() });
-        }
-        let line = &mut lines[at];
-        line.quantity -= other.quantity;
-        line.discount_minor -= other.discount_minor;
-        line.tax_minor -= other.tax_minor;
-        line.gross_minor -= other.gross_minor;
+        add(&mut lines, other, -1);
     }
     lines.retain(has_content);
     lines
+}
+
+fn add(lines: &mut Vec<InvoiceLine>, other: &InvoiceLine, sign: i64) {
+    let key = |line: &InvoiceLine| (line.kind, line.line_id, line.tax_rate_ppm);
+    let at = lines.iter().position(|line| key(line) == key(other)).unwrap_or(lines.len());
+    if at == lines.len() {
+        lines.push(InvoiceLine { quantity: 0, discount_minor: 0, tax_minor: 0, gross_minor: 0, ..other.clone() });
+    }
+
+    let line = &mut lines[at];
+    line.quantity += sign * other.quantity;
+    line.discount_minor += sign * other.discount_minor;
+    line.tax_minor += sign * other.tax_minor;
+    line.gross_minor += sign * other.gross_minor;
 }

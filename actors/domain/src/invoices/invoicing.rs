@@ -14,6 +14,7 @@ use super::{
 };
 use crate::{
     document::{CodedRefusal, DocumentId, RefusalCode},
+    id::Uid,
     order::{Order, Part},
     shop::ShopLanguage,
 };
@@ -32,18 +33,26 @@ fn gross_minor(lines: &[InvoiceLine]) -> i64 {
     lines.iter().map(|line| line.gross_minor).sum()
 }
 
+/// Returns the position of the step after which nothing is left to ship. That can also be a lost dispute
+/// between two parcels.
+fn end_of_shipping(order: &Order) -> Option<usize> {
+    let next = order.steps.iter().rposition(|step| step.status.holds_stock())? + 1;
+    (next < order.steps.len()).then_some(next)
+}
+
 impl InvoiceSettings {
     /// Returns the version of an order that is invoiced automatically, if the order has reached it
     /// after the log index `after`. A test payment or a free order uses no number.
-    pub fn due_version(&self, order: &Order, after: u64) -> Option<u64> {
+    pub fn due_version(&self, order: &Order, chargebacks: &[Uid], after: u64) -> Option<u64> {
         let at = |version: u64| order.clone().at_version(version);
         let version = match self.issue_when {
             _ if !self.enabled || order.is_test() => return None,
             InvoiceTrigger::Paid if order.is_paid() => (1..=order.version()).find(|version| at(*version).is_paid())?,
-            InvoiceTrigger::Shipped => order.steps.iter().position(|step| step.status.is_shipped())? as u64 + 1,
+            InvoiceTrigger::Shipped => end_of_shipping(order)? as u64 + 1,
             InvoiceTrigger::Paid | InvoiceTrigger::Manual => return None,
         };
-        (order.steps[version as usize - 1].index > after && gross_minor(&at(version).charges()) > 0).then_some(version)
+        (order.steps[version as usize - 1].index > after && gross_minor(&at(version).charges(chargebacks)) > 0)
+            .then_some(version)
     }
 }
 
@@ -52,6 +61,7 @@ pub struct OrderInvoicing<'a> {
     pub settings: &'a InvoiceSettings,
     pub counter: &'a mut InvoiceCounter,
     pub order: &'a Order,
+    pub chargebacks: &'a [Uid],
     pub order_number: String,
     pub seller_country: &'a str,
     pub buyer: InvoiceParty,
@@ -87,8 +97,13 @@ impl OrderInvoicing<'_> {
     /// The sale is undone.
     pub fn issue(&mut self) -> Result<(), CodedRefusal> {
         self.follow(None, usize::MAX);
-        if self.order.status().is_cancelled() {
+        if self.order.kept_shares(self.chargebacks).is_none() {
             return Err(invoice_refusal("CANCELLED", "the order is cancelled or refunded, so it needs no invoice"));
+        }
+        // Release 0.8 has also credited disputes over shipped goods.
+        let charged_minor = gross_minor(&self.order.charges(self.chargebacks));
+        if let Some(at) = valid_invoice(&self.papers).filter(|at| gross_minor(&self.open_lines(*at)) < charged_minor) {
+            self.credit(self.order, at, self.open_lines(at), true);
         }
         if valid_invoice(&self.papers).is_none() {
             self.invoice(self.order);
@@ -116,14 +131,15 @@ impl OrderInvoicing<'_> {
     }
 
     fn follow_step(&mut self, then: &Order) {
-        let is_undone = then.status().is_cancelled();
+        let is_undone = then.kept_shares(self.chargebacks).is_none();
         if let Some(at) = valid_invoice(&self.papers) {
             let open = self.open_lines(at);
-            let credited = less(open.clone(), &then.charges());
+            let credited = less(open.clone(), &then.charges(self.chargebacks));
             let is_repriced = then.parts_of(then.steps.len()).any(|part| {
-                matches!(part, Part::Replaced { .. }) || (matches!(part, Part::Bill(_)) && !credited.is_empty())
+                matches!(part, Part::Replaced { .. })
+                    || (matches!(part, Part::Bill(_) | Part::PromotionTerms(_)) && !credited.is_empty())
             });
-            // A credit note cannot charge more, as after a dispute that was lost and then won.
+            // A credit note cannot charge more, as after a dispute that was lost before the shipment and then won.
             if is_undone || is_repriced || gross_minor(&credited) < 0 {
                 self.credit(then, at, open, true);
             } else if !credited.is_empty() {
@@ -157,9 +173,14 @@ impl OrderInvoicing<'_> {
     }
 
     fn invoice(&mut self, then: &Order) {
-        let shipped_ms = then.steps.iter().find(|step| step.status.is_shipped()).map(|step| step.at_ms);
+        let shipped_ms = then
+            .steps
+            .iter()
+            .find(|step| step.status.is_shipped())
+            .filter(|_| then.was_shipped())
+            .map(|step| step.at_ms);
         let paid_ms = then.receipts().last().filter(|_| then.is_paid()).map(|(step, _)| step.at_ms);
-        let lines = then.charges();
+        let lines = then.charges(self.chargebacks);
         let is_exempt = lines.iter().any(|line| line.tax_rate_ppm == 0 && line.gross_minor != 0);
         self.append(Invoice {
             kind: InvoiceType::Invoice,

@@ -12,6 +12,7 @@ mod settings;
 mod tax_ids;
 
 pub use billing::{BillingDetails, FapiaoHolder, FapiaoKind, FapiaoTitle, OrderBilling};
+pub use charges::RatedCharge;
 pub use counter::{InvoiceCounter, InvoiceSeries};
 pub use invoice::{CorrectedInvoice, Invoice, InvoiceLine, InvoiceLineType, InvoiceParty, InvoiceType, RateTotal};
 pub use invoicing::{OrderInvoicing, invoice_refusal, valid_invoice};

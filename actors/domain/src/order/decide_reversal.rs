@@ -87,7 +87,7 @@ impl Order {
         Some(OrderEvent::step(from, to, Cause::Request, String::new(), parts))
     }
 
-    pub(crate) fn was_shipped_before(&self, refund: Uid) -> bool {
+    pub fn was_shipped_before(&self, refund: Uid) -> bool {
         let recorded = self.parts.iter().find(|(_, part)| part.as_refund().is_some_and(|known| known.id == refund));
         recorded.is_some_and(|(step, _)| self.was_shipped_by(*step))
     }

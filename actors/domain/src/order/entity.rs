@@ -114,6 +114,7 @@ fn check_contents(id: OrderId, lines: &[Line], total: Money, parts: &[Part]) -> 
         }
         Part::Pictures(_)
         | Part::Bill(_)
+        | Part::FeeParts(_)
         | Part::PromotionTerms(_)
         | Part::Holdings(_)
         | Part::Address(_)

@@ -1,14 +1,16 @@
 //! What remains of an order's promotions after refunds: the gifts and free units that the buyer keeps
 //! without earning them.
 
-use super::{parts::Part, payment::OrderRefund, state::Order};
+use super::{parts::Part, payment::OrderRefund, refund_shares::Share, state::Order};
 use crate::{
     money::{AMOUNT_MINOR_MAX, Money},
-    pricing::{AppliedPromotion, Bill, PromotionTerms, UnitOffer, WHOLE_PPM, round, share_of_units},
+    pricing::{AppliedPromotion, Bill, PromotionTerms, UnitOffer, WHOLE_PPM, round, share_of_units, spread},
 };
 
 /// Converts an amount of a line's prices. The arguments are the bill, the id of the line and the amount.
-type Valuation = fn(&Bill, u32, i64) -> i64;
+trait Valuation: Fn(&Bill, u32, i64) -> i64 + Copy {}
+
+impl<F: Fn(&Bill, u32, i64) -> i64 + Copy> Valuation for F {}
 
 impl Order {
     pub(super) fn promotion_terms(&self) -> Option<&PromotionTerms> {
@@ -25,10 +27,35 @@ impl Order {
         self.value_of_benefits(kept, with_added_tax)
     }
 
-    /// Returns the tax in the money that is withheld from a sale in the ledger. It is 0 for an order from
-    /// before feature level 8, which has no terms: its refunds may have posted that money as revenue.
+    /// Returns the tax in the money that is withheld from a sale in the ledger.
     pub(super) fn withheld_tax_minor(&self) -> i64 {
-        if self.promotion_terms().is_none() || !self.is_paid() || self.status().is_cancelled() {
+        let is_booked = self.promotion_terms().is_some() && self.is_paid() && !self.status().is_cancelled();
+        if is_booked { self.tax_in_withheld_minor() } else { 0 }
+    }
+
+    /// Returns the withheld money of each line, in their order. The list is empty if there is none.
+    pub(crate) fn withheld_by_line(&self) -> Vec<Share> {
+        let Some(withheld) = self.withheld() else { return Vec::new() };
+        let line_ids = || 1..=self.lines.len() as u32;
+        let units = Vec::from_iter(line_ids().map(|line_id| self.units_left_of(line_id)));
+        let kept = |line_id: u32| units[line_id as usize - 1];
+
+        let divide = |minor: i64, value: fn(&Bill, u32, i64) -> i64| {
+            let weight = |own: u32| {
+                let of_own = move |bill: &Bill, id: u32, minor: i64| if id == own { value(bill, id, minor) } else { 0 };
+                i128::from(self.value_of_benefits(kept, of_own))
+            };
+            spread(minor, &Vec::from_iter(line_ids().map(weight)))
+        };
+        let amounts = divide(withheld.minor, with_added_tax);
+        let taxes = divide(self.tax_in_withheld_minor(), tax_of);
+        amounts.into_iter().zip(taxes).map(|(amount_minor, tax_minor)| Share { amount_minor, tax_minor }).collect()
+    }
+
+    /// An order from before feature level 8 has no terms, and its refunds have posted all withheld money
+    /// as revenue. The step that gives it terms posts the tax.
+    fn tax_in_withheld_minor(&self) -> i64 {
+        if self.promotion_terms().is_none() {
             return 0;
         }
         let Some((bill, withheld)) = self.bill().zip(self.withheld()) else { return 0 };
@@ -37,7 +64,7 @@ impl Order {
         round(tax_minor, withheld.minor.min(owed_minor), owed_minor.max(1), bill.settings.rounding)
     }
 
-    fn value_of_benefits(&self, kept: impl Fn(u32) -> u32 + Copy, value: Valuation) -> i64 {
+    fn value_of_benefits(&self, kept: impl Fn(u32) -> u32 + Copy, value: impl Valuation) -> i64 {
         let Some(bill) = self.bill() else { return 0 };
         let offers = self.promotion_terms().into_iter().flat_map(|terms| &terms.unit_offers);
         let gifts = bill.promotions.iter().map(|promotion| self.owed_for_gifts(bill, promotion, kept, value));
@@ -51,7 +78,7 @@ impl Order {
         bill: &Bill,
         promotion: &AppliedPromotion,
         kept: impl Fn(u32) -> u32,
-        value: Valuation,
+        value: impl Valuation,
     ) -> i64 {
         let Some(keep) = &promotion.keep else { return 0 };
         let (mut units, mut minor) = (0, 0);
@@ -154,7 +181,13 @@ impl Order {
 }
 
 /// Returns the value of the discount on the kept units of an offer, less the part that they still earn.
-fn owed_for_units(bill: &Bill, position: u32, offer: &UnitOffer, kept: impl Fn(u32) -> u32, value: Valuation) -> i64 {
+fn owed_for_units(
+    bill: &Bill,
+    position: u32,
+    offer: &UnitOffer,
+    kept: impl Fn(u32) -> u32,
+    value: impl Valuation,
+) -> i64 {
     let promotion = &bill.promotions[position as usize];
     let earned = offer.earned_minor(promotion.amount_minor, promotion.line_ids.iter().map(|id| kept(*id)));
     let discount = discount_on(bill, position, &kept);

@@ -19,7 +19,7 @@ use crate::{
     id::{SkuId, Uid},
     media::PictureHash,
     money::Money,
-    pricing::{Bill, ManualTerms, PromotionTerms},
+    pricing::{Bill, FeePart, ManualTerms, PromotionTerms},
     quota::QuotaKey,
     sku::{LocatedUnits, LocationId},
     stock::{SkuPolicies, units_of},
@@ -247,6 +247,8 @@ pub enum Part {
         /// See [`crate::pricing::Priced::waived_minor`].
         waived_minor: i64,
     },
+    /// Follows a bill whose shipping fee has several rates. Used from feature level 9, like all following variants.
+    FeeParts(Vec<FeePart>),
 }
 
 impl Part {

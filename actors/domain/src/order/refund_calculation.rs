@@ -13,6 +13,7 @@ use super::{
 };
 use crate::{
     document::{CodedRefusal, RefusalCode},
+    id::Uid,
     json_text::money_object,
     money::Money,
     pricing::{allocate, round, share_of_units},
@@ -47,14 +48,20 @@ impl Order {
         self.refundable().left_free().minor
     }
 
-    /// Returns what the order charges for after its reductions and refunds, whatever it has received,
-    /// and the tax in the money that refunds have withheld.
-    pub(crate) fn kept_shares(&self) -> (RefundShares, i64) {
+    /// Returns what the order charges for after its reductions and refunds, whatever it has received, or
+    /// `None` if the sale is undone. A chargeback after the shipment takes the money, but undoes no sale.
+    pub(crate) fn kept_shares(&self, chargebacks: &[Uid]) -> Option<RefundShares> {
+        let leaves_sale = |id: Uid| chargebacks.contains(&id) && self.was_shipped_before(id);
+        if self.status().is_cancelled() && !self.refunds().any(|refund| leaves_sale(refund.id)) {
+            return None;
+        }
+
         let mut kept = charged_shares(self);
-        for shares in self.kept_deposit().into_iter().chain(self.refunds().map(|refund| &refund.shares)) {
+        let returns = self.refunds().filter(|refund| !leaves_sale(refund.id));
+        for shares in self.kept_deposit().into_iter().chain(returns.map(|refund| &refund.shares)) {
             deduct(&mut kept, shares);
         }
-        (kept, self.withheld_tax_minor())
+        Some(kept)
     }
 
     pub(super) fn refundable(&self) -> Refundable<'_> {

@@ -14,7 +14,7 @@ use crate::{
     id::{AccountId, OrderId, Uid},
     media::PictureHash,
     money::Money,
-    pricing::Bill,
+    pricing::{Bill, FeePart},
 };
 
 /// One entry in an order's history. The number of steps is the order's version.
@@ -145,6 +145,15 @@ impl Order {
         self.latest(|part| if let Part::Bill(bill) = part { Some(bill.as_ref()) } else { None })
     }
 
+    pub(crate) fn fee_parts(&self) -> Option<&[FeePart]> {
+        self.latest(|part| match part {
+            Part::FeeParts(parts) => Some(Some(parts.as_slice())),
+            // Earlier parts are those of another bill.
+            Part::Bill(_) => Some(None),
+            _ => None,
+        })?
+    }
+
     /// Returns the log index of the step that has added the [`Self::bill`].
     pub fn billing_index(&self) -> Option<u64> {
         self.parts_with_steps().filter(|(_, part)| matches!(part, Part::Bill(_))).map(|(step, _)| step.index).max()
@@ -226,6 +235,7 @@ impl Order {
             | Part::KeptDeposit(_) => false,
             Part::ShippingDetails(_)
             | Part::Pictures(_)
+            | Part::FeeParts(_)
             | Part::PromotionTerms(_)
             | Part::Growth(_)
             | Part::Overtimes(_)

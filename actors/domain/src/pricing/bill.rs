@@ -83,6 +83,14 @@ pub struct BillShipping {
     pub payable_minor: i64,
 }
 
+/// The part of a shipping fee that is taxed at one rate.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FeePart {
+    pub tax_rate_ppm: u32,
+    pub tax_minor: i64,
+    pub payable_minor: i64,
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AppliedPromotion {
     /// Id of the promotion or flash sale.

@@ -2,7 +2,11 @@
 
 use serde::Serialize;
 
-use super::{bill::Bill, reason::RejectionReason, terms::PromotionTerms};
+use super::{
+    bill::{Bill, FeePart},
+    reason::RejectionReason,
+    terms::PromotionTerms,
+};
 use crate::{
     id::{SkuId, Uid},
     json_text::optional_id,
@@ -13,6 +17,8 @@ use crate::{
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Priced {
     pub bill: Bill,
+    /// Empty unless the shipping fee has several rates.
+    pub fee_parts: Vec<FeePart>,
     pub terms: PromotionTerms,
     /// Invalid coupon codes in the order given, then promotions in order of application.
     pub rejected: Vec<RejectedRule>,

@@ -3,17 +3,13 @@
 use std::{collections::HashMap, rc::Rc};
 
 use agora_actors::ReadView;
-use agora_domain::{
-    At, Entity, Order, OrderEvent, OrderId, OrderStatus,
-    order::{Part, SaleBooking},
-    payments::{Refund, RefundCause},
-};
+use agora_domain::{At, Entity, Order, OrderEvent, OrderId, OrderStatus, order::Part};
 use agora_storage::{Error, Result};
 
 use super::{
     first_sales::FirstSales,
     order_keys::{CartCheckouts, batches_of, first_parcel},
-    sale_rows::{add_booking, minutes_between, step_row},
+    sale_rows::{BookedStep, minutes_between, step_row},
 };
 use crate::row::{FactKind, FactRow, FactSums};
 
@@ -64,8 +60,7 @@ impl OrderRows<'_> {
         }
         let after = Order::clone(&*self.order(id)?).at_version(version);
         let before = after.clone().at_version(version.saturating_sub(1));
-        let booking = self.booking(&before, &after)?;
-        if booking != SaleBooking::default() {
+        if let Some(booking) = BookedStep::of(&before, &after, &self.rows.chargebacks(&after)?) {
             let is_first = self.first_sales.is_first(&after, self.index, self.time_ms, self.rows)?;
             self.add_sales(&after, &booking, is_first, out)?;
         }
@@ -75,11 +70,11 @@ impl OrderRows<'_> {
     /// Returns the sales and returns that an order had before this entry, at their own times.
     pub(super) fn earlier_sales(&mut self, id: OrderId, is_first: bool) -> Result<Vec<FactRow>> {
         let (order, mut sales) = (self.order(id)?, Vec::new());
+        let chargebacks = self.rows.chargebacks(&order)?;
         let at = |version: usize| Order::clone(&order).at_version(version as u64);
         for version in 2..=order.steps.partition_point(|step| step.index < self.index) {
             let after = at(version);
-            let booking = self.booking(&at(version - 1), &after)?;
-            if booking != SaleBooking::default() {
+            if let Some(booking) = BookedStep::of(&at(version - 1), &after, &chargebacks) {
                 self.add_sales(&after, &booking, is_first, &mut sales)?;
             }
         }
@@ -97,27 +92,15 @@ impl OrderRows<'_> {
         Ok(())
     }
 
-    fn booking(&self, before: &Order, after: &Order) -> Result<SaleBooking> {
-        let refund = after.parts_of(after.steps.len()).find_map(Part::as_refund);
-        let refund = refund.map_or(Ok(None), |refund| self.rows.content::<Refund>(refund.id))?;
-        Ok(SaleBooking::of_step(before, after, refund.is_some_and(|refund| refund.cause == RefundCause::Chargeback)))
-    }
-
     /// Returns have the keys of their sale, also if the address has changed since.
-    fn add_sales(
-        &mut self,
-        order: &Order,
-        booking: &SaleBooking,
-        is_first: bool,
-        out: &mut Vec<FactRow>,
-    ) -> Result<()> {
+    fn add_sales(&mut self, order: &Order, booking: &BookedStep, is_first: bool, out: &mut Vec<FactRow>) -> Result<()> {
         let earlier = order.sale_version().filter(|version| *version < order.steps.len());
         let sold = earlier.map(|version| order.clone().at_version(version as u64));
         let mut base = self.row(FactKind::Sale, sold.as_ref().unwrap_or(order))?;
         base.time_ms = order.steps.last().map_or(self.time_ms, |step| step.at_ms);
         (base.sums, base.order_keys.is_returning) = (FactSums::default(), !is_first);
         base.line_keys.coupon_batches = batches_of(order, self.rows)?;
-        add_booking(order, booking, &base, out);
+        booking.add_rows(order, &base, out);
         Ok(())
     }
 
@@ -170,6 +153,7 @@ fn may_have_rows(event: &OrderEvent, version: u64) -> bool {
                 | Part::Refund(_)
                 | Part::RefundUndone(_)
                 | Part::KeptDeposit(_)
+                | Part::PromotionTerms(_)
         )
     };
     match event {

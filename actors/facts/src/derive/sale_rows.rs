@@ -1,8 +1,10 @@
 //! Builds rows: those of a booked sale or return, and that of a step.
 
+use std::collections::BTreeMap;
+
 use agora_domain::{
-    Order,
-    order::{RefundShares, SaleBooking, Share},
+    Order, Uid,
+    order::{Part, RefundShares, SaleBooking, Share},
     pricing::{AppliedPromotion, BillLine, PromotionType},
     time::MINUTE_MS,
 };
@@ -36,21 +38,60 @@ pub(super) fn finish(mut rows: Vec<FactRow>, is_order: bool) -> impl Iterator<It
     rows.into_iter().filter(move |row| has_figures(row) || (is_order && !row.line_keys.promotions.is_empty()))
 }
 
-/// `base` has all that the rows share, and no sums.
-pub(super) fn add_booking(order: &Order, booking: &SaleBooking, base: &FactRow, out: &mut Vec<FactRow>) {
-    if let Some(shares) = &booking.sold {
-        let base = FactRow { kind: FactKind::Sale, ..base.clone() };
-        out.extend(finish(share_rows(order, shares, &base), order.replaces().is_none()));
+/// A step of an order that changes its sale.
+pub(super) struct BookedStep {
+    booking: SaleBooking,
+    /// The changes of the shipping fee and of withheld money, by line and rate: without tax, and the tax.
+    /// They are differences of what an invoice would show, so that both round alike.
+    rated: BTreeMap<(Option<u32>, u32), (i64, i64)>,
+}
+
+impl BookedStep {
+    pub(super) fn of(before: &Order, after: &Order, chargebacks: &[Uid]) -> Option<Self> {
+        let part = after.parts_of(after.steps.len()).next();
+        let is_chargeback = part.and_then(Part::as_refund).is_some_and(|refund| chargebacks.contains(&refund.id));
+        let booking = SaleBooking::of_step(before, after, is_chargeback);
+        if booking == SaleBooking::default() {
+            return None;
+        }
+
+        let moves_only_tax = is_chargeback || matches!(part, Some(Part::RefundUndone(_)));
+        let mut rated = BTreeMap::<_, (i64, i64)>::new();
+        for (sign, order) in [(-1, before), (1, after)].into_iter().filter(|(_, order)| order.is_paid()) {
+            for charge in order.rated_charges(chargebacks) {
+                let (net, tax) = rated.entry((charge.line, charge.tax_rate_ppm)).or_default();
+                *net += if moves_only_tax { 0 } else { sign * net_minor(charge.share) };
+                *tax += sign * charge.share.tax_minor;
+            }
+        }
+        Some(Self { booking, rated })
     }
-    if let Some(shares) = &booking.returned {
-        out.extend(finish(share_rows(order, shares, &FactRow { kind: FactKind::Return, ..base.clone() }), false));
-    }
-    if booking.withheld != Share::default() {
-        let tax = booking.withheld.tax_minor;
-        let sums = FactSums { returns: -net_minor(booking.withheld), tax, ..FactSums::default() };
-        let mut row = FactRow { kind: FactKind::GiftWithheld, sums, ..base.clone() };
-        row.line_keys.tax_ppm = Some(order.nearest_rate(booking.withheld));
-        out.push(row);
+
+    /// `base` has all that the rows share, and no sums.
+    pub(super) fn add_rows(&self, order: &Order, base: &FactRow, out: &mut Vec<FactRow>) {
+        let SaleBooking { sold, returned, .. } = &self.booking;
+        let base = FactRow { kind: if sold.is_some() { FactKind::Sale } else { FactKind::Return }, ..base.clone() };
+        let shares = sold.as_ref().or(returned.as_ref());
+        let mut rows = shares.map(|shares| share_rows(order, shares, &base)).unwrap_or_default();
+
+        for (&(line, rate_ppm), &(net, tax)) in &self.rated {
+            let mut row = FactRow { line, ..base.clone() };
+            row.line_keys.tax_ppm = Some(rate_ppm);
+            row.sums.tax = tax;
+            if let Some(position) = line {
+                row.kind = FactKind::GiftWithheld;
+                row.sku = order.lines.get(position as usize).map(|line| line.sku);
+                row.sums.returns = -net;
+            } else {
+                let applied = order.bill().into_iter().flat_map(|bill| &bill.promotions);
+                let free = applied.filter(|one| one.kind == PromotionType::FreeShipping && one.amount_minor > 0);
+                row.line_keys.promotions = sorted(free.map(|one| one.id).collect());
+                row.line_keys.is_shipping = true;
+                row.sums.shipping = net;
+            }
+            rows.push(row);
+        }
+        out.extend(finish(rows, sold.is_some() && order.replaces().is_none()));
     }
 }
 
@@ -98,14 +139,6 @@ fn share_rows(order: &Order, shares: &RefundShares, base: &FactRow) -> Vec<FactR
         } else {
             FactSums { returned_units: units, returns: net, tax: -tax, ..FactSums::default() }
         };
-        rows.push(row);
-    }
-    for (rate_ppm, share) in bill.map(|bill| bill.shipping_by_rate(shares.shipping)).unwrap_or_default() {
-        let (sign, mut row) = (if is_sale { 1 } else { -1 }, base.clone());
-        let free = applied.iter().filter(|one| one.kind == PromotionType::FreeShipping && one.amount_minor > 0);
-        row.line_keys.promotions = sorted(free.map(|one| one.id).collect());
-        (row.line_keys.is_shipping, row.line_keys.tax_ppm) = (true, Some(rate_ppm));
-        (row.sums.shipping, row.sums.tax) = (sign * net_minor(share), sign * share.tax_minor);
         rows.push(row);
     }
     rows

@@ -238,7 +238,7 @@ async fn a_kept_gift_lowers_the_returns() {
     let order_no = books.buy(1, json!({})).await;
     books.refund(&order_no, one_unit()).await.expect(201);
     let rows = books.rows().await;
-    assert_eq!(sales(&rows, |row| row.kind == FactKind::GiftWithheld && row.sku.is_none()).total_sales(), 500);
+    assert_eq!(sales(&rows, |row| row.kind == FactKind::GiftWithheld && row.sku.is_some()).total_sales(), 500);
     assert_eq!(sales(&rows, |_| true).total_sales(), 500);
     assert_eq!(sales(&rows, |row| row.line_keys.tax_ppm.is_none()).total_sales(), 0);
 }

@@ -23,7 +23,7 @@ use agora_domain::{
     Command, Document, Order,
     command::CODE_CHARS_MAX,
     document::ListKey,
-    invoices::{BillingDetails, OrderBilling, RateTotal, invoice_refusal, valid_invoice},
+    invoices::{BillingDetails, InvoiceLine, OrderBilling, RateTotal, invoice_refusal, valid_invoice},
     people::Permission,
 };
 use http::{Method, header::IF_MATCH};
@@ -82,10 +82,10 @@ pub fn only_due(call: &Call) -> ApiResult<bool> {
 }
 
 /// Whether staff have to issue or to reverse the fapiao of an order.
-pub fn is_due(billing: &OrderBilling, order: &Order) -> bool {
+pub fn is_due(billing: &OrderBilling, order: &Order, charges: &[InvoiceLine]) -> bool {
     match billing.fapiao_gross_minor {
-        Some(issued_minor) => issued_minor != gross_minor(order),
-        None => order.is_paid() && gross_minor(order) > 0,
+        Some(issued_minor) => issued_minor != gross_minor(charges),
+        None => order.is_paid() && gross_minor(charges) > 0,
     }
 }
 
@@ -94,8 +94,8 @@ pub fn fapiao_list(call: &Call) -> ApiResult<ListKey> {
     Ok(OrderBilling::fapiao_requests(status == Some("ISSUED")))
 }
 
-fn gross_minor(order: &Order) -> i64 {
-    order.charges().iter().map(|line| line.gross_minor).sum()
+fn gross_minor(charges: &[InvoiceLine]) -> i64 {
+    charges.iter().map(|line| line.gross_minor).sum()
 }
 
 /// Returns what is stored. The response to a write has no more, so that a retry gets the same.
@@ -108,6 +108,7 @@ fn stored_view(call: &Call, billing: &OrderBilling) -> Value {
 
 fn full_view(call: &Call, view: &ReadView, billing: &OrderBilling) -> ApiResult<Value> {
     let order = own_order(call, view, billing.order_id)?;
+    let charges = view.charges(&order)?;
     let mut body = stored_view(call, billing);
     body["order"] = json!({
         "number": view.short_number(order.id)?,
@@ -115,8 +116,8 @@ fn full_view(call: &Call, view: &ReadView, billing: &OrderBilling) -> ApiResult<
         "is_paid": order.is_paid(),
         "is_invoiced": valid_invoice(&contents(&documents_of(view, order.id)?)?).is_some(),
         "currency": order.total.currency.as_str(),
-        "gross_minor": gross_minor(&order),
-        "rates": RateTotal::of(&order.charges()),
+        "gross_minor": gross_minor(&charges),
+        "rates": RateTotal::of(&charges),
     });
     Ok(body)
 }
@@ -134,7 +135,8 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let only_due = only_due(&call)?;
     let show = |view: &ReadView, document: &Document| -> ApiResult<Option<Value>> {
         let billing: OrderBilling = document.read()?;
-        if only_due && !is_due(&billing, &own_order(&call, view, billing.order_id)?) {
+        let order = own_order(&call, view, billing.order_id)?;
+        if only_due && !is_due(&billing, &order, &view.charges(&order)?) {
             return Ok(None);
         }
         full_view(&call, view, &billing).map(Some)
@@ -193,14 +195,14 @@ async fn record(mut call: Call) -> ApiResult<Reply> {
     let mut check = Check::default();
     let number = fapiao_no.and_then(|text| check.label(format_args!("/fapiao_no"), &text, CODE_CHARS_MAX));
     let number = check.done(Some(number))?;
-    change(&call, json_text(&number), move |_, order, billing| {
+    change(&call, json_text(&number), move |view, order, billing| {
         if billing.details.fapiao.is_none() {
             return Err(refused(&invoice_refusal(
                 "NO_FAPIAO",
                 "the order has no fapiao title: add it to its billing data",
             )));
         }
-        billing.fapiao_gross_minor = number.is_some().then(|| gross_minor(order));
+        billing.fapiao_gross_minor = number.is_some().then_some(gross_minor(&view.charges(order)?));
         billing.fapiao_no = number;
         Ok(())
     })

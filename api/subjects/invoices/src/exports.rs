@@ -188,9 +188,12 @@ async fn export_requests(call: Call) -> ApiResult<Reply> {
             let billing =
                 rows.content::<OrderBilling>(id.map_err(io::Error::other)?.uid()).map_err(io::Error::other)?;
             let Some(billing) = billing else { continue };
-            let order = rows.order(billing.order_id).map_err(io::Error::other)?;
-            let order = order.filter(|order| !only_due || is_due(&billing, order));
-            let (Some(order), Some(title)) = (order, revealed(&api, billing.details).fapiao) else { continue };
+            let Some(order) = rows.order(billing.order_id).map_err(io::Error::other)? else { continue };
+            let lines = rows.charges(&order).map_err(io::Error::other)?;
+            if only_due && !is_due(&billing, &order, &lines) {
+                continue;
+            }
+            let Some(title) = revealed(&api, billing.details).fapiao else { continue };
             let shown = |text: Option<String>| text.filter(|_| has_buyers).unwrap_or_default();
             let cells = [
                 rows.short_number(order.id).map_err(io::Error::other)?,
@@ -208,7 +211,6 @@ async fn export_requests(call: Call) -> ApiResult<Reply> {
                 shown(title.email),
                 billing.fapiao_no.unwrap_or_default(),
             ];
-            let lines = order.charges();
             let mut rates = RateTotal::of(&lines);
             // The fapiao of a cancelled order may have to be reversed.
             rates.resize(rates.len().max(1), RateTotal::default());

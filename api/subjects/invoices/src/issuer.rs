@@ -16,9 +16,12 @@ use agora_api_base::{
     vault::KeyVault,
 };
 use agora_domain::{
-    Document, Order, OrderId,
+    Document, Order, OrderId, Uid,
     buyers::Customer,
-    document::{BODY_BYTES_MAX, CodedRefusal, DocumentBody, DocumentOperation, DocumentRequest, state::version_before},
+    document::{
+        BODY_BYTES_MAX, CodedRefusal, DocumentBody, DocumentOperation, DocumentRequest, TERMS_LEVEL,
+        state::version_before,
+    },
     invoices::{
         BillingDetails, Invoice, InvoiceCounter, InvoiceParty, InvoiceSettings, InvoiceType, OrderBilling,
         OrderInvoicing, invoice_refusal,
@@ -163,10 +166,12 @@ impl<'a> InvoiceIssuer<'a> {
         let (known, mut counter) = (papers.len(), self.counter.clone());
         let language = self.view.content::<Customer>(order.account.0)?.and_then(|customer| customer.language);
         let day_of = |at_ms: i64| self.zone.written(at_ms, DAY_PATTERN);
+        let chargebacks = self.chargebacks(order)?;
         let mut invoicing = OrderInvoicing {
             settings: &self.settings,
             counter: &mut counter,
             order,
+            chargebacks: &chargebacks,
             order_number: self.view.short_number(order.id)?,
             seller_country: &self.languages.country,
             buyer: self.buyer(order, billing.details.clone())?,
@@ -195,6 +200,15 @@ impl<'a> InvoiceIssuer<'a> {
             operation: DocumentOperation::Create(body),
         }));
         Ok(())
+    }
+
+    /// Returns none during an upgrade. An older leader credits every lost dispute, so the two would undo
+    /// each other's documents.
+    pub fn chargebacks(&self, order: &Order) -> ApiResult<Vec<Uid>> {
+        if self.view.state().feature_level < TERMS_LEVEL {
+            return Ok(Vec::new());
+        }
+        Ok(self.view.chargebacks(order)?)
     }
 
     fn buyer(&self, order: &Order, details: BillingDetails) -> ApiResult<InvoiceParty> {

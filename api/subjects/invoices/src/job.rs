@@ -160,7 +160,7 @@ fn follow(api: &ApiState, issuer: &mut InvoiceIssuer<'_>, view: &ReadView, id: O
         return Ok(true);
     }
     let Some(order) = view.order(id)? else { return Ok(true) };
-    let due_version = issuer.settings.due_version(&order, after);
+    let due_version = issuer.settings.due_version(&order, &issuer.chargebacks(&order)?, after);
     if papers.is_empty() && due_version.is_none() {
         return Ok(true);
     }

@@ -195,7 +195,8 @@ fn mentions_invoice(view: &ReadView, scene: Scene, order: &Order) -> ApiResult<b
     let before = order.steps.last().map_or(0, |step| step.index.saturating_sub(1));
     let counter = view.content::<InvoiceCounter>(InvoiceCounter::KIND.only_id())?;
     let after = counter.and_then(|counter| counter.enabled_after).unwrap_or(before);
-    Ok(settings.due_version(order, after).is_some() || view.latest::<Invoice>(Invoice::of_order(order.id))?.is_some())
+    Ok(settings.due_version(order, &view.chargebacks(order)?, after).is_some()
+        || view.latest::<Invoice>(Invoice::of_order(order.id))?.is_some())
 }
 
 fn summary(order: &Order, numbering: &OrderNumbering) -> MessageOrder {

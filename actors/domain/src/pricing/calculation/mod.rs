@@ -58,7 +58,7 @@ pub(super) fn price_with(
     sheet.add_shipping()?;
     sheet.apply_all(&offers[after_gifts..], &coupons)?;
     sheet.add_own_discount();
-    sheet.add_tax();
+    let fee_parts = sheet.add_tax();
 
     let agent_prices = sheet.agent_prices();
     let Worksheet { mut bill, terms, rejected, quota_uses, coupons, waived_minor, .. } = sheet;
@@ -70,5 +70,5 @@ pub(super) fn price_with(
         presale.balance_minor = grand_total - presale.deposit_minor;
     }
     let has_flash_sale = bill.promotions.iter().any(|promotion| promotion.is_flash_sale);
-    Ok(Priced { bill, terms, rejected, quota_uses, coupons, has_flash_sale, agent_prices, waived_minor })
+    Ok(Priced { bill, fee_parts, terms, rejected, quota_uses, coupons, has_flash_sale, agent_prices, waived_minor })
 }

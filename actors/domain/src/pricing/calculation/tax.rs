@@ -7,7 +7,7 @@ use super::{
     worksheet::Worksheet,
 };
 use crate::pricing::{
-    bill::BillSettings,
+    bill::{BillSettings, FeePart},
     rules::{tax::WHOLE_PPM, trade::TaxCalculation},
 };
 
@@ -19,7 +19,8 @@ struct Taxable {
 }
 
 impl Worksheet<'_> {
-    pub fn add_tax(&mut self) {
+    /// Returns the parts of a shipping fee that has several rates.
+    pub fn add_tax(&mut self) -> Vec<FeePart> {
         let settings = self.bill.settings;
         let payable = |amount, tax| if settings.prices_include_tax { amount } else { amount + tax };
         let fee_weights = self.fee_weights();
@@ -28,7 +29,7 @@ impl Worksheet<'_> {
         // Gifts have no current total: their tax and payable amount stay 0.
         let lines =
             self.bill.lines.iter().zip(&self.totals).map(|(line, total)| (*total, line.quantity, line.tax_rate_ppm));
-        let all = lines.chain(fee_parts.into_iter().zip(fee_weights.keys()).map(|(part, rate)| (part, 1, *rate)));
+        let all = lines.chain(fee_parts.iter().copied().zip(fee_weights.keys()).map(|(part, rate)| (part, 1, *rate)));
         let all: Vec<_> =
             all.map(|(amount_minor, quantity, rate_ppm)| Taxable { amount_minor, quantity, rate_ppm }).collect();
         let mut taxes = taxes(&all, settings).into_iter();
@@ -37,9 +38,19 @@ impl Worksheet<'_> {
         }
         if let Some(shipping) = &mut self.bill.shipping {
             shipping.tax_rate_ppm = mean_rate_ppm(&fee_weights, settings);
-            shipping.tax_minor = taxes.sum();
+            shipping.tax_minor = taxes.as_slice().iter().sum();
             shipping.payable_minor = payable(fee, shipping.tax_minor);
         }
+        if fee == 0 || fee_weights.len() < 2 {
+            return Vec::new();
+        }
+
+        let part = |((tax_rate_ppm, minor), tax_minor): ((u32, i64), i64)| FeePart {
+            tax_rate_ppm,
+            tax_minor,
+            payable_minor: payable(minor, tax_minor),
+        };
+        fee_weights.into_keys().zip(fee_parts).zip(taxes).map(part).collect()
     }
 
     /// Returns the rates of the shipping fee, each with the weight of its part. Some weight is above 0.

@@ -1,0 +1,98 @@
+//! Invoices, the ledger and the reports have the same figures, or name the orders in which they differ.
+
+use std::collections::BTreeMap;
+
+use super::*;
+
+impl Seller {
+    async fn invoicing(issue_when: &str) -> Self {
+        let shop = Self::start().await;
+        shop.bench.offer_all_methods().await;
+        shop.bench.write(settings(json!({"issue_when": issue_when}))).await.expect(200);
+        shop
+    }
+
+    /// Reads the tax report when it has all earlier writes.
+    async fn tax_report(&self, query: &str) -> Value {
+        let index = self.bench.state.shop.read_local().unwrap().index();
+        let has_all = |report: &Value| report["building"] == false && report["as_of_index"].as_u64() >= Some(index);
+        self.bench.until(&format!("/api/v2/reports/tax?{query}"), has_all).await
+    }
+
+    async fn assert_all_agree(&self, papers: &[Value]) {
+        self.assert_books_equal(papers).await;
+
+        let mut left = BTreeMap::<String, [i64; 2]>::new();
+        for paper in papers {
+            let sign = if paper["type"] == "INVOICE" { 1 } else { -1 };
+            for rate in paper["rates"].as_array().unwrap() {
+                let sums = left.entry(rate["tax_rate_ppm"].to_string()).or_default();
+                sums[0] += sign * rate["net_minor"].as_i64().unwrap();
+                sums[1] += sign * rate["tax_minor"].as_i64().unwrap();
+            }
+        }
+        for row in self.tax_report("dim=tax_rate").await["rows"].as_array().unwrap() {
+            let sums = left.entry(text(&row["keys"][0]["id"])).or_default();
+            sums[0] -= row["figures"]["taxable"]["amount"].as_i64().unwrap();
+            sums[1] -= row["figures"]["tax"]["amount"].as_i64().unwrap();
+        }
+        assert!(left.values().all(|sums| *sums == [0, 0]), "invoiced less reported: {left:?}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lost_dispute_over_shipped_goods_leaves_the_invoice_valid() {
+    let shop = Seller::invoicing("MANUAL").await;
+    let no = shop.place(json!({})).await;
+    let payment = post("/api/v2/payments?wait=30s", json!({"order_no": no, "provider": "mock"}));
+    let path = format!("/api/v2/payments/{}/reversals", text(&shop.bench.write(payment).await.expect(201)["pay_no"]));
+    shop.bench.until(&format!("/api/v2/orders/{no}"), |order| order["status"] == "PAID").await;
+    shop.step(&no, "ship", json!({})).await;
+    let invoice = shop.issue(&no).await.expect(200);
+
+    for status in ["LOST", "WON"] {
+        shop.bench.write(post(&path, json!({"provider_ref": "dispute", "status": status}))).await.expect(200);
+        assert_eq!(shop.issue(&no).await.expect(200)["id"], invoice["id"]);
+        shop.assert_all_agree(&shop.papers(&no, 1).await).await;
+    }
+}
+
+/// Credit notes that round otherwise than their invoice: PrestaShop/PrestaShop#23821 and #16879,
+/// getlago/lago-api#2643. One rate for a fee that has several: PrestaShop/PrestaShop#42163.
+#[tokio::test(flavor = "multi_thread")]
+async fn small_refunds_divide_the_fee_alike_in_credit_notes_and_the_report() {
+    let shop = Seller::invoicing("PAID").await;
+    let no = shop.buy(json!({})).await;
+    for count in 2..10 {
+        shop.refund(&no, json!({"amount": money(99)})).await;
+        shop.assert_all_agree(&shop.papers(&no, count).await).await;
+    }
+    shop.refund(&no, json!({"all": true})).await;
+    shop.assert_all_agree(&shop.papers(&no, 10).await).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_invoice_has_the_parts_of_the_fee_that_were_taxed() {
+    let shop = Seller::invoicing("PAID").await;
+    shop.bench.write(put("/api/v2/config/trade", json!({"prices_include_tax": false}))).await.expect(200);
+    let papers = shop.papers(&shop.buy(json!({})).await, 1).await;
+    // The fee of 4.52 is 2.14 at 7 % and 2.38 at 19 %.
+    assert_eq!(by_rate(&papers[0]), json!([[70_000, 150 + 15, 2_290 + 229], [190_000, 452 + 45, 2_832 + 283]]));
+    shop.assert_all_agree(&papers).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn kept_gifts_have_their_own_rates_and_count_for_their_skus() {
+    let shop = Seller::invoicing("PAID").await;
+    let book = text(&shop.purchase["items"][0]["sku_id"]);
+    let cup = shop.bench.sku("CUP", 119, 9).await;
+    let gift = json!({"code": "TWO", "type": "GIFT", "gifts": items(&[(&book, 1), (&cup, 1)])});
+    create(&shop.bench, "/api/v2/promotions", gift).await;
+    let no = shop.buy(json!({"items": [shop.purchase["items"][1]]})).await;
+
+    shop.refund(&no, json!({"lines": [{"line_id": 1, "quantity": 2}]})).await;
+    let papers = shop.papers(&no, 2).await;
+    assert_eq!(by_rate(&papers[1]), json!([[70_000, -70, -1_070], [190_000, 380 - 19, 2_380 - 119]]));
+    shop.assert_all_agree(&papers).await;
+    assert_eq!(shop.tax_report(&format!("sku={cup}")).await["totals"][0]["figures"]["total_sales"], money(119));
+}
