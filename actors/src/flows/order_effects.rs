@@ -77,7 +77,8 @@ fn growth_quotas(order: &Order) -> [(QuotaKey, u64); 2] {
 /// Returns ids and amounts of the quotas that a step releases together with units.
 fn freed_quotas(before: &Order, after: &Order, event: &OrderEvent) -> Vec<(Uid, u64)> {
     if !before.status().holds_stock() {
-        return Vec::new();
+        // An order that was closed without a shipment can still be cancelled.
+        return before.quotas_released_on_cancel(after);
     }
     let holdings = before.holdings();
     let ships = after.status() == OrderStatus::Shipped || matches!(event.parts().first(), Some(Part::Parcel(_)));

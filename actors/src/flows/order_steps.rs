@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use agora_apply::schema;
 use agora_domain::{
-    At, Change, Entity, Order, OrderCommand, OrderEvent, OrderId, SELLING_LEVEL, ShippingDetails,
+    At, Change, Entity, Order, OrderCommand, OrderEvent, OrderId, OrderStatus, SELLING_LEVEL, ShippingDetails,
     buyers::CustomerLevels,
-    document::AUDIT_LEVEL,
+    document::{AUDIT_LEVEL, TERMS_LEVEL},
     order::{OrderRefusal, PaymentMethod, PaymentRequest},
     payments::Refund,
     transaction::Outcome,
@@ -118,7 +118,14 @@ pub(super) async fn add_step(
         | OrderCommand::Postpone { .. }
         | OrderCommand::WithRefundId(..) => (None, None),
     };
-    let (before, events) = decide_step(checkout, id, command, decided).await?;
+    // A lost dispute books the postings of these commands as its own expense.
+    let may_be_chargeback = matches!(command, OrderCommand::Reverse { .. } | OrderCommand::PayOut(_));
+    let (before, mut events) = decide_step(checkout, id, command, decided).await?;
+    if checkout.journal.feature_level() < TERMS_LEVEL {
+        check_not_closed_unshipped(&before, &events)?;
+    } else if !may_be_chargeback {
+        events = before.with_added_steps(events);
+    }
     let mut step = OrderStep { after: Arc::clone(&before), before, coupons_returned: Vec::new() };
     for event in events {
         let before = Arc::clone(&step.after);
@@ -142,6 +149,15 @@ pub(super) async fn add_step(
         Box::pin(report_step(checkout, &step.after, decided)).await?;
     }
     Ok(step)
+}
+
+/// Older nodes would refuse this step.
+fn check_not_closed_unshipped(order: &Order, events: &[OrderEvent]) -> FlowResult<()> {
+    if order.has_nothing_to_ship() && events.iter().any(|event| event.status() == OrderStatus::Closed) {
+        let refusal = OrderRefusal::InvalidTransition { from: order.status(), to: OrderStatus::Closed };
+        return Err(Halt::Refuse(refusals::order(order.id, refusal), order.index()));
+    }
+    Ok(())
 }
 
 fn advance(order: &mut Arc<Order>, event: &OrderEvent) -> FlowResult<()> {

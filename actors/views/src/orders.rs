@@ -152,7 +152,7 @@ impl OrderEntry {
             after.tracking_no = NumberHash::of(&details.tracking_no).or(after.tracking_no);
         }
         after.is_test |= event.parts().iter().any(Part::is_test_money);
-        after.was_shipped |= after.status.is_shipped() || after.status == OrderStatus::PartiallyShipped;
+        after.was_shipped |= matches!(after.status, OrderStatus::Shipped | OrderStatus::PartiallyShipped);
         if changes_sale((self.status, after.status), event.parts(), after.was_paid, self.changed_ms > 0) {
             after.changed_ms = at_ms;
         }

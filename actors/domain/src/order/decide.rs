@@ -136,7 +136,7 @@ fn cancel(order: &Order, cause: Cause, reason: &str, refunds_deposit: bool, refu
 fn ship(order: &Order, details: &ShippingDetails, overtimes: Option<Overtimes>) -> OrderDecision {
     // After a confirmation by request, every release refuses the command.
     let is_confirmed = order.step_to(OrderStatus::Completed).is_some_and(|step| step.cause == Cause::Request);
-    if order.status().is_shipped() && !is_confirmed {
+    if order.status().is_shipped() && order.was_shipped() && !is_confirmed {
         return NO_CHANGE;
     }
     check_not_replacement(order)?;

@@ -11,13 +11,15 @@
 //!
 //! `PAYING` continues like `CREATED`, and so does an expired order whose payment arrives late.
 //! Between its first and its last parcel, an order is `PARTIALLY_SHIPPED`. It can then be held and
-//! refunded, but no longer cancelled.
+//! refunded, but no longer cancelled. A `PAID` order that keeps its fee and none of its units becomes
+//! `CLOSED`, and can still be cancelled.
 //!
 //! Invariants: an order makes only these transitions, never receives more than its total, and never
 //! refunds more than it has received. A late timer never expires an order that was paid in time,
 //! because the same entity decides both and the first one in the log wins. Steps and parts are only
 //! ever added, so every earlier version can be restored.
 
+mod added_steps;
 mod agents;
 mod balance;
 mod command;

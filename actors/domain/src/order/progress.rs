@@ -153,6 +153,7 @@ impl Order {
             (AwaitingBalance, _) | (OnHold, true) => &[Paid, Cancelled],
             (OnHold, false) => &[Confirmed, Cancelled],
             (Confirmed, _) => &[Paid, Shipped, OnHold, Cancelled],
+            (Paid, _) if self.has_nothing_to_ship() => &[Closed, OnHold, Cancelled],
             (Paid, _) => &[Shipped, OnHold, Cancelled],
             (Shipped, true) => &[Delivered, Completed],
             (Delivered, true) => &[Completed],
@@ -162,6 +163,7 @@ impl Order {
             (Completed, _) => &[Closed],
             (Refunding, _) if self.was_shipped() => &[Refunded],
             (Refunding, _) => &[Cancelled],
+            (Closed, _) if !self.was_shipped() => &[Cancelled],
             (Closed | Cancelled | Refunded, _) => &[],
         }
     }
@@ -176,6 +178,8 @@ impl Order {
         use OrderStatus::{Cancelled, Confirmed, Created, Paid, PartiallyShipped, Paying, Refunded, Refunding};
         match (self.status(), to) {
             (Created, Paying) | (Paying, Created) | (Paid | Confirmed, PartiallyShipped) => true,
+            // Apply has always accepted this, also without units.
+            (Paid, OrderStatus::Shipped) => true,
             (from, Refunding | Refunded) if self.was_shipped() && !from.is_cancelled() => self.is_paid(),
             (_, Refunding) => self.transitions().contains(&Cancelled),
             _ => self.transitions().contains(&to),

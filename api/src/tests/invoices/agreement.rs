@@ -96,3 +96,56 @@ async fn kept_gifts_have_their_own_rates_and_count_for_their_skus() {
     shop.assert_all_agree(&papers).await;
     assert_eq!(shop.tax_report(&format!("sku={cup}")).await["totals"][0]["figures"]["total_sales"], money(119));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_order_that_keeps_only_its_fee_is_closed_and_invoiced_and_can_still_be_cancelled() {
+    let shop = Seller::invoicing("SHIPPED").await;
+    let no = shop.buy(json!({"items": [shop.purchase["items"][1]]})).await;
+    let path = format!("/api/v2/orders/{no}");
+    shop.refund(&no, json!({"lines": [{"line_id": 1, "quantity": 2}]})).await;
+    assert_eq!(shop.bench.send(get(&path)).await.expect(200)["status"], "CLOSED");
+    assert_eq!(shop.bench.send(get("/api/v2/reports/tasks")).await.expect(200)["to_ship"], 0);
+    shop.bench.write(post(&format!("{path}/ship"), json!({}))).await.problem(409, "INVALID_TRANSITION");
+
+    let papers = shop.papers(&no, 1).await;
+    assert_eq!((by_rate(&papers[0]), &papers[0]["supplied_on"]), (json!([[190_000, 72, 452]]), &Value::Null));
+    shop.assert_all_agree(&papers).await;
+
+    shop.step(&no, "cancel", json!({})).await;
+    assert_eq!(shop.bench.books().await, json!({}));
+    shop.assert_all_agree(&shop.papers(&no, 2).await).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_tax_of_a_kept_gift_is_booked_also_for_an_order_of_release_0_7() {
+    let bench = reversals::upgrading::upgrading_shop(agora_fake_providers::Brand::Stripe).await;
+    bench.write(rates(190_000)).await.expect(200);
+    let tea = bench.sku("TEA", 1_190, 9).await;
+    let gifts = items(&[(&bench.sku("CUP", 119, 9).await, 1)]);
+    create(&bench, "/api/v2/promotions", json!({"code": "CUP", "type": "GIFT", "gifts": gifts})).await;
+    let buyer = bench.account(9_000).await;
+    let step = async |no: &str, name: &str, body: Value| {
+        bench.write(post(&format!("/api/v2/orders/{no}/{name}"), body)).await.expect(200);
+    };
+    let mut orders = Vec::new();
+    for _ in 0..2 {
+        let no = text(&bench.place(&buyer, &[(&tea, 1)]).await.expect(201)["order_no"]);
+        step(&no, "pay", json!({"provider": "balance"})).await;
+        step(&no, "ship", json!({})).await;
+        orders.push(no);
+    }
+    let refund = |no: &str| post("/api/v2/refunds", json!({"order_no": no, "lines": [{"line_id": 1, "quantity": 1}]}));
+
+    bench.write(refund(&orders[0])).await.expect(201);
+    bench.state.shop.cluster().finish_upgrade().await.unwrap();
+    bench.write(refund(&orders[1])).await.expect(201);
+    assert_eq!(bench.books().await, json!({"sales_revenue": -219, "tax_payable": -19}));
+
+    step(&orders[0], "confirm-receipt", json!({})).await;
+    assert_eq!(bench.books().await, json!({"sales_revenue": -200, "tax_payable": -38}));
+    let has_one_rate = |report: &Value| {
+        let figures = &report["totals"][0]["figures"];
+        figures["tax"] == money(38) && figures["taxable"] == money(200)
+    };
+    bench.until("/api/v2/reports/tax?from=2025-01-01&to=2054-01-01&tax_rate=190000", has_one_rate).await;
+}
