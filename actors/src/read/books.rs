@@ -7,6 +7,7 @@
 mod budgets;
 mod commissions;
 mod coupons;
+mod invoices;
 mod ledger;
 mod payments;
 mod tally;
@@ -30,7 +31,7 @@ use agora_domain::{
 };
 use agora_storage::{Error, Keyspace, Result, key};
 
-use self::{budgets::BudgetSums, coupons::BatchCounts, tally::BooksTally};
+use self::{budgets::BudgetSums, coupons::BatchCounts, invoices::InvoiceCheck, tally::BooksTally};
 use super::{ReadView, place};
 
 /// Maximum number of rows that one step scans.
@@ -66,6 +67,7 @@ pub struct BooksScan {
     agent_stock: AgentStockBooks,
     batches: BatchCounts,
     budgets: BudgetSums,
+    invoices: Option<InvoiceCheck>,
 }
 
 impl ReadView {
@@ -123,6 +125,7 @@ impl BooksScan {
         let Some(report) = view.chain_step(&mut self.chain)? else { return Ok(()) };
         self.tally.result.checked.audit_entries = report.entries;
         self.tally.result.checked.rewritten_entries = report.rewritten;
+        self.invoices = InvoiceCheck::of(view)?;
         self.pass = Some(0);
         if let Some(entry) = report.first_changed {
             self.tally.result.add(BooksDifference::new(BooksRule::AuditChain, Some(entry.index.to_string()), None));
@@ -149,6 +152,9 @@ impl BooksScan {
         payments::check_order(view, order, &mut self.tally)?;
         coupons::check_order(view, order, &mut self.tally)?;
         commissions::check_order(view, order, &mut self.tally)?;
+        if let Some(invoices) = &self.invoices {
+            invoices.check_order(view, order, &mut self.tally.result)?;
+        }
         ledger::add_order(view, order, &mut self.tally)
     }
 

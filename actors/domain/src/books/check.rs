@@ -4,7 +4,9 @@ use serde::{Deserialize, Serialize};
 
 use super::difference::BooksDifference;
 use crate::{
-    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListKey},
+    document::{
+        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, DocumentOperation, DocumentRequest, ListKey, to_json,
+    },
     people::{AuditTopic, Permission},
 };
 
@@ -45,6 +47,20 @@ pub struct BooksResult {
     /// Includes the differences that are not listed.
     pub difference_count: u64,
     pub differences: Vec<BooksDifference>,
+    /// Stored from feature level 9, like the following field.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub open_invoices: Option<OpenInvoices>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub reports_compared: bool,
+}
+
+/// The orders that are invoiced and not paid, or paid and not invoiced. They are no differences.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct OpenInvoices {
+    /// Includes the orders that are not listed.
+    pub count: u64,
+    pub orders: Vec<BooksDifference>,
 }
 
 impl BooksResult {
@@ -52,6 +68,14 @@ impl BooksResult {
         self.difference_count += 1;
         if self.differences.iter().filter(|listed| listed.area == difference.area).count() < LISTED_PER_AREA_MAX {
             self.differences.push(difference);
+        }
+    }
+
+    pub fn add_open_invoice(&mut self, order: BooksDifference) {
+        let open = self.open_invoices.get_or_insert_default();
+        open.count += 1;
+        if open.orders.iter().filter(|listed| listed.rule == order.rule).count() < LISTED_PER_AREA_MAX {
+            open.orders.push(order);
         }
     }
 }
@@ -77,6 +101,13 @@ impl BooksCheck {
     pub const RUNNING: ListKey = ListKey { list: 1, value: 0 };
     /// The checks that have a result.
     pub const FINISHED: ListKey = ListKey { list: 2, value: 0 };
+
+    /// Returns the request that starts a check.
+    pub fn creation(started_by: Option<String>) -> DocumentRequest {
+        let body = to_json(&Self { started_by, ..Self::default() }).expect("a check has no map");
+        let operation = DocumentOperation::Create(body);
+        DocumentRequest { kind: Self::KIND.number, id: None, if_version: None, operation }
+    }
 }
 
 impl DocumentBody for BooksCheck {

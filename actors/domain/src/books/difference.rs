@@ -18,6 +18,9 @@ pub enum BooksArea {
     Coupons,
     Commissions,
     Ledger,
+    /// Stored from feature level 9, like the following areas.
+    Invoices,
+    Reports,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -45,10 +48,15 @@ pub enum BooksRule {
     RefundsOwed,
     WalletBalance,
     AgentLedger,
+    InvoiceTotal,
+    InvoiceTax,
+    ReportedSales,
+    InvoiceUnpaid,
+    InvoiceMissing,
 }
 
 impl BooksRule {
-    pub const ALL: [Self; 22] = [
+    pub const ALL: [Self; 27] = [
         Self::AuditChain,
         Self::StockMovements,
         Self::StockHolders,
@@ -71,11 +79,16 @@ impl BooksRule {
         Self::RefundsOwed,
         Self::WalletBalance,
         Self::AgentLedger,
+        Self::InvoiceTotal,
+        Self::InvoiceTax,
+        Self::ReportedSales,
+        Self::InvoiceUnpaid,
+        Self::InvoiceMissing,
     ];
 
     /// Returns its area, and the text of a violation.
     fn describe(self) -> (BooksArea, &'static str) {
-        use BooksArea::{AuditChain, Commissions, Coupons, Ledger, Payments, Stock};
+        use BooksArea::{AuditChain, Commissions, Coupons, Invoices, Ledger, Payments, Reports, Stock};
         match self {
             Self::AuditChain => {
                 (AuditChain, "this entry of the audit chain was changed, or entries next to it are missing")
@@ -101,6 +114,11 @@ impl BooksRule {
             Self::RefundsOwed => (Ledger, "the money owed to buyers in the ledger differs from the open refunds"),
             Self::WalletBalance => (Ledger, "the ledger differs from the balance of the wallet"),
             Self::AgentLedger => (Ledger, "the ledger differs from the agent's commissions and balance"),
+            Self::InvoiceTotal => (Invoices, "the invoices less their credit notes differ from the sale"),
+            Self::InvoiceTax => (Invoices, "the invoiced tax differs from the tax in the ledger"),
+            Self::ReportedSales => (Reports, "the reports differ from this account of the ledger"),
+            Self::InvoiceUnpaid => (Invoices, "the order is invoiced and not paid"),
+            Self::InvoiceMissing => (Invoices, "the order is paid and not invoiced"),
         }
     }
 }

@@ -37,6 +37,11 @@ impl InvoiceType {
         }
     }
 
+    /// Returns the factor with which the amounts of such a document count in a sum.
+    pub fn sign(self) -> i64 {
+        if self == Self::Invoice { 1 } else { -1 }
+    }
+
     pub fn list(self) -> ListKey {
         ListKey { list: BY_TYPE, value: self as u128 }
     }
@@ -149,6 +154,12 @@ pub struct Invoice {
 }
 
 impl Invoice {
+    /// The consumer of the feed that issues invoices. A restore keeps its position, so that the refunds before
+    /// the backup get their credit notes.
+    pub const CONSUMER: &'static str = "invoicer";
+    /// Maximum number of documents of one order. Its steps allow far fewer credit notes.
+    pub const PER_ORDER_MAX: usize = 1_000;
+
     pub fn of_order(order: OrderId) -> ListKey {
         ListKey { list: BY_ORDER, value: order.0.0 }
     }

@@ -3,11 +3,10 @@
 //! Sales are summed from the lines of orders, not by `Settlement`, whose postings are to be checked.
 
 use agora_domain::{
-    Account, AccountId, Currency, Money, Order, OrderStatus,
+    Account, AccountId, Currency, Money, Order, OrderStatus, Uid,
     books::{BooksDifference, BooksRule},
     ledger::{LedgerAccount, LedgerRow},
     order::{Part, SaleBooking},
-    payments::{Refund, RefundCause},
 };
 use agora_storage::Result;
 
@@ -27,11 +26,18 @@ pub(super) fn add_order(view: &ReadView, order: &Order, tally: &mut BooksTally) 
     if !order.is_paid() && !order.status().is_cancelled() {
         credit(LedgerAccount::CustomerDeposits, received_minor - order.refunded_minor());
     }
+    credit_sale(order, &view.chargebacks(order)?, &mut credit);
+    Ok(())
+}
+
+/// Passes on the revenue, shipping income and tax of each step of an order.
+pub(super) fn credit_sale(order: &Order, chargebacks: &[Uid], credit: &mut dyn FnMut(LedgerAccount, i64)) {
     let mut after = order.clone();
     while after.version() > 1 && after.received_minor().is_some() {
         let before = after.clone().at_version(after.version() - 1);
-        let SaleBooking { sold, returned, withheld } =
-            SaleBooking::of_step(&before, &after, ends_with_chargeback(view, &after)?);
+        let refund = after.parts_of(after.steps.len()).find_map(Part::as_refund);
+        let is_chargeback = refund.is_some_and(|refund| chargebacks.contains(&refund.id));
+        let SaleBooking { sold, returned, withheld } = SaleBooking::of_step(&before, &after, is_chargeback);
         credit(LedgerAccount::SalesRevenue, withheld.amount_minor - withheld.tax_minor);
         credit(LedgerAccount::TaxPayable, withheld.tax_minor);
         for (sign, shares) in [(1, sold), (-1, returned)] {
@@ -43,12 +49,6 @@ pub(super) fn add_order(view: &ReadView, order: &Order, tally: &mut BooksTally) 
         }
         after = before;
     }
-    Ok(())
-}
-
-fn ends_with_chargeback(view: &ReadView, order: &Order) -> Result<bool> {
-    let Some(refund) = order.parts_of(order.steps.len()).find_map(Part::as_refund) else { return Ok(false) };
-    Ok(view.content::<Refund>(refund.id)?.is_some_and(|refund| refund.cause == RefundCause::Chargeback))
 }
 
 pub(super) fn check_account(view: &ReadView, account: &Account, tally: &mut BooksTally) -> Result<()> {

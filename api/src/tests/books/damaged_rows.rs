@@ -89,6 +89,11 @@ async fn trading_shop() -> CopiedRows {
         create("orders", json!({"user_id": buyer, "items": lines, "agent_id": agent})).await["order_no"].take();
     create("payments", json!({"order_no": number, "provider": "balance"})).await;
     create("refunds", json!({"order_no": number, "lines": [{"line_id": 1, "quantity": 1}]})).await;
+    let seller = json!({"enabled": true, "issue_when": "MANUAL", "seller_name": "Tee", "seller_address": "Weg 1"});
+    bench.write(ask(Method::PUT, "/api/v2/config/invoices").json(&seller).header("if-match", "*")).await.expect(200);
+    // The job stores the counter first, so that no request is refused.
+    sleep(Duration::from_secs(1)).await;
+    bench.write(post("/api/v2/invoices", json!({"order_no": number}))).await.expect(200);
     let bonus = json!({"amount": money(500), "reason": "Bonus"});
     bench.write(post(&format!("/api/v2/agents/{agent}/adjust"), bonus)).await.expect(200);
     CopiedRows::of(&bench)
@@ -132,13 +137,16 @@ async fn every_rule_finds_its_difference() {
         (set("commission", "/released_at", json!("2026-11-10T16:00:00.000Z")), &[AgentEarnings, AgentLedger]),
         (rows.documents("balance_entry", None), &[AgentEntries]),
         (set("agent_balance", "/withdrawing_minor", json!(1)), &[AgentEntries, AgentWithdrawals, AgentLedger]),
+        (set("invoice", "/gross_minor", json!(1)), &[InvoiceTotal]),
+        (set("invoice", "/tax_minor", json!(1)), &[InvoiceTax]),
         (rows.with_credit(LedgerAccount::Bank), &[TrialBalance]),
         (rows.with_credit(LedgerAccount::ShippingIncome), &[TrialBalance, Shipping]),
         (rows.with_credit(LedgerAccount::TaxPayable), &[TrialBalance, Tax]),
         (rows.with_credit(LedgerAccount::CustomerDeposits), &[TrialBalance, Deposits]),
         (rows.with_credit(LedgerAccount::RefundsPayable), &[TrialBalance, RefundsOwed]),
     ];
-    let mut tested = BTreeSet::from([AuditChain]);
+    // These have tests of their own.
+    let mut tested = BTreeSet::from([AuditChain, ReportedSales, InvoiceUnpaid, InvoiceMissing]);
     for (case, (damaged, expected)) in cases.into_iter().enumerate() {
         let found: BTreeSet<BooksRule> = damaged.differences().iter().map(|difference| difference.rule).collect();
         assert_eq!(Vec::from_iter(found), expected, "case {case}");

@@ -39,7 +39,7 @@ impl Bench {
     }
 }
 
-async fn check(bench: &Bench) -> Value {
+pub(super) async fn check(bench: &Bench) -> Value {
     let id = text(&bench.write(post(CHECKS, json!({}))).await.expect(202)["id"]);
     bench.until(&format!("{CHECKS}/{id}"), |check| check["status"] != "RUNNING").await
 }
@@ -103,4 +103,16 @@ async fn the_books_are_checked_once_a_night_in_the_zone_of_the_shop() {
     assert!(times.len() >= 2 && times.iter().all(|ms| ms % DAY_MS / HOUR_MS == 3), "{checks}");
     assert!(times.windows(2).all(|pair| pair[0] / DAY_MS == pair[1] / DAY_MS + 1), "{checks}");
     rules::check_fields(&checks[1], json!({"status": "MATCHED", "started_by": null}));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn revenue_that_the_reports_lack_is_a_difference() {
+    let bench = Bench::start().await;
+    bench.until("/api/v2/reports/sales", |report| report["building"] == false).await;
+    book_revenue(&bench, 7).await;
+    let expected = json!({"rule": "REPORTED_SALES", "subject": "sales_revenue", "found": 0, "expected": 7});
+    rules::check_fields(&check(&bench).await["result"]["differences"][1], expected);
+
+    book_revenue(&bench, -7).await;
+    rules::check_fields(&check(&bench).await["result"], json!({"difference_count": 0, "reports_compared": true}));
 }

@@ -29,9 +29,6 @@ use agora_domain::{
     shop::OfferedLanguages,
 };
 
-/// Maximum number of documents of one order that are read. Its steps allow far fewer credit notes.
-const ORDER_PAPERS_MAX: usize = 1_000;
-
 pub const DAY_PATTERN: &str = "%Y-%m-%d";
 
 pub fn shop_zone(api: &ApiState, view: &ReadView) -> ApiResult<ShopZone> {
@@ -91,7 +88,7 @@ pub fn billing_of(api: &ApiState, view: &ReadView, order: &Order) -> ApiResult<(
 /// Returns the invoices and credit notes of an order, oldest first.
 pub fn documents_of(view: &ReadView, order: OrderId) -> ApiResult<Vec<Document>> {
     let ids = view.document_ids::<Invoice>(Invoice::of_order(order), None, false);
-    ids.take(ORDER_PAPERS_MAX).map(|id| find(view, id?)).collect()
+    ids.take(Invoice::PER_ORDER_MAX).map(|id| find(view, id?)).collect()
 }
 
 pub fn contents(documents: &[Document]) -> ApiResult<Vec<Invoice>> {
@@ -185,8 +182,8 @@ impl<'a> InvoiceIssuer<'a> {
         if bodies.iter().any(|body| body.len() > BODY_BYTES_MAX) {
             return Err(refused(&CodedRefusal::limit("the size of the invoice in bytes", BODY_BYTES_MAX)));
         }
-        if invoicing.papers.len() > ORDER_PAPERS_MAX {
-            return Err(refused(&CodedRefusal::limit("the number of the order's invoices", ORDER_PAPERS_MAX)));
+        if invoicing.papers.len() > Invoice::PER_ORDER_MAX {
+            return Err(refused(&CodedRefusal::limit("the number of the order's invoices", Invoice::PER_ORDER_MAX)));
         }
         if invoicing.papers[known..].iter().any(|paper| paper.kind == InvoiceType::Invoice) {
             self.requests.push(billing.put(billing_version));

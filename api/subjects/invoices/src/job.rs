@@ -15,14 +15,12 @@ use agora_domain::{
     Change, Command, OrderId,
     document::{DocumentBody, DocumentRequest},
     feed_cursor::FeedCursor,
-    invoices::{InvoiceCounter, InvoiceSettings, InvoiceTrigger},
+    invoices::{Invoice, InvoiceCounter, InvoiceSettings, InvoiceTrigger},
 };
 use tokio::time::Instant;
 
 use crate::issuer::{InvoiceIssuer, billing_of, contents, counter_in, documents_of, lineage};
 
-/// Its position is kept by a restore, so that the refunds before the backup get their credit notes.
-const CONSUMER: &str = "invoicer";
 /// Number of documents from which a transaction takes no further order.
 const BATCH_MAX: usize = 50;
 /// Size of the documents from which a transaction takes no further order. A log entry has up to 1 MiB.
@@ -79,7 +77,7 @@ async fn first_position(api: &ApiState) -> ApiResult<(u64, bool)> {
     let mut watch = api.shop.watch_document(id);
     loop {
         let view = api.shop.read_local()?;
-        if let Some(cursor) = view.content::<FeedCursor>(FeedCursor::id_of(CONSUMER))? {
+        if let Some(cursor) = view.content::<FeedCursor>(FeedCursor::id_of(Invoice::CONSUMER))? {
             return Ok((cursor.after, false));
         }
         if let Some(document) = view.document::<InvoiceSettings>(id.into())?
@@ -118,7 +116,7 @@ async fn settle(
             return Ok(false);
         }
         if is_last {
-            requests.push(FeedCursor::new(CONSUMER.to_owned(), until).put(None));
+            requests.push(FeedCursor::new(Invoice::CONSUMER.to_owned(), until).put(None));
         }
         let request = write_once(api, Command::Documents(requests));
         match accepted(api.shop.submit(request, Instant::now() + COMMIT_TIMEOUT).await?) {

@@ -61,7 +61,6 @@ fn schemas() -> Value {
 fn start(api: &ApiState) {
     jobs::payment_and_refund_calls::start(api);
     jobs::reconciliation::start(api);
-    jobs::books_checks::start(api);
 }
 
 fn write_metrics(api: &ApiState, page: &mut MetricsPage) {

@@ -1,5 +1,6 @@
 //! Figures, tasks, warnings and the search across all subjects.
 
+mod books_checks;
 mod busy_figures;
 mod cohorts;
 mod discounts;
@@ -34,6 +35,7 @@ pub const SUBJECT: Subject = Subject { start, write_metrics, chapter: CHAPTER, .
 
 fn start(api: &ApiState) {
     facts::start(api);
+    books_checks::start(api);
     drops::start(api);
     parquet::start(api);
 }

@@ -1,6 +1,5 @@
-//! Work of the leader: the calls for payments and refunds, the reconciliation, and checks of the books.
+//! Work of the leader: the calls for payments and refunds, and the reconciliation.
 
-pub mod books_checks;
 mod mock_callbacks;
 pub mod payment_and_refund_calls;
 pub(crate) mod payment_starts;

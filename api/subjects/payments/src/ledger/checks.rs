@@ -3,7 +3,7 @@
 use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DocumentView, json_text},
+    documents::{self, DocumentView},
     endpoint::{Call, Endpoint, written_document},
     prometheus::MetricsPage,
     request::body::{Nothing, parse_or_empty},
@@ -11,13 +11,13 @@ use agora_api_base::{
         page,
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{self, count, currency, integer, object, one_of, or_null, string},
+        schema::{self, boolean, count, currency, integer, object, one_of, or_null, string},
     },
 };
 use agora_domain::{
     Command,
     books::{BooksCheck, BooksRule},
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
+    document::{DocumentId, ListKey},
     people::Permission,
 };
 use http::Method;
@@ -29,7 +29,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, PATH, "startBooksCheck", start)
             .needs(Permission::PaymentsWrite)
-            .about("Starts to compare all orders with stock, payments, coupons, commissions and the ledger.")
+            .about("Starts to compare all orders with stock, payments, coupons, commissions, invoices, reports and the ledger.")
             .may_take("Nothing")
             .accepts("BooksCheck"),
         Endpoint::get(PATH, Access::Shop, "listBooksChecks", list)
@@ -68,9 +68,11 @@ pub fn schemas() -> Value {
             ("checked", object(counts.map(|name| (name, count())))),
             ("difference_count", count()),
             ("differences", schema::list("BooksDifference")),
+            ("open_invoices?", object([("count", count()), ("orders", schema::list("BooksDifference"))])),
+            ("reports_compared?", boolean()),
         ]),
         "BooksDifference": object([
-            ("area", one_of(&["AUDIT_CHAIN", "STOCK", "PAYMENTS", "COUPONS", "COMMISSIONS", "LEDGER"])),
+            ("area", one_of(&["AUDIT_CHAIN", "STOCK", "PAYMENTS", "COUPONS", "COMMISSIONS", "LEDGER", "INVOICES", "REPORTS"])),
             ("rule", json!({"type": "string", "enum": BooksRule::ALL})),
             ("subject", or_null(string())),
             ("related", or_null(string())),
@@ -90,15 +92,9 @@ pub fn write_metrics(view: &ReadView, page: &mut MetricsPage) {
     }
 }
 
-/// Returns the command that starts a check.
-pub fn creation(started_by: Option<String>) -> Command {
-    let operation = DocumentOperation::Create(json_text(&BooksCheck { started_by, ..BooksCheck::default() }));
-    Command::Document(DocumentRequest { kind: BooksCheck::KIND.number, id: None, if_version: None, operation })
-}
-
 async fn start(mut call: Call) -> ApiResult<Reply> {
     parse_or_empty::<Nothing>(&call.body().await?)?;
-    let written = call.write(creation(Some(call.principal().public_name()))).await?;
+    let written = call.write(Command::Document(BooksCheck::creation(Some(call.principal().public_name())))).await?;
     let document = written_document(&written)?;
     let location = format!("{PATH}/{}", DocumentId::<BooksCheck>::from(document.id));
     Ok(documents::show_written::<BooksCheck>(&written, document, Success::Accepted)?.at(location))

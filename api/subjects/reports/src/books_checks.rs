@@ -2,9 +2,9 @@
 //!
 //! A running check is a document, so a new leader begins it again, and a missed night is made up for.
 
-use std::time::Duration;
+use std::{collections::BTreeMap, ops::ControlFlow, time::Duration};
 
-use agora_actors::{Job, read::PAGE_MAX};
+use agora_actors::{Job, ReadView, read::PAGE_MAX};
 use agora_api_base::{
     documents::{
         json_text,
@@ -15,14 +15,16 @@ use agora_api_base::{
     state::ApiState,
 };
 use agora_domain::{
-    AUDIT_LEVEL, Command,
-    books::{BooksCheck, BooksOutcome},
-    document::{DocumentBody, DocumentOperation, DocumentRequest, ListKey},
+    AUDIT_LEVEL, Command, Currency,
+    books::{BooksCheck, BooksDifference, BooksOutcome, BooksResult, BooksRule},
+    document::{DocumentBody, DocumentOperation, DocumentRequest, ListKey, TERMS_LEVEL},
+    ledger::LedgerAccount,
     time::HOUR_MS,
 };
+use agora_facts::{FactDetail, FactScan, FactSeries, FactSums, SalesChannel};
 use tokio::time::{Instant, sleep, timeout_at};
 
-use crate::ledger::checks::creation;
+use crate::facts::fact_store;
 
 /// Time from the shop's midnight to the nightly check, in milliseconds.
 const NIGHT_MS: i64 = 3 * HOUR_MS;
@@ -33,6 +35,8 @@ const SEARCH_INTERVAL: Duration = Duration::from_millis(500);
 const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
 /// Pause after a result could not be stored, because each repetition reads all rows.
 const FAILURE_PAUSE: Duration = Duration::from_secs(60);
+/// Maximum time that a check waits for the facts of the reports.
+const PATIENCE: Duration = Duration::from_secs(60);
 
 pub fn start(api: &ApiState) {
     let state = api.clone();
@@ -48,7 +52,7 @@ async fn run(api: &ApiState, job: &Job) -> ApiResult<()> {
         if Instant::now() >= schedule_at {
             schedule_at = Instant::now() + SCHEDULE_INTERVAL;
             if is_due(api, job.log_time_ms())? {
-                write(api, creation(None)).await?;
+                write(api, Command::Document(BooksCheck::creation(None))).await?;
             }
         }
         finish_running(api).await?;
@@ -74,7 +78,7 @@ async fn finish_running(api: &ApiState) -> ApiResult<()> {
     if running.is_empty() {
         return Ok(());
     }
-    let outcome = match api.shop.check_books(view).await {
+    let outcome = match check(api, view).await {
         Ok(result) => {
             if let Some(first) = result.differences.first() {
                 let differences = result.difference_count;
@@ -97,6 +101,60 @@ async fn finish_running(api: &ApiState) -> ApiResult<()> {
         }
     }
     Ok(())
+}
+
+async fn check(api: &ApiState, view: ReadView) -> agora_storage::Result<BooksResult> {
+    let index = view.index();
+    let can_compare = view.state().feature_level >= TERMS_LEVEL && !view.has_lost(0..=index)?;
+    let reported = if can_compare { reported_sales(api, index).await } else { None };
+
+    let mut differences = Vec::new();
+    for (&currency, sums) in reported.iter().flatten() {
+        for (account, name, minor) in [
+            (LedgerAccount::SalesRevenue, "sales_revenue", sums.net_sales()),
+            (LedgerAccount::ShippingIncome, "shipping_income", sums.shipping),
+            (LedgerAccount::TaxPayable, "tax_payable", sums.tax),
+        ] {
+            let booked_minor = view.ledger_credit_minor(account, currency)?;
+            if booked_minor != i128::from(minor) {
+                let difference = BooksDifference::new(BooksRule::ReportedSales, Some(name.to_owned()), None);
+                differences.push(difference.with_figures(minor.into(), booked_minor, Some(currency)));
+            }
+        }
+    }
+
+    let mut result = api.shop.check_books(view).await?;
+    result.reports_compared = reported.is_some();
+    differences.into_iter().for_each(|difference| result.add(difference));
+    Ok(result)
+}
+
+/// Returns the shop's own sales up to a log index, or `None` if this node's facts are not ready.
+async fn reported_sales(api: &ApiState, as_of: u64) -> Option<BTreeMap<Currency, FactSums>> {
+    let store = fact_store(api).clone();
+    // A node without a directory, as in the simulation, starts no thread for a check.
+    if store.progress().is_none() && api.config.reports_dir.is_none() {
+        return None;
+    }
+    let progress = store.reach(as_of, PATIENCE).await;
+    if !progress.is_built || progress.index < as_of {
+        return None;
+    }
+
+    let mut sums = BTreeMap::from([(api.shop.rules().ok()?.pricing.set().currency, FactSums::default())]);
+    let summing = api.shop.run_blocking(move || {
+        let edges = [0, progress.time_ms + 1];
+        let scan = FactScan { series: FactSeries::Sales, edges: &edges, as_of, detail: FactDetail::Totals };
+        let scanned = store.scan(&scan, &mut |_, row| {
+            let keys = &row.order_keys;
+            if let Some(currency) = keys.currency.filter(|_| keys.channel != SalesChannel::Imported) {
+                sums.entry(currency).or_default().add(&row.sums);
+            }
+            ControlFlow::Continue(())
+        });
+        scanned.ok().map(|()| sums)
+    });
+    summing.await.ok()?
 }
 
 async fn write(api: &ApiState, command: Command) -> ApiResult<()> {
