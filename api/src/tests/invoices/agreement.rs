@@ -149,3 +149,33 @@ async fn the_tax_of_a_kept_gift_is_booked_also_for_an_order_of_release_0_7() {
     };
     bench.until("/api/v2/reports/tax?from=2025-01-01&to=2054-01-01&tax_rate=190000", has_one_rate).await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_tax_report_and_the_check_name_unpaid_invoices_and_uninvoiced_sales() {
+    let shop = Seller::invoicing("SHIPPED").await;
+    let waiting = shop.buy(json!({"items": [shop.purchase["items"][1]]})).await;
+    let address = json!({"country": "CN", "name": "Ada", "line1": "Lake Road 1"});
+    let unpaid = shop.place(json!({"payment_provider": "cash_on_delivery", "address": address})).await;
+    shop.step(&unpaid, "ship", json!({})).await;
+    shop.step(&unpaid, "close", json!({})).await;
+    shop.papers(&unpaid, 1).await;
+
+    let report = shop.tax_report("").await;
+    let invoiced = &report["invoices"]["totals"][0];
+    assert_eq!((&report["totals"][0]["figures"]["tax"], &invoiced["tax"]), (&money(452), &money(572)));
+    for (gap, no, reason, tax) in
+        [("invoiced_unpaid", &unpaid, "UNPAID", 572), ("paid_uninvoiced", &waiting, "NO_INVOICE", 452)]
+    {
+        rules::check_fields(&invoiced[gap], json!({"count": 1, "tax": money(tax)}));
+        rules::check_fields(&invoiced[gap]["orders"][0], json!({"order_no": no, "reason": reason}));
+    }
+    assert_eq!(shop.tax_report("from=2020-01-01&to=2020-12-31").await["invoices"]["totals"], json!([]));
+
+    // The waiting order is now due, and would get its invoice only with its next step.
+    shop.bench.write(settings(json!({"issue_when": "PAID"}))).await.expect(200);
+    let check = books::check(&shop.bench).await;
+    assert_eq!(check["status"], "MATCHED");
+    let open = &check["result"]["open_invoices"]["orders"];
+    rules::check_fields(&open[0], json!({"rule": "INVOICE_MISSING", "found": 0, "expected": 2_832}));
+    rules::check_fields(&open[1], json!({"rule": "INVOICE_UNPAID", "found": 4_972, "expected": 0}));
+}

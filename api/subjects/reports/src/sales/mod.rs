@@ -4,6 +4,7 @@
 pub mod agent;
 mod agent_limits;
 mod drill;
+mod invoices;
 mod keys;
 mod metrics;
 mod orders;
@@ -23,7 +24,7 @@ use agora_api_base::{
         descriptions::described,
         problem::ApiResult,
         reply::Reply,
-        schema::{about, boolean, count, currency, list, object, of, one_of, or_null, string, time, whole},
+        schema::{about, boolean, count, currency, list, object, of, one_of, or_null, string, time, union, whole},
     },
 };
 use agora_domain::people::Permission;
@@ -130,7 +131,10 @@ pub fn schemas() -> Value {
         "ComparedSales": object(cell()),
         "SalesPeriod": object(cell().into_iter().chain([compared()])),
         "SalesRow": object(row.into_iter().chain(cell()).chain([compared(), ("periods?", list("SalesPeriod"))])),
-        "SalesReport": report_schema(groups().into_iter().chain([("rows_overlap", boolean())])),
+        "SalesReport": report_schema(groups().into_iter().chain([
+            ("rows_overlap", boolean()),
+            ("invoices?", of("InvoiceComparison")),
+        ])),
         "ReportDrill": report_schema(groups().into_iter().chain([
             ("level", one_of(&drill::LEVELS.map(|level| level.0))),
             ("orders", list("DrilledOrder")),
@@ -151,7 +155,7 @@ pub fn schemas() -> Value {
         ]),
         "SalesToday": today::schema(),
     });
-    described(schemas, include_str!("descriptions.txt"))
+    described(union([schemas, invoices::schemas()]), include_str!("descriptions.txt"))
 }
 
 async fn sales(call: Call, preset: SalesPreset) -> ApiResult<Reply> {
@@ -162,7 +166,8 @@ async fn sales(call: Call, preset: SalesPreset) -> ApiResult<Reply> {
     if dimensions.len() > 2 {
         return Err(invalid("dim", "dim must be at most two dimensions"));
     }
-    if is_tax && dimensions.is_empty() {
+    let is_whole_tax_report = is_tax && dimensions.is_empty();
+    if is_whole_tax_report {
         dimensions = vec![ReportDimension::TaxRate, ReportDimension::Region];
     }
     let of_tax = MetricSet::named(&["net_sales", "shipping", "taxable", "tax", "total_sales"]);
@@ -186,8 +191,13 @@ async fn sales(call: Call, preset: SalesPreset) -> ApiResult<Reply> {
     let request =
         SalesRequest { range, selection, dimensions, metrics, sorting, nonzero: None, namer: KeyNamer::of(&call) };
     let Some(format) = format else {
-        let report =
-            move |reading: &FactReading| Ok(reading.json(&request.sum_first(reading, Some(limit))?.report(limit)?));
+        let report = move |reading: &FactReading| -> ApiResult<Reply> {
+            let mut report = request.sum_first(reading, Some(limit))?.report(limit)?;
+            if is_whole_tax_report {
+                report.invoices = invoices::compare(reading, &request.range)?;
+            }
+            Ok(reading.json(&report))
+        };
         return Ok(read_facts(&call, rows, as_of, report).await?.0);
     };
     let (table, reading) = read_facts(&call, rows, as_of, move |reading| request.sum(reading)?.table(name)).await?;

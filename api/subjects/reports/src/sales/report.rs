@@ -55,6 +55,8 @@ pub struct SalesReportView {
     rows_overlap: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     orders_unknown: Option<&'static str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub invoices: Option<serde_json::Value>,
 }
 
 pub struct SalesRequest {
@@ -250,6 +252,7 @@ impl SummedSales<'_> {
             rows: self.ranked.iter().map(|group| self.row(group)).collect::<ApiResult<_>>()?,
             rows_overlap: request.dimensions.iter().any(|dimension| dimension.overlaps()),
             orders_unknown: self.orders_unknown(),
+            invoices: None,
         })
     }
 
