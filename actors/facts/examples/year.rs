@@ -260,6 +260,7 @@ fn fill(dir: PathBuf, orders: u64, skus: &[SkuId], entries: u64) -> Outcome<(i64
                 agent: (below(20) == 0).then(|| Uid(below(100).into())),
                 is_returning: below(2) == 0,
                 is_unknown_buyer: false,
+                is_test: false,
             };
             let (order, account) = (Some(Uid::new(time_ms, 1, number)), Some(AccountId(Uid(below(orders).into()))));
             for line in 0..3 {

@@ -35,7 +35,7 @@ const MINUTES: usize = 3;
 const CURRENCY: usize = 4;
 const CHANNEL: usize = 5;
 pub const PROVIDER: usize = 6;
-/// Its second bit is `is_unknown_buyer`.
+/// Its second bit is `is_unknown_buyer`, and its third `is_test`.
 const IS_RETURNING: usize = 7;
 const IS_SHIPPING: usize = 8;
 pub const REGION: usize = 9;
@@ -136,7 +136,8 @@ impl FactEncoder {
         cells[CURRENCY] = self.text(order.currency.as_ref().map(|currency| currency.as_str()));
         cells[CHANNEL] = order.channel as i64;
         cells[PROVIDER] = self.text(order.provider.as_deref());
-        cells[IS_RETURNING] = i64::from(order.is_returning) + 2 * i64::from(order.is_unknown_buyer);
+        cells[IS_RETURNING] =
+            i64::from(order.is_returning) + 2 * i64::from(order.is_unknown_buyer) + 4 * i64::from(order.is_test);
         cells[IS_SHIPPING] = line.is_shipping.into();
         cells[REGION] = self.text(order.region.as_deref());
         cells[AGENT] = self.list(order.agent.as_slice());
@@ -229,7 +230,8 @@ impl FactDecoder {
         order.channel = CHANNELS.get(cells[CHANNEL] as usize).map(|channel| channel.0).unwrap_or_default();
         order.agent = list(AGENT).first().copied();
         order.is_returning = cells[IS_RETURNING] % 2 != 0;
-        order.is_unknown_buyer = cells[IS_RETURNING] >= 2;
+        order.is_unknown_buyer = cells[IS_RETURNING] & 2 != 0;
+        order.is_test = cells[IS_RETURNING] & 4 != 0;
         line.is_shipping = cells[IS_SHIPPING] != 0;
         line.tax_ppm = count_of(cells[TAX_PPM]);
         row.time_ms = cells[TIME];

@@ -85,6 +85,8 @@ pub struct OrderKeys {
     pub is_returning: bool,
     /// Set in the sales of a past order without a customer, whose buyer is neither new nor returning.
     pub is_unknown_buyer: bool,
+    /// Whether the order was paid with test keys or the mock.
+    pub is_test: bool,
 }
 
 /// The keys that differ between the rows of one order, apart from the SKU.

@@ -86,6 +86,7 @@ impl FactDice {
                 agent: self.id(),
                 is_returning: self.below(2) == 0,
                 is_unknown_buyer: false,
+                is_test: false,
             },
             line_keys: LineKeys {
                 is_shipping: self.below(3) == 0,

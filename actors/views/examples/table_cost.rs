@@ -177,8 +177,6 @@ fn main() {
     measure("orders: end of the number", || find(&text(&number[20..])));
     measure("orders: name of customers and SKUs", || find(&text("uji 9")));
     measure("orders: SKU code", || find(&text("SKU-4711")));
-    measure("sales of 30 days", || tables.orders.sales(NOW_MS - MONTH_MS, NOW_MS, Currency::CNY));
-    measure("best sellers of 30 days", || tables.orders.best_sellers(NOW_MS - MONTH_MS, NOW_MS, Currency::CNY, 5));
     measure("customers by amount spent", || {
         tables.customers.page(&|_, _| true, (CustomerSorting::Spent(Currency::CNY), true), None, 50)
     });

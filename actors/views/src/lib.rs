@@ -15,7 +15,6 @@
 //! | `spelling`, `phrase`, `word_index`, [`products`] | the search for products |
 //! | [`listings`] | the price and the availability with which products are listed |
 //! | [`contacts`], [`order_numbers`] | what else staff find orders and customers by |
-//! | [`sales`] | orders, revenue and best sellers of any period |
 //! | [`tables`] | all tables as one view |
 //!
 //! **Invariants**
@@ -35,7 +34,6 @@ pub mod orders;
 mod paged;
 mod phrase;
 pub mod products;
-pub mod sales;
 mod savepoint;
 pub mod skus;
 pub mod sorting;

@@ -25,9 +25,8 @@ use crate::{
 
 /// About 80,000 orders stay in memory.
 const SHAPE: TableShape = TableShape { name: "orders", memory_bytes_max: 16 << 20, is_personal: true };
-/// Positions in [`PackedEntry::marks`].
-pub(crate) const IS_TEST: usize = 0;
-const MAY_HAVE_LOSS: usize = 1;
+/// Position in [`PackedEntry::marks`].
+const MAY_HAVE_LOSS: usize = 0;
 /// Maximum number of orders in the table, which limits the time of a pass.
 const ORDERS_MAX: usize = 1_000_000;
 /// Maximum number of lines of all orders in the table together.
@@ -68,8 +67,6 @@ pub struct OrderEntry {
     pub was_shipped: bool,
     /// The replacement of an exchange is no second sale. Only its surcharge counts.
     pub is_replacement: bool,
-    /// Paid with test keys or the mock, so that it is no sale.
-    pub is_test: bool,
     pub has_reversal: bool,
     /// Whether it has a bundle, [`unpriced_units`], or [`Bill::may_lack_prices`].
     pub needs_valuation: bool,
@@ -102,7 +99,6 @@ impl OrderEntry {
             status: OrderStatus::Created,
             was_paid: false,
             is_replacement: false,
-            is_test: false,
             has_reversal: false,
             needs_valuation,
             was_shipped: false,
@@ -151,7 +147,6 @@ impl OrderEntry {
         if let OrderEvent::Shipped(details) = event {
             after.tracking_no = NumberHash::of(&details.tracking_no).or(after.tracking_no);
         }
-        after.is_test |= event.parts().iter().any(Part::is_test_money);
         after.was_shipped |= matches!(after.status, OrderStatus::Shipped | OrderStatus::PartiallyShipped);
         if changes_sale((self.status, after.status), event.parts(), after.was_paid, self.changed_ms > 0) {
             after.changed_ms = at_ms;
@@ -212,7 +207,6 @@ impl PackedEntry for OrderEntry {
             was_paid,
             was_shipped,
             is_replacement,
-            is_test,
             has_reversal,
             needs_valuation,
             changed_ms,
@@ -228,7 +222,7 @@ impl PackedEntry for OrderEntry {
         }
         packer.coded(currency);
         packer.coded(status);
-        for flag in [was_paid, was_shipped, is_replacement, is_test, has_reversal, needs_valuation] {
+        for flag in [was_paid, was_shipped, is_replacement, has_reversal, needs_valuation] {
             packer.flag(flag);
         }
         let blank_line = || OrderedUnits { sku: SkuId(Uid(0)), quantity: 0, total_minor: 0 };
@@ -243,7 +237,7 @@ impl PackedEntry for OrderEntry {
     }
 
     fn marks(&self) -> [bool; MARKS] {
-        [self.is_test, (self.was_shipped || self.has_reversal) && self.changed_ms > 0]
+        [(self.was_shipped || self.has_reversal) && self.changed_ms > 0, false]
     }
 }
 
@@ -255,7 +249,6 @@ impl From<&Order> for OrderEntry {
             was_paid: order.is_paid(),
             was_shipped: order.was_shipped(),
             is_replacement: order.replaces().is_some(),
-            is_test: order.is_test(),
             saved_minor: order.savings(&BTreeMap::new()).saved_minor,
             needs_valuation: placed.needs_valuation || !order.bundles().is_empty(),
             changed_ms: order.changed_ms(),
@@ -597,7 +590,6 @@ mod tests {
             status: OrderStatus::Created,
             was_paid: false,
             is_replacement: false,
-            is_test: false,
             was_shipped: false,
             changed_ms: 0,
             lines: vec![line],

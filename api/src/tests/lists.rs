@@ -217,17 +217,18 @@ async fn tasks_count_what_the_lists_return() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn live_sales_count_orders_that_were_not_cancelled_and_money_that_was_paid() {
+async fn live_sales_count_the_paid_orders() {
     let trade = Trade::start().await;
+    trade.bench.until("/api/v2/reports/live", |live| live["complete"] == true).await;
     for (span, steps) in [("hour", 60), ("day", 72), ("week", 56), ("month", 30)] {
         let report = trade.get(&format!("/api/v2/reports/live?span={span}")).await;
         let figures = &report["figures"];
-        assert_eq!((&figures["orders"], &figures["customers"], &figures["units"]), (&json!(3), &json!(2), &json!(3)));
+        assert_eq!((&figures["orders"], &figures["customers"], &figures["units"]), (&json!(1), &json!(1), &json!(3)));
         assert_eq!((&figures["revenue"], &figures["average"]), (&money(10_800), &money(10_800)));
         assert_eq!(report["funnel"], json!({"placed": 4, "paid": 1, "shipped": 0}));
         assert_eq!(report["earlier"]["orders"], 0);
         let now = report["now"].as_array().unwrap();
-        assert_eq!((now.len(), now.iter().filter_map(Value::as_u64).sum::<u64>()), (steps, 3), "{span}");
+        assert_eq!((now.len(), now.iter().filter_map(Value::as_u64).sum::<u64>()), (steps, 1), "{span}");
         assert_eq!(
             (report["at"].as_array().unwrap().len(), report["before"].as_array().unwrap().len()),
             (steps, steps)

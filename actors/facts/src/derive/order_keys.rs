@@ -65,6 +65,7 @@ impl CartCheckouts {
             agent: original.agents().and_then(|agents| agents.levels.first()).map(|level| level.agent),
             is_returning: false,
             is_unknown_buyer: false,
+            is_test: order.is_test(),
         })
     }
 }

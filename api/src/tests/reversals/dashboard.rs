@@ -153,12 +153,10 @@ async fn test_money_is_marked_reported_separately_and_can_be_kept_out_of_wallets
     }
     let real = Sale::begin(&shop, "bank_transfer").await;
     assert!(real.step("confirm-payment", json!({"provider": "bank_transfer"})).await.expect(200)["test"].is_null());
-    let live = shop
-        .until("/api/v2/reports/live?span=week", |live| {
-            live["figures"]["revenue"] == money(5_000) && live["test"]["orders"] == 2
-        })
-        .await;
-    assert!(live["figures"]["orders"] == 1 && live["test"]["revenue"] == money(10_000), "{live}");
+    let live = shop.until("/api/v2/reports/live", |live| live["figures"]["orders"] == 3).await;
+    assert_eq!(live["test"], json!({"orders": 2, "revenue": money(10_000)}));
+    assert_eq!(live["figures"]["revenue"], money(15_000));
+    rules::check_fields(&live["today"]["totals"][0]["figures"], json!({"orders": 3, "total_sales": money(15_000)}));
 
     let to_wallet = || json!({"amount": money(100), "to": "WALLET"});
     sale.refund(to_wallet()).await.expect(201);

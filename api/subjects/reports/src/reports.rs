@@ -1,7 +1,9 @@
 //! `/reports`: live sales, and the numbers of things that wait for somebody.
 //!
-//! Every figure can be checked: it counts exactly the orders or SKUs that a list with the matching
+//! Every number of tasks can be checked: it counts exactly the orders or SKUs that a list with the matching
 //! filters returns.
+
+use std::sync::Arc;
 
 use agora_actors::{OrderFilter, ReadView};
 use agora_api_base::{
@@ -15,17 +17,15 @@ use agora_api_base::{
         parameters,
     },
     response::{
-        money::MoneyView,
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
         schema::{about, boolean, count, id, list, object, of, one_of, string, time},
-        text::Text,
         time::{ShopZone, Time},
     },
     shared::settings::settings_in,
 };
 use agora_domain::{
-    Currency, Money, OrderStatus, SkuId,
+    Currency, OrderStatus,
     aftersales::{Aftersale, CaseStatus},
     agents::{Agent, AgentStatus, BalanceAdjustment, Commission, Withdrawal, WithdrawalStatus},
     calls::DEAD_LETTERS,
@@ -37,23 +37,19 @@ use agora_domain::{
     time::{DAY_MS, HOUR_MS, MINUTE_MS, Timestamp},
     webhooks::Webhook,
 };
-use agora_views::{
-    ShopTables,
-    orders::first_id_at,
-    products::ProductEntry,
-    sales::{BestSeller, SalesFigures},
-};
+use agora_views::ShopTables;
 use serde::Serialize;
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use crate::{
     busy_figures::BusyFigures,
-    sales::today::{self, SalesTodayView},
+    reading::FactReading,
+    sales::{
+        live::{BestSellerView, FunnelView, SalesFiguresView, SpanSales, TestSalesView},
+        today::{self, SalesTodayView},
+    },
 };
-
-/// Number of best sellers in a report.
-const BEST_SELLERS: usize = 5;
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -366,110 +362,55 @@ impl ReportSpan {
     }
 }
 
-#[derive(Serialize)]
-struct LiveSalesView {
-    span: &'static str,
-    step_s: i64,
-    /// Beginning of each step, in seconds since the Unix epoch.
-    at: Vec<i64>,
-    /// Orders in each step, without cancelled ones. `None` for steps in the future.
-    now: Vec<Option<u64>>,
-    /// Orders one week earlier.
-    before: Vec<u64>,
-    figures: SalesFiguresView,
-    /// The figures of one week earlier, up to the same time of day.
-    earlier: SalesFiguresView,
-    best: Vec<BestSellerView>,
+struct LiveSales {
+    own: SpanSales,
+    /// Those of one week earlier.
+    earlier: SpanSales,
     funnel: FunnelView,
-    /// Orders that were paid with test keys or the mock, if there are any. No other figure has them.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    test: Option<TestSalesView>,
-    /// False if the shop had so many orders that the oldest of the period are not included.
-    complete: bool,
+    is_complete: bool,
 }
 
-impl Part for BusyFigures<LiveSalesView> {
+impl Part for BusyFigures<LiveSales> {
     fn new(_: &ApiConfig) -> Self {
         Self::empty()
     }
 }
 
+impl LiveSales {
+    fn unknown(steps: &[i64], earlier: &[i64]) -> Self {
+        let [own, earlier] = [steps, earlier].map(SpanSales::unknown);
+        Self { own, earlier, funnel: FunnelView::default(), is_complete: false }
+    }
+
+    fn read(reading: &FactReading, steps: &[i64], earlier: &[i64], now_ms: i64) -> ApiResult<Self> {
+        let own = SpanSales::read(reading, steps, i64::MAX)?;
+        let earlier = SpanSales::read(reading, earlier, earlier[0] + (now_ms - steps[0]))?;
+        let (funnel, has_all_steps) = FunnelView::read(reading, steps)?;
+        Ok(Self { is_complete: own.is_complete && earlier.is_complete && has_all_steps, own, earlier, funnel })
+    }
+}
+
 #[derive(Serialize)]
 struct LiveReportView<'a> {
-    #[serde(flatten)]
-    sales: &'a LiveSalesView,
+    span: &'static str,
+    step_s: i64,
+    /// Beginning of each step, in seconds since the Unix epoch.
+    at: Vec<i64>,
+    /// `None` for steps in the future.
+    now: Vec<Option<i64>>,
+    before: &'a [i64],
+    figures: SalesFiguresView,
+    earlier: SalesFiguresView,
+    best: Vec<BestSellerView>,
+    funnel: &'a FunnelView,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    test: Option<TestSalesView>,
+    complete: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     buyers_today: Option<Value>,
     #[serde(skip_serializing_if = "Option::is_none")]
     today: Option<SalesTodayView>,
     as_of_index: u64,
-}
-
-#[derive(Serialize)]
-struct SalesFiguresView {
-    orders: u64,
-    customers: u64,
-    units: u64,
-    revenue: MoneyView,
-    /// Revenue per paid order.
-    average: MoneyView,
-}
-
-impl SalesFiguresView {
-    fn new(sales: &SalesFigures, currency: Currency) -> Self {
-        let paid = i64::try_from(sales.paid_orders).unwrap_or(i64::MAX).max(1);
-        let money = |minor| MoneyView::from(Money::new(minor, currency));
-        Self {
-            orders: sales.orders,
-            customers: sales.customers,
-            units: sales.units,
-            revenue: money(sales.revenue_minor),
-            average: money(sales.revenue_minor / paid),
-        }
-    }
-}
-
-#[derive(Serialize)]
-struct TestSalesView {
-    orders: u64,
-    revenue: MoneyView,
-}
-
-#[derive(Serialize)]
-struct BestSellerView {
-    sku_id: Text<SkuId>,
-    sku_code: String,
-    name: String,
-    units: u64,
-    revenue: MoneyView,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    product_id: Option<String>,
-    /// Hash of the product's first picture.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    picture: Option<String>,
-}
-
-/// How far the orders of the period have come, including cancelled ones.
-#[derive(Serialize)]
-struct FunnelView {
-    placed: u64,
-    paid: u64,
-    shipped: u64,
-}
-
-fn best_seller(tables: &ShopTables, best: BestSeller, currency: Currency) -> BestSellerView {
-    let product = tables.products.of_sku(best.sku).map(|(product, _)| product);
-    let sku = tables.skus.get(best.sku);
-    let terms = sku.as_ref().map(|sku| &sku.terms);
-    BestSellerView {
-        sku_id: Text(best.sku),
-        sku_code: terms.map(|terms| terms.code.clone()).unwrap_or_default(),
-        name: terms.map(|terms| terms.name.clone()).unwrap_or_default(),
-        units: best.units,
-        revenue: MoneyView::from(Money::new(best.revenue_minor, currency)),
-        product_id: product.map(ProductEntry::id_text),
-        picture: product.and_then(|product| product.picture.clone()),
-    }
 }
 
 async fn live(call: Call) -> ApiResult<Reply> {
@@ -489,48 +430,44 @@ async fn live(call: Call) -> ApiResult<Reply> {
     let (steps, earlier) = (span.steps(&zone, now_ms, 0), span.steps(&zone, now_ms, 7));
     let period = (span_name, steps.first().copied(), currency);
     let buyers_today = crate::cohorts::buyers_today(&call).await;
-    let report = move |tables: &ShopTables| {
-        let orders = &tables.orders;
-        let bounds =
-            |steps: &[i64]| (steps.first().copied().unwrap_or(now_ms), steps.last().copied().unwrap_or(now_ms));
-        let ((from, end), (from_earlier, _)) = (bounds(&steps), bounds(&earlier));
-        let now = orders.orders_per_step(&steps).into_iter().zip(&steps);
-        let figures = orders.sales(from, end, currency);
-        let best = orders.best_sellers(from, end, currency, BEST_SELLERS);
-        let (test_orders, test_minor) = orders.test_sales(from, end, currency);
-        LiveSalesView {
-            span: span_name,
-            step_s: span.step_ms() / 1_000,
-            at: steps.iter().take(steps.len().saturating_sub(1)).map(|step| step / 1_000).collect(),
-            now: now.map(|(count, step)| (*step <= now_ms).then_some(count)).collect(),
-            before: orders.orders_per_step(&earlier),
-            earlier: SalesFiguresView::new(
-                &orders.sales(from_earlier, from_earlier + (now_ms - from), currency),
-                currency,
-            ),
-            best: best.into_iter().map(|best| best_seller(tables, best, currency)).collect(),
-            funnel: FunnelView { placed: figures.placed, paid: figures.paid, shipped: figures.shipped },
-            test: (test_orders > 0)
-                .then(|| TestSalesView { orders: test_orders, revenue: Money::new(test_minor, currency).into() }),
-            figures: SalesFiguresView::new(&figures, currency),
-            complete: orders.complete_from() <= first_id_at(from_earlier),
-        }
-    };
     let min_index = headers::freshness(&call.headers, Reading::Many)?.min_index.unwrap_or(0);
-    let busy = call.api.part::<BusyFigures<LiveSalesView>>();
-    let (sales, as_of_index) = match busy.get(period, min_index, Instant::now()) {
-        Some(kept) => kept,
-        None => {
-            let (sales, index) = call.tables(0, report).await?;
-            let orders = sales.funnel.placed
-                + sales.before.iter().sum::<u64>()
-                + sales.test.as_ref().map_or(0, |test| test.orders);
-            busy.keep(period, (sales, index), orders)
-        }
-    };
     let staleness = rows.staleness();
-    // The other figures do not depend on the facts.
-    let body = LiveReportView { sales: &sales, buyers_today, today: today::read(&call, rows).await.ok(), as_of_index };
+    let unknown = (Arc::new(LiveSales::unknown(&steps, &earlier)), rows.index());
+
+    let api = call.api.clone();
+    let edges = steps.clone();
+    let sum = move |reading: &FactReading| -> ApiResult<(Arc<LiveSales>, u64)> {
+        let busy = api.part::<BusyFigures<LiveSales>>();
+        if let Some(kept) = busy.get(period, min_index, Instant::now()) {
+            return Ok(kept);
+        }
+        let sales = LiveSales::read(reading, &edges, &earlier, now_ms)?;
+        let orders = sales.funnel.placed + sales.earlier.orders.iter().sum::<i64>();
+        Ok(busy.keep(period, (sales, reading.as_of), orders.unsigned_abs()))
+    };
+    // The first page of the console must open while the facts are being built.
+    let (today, sales) = today::read(&call, rows, sum).await.ok().unzip();
+    let (sales, as_of_index) = sales.unwrap_or(unknown);
+
+    let named = Arc::clone(&sales);
+    let (best, _) = call.tables(0, move |tables: &ShopTables| named.own.best_sellers(tables, currency)).await?;
+    let counted = || steps.iter().zip(&sales.own.orders);
+    let body = LiveReportView {
+        span: span_name,
+        step_s: span.step_ms() / 1_000,
+        at: counted().map(|(step, _)| step / 1_000).collect(),
+        now: counted().map(|(step, count)| (*step <= now_ms).then_some(*count)).collect(),
+        before: &sales.earlier.orders,
+        figures: sales.own.figures(currency),
+        earlier: sales.earlier.figures(currency),
+        best,
+        funnel: &sales.funnel,
+        test: sales.own.test(currency),
+        complete: sales.is_complete,
+        buyers_today,
+        today,
+        as_of_index,
+    };
     Ok(Reply::json(Success::Ok, &body).read(as_of_index, staleness))
 }
 

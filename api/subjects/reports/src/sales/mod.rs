@@ -6,6 +6,7 @@ mod agent_limits;
 mod drill;
 mod invoices;
 mod keys;
+pub mod live;
 mod metrics;
 mod orders;
 mod report;

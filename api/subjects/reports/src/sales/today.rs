@@ -200,10 +200,16 @@ fn sum_today(reading: &FactReading, open: &OpenQuarter, now_ms: i64) -> ApiResul
     Ok(SalesTodayView { head: reading.head(from_ms, to_ms), estimated, totals: totals.collect() })
 }
 
-/// For callers without a scope, because all share the sums of the open quarter.
-pub async fn read(call: &Call, rows: ReadView) -> ApiResult<SalesTodayView> {
+/// Returns today's sales, and what `more` reads of the same facts. It is for callers without a scope,
+/// because all share the sums of the open quarter.
+pub async fn read<R: Send + 'static>(
+    call: &Call,
+    rows: ReadView,
+    more: impl FnOnce(&FactReading) -> ApiResult<R> + Send + 'static,
+) -> ApiResult<(SalesTodayView, R)> {
     let (reading, api) = (FactReading::open(call, rows, None, PATIENCE).await?, call.api.clone());
-    let sum =
-        move |reading: &FactReading| sum_today(reading, api.part::<OpenQuarter>(), now_ms().max(reading.as_of_ms));
+    let sum = move |reading: &FactReading| -> ApiResult<(SalesTodayView, R)> {
+        Ok((sum_today(reading, api.part::<OpenQuarter>(), now_ms().max(reading.as_of_ms))?, more(reading)?))
+    };
     Ok(reading.run(&SLOT, sum).await?.0)
 }
