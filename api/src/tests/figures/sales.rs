@@ -524,3 +524,28 @@ async fn today_has_the_figures_of_the_report_of_sales() {
         (figure(total, "net_sales"), 5_587)
     );
 }
+
+/// Reports: woocommerce/woocommerce-admin#6376 (a product with two categories is missing) and #5503 (a filter
+/// has other products of the same orders), woocommerce/woocommerce#26221 and #32837 (refunds by category).
+#[tokio::test(flavor = "multi_thread")]
+async fn a_filter_or_a_scope_has_the_products_whose_second_category_it_is() {
+    let shop = TeaShop::start().await;
+    let (_, gifts) = create(&shop.bench, "/api/v2/categories", json!({"name": "Gifts"})).await;
+    let cup = text(&shop.sales("dim=product").await["rows"][1]["keys"][0]["id"]);
+    let change = ask(Method::PATCH, &format!("/api/v2/products/{cup}")).header("if-match", "*");
+    shop.bench.write(change.json(&json!({"category_ids": [shop.tea_category, gifts]}))).await.expect(200);
+
+    let query = format!("dim=category&category={gifts}");
+    let narrowed = shop.sales(&query).await;
+    assert_eq!(listed(&narrowed, "net_sales"), json!([["Gifts", 2_000]]));
+    assert_eq!(listed(&drill(&shop.bench, &narrowed["rows"][0], "").await, "net_sales"), json!([["CUP", 2_000]]));
+    let both = shop.sales(&format!("{query},{}", shop.tea_category)).await;
+    assert_eq!(listed(&both, "net_sales"), json!([["Green", 3_000], ["Tea", 2_000]]));
+
+    let key = shop.key(json!({"category_ids": [gifts]})).await;
+    let scoped = shop.bench.send(with(english(&format!("sales?{ALWAYS}&dim=category")), &key)).await.expect(200);
+    assert_eq!(listed(&scoped, "net_sales"), json!([["Gifts", 2_000]]));
+
+    shop.refund_cup().await;
+    assert_eq!(listed(&shop.sales(&query).await, "net_sales"), json!([["Gifts", 0]]));
+}

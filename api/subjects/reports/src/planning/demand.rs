@@ -33,7 +33,7 @@ const SHORTEST_DAYS: usize = 21;
 /// Describes the filters of [`WantedGoods`], and the parameters of all reports.
 pub fn parameter(name: &str) -> Option<Value> {
     Some(match name {
-        "category_id" => about(id(Category::KIND.id_prefix), "Selects by a product's first category, or one above it."),
+        "category_id" => about(id(Category::KIND.id_prefix), "Selects the products in this category or below it."),
         "product_id" => about(id(Product::KIND.id_prefix), "Selects by product."),
         _ => return range::parameter(name),
     })

@@ -289,7 +289,7 @@ impl StockQuestion {
                         continue;
                     }
                     let key = match self.grouping {
-                        StockGrouping::Category => filter.places.place(sku.id)?.category,
+                        StockGrouping::Category => filter.places.category(sku.id)?,
                         StockGrouping::Product => filter.places.place(sku.id)?.product,
                         StockGrouping::Sku => Some(sku.id.0),
                         StockGrouping::Location => Some(location.0),

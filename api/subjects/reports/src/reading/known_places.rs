@@ -10,14 +10,15 @@ use agora_facts::FactStore;
 use agora_views::id_hash::IdMap;
 use parking_lot::Mutex;
 
-/// Maximum number of SKUs that are remembered, by the node and by each reader. They take about 40 MB.
+/// Maximum number of SKUs that are remembered, by the node and by each reader. They take about 50 MB.
 const SKUS_MAX: usize = 450_000;
 
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 pub struct SkuPlace {
     pub product: Option<Uid>,
     /// The product's first.
     pub category: Option<Uid>,
+    pub other_categories: Option<Arc<[Uid]>>,
     pub counts_stock: bool,
 }
 
@@ -71,7 +72,7 @@ pub struct KnownPlaces {
 
 impl KnownPlaces {
     pub fn get(&self, sku: SkuId) -> Option<SkuPlace> {
-        self.earlier.get(&sku).or_else(|| self.added.get(&sku)).copied()
+        self.earlier.get(&sku).or_else(|| self.added.get(&sku)).cloned()
     }
 
     pub fn add(&mut self, sku: SkuId, place: SkuPlace) {

@@ -161,12 +161,14 @@ impl RowSelection {
     }
 }
 
-/// Finds the present product of SKUs, and its first category.
+/// Finds the present product of SKUs, and its categories.
 pub struct SkuPlaces<'a> {
     rows: &'a ReadView,
     known: KnownPlaces,
     /// Each category with those above it.
     paths: IdMap<Uid, Vec<Uid>>,
+    /// The categories of the filter, and those of the scope.
+    selected: Vec<Vec<GroupKey>>,
 }
 
 impl<'a> SkuPlaces<'a> {
@@ -178,29 +180,54 @@ impl<'a> SkuPlaces<'a> {
         let id = self.rows.product_of(sku)?.map(PrefixedId::uid);
         let product = id.map_or(Ok(None), |id| self.rows.content::<Product>(id))?;
         let category = product.as_ref().and_then(|product| product.category_ids.first()).map(|first| first.uid());
-        let mut place = SkuPlace { product: id.filter(|_| product.is_some()), category, counts_stock: true };
+        let others = product.as_ref().and_then(|product| product.category_ids.get(1..)).filter(|ids| !ids.is_empty());
+        let other_categories = others.map(|ids| ids.iter().map(|id| id.uid()).collect());
+        let mut place =
+            SkuPlace { product: id.filter(|_| product.is_some()), category, other_categories, counts_stock: true };
         for variant in product.iter().flat_map(|product| &product.variants) {
-            let sibling = SkuPlace { counts_stock: variant.counts_stock(), ..place };
-            self.known.add(variant.sku_id, sibling);
+            let sibling = SkuPlace { counts_stock: variant.counts_stock(), ..place.clone() };
+            self.known.add(variant.sku_id, sibling.clone());
             if variant.sku_id == sku {
                 place = sibling;
             }
         }
-        self.known.add(sku, place);
+        self.known.add(sku, place.clone());
         Ok(place)
+    }
+
+    /// Returns the one category for which a SKU counts, so that groups add up: its product's first among the
+    /// selected ones. The scope goes before the filter.
+    pub fn category(&mut self, sku: SkuId) -> ApiResult<Option<Uid>> {
+        let place = self.place(sku)?;
+        let Some(others) = place.other_categories.filter(|_| !self.selected.is_empty()) else {
+            return Ok(place.category);
+        };
+
+        for skipped in 0..self.selected.len() {
+            for &category in place.category.iter().chain(others.iter()) {
+                let path = path_of(&mut self.paths, self.rows, category)?;
+                if self.selected[skipped..].iter().all(|keys| lies_below(path, keys)) {
+                    return Ok(Some(category));
+                }
+            }
+        }
+        Ok(place.category)
+    }
+
+    /// Returns whether any category of a SKU is one of `keys`, or below one.
+    fn is_within(&mut self, sku: SkuId, keys: &[GroupKey]) -> ApiResult<bool> {
+        let place = self.place(sku)?;
+        for &category in place.category.iter().chain(place.other_categories.as_deref().unwrap_or_default()) {
+            if lies_below(path_of(&mut self.paths, self.rows, category)?, keys) {
+                return Ok(true);
+            }
+        }
+        Ok(place.category.is_none() && keys.contains(&GroupKey::Missing))
     }
 
     fn is_from_stock(&mut self, row: &FactRow) -> ApiResult<bool> {
         let Some(sku) = row.sku.filter(|_| row.order_keys.channel != SalesChannel::Imported) else { return Ok(false) };
         Ok(self.place(sku)?.counts_stock)
-    }
-
-    fn path(&mut self, category: Uid) -> ApiResult<&[Uid]> {
-        if !self.paths.contains_key(&category) {
-            let path = self.rows.with_ancestors(&[category.into()])?;
-            self.paths.insert(category, path);
-        }
-        Ok(self.paths.get(&category).map_or(&[][..], Vec::as_slice))
     }
 
     /// Returns the number of a row's keys in a dimension, which is at least 1.
@@ -217,7 +244,7 @@ impl<'a> SkuPlaces<'a> {
         let (order, line) = (&row.order_keys, &row.line_keys);
         let key = match (dimension, row.sku) {
             (Category | Product | Sku, None) => line.is_shipping.then_some(GroupKey::Shipping),
-            (Category, Some(sku)) => self.place(sku)?.category.map(GroupKey::Id),
+            (Category, Some(sku)) => self.category(sku)?.map(GroupKey::Id),
             (Product, Some(sku)) => self.place(sku)?.product.map(GroupKey::Id),
             (Sku, Some(sku)) => Some(GroupKey::Id(sku.0)),
             (ReportDimension::Promotion, _) if line.is_shipping && line.promotions.is_empty() => {
@@ -259,22 +286,28 @@ impl<'a> SkuPlaces<'a> {
     }
 
     fn has(&mut self, row: &FactRow, dimension: ReportDimension, keys: &[GroupKey], is_exact: bool) -> ApiResult<bool> {
+        if let Some(sku) = row.sku.filter(|_| dimension == ReportDimension::Category && !is_exact) {
+            return self.is_within(sku, keys);
+        }
         for at in 0..Self::count(dimension, row) {
-            let key = self.key(dimension, row, at)?;
-            let is_found = keys.contains(&key)
-                || match (dimension, &key) {
-                    _ if is_exact => false,
-                    (ReportDimension::Category, GroupKey::Id(id)) => {
-                        self.path(*id)?.iter().any(|above| keys.contains(&GroupKey::Id(*above)))
-                    }
-                    _ => false,
-                };
-            if is_found {
+            if keys.contains(&self.key(dimension, row, at)?) {
                 return Ok(true);
             }
         }
         Ok(false)
     }
+}
+
+fn path_of<'a>(paths: &'a mut IdMap<Uid, Vec<Uid>>, rows: &ReadView, category: Uid) -> ApiResult<&'a [Uid]> {
+    let path = paths.entry(category).or_default();
+    if path.is_empty() {
+        *path = rows.with_ancestors(&[category.into()])?;
+    }
+    Ok(path.as_slice())
+}
+
+fn lies_below(path: &[Uid], keys: &[GroupKey]) -> bool {
+    path.iter().any(|above| keys.contains(&GroupKey::Id(*above)))
 }
 
 /// Applies a selection to rows.
@@ -288,7 +321,10 @@ pub struct RowFilter<'a> {
 
 impl<'a> RowFilter<'a> {
     pub(super) fn new(rows: &'a ReadView, known: KnownPlaces, selection: RowSelection) -> Self {
-        Self { places: SkuPlaces { rows, known, paths: IdMap::default() }, selection, groups: Vec::new(), tested: None }
+        let of_categories = selection.within.iter().filter(|(dimension, _)| *dimension == ReportDimension::Category);
+        let selected = of_categories.map(|(_, keys)| keys.clone()).collect();
+        let places = SkuPlaces { rows, known, paths: IdMap::default(), selected };
+        Self { places, selection, groups: Vec::new(), tested: None }
     }
 
     /// Returns whether the filter can accept only some rows of an order.
