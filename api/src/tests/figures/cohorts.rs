@@ -251,6 +251,8 @@ async fn a_drill_names_buyers_only_to_those_who_may_read_them() {
         let orders = bench.send(drill).await.expect(200)["orders"].take();
         assert_eq!(orders.as_array().unwrap().len(), 2);
         let sale = |field: &str| orders.as_array().unwrap().iter().find(|one| one[field].is_string()).unwrap().clone();
+        let has_name = sale("order_no")["customer"]["name"].as_str().is_some_and(|name| !name.is_empty());
+        assert_eq!(has_name, permissions.contains(&"orders:read") && permissions.contains(&"customers:read"));
         [sale("order_no")["customer"]["id"].clone(), sale("past_order_id")["customer"].clone()]
     };
     assert_eq!(buyers(&["reports:read", "customers:read"]).await, [Value::Null, Value::Null]);

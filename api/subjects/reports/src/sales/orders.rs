@@ -122,6 +122,7 @@ fn find(
 struct DrilledBuyerView {
     #[serde(skip_serializing_if = "Option::is_none")]
     id: Option<Text<AccountId>>,
+    /// Empty without the permission to read customers.
     name: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     email: Option<String>,
@@ -143,6 +144,7 @@ fn buyer(reading: &FactReading, caller: Caller, order: Uid, is_past: bool) -> Ap
         let email = rows.content::<Customer>(account.0)?.and_then(|customer| customer.email);
         (Some(account), rows.customer_name(account)?.unwrap_or_default(), email)
     };
+    let name = if reads_customers { name } else { String::new() };
     let email = email.filter(|email| reads_customers && !email.is_empty()).map(|email| caller.shown_email(email));
     Ok(Some(DrilledBuyerView { id: id.map(Text), name, email }))
 }
