@@ -340,6 +340,8 @@ async fn payments_and_fulfilment_follow_each_order_as_far_as_it_has_come() {
     check_fields(&totals, funnel);
     let mock = totals["providers"].as_array().unwrap().iter().find(|one| one["id"] == "mock").unwrap();
     check_fields(mock, json!({"failed": 1, "closed": 0, "payment_success": ratio(0, 1)}));
+    let wallet = totals["providers"].as_array().unwrap().iter().find(|one| one["id"] == "balance").unwrap();
+    check_fields(wallet, json!({"paid_orders": 2, "captured": 0}));
     assert!(drilled(&bench, &mock["drill"]["failed"]).await.contains(&text(&declined["order_no"])));
     let shipped = drilled(&bench, &totals["drill"]["shipped"]).await;
     assert!(shipped.contains(&text(&sent["order_no"])) && !shipped.contains(&text(&waiting["order_no"])), "{shipped}");

@@ -152,6 +152,11 @@ pub static REPORTS: [StepReport; 5] = [
                 "The attempts that ended without a result, mostly because the buyer left.",
             ),
             PAYMENT_SUCCESS,
+            StepFigure::new(
+                ["paid_orders", "Paid orders", "已付款订单"],
+                Dated(Paid),
+                "The orders whose payment was completed in the period, also by transfer, in cash or from the wallet.",
+            ),
             StepFigure::new(["placed", "Placed orders", "下单数"], Dated(Placed), "The orders placed, paid or not."),
             StepFigure::new(["gmv", "GMV", "下单金额"], Gmv, "Their grand totals as first placed."),
             StepFigure::new(
@@ -163,7 +168,7 @@ pub static REPORTS: [StepReport; 5] = [
             StepFigure::new(["shipped", "Shipped", "其中已发货"], Followed(Shipped), "Those that ever had a parcel."),
             StepFigure::new(["completed", "Completed", "其中已完成"], Followed(Completed), "Those ever completed."),
         ],
-        groups: Some(("providers", ReportColumn::text("provider", "Provider", "支付渠道"), 4)),
+        groups: Some(("providers", ReportColumn::text("provider", "Provider", "支付渠道"), 5)),
         is_settled: |cell| {
             let placed = cell.count(Dated(Placed));
             [Paid, Completed].into_iter().all(|kind| cell.count(Followed(kind)).is_none_or(|all| Some(all) == placed))

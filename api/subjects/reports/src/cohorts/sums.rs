@@ -151,7 +151,9 @@ impl StepReader<'_> {
             Some(ReportDimension::CouponBatch) => {
                 row.line_keys.coupon_batches.iter().copied().map(GroupKey::Id).collect()
             }
-            Some(_) if is_attempt => row.order_keys.provider.iter().cloned().map(GroupKey::Code).collect(),
+            Some(_) if is_attempt || row.kind == FactKind::Paid => {
+                row.order_keys.provider.iter().cloned().map(GroupKey::Code).collect()
+            }
             _ => Vec::new(),
         }
     }
