@@ -77,7 +77,7 @@ impl ShopNode {
     }
 
     pub(crate) fn lane_statuses(&self) -> agora_storage::Result<Vec<LaneStatus>> {
-        self.lanes.statuses(self.raft.rows().as_ref(), self.journal().log_time_ms())
+        self.lanes.statuses(self.raft.rows().as_ref(), self.journal().log_time_ms(), self.now())
     }
 
     /// Counts a write that was rejected because of overload, and returns the error for it.

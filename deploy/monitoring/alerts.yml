@@ -263,6 +263,24 @@ groups:
       summary: "More than 5,000 commands wait for their actors"
       description: "Probable cause: Far more buyers want one SKU than the shop can answer. `agora actors top` names it. Give its flash sale a queue, or set `limits.sku_orders_per_minute`."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/MailboxFull'
+  - alert: MessagesFailing
+    expr: 'max without (instance) (agora_breaker_state{dep=~"email|account_email|sms|wechat_messages|dingtalk|wecom|slack"} > 0 or agora_lane_refuses_all{dep=~"email|account_email|sms|wechat_messages|dingtalk|wecom|slack"} > 0)'
+    for: 15s
+    keep_firing_for: 20s
+    labels: {severity: P2}
+    annotations:
+      summary: "A channel sends no messages"
+      description: "Probable cause: Its account has reached a limit, its password or sender is refused, or the service is down. Read the error under Messages → Sending channels, and correct the account or connect another. Messages wait for 24 hours, and continue by themselves. Send those that have failed again on that page."
+      runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/MessagesFailing'
+  - alert: CallsRefused
+    expr: 'max without (instance) (agora_lane_refuses_all > 0 unless agora_lane_refuses_all{dep=~"email|account_email|sms|wechat_messages|dingtalk|wecom|slack"})'
+    for: 15s
+    keep_firing_for: 20s
+    labels: {severity: P2, yields_to: PaymentFailures}
+    annotations:
+      summary: "A payment provider or carrier refuses every call"
+      description: "Probable cause: The account is suspended, or lacks a permission or money. Read the last error of its lane in the console, and correct the account. Retry the failed refunds and withdrawals, and redeliver the dead letters."
+      runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/CallsRefused'
   - alert: CertificateEnding
     expr: '(agora_certificate_expiry_timestamp_seconds - time()) / 3600 < 24'
     for: 0s

@@ -10,6 +10,8 @@ const WINDOW: u32 = 20;
 const STREAK: u32 = 5;
 /// Interval between probes. It is short because buyers wait for the first call after an outage.
 const PROBE_PAUSE: Duration = Duration::from_secs(2);
+/// Time without a probe after which an outage is no longer reported, because no call waits.
+const UNPROBED_MAX: Duration = Duration::from_secs(5 * 60);
 
 /// Sent between nodes: append only. The numbers are those of the metric.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -34,8 +36,8 @@ impl Breaker {
         self.probe_at.is_some()
     }
 
-    pub(super) fn state(&self, in_flight: usize) -> BreakerState {
-        match (self.probe_at, in_flight) {
+    pub(super) fn state(&self, in_flight: usize, now: Duration) -> BreakerState {
+        match (self.probe_at.filter(|at| now < *at + UNPROBED_MAX), in_flight) {
             (None, _) => BreakerState::Closed,
             (Some(_), 0) => BreakerState::Open,
             (Some(_), _) => BreakerState::HalfOpen,
@@ -77,6 +79,12 @@ mod tests {
         assert!(!after(&".x".repeat(9)).is_open());
         assert!(after(&".x".repeat(10)).is_open());
         assert!(!after(&"..x".repeat(100)).is_open());
+    }
+
+    #[test]
+    fn an_outage_without_calls_is_not_reported_permanently() {
+        let states = [PROBE_PAUSE, 2 * UNPROBED_MAX].map(|now| after("xxxxx").state(0, now));
+        assert_eq!(states, [BreakerState::Open, BreakerState::Closed]);
     }
 
     #[test]

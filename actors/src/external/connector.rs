@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use agora_domain::{Command, Document};
+use agora_domain::{Command, Document, Uid};
 use agora_raft::BoxFuture;
 
 #[derive(Clone, Copy, Debug)]
@@ -26,11 +26,33 @@ pub struct CallFailure {
     pub is_outage: bool,
 }
 
+/// The command that records a call, and what the call shows about the service.
+pub enum CallResult {
+    /// The service works.
+    Answered(Command),
+    /// The call shows nothing about the service, usually because no request was needed.
+    Skipped(Command),
+    Refused(CallRefusal),
+}
+
+/// A refusal that may concern this call alone, or the shop's whole account.
+pub struct CallRefusal {
+    /// Stored and logged, so it must not contain a secret.
+    pub reason: String,
+    /// The recipient or the order. Refusals for the same one count once.
+    pub party: Uid,
+    /// `None` repeats the call later.
+    pub command: Option<Command>,
+    /// Whether the call waits as in an outage while the service refuses all. A refusal of money cannot:
+    /// a person needs it to choose another way.
+    pub can_wait: bool,
+}
+
 /// Turns due documents into calls, and their results into commands. The document may change during
 /// a call. Each command must move or remove its due time; otherwise the call is repeated later.
 pub trait Connector: Send + Sync + 'static {
     /// Makes the call that a document is due for, and returns the command that records its result.
-    fn run<'a>(&'a self, document: &'a Document, now_ms: i64) -> BoxFuture<'a, Result<Command, CallFailure>>;
+    fn run<'a>(&'a self, document: &'a Document, now_ms: i64) -> BoxFuture<'a, Result<CallResult, CallFailure>>;
 
     /// Returns the command that records a failure, or `None` if it shall not count.
     fn failed(&self, document: &Document, failure: CallFailure, now_ms: i64) -> Option<Command>;

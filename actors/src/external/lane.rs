@@ -18,7 +18,8 @@ use tokio::sync::Notify;
 use super::{
     backlog::CallBacklog,
     breaker::{Breaker, BreakerState},
-    connector::{CallFailure, LaneConfig},
+    connector::{CallFailure, CallRefusal, LaneConfig},
+    refusals::RefusalStreak,
 };
 
 /// A lane as one node sees it. Sent between nodes, so its fields must never change.
@@ -31,11 +32,14 @@ pub struct LaneStatus {
     pub waiting: u64,
     /// Time for which the oldest waiting call has been due.
     pub delay_ms: u64,
-    /// Calls with a result since the node started.
+    /// Calls that the service has accepted since the node started.
     pub succeeded: u64,
-    /// Calls without a result since the node started.
+    /// Calls that were refused or had no result since the node started.
     pub failed: u64,
     pub last_error: Option<String>,
+    /// Whether the service refuses all calls. It is not sent, so only the leader itself has it.
+    #[serde(skip)]
+    pub refuses_all: bool,
 }
 
 pub(crate) struct CallLane {
@@ -52,6 +56,7 @@ pub(super) struct LaneState {
     /// `None` unless this node is the leader.
     pub(super) backlog: Option<CallBacklog>,
     pub(super) breaker: Breaker,
+    pub(super) refusals: RefusalStreak,
     /// Ids of the documents with a call in flight.
     pub(super) in_flight: BTreeSet<u128>,
     succeeded: u64,
@@ -60,19 +65,47 @@ pub(super) struct LaneState {
 }
 
 impl CallLane {
-    /// Counts a finished call. Returns whether it has failed during an outage that was already known.
-    pub(super) fn count(&self, failure: Option<&CallFailure>, now: Duration) -> bool {
+    pub(super) fn count_answer(&self, now: Duration) {
+        let mut state = self.state.lock();
+        state.succeeded += 1;
+
+        let had_refused_all = std::mem::take(&mut state.refusals).is_outage(now);
+        if had_refused_all && let Some(backlog) = &mut state.backlog {
+            backlog.resume();
+        }
+        self.close_breaker(&mut state);
+    }
+
+    /// Returns whether the service refuses all calls.
+    pub(super) fn count_refusal(&self, refusal: &CallRefusal, now: Duration) -> bool {
+        let mut state = self.state.lock();
+        state.failed += 1;
+        state.last_error = Some(refusal.reason.clone());
+        self.close_breaker(&mut state);
+
+        let was_known = state.refusals.is_outage(now);
+        state.refusals.add(refusal.party, now);
+        let refuses_all = state.refusals.is_outage(now);
+        if refuses_all && !was_known {
+            tracing::warn!(event = "calls_refused", lane = self.config.name, "a service refuses all calls; alerting");
+        }
+        refuses_all
+    }
+
+    fn close_breaker(&self, state: &mut LaneState) {
+        let lane = self.config.name;
+        let was_open = state.breaker.is_open();
+        state.breaker.succeeded();
+        if was_open && let Some(backlog) = &mut state.backlog {
+            backlog.resume();
+            tracing::info!(event = "breaker_closed", lane, "a service responds again; resuming its calls");
+        }
+    }
+
+    /// Returns whether the call has failed during an outage that was already known.
+    pub(super) fn count_failure(&self, failure: &CallFailure, now: Duration) -> bool {
         let (lane, mut state) = (self.config.name, self.state.lock());
         let was_open = state.breaker.is_open();
-        let Some(failure) = failure else {
-            state.succeeded += 1;
-            state.breaker.succeeded();
-            if was_open && let Some(backlog) = &mut state.backlog {
-                backlog.resume();
-                tracing::info!(event = "breaker_closed", lane, "a service responds again; resuming its calls");
-            }
-            return false;
-        };
         state.failed += 1;
         state.last_error = Some(failure.message.clone());
         if failure.is_outage {
@@ -89,7 +122,7 @@ impl CallLane {
         was_open && failure.is_outage
     }
 
-    fn status(&self, rows: &dyn Rows, now_ms: i64) -> Result<LaneStatus> {
+    fn status(&self, rows: &dyn Rows, now_ms: i64, now: Duration) -> Result<LaneStatus> {
         let backlog = self.state.lock().backlog.clone();
         let (waiting, delay_ms) = backlog.map_or(Ok((0, 0)), |backlog| backlog.measure(&*rows.view()?, now_ms))?;
         let state = self.state.lock();
@@ -99,13 +132,14 @@ impl CallLane {
             breaker: state
                 .backlog
                 .as_ref()
-                .map_or(BreakerState::Closed, |_| state.breaker.state(state.in_flight.len())),
+                .map_or(BreakerState::Closed, |_| state.breaker.state(state.in_flight.len(), now)),
             in_flight: state.in_flight.len() as u64,
             waiting: waiting as u64,
             delay_ms,
             succeeded: state.succeeded,
             failed: state.failed,
             last_error: state.last_error.clone(),
+            refuses_all: state.refusals.is_outage(now),
         })
     }
 }
@@ -138,7 +172,7 @@ impl CallLanes {
         }
     }
 
-    pub(crate) fn statuses(&self, rows: &dyn Rows, now_ms: i64) -> Result<Vec<LaneStatus>> {
-        self.0.read().values().map(|lane| lane.status(rows, now_ms)).collect()
+    pub(crate) fn statuses(&self, rows: &dyn Rows, now_ms: i64, now: Duration) -> Result<Vec<LaneStatus>> {
+        self.0.read().values().map(|lane| lane.status(rows, now_ms, now)).collect()
     }
 }

@@ -1,8 +1,8 @@
 //! Calls to external services. Each service has a *lane*: the documents that are due for a call to
 //! it, and a worker that makes these calls while its node is the leader.
 //!
-//! Reading order: `connector` (what a service has to define), `breaker`, `backlog` (which call is
-//! next), `lane` (what a worker shares with the rest of the node), `worker`.
+//! Reading order: `connector` (what a service has to define), `breaker` and `refusals`, `backlog`
+//! (which call is next), `lane` (what a worker shares with the rest of the node), `worker`.
 //!
 //! **Invariants**
 //!
@@ -15,8 +15,9 @@ mod backlog;
 mod breaker;
 mod connector;
 pub(crate) mod lane;
+mod refusals;
 pub(crate) mod worker;
 
 pub use breaker::BreakerState;
-pub use connector::{CallFailure, Connector, LaneConfig};
+pub use connector::{CallFailure, CallRefusal, CallResult, Connector, LaneConfig};
 pub use lane::LaneStatus;

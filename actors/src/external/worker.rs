@@ -19,8 +19,9 @@ use tokio::{task::JoinSet, time::timeout};
 use super::{
     backlog::CallBacklog,
     breaker::Breaker,
-    connector::{CallFailure, Connector},
+    connector::{CallFailure, CallResult, Connector},
     lane::{CallLane, LaneState},
+    refusals::RefusalStreak,
 };
 use crate::{
     due_rows::DueRow,
@@ -31,6 +32,8 @@ use crate::{
 
 /// Time after which a call is repeated that has left its document unchanged.
 const UNCHANGED_PAUSE: Duration = Duration::from_secs(30);
+/// Time after which such a call is repeated while the service refuses all, as no breaker limits these.
+const REFUSED_PAUSE: Duration = Duration::from_secs(120);
 /// Time after which a call is repeated whose result the shop could not accept at the moment.
 const BUSY_PAUSE: Duration = Duration::from_secs(1);
 /// Maximum time for deciding and committing a result.
@@ -73,6 +76,7 @@ pub(crate) async fn run(leader: Arc<Leader>, lane: Arc<CallLane>, connector: Box
             let mut state = lane.state.lock();
             state.backlog = reign.map(|_| CallBacklog::new(lane.config.number));
             state.breaker = Breaker::default();
+            state.refusals = RefusalStreak::default();
         }
         while calls.try_join_next().is_some() {}
         if let Err(error) = worker.start_calls(&mut calls) {
@@ -148,7 +152,8 @@ impl LaneWorker {
         if commit == ResultCommit::Busy {
             return Ok(Some(BUSY_PAUSE));
         }
-        Ok(self.due_document(row)?.map(|_| UNCHANGED_PAUSE))
+        let refuses_all = self.lane.state.lock().refusals.is_outage(self.leader.node.now());
+        Ok(self.due_document(row)?.map(|_| if refuses_all { REFUSED_PAUSE } else { UNCHANGED_PAUSE }))
     }
 
     fn due_document(&self, (at_ms, id): DueRow) -> Result<Option<Document>> {
@@ -165,11 +170,24 @@ impl LaneWorker {
         let result = result
             .unwrap_or_else(|_| Err(CallFailure { message: format!("no response within {limit:?}"), is_outage: true }));
         span.end(result.as_ref().err().map(|failure| if failure.is_outage { "unavailable" } else { "failed" }));
-        let is_known_outage = self.lane.count(result.as_ref().err(), node.now());
         match result {
-            Ok(command) => Some(command),
-            Err(_) if is_known_outage => None,
-            Err(failure) => self.connector.failed(document, failure, now_ms),
+            Ok(CallResult::Answered(command)) => {
+                self.lane.count_answer(node.now());
+                Some(command)
+            }
+            Ok(CallResult::Skipped(command)) => Some(command),
+            Ok(CallResult::Refused(refusal)) => {
+                let refuses_all = self.lane.count_refusal(&refusal, node.now());
+                if refuses_all && refusal.can_wait {
+                    self.connector.failed(document, CallFailure { message: refusal.reason, is_outage: true }, now_ms)
+                } else {
+                    refusal.command
+                }
+            }
+            Err(failure) => {
+                let is_known_outage = self.lane.count_failure(&failure, node.now());
+                if is_known_outage { None } else { self.connector.failed(document, failure, now_ms) }
+            }
         }
     }
 

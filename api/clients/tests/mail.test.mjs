@@ -52,12 +52,11 @@ for (const security of ['NONE', 'STARTTLS', 'TLS']) {
   });
 }
 
-test('a mail is sent again after 4xx, and not after 5xx', async () => {
+test('a mail is sent again after 4xx, and not to an unknown mailbox', async () => {
   await useServer('STARTTLS');
   for (const [address, expected, result, mails] of [
     ['busy@example.com', 'SENT', /^250/, 1],
     ['unknown@example.com', 'FAILED', /550 .*No such mailbox/, 0],
-    ['filtered@example.com', 'FAILED', /554 .*Looks like spam/, 0],
     ['welcome@example.com', 'SENT', /^250/, 1],
   ]) {
     await register(address);
@@ -82,4 +81,14 @@ test('the check of a channel names what is wrong', async () => {
     assert.match(body.detail, reason);
   }
   assert.deepEqual(mailsTo('ada@example.com'), []);
+});
+
+test('a mail whose content is refused is tried again, because the account may be the cause', async () => {
+  await useServer('STARTTLS');
+  await register('filtered@example.com');
+  const { result } = await until('the second failure', async () => {
+    const { data } = await api('GET', '/notifications?status=PENDING');
+    return data.find(({ recipient, failures }) => recipient === 'filtered@example.com' && failures > 1);
+  });
+  assert.match(result, /554 .*Looks like spam/);
 });

@@ -79,6 +79,9 @@ pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     gauge("agora_breaker_state", "Circuit breaker of a service: 0 closed, 1 half open, 2 open.", |lane| {
         lane.status.breaker as u64
     });
+    gauge("agora_lane_refuses_all", "1 while a service responds, but refuses every call.", |lane| {
+        u64::from(lane.status.refuses_all)
+    });
     gauge("agora_lane_calls_in_flight", "Calls of this node that are in flight.", |lane| lane.status.in_flight);
     gauge("agora_lane_calls_waiting", "Calls that are due; 0 unless this node is the leader.", |lane| {
         lane.status.waiting

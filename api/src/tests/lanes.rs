@@ -134,6 +134,30 @@ async fn a_call_that_keeps_failing_becomes_a_dead_letter_and_can_be_redelivered(
 }
 
 #[tokio::test]
+async fn a_provider_that_refuses_three_refunds_has_an_outage_until_it_accepts_a_call() {
+    let shop = ProviderBench::start(Brand::Stripe).await;
+    let sku = shop.sku("TEA", 1_000, 4).await;
+    let refuses_all = || shop.state.metrics_page().contains(r#"agora_lane_refuses_all{dep="stripe"} 1"#);
+    let mut payments = Vec::new();
+    for _ in 0..3 {
+        let (payment, callback) = paid_silently(&shop, &sku).await;
+        shop.deliver(&callback).await.expect(200);
+        payments.push(payment);
+    }
+
+    shop.fake.set_refunds(RefundMode::Refuse);
+    for payment in &payments {
+        assert!(!refuses_all());
+        let path = format!("/api/v2/refunds/{}", refund_all(&shop, payment).await);
+        shop.until(&path, |refund| refund["status"] == "FAILED").await;
+    }
+    assert!(refuses_all());
+
+    paid_silently(&shop, &sku).await;
+    assert!(!refuses_all());
+}
+
+#[tokio::test]
 async fn a_refund_that_was_paid_by_hand_and_by_its_provider_counts_in_its_lane() {
     let shop = ProviderBench::start(Brand::Stripe).await;
     let (payment, callback) = paid_silently(&shop, &shop.sku("TEA", 1_000, 1).await).await;

@@ -15,6 +15,7 @@ use std::{
 };
 
 use base64::{Engine, engine::general_purpose::STANDARD};
+use parking_lot::Mutex;
 use rustls::{
     ServerConfig, ServerConnection, StreamOwned,
     crypto::ring,
@@ -60,6 +61,8 @@ struct MailState {
     mails: UnboundedSender<Mail>,
     sign_ins: AtomicU32,
     is_stopped: AtomicBool,
+    /// A command, and the response that it gets.
+    refusal: Mutex<Option<(&'static str, &'static str)>>,
 }
 
 impl FakeMailServer {
@@ -79,7 +82,8 @@ impl FakeMailServer {
         let tls = Arc::new(builder.with_single_cert(vec![certificate.clone()], key).expect("the certificate's key"));
         let (sender, mails) = unbounded_channel();
         let (sign_ins, is_stopped) = (AtomicU32::new(0), AtomicBool::new(false));
-        let state = Arc::new(MailState { security, tls, mails: sender, sign_ins, is_stopped });
+        let state =
+            Arc::new(MailState { security, tls, mails: sender, sign_ins, is_stopped, refusal: Mutex::default() });
         let listener = TcpListener::bind((host, 0)).expect("a free port");
         let (port, shared) = (listener.local_addr().expect("an open socket").port(), Arc::clone(&state));
         thread::spawn(move || {
@@ -100,6 +104,15 @@ impl FakeMailServer {
             "host": self.host.to_string(), "port": self.port.to_string(), "security": "NONE",
             "username": "shop", "password": Self::PASSWORD, "from_address": "shop@example.com",
         })
+    }
+
+    /// Answers a command with this response from now on. The command `.` ends the content.
+    pub fn refuse(&self, command: &'static str, response: &'static str) {
+        *self.state.refusal.lock() = Some((command, response));
+    }
+
+    pub fn accept_again(&self) {
+        *self.state.refusal.lock() = None;
     }
 
     /// Returns the number of passwords that it has received, right or wrong.
@@ -139,7 +152,9 @@ impl MailState {
         let (mut stream, mut recipient, mut is_signed_in) = (BufReader::new(stream), String::new(), false);
         while let Some(line) = read_line(&mut stream)? {
             let verb = line.split(' ').next().unwrap_or_default();
+            let (refused, refusal) = self.refusal.lock().unwrap_or(("none", ""));
             let response = match verb {
+                _ if verb == refused => refusal.to_owned(),
                 "EHLO" if offers_tls => "250-fake\r\n250 STARTTLS".to_owned(),
                 "EHLO" => "250-fake\r\n250 AUTH PLAIN".to_owned(),
                 "STARTTLS" if offers_tls => return respond(&mut stream, "220 2.0.0 Ready").map(|()| true),
@@ -163,10 +178,14 @@ impl MailState {
                     while let Some(line) = read_line(&mut stream)?.filter(|line| line != ".") {
                         content.extend([line.strip_prefix('.').unwrap_or(&line), "\n"]);
                     }
-                    let _ = self.mails.send(Mail::decode(&recipient, &content));
-                    "250 2.0.0 Ok: queued".to_owned()
+                    if refused == "." {
+                        refusal.to_owned()
+                    } else {
+                        let _ = self.mails.send(Mail::decode(&recipient, &content));
+                        "250 2.0.0 Ok: queued".to_owned()
+                    }
                 }
-                "MAIL" | "NOOP" => "250 2.0.0 Ok".to_owned(),
+                "MAIL" | "NOOP" | "RSET" => "250 2.0.0 Ok".to_owned(),
                 "QUIT" => "221 2.0.0 Bye".to_owned(),
                 _ => "502 5.5.2 Unknown command".to_owned(),
             };

@@ -65,6 +65,22 @@ impl MessageClient {
         }
     }
 
+    /// Finds the faults of a message that need no request, and so say nothing about the service.
+    ///
+    /// # Errors
+    /// The failure that [`Self::send`] would return.
+    pub fn check_message(service: ChannelService, message: &OutgoingMessage) -> Result<(), SendFailure> {
+        match service {
+            ChannelService::Smtp => smtp::recipient_of(message).map(drop),
+            ChannelService::Aliyun => message.phone().and(message.template()).map(drop),
+            ChannelService::Webhook => message.phone().map(drop),
+            ChannelService::Wechat => message.template().map(drop),
+            ChannelService::Dingtalk | ChannelService::Wecom | ChannelService::Slack | ChannelService::Preview => {
+                Ok(())
+            }
+        }
+    }
+
     /// Sends a message once, and returns the service's receipt. The call has no deadline of its own.
     ///
     /// # Errors

@@ -1,7 +1,6 @@
 //! E-mail through the merchant's SMTP server.
 //!
-//! The commands are sent one by one, because the same status means different things: a 5xx for the
-//! recipient concerns one message, and a 5xx for the password or the sender concerns all.
+//! The commands are sent one by one, because the same status means different things after each.
 
 use std::{
     error::Error,
@@ -19,7 +18,7 @@ use lettre::{
         Error as SmtpError,
         authentication::{Credentials, DEFAULT_MECHANISMS},
         client::{AsyncSmtpConnection, Certificate, TlsParameters},
-        commands::{Data, Mail, Rcpt},
+        commands::{Data, Mail, Rcpt, Rset},
         extension::{ClientId, Extension, MailBodyParameter, MailParameter},
     },
 };
@@ -28,6 +27,7 @@ use parking_lot::Mutex;
 use super::{
     message::{OutgoingMessage, SendFailure},
     network::MessageNetwork,
+    smtp_refusals::{SmtpStep, classify},
 };
 use crate::{
     address_scope::AddressScope,
@@ -119,19 +119,21 @@ impl SmtpRelay {
     }
 
     pub async fn send(&self, message: &OutgoingMessage, now_ms: i64) -> Result<String, SendFailure> {
-        let recipient = address(&message.recipient)
-            .ok_or_else(|| SendFailure::Final("the recipient is no e-mail address".into()))?;
+        let recipient = recipient_of(message)?;
         let content = self.compose(message, &recipient, now_ms)?;
         let mut connection = match self.reuse(now_ms).await {
             Some(connection) => connection,
             None => self.connect().await?,
         };
-        let receipt = self.transfer(&mut connection, recipient, &content).await?;
+        let result = self.transfer(&mut connection, recipient, &content).await;
+
+        // Otherwise each probe of an outage would be a sign-in.
+        let is_usable = result.is_ok() || connection.command(Rset).await.is_ok();
         let mut idle = self.idle.lock();
-        if idle.len() < IDLE_MAX {
+        if is_usable && idle.len() < IDLE_MAX {
             idle.push((now_ms, connection));
         }
-        Ok(receipt)
+        result
     }
 
     fn compose(&self, message: &OutgoingMessage, recipient: &Address, now_ms: i64) -> Result<Vec<u8>, SendFailure> {
@@ -222,9 +224,12 @@ impl SmtpRelay {
         }
         let sender = connection.command(Mail::new(Some(self.from.clone()), parameters)).await;
         sender.map_err(|error| outage("the mail server did not accept the sender", &error))?;
-        connection.command(Rcpt::new(recipient, Vec::new())).await.map_err(|error| refusal("recipient", &error))?;
-        connection.command(Data).await.map_err(|error| refusal("message", &error))?;
-        let response = connection.message(content).await.map_err(|error| refusal("message", &error))?;
+        connection
+            .command(Rcpt::new(recipient, Vec::new()))
+            .await
+            .map_err(|error| refusal(SmtpStep::Recipient, &error))?;
+        connection.command(Data).await.map_err(|error| refusal(SmtpStep::Data, &error))?;
+        let response = connection.message(content).await.map_err(|error| refusal(SmtpStep::Content, &error))?;
         Ok(format!("{} {:.200}", response.code(), response.first_line().unwrap_or_default()))
     }
 }
@@ -238,6 +243,10 @@ fn read_host(reader: &mut KeyReader<'_>, network: &MessageNetwork) -> Option<Str
     url.ok()?.host_str().map(str::to_owned)
 }
 
+pub fn recipient_of(message: &OutgoingMessage) -> Result<Address, SendFailure> {
+    address(&message.recipient).ok_or_else(|| SendFailure::Final("the recipient is no e-mail address".into()))
+}
+
 fn address(text: &str) -> Option<Address> {
     if text.contains(char::is_control) { None } else { with_ascii_domain(text).parse().ok() }
 }
@@ -246,8 +255,12 @@ fn one_line(text: &str) -> String {
     text.replace(char::is_control, " ").split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
+fn cause_of(error: &SmtpError) -> String {
+    one_line(&error.source().map_or_else(|| error.to_string(), ToString::to_string))
+}
+
 fn describe(step: &str, error: &SmtpError) -> String {
-    let cause = one_line(&error.source().map_or_else(|| error.to_string(), ToString::to_string));
+    let cause = cause_of(error);
     match error.status() {
         Some(code) => format!("{step}: {code} {cause:.300}"),
         None => format!("{step}: {cause:.300}"),
@@ -258,14 +271,9 @@ fn outage(step: &str, error: &SmtpError) -> SendFailure {
     SendFailure::Outage(describe(step, error))
 }
 
-/// Many servers report a missing sign-in only when they learn the recipient.
-fn refusal(part: &str, error: &SmtpError) -> SendFailure {
-    let text = describe(&format!("the mail server did not accept the {part}"), error);
-    let lower = text.to_lowercase();
-    let is_relay_denied = lower.contains("relay access denied") || lower.contains("relaying denied");
-    match error.status().map(|code| code.to_string()).as_deref() {
-        None | Some("421" | "530") => SendFailure::Outage(text),
-        Some(_) if error.is_transient() || is_relay_denied => SendFailure::Temporary(text),
-        Some(_) => SendFailure::Final(text),
+fn refusal(step: SmtpStep, error: &SmtpError) -> SendFailure {
+    match error.status() {
+        Some(status) => classify(step, &format!("{status} {:.300}", cause_of(error))),
+        None => outage("the connection to the mail server was lost", error),
     }
 }

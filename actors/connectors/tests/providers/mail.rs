@@ -123,3 +123,31 @@ async fn a_name_that_leads_to_a_private_network_is_refused() {
     let failure = relay.send(&to("ada@example.com"), NOW_MS).await.unwrap_err();
     assert!(failure.to_string().contains("section [notifications]"), "{failure}");
 }
+
+/// omegaup #711, projektzapisy #960 and Magento-SMTP-Pro #94: a quota lost mail. luxletter #207 and
+/// Magento-SMTP-Pro #134 and #173: one address stopped all.
+#[tokio::test]
+async fn a_refusal_of_the_account_is_an_outage_and_an_unclear_one_is_repeated() {
+    let server = FakeMailServer::start(MailSecurity::None);
+    let relay = relay(&server, &[]);
+    for (command, response, expected) in [
+        ("DATA", "550 5.4.5 Daily user sending quota exceeded", "Outage"),
+        (".", "554 5.2.0 STOREDRV.Submission.Exception", "Outage"),
+        (".", "554 5.2.2 mailbox full", "Outage"),
+        ("RCPT", "554 5.7.1 <shop@example.com>: Sender address rejected: Access denied", "Outage"),
+        ("RCPT", "454 4.7.1 <ada@example.com>: Relay access denied", "Outage"),
+        ("RCPT", "550 sorry, too many emails (#5.7.1)", "Outage"),
+        ("RCPT", "550 No", "Temporary"),
+        ("RCPT", "450 4.1.2 <sender@example.com>: Recipient address rejected: Domain not found", "Temporary"),
+        (".", "554 5.7.1 Spam", "Temporary"),
+        ("RCPT", "550 5.1.1 <sender@example.com>: User unknown in relay recipient table", "Final"),
+        ("RCPT", "501 5.1.3 Invalid address", "Final"),
+        ("RCPT", "552 5.2.2 Over quota", "Final"),
+        ("RCPT", "550 Message was not accepted -- invalid mailbox", "Final"),
+    ] {
+        server.refuse(command, response);
+        let failure = relay.send(&to("ada@example.com"), NOW_MS).await.unwrap_err();
+        assert!(format!("{failure:?}").starts_with(expected), "{failure:?}");
+    }
+    assert_eq!(server.sign_ins(), 1);
+}

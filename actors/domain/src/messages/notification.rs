@@ -78,7 +78,7 @@ pub enum OpsProblem {
     ReconciliationFailed,
     WebhookFailing,
     WebhookDisabled,
-    /// A message of a channel is no longer repeated.
+    /// A message of a channel keeps failing.
     ChannelFailing,
     /// Only numbers that have an account still get a code for signing in today.
     SmsCodesLow,

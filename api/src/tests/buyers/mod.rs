@@ -9,6 +9,7 @@ mod handling;
 mod identities;
 mod limits;
 mod mail_links;
+mod message_outages;
 mod notifications;
 mod notified_scenes;
 mod pages;

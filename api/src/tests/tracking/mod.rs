@@ -2,7 +2,7 @@
 
 mod carrier_rules;
 
-use agora_actors::external::{CallFailure, Connector, LaneConfig};
+use agora_actors::external::{CallFailure, CallResult, Connector, LaneConfig};
 use agora_api_base::documents::own_writes::write_once;
 use agora_api_fulfilment::carriers::tracking::track;
 use agora_domain::{
@@ -306,8 +306,8 @@ async fn papers_have_the_language_of_the_shop_and_the_fonts_of_the_node() {
 struct Misdirected;
 
 impl Connector for Misdirected {
-    fn run<'a>(&'a self, _: &'a Document, _: i64) -> BoxFuture<'a, Result<Command, CallFailure>> {
-        Box::pin(async { Ok(track(Uid(u128::MAX), TrackingReport::CallNow(CarrierService::Sf))) })
+    fn run<'a>(&'a self, _: &'a Document, _: i64) -> BoxFuture<'a, Result<CallResult, CallFailure>> {
+        Box::pin(async { Ok(CallResult::Answered(track(Uid(u128::MAX), TrackingReport::CallNow(CarrierService::Sf)))) })
     }
 
     fn failed(&self, document: &Document, failure: CallFailure, _: i64) -> Option<Command> {

@@ -4,7 +4,7 @@ use std::{future::pending, time::Duration};
 
 use agora_actors::{
     JobResult,
-    external::{CallFailure, Connector, LaneConfig},
+    external::{CallFailure, CallRefusal, CallResult, Connector, LaneConfig},
 };
 use agora_api_base::{
     response::problem::{ApiResult, Code},
@@ -59,7 +59,7 @@ struct CarrierConnector {
 }
 
 impl Connector for CarrierConnector {
-    fn run<'a>(&'a self, document: &'a Document, now_ms: i64) -> BoxFuture<'a, Result<Command, CallFailure>> {
+    fn run<'a>(&'a self, document: &'a Document, now_ms: i64) -> BoxFuture<'a, Result<CallResult, CallFailure>> {
         Box::pin(async move {
             let read = || -> ApiResult<_> {
                 let view = self.api.shop.read_local()?;
@@ -92,7 +92,7 @@ impl Connector for CarrierConnector {
                     Err(error) => return Err(CallFailure { message: error.to_string(), is_outage: true }),
                 },
             };
-            Ok(track(document.id, parcel.tracking.report(result)))
+            Ok(judged(document, &parcel, result))
         })
     }
 
@@ -100,6 +100,25 @@ impl Connector for CarrierConnector {
         let Shipment { tracking, .. } = document.read().ok()?;
         let counts = !failure.is_outage || tracking.calls.counts_outage(now_ms);
         counts.then(|| track(document.id, tracking.report(CarrierResult::CallFailed(failure.message))))
+    }
+}
+
+fn judged(document: &Document, parcel: &ParcelPapers, result: CarrierResult) -> CallResult {
+    let command = track(document.id, parcel.tracking.report(result.clone()));
+    let is_waybill = matches!(parcel.tracking.next_call(), CarrierCall::Waybill);
+    match result {
+        CarrierResult::Disconnected => CallResult::Skipped(command),
+        CarrierResult::Refused(_) if is_waybill && waybill_request(document.id.into(), parcel).is_err() => {
+            CallResult::Skipped(command)
+        }
+        // Refused queries are not repeated, because tracking services limit those of a number.
+        CarrierResult::Refused(reason) => CallResult::Refused(CallRefusal {
+            reason,
+            party: document.id,
+            command: Some(command),
+            can_wait: is_waybill,
+        }),
+        _ => CallResult::Answered(command),
     }
 }
 

@@ -4,7 +4,7 @@ use std::{fmt::Display, future::pending, time::Duration};
 
 use agora_actors::{
     JobResult,
-    external::{CallFailure, Connector, LaneConfig},
+    external::{CallFailure, CallRefusal, CallResult, Connector, LaneConfig},
 };
 use agora_api_base::{response::problem::ApiResult, shared::wechat_apps::wechat_apps, state::ApiState};
 use agora_connectors::{SendFailure, WechatAppClient};
@@ -54,11 +54,13 @@ struct ShippingReporter {
 }
 
 impl Connector for ShippingReporter {
-    fn run<'a>(&'a self, document: &'a Document, now_ms: i64) -> BoxFuture<'a, Result<Command, CallFailure>> {
+    fn run<'a>(&'a self, document: &'a Document, now_ms: i64) -> BoxFuture<'a, Result<CallResult, CallFailure>> {
         Box::pin(async move {
             let report: ShippingReport = document.read().map_err(single_failure)?;
             let result = self.call(&report, now_ms).await?;
-            Ok(record(document, &report, result, now_ms))
+            let command = record(document, &report, result.clone(), now_ms);
+            let ShippingResult::Refused(reason) = result else { return Ok(CallResult::Answered(command)) };
+            Ok(CallResult::Refused(CallRefusal { reason, party: document.id, command: Some(command), can_wait: true }))
         })
     }
 

@@ -31,6 +31,12 @@ const ALERT_PAUSE_MS: i64 = 60 * MINUTE_MS;
 /// Time after which staff hear that a message cannot be sent.
 pub(super) const OVERDUE_MS: i64 = 15 * MINUTE_MS;
 
+/// Number of failures after which staff hear of an e-mail. They take at most 31 seconds.
+const MAIL_FAILURES_ALERTED: u32 = 6;
+/// Number of failures after which staff hear of another message. They outlast the limits per minute
+/// of robots and of SMS.
+const FAILURES_ALERTED: u32 = 9;
+
 pub(super) struct Occasion {
     /// The message as an inbox would have it.
     pub message: Notification,
@@ -201,8 +207,10 @@ fn of_document(
         "notifications.notification.delayed" | "notifications.notification.failed" => {
             let stuck: Notification = parse_body(id, body)?;
             let is_overdue = stuck.status == NotificationStatus::Pending && time_ms - stuck.send_at.ms() >= OVERDUE_MS;
+            let alerted = if stuck.medium == Medium::Email { MAIL_FAILURES_ALERTED } else { FAILURES_ALERTED };
+            let keeps_failing = stuck.calls.count >= alerted;
             // An alert that fails must not cause another one.
-            if stuck.scene != Scene::OpsAlert && (is_overdue || stuck.status == NotificationStatus::DeadLetter) {
+            if stuck.scene != Scene::OpsAlert && (is_overdue || keeps_failing) {
                 let channel = stuck.channel_id.unwrap_or_else(|| stuck.medium.as_str().to_owned());
                 alert(OpsProblem::ChannelFailing, channel)
             } else {

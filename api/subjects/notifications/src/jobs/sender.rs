@@ -1,15 +1,22 @@
 //! The lane of each medium: renders a notification that is due, sends it, and records the result.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicI64, Ordering},
+    },
+    time::Duration,
+};
 
 use agora_actors::{
     BoxFuture, ReadView,
-    external::{CallFailure, Connector, LaneConfig},
+    external::{CallFailure, CallRefusal, CallResult, Connector, LaneConfig},
 };
 use agora_api_base::{response::problem::ApiResult, state::ApiState};
-use agora_connectors::{OutgoingMessage, SendFailure};
+use agora_connectors::{MessageClient, OutgoingMessage, SendFailure};
 use agora_domain::{
     Command, Document, Uid,
+    calls::FAILURES_MAX,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, to_json},
     id::PrefixedId,
     messages::{
@@ -47,14 +54,17 @@ const ACCOUNT_CALLS_MAX: usize = 2;
 const COMBINED_MAX: usize = 20;
 /// Maximum size of combined alerts, in bytes. It fits into the shortest message of all robots.
 const COMBINED_BYTES_MAX: usize = 1_800;
-/// The failure that is not recorded. The lane tries its message again after a pause.
+/// The failures that are not recorded. The lane tries their messages again after a pause.
+const UNCOUNTED: [&str; 2] = [NO_ROBOT, NO_CHANNEL];
+const NO_ROBOT: &str = "messages wait, because their robot accepts none: the log of messages has its error";
 const NO_CHANNEL: &str = "messages wait, because their medium has no active channel";
 
 pub(super) fn start(api: &ApiState) {
     let unpaid = Arc::new(AnnouncedOrders::default());
     let start_lane = |number, name, calls_max| {
         let config = LaneConfig { number, name, calls_max, timeout: SEND_TIMEOUT + Duration::from_secs(5) };
-        api.shop.start_lane(config, MessageSender { api: api.clone(), unpaid: Arc::clone(&unpaid) });
+        let sender = MessageSender { api: api.clone(), unpaid: Arc::clone(&unpaid), accepted_ms: AtomicI64::new(0) };
+        api.shop.start_lane(config, sender);
     };
     start_lane(Notification::ACCOUNT_LANE, "account_email", ACCOUNT_CALLS_MAX);
     for (medium, name) in LANES {
@@ -66,6 +76,8 @@ pub(super) fn start(api: &ApiState) {
 struct MessageSender {
     api: ApiState,
     unpaid: Arc<AnnouncedOrders>,
+    /// Time of the last message that the service has accepted from this lane.
+    accepted_ms: AtomicI64,
 }
 
 /// A message that is ready, and the requests that record it besides its own result.
@@ -183,19 +195,28 @@ impl MessageSender {
         Ok(plan)
     }
 
-    async fn send(&self, document: &Document, now_ms: i64) -> Result<Command, CallFailure> {
+    async fn send(&self, document: &Document, now_ms: i64) -> Result<CallResult, CallFailure> {
         let own_failure = |message: String| CallFailure { message, is_outage: false };
         let message: Notification = document.read().map_err(|error| own_failure(error.to_string()))?;
         let plan = self.prepare(document.id, &message, now_ms);
         let ready = match plan.map_err(|problem| own_failure(problem.detail.to_string()))? {
-            SendPlan::Skip(request) => return Ok(Command::Document(request)),
+            SendPlan::Skip(request) => return Ok(CallResult::Skipped(Command::Document(request))),
             SendPlan::AwaitChannel => return Err(own_failure(NO_CHANNEL.to_owned())),
-            SendPlan::Postpone(requests) => return Ok(Command::Documents(requests)),
+            SendPlan::Postpone(requests) => return Ok(CallResult::Skipped(Command::Documents(requests))),
             SendPlan::Send(ready) => *ready,
         };
+        let refused_for_good = |reason| Command::Document(NotificationAction::Refused { reason }.on(document.id));
+        if let Err(fault) = MessageClient::check_message(ready.channel.service, &ready.outgoing) {
+            return Ok(CallResult::Skipped(refused_for_good(fault.to_string())));
+        }
+
+        let party =
+            if is_robot(message.medium) { document.id } else { Uid::hash_of(ready.outgoing.recipient.as_bytes()) };
+        let refusal = |reason, command| CallResult::Refused(CallRefusal { reason, party, command, can_wait: true });
         let result = channels::send(&self.api, &ready.channel, &ready.outgoing).await;
-        match result.map_err(|failure| without_code(failure, &ready.code)) {
+        match result.map_err(|failure| without_secrets(failure, &ready)) {
             Ok(receipt) => {
+                self.accepted_ms.fetch_max(now_ms, Ordering::Relaxed);
                 let address = Some(ready.outgoing.recipient).filter(|address| !address.is_empty());
                 let sent = NotificationAction::Sent {
                     channel_id: ready.channel_id,
@@ -204,40 +225,54 @@ impl MessageSender {
                     receipt,
                 };
                 let all = [document.id].into_iter().chain(ready.combined).map(|id| sent.on(id));
-                Ok(Command::Documents(all.chain(ready.used_consent).collect()))
+                Ok(CallResult::Answered(Command::Documents(all.chain(ready.used_consent).collect())))
             }
-            Err(SendFailure::Final(reason)) => {
-                Ok(Command::Document(NotificationAction::Refused { reason }.on(document.id)))
+            Err(SendFailure::Final(reason)) => Ok(refusal(reason.clone(), Some(refused_for_good(reason)))),
+            Err(SendFailure::Temporary(reason)) => {
+                let counted = self.counts_failure(&message).then(|| failure(document.id, reason.clone(), now_ms));
+                Ok(refusal(reason, counted))
             }
-            Err(SendFailure::Temporary(reason)) => Err(own_failure(reason)),
             // The robots of a medium share a breaker, but not their outages.
-            Err(SendFailure::Outage(reason)) if is_robot(message.medium) => Err(own_failure(reason)),
+            Err(SendFailure::Outage(reason)) if is_robot(message.medium) => {
+                Err(own_failure(if is_last_attempt(&message) { NO_ROBOT.to_owned() } else { reason }))
+            }
             // A lane records nothing during a known outage. Once is needed, so that staff hear of it.
             Err(SendFailure::Outage(reason)) if has_become_overdue(&message, now_ms) => {
-                Ok(failure(document.id, reason, now_ms))
+                Ok(CallResult::Skipped(failure(document.id, reason, now_ms)))
             }
             Err(SendFailure::Outage(reason)) => Err(CallFailure { message: reason, is_outage: true }),
         }
     }
+
+    /// A message becomes a dead letter only if the service accepts others. Otherwise it waits until it is late.
+    fn counts_failure(&self, message: &Notification) -> bool {
+        let accepted_ms = self.accepted_ms.load(Ordering::Relaxed);
+        let accepts_others = message.calls.next_at.is_some_and(|at| accepted_ms > at.ms());
+        !is_last_attempt(message) || accepts_others
+    }
 }
 
 impl Connector for MessageSender {
-    fn run<'a>(&'a self, document: &'a Document, now_ms: i64) -> BoxFuture<'a, Result<Command, CallFailure>> {
+    fn run<'a>(&'a self, document: &'a Document, now_ms: i64) -> BoxFuture<'a, Result<CallResult, CallFailure>> {
         Box::pin(self.send(document, now_ms))
     }
 
     fn failed(&self, document: &Document, failed: CallFailure, now_ms: i64) -> Option<Command> {
         let message: Notification = document.read().ok()?;
-        let counts = if failed.is_outage { message.calls.counts_outage(now_ms) } else { failed.message != NO_CHANNEL };
+        let counts = if failed.is_outage {
+            message.calls.counts_outage(now_ms) && self.counts_failure(&message)
+        } else {
+            !UNCOUNTED.contains(&failed.message.as_str())
+        };
         counts.then(|| failure(document.id, failed.message, now_ms))
     }
 }
 
-/// A service's rejection is stored, and may quote the message.
-fn without_code(mut failure: SendFailure, code: &str) -> SendFailure {
+/// A service's rejection is stored and logged, and may quote the message or its recipient.
+fn without_secrets(mut failure: SendFailure, sent: &ReadyMessage) -> SendFailure {
     let (SendFailure::Final(reason) | SendFailure::Temporary(reason) | SendFailure::Outage(reason)) = &mut failure;
-    if !code.is_empty() {
-        *reason = reason.replace(code, "***");
+    for secret in [&sent.code, &sent.outgoing.recipient].into_iter().filter(|secret| !secret.is_empty()) {
+        *reason = reason.replace(secret.as_str(), "***");
     }
     failure
 }
@@ -246,7 +281,11 @@ fn failure(id: Uid, error: String, now_ms: i64) -> Command {
     Command::Document(NotificationAction::Failed { id: id.into(), error, now_ms }.on(id))
 }
 
+fn is_last_attempt(message: &Notification) -> bool {
+    message.calls.count + 1 >= FAILURES_MAX
+}
+
 fn has_become_overdue(message: &Notification, now_ms: i64) -> bool {
     let overdue_ms = message.send_at.ms() + OVERDUE_MS;
-    overdue_ms <= now_ms && message.calls.next_at.is_some_and(|at| at.ms() < overdue_ms)
+    overdue_ms <= now_ms && message.calls.next_at.is_some_and(|at| at.ms() < overdue_ms) && !is_last_attempt(message)
 }

@@ -4,11 +4,11 @@ use std::{fmt::Display, sync::Arc, time::Duration};
 
 use agora_actors::{
     ReadView,
-    external::{CallFailure, Connector, LaneConfig},
+    external::{CallFailure, CallRefusal, CallResult, Connector, LaneConfig},
 };
 use agora_api_base::state::ApiState;
 use agora_api_providers::registry::ProviderRegistry;
-use agora_connectors::{PaymentProvider, ProviderError, ProviderPayment, ProviderRefund};
+use agora_connectors::{PaymentFailure, PaymentProvider, ProviderError, ProviderPayment, ProviderRefund};
 use agora_domain::{
     Command, Document,
     agents::Withdrawal,
@@ -22,7 +22,7 @@ use agora_domain::{
         RefundRequest, Reversal, ReversalRequest,
     },
 };
-use futures_util::future::BoxFuture;
+use futures_util::future::{BoxFuture, TryFutureExt};
 use tokio::time::Instant;
 
 use super::{
@@ -53,13 +53,13 @@ struct PaymentConnector {
 }
 
 impl Connector for PaymentConnector {
-    fn run<'a>(&'a self, document: &'a Document, now_ms: i64) -> BoxFuture<'a, Result<Command, CallFailure>> {
+    fn run<'a>(&'a self, document: &'a Document, now_ms: i64) -> BoxFuture<'a, Result<CallResult, CallFailure>> {
         if document.kind == Payment::KIND.number {
-            Box::pin(self.call_for_payment(document, now_ms))
+            Box::pin(self.call_for_payment(document, now_ms).map_ok(move |command| judged(document, command)))
         } else if document.kind == Withdrawal::KIND.number {
             Box::pin(call_for_withdrawal(&self.api, document, now_ms))
         } else {
-            Box::pin(self.call_for_refund(document, now_ms))
+            Box::pin(self.call_for_refund(document, now_ms).map_ok(move |command| judged(document, command)))
         }
     }
 
@@ -210,6 +210,25 @@ impl PaymentConnector {
         let id = payment.provider_account_id?.uid();
         self.view().ok()?.content(id).ok()?
     }
+}
+
+/// A declined card or an amount beyond the limits shows that the shop's account works.
+fn judged(document: &Document, command: Command) -> CallResult {
+    let reason = match &command {
+        Command::Payment(PaymentCommand::Report { report: PaymentReport::Failed { reason }, .. })
+            if PaymentFailure::of(reason) == PaymentFailure::NotAccepted =>
+        {
+            reason.clone()
+        }
+        Command::Refund(RefundRequest::Report {
+            report: RefundReport::Failed { reason } | RefundReport::Refused { reason },
+            ..
+        }) => reason.clone(),
+        _ => return CallResult::Answered(command),
+    };
+
+    let party = document.read::<Payment>().map_or(document.id, |payment| payment.order_id.0);
+    CallResult::Refused(CallRefusal { reason, party, command: Some(command), can_wait: false })
 }
 
 fn single_failure(error: impl Display) -> CallFailure {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use agora_actors::external::CallFailure;
+use agora_actors::external::{CallFailure, CallRefusal, CallResult};
 use agora_api_base::{
     response::problem::{ApiResult, Code, Problem},
     state::ApiState,
@@ -22,7 +22,7 @@ pub(super) async fn call_for_withdrawal(
     api: &ApiState,
     document: &Document,
     now_ms: i64,
-) -> Result<Command, CallFailure> {
+) -> Result<CallResult, CallFailure> {
     let single = |message: String| CallFailure { message, is_outage: false };
     let withdrawal: Withdrawal = document.read().map_err(|error| single(error.to_string()))?;
     let report = match prepare(api, &withdrawal).map_err(|problem| single(problem.detail.into_owned()))? {
@@ -32,7 +32,16 @@ pub(super) async fn call_for_withdrawal(
             message: error.to_string(),
         })?,
     };
-    Ok(Command::Document(Withdrawal::report(document.id, &withdrawal.payout_no, report)))
+
+    let command = Command::Document(Withdrawal::report(document.id, &withdrawal.payout_no, report.clone()));
+    Ok(match report {
+        PayoutReport::Postponed => CallResult::Skipped(command),
+        PayoutReport::Failed { reason } => {
+            let party = withdrawal.agent_id.uid();
+            CallResult::Refused(CallRefusal { reason, party, command: Some(command), can_wait: false })
+        }
+        _ => CallResult::Answered(command),
+    })
 }
 
 pub(super) fn failed_withdrawal(document: &Document, failure: CallFailure, now_ms: i64) -> Option<Command> {
