@@ -120,3 +120,31 @@ async fn unknown_mailboxes_delay_nobody_and_fail_once_another_mail_is_accepted()
     shop.until("SENT", 1).await;
     shop.until("FAILED", 3).await;
 }
+
+/// zammad #1239: nothing listed the lost mails, or sent them again.
+#[tokio::test]
+async fn all_failed_mails_that_still_apply_are_resent_once() {
+    let shop = MailingShop::refused_with("RCPT", UNKNOWN).await;
+    let cancelled = shop.buy("a").await;
+    for _ in 0..3 {
+        shop.buy("b").await;
+    }
+    let failed = shop.until("FAILED", 4).await;
+    shop.mailbox.server.accept_again();
+    shop.bench.write(post(&format!("/api/v2/orders/{cancelled}/cancel"), json!({}))).await.expect(200);
+    shop.bench.write(post(&format!("{LOG}/{}/resend", text(&failed[0]["id"])), json!({}))).await.expect(201);
+    assert_eq!(column(&shop.until("FAILED", 4).await, "is_missed"), json!([false, true, true, false]));
+
+    let resend = |body: Value| post(&format!("{LOG}/resend-failed"), body);
+    let since = "2020-01-01T00:00:00Z";
+    shop.bench.send(resend(json!({"since": "yesterday"}))).await.expect(400);
+    for (body, resent) in [
+        (json!({"since": "2099-01-01T00:00:00Z"}), 0),
+        (json!({"since": since, "before": failed[1]["id"]}), 1),
+        (json!({"since": since}), 1),
+        (json!({"since": since}), 0),
+    ] {
+        assert_eq!(shop.bench.send(resend(body)).await.expect(200), json!({"resent": resent, "next_before": null}));
+    }
+    shop.until("SENT", 3).await;
+}

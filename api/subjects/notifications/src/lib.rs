@@ -12,6 +12,7 @@ mod inbox;
 mod jobs;
 mod log;
 mod recipients;
+mod resend;
 mod restock;
 mod templates;
 mod typed_text;
@@ -43,11 +44,18 @@ const CHAPTER: Chapter = Chapter {
 
 fn endpoints() -> Vec<Endpoint> {
     let restock = [restock::routes::endpoints(), restock::demand::endpoints()].concat();
-    [log::endpoints(), inbox::endpoints(), channels::endpoints(), templates::endpoints(), restock].concat()
+    [log::endpoints(), resend::endpoints(), inbox::endpoints(), channels::endpoints(), templates::endpoints(), restock]
+        .concat()
 }
 
 fn schemas() -> Value {
-    let own = union([log::schemas(), inbox::schemas(), restock::routes::schemas(), restock::demand::schemas()]);
+    let own = union([
+        log::schemas(),
+        resend::schemas(),
+        inbox::schemas(),
+        restock::routes::schemas(),
+        restock::demand::schemas(),
+    ]);
     let own = described(own, include_str!("descriptions.txt"));
     union([own, channels::schemas(), templates::schemas()])
 }

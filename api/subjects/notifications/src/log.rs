@@ -1,43 +1,38 @@
-//! `/notifications`: the log of messages, what each one says, and sending one again.
+//! `/notifications`: the log of messages, and what each one says.
 
 use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::{Access, Caller},
     documents::{find, path_id, sorted_page},
-    endpoint::{Call, Endpoint, written_document},
-    request::{
-        body::{Nothing, parse_or_empty},
-        headers::Reading,
-    },
+    endpoint::{Call, Endpoint},
+    request::headers::Reading,
     response::{
         page,
-        problem::{ApiResult, Code, Problem, Success},
+        problem::{ApiResult, Code, Success},
         reply::Reply,
-        schema::{about, count, id, object, one_of, or_null, order_no, string, time},
+        schema::{about, boolean, count, id, object, one_of, or_null, order_no, string, time},
         time::Time,
     },
 };
 use agora_domain::{
-    AccountId, Command, Document, OrderId,
-    calls::CallAttempts,
+    AccountId, Document, OrderId,
     document::{DocumentBody, DocumentId, ListKey},
     id::PrefixedId,
     messages::{Audience, ChannelService, Medium, Notification, NotificationChannel, NotificationStatus, Scene},
     people::Permission,
     shop::ShopLanguage,
-    time::Timestamp,
 };
-use http::Method;
 use serde_json::{Value, json};
 
 use crate::{
-    demands::{NOT_DUE, can_demand, is_needless},
+    demands::is_needless,
     facts::facts,
-    recipients::{address_of, channel_of, language_of},
+    recipients::{address_of, language_of},
+    resend::is_missed,
     templates::{self, RenderedMessage},
 };
 
-const ALL: &str = "/api/v2/notifications";
+pub const ALL: &str = "/api/v2/notifications";
 const MASK: &str = "***";
 
 pub fn endpoints() -> Vec<Endpoint> {
@@ -52,11 +47,6 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::NotificationsRead)
             .about("Returns a message with its content, in which secret links are masked.")
             .gives("Notification"),
-        Endpoint::write(Method::POST, "/api/v2/notifications/{notification_id}/resend", "resendNotification", resend)
-            .needs(Permission::NotificationsWrite)
-            .about("Creates a copy of a message, which goes to the recipient's present address.")
-            .may_take("Nothing")
-            .makes("Notification"),
     ]
 }
 
@@ -99,6 +89,7 @@ pub fn schemas() -> Value {
             ("event_id", or_null(string())),
             ("resend_of", or_null(string())),
             ("send_at", time()),
+            ("is_missed", boolean()),
             ("failures", count()),
             ("result", or_null(string())),
             ("created_at", time()),
@@ -109,7 +100,7 @@ pub fn schemas() -> Value {
     })
 }
 
-fn shown(call: &Call, view: &ReadView, document: &Document, message: &Notification) -> ApiResult<Value> {
+pub fn shown(call: &Call, view: &ReadView, document: &Document, message: &Notification) -> ApiResult<Value> {
     let address = address_of(view, message)?;
     let is_to_customer = message.customer_id.is_some() || message.scene == Scene::SignInCode;
     let may_know = !is_to_customer || call.may(Permission::CustomersRead);
@@ -136,6 +127,7 @@ fn shown(call: &Call, view: &ReadView, document: &Document, message: &Notificati
         "event_id": message.event_id,
         "resend_of": message.resend_of,
         "send_at": message.send_at,
+        "is_missed": is_missed(&call.api, view, document.id, message)?,
         "failures": message.calls.count,
         "result": result,
         "created_at": Time(document.created_ms),
@@ -238,51 +230,4 @@ fn content(call: &Call, view: &ReadView, message: &Notification) -> ApiResult<Op
         Err(problem) if problem.code == Code::NotDeliverable => Ok(None),
         Err(problem) => Err(problem),
     }
-}
-
-async fn resend(mut call: Call) -> ApiResult<Reply> {
-    let id = path_id::<Notification>(&call)?;
-    parse_or_empty::<Nothing>(&call.body().await?)?;
-    let key = call.key_of_content(id.to_string().as_bytes())?;
-    let view = call.view(Reading::One).await?;
-    let original: Notification = find(&view, id)?.read()?;
-    let refused = |detail: &'static str| Problem::new(Code::InvalidTransition, detail);
-    if original.status == NotificationStatus::Pending {
-        return Err(refused("the message has not been sent yet: wait for its result"));
-    }
-    if original.scene.audience() == Audience::Mailbox
-        && !matches!(original.scene, Scene::OrderLink | Scene::PaymentLink)
-    {
-        return Err(refused("the link of this message opens an account: request a new one"));
-    }
-    if original.scene == Scene::SignInCode {
-        return Err(refused("the code of this message opens an account: request a new one"));
-    }
-    let (Some((channel_id, _)), Some(lineage)) = (channel_of(&call.api, &view, &original)?, call.api.lineage()) else {
-        return Err(refused("no active channel carries this message"));
-    };
-    let now_ms = call.api.shop.wall_ms();
-    if is_needless(&view, &original, now_ms)? && !call.is_retry(&view)? {
-        return Err(refused(NOT_DUE));
-    }
-    let order = original.order_id.filter(|_| can_demand(original.scene)).map_or(Ok(None), |id| view.order(id))?;
-    let copy = Notification {
-        order_version: order.map(|order| order.steps.len() as u64).or(original.order_version),
-        status: NotificationStatus::Pending,
-        channel_id: Some(channel_id),
-        address: original.address.clone().filter(|_| original.customer_id.is_none()),
-        language: original.language.filter(|_| original.scene == Scene::StockBack),
-        resend_of: Some(id),
-        lineage: NotificationChannel::lineage_text(lineage),
-        send_at: Timestamp::clamped(now_ms),
-        calls: CallAttempts::at(now_ms),
-        result: None,
-        code: None,
-        ..original
-    };
-    let written = call.write_under(key, Command::Document(copy.create())).await?;
-    let document = written_document(&written)?;
-    let body = shown(&call, &view, document, &document.read()?)?;
-    let location = format!("{ALL}/{}", DocumentId::<Notification>::from(document.id));
-    Ok(Reply::json(Success::Created, &body).at(location).written(written.index, written.replayed))
 }

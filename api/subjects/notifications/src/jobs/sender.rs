@@ -34,6 +34,7 @@ use crate::{
     demands::{NOT_DUE, is_needless},
     facts::facts,
     recipients::{address_of, channel_of, is_robot, language_of},
+    resend::LATE,
     restock, templates,
 };
 
@@ -126,7 +127,7 @@ impl MessageSender {
             return dropped(reason);
         }
         if message.is_late(now_ms) {
-            return dropped("it could not be sent within 24 hours");
+            return dropped(LATE);
         }
         let Some((channel_id, channel)) = channel_of(&self.api, view, message)? else {
             let has_channel = channels::active(&self.api, view)?.iter().any(|(_, one)| one.medium == message.medium);

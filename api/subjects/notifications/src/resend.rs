@@ -1,0 +1,222 @@
+//! Sends messages again: one, or all that their recipients have missed.
+//!
+//! Invariant: the first copy of a failed message claims a code, so resending all repeats none.
+
+use std::collections::BTreeSet;
+
+use agora_actors::{Consistency, ReadView};
+use agora_api_base::{
+    access::auth::Access,
+    documents::{find, path_id},
+    endpoint::{Call, Endpoint, written_document},
+    request::{
+        body::{Nothing, parse, parse_or_empty},
+        check::Check,
+        headers::Reading,
+    },
+    response::{
+        problem::{ApiResult, Code, Problem, Success},
+        reply::Reply,
+        schema::{body, count, id, object, or_null, string, time},
+    },
+    state::ApiState,
+};
+use agora_domain::{
+    Command, Uid,
+    calls::CallAttempts,
+    document::{DocumentBody, DocumentId, DocumentRequest},
+    id::PrefixedId,
+    messages::{Audience, Notification, NotificationChannel, NotificationStatus, Scene},
+    people::Permission,
+    time::Timestamp,
+};
+use http::Method;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use crate::{
+    demands::{NOT_DUE, can_demand, is_needless},
+    log::{ALL, shown},
+    recipients::channel_of,
+};
+
+/// The result of a message that has waited in vain.
+pub const LATE: &str = "it could not be sent within 24 hours";
+/// Maximum number of messages that are read of one list.
+const READ_MAX: usize = 200;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::write(Method::POST, "/api/v2/notifications/{notification_id}/resend", "resendNotification", resend)
+            .needs(Permission::NotificationsWrite)
+            .about("Creates a copy of a message, which goes to the recipient's present address.")
+            .may_take("Nothing")
+            .makes("Notification"),
+        Endpoint::act(Method::POST, "/api/v2/notifications/resend-failed", "resendFailedNotifications", resend_failed)
+            .needs(Permission::NotificationsWrite)
+            .requires(Access::Shop)
+            .about("Sends the messages again that have failed since a time and still apply, each only once.")
+            .takes("FailedNotifications")
+            .may_fail_with(&[Code::DuplicateExternalId])
+            .gives("ResentNotifications"),
+    ]
+}
+
+pub fn schemas() -> Value {
+    json!({
+        "FailedNotifications": body([("since", time()), ("before?", or_null(id(Notification::KIND.id_prefix)))]),
+        "ResentNotifications": object([("resent", count()), ("next_before", or_null(string()))]),
+    })
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct FailedNotifications {
+    since: String,
+    before: Option<String>,
+}
+
+fn code_of_copy(original: Uid) -> String {
+    format!("resend:{original}")
+}
+
+/// Returns the reason why the messages of a scene are never sent again.
+fn prohibition(scene: Scene) -> Option<&'static str> {
+    match scene.audience() {
+        Audience::Mailbox if !matches!(scene, Scene::OrderLink | Scene::PaymentLink) => {
+            Some("the link of this message opens an account: request a new one")
+        }
+        Audience::Phone => Some("the code of this message opens an account: request a new one"),
+        Audience::Mailbox | Audience::Buyer | Audience::Staff => None,
+    }
+}
+
+/// Whether a message has failed, still applies, and has no copy.
+pub fn is_missed(api: &ApiState, view: &ReadView, id: Uid, message: &Notification) -> ApiResult<bool> {
+    let has_failed = match message.status {
+        NotificationStatus::Failed | NotificationStatus::DeadLetter => true,
+        // The request of a dropped `stock.back` waits again by itself.
+        NotificationStatus::Dropped => message.result.as_deref() == Some(LATE) && message.scene != Scene::StockBack,
+        NotificationStatus::Pending | NotificationStatus::Sent => false,
+    };
+    if !has_failed || message.scene == Scene::OpsAlert || prohibition(message.scene).is_some() {
+        return Ok(false);
+    }
+
+    Ok(view.document_by_code::<Notification>(&code_of_copy(id))?.is_none()
+        && !is_needless(view, message, api.shop.wall_ms())?
+        && !is_outdated(view, id, message)?)
+}
+
+/// Whether it confirms an order that is cancelled, or a later message replaces it.
+fn is_outdated(view: &ReadView, id: Uid, message: &Notification) -> ApiResult<bool> {
+    let Some(order) = message.order_id else { return Ok(false) };
+    let is_confirmation = matches!(message.scene, Scene::OrderConfirmed | Scene::OrderPaid | Scene::OrderNew);
+    if is_confirmation && view.order(order)?.is_none_or(|order| order.status().is_cancelled()) {
+        return Ok(true);
+    }
+
+    for later in view.document_ids::<Notification>(Notification::of_order(order), Some(id.into()), false).take(READ_MAX)
+    {
+        let Some(later) = view.content::<Notification>(later?.uid())? else { continue };
+        // The copies of release 0.8 have no code.
+        let is_copy = later.resend_of.is_some_and(|original| original.uid() == id);
+        let is_newer_status = message.scene == Scene::AftersaleUpdated
+            && (later.scene, later.medium, &later.about_id) == (message.scene, message.medium, &message.about_id);
+        if is_copy || is_newer_status {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// Returns the request that creates a copy, or `None` if no active channel carries the message.
+fn copy(api: &ApiState, view: &ReadView, id: Uid, original: &Notification) -> ApiResult<Option<DocumentRequest>> {
+    let (Some((channel_id, _)), Some(lineage)) = (channel_of(api, view, original)?, api.lineage()) else {
+        return Ok(None);
+    };
+
+    let now_ms = api.shop.wall_ms();
+    let order = original.order_id.filter(|_| can_demand(original.scene)).map_or(Ok(None), |id| view.order(id))?;
+    let copy = Notification {
+        order_version: order.map(|order| order.steps.len() as u64).or(original.order_version),
+        status: NotificationStatus::Pending,
+        channel_id: Some(channel_id),
+        address: original.address.clone().filter(|_| original.customer_id.is_none()),
+        language: original.language.filter(|_| original.scene == Scene::StockBack),
+        resend_of: Some(id.into()),
+        lineage: NotificationChannel::lineage_text(lineage),
+        send_at: Timestamp::clamped(now_ms),
+        calls: CallAttempts::at(now_ms),
+        result: None,
+        code: is_missed(api, view, id, original)?.then(|| code_of_copy(id)),
+        ..original.clone()
+    };
+    Ok(Some(copy.create()))
+}
+
+async fn resend(mut call: Call) -> ApiResult<Reply> {
+    let id = path_id::<Notification>(&call)?;
+    parse_or_empty::<Nothing>(&call.body().await?)?;
+    let key = call.key_of_content(id.to_string().as_bytes())?;
+    let view = call.view(Reading::One).await?;
+    let original: Notification = find(&view, id)?.read()?;
+
+    let refused = |detail: &'static str| Problem::new(Code::InvalidTransition, detail);
+    if original.status == NotificationStatus::Pending {
+        return Err(refused("the message has not been sent yet: wait for its result"));
+    }
+    if let Some(reason) = prohibition(original.scene) {
+        return Err(refused(reason));
+    }
+    let Some(request) = copy(&call.api, &view, id.uid(), &original)? else {
+        return Err(refused("no active channel carries this message"));
+    };
+    if is_needless(&view, &original, call.api.shop.wall_ms())? && !call.is_retry(&view)? {
+        return Err(refused(NOT_DUE));
+    }
+
+    let written = call.write_under(key, Command::Document(request)).await?;
+    let document = written_document(&written)?;
+    let body = shown(&call, &view, document, &document.read()?)?;
+    let location = format!("{ALL}/{}", DocumentId::<Notification>::from(document.id));
+    Ok(Reply::json(Success::Created, &body).at(location).written(written.index, written.replayed))
+}
+
+/// Returns one page of the messages that were not sent, newest first, so that no page has the copies
+/// of an earlier one.
+fn unsent(view: &ReadView, before: Option<DocumentId<Notification>>) -> ApiResult<Vec<Uid>> {
+    let mut ids = BTreeSet::new();
+    for status in [NotificationStatus::Failed, NotificationStatus::DeadLetter, NotificationStatus::Dropped] {
+        for id in view.document_ids::<Notification>(status.list(), before, true).take(READ_MAX) {
+            ids.insert(id?.uid());
+        }
+    }
+    Ok(ids.into_iter().rev().take(READ_MAX).collect())
+}
+
+async fn resend_failed(mut call: Call) -> ApiResult<Reply> {
+    let given = parse::<FailedNotifications>(&call.body().await?)?;
+    let mut check = Check::default();
+    let before = given.before.and_then(|text| check.id::<DocumentId<Notification>>(format_args!("/before"), &text));
+    let since = check.timestamp(format_args!("/since"), &given.since);
+    let since = check.done(since)?;
+
+    let view = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
+    let ids = unsent(&view, before)?;
+    let mut copies = Vec::new();
+    for &id in ids.iter().rev() {
+        let Some(document) = view.document::<Notification>(id.into())? else { continue };
+        let message: Notification = document.read()?;
+        if document.updated_ms >= since.ms() && is_missed(&call.api, &view, id, &message)? {
+            copies.extend(copy(&call.api, &view, id, &message)?);
+        }
+    }
+
+    let next_before = ids.get(READ_MAX - 1).map(|id| DocumentId::<Notification>::from(*id));
+    let reply = json!({"resent": copies.len(), "next_before": next_before});
+    if !copies.is_empty() {
+        call.write_once(Command::Documents(copies)).await?;
+    }
+    Ok(Reply::json(Success::Ok, &reply))
+}
