@@ -77,6 +77,21 @@ async fn a_test_message_has_the_language_of_the_shop() {
     assert_eq!((mail.subject.as_str(), mail.text.trim()), ("Tee: Testnachricht", "Dieser Kanal funktioniert."));
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn the_owner_gets_the_mails_for_staff_unless_the_channel_says_otherwise() {
+    let bench = Bench::start().await;
+    bench.staff("manager@example.com", "MANAGER").await;
+    bench.staff("owner@example.com", "OWNER").await;
+
+    let settings = json!({"host": "smtp.example.com", "from_address": "shop@example.com"});
+    let mut body = json!({"service": "SMTP", "name": "Mail", "status": "DISABLED", "settings": settings});
+    let channel = bench.write(post(PATH, body.clone())).await.expect(201);
+    assert_eq!(channel["staff_recipients"], json!(["owner@example.com"]));
+
+    body["staff_recipients"] = json!([]);
+    assert_eq!(bench.write(post(PATH, body)).await.expect(201)["staff_recipients"], json!([]));
+}
+
 /// PostHog #82238 and keycloak #49242: another host received the stored password.
 #[tokio::test(flavor = "multi_thread")]
 async fn another_destination_needs_the_secrets_again() {

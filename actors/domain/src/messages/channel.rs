@@ -11,7 +11,7 @@ use super::{
     scene::{Audience, Scene},
 };
 use crate::{
-    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListLimit},
+    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListLimit, TERMS_LEVEL},
     people::{AuditTopic, Permission},
 };
 
@@ -145,7 +145,7 @@ impl DocumentBody for NotificationChannel {
         read_permission: Permission::NotificationsRead,
         audit_topic: AuditTopic::Settings,
         level: AUDIT_LEVEL,
-        additions: &[],
+        additions: &[("scenes=aftersale.requested", TERMS_LEVEL)],
     };
     const SECRETS: &'static [&'static str] = &["encrypted_keys"];
     const ENCRYPTED: &'static [&'static str] = &["/encrypted_keys"];

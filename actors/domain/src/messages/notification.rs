@@ -270,7 +270,7 @@ impl Notification {
     /// Returns the permission that shows a message to staff, or `None` for any other message.
     pub fn staff_permission(&self) -> Option<Permission> {
         match self.scene {
-            Scene::OrderNew => Some(Permission::OrdersRead),
+            Scene::OrderNew | Scene::AftersaleRequested => Some(Permission::OrdersRead),
             Scene::StockLow => Some(Permission::StockRead),
             Scene::DisputeOpened => Some(Permission::PaymentsRead),
             Scene::WithdrawalRequested => Some(Permission::WithdrawalsApprove),
@@ -317,7 +317,7 @@ impl DocumentBody for Notification {
         read_permission: Permission::NotificationsRead,
         audit_topic: AuditTopic::Customers,
         level: AUDIT_LEVEL,
-        additions: &[("scene=stock.confirm", TERMS_LEVEL)],
+        additions: &[("scene=stock.confirm", TERMS_LEVEL), ("scene=aftersale.requested", TERMS_LEVEL)],
     };
     /// A service's response can repeat the address.
     const SECRETS: &'static [&'static str] = &["address", "code", "detail", "calls", "result"];

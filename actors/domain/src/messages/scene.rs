@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::document::{AUDIT_LEVEL, TERMS_LEVEL};
+
 /// Who receives the messages of a scene.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Audience {
@@ -57,6 +59,8 @@ pub enum Scene {
     OrderNew,
     #[serde(rename = "stock.low")]
     StockLow,
+    #[serde(rename = "aftersale.requested")]
+    AftersaleRequested,
     #[serde(rename = "dispute.opened")]
     DisputeOpened,
     #[serde(rename = "withdrawal.requested")]
@@ -86,7 +90,7 @@ pub enum Scene {
 }
 
 impl Scene {
-    pub const ALL: [Self; 29] = [
+    pub const ALL: [Self; 30] = [
         Self::OrderConfirmed,
         Self::OrderBankDetails,
         Self::OrderReminder,
@@ -103,6 +107,7 @@ impl Scene {
         Self::AgentReviewed,
         Self::OrderNew,
         Self::StockLow,
+        Self::AftersaleRequested,
         Self::DisputeOpened,
         Self::WithdrawalRequested,
         Self::AgentApplied,
@@ -137,6 +142,7 @@ impl Scene {
             Self::AgentReviewed => "agent.reviewed",
             Self::OrderNew => "order.new",
             Self::StockLow => "stock.low",
+            Self::AftersaleRequested => "aftersale.requested",
             Self::DisputeOpened => "dispute.opened",
             Self::WithdrawalRequested => "withdrawal.requested",
             Self::AgentApplied => "agent.applied",
@@ -155,6 +161,11 @@ impl Scene {
 
     pub fn find(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|scene| scene.as_str() == name)
+    }
+
+    /// Returns the feature level from which messages, channels and templates can have it.
+    pub fn level(self) -> u32 {
+        if matches!(self, Self::AftersaleRequested | Self::StockConfirm) { TERMS_LEVEL } else { AUDIT_LEVEL }
     }
 
     pub fn is_about_agents(self) -> bool {
@@ -187,6 +198,7 @@ impl Scene {
             | Self::AgentReviewed => Audience::Buyer,
             Self::OrderNew
             | Self::StockLow
+            | Self::AftersaleRequested
             | Self::DisputeOpened
             | Self::WithdrawalRequested
             | Self::AgentApplied

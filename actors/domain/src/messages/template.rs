@@ -178,7 +178,7 @@ impl DocumentBody for NotificationTemplate {
         read_permission: Permission::NotificationsRead,
         audit_topic: AuditTopic::Settings,
         level: AUDIT_LEVEL,
-        additions: &[("scene=stock.confirm", TERMS_LEVEL)],
+        additions: &[("scene=stock.confirm", TERMS_LEVEL), ("scene=aftersale.requested", TERMS_LEVEL)],
     };
     type Action = NoAction;
 

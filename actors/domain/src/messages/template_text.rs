@@ -53,6 +53,7 @@ pub fn scene_variables(scene: Scene) -> Vec<&'static str> {
         Scene::OrderCancelled => (true, &["name", "note"]),
         Scene::RefundSucceeded => (true, &["name", "amount", "note"]),
         Scene::AftersaleUpdated => (true, &["name", "case_no", "status", "deadline", "note"]),
+        Scene::AftersaleRequested => (true, &["name", "case_no", "product", "deadline"]),
         Scene::DisputeOpened => (true, &["name", "amount", "deadline", "note"]),
         Scene::OrderLink => (true, &["name"]),
         Scene::PaymentLink => (true, &["name", "amount", "deadline"]),

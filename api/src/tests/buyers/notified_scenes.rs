@@ -67,6 +67,9 @@ async fn the_buyer_hears_of_a_case_and_staff_of_a_dispute() {
     let case = text(&bench.write(post("/api/v2/aftersales", case)).await.expect(201)["id"]);
     let (recipient, content) = newest(&bench, "EMAIL", "aftersale.updated", 1).await;
     assert!(recipient == "ada@example.com" && content.contains(&format!("/o/{order_no}")), "{content}");
+    let (recipient, content) = newest(&bench, "EMAIL", "aftersale.requested", 1).await;
+    assert!(recipient == STAFF_ADDRESS && content.contains(&format!("/console/#/aftersales?case={case}")), "{content}");
+    assert!(content.contains("1 × goods TEA") && !content.contains("Too small"), "{content}");
     let rejection = post(&format!("/api/v2/aftersales/{case}/reject"), json!({"reason": "The tin was opened"}));
     bench.write(rejection).await.expect(200);
     assert!(newest(&bench, "EMAIL", "aftersale.updated", 2).await.1.contains("The tin was opened"));
@@ -74,6 +77,7 @@ async fn the_buyer_hears_of_a_case_and_staff_of_a_dispute() {
     let dispute = json!({"provider_ref": "dispute", "status": "OPEN"});
     let dispute = bench.write(post(&format!("/api/v2/payments/{pay_no}/reversals"), dispute)).await.expect(200);
     let (recipient, content) = newest(&bench, "EMAIL", "dispute.opened", 1).await;
+    newest(&bench, "INBOX", "aftersale.requested", 1).await;
     let link = format!("/console/#/reversals/{}", text(&dispute["id"]));
     assert!(recipient == STAFF_ADDRESS && content.contains(&link), "{content}");
 }

@@ -99,6 +99,9 @@ pub fn facts(
             about::<Refund>(view, message)?.map(|refund| with_refund(refund, order.as_ref(), facts))
         }
         Scene::AftersaleUpdated => about::<Aftersale>(view, message)?.and_then(|case| with_case(message, &case, facts)),
+        Scene::AftersaleRequested => {
+            about::<Aftersale>(view, message)?.map(|case| requested_case(message, &case, facts))
+        }
         Scene::StockLow => about::<StockAlert>(view, message)?.map(|alert| Variables {
             link: Some(console(&format!("/stock/{}", alert.sku_id))),
             product: alert.name,
@@ -281,6 +284,19 @@ fn parcel(order: &Order, shipment: Option<Shipment>, language: ShopLanguage) -> 
         tracking_url: tracking.tracking_no.as_ref().and_then(|number| tracking.carrier.tracking_url(number)),
         tracking_no: tracking.tracking_no.map(|number| number.as_str().to_owned()).unwrap_or_default(),
         contents: contents.collect(),
+    }
+}
+
+/// The buyer's own words stay in the console.
+fn requested_case(message: &Notification, case: &Aftersale, facts: Variables) -> Variables {
+    let case_no = message.about_id.clone().unwrap_or_default();
+    let goods: Vec<String> = case.lines.iter().map(|line| format!("{} × {}", line.quantity, line.name)).collect();
+    Variables {
+        link: Some(console(&format!("/aftersales?case={case_no}"))),
+        case_no,
+        product: goods.join(", "),
+        deadline_ms: case.deadline.filter(|_| case.status == CaseStatus::Requested).map(Timestamp::ms),
+        ..facts
     }
 }
 

@@ -30,8 +30,8 @@ pub struct NewNotificationChannel {
     status: ChannelStatus,
     #[serde(default, deserialize_with = "present")]
     scenes: Option<Vec<Scene>>,
-    #[serde(default)]
-    staff_recipients: Vec<String>,
+    #[serde(default, deserialize_with = "present")]
+    staff_recipients: Option<Vec<String>>,
     #[serde(default, deserialize_with = "present")]
     settings: Option<Value>,
 }
@@ -67,7 +67,14 @@ impl NewNotificationChannel {
         self.medium.unwrap_or(self.service.media()[0])
     }
 
-    pub(super) fn check(self, clients: &ChannelClients, lineage: String) -> ApiResult<NotificationChannel> {
+    /// `owner` is the address that a mail server gets as its recipient for staff by default.
+    pub(super) fn check(
+        self,
+        clients: &ChannelClients,
+        lineage: String,
+        level: u32,
+        owner: Option<String>,
+    ) -> ApiResult<NotificationChannel> {
         let (mut check, medium, service) = (Check::default(), self.medium(), self.service);
         if !service.media().contains(&medium) {
             let message = format_args!("is not a medium of this service: omit it");
@@ -78,11 +85,13 @@ impl NewNotificationChannel {
             check.wrong(format_args!("/service"), "INVALID", message);
         }
         let reached = Scene::ALL.into_iter().filter(|scene| NotificationChannel::reaches(medium, scene.audience()));
+        let reached = reached.filter(|scene| scene.level() <= level);
+        let owner = owner.filter(|_| service == ChannelService::Smtp);
         let fields = NotificationChannelPatch {
             name: Some(self.name),
             status: None,
             scenes: Some(self.scenes.unwrap_or_else(|| reached.collect())),
-            staff_recipients: Some(self.staff_recipients),
+            staff_recipients: self.staff_recipients.or(owner.map(|address| vec![address])),
             settings: Some(self.settings.unwrap_or_else(|| json!({}))),
         };
         let empty = NotificationChannel {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use agora_actors::{Consistency, Written};
+use agora_actors::{Consistency, ReadView, Written};
 use agora_api_base::{
     access::auth::Access,
     documents::{self, DocumentView, json_text, path_id},
@@ -28,7 +28,7 @@ use agora_domain::{
     command::NAME_CHARS_MAX,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     messages::{Audience, ChannelAction, ChannelService, Medium, NotificationChannel, Scene},
-    people::Permission,
+    people::{Permission, Role, Staff, StaffStatus},
     shop::ShopLanguage,
 };
 use http::Method;
@@ -47,6 +47,8 @@ const CHECK: &str = "/api/v2/notification-channels/{notification_channel_id}/che
 const RESUME: &str = "/api/v2/notification-channels/{notification_channel_id}/resume";
 /// Maximum time for a test message.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(8);
+/// Maximum number of members of staff among whom an owner is searched.
+const STAFF_READ_MAX: usize = 200;
 /// The subject and the text of a test message, in the order of [`ShopLanguage::ALL`].
 const TEST_TEXTS: [(&str, &str); 6] = [
     ("Test message", "This channel works."),
@@ -192,7 +194,7 @@ fn check_reader(call: &Call, channel: &NotificationChannel) -> ApiResult<()> {
         (has_buyers, Permission::CustomersRead),
         (channel.carries(Scene::SignInCode), Permission::CustomersWrite),
         (channel.scenes.iter().any(|scene| scene.is_about_agents()), Permission::AgentsRead),
-        (channel.carries(Scene::OrderNew), Permission::OrdersRead),
+        (channel.carries(Scene::OrderNew) || channel.carries(Scene::AftersaleRequested), Permission::OrdersRead),
         (channel.carries(Scene::StockLow), Permission::StockRead),
         (channel.carries(Scene::DisputeOpened) || channel.carries(Scene::OpsAlert), Permission::PaymentsRead),
     ] {
@@ -202,6 +204,17 @@ fn check_reader(call: &Call, channel: &NotificationChannel) -> ApiResult<()> {
         }
     }
     Ok(())
+}
+
+/// Returns the e-mail address of the oldest active owner.
+fn first_owner(view: &ReadView) -> ApiResult<Option<String>> {
+    for document in view.page_of_kind(&Staff::KIND, None, STAFF_READ_MAX)?.items {
+        let member: Staff = document.read()?;
+        if member.role == Role::Owner && member.status == StaffStatus::Active {
+            return Ok(Some(member.email));
+        }
+    }
+    Ok(None)
 }
 
 fn own_lineage(api: &ApiState) -> ApiResult<String> {
@@ -220,7 +233,9 @@ fn explain_second_channel(mut problem: Box<Problem>) -> Box<Problem> {
 async fn create(mut call: Call) -> ApiResult<Reply> {
     let new = parse::<NewNotificationChannel>(&call.body().await?)?;
     check_owner(&call, new.medium())?;
-    let channel = new.check(call.api.part::<ChannelClients>(), own_lineage(&call.api)?)?;
+    let owner = first_owner(&call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?)?;
+    let level = call.api.shop.cluster().journal().feature_level();
+    let channel = new.check(call.api.part::<ChannelClients>(), own_lineage(&call.api)?, level, owner)?;
     check_reader(&call, &channel)?;
     let operation = DocumentOperation::Create(json_text(&channel));
     let request = DocumentRequest { kind: NotificationChannel::KIND.number, id: None, if_version: None, operation };

@@ -151,6 +151,7 @@ async fn follow(api: &ApiState, lineage: u128) -> ApiResult<()> {
         if has_other_channels {
             active = channels::active(api, &view)?;
         }
+        let level = api.shop.cluster().journal().feature_level();
         let (mut batch, mut alerts) = (Vec::new(), Vec::new());
         for item in &items {
             if position.has_passed(item) {
@@ -159,7 +160,8 @@ async fn follow(api: &ApiState, lineage: u128) -> ApiResult<()> {
             skipped += usize::from(!is_about::<Notification>(item) && !is_about::<FeedCursor>(item));
             let holds_mail = item.time_ms < position.mail_until_ms;
             let caused = occasions(&view, item, lineage, &mut alerts, &mut credits).and_then(|all| {
-                all.iter().map(|occasion| deliveries(&view, &active, holds_mail, item, occasion)).collect()
+                let storable = all.iter().filter(|occasion| occasion.message.scene.level() <= level);
+                storable.map(|occasion| deliveries(&view, &active, holds_mail, item, occasion)).collect()
             });
             let caused = or_skipped(item.index, item.sub, caused);
             if !batch.is_empty() && batch.len() + caused.len() > BATCH_MAX {

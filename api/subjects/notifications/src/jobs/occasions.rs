@@ -61,6 +61,9 @@ pub(super) fn occasions(
             let Some(order) = view.order(*id)? else { return Ok(Vec::new()) };
             return of_order(view, item, event, order, &draft);
         }
+        Change::Document(id, event) if event.kind() == Aftersale::KIND.number => {
+            return of_case(*id, event, item.fact.version, &draft);
+        }
         Change::Document(id, event) => match of_document(*id, event, item.time_ms, &draft)? {
             None => agents::message(view, item, event, credits, &draft)?,
             message @ Some(_) => message,
@@ -217,14 +220,33 @@ fn of_document(
                 None
             }
         }
-        other if *kind == Aftersale::KIND.number && other != "aftersale.case.changed" => {
-            let case: Aftersale = parse_body(id, body)?;
-            let (customer_id, order_id) = (Some(case.customer_id), Some(case.order_id));
-            let detail = Some(case.history.len().to_string());
-            is_news(&case).then(|| Notification { customer_id, order_id, detail, ..about(Scene::AftersaleUpdated) })
-        }
         _ => None,
     })
+}
+
+fn of_case(
+    id: Uid,
+    event: &DocumentEvent,
+    version: u64,
+    draft: &dyn Fn(Scene) -> Notification,
+) -> ApiResult<Vec<Occasion>> {
+    let DocumentEvent::Written { event_type, body, .. } = event else { return Ok(Vec::new()) };
+    let case: Aftersale = parse_body(id, body)?;
+    let about = |scene| Notification {
+        order_id: Some(case.order_id),
+        about_id: Some(DocumentId::<Aftersale>::from(id).to_string()),
+        ..draft(scene)
+    };
+
+    let mut messages = Vec::new();
+    if event_type != "aftersale.case.changed" && is_news(&case) {
+        let detail = Some(case.history.len().to_string());
+        messages.push(Notification { customer_id: Some(case.customer_id), detail, ..about(Scene::AftersaleUpdated) });
+    }
+    if version == 1 {
+        messages.push(about(Scene::AftersaleRequested));
+    }
+    Ok(messages.into_iter().map(|message| Occasion { message, yields_to: None }).collect())
 }
 
 /// Whether the buyer has to hear of the new status of a case. Refunds and parcels have their own messages.
