@@ -328,6 +328,12 @@ def check(agora, work):
     sinks = [create(to_nats, secret=PASSWORD), create(to_kafka)]
     until("the advice to create a stream", lambda: "create one" in error_of(sinks[0]))
     assert "rejects the sign-in" in error_of(create(to_nats, secret="wrong", status="PAUSED"))
+    stream.use(lambda js: js.add_stream(name="narrow", subjects=["agora.*", "agora.order.>"]))
+    assert "create one for the subjects agora.>" in error_of(sinks[0])
+    assert error_of(create(to_nats, secret=PASSWORD, status="PAUSED", types=["order.*"])) == ""
+    stream.use(lambda js: js.delete_stream("narrow"))
+    mistyped = {"kafka": to_kafka["kafka"] | {"topic": "mistyped"}}
+    assert "does not exist" in error_of(create(mistyped, status="PAUSED"))
     stream.create_stream()
     assert [error_of(sink) for sink in sinks] == ["", ""]
 

@@ -12,8 +12,8 @@ pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 pub type BrokerResult<T> = Result<T, OutletError>;
 
 pub trait Broker: Send + Sync {
-    /// Checks that messages would be stored, as far as that is possible without sending one.
-    fn check(&self) -> BoxFuture<'_, BrokerResult<()>>;
+    /// Checks that events of these types would be stored, as far as possible without sending one.
+    fn check<'a>(&'a self, event_types: &'a [String]) -> BoxFuture<'a, BrokerResult<()>>;
 
     /// Sends the messages that are not sent yet, and marks those that the broker has stored. None is sent
     /// before the earlier ones with its key are stored, or together with them.

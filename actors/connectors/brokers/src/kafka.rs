@@ -16,7 +16,7 @@ use rskafka::{
             MetadataRequest, MetadataRequestTopic, MetadataResponse, ProduceRequest, ProduceRequestPartitionData,
             ProduceRequestTopicData,
         },
-        primitives::{Int16, Int32, NullableString, Records, String_},
+        primitives::{Boolean, Int16, Int32, NullableString, Records, String_},
         record::{
             ControlBatchOrRecords, Record, RecordBatch, RecordBatchCompression, RecordBatchTimestampType, RecordHeader,
         },
@@ -77,7 +77,7 @@ impl KafkaDialer<'_> {
     async fn metadata(&self, host: &str, port: u16) -> BrokerResult<MetadataResponse> {
         let connection = self.connect(host, port).await?;
         let topics = Some(vec![MetadataRequestTopic { name: String_(self.target.topic.clone()) }]);
-        let request = connection.request(MetadataRequest { topics, allow_auto_topic_creation: None });
+        let request = connection.request(MetadataRequest { topics, allow_auto_topic_creation: Some(Boolean(false)) });
         let response = timeout(REQUEST_TIMEOUT, request).await.map_err(silent)?;
         // A broker that wants a sign-in closes the connection here.
         response.map_err(|error| {
@@ -221,7 +221,7 @@ impl KafkaBroker {
 
 impl Broker for KafkaBroker {
     /// Connecting has found the topic and reached its leaders.
-    fn check(&self) -> BoxFuture<'_, BrokerResult<()>> {
+    fn check<'a>(&'a self, _: &'a [String]) -> BoxFuture<'a, BrokerResult<()>> {
         async { Ok(()) }.boxed()
     }
 

@@ -21,6 +21,8 @@ use crate::{
 
 /// Maximum number of messages in flight.
 const LANES_MAX: usize = 256;
+/// Maximum number of subjects whose stream is looked up at the same time.
+const LOOKUPS_MAX: usize = 64;
 /// JetStream's code for a message beyond the stream's `max_msg_size`.
 const TOO_LARGE: u64 = 10_054;
 const STREAM_NAMES: &str = "$JS.API.STREAM.NAMES";
@@ -142,6 +144,28 @@ impl NatsBroker {
         }
     }
 
+    async fn find_stream(&self, event_type: &str) -> BrokerResult<()> {
+        let prefix = &self.prefix;
+        let filter = json!({"subject": format!("{prefix}.{event_type}")}).to_string();
+        let reply = self.request(STREAM_NAMES.to_owned(), Request::new().payload(filter.into())).await?;
+        if reply.is_some_and(|reply| reply["streams"][0].is_string()) {
+            return Ok(());
+        }
+
+        let message = format!("no stream stores {prefix}.{event_type}: create one for the subjects {prefix}.>");
+        Err(OutletFault::Missing.error(message))
+    }
+
+    /// Nobody responds to an event without a stream, but also while its stream elects a leader.
+    async fn explain_silence(&self, event_type: &str) -> OutletError {
+        match self.find_stream(event_type).await {
+            Err(error) if matches!(error.code, OutletFault::Missing) => error,
+            _ => {
+                OutletFault::Unreachable.error("the stream does not respond, as during an election: check its servers")
+            }
+        }
+    }
+
     async fn send_in_order(&self, messages: Vec<&mut BrokerMessage>) -> BrokerResult<()> {
         for message in messages {
             while !message.is_sent {
@@ -149,11 +173,15 @@ impl NatsBroker {
                 // A stream compares this across all its subjects, and other shops have the same event ids.
                 headers.insert("Nats-Msg-Id", format!("{}:{}:{}", self.prefix, message.lineage, message.id));
                 let request = Request::new().headers(headers).payload(message.body.clone().into());
-                match self.request(format!("{}.{}", self.prefix, message.event_type), request).await? {
-                    Some(reply) if reply["stream"].is_string() => message.is_sent = true,
+                match self.request(format!("{}.{}", self.prefix, message.event_type), request).await {
+                    Ok(Some(reply)) if reply["stream"].is_string() => message.is_sent = true,
                     // An ordinary subscriber has replied.
-                    Some(_) => return Err(self.no_stream()),
-                    None => message.shorten()?,
+                    Ok(Some(_)) => return Err(self.no_stream()),
+                    Ok(None) => message.shorten()?,
+                    Err(OutletError { code: OutletFault::Missing, .. }) => {
+                        return Err(self.explain_silence(&message.event_type).await);
+                    }
+                    Err(error) => return Err(error),
                 }
             }
         }
@@ -162,11 +190,14 @@ impl NatsBroker {
 }
 
 impl Broker for NatsBroker {
-    fn check(&self) -> BoxFuture<'_, BrokerResult<()>> {
+    fn check<'a>(&'a self, event_types: &'a [String]) -> BoxFuture<'a, BrokerResult<()>> {
         async move {
-            let filter = json!({"subject": format!("{}.>", self.prefix)}).to_string();
-            let reply = self.request(STREAM_NAMES.to_owned(), Request::new().payload(filter.into())).await?;
-            if reply.is_some_and(|reply| reply["streams"][0].is_string()) { Ok(()) } else { Err(self.no_stream()) }
+            self.find_stream(">").await?;
+            for some in event_types.chunks(LOOKUPS_MAX) {
+                let lookups: Vec<_> = some.iter().map(|event_type| self.find_stream(event_type)).collect();
+                join_all(lookups).await.into_iter().collect::<BrokerResult<()>>()?;
+            }
+            Ok(())
         }
         .boxed()
     }

@@ -48,6 +48,11 @@ impl TypeFilter {
         Ok(filter)
     }
 
+    /// Returns the types of which it selects all events.
+    pub fn types(&self) -> Vec<String> {
+        self.types.iter().map(ToString::to_string).collect()
+    }
+
     /// Whether it selects all events of a type.
     pub fn matches(&self, event_type: &str) -> bool {
         self.types.contains(event_type)

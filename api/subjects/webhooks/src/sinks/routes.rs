@@ -292,7 +292,7 @@ async fn check(mut call: Call) -> ApiResult<Reply> {
                 }
             })
         })?;
-        SinkTarget::connect(&call.api, &sink, &secret).await?.check(id).await
+        SinkTarget::connect(&call.api, &sink, &secret).await?.check(id, &sink).await
     };
     let late = format!("no answer within {CHECK_TIMEOUT:?}: check the address, the firewall and the user's rights");
     let error =

@@ -6,6 +6,7 @@ use agora_api_base::{
     response::{problem::ApiResult, text::Trace, time::Time},
     state::ApiState,
 };
+use agora_api_feed::events::TypeFilter;
 use agora_brokers::{Broker, BrokerNetwork, connect_kafka, connect_nats};
 use agora_connectors::{OutletError, OutletFault};
 use agora_domain::{
@@ -58,9 +59,9 @@ impl SinkTarget {
     }
 
     /// Sends no event. Engines that read a folder skip a file whose name begins with `_`.
-    pub async fn check(&self, id: DocumentId<Sink>) -> Result<(), OutletError> {
+    pub async fn check(&self, id: DocumentId<Sink>, sink: &Sink) -> Result<(), OutletError> {
         match self {
-            Self::Broker(broker) => broker.check().await,
+            Self::Broker(broker) => broker.check(&TypeFilter::parse(&sink.types).unwrap_or_default().types()).await,
             Self::Bucket(bucket) => bucket.put(&format!("{id}/_check"), Vec::new()).await,
         }
     }
