@@ -207,3 +207,43 @@ async fn wrong_channels_are_refused_with_the_field() {
         assert_eq!(pointers(&bench.write(post(PATH, body.clone())).await), [pointer], "{body}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn aliyun_gets_values_that_fit_and_its_tests_report_what_the_carrier_did() {
+    let fake = FakeMessageServices::start();
+    let mut config = Mailbox::config();
+    config.services.aliyun_sms = fake.url();
+    let bench = Bench::with(config).await;
+    let phone = "13800000000";
+    let body =
+        json!({"service": "ALIYUN", "name": "SMS", "staff_recipients": [phone], "settings": fake.settings("ALIYUN")});
+    let channel = bench.write(post(PATH, body)).await.expect(201);
+    let template = |scene: &str, value: &str| {
+        json!({
+            "scene": scene, "medium": "SMS", "language": "en", "body": value,
+            "provider_template_id": "SMS_1", "parameters": {"value": value},
+        })
+    };
+    let last_value = || {
+        let sent = fake.deliveries().accepted.pop().unwrap();
+        text(&serde_json::from_str::<Value>(&text(&sent["TemplateParam"])).unwrap()["value"])
+    };
+
+    bench.write(post("/api/v2/notification-templates", template("ops.alert", "{{title}}"))).await.expect(201);
+    let alert = || post("/api/v2/cluster/alerts/test", json!({}));
+    assert_eq!(bench.send(alert()).await.expect(200)["receivers"][0]["last_error"], Value::Null);
+    let title = last_value();
+    assert!(title.starts_with("[P2] ") && title.chars().count() == 35, "{title}");
+
+    let draft = template("order.paid", "{{order_date}}");
+    let body = json!({"channel_id": channel["id"], "recipient": phone, "template": draft});
+    let sent = bench.send(post("/api/v2/notification-templates/test-send", body)).await.expect(200);
+    assert_eq!(sent["delivered"], true);
+    let time = last_value();
+    assert!(time.starts_with("2026-11-20 ") && time.ends_with(":30"), "{time}");
+
+    fake.deliveries().carrier_error = Some("UNDELIV");
+    let check = post(&format!("{}/check", path_of(&channel)), json!({"template_id": "SMS_1"}));
+    assert!(text(&bench.send(check).await.expect(502)["detail"]).ends_with("UNDELIV"));
+    assert!(text(&bench.send(alert()).await.expect(200)["receivers"][0]["last_error"]).ends_with("UNDELIV"));
+}

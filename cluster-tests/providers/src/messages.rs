@@ -29,6 +29,8 @@ pub struct Deliveries {
     /// Status and body of the next response to a message that is correctly signed. `$PARAMETERS`
     /// in the body quotes those of a message to Aliyun.
     pub next_refusal: Option<(u16, String)>,
+    /// The code with which carriers refuse the messages that Aliyun has accepted.
+    pub carrier_error: Option<&'static str>,
     /// Increase it to let WeChat's token expire.
     pub token_serial: u32,
     pub token_requests: u32,
@@ -75,6 +77,8 @@ impl Deliveries {
             "/" if !self.nonces.insert(header(request, "x-acs-signature-nonce").to_owned()) => {
                 aliyun(400, "SignatureNonceUsed")
             }
+            "/" if header(request, "x-acs-action") == "QuerySendDetails" => self.carrier_report(&query),
+            "/" if has_long_value(query.get("TemplateParam")) => aliyun(200, "isv.PARAM_LENGTH_LIMIT"),
             "/" => self.accept(json!(query.0), aliyun(200, "OK")),
             "/sms" => {
                 let [id, time] = ["webhook-id", "webhook-timestamp"].map(|name| header(request, name));
@@ -119,6 +123,16 @@ impl Deliveries {
         }
     }
 
+    fn carrier_report(&self, query: &Form) -> Response {
+        if query.get("BizId") != "1^0" || query.get("SendDate").len() != 8 || query.get("PhoneNumber").is_empty() {
+            return aliyun(200, "isv.INVALID_PARAMETERS");
+        }
+
+        let (status, code) = self.carrier_error.map_or((3, "DELIVRD"), |code| (2, code));
+        let reports = json!({"SmsSendDetailDTO": [{"SendStatus": status, "ErrCode": code}]});
+        response(200, "application/json", json!({"Code": "OK", "SmsSendDetailDTOs": reports}).to_string())
+    }
+
     fn accept(&mut self, message: Value, success: Response) -> Response {
         if let Some((status, body)) = self.next_refusal.take() {
             let parameters = message["TemplateParam"].as_str().unwrap_or_default().replace('"', "'");
@@ -127,6 +141,11 @@ impl Deliveries {
         self.accepted.push(message);
         success
     }
+}
+
+fn has_long_value(parameters: &str) -> bool {
+    let values: serde_json::Map<String, Value> = serde_json::from_str(parameters).unwrap_or_default();
+    values.values().filter_map(Value::as_str).any(|value| value.chars().count() > 35)
 }
 
 fn query_of(request: &Request) -> &str {

@@ -1,5 +1,7 @@
 //! SMS through Aliyun's `SendSms`, signed with ACS3-HMAC-SHA256.
 
+use std::{collections::BTreeMap, time::Duration};
+
 use jiff::Timestamp;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::Client;
@@ -8,21 +10,29 @@ use ring::{
     hmac,
 };
 use serde::Deserialize;
-use serde_json::json;
+use serde_json::{Value, json};
+use tokio::time::sleep;
 
 use super::{
     message::{OutgoingMessage, SendFailure},
     network::{MessageNetwork, service_url},
 };
 use crate::{
-    exchange::{RESPONSE_BYTES_MAX, receive},
-    formats::upper_hex,
+    exchange::{ProviderResponse, RESPONSE_BYTES_MAX, receive},
+    formats::{china_time, upper_hex},
     keys::{KeyField, KeyReader},
 };
 
 pub const ALIYUN_SMS_URL: &str = "https://dysmsapi.aliyuncs.com";
 pub const FIELDS: &[KeyField] =
     &[KeyField::public("access_key_id"), KeyField::secret("access_key_secret"), KeyField::public("sign_name")];
+/// Maximum length of the value of a variable, in characters.
+const VALUE_CHARS_MAX: usize = 35;
+/// Maximum number of queries for the carrier's report, one a second.
+const QUERIES_MAX: i64 = 7;
+/// The values of `SendStatus` once the carrier has reported.
+const UNDELIVERED: u64 = 2;
+const DELIVERED: u64 = 3;
 const ALGORITHM: &str = "ACS3-HMAC-SHA256";
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
 
@@ -56,22 +66,71 @@ impl AliyunSms {
     }
 
     pub async fn send(&self, message: &OutgoingMessage, now_ms: i64) -> Result<String, SendFailure> {
-        let (phone, parameters) = (message.phone()?, json!(message.parameters).to_string());
-        // The signature needs parameters and headers in the order of their names.
-        let query = [
+        let phone = message.phone()?;
+        let values: BTreeMap<_, _> = message.parameters.iter().map(|(name, value)| (name, fitted(value))).collect();
+        let values = json!(values).to_string();
+        let parameters = [
             ("PhoneNumbers", phone.trim_start_matches('+')),
             ("SignName", self.sign_name.as_str()),
             ("TemplateCode", message.template()?),
-            ("TemplateParam", parameters.as_str()),
-        ]
-        .map(|(name, value)| format!("{name}={}", utf8_percent_encode(value, RESERVED)))
-        .join("&");
+            ("TemplateParam", values.as_str()),
+        ];
+        self.call("SendSms", &parameters, &message.id, now_ms).await?.json::<AliyunReply>()?.into_receipt()
+    }
+
+    /// Waits for the carrier's report, and returns whether it has come. The caller limits the time.
+    pub async fn await_delivery(
+        &self,
+        message: &OutgoingMessage,
+        receipt: &str,
+        sent_ms: i64,
+    ) -> Result<bool, SendFailure> {
+        let phone = message.phone()?;
+        let day = china_time(sent_ms).strftime("%Y%m%d").to_string();
+        let parameters = [
+            ("BizId", receipt.trim_start_matches("BizId ")),
+            ("CurrentPage", "1"),
+            ("PageSize", "1"),
+            // A number of the mainland is queried without the code of its country.
+            ("PhoneNumber", phone.trim_start_matches("+86").trim_start_matches('+')),
+            ("SendDate", day.as_str()),
+        ];
+
+        for second in 0..QUERIES_MAX {
+            let response = self.call("QuerySendDetails", &parameters, &message.id, sent_ms + second * 1_000).await;
+            let reply: Value = response.ok().and_then(|response| response.json().ok()).unwrap_or_default();
+            let report = &reply["SmsSendDetailDTOs"]["SmsSendDetailDTO"][0];
+            match report["SendStatus"].as_u64() {
+                Some(DELIVERED) => return Ok(true),
+                Some(UNDELIVERED) => {
+                    let code = report["ErrCode"].as_str().unwrap_or_default();
+                    return Err(SendFailure::Final(format!("the carrier did not deliver the message: {code:.64}")));
+                }
+                // The key may have only the right to send.
+                _ if reply["Code"] != "OK" => break,
+                _ => sleep(Duration::from_secs(1)).await,
+            }
+        }
+        Ok(false)
+    }
+
+    /// The signature needs parameters and headers in the order of their names.
+    async fn call(
+        &self,
+        action: &str,
+        parameters: &[(&str, &str)],
+        message_id: &str,
+        now_ms: i64,
+    ) -> Result<ProviderResponse, SendFailure> {
+        let pairs: Vec<String> =
+            parameters.iter().map(|(name, value)| format!("{name}={}", utf8_percent_encode(value, RESERVED))).collect();
+        let query = pairs.join("&");
         let url = service_url(&self.origin, &format!("/?{query}"))?;
         let time = Timestamp::from_second(now_ms / 1_000).unwrap_or(Timestamp::MAX);
-        let nonce = sha256(&format!("{} {phone} {now_ms}", message.id));
+        let nonce = sha256(&format!("{message_id} {query} {now_ms}"));
         let headers = [
             ("host", url.authority().to_owned()),
-            ("x-acs-action", "SendSms".to_owned()),
+            ("x-acs-action", action.to_owned()),
             ("x-acs-content-sha256", sha256("")),
             ("x-acs-date", time.to_string()),
             ("x-acs-signature-nonce", nonce[..32].to_owned()),
@@ -85,7 +144,7 @@ impl AliyunSms {
             .header("accept", "application/json")
             .header("content-length", "0");
         let request = headers.into_iter().fold(request, |request, (name, value)| request.header(name, value));
-        receive(request, RESPONSE_BYTES_MAX).await?.json::<AliyunReply>()?.into_receipt()
+        Ok(receive(request, RESPONSE_BYTES_MAX).await?)
     }
 }
 
@@ -117,6 +176,15 @@ impl AliyunReply {
             code if code.starts_with("isv.") => SendFailure::Temporary(text),
             _ => SendFailure::Outage(text),
         })
+    }
+}
+
+/// Aliyun refuses the whole message if a value is empty or too long.
+fn fitted(value: &str) -> String {
+    match value.chars().count() {
+        0 => "-".to_owned(),
+        1..=VALUE_CHARS_MAX => value.to_owned(),
+        _ => value.chars().take(VALUE_CHARS_MAX - 1).chain(['…']).collect(),
     }
 }
 

@@ -81,6 +81,21 @@ impl MessageClient {
         }
     }
 
+    /// Returns whether the service confirms that a message has arrived. Only Aliyun can. The call has no
+    /// deadline of its own.
+    ///
+    /// # Errors
+    /// The service reports that it has not arrived.
+    pub async fn await_delivery(
+        &self,
+        message: &OutgoingMessage,
+        receipt: &str,
+        sent_ms: i64,
+    ) -> Result<bool, SendFailure> {
+        let ServiceClient::Aliyun(aliyun) = &self.0 else { return Ok(false) };
+        aliyun.await_delivery(message, receipt, sent_ms).await
+    }
+
     /// Sends a message once, and returns the service's receipt. The call has no deadline of its own.
     ///
     /// # Errors

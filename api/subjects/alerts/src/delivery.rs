@@ -9,7 +9,7 @@ use agora_api_notifications::{
 };
 use agora_connectors::{OutgoingMessage, TargetClient, TargetRules};
 use agora_domain::{
-    messages::{Medium, Scene},
+    messages::{ChannelService, Medium, Scene},
     time::Timestamp,
 };
 use http::header::CONTENT_TYPE;
@@ -23,6 +23,7 @@ use crate::{
     signals::members,
 };
 
+pub const TEST_RULE: &str = "Test";
 /// Maximum size of a text, in bytes. With its subject, it fits into a message of every robot.
 const TEXT_BYTES_MAX: usize = 1_700;
 /// PagerDuty's names of the levels.
@@ -42,12 +43,20 @@ pub async fn deliver(api: &ApiState, policy: &AlertPolicy, receiver: &str, news:
     match &policy.receivers[receiver].target {
         AlertTarget::Channel(channel, address) => {
             let mut message = message(policy, &signature(api, policy), news);
+            if channel.service == ChannelService::Aliyun {
+                message.subject = title_for_aliyun(policy, news);
+            }
             if channel.medium == Medium::Sms {
                 message = as_sms(api, message);
             }
             message.recipient.clone_from(address);
             message.id = format!("alert_{:032x}", api.new_trace());
-            channels::send(api, channel, &message).await.map(|_| ()).map_err(|failure| failure.to_string())
+            let result = if news[0].rule == TEST_RULE {
+                channels::send_test(api, channel, &message).await.map(drop)
+            } else {
+                channels::send(api, channel, &message).await.map(drop)
+            };
+            result.map_err(|failure| failure.to_string())
         }
         AlertTarget::PagerDuty { url, key } => {
             let key = key.as_deref().map_err(|reason| (*reason).to_owned())?;
@@ -124,6 +133,18 @@ pub fn message(policy: &AlertPolicy, signature: &str, news: &[AlertNews]) -> Out
     }
     let (sender_name, text) = (policy.shop_name.clone(), parts.join("\n\n"));
     OutgoingMessage { sender_name, subject, text, ..OutgoingMessage::default() }
+}
+
+/// Aliyun gets only the start of a title, and its signature names the shop. The title of a test is
+/// as long as any other.
+fn title_for_aliyun(policy: &AlertPolicy, news: &[AlertNews]) -> String {
+    let first = news.iter().find(|one| one.kind == NoticeKind::Firing).unwrap_or(&news[0]);
+    let title = headline(policy, first);
+    match news.len() {
+        1 if first.rule == TEST_RULE => format!("{title} {}", rule_of(first).runbook(policy.is_chinese).cause),
+        1 => title,
+        count => format!("(1/{count}) {title}"),
+    }
 }
 
 /// An SMS has only the subject. Some services send only templates, so it also fills that of `ops.alert`.

@@ -24,7 +24,7 @@ use tokio::time::timeout;
 
 use crate::{
     board::board_of,
-    delivery::deliver,
+    delivery::{TEST_RULE, deliver},
     jobs::{refresh_policy, send_report},
     notices::{AlertNews, NoticeKind},
     policy::AlertPolicy,
@@ -152,7 +152,7 @@ async fn test(mut call: Call) -> ApiResult<Reply> {
     for id in policy.receivers.keys() {
         let (api, policy, id) = (call.api.clone(), Arc::clone(&policy), id.clone());
         sending.push(tokio::spawn(async move {
-            let news = [AlertNews { rule: "Test", kind: NoticeKind::Firing, since_ms, instances: BTreeMap::new() }];
+            let news = [AlertNews { rule: TEST_RULE, kind: NoticeKind::Firing, since_ms, instances: BTreeMap::new() }];
             let error = match timeout(TEST_TIMEOUT, deliver(&api, &policy, &id, &news)).await {
                 Ok(result) => result.err(),
                 Err(_) => Some(format!("the service did not respond within {TEST_TIMEOUT:?}")),

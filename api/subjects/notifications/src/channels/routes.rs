@@ -38,7 +38,7 @@ use tokio::time::timeout;
 
 use super::{
     bodies::{ChannelTestMessage, NewNotificationChannel, NotificationChannelPatch, SETTING_CHARS_MAX, recipient},
-    sending::{ChannelClients, is_paused, send},
+    sending::{ChannelClients, is_paused, send_test},
 };
 
 const ALL: &str = "/api/v2/notification-channels";
@@ -146,7 +146,7 @@ pub fn schemas() -> Value {
             ("template_id?", string()),
             ("parameters?", map(string())),
         ]),
-        "NotificationChannelCheck": object([("accepted", boolean()), ("receipt", string())]),
+        "NotificationChannelCheck": object([("accepted", boolean()), ("receipt", string()), ("delivered", boolean())]),
     });
     described(schemas, include_str!("descriptions.txt"))
 }
@@ -318,8 +318,10 @@ async fn check(mut call: Call) -> ApiResult<Reply> {
     };
     let language = call.api.shop.rules()?.languages.own;
     let message = test_message(&channel, given, shop_name, language, call.api.new_trace())?;
-    match timeout(CHECK_TIMEOUT, send(&call.api, &channel, &message)).await {
-        Ok(Ok(receipt)) => Ok(Reply::json(Success::Ok, &json!({"accepted": true, "receipt": receipt}))),
+    match timeout(CHECK_TIMEOUT, send_test(&call.api, &channel, &message)).await {
+        Ok(Ok((receipt, delivered))) => {
+            Ok(Reply::json(Success::Ok, &json!({"accepted": true, "receipt": receipt, "delivered": delivered})))
+        }
         Ok(Err(failure)) => Err(Problem::new(Code::ProviderError, failure.to_string())),
         Err(_) => {
             let detail = format!("no response within {CHECK_TIMEOUT:?}: check the address, and the node's firewall");
@@ -354,7 +356,7 @@ fn test_message(
         subject: format!("{shop_name}: {subject}"),
         text: words.to_owned(),
         sender_name: shop_name,
-        html: None,
+        html: Some(format!("<p>{words}</p>")),
         template_id: given.template_id,
         parameters: given.parameters,
     };

@@ -11,10 +11,12 @@ use agora_domain::{
     messages::{ChannelService, NotificationChannel},
 };
 use parking_lot::Mutex;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout, timeout_at};
 
 /// Maximum time for [`send`].
 pub const SEND_TIMEOUT: Duration = Duration::from_secs(20);
+/// Time after the start of a test until which the report of its delivery is awaited.
+const REPORT_WAIT: Duration = Duration::from_secs(7);
 
 pub(super) struct ChannelClients {
     pub(super) vault: KeyVault,
@@ -108,6 +110,23 @@ pub async fn send(
     let client = api.part::<ChannelClients>().get(channel)?;
     let late = |_| SendFailure::Outage(format!("the service did not respond within {} s", SEND_TIMEOUT.as_secs()));
     timeout(SEND_TIMEOUT, client.send(message, api.shop.wall_ms())).await.map_err(late)?
+}
+
+/// Sends a test message. Returns the receipt, and whether the service confirms the delivery.
+///
+/// # Errors
+/// Those of [`send`], and the refusal of a carrier after the service has accepted the message.
+pub async fn send_test(
+    api: &ApiState,
+    channel: &NotificationChannel,
+    message: &OutgoingMessage,
+) -> Result<(String, bool), SendFailure> {
+    let deadline = Instant::now() + REPORT_WAIT;
+    let receipt = send(api, channel, message).await?;
+
+    let client = api.part::<ChannelClients>().get(channel)?;
+    let report = timeout_at(deadline, client.await_delivery(message, &receipt, api.shop.wall_ms())).await;
+    Ok((receipt, report.unwrap_or(Ok(false))?))
 }
 
 pub(super) fn is_paused(api: &ApiState, channel: &NotificationChannel) -> bool {

@@ -14,7 +14,7 @@ use agora_api_base::{
         page::{self, PageView},
         problem::{ApiResult, Code, Success},
         reply::Reply,
-        schema::{about, body, id, list, object, of, one_of, or_null, string},
+        schema::{about, body, boolean, id, list, object, of, one_of, or_null, string},
     },
 };
 use agora_domain::{
@@ -129,7 +129,7 @@ pub fn schemas() -> Value {
             ("recipient?", string()),
             ("template", of("TemplateDraft")),
         ]),
-        "TemplateTestResult": object([("receipt", string())]),
+        "TemplateTestResult": object([("receipt", string()), ("delivered", boolean())]),
     });
     described(schemas, include_str!("descriptions.txt"))
 }

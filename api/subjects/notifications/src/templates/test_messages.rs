@@ -110,8 +110,8 @@ pub(super) async fn send_test(mut call: Call) -> ApiResult<Reply> {
         (channel, content.to(recipient, format!("test_{:032x}", call.api.new_trace())))
     };
     call.api.part::<TemplateTestTimes>().count(Instant::now())?;
-    match channels::send(&call.api, &channel, &message).await {
-        Ok(receipt) => Ok(Reply::json(Success::Ok, &json!({"receipt": receipt}))),
+    match channels::send_test(&call.api, &channel, &message).await {
+        Ok((receipt, delivered)) => Ok(Reply::json(Success::Ok, &json!({"receipt": receipt, "delivered": delivered}))),
         Err(SendFailure::Final(reason)) => Err(Problem::new(Code::ProviderError, reason)),
         Err(SendFailure::Temporary(reason) | SendFailure::Outage(reason)) => {
             Err(Problem::new(Code::ProviderUnavailable, reason))

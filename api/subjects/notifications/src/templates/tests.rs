@@ -27,6 +27,7 @@ fn shop() -> SendingShop {
     SendingShop {
         colours: LookColours::default(),
         logo: None,
+        sends_through_aliyun: false,
         name: "Tom & Ann's".to_owned(),
         public_url: Some("https://tea.example".to_owned()),
         currency: "EUR".parse().ok(),

@@ -13,7 +13,7 @@ use agora_domain::{
     content::{LookColours, ShopLook},
     document::DocumentBody,
     media::MediaFile,
-    messages::{Medium, TemplateText},
+    messages::{ChannelService, Medium, NotificationChannel, TemplateText},
     pricing::TradeSettings,
     shop::ShopLanguage,
 };
@@ -37,6 +37,7 @@ pub(super) struct SendingShop {
     pub language: ShopLanguage,
     pub colours: LookColours,
     pub logo: Option<MediaFile>,
+    pub sends_through_aliyun: bool,
 }
 
 impl SendingShop {
@@ -45,7 +46,10 @@ impl SendingShop {
         let country = view.content::<TradeSettings>(TradeSettings::KIND.only_id())?.unwrap_or_default().country;
         let look = view.content::<ShopLook>(ShopLook::KIND.only_id())?.unwrap_or_default();
         let logo = look.logo.map(|hash| view.document_by_code::<MediaFile>(&hash)).transpose()?.flatten();
+        let sms = view.document_by_code::<NotificationChannel>(Medium::Sms.as_str())?;
+        let sms = sms.map(|document| document.read::<NotificationChannel>()).transpose()?;
         Ok(Self {
+            sends_through_aliyun: sms.is_some_and(|channel| channel.service == ChannelService::Aliyun),
             colours: look.colours,
             logo: logo.map(|document| document.read::<MediaFile>()).transpose()?,
             name: settings.name.unwrap_or_default(),
@@ -84,7 +88,9 @@ impl Wording<'_> {
 
     /// The time is in the shop's zone, and names it, because the reader may live in another.
     pub fn time(&self, time_ms: i64) -> String {
-        if self.medium == Medium::Wechat {
+        let has_fixed_formats =
+            self.medium == Medium::Wechat || (self.medium == Medium::Sms && self.shop.sends_through_aliyun);
+        if has_fixed_formats {
             return self.shop.zone.written(time_ms, "%Y-%m-%d %H:%M");
         }
         let pattern = LocalFormats::new(self.language, &self.shop.country).time;
