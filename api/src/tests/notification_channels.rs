@@ -247,3 +247,38 @@ async fn aliyun_gets_values_that_fit_and_its_tests_report_what_the_carrier_did()
     assert!(text(&bench.send(check).await.expect(502)["detail"]).ends_with("UNDELIV"));
     assert!(text(&bench.send(alert()).await.expect(200)["receivers"][0]["last_error"]).ends_with("UNDELIV"));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_application_signs_in_with_a_token_and_keeps_to_its_connections() {
+    let bench = Bench::with(Mailbox::config()).await;
+    let mailbox = Mailbox::start();
+    let entra = FakeMessageServices::start();
+    let path = path_of(&mailbox.connect(&bench).await);
+    let set = |settings: Value| change(&path, json!({"settings": settings}));
+    assert_eq!(pointers(&bench.write(set(json!({"connections": 0}))).await), ["/settings/connections"]);
+
+    let mut settings = entra.settings("SMTP");
+    settings["password"] = Value::Null;
+    settings["connections"] = json!(1);
+    assert_eq!(bench.write(set(settings)).await.expect(200)["secret_fields"], json!(["client_secret"]));
+    let test = async || bench.send(check(&path)).await.expect(200);
+    tokio::join!(test(), test(), test());
+    assert_eq!((mailbox.server.mails.len(), mailbox.server.sign_ins()), (3, 1));
+
+    assert_eq!(pointers(&bench.write(set(json!({"token_url": entra.url()}))).await), ["/settings/client_secret"]);
+    bench.write(set(json!({"client_secret": "expired"}))).await.expect(200);
+    assert!(text(&bench.send(check(&path)).await.expect(502)["detail"]).ends_with("no token: invalid_client"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_channel_has_nothing_new_until_the_upgrade_is_finished() {
+    let bench = Bench::at_level(agora_domain::AUDIT_LEVEL).await;
+    let settings = json!({"host": "smtp.example.com", "from_address": "shop@example.com"});
+    let body = json!({"service": "SMTP", "name": "Mail", "status": "DISABLED", "settings": settings});
+    let channel = bench.write(post(PATH, body)).await.expect(201);
+    assert!(!channel["scenes"].to_string().contains("aftersale.requested"));
+
+    for new in [json!({"scenes": ["aftersale.requested"]}), json!({"settings": {"connections": "2"}})] {
+        bench.write(change(&path_of(&channel), new)).await.problem(503, "UPGRADING");
+    }
+}

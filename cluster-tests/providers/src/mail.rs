@@ -24,6 +24,8 @@ use rustls::{
 use serde_json::{Value, json};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
+use crate::messages::TOKEN;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MailSecurity {
     None,
@@ -156,12 +158,13 @@ impl MailState {
             let response = match verb {
                 _ if verb == refused => refusal.to_owned(),
                 "EHLO" if offers_tls => "250-fake\r\n250 STARTTLS".to_owned(),
-                "EHLO" => "250-fake\r\n250 AUTH PLAIN".to_owned(),
+                "EHLO" => "250-fake\r\n250 AUTH PLAIN XOAUTH2".to_owned(),
                 "STARTTLS" if offers_tls => return respond(&mut stream, "220 2.0.0 Ready").map(|()| true),
                 "AUTH" => {
                     self.sign_ins.fetch_add(1, Ordering::SeqCst);
                     let expected = STANDARD.encode(format!("\0shop\0{}", FakeMailServer::PASSWORD));
-                    is_signed_in = line == format!("AUTH PLAIN {expected}");
+                    let bearer = STANDARD.encode(format!("user=shop\x01auth=Bearer {TOKEN}\x01\x01"));
+                    is_signed_in = line == format!("AUTH PLAIN {expected}") || line == format!("AUTH XOAUTH2 {bearer}");
                     String::from(if is_signed_in { "235 2.7.0 Accepted" } else { "535 5.7.8 Wrong password" })
                 }
                 "RCPT" if !is_signed_in => "530 5.7.0 Authentication required".to_owned(),

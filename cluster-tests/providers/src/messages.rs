@@ -15,7 +15,7 @@ use crate::{
 };
 
 const SECRET: &str = "FakeSecret0123456789abcd";
-const TOKEN: &str = "FakeToken";
+pub(crate) const TOKEN: &str = "FakeToken";
 
 pub struct FakeMessageServices {
     server: Server,
@@ -54,6 +54,7 @@ impl FakeMessageServices {
         let url = |path: &str| format!("{}{path}", self.server.url);
         match service {
             "ALIYUN" => json!({"access_key_id": "FakeKeyId", "access_key_secret": SECRET, "sign_name": "三山 茶"}),
+            "SMTP" => json!({"token_url": url("/oauth2/v2.0/token"), "client_id": "shop", "client_secret": SECRET}),
             "WEBHOOK" => json!({"url": url("/sms"), "secret": format!("whsec_{}", STANDARD.encode(SECRET))}),
             "WECHAT" => json!({"app_id": "wxfake", "app_secret": SECRET, "page": "pages/orders/index"}),
             "DINGTALK" => json!({"url": url(&format!("/robot/send?access_token={TOKEN}")), "secret": SECRET}),
@@ -92,6 +93,7 @@ impl Deliveries {
             "/sns/jscode2session" | "/sns/oauth2/access_token" if query.get("secret") != SECRET => {
                 coded(40_125, "invalid appsecret")
             }
+            "/oauth2/v2.0/token" => mail_token(request),
             "/fake/code" => {
                 let (app_id, openid) = (query.get("appid").to_owned(), query.get("openid").to_owned());
                 let is_in_browser = query.get("kind") != "MINI_PROGRAM";
@@ -146,6 +148,17 @@ impl Deliveries {
 fn has_long_value(parameters: &str) -> bool {
     let values: serde_json::Map<String, Value> = serde_json::from_str(parameters).unwrap_or_default();
     values.values().filter_map(Value::as_str).any(|value| value.chars().count() > 35)
+}
+
+/// Responds like the token endpoint of Microsoft Entra.
+fn mail_token(request: &Request) -> Response {
+    let form = Form(form_urlencoded::parse(request.body().as_bytes()).into_owned().collect());
+    let expected = ["client_credentials", "shop", SECRET, "https://outlook.office365.com/.default"];
+    if ["grant_type", "client_id", "client_secret", "scope"].map(|name| form.get(name)) == expected {
+        response(200, "application/json", json!({"access_token": TOKEN}).to_string())
+    } else {
+        response(401, "application/json", json!({"error": "invalid_client"}).to_string())
+    }
 }
 
 fn query_of(request: &Request) -> &str {

@@ -1,6 +1,7 @@
 //! One client for all services, and the fields that a merchant enters for each.
 
 use agora_domain::messages::ChannelService;
+use tokio::sync::SemaphorePermit;
 
 use super::{
     aliyun::{self, AliyunSms},
@@ -26,7 +27,7 @@ enum ServiceClient {
 
 impl MessageClient {
     /// The fields that decide who receives the secrets, and whether others can read them on the way.
-    pub const DESTINATION_FIELDS: [&str; 4] = ["host", "port", "security", "url"];
+    pub const DESTINATION_FIELDS: [&str; 5] = ["host", "port", "security", "url", "token_url"];
 
     pub fn fields(service: ChannelService) -> &'static [KeyField] {
         match service {
@@ -94,6 +95,12 @@ impl MessageClient {
     ) -> Result<bool, SendFailure> {
         let ServiceClient::Aliyun(aliyun) = &self.0 else { return Ok(false) };
         aliyun.await_delivery(message, receipt, sent_ms).await
+    }
+
+    /// Waits until the account allows another connection. Keep the result during [`Self::send`].
+    pub async fn turn(&self) -> Option<SemaphorePermit<'_>> {
+        let ServiceClient::Smtp(relay) = &self.0 else { return None };
+        relay.turns.acquire().await.ok()
     }
 
     /// Sends a message once, and returns the service's receipt. The call has no deadline of its own.

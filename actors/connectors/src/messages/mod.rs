@@ -8,6 +8,7 @@ mod order_shipping;
 mod robots;
 mod sms_gateway;
 mod smtp;
+mod smtp_oauth;
 mod smtp_refusals;
 mod wechat;
 mod wechat_app;

@@ -31,12 +31,12 @@ impl MessageNetwork {
         TargetClient::outbound(self.rules(), &self.client)
     }
 
-    /// Reads the field `url`. Without TLS, the token in it would travel as clear text.
-    pub(super) fn read_url(&self, reader: &mut KeyReader<'_>) -> Option<Url> {
-        match self.rules().check_url(reader.text("url")?) {
+    /// Reads a field with a URL. Without TLS, secrets would travel as clear text.
+    pub(super) fn read_url(&self, reader: &mut KeyReader<'_>, field: &str) -> Option<Url> {
+        match self.rules().check_url(reader.text(field)?) {
             Ok(url) if url.scheme() == "https" || self.private_networks => return Some(url),
-            Ok(_) => reader.fault("url", "must begin with https://"),
-            Err(reason) => reader.fault("url", reason),
+            Ok(_) => reader.fault(field, "must begin with https://"),
+            Err(reason) => reader.fault(field, reason),
         }
         None
     }

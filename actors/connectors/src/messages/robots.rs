@@ -46,7 +46,7 @@ pub struct ChatRobot {
 
 impl ChatRobot {
     pub fn read(brand: RobotBrand, reader: &mut KeyReader<'_>, network: &MessageNetwork) -> Option<Self> {
-        let (url, secret) = (network.read_url(reader), reader.word("secret"));
+        let (url, secret) = (network.read_url(reader, "url"), reader.word("secret"));
         Some(Self { brand, url: url?, secret, client: network.target_client(), sent_ms: Mutex::default() })
     }
 

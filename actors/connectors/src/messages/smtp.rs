@@ -16,17 +16,19 @@ use lettre::{
     },
     transport::smtp::{
         Error as SmtpError,
-        authentication::{Credentials, DEFAULT_MECHANISMS},
+        authentication::{Credentials, DEFAULT_MECHANISMS, Mechanism},
         client::{AsyncSmtpConnection, Certificate, TlsParameters},
         commands::{Data, Mail, Rcpt, Rset},
         extension::{ClientId, Extension, MailBodyParameter, MailParameter},
     },
 };
 use parking_lot::Mutex;
+use tokio::sync::Semaphore;
 
 use super::{
     message::{OutgoingMessage, SendFailure},
     network::MessageNetwork,
+    smtp_oauth::MailApplication,
     smtp_refusals::{SmtpStep, classify},
 };
 use crate::{
@@ -43,7 +45,16 @@ pub const FIELDS: &[KeyField] = &[
     KeyField::public("from_address"),
     KeyField::public("from_name").optional(),
     KeyField::public("reply_to").optional(),
+    KeyField::public("connections").optional(),
+    KeyField::public("token_url").optional(),
+    KeyField::public("client_id").optional(),
+    KeyField::secret("client_secret").optional(),
 ];
+/// Maximum and default number of simultaneous connections.
+const CONNECTIONS_MAX: usize = 10;
+const MICROSOFT_HOST: &str = "smtp.office365.com";
+/// A mailbox at Microsoft 365 has three connections. One is left for the node that sends alerts.
+const MICROSOFT_CONNECTIONS: usize = 2;
 const IMPLICIT_TLS_PORT: u16 = 465;
 const SUBMISSION_PORT: u16 = 587;
 /// Maximum time for connecting to one address.
@@ -67,6 +78,9 @@ pub struct SmtpRelay {
     port: u16,
     security: SmtpSecurity,
     credentials: Option<Credentials>,
+    /// With the username. It signs in instead of a password.
+    application: Option<(String, MailApplication)>,
+    pub(super) turns: Semaphore,
     from: Address,
     from_name: Option<String>,
     reply_to: Option<Address>,
@@ -98,18 +112,27 @@ impl SmtpRelay {
             reader.fault("security", message);
         }
         let (username, password) = (reader.text("username"), reader.text("password"));
+        let has_oauth = MailApplication::is_given(reader);
+        let application = if has_oauth { MailApplication::read(reader, network) } else { None };
         match (username, password) {
-            (Some(_), None) => reader.fault("password", "is required with a username"),
+            (_, Some(_)) if has_oauth => reader.fault("password", "must be removed for OAuth"),
+            (Some(_), None) if !has_oauth => reader.fault("password", "is required with a username"),
             (None, Some(_)) => reader.fault("username", "is required with a password"),
             _ => {}
         }
         let [from, reply_to] = ["from_address", "reply_to"]
             .map(|field| reader.parse(field, "an e-mail address without a name, such as shop@example.com", address));
+        let connections = reader.parse("connections", &format!("a number from 1 to {CONNECTIONS_MAX}"), |text| {
+            text.parse::<usize>().ok().filter(|count| (1..=CONNECTIONS_MAX).contains(count))
+        });
+        let usual = if host.as_deref() == Some(MICROSOFT_HOST) { MICROSOFT_CONNECTIONS } else { CONNECTIONS_MAX };
         Some(Self {
             host: host?,
             port,
             security,
             credentials: username.zip(password).map(|(name, password)| Credentials::new(name.into(), password.into())),
+            application: username.map(str::to_owned).zip(application),
+            turns: Semaphore::new(connections.unwrap_or(usual)),
             from: from?,
             from_name: reader.text("from_name").map(str::to_owned),
             reply_to,
@@ -196,6 +219,11 @@ impl SmtpRelay {
         if let Some(credentials) = &self.credentials {
             let accepted = connection.auth(DEFAULT_MECHANISMS, credentials).await;
             accepted.map_err(|error| outage("the mail server did not accept the username and password", &error))?;
+        }
+        if let Some((username, application)) = &self.application {
+            let credentials = Credentials::new(username.clone(), application.token().await?);
+            let accepted = connection.auth(&[Mechanism::Xoauth2], &credentials).await;
+            accepted.map_err(|error| outage("the mail server did not accept the application's token", &error))?;
         }
         Ok(connection)
     }

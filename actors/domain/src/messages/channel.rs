@@ -145,7 +145,11 @@ impl DocumentBody for NotificationChannel {
         read_permission: Permission::NotificationsRead,
         audit_topic: AuditTopic::Settings,
         level: AUDIT_LEVEL,
-        additions: &[("scenes=aftersale.requested", TERMS_LEVEL)],
+        additions: &[
+            ("settings/connections", TERMS_LEVEL),
+            ("settings/token_url", TERMS_LEVEL),
+            ("scenes=aftersale.requested", TERMS_LEVEL),
+        ],
     };
     const SECRETS: &'static [&'static str] = &["encrypted_keys"];
     const ENCRYPTED: &'static [&'static str] = &["/encrypted_keys"];

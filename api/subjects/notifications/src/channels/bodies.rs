@@ -198,7 +198,7 @@ fn change_settings(check: &mut Check, clients: &ChannelClients, channel: &mut No
         let at = format!("/settings{}", pointer_step(field));
         let value = match given {
             Value::String(text) => text.trim().to_owned(),
-            Value::Number(number) if field == "port" => number.to_string(),
+            Value::Number(number) if field == "port" || field == "connections" => number.to_string(),
             Value::Null => String::new(),
             _ => {
                 check.wrong(format_args!("{at}"), "WRONG_TYPE", format_args!("must be text in quotes"));

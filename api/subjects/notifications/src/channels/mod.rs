@@ -7,4 +7,4 @@ mod sending;
 
 pub use bodies::recipient;
 pub use routes::{endpoints, schemas};
-pub use sending::{SEND_TIMEOUT, active, send, send_test};
+pub use sending::{SEND_TIMEOUT, TURN_TIMEOUT, active, send, send_test};

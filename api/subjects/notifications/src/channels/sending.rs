@@ -13,7 +13,9 @@ use agora_domain::{
 use parking_lot::Mutex;
 use tokio::time::{Instant, timeout, timeout_at};
 
-/// Maximum time for [`send`].
+/// Maximum time for which [`send`] waits for a free connection.
+pub const TURN_TIMEOUT: Duration = Duration::from_secs(60);
+/// Maximum time for [`send`] from then on.
 pub const SEND_TIMEOUT: Duration = Duration::from_secs(20);
 /// Time after the start of a test until which the report of its delivery is awaited.
 const REPORT_WAIT: Duration = Duration::from_secs(7);
@@ -94,7 +96,7 @@ pub fn active(api: &ApiState, view: &ReadView) -> ApiResult<Vec<(Uid, Notificati
     Ok(channels)
 }
 
-/// Sends a message once, within [`SEND_TIMEOUT`], and returns the service's receipt. The channel may
+/// Sends a message once, and returns the service's receipt. The channel may
 /// be disabled, so that it can be tested before it is used.
 ///
 /// # Errors
@@ -108,6 +110,9 @@ pub async fn send(
         return Err(SendFailure::Outage("the shop was restored from a backup: resume this channel first".into()));
     }
     let client = api.part::<ChannelClients>().get(channel)?;
+    let busy = |_| SendFailure::Outage("the service did not respond to earlier messages".into());
+    let _turn = timeout(TURN_TIMEOUT, client.turn()).await.map_err(busy)?;
+
     let late = |_| SendFailure::Outage(format!("the service did not respond within {} s", SEND_TIMEOUT.as_secs()));
     timeout(SEND_TIMEOUT, client.send(message, api.shop.wall_ms())).await.map_err(late)?
 }

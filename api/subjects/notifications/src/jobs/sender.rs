@@ -30,7 +30,7 @@ use super::{
     unpaid_orders::{AnnouncedOrders, postponement},
 };
 use crate::{
-    channels::{self, SEND_TIMEOUT},
+    channels::{self, SEND_TIMEOUT, TURN_TIMEOUT},
     demands::{NOT_DUE, is_needless},
     facts::facts,
     recipients::{address_of, channel_of, is_robot, language_of},
@@ -63,7 +63,8 @@ const NO_CHANNEL: &str = "messages wait, because their medium has no active chan
 pub(super) fn start(api: &ApiState) {
     let unpaid = Arc::new(AnnouncedOrders::default());
     let start_lane = |number, name, calls_max| {
-        let config = LaneConfig { number, name, calls_max, timeout: SEND_TIMEOUT + Duration::from_secs(5) };
+        let config =
+            LaneConfig { number, name, calls_max, timeout: TURN_TIMEOUT + SEND_TIMEOUT + Duration::from_secs(5) };
         let sender = MessageSender { api: api.clone(), unpaid: Arc::clone(&unpaid), accepted_ms: AtomicI64::new(0) };
         api.shop.start_lane(config, sender);
     };
