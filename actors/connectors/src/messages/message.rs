@@ -17,6 +17,8 @@ pub struct OutgoingMessage {
     /// Plain text. The clients escape it.
     pub text: String,
     pub html: Option<String>,
+    /// The address at which a mail program ends a subscription with one click (RFC 8058).
+    pub unsubscribe_url: Option<String>,
     /// The template at Aliyun or WeChat, which send no free text.
     pub template_id: Option<String>,
     pub parameters: BTreeMap<String, String>,

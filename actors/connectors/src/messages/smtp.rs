@@ -173,6 +173,13 @@ impl SmtpRelay {
         if let Some(reply_to) = &self.reply_to {
             builder = builder.reply_to(Mailbox::new(None, reply_to.clone()));
         }
+        if let Some(url) = &message.unsubscribe_url {
+            let header =
+                |name: &'static str, value: String| HeaderValue::new(HeaderName::new_from_ascii_str(name), value);
+            builder = builder
+                .raw_header(header("List-Unsubscribe", format!("<{url}>")))
+                .raw_header(header("List-Unsubscribe-Post", "List-Unsubscribe=One-Click".into()));
+        }
         let built = match &message.html {
             Some(html) => builder.multipart(MultiPart::alternative_plain_html(message.text.clone(), html.clone())),
             None => builder.singlepart(SinglePart::plain(message.text.clone())),

@@ -279,3 +279,32 @@ async fn only_a_shop_with_mail_offers_it_and_the_mail_withdraws_the_other_reques
     bench.send(withdrawal(token)).await.expect(202);
     assert_eq!(demand(&bench, "").await, json!([]));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_mail_program_unsubscribes_with_one_click_and_a_scanner_of_links_does_not() {
+    let bench = Bench::with(Mailbox::config()).await;
+    let mut mailbox = Mailbox::start();
+    set_address(&bench).await;
+    let mut channel = mailbox.channel();
+    channel["scenes"] = json!(["stock.back"]);
+    bench.write(post("/api/v2/notification-channels", channel)).await.expect(201);
+    let (_, skus) = sold_out(&bench, "pen", 2).await;
+    for sku in &skus {
+        wait_for(&bench, sku, ADA).await;
+    }
+    bench.receive(&[(&skus[0], 1)]).await.expect(200);
+
+    let headers = mailbox.next_mail().await.headers;
+    assert_eq!(headers["list-unsubscribe-post"], "List-Unsubscribe=One-Click");
+    let path = headers["list-unsubscribe"].strip_prefix("<https://shop.example").unwrap().trim_end_matches('>');
+    let opened = bench.send(get(path).without("authorization")).await;
+    assert!(opened.header("refresh").unwrap().starts_with("0; url=/account#stop="));
+    assert_eq!(column(&demand(&bench, "").await, "sku_id"), json!([skus[1]]));
+
+    let click = |path: &str| {
+        ask(Method::POST, path).without("authorization").header("content-type", "application/x-www-form-urlencoded")
+    };
+    bench.send(click(&format!("{path}x"))).await.problem(410, "LINK_EXPIRED");
+    bench.send(click(path)).await.expect(202);
+    assert_eq!(demand(&bench, "").await, json!([]));
+}

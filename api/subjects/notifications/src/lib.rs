@@ -43,7 +43,8 @@ const CHAPTER: Chapter = Chapter {
 };
 
 fn endpoints() -> Vec<Endpoint> {
-    let restock = [restock::routes::endpoints(), restock::demand::endpoints()].concat();
+    let restock =
+        [restock::routes::endpoints(), restock::demand::endpoints(), restock::unsubscribe::endpoints()].concat();
     [log::endpoints(), resend::endpoints(), inbox::endpoints(), channels::endpoints(), templates::endpoints(), restock]
         .concat()
 }
@@ -52,6 +53,7 @@ fn schemas() -> Value {
     let own = union([
         log::schemas(),
         resend::schemas(),
+        restock::unsubscribe::schemas(),
         inbox::schemas(),
         restock::routes::schemas(),
         restock::demand::schemas(),

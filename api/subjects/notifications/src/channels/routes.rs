@@ -357,6 +357,7 @@ fn test_message(
         text: words.to_owned(),
         sender_name: shop_name,
         html: Some(format!("<p>{words}</p>")),
+        unsubscribe_url: None,
         template_id: given.template_id,
         parameters: given.parameters,
     };

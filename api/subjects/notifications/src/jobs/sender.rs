@@ -156,7 +156,10 @@ impl MessageSender {
         };
         variables.stop_link = is_restock.then(|| restock::mail::stop_link(&self.api, &recipient, language));
         let rendered = templates::render(&self.api, view, message.scene, message.medium, language, &variables)?;
-        let outgoing = rendered.to(recipient, DocumentId::<Notification>::from(id).to_string());
+        let mut outgoing = rendered.to(recipient, DocumentId::<Notification>::from(id).to_string());
+        if is_restock {
+            outgoing.unsubscribe_url = restock::unsubscribe::url(&self.api, view, &outgoing.recipient)?;
+        }
         let mut used_consent = None;
         if let (Medium::Wechat, Some(account)) = (message.medium, message.customer_id) {
             let recipient = MessageRecipient::id_of(account.0);

@@ -61,8 +61,12 @@ pub fn reopening(view: &ReadView, message: &Notification) -> ApiResult<Option<Do
 
 /// Returns the link with which the owner of an address withdraws all its requests.
 pub fn stop_link(api: &ApiState, address: &str, language: ShopLanguage) -> String {
-    let token = seal(&api.tokens.secret(TOKEN_PURPOSE, 0), Customer::mailbox_id(address).0.to_be_bytes().to_vec());
+    let token = stop_token(api, address);
     format!("/account?lang={}#stop={token}", language.code())
+}
+
+pub(super) fn stop_token(api: &ApiState, address: &str) -> String {
+    seal(&api.tokens.secret(TOKEN_PURPOSE, 0), Customer::mailbox_id(address).0.to_be_bytes().to_vec())
 }
 
 /// Returns the mailbox of the token in a [`stop_link`].

@@ -8,3 +8,4 @@ pub mod job;
 pub mod mail;
 pub mod routes;
 mod rows;
+pub mod unsubscribe;

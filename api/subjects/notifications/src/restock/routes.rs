@@ -212,6 +212,10 @@ async fn withdraw(mut call: Call) -> ApiResult<Reply> {
     let hash = checked_hash(&mut check, &token);
     check.done(Some(()))?;
     let list = mailbox_in(&call.api, &token).map_or(RestockRequest::with_token(&hash), RestockRequest::of_mailbox);
+    withdraw_all(&call, list).await
+}
+
+pub(super) async fn withdraw_all(call: &Call, list: ListKey) -> ApiResult<Reply> {
     let mut open = requests_in(&read(&call.api, Consistency::Linearizable, None).await?, list)?;
     open.retain(|(_, request)| request.status != RestockStatus::Withdrawn);
     if !open.is_empty() {

@@ -48,6 +48,7 @@ impl RenderedMessage {
             subject,
             text,
             html,
+            unsubscribe_url: None,
             template_id: provider_template_id,
             parameters,
         }
