@@ -16,8 +16,9 @@ import {
   product,
   register,
   see,
+  unique,
 } from './buyer.mjs';
-import { api, home, signInApi } from './shop.mjs';
+import { api, cny, home, signInApi } from './shop.mjs';
 
 before(() => signInApi());
 
@@ -92,6 +93,49 @@ test('a guest follows the order from its e-mail on another device, registers, an
   await page.getByRole('link', { name: '<i>Tea' }).click();
   await see('SF-4712');
   await api('POST', '/auth/customer/login', { email, password: `another ${PASSWORD}` });
+});
+
+test('a reset shows the details of an unverified account, and keeps them only on request', async () => {
+  for (const isKept of [false, true]) {
+    const email = newEmail();
+    const { customer } = await api('POST', '/auth/register', { email, password: PASSWORD, name: 'Ada' });
+    const address = { name: 'Ada', country: 'DE', city: 'Berlin', postal_code: '10115', line1: 'Weg 2' };
+    await api('POST', `/customers/${customer.id}/addresses`, { address });
+    await api('POST', '/auth/customer/password-reset', { email });
+
+    await visit({ ...(isKept && PHONE), bypassCSP: true }, '');
+    await openLink(email, 'auth.password_reset');
+    await see('Weg 2');
+    await page.getByLabel('They are mine').setChecked(isKept);
+    await fill('New password', PASSWORD);
+    await assertAccessible('#password');
+    await press('Save and sign in');
+    await page.waitForURL(/#orders/);
+    assert.equal((await api('GET', `/customers/${customer.id}`)).addresses.length, Number(isKept));
+  }
+});
+
+test('a request for a sold-out product counts once its link is used', async context => {
+  const protect = isOn => api('PATCH', '/config/stock', { requests_need_confirmation: isOn }, { 'if-match': '*' });
+  await protect(true);
+  context.after(() => protect(false));
+  const email = newEmail();
+  const variants = [{ code: unique(), price: cny(100) }];
+  const pen = await api('POST', '/products', { title: 'Pen', status: 'ACTIVE', variants });
+  const demand = async () => (await api('GET', `/stock/demand?sku_id=${pen.variants[0].sku_id}`)).data.length;
+
+  await visit({ ...PHONE, bypassCSP: true }, `/p/${pen.id}`);
+  await fill('E-mail', email);
+  await press('Tell me when it is back');
+  await see('One more step');
+  await openLink(email, 'stock.confirm');
+  await see('Back-in-stock e-mails');
+  assert.equal(await demand(), 0);
+
+  await press('Tell me when it is back');
+  await see('Confirmed.');
+  await assertAccessible('#notify');
+  assert.equal(await demand(), 1);
 });
 
 test('an invited member of staff chooses a password, and the link works once', async () => {

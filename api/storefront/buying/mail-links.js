@@ -1,10 +1,11 @@
 // The pages below `/account#…` that request a link by e-mail, and those that such links open. Opening one
 // changes nothing until a button is pressed, because mail scanners open links too.
 
-import { Text } from '../../console/components/fields.js';
+import { Check, Text } from '../../console/components/fields.js';
 import { money, time } from '../../console/lib/format.js';
 import { t } from '../../console/lib/i18n.js';
 import { shortNumber } from '../../console/lib/orders.js';
+import { addressText } from '../../console/lib/regions.js';
 import { html, useEffect, useState } from '../../console/lib/ui.js';
 import { begin, calculate, customer, ignore, send } from './api.js';
 import { loadCart } from './cart.js';
@@ -58,17 +59,35 @@ const Expired = ({ again }) => html`
   </a>
 `;
 
+/** @typedef {{ name: string, phone: string, addresses: import('../../console/types').Address[] }} UnprovenProfile */
+
+/** @param {{ profile: UnprovenProfile, isKept: boolean, onInput: (isKept: boolean) => void }} props */
+const SavedDetails = ({ profile, isKept, onInput }) => html`
+  <p class="dim">${t('These details were saved before your e-mail address was confirmed:')}</p>
+  <ul class="records">
+    <li>${[profile.name, profile.phone].filter(Boolean).join(' · ')}</li>
+    ${profile.addresses.map(address => html`<li>${address.name} · ${addressText(address)}</li>`)}
+  </ul>
+  <${Check} label=${t('They are mine: keep them')} help=${t('Otherwise we remove them.')} value=${isKept} onInput=${onInput} />
+`;
+
 /** @param {{ token: string }} props */
 function PasswordChoice({ token }) {
   const form = useForm({});
+  const [profile, setProfile] = useState(/** @type {UnprovenProfile | undefined} */ (undefined));
+  const [isKept, setKept] = useState(false);
   const choose = async () => {
-    begin(await send('POST', '/auth/customer/password-reset/confirm', { token, password: form.values.password }));
+    const body = { token, password: form.values.password, keeps_profile: isKept || undefined };
+    begin(await send('POST', '/auth/customer/password-reset/confirm', body));
     location.replace('#orders');
     await loadCart().catch(ignore(403));
   };
   const [isExpired, setExpired] = useState(false);
   useEffect(() => {
-    calculate('/auth/customer/password-reset/check', { token }).catch(problem => setExpired(problem.status === 410));
+    calculate('/auth/customer/password-reset/check', { token }).then(
+      checked => setProfile(checked.unproven_profile),
+      problem => setExpired(problem.status === 410),
+    );
   }, []);
   return html`
     <${Frame} title=${t('Choose your password')}>
@@ -77,6 +96,7 @@ function PasswordChoice({ token }) {
       ` : html`
         <form class="stack" ...${form.submits(choose)}>
           <${NewPassword} label=${t('New password')} ...${form.field('password')} />
+          ${profile && html`<${SavedDetails} profile=${profile} isKept=${isKept} onInput=${setKept} />`}
           <${Failure} of=${form.problem} />
           <button class="btn" data-kind="main" data-size="l" aria-busy=${form.isBusy}>
             ${t('Save and sign in')}
@@ -147,19 +167,21 @@ const FoundOrders = ({ token }) => html`
   <//>
 `;
 
-/** @param {{ token: string }} props */
-function RestockStop({ token }) {
+/** @param {{ token: string, action: 'confirm' | 'withdraw', label: string, done: string }} props */
+function RestockLink({ token, action, label, done }) {
   const [isDone, setDone] = useState(false);
   const { isBusy, problem, on } = useAction();
-  const withdraw = () => calculate('/stock/requests/withdraw', { token }).then(() => setDone(true));
+  const act = () => calculate(`/stock/requests/${action}`, { token }).then(() => setDone(true));
   return html`
     <${Frame} title=${t('Back-in-stock e-mails')}>
       ${isDone ? html`
-        <${Notice} tone="good" text=${t('Your requests are withdrawn.')} />
+        <${Notice} tone="good" text=${done} />
+      ` : problem?.status === 410 ? html`
+        <${Notice} tone="bad" text=${t('This request has expired. Make it again on the product’s page.')} />
       ` : html`
         <${Failure} of=${problem} />
-        <button class="btn" data-kind="main" data-size="l" aria-busy=${isBusy} onClick=${on(withdraw)}>
-          ${t('Withdraw all requests for this address')}
+        <button class="btn" data-kind="main" data-size="l" aria-busy=${isBusy} onClick=${on(act)}>
+          ${label}
         </button>
       `}
     <//>
@@ -197,7 +219,25 @@ export function mailPage(fragment) {
     case '#change':
       return html`<${AddressProof} key=${token} token=${token} isChange=${name === '#change'} />`;
     case '#stop':
-      return html`<${RestockStop} key=${token} token=${token} />`;
+      return html`
+        <${RestockLink}
+          key=${token}
+          token=${token}
+          action="withdraw"
+          label=${t('Withdraw all requests for this address')}
+          done=${t('Your requests are withdrawn.')}
+        />
+      `;
+    case '#notify':
+      return html`
+        <${RestockLink}
+          key=${token}
+          token=${token}
+          action="confirm"
+          label=${t('Tell me when it is back')}
+          done=${t('Confirmed. We’ll write to you when it is back.')}
+        />
+      `;
     case '#guest':
       return html`<${FoundOrders} key=${token} token=${token} />`;
   }

@@ -27,13 +27,13 @@ function TellMe({ sku }) {
     setOutcome('');
     // A request whose response is lost can be withdrawn too.
     localStorage.setItem(key, own);
-    await calculate('/stock/requests', { sku_id: sku, email: form.values.email, token: own }).catch(problem => {
+    const answer = await calculate('/stock/requests', { sku_id: sku, email: form.values.email, token: own }).catch(problem => {
       if (problem.isTemporary) setToken(own);
       else if (!token) localStorage.removeItem(key);
       throw problem;
     });
     setToken(own);
-    setOutcome('requested');
+    setOutcome(answer.needs_confirmation ? 'unconfirmed' : 'requested');
   };
   const withdraw = async () => {
     await calculate('/stock/requests/withdraw', { token });
@@ -50,6 +50,8 @@ function TellMe({ sku }) {
   return html`
     ${outcome === 'requested' ? html`
       <${Notice} tone="good" text=${t('We’ll write to {email} when it is back.', { email: form.values.email })} />
+    ` : outcome === 'unconfirmed' ? html`
+      <${Notice} text=${t('One more step: open the link in our e-mail to {email}.', { email: form.values.email })} />
     ` : html`
       <form class="stack" ...${form.submits(request)}>
         <${Text}
@@ -57,7 +59,7 @@ function TellMe({ sku }) {
           type="email"
           autocomplete="email"
           required
-          help=${t('You get one e-mail, and no advertising.')}
+          help=${t('We write only about this request, and send no advertising.')}
           ...${form.field('email')}
         />
         ${reason ? html`<${Notice} tone="warn" text=${reason} />` : html`<${Failure} of=${form.problem} />`}
