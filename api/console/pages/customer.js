@@ -22,6 +22,7 @@ import { Notes } from './customer/notes.js';
 import { orderColumns } from './customer/orders.js';
 import { PersonalData } from './customer/personal-data.js';
 import { Coupons, Identities, Manage, Profile } from './customer/profile.js';
+import { Related } from './customer/related.js';
 import { MessagesCard } from './notifications/card.js';
 
 /** @typedef {import('../types').Order} Order */
@@ -44,6 +45,8 @@ export default function CustomerPage({ id }) {
   const pastTimes = past.map(order => order.placed_at).sort();
   const [since] = [customer.created_at, customer.imported?.customer_since, pastTimes[0]].filter(Boolean).sort();
   const lastOrderAt = customer.last_order_at ?? pastTimes.at(-1);
+  // Imports give past orders to registered accounts, so those of a guest are found by the address.
+  const guestEmail = customer.registration === 'GUEST' && !hasPastOrders && customer.email;
   const wallets = customer.wallets.length
     ? customer.wallets
     : [{ available: { amount: 0, currency: home.value }, held: { amount: 0, currency: home.value } }];
@@ -119,11 +122,12 @@ export default function CustomerPage({ id }) {
             columns=${orderColumns()}
             empty=${hasPastOrders ? html`<${OnlyPastOrders} />` : html`<${Empty} icon="shopping-bag" title=${t('No orders yet')} />`}
           />
-          <${PastOrdersCard} query=${{ customer_id: id }} />
+          <${PastOrdersCard} query=${guestEmail ? { q: guestEmail } : { customer_id: id }} />
           <${Notes} customer=${customer} />
         </div>
         <aside class="stack">
           ${!customer.erased_at && html`<${Profile} customer=${customer} />`}
+          ${customer.related_ids && html`<${Related} ids=${customer.related_ids} />`}
           ${!customer.erased_at && html`<${Addresses} customer=${customer} />`}
           ${customer.registration === 'REGISTERED' && html`<${Identities} customer=${customer} />`}
           <${AgentCard} customer=${customer} />

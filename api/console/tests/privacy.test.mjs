@@ -62,3 +62,30 @@ test('staff export a customer, learn which order is open, and erase the customer
   await see('Years for which invoices');
   expectFailures(/409/);
 });
+
+test('the time for guests is set, and turned off again', async () => {
+  await visit({ bypassCSP: true, reducedMotion: 'reduce' });
+  await signIn();
+  await open('/settings/privacy');
+  for (const days of [730, undefined]) {
+    await page.getByLabel('Days after which guests are erased').fill(String(days ?? ''));
+    await Promise.all([page.waitForResponse(response => response.request().method() === 'PUT'), press('Save')]);
+    assert.equal((await api('GET', '/config/privacy')).guest_days, days);
+    await page.reload();
+  }
+});
+
+test('the page of a guest leads to the customer with the same address', async () => {
+  const email = newEmail();
+  const { id } = await api('POST', '/customers', { name: 'Ada', email });
+  const cart = await api('POST', '/carts', {});
+  await api('PUT', `/carts/${cart.id}/lines/${(await product()).sku}`, { quantity: 1 });
+  const order = await api('POST', `/carts/${cart.id}/checkout`, { email, payment_provider: 'mock' });
+
+  await visit({ bypassCSP: true, reducedMotion: 'reduce' });
+  await signIn();
+  await open(`/customers/${order.user_id}`);
+  await page.locator(`aside a[href*="${id}"]`).click();
+  await see('Guest · 1 order');
+  await assertAccessible('related accounts');
+});

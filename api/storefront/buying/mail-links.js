@@ -66,7 +66,11 @@ const SavedDetails = ({ profile, isKept, onInput }) => html`
   <p class="dim">${t('These details were saved before your e-mail address was confirmed:')}</p>
   <ul class="records">
     <li>${[profile.name, profile.phone].filter(Boolean).join(' · ')}</li>
-    ${profile.addresses.map(address => html`<li>${address.name} · ${addressText(address)}</li>`)}
+    ${profile.addresses.map(address => html`
+      <li>
+        ${address.name} · ${addressText(address)}
+      </li>
+    `)}
   </ul>
   <${Check} label=${t('They are mine: keep them')} help=${t('Otherwise we remove them.')} value=${isKept} onInput=${onInput} />
 `;

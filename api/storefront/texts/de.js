@@ -676,8 +676,10 @@ export default {
   'We write only about this request, and send no advertising.': 'Wir schreiben Ihnen nur zu dieser Anfrage, ohne Werbung.',
   'One more step: open the link in our e-mail to {email}.': 'Noch ein Schritt: Öffnen Sie den Link in unserer E-Mail an {email}.',
   'Confirmed. We’ll write to you when it is back.': 'Bestätigt. Wir schreiben Ihnen, sobald der Artikel wieder da ist.',
-  'This request has expired. Make it again on the product’s page.': 'Diese Anfrage ist abgelaufen. Stellen Sie sie auf der Produktseite erneut.',
-  'These details were saved before your e-mail address was confirmed:': 'Diese Angaben wurden gespeichert, bevor Ihre E-Mail-Adresse bestätigt war:',
+  'This request has expired. Make it again on the product’s page.':
+    'Diese Anfrage ist abgelaufen. Stellen Sie sie auf der Produktseite erneut.',
+  'These details were saved before your e-mail address was confirmed:':
+    'Diese Angaben wurden gespeichert, bevor Ihre E-Mail-Adresse bestätigt war:',
   'They are mine: keep them': 'Das sind meine Angaben: behalten',
   'Otherwise we remove them.': 'Andernfalls löschen wir sie.',
   'We’ll write to {email} when it is back.': 'Wir schreiben an {email}, sobald der Artikel wieder da ist.',

@@ -665,7 +665,8 @@ export default {
   'We write only about this request, and send no advertising.': 'Solo te escribiremos sobre esta solicitud, sin publicidad.',
   'One more step: open the link in our e-mail to {email}.': 'Falta un paso: abre el enlace del correo enviado a {email}.',
   'Confirmed. We’ll write to you when it is back.': 'Confirmado. Te escribiremos cuando vuelva.',
-  'This request has expired. Make it again on the product’s page.': 'Esta solicitud ha caducado. Repítela en la página del producto.',
+  'This request has expired. Make it again on the product’s page.':
+    'Esta solicitud ha caducado. Repítela en la página del producto.',
   'These details were saved before your e-mail address was confirmed:': 'Estos datos se guardaron antes de confirmar tu correo:',
   'They are mine: keep them': 'Son míos: conservarlos',
   'Otherwise we remove them.': 'Si no, los eliminaremos.',

@@ -674,7 +674,8 @@ export default {
   'One more step: open the link in our e-mail to {email}.': 'Il reste une étape : ouvrez le lien de notre e-mail à {email}.',
   'Confirmed. We’ll write to you when it is back.': 'C’est confirmé. Nous vous écrirons dès son retour.',
   'This request has expired. Make it again on the product’s page.': 'Cette demande a expiré. Refaites-la sur la page du produit.',
-  'These details were saved before your e-mail address was confirmed:': 'Ces informations ont été enregistrées avant la confirmation de votre adresse e-mail :',
+  'These details were saved before your e-mail address was confirmed:':
+    'Ces informations ont été enregistrées avant la confirmation de votre adresse e-mail :',
   'They are mine: keep them': 'Ce sont les miennes : les conserver',
   'Otherwise we remove them.': 'Sinon, nous les supprimons.',
   'We’ll write to {email} when it is back.': 'Nous écrirons à {email} dès son retour.',

@@ -660,8 +660,10 @@ export default {
   'We write only about this request, and send no advertising.': 'このお申し込みに関するメールのみで、広告は送りません。',
   'One more step: open the link in our e-mail to {email}.': '{email} 宛てのメールのリンクを開くと、お申し込みが完了します。',
   'Confirmed. We’ll write to you when it is back.': '確認しました。再入荷したらお知らせします。',
-  'This request has expired. Make it again on the product’s page.': 'お申し込みの期限が切れました。商品ページからもう一度お申し込みください。',
-  'These details were saved before your e-mail address was confirmed:': '次の情報は、メールアドレスの確認前に保存されたものです。',
+  'This request has expired. Make it again on the product’s page.':
+    'お申し込みの期限が切れました。商品ページからもう一度お申し込みください。',
+  'These details were saved before your e-mail address was confirmed:':
+    '次の情報は、メールアドレスの確認前に保存されたものです。',
   'They are mine: keep them': '自分の情報なので残す',
   'Otherwise we remove them.': 'チェックしない場合は削除されます。',
   'We’ll write to {email} when it is back.': '再入荷したら{email}にお知らせします。',

@@ -21,6 +21,7 @@ export default {
   'No orders while all shipping is paused': '配送方式全部暂停时不接单',
   'Items priced at 0 are only gifts': '零价商品仅作赠品',
   'Unpaid orders use up no codes': '未付款订单不消耗优惠码',
+  'Back-in-stock requests need a confirmation': '到货提醒需确认邮箱',
   'Only warehouse staff add stock': '仅库存人员可录入库存',
   'No test money in wallets': '测试款项不入钱包',
   'People review refunds without a return': '仅退款须人工审核',

@@ -32,8 +32,19 @@ export default {
     '从开具当年的年底起算，请按税法要求填写。填 0 则立即删除买家信息。',
   'Days for which abandoned carts keep an e-mail address': '未结算的购物车保留邮箱的天数',
   'From 2 to 30, counted from the last change of the cart.': '2 至 30 天，从购物车最后一次修改起算。',
-  'A shorter time for invoices also applies to customers who are already erased. What it removes cannot be brought back.':
-    '缩短账单的保留期限同样适用于已注销的顾客，删除的信息无法恢复。',
+  'These times also apply to earlier guests, and to customers who are already erased. What they remove cannot be brought back.':
+    '这些期限也适用于以前的游客和已注销的顾客。删除的信息无法恢复。',
+  'Days after which guests are erased': '多少天后删除游客的个人信息',
+  'At least 30, from the last step of their orders. Cover your warranty. Guests with open business stay.':
+    '至少 30 天，从订单最后一次变动算起，应不短于保修期。有未了结事项的游客会保留。',
+  'The time for keeping guests had passed.': '已超过游客信息的保留期限。',
+  'Never erase': '不删除',
+  'Same e-mail address': '使用相同邮箱',
+  'Anybody can order with an address, so this may be another person.': '任何人都可以用一个邮箱下单，因此不一定是同一个人。',
+  'Back-in-stock request confirmed': '到货提醒已确认',
+  'Confirmation of a back-in-stock request': '到货提醒确认邮件',
+  'Somebody asks to hear when a product is back.': '有人订阅到货提醒。',
+  'Otherwise anybody can sign up another person’s address.': '否则任何人都可以用他人的邮箱订阅。',
   'personal data, privacy, GDPR, erase': '个人信息、隐私、注销、删除',
   'Account closed for erasure': '账户已注销',
   'History archived, or personal data or old secrets removed from it': '历史记录已归档，或已从中删除个人信息或旧密文',

@@ -321,6 +321,8 @@ export const otherFields = () => ({
   open: t('Still open'),
   open_differences: t('Open differences'),
   open_payment_ids: t('Open payments'),
+  guest_days: t('Days after which guests are erased'),
+  requests_need_confirmation: t('Back-in-stock requests need a confirmation'),
   opening_stock_needs_permission: t('Only warehouse staff enter opening stock'),
   options: t('Options'),
   order_codes: t('QR codes for orders'),

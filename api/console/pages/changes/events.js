@@ -227,6 +227,7 @@ export const names = () =>
     'notifications.notification.dropped': t('Notification dropped'),
     ...edits('notifications.recipient', t('Inbox and consents')),
     ...edits('notifications.restock_request', t('Back-in-stock request')),
+    'notifications.restock_request.confirmed': t('Back-in-stock request confirmed'),
     'notifications.restock_request.notified': t('Back-in-stock request fulfilled'),
     'notifications.restock_request.withdrawn': t('Back-in-stock request withdrawn'),
     'notifications.restock_request.reopened': t('Back-in-stock request waits again'),

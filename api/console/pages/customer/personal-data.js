@@ -41,6 +41,7 @@ export function PersonalData({ customer }) {
             ${t('Personal data erased')} · <${Time} at=${erasure.completed_at} />
           </p>
         `}
+        ${erasure?.requested_by === 'timer' && html`<p class="small dim">${t('The time for keeping guests had passed.')}</p>`}
         ${erasure?.invoice_year && html`
           <p class="small dim">${t('Invoices still name the buyer.')}</p>
           <${Retention} />

@@ -38,6 +38,7 @@ export const scenesByAudience = () => ({
     'auth.email_changed': [t('Notice to the old address'), t('The new address is confirmed.')],
     'order.link': [t('Link to an order'), t('A guest asks for the link to their order.')],
     'order.payment_link': [t('Link to pay'), t('Staff send a buyer the link to pay an order.')],
+    'stock.confirm': [t('Confirmation of a back-in-stock request'), t('Somebody asks to hear when a product is back.')],
   },
   PHONE: {
     'auth.code': [t('Code for signing in'), t('A buyer signs in with a mobile number.')],

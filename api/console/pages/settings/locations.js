@@ -62,6 +62,11 @@ function Allocation({ settings }) {
           ...${field('opening_stock_needs_permission', t('Only warehouse staff enter opening stock'))}
           help=${t('Otherwise anybody who edits products can enter the stock of a new one.')}
         />
+        <${Check}
+          look="switch"
+          ...${field('requests_need_confirmation', t('Back-in-stock requests need a confirmation'))}
+          help=${t('Otherwise anybody can sign up another person’s address.')}
+        />
       </fieldset>
       ${view}
     <//>

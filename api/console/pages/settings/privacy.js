@@ -1,4 +1,4 @@
-// How long invoices and carts keep personal data.
+// How long guests, invoices and carts keep personal data.
 
 import { t } from '../../lib/i18n.js';
 import { html } from '../../lib/ui.js';
@@ -29,9 +29,14 @@ const Form = ({ field }) => html`
         ...${field('dispute_days', t('Days for which card orders keep their proof of delivery'))}
         help=${t('For disputes, if customers delete their own account. Counted from the shipment.')}
       />
+      <${Count}
+        ...${field('guest_days', t('Days after which guests are erased'))}
+        placeholder=${t('Never erase')}
+        help=${t('At least 30, from the last step of their orders. Cover your warranty. Guests with open business stay.')}
+      />
       <${Banner}
         text=${t(
-          'A shorter time for invoices also applies to customers who are already erased. What it removes cannot be brought back.',
+          'These times also apply to earlier guests, and to customers who are already erased. What they remove cannot be brought back.',
         )}
       />
     </div>

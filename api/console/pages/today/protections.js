@@ -23,6 +23,7 @@ const labels = () => ({
   paused_shipping_blocked: t('No orders while all shipping is paused'),
   full_discounts: t('Coupons can cover the whole order'),
   release_claimed_coupons: t('Unpaid orders use up no codes'),
+  requests_need_confirmation: t('Back-in-stock requests need a confirmation'),
   opening_stock_needs_permission: t('Only warehouse staff add stock'),
   test_money_blocked: t('No test money in wallets'),
   auto_approve_shipped: t('People review refunds without a return'),
