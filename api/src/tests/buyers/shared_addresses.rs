@@ -59,3 +59,15 @@ async fn staff_get_from_a_guest_to_the_customer_with_its_address_and_back() {
         assert_eq!(shown["related_ids"], json!([other]));
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_time_for_guests_and_confirmed_requests_wait_for_the_upgrade() {
+    let bench = Bench::at_level(agora_domain::AUDIT_LEVEL).await;
+    let privacy = |body: Value| ask(Method::PUT, "/api/v2/config/privacy").json(&body).header("if-match", "*");
+    bench.write(privacy(json!({"cart_days": 7, "guest_days": null}))).await.expect(200);
+
+    let confirmation = patch("/api/v2/config/stock", 1, json!({"requests_need_confirmation": true}));
+    for (key, request) in [("guests", privacy(json!({"guest_days": 30}))), ("requests", confirmation)] {
+        bench.send(request.key(key)).await.problem(503, "UPGRADING");
+    }
+}
