@@ -60,6 +60,7 @@ pub(crate) fn is_rule(kind: u16) -> bool {
 }
 
 /// Everything that a merchant has decided about prices, limits, checkout and allocation.
+#[derive(Clone)]
 pub struct ShopRules {
     pub pricing: PricingRules,
     pub policies: Arc<SkuPolicies>,
@@ -75,7 +76,7 @@ pub struct ShopRules {
     pub is_set_up: bool,
     pub languages: OfferedLanguages,
     /// Built for the first list that is shown, so that orders never wait for it.
-    unit_prices: OnceLock<UnitPrices>,
+    unit_prices: Arc<OnceLock<UnitPrices>>,
 }
 
 impl ShopRules {
@@ -223,7 +224,7 @@ impl RuleLoader<'_> {
             provider_accounts: self.many(|rules| &rules.provider_accounts)?,
             is_set_up: general.set_up_at.is_some(),
             languages,
-            unit_prices: OnceLock::new(),
+            unit_prices: Arc::default(),
         })
     }
 

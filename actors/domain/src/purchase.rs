@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     address::Address,
     annotation::AnnotationChange,
-    document::{AUDIT_LEVEL, FULFILMENT_LEVEL, SELLING_LEVEL},
+    document::{AUDIT_LEVEL, FULFILMENT_LEVEL, SELLING_LEVEL, TERMS_LEVEL},
     id::{AccountId, OrderId, SkuId, Uid},
     money::{Currency, Money},
     order::PaymentMethod,
@@ -92,8 +92,7 @@ pub fn summed_items(items: &[(SkuId, u32)]) -> Result<Vec<(SkuId, u32)>, Rejecti
     }
 }
 
-/// New contents for an unpaid order, which is then priced by the current rules. `None` keeps what
-/// the order has.
+/// New contents for an unpaid order. `None` keeps what the order has.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct OrderEdit {
     pub order: OrderId,
@@ -119,6 +118,7 @@ pub enum PurchaseRequest {
     Place(Box<Purchase>),
     /// Places several orders independently of each other.
     PlaceMany(Vec<Purchase>),
+    /// Keeps the terms of the order. Before feature level 9, it acts like [`Self::Reprice`].
     Edit(Box<OrderEdit>),
     /// Places an order that takes over the units of a reservation.
     PlaceReserved {
@@ -149,6 +149,8 @@ pub enum PurchaseRequest {
         terms: Arc<ManualTerms>,
         seller: Option<Uid>,
     },
+    /// Edits an order, and prices all of it by the current rules.
+    Reprice(Box<OrderEdit>),
 }
 
 impl PurchaseRequest {
@@ -162,6 +164,7 @@ impl PurchaseRequest {
             Self::Place(purchase) => purchase.required_level(),
             Self::PlaceMany(purchases) => purchases.iter().map(Purchase::required_level).fold(SELLING_LEVEL, u32::max),
             Self::Edit(_) => SELLING_LEVEL,
+            Self::Reprice(_) => TERMS_LEVEL,
             Self::PlaceReserved { .. } => FULFILMENT_LEVEL,
             Self::PlaceAnnotated { .. }
             | Self::PlaceWithAgent { .. }

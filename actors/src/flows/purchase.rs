@@ -1,4 +1,4 @@
-//! Places orders that are priced by the rules, and edits unpaid ones.
+//! Places orders that are priced by the rules.
 //!
 //! An order is a quote that is then secured. Every rejection comes from the quote, so it is true of
 //! one state of the rows; only the wallet refuses by itself. [`super::holdings`] then requests what
@@ -8,13 +8,13 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use agora_apply::schema;
 use agora_domain::{
-    AccountCommand, Change, Entity, FULFILMENT_LEVEL, Kind, Money, Order, OrderCommand, OrderEvent, OrderId,
-    OrderStatus, PlaceOrder, Rejection, SELLING_LEVEL, Sku, SkuId, Uid,
+    AccountCommand, Change, FULFILMENT_LEVEL, OrderEvent, OrderId, PlaceOrder, Rejection, SELLING_LEVEL, Sku, SkuId,
+    Uid,
     annotation::AnnotationChange,
     document::AUDIT_LEVEL,
     order::{Holdings, Line, Part, PaymentMethod},
     pricing::PromotionTerms,
-    purchase::{Destination, NamedAgent, OrderEdit, Purchase, PurchaseRequest},
+    purchase::{NamedAgent, Purchase, PurchaseRequest},
     shop::{HeldSupply, SHORT_HOLD_MS},
     sku::LocatedUnits,
     stock::units_of,
@@ -22,23 +22,22 @@ use agora_domain::{
 };
 
 use crate::{
-    checkout::{Checkout, Decided, FlowResult, Halt, Round, granted},
+    checkout::{Checkout, Decided, FlowResult, Halt, Round},
     flows::{
         annotations,
         document_grants::failed,
-        holdings::{Holder, held_by, secure},
-        order_effects::end_attempts,
+        holdings::{Holder, secure},
+        order_edits::{EditTerms, edit},
         orders,
-        purchase_agents::{edited_part, has_agent, placed_part},
+        purchase_agents::{has_agent, placed_part},
         purchase_checks::checked_quote,
         purchase_manual::manual_part,
         reservations,
-        unpaid::{UnpaidCounter, count_edit},
+        unpaid::UnpaidCounter,
         wallets::change_account,
     },
     quote::{OwnChanges, Quote},
     read::{HeldReservation, ReadView},
-    refusals,
     rules::ShopRules,
 };
 
@@ -107,7 +106,8 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &PurchaseRequest) 
             let purchase = Purchase { manual: Some(Arc::clone(terms)), ..Purchase::clone(purchase) };
             place_one(checkout, &rules, &purchase, None, seller.map(NamedAgent::Seller)).await?
         }
-        PurchaseRequest::Edit(changes) => edit(checkout, &rules, changes).await?,
+        PurchaseRequest::Edit(changes) => Box::pin(edit(checkout, &rules, changes, EditTerms::Agreed)).await?,
+        PurchaseRequest::Reprice(changes) => Box::pin(edit(checkout, &rules, changes, EditTerms::Current)).await?,
     };
     decided.grants.rules = Some(rules.into());
     Ok(decided)
@@ -308,7 +308,7 @@ fn is_plain(quote: &Quote, holdings: &Holdings) -> bool {
     quote.priced.bill.is_plain() && quote.address.is_none() && *holdings == of_lines()
 }
 
-fn parts(checkout: &Checkout<'_>, quote: Quote, holdings: Holdings) -> impl Iterator<Item = Part> + use<> {
+pub(super) fn parts(checkout: &Checkout<'_>, quote: Quote, holdings: Holdings) -> impl Iterator<Item = Part> + use<> {
     // Even empty terms show that the order posts the tax of the gifts that its refunds withhold.
     let can_withhold = quote.priced.bill.promotions.iter().any(|promotion| promotion.keep.is_some())
         && checkout.journal.feature_level() >= AUDIT_LEVEL;
@@ -325,7 +325,7 @@ fn parts(checkout: &Checkout<'_>, quote: Quote, holdings: Holdings) -> impl Iter
 }
 
 /// Returns the parts that say where the units are and what the bundles consist of.
-fn stock_parts(
+pub(super) fn stock_parts(
     checkout: &Checkout<'_>,
     rules: &ShopRules,
     lines: &[Line],
@@ -334,84 +334,4 @@ fn stock_parts(
     let bundles =
         Part::bundles(&rules.policies, lines).filter(|_| checkout.journal.feature_level() >= FULFILMENT_LEVEL);
     Part::allocation(reserved_at).into_iter().chain(bundles).collect()
-}
-
-/// Prices an unpaid order again. It keeps what it holds, and takes or releases only the difference.
-async fn edit(checkout: &Checkout<'_>, rules: &ShopRules, edit: &OrderEdit) -> FlowResult<Decided> {
-    let id = edit.order;
-    let (order, mut quote, manual) = {
-        let view = ReadView::of(checkout.rows.as_ref())?;
-        let order = view.order(id)?.ok_or(Halt::Refuse(Rejection::OrderNotFound(id), view.index()))?;
-        if !order.status().awaits_payment() {
-            let rejection = Rejection::InvalidTransition { order: id, from: order.status(), to: OrderStatus::Created };
-            return Err(Halt::Refuse(rejection, view.index()));
-        }
-        let own = held_by(&view, &order.holdings())?;
-        let admitted = order.bill().into_iter().flat_map(|bill| &bill.promotions).map(|rule| rule.id).collect();
-        let purchase = edited(&order, edit);
-        let quote = checked_quote(checkout, &view, rules, &purchase, &own, admitted, order.restock_of().is_some())?;
-        let manual = manual_part(checkout, rules, &purchase, &quote, Some(&order))?;
-        (order, quote, manual)
-    };
-    let mut decided = Decided::nothing(Outcome::Order(id), 0);
-    let total = quote.priced.bill.grand_total();
-    let more_minor = order.held_amount().map_or(0, |held| quote.priced.bill.due_first().minor - held.minor);
-    if more_minor != 0 {
-        let amount = Money::new(more_minor.abs(), total.currency);
-        let command = if more_minor > 0 {
-            AccountCommand::Hold { order: id, amount }
-        } else {
-            AccountCommand::ReleaseHold { order: id, amount }
-        };
-        change_account(checkout, order.account, command, &mut decided).await?;
-    }
-    let holder = Holder {
-        order: id,
-        account: order.account,
-        has: &order.holdings(),
-        reserved_at: &order.reserved_at(),
-        is_paid: false,
-    };
-    let (holdings, reserved_at) = secure(checkout, rules, &holder, &mut quote, &mut decided).await?;
-    let stock_parts = stock_parts(checkout, rules, &quote.lines, reserved_at);
-    let agents = edited_part(checkout, rules, &order, &quote);
-    let lines = std::mem::take(&mut quote.lines).into();
-    let command = OrderCommand::Edit {
-        expected_version: order.version(),
-        lines,
-        total,
-        parts: parts(checkout, quote, holdings).chain(stock_parts).chain(agents).chain(manual).collect(),
-    };
-    let asked = checkout.hosts.orders.ask(checkout.asker(), id.0.0, command, Vec::new(), false);
-    let grant = match granted(id.0.0, asked, |refusal| refusals::order(id, refusal)).await {
-        // The order has changed since it was read.
-        Err(Halt::Refuse(_, index)) if index != order.index() => return Err(Halt::NotNow(Kind::Order, id.0.0)),
-        other => other?,
-    };
-    decided.changes.extend(grant.events.iter().map(|event| Change::Order(id, event.clone())));
-    decided.grants.orders.push(grant);
-    count_edit(checkout, &order, &mut decided).await?;
-    end_attempts(checkout, &order, None, None, &mut decided).await?;
-    Ok(decided)
-}
-
-fn edited(order: &Order, edit: &OrderEdit) -> Purchase {
-    let promotions = order.bill().into_iter().flat_map(|bill| &bill.promotions);
-    Purchase {
-        account: Some(order.account),
-        items: edit.items.clone(),
-        coupon_codes: edit
-            .coupon_codes
-            .clone()
-            .unwrap_or_else(|| promotions.filter_map(|promotion| promotion.coupon_code.clone()).collect()),
-        destination: edit
-            .destination
-            .clone()
-            .or_else(|| order.address().cloned().map(Box::new).map(Destination::Address)),
-        shipping_method: edit.shipping_method.or_else(|| Some(order.bill()?.shipping.as_ref()?.method)),
-        currency: Some(order.total.currency),
-        expected_total: edit.expected_total,
-        manual: order.manual_terms().map(|(terms, _)| Arc::clone(terms)),
-        ..Purchase::default()
-    }
 }

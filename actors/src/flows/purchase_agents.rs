@@ -60,7 +60,10 @@ pub(super) fn placed_part(
 /// Returns the part of an edit, which keeps agents and rates. The credit follows the new quote,
 /// because an agent must get either the tier's prices or the credit, and never both.
 pub(super) fn edited_part(checkout: &Checkout<'_>, rules: &ShopRules, order: &Order, quote: &Quote) -> Option<Part> {
-    let credit = credit(checkout, quote);
+    let prices = &quote.priced.agent_prices;
+    let earlier = order.agents().and_then(|agents| agents.credit.clone()).filter(|_| !prices.is_empty());
+    let credit =
+        earlier.map(|earlier| AgentCredit { prices: prices.clone(), ..earlier }).or_else(|| credit(checkout, quote));
     let before = order.agents().cloned().or_else(|| credit.is_some().then(|| without_agents(rules)))?;
     Some(Part::Agents(Arc::new(OrderAgents { credit, ..before })))
 }

@@ -19,7 +19,7 @@ use agora_domain::{
     address::Address,
     document::CodedRefusal,
     media::PictureHash,
-    order::Line,
+    order::{Line, TermsDates},
     pricing::{Basket, Bill, Priced, PricingRules, RuleSet, price},
     purchase::{Purchase, summed_items},
     quota::{QuotaKey, QuotaUse},
@@ -64,6 +64,8 @@ pub struct Quote {
     /// The terms on which the lines were priced.
     pub(crate) terms: BTreeMap<SkuId, Arc<SkuTerms>>,
     pub(crate) needs: StockNeeds,
+    /// `None` unless an edit keeps the terms of its order.
+    pub(crate) dates: Option<TermsDates>,
     /// See [`Supply::shared_turn`]. `None` if the purchase has no limit per customer.
     pub(crate) shared_turn: Option<QuotaUse>,
     is_size_limited: bool,
@@ -139,10 +141,14 @@ pub(crate) fn quote(
         now_ms: options.now_ms,
         is_simulation: simulation.is_some(),
         manual: purchase.manual.clone(),
+        agreed: None,
     };
-    let priced = price(rules, &basket, &offer);
+    let priced = match &supply.own.agreement {
+        Some(agreement) => agreement.price(rules, basket, &offer).map(|(priced, dates)| (priced, Some(dates))),
+        None => price(rules, &basket, &offer).map(|priced| (priced, None)),
+    };
     offer.finish()?;
-    let priced = priced?;
+    let (priced, dates) = priced?;
     let stock::StockCheck { needs, mut shortages, mut exceeded } =
         stock::check(supply, &priced.bill, purchase.account, is_restock)?;
     let is_own_limit = |needed: &QuotaUse| {
@@ -187,6 +193,7 @@ pub(crate) fn quote(
         address,
         agents,
         terms,
+        dates,
         needs,
         shared_turn,
         is_size_limited,

@@ -76,9 +76,8 @@ pub(super) fn check(
         return Ok(check);
     }
     // A limit counts the bundles as well as their components.
-    let bundles =
-        lines(false).filter(|(sku, _)| !purchased.contains_key(sku)).map(|(sku, quantity)| (sku, u64::from(quantity)));
-    for (sku, amount) in bundles.chain(purchased.iter().map(|(sku, amount)| (*sku, *amount))) {
+    let bundles = units_of(&BTreeMap::new(), lines(false).filter(|(sku, _)| !purchased.contains_key(sku)));
+    for (sku, amount) in bundles.into_iter().chain(purchased.iter().map(|(sku, amount)| (*sku, *amount))) {
         if let Some(limit) = policies.get(&sku).and_then(|policy| policy.purchase_cap_per_user) {
             let quota = QuotaKey::Purchased(sku, buyer.unwrap_or(AccountId::NOBODY));
             check.use_quota(supply, sku, QuotaUse { quota, amount, limit })?;
@@ -106,7 +105,7 @@ impl StockCheck {
 
     fn use_quota(&mut self, supply: &Supply<'_>, sku: SkuId, needed: QuotaUse) -> Result<()> {
         let QuotaUse { quota, amount, limit } = needed;
-        let available = limit.saturating_sub(supply.used_with_shared(quota)?);
+        let available = limit.saturating_sub(supply.used_with_shared(quota)?).max(supply.held(quota));
         if amount > available {
             let (code, what) = match quota {
                 QuotaKey::Presold(_) => (RefusalCode::PresaleQuotaExceeded, "in presales"),
@@ -126,10 +125,11 @@ impl StockCheck {
 fn backorders(supply: &Supply<'_>, sku: SkuId) -> Result<(u64, u64)> {
     let cap = supply.rules.policies.get(&sku).and_then(|policy| policy.backorder_cap);
     let limit = supply.handling(sku)?.backorders_max(cap);
+    let held = supply.held(QuotaKey::Backordered(sku));
     if limit == 0 {
-        return Ok((0, 0));
+        return Ok((0, held));
     }
-    Ok((limit, limit.saturating_sub(supply.used(QuotaKey::Backordered(sku))?)))
+    Ok((limit, limit.saturating_sub(supply.used(QuotaKey::Backordered(sku))?).max(held)))
 }
 
 /// Returns how many units of a SKU or bundle can be made from the `units` of its components.
@@ -255,12 +255,18 @@ impl Availability for StoredAvailability<'_> {
         simulated.or_else(|| self.read(self.supply.used_with_shared(quota))).unwrap_or(0)
     }
 
+    fn held(&self, quota: QuotaKey) -> u64 {
+        self.supply.held(quota)
+    }
+
     fn coupons_shared(&self, batch: Uid) -> u64 {
         self.buyer.and_then(|buyer| self.read(self.supply.coupons_shared(buyer, batch))).unwrap_or(0)
     }
 
     fn gift(&self, sku: SkuId, earlier: &[(SkuId, u32)]) -> Option<(Article, u64)> {
-        let gift = self.read(self.supply.sku(sku))?.filter(|sku| sku.terms.sellable)?;
+        let agreed = self.supply.own.agreement.iter().filter_map(|agreed| agreed.order.bill());
+        let is_promised = agreed.flat_map(|bill| &bill.lines).any(|line| line.gift && line.sku == sku);
+        let gift = self.read(self.supply.sku(sku))?.filter(|sku| sku.terms.sellable || is_promised)?;
         let given = units_of(&self.supply.rules.policies, earlier.iter().copied());
         let taken = |sku: SkuId| self.purchased.get(&sku).unwrap_or(&0) + given.get(&sku).unwrap_or(&0);
         let left = |sku| Ok(self.giftable_units(sku)?.saturating_sub(taken(sku)));

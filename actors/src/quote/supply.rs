@@ -7,7 +7,7 @@ use agora_domain::{
     AccountId, Change, DocumentEvent, Entity, QuotaEvent, Rejection, Sku, SkuEvent, SkuId, Uid,
     catalogue::{Handling, UNLIMITED_UNITS},
     document::{DocumentBody, state::parse_body},
-    pricing::{Article, Coupon},
+    pricing::{Agreement, Article, Coupon},
     quota::QuotaKey,
     sku::{LocatedUnits, LocationStock},
     stock::SkuPolicy,
@@ -39,6 +39,8 @@ pub(crate) struct OwnChanges {
     pub(crate) quotas: BTreeMap<Uid, i128>,
     /// Replace the stored coupons.
     pub(crate) coupons: BTreeMap<Uid, Coupon>,
+    /// The terms that an edited order keeps.
+    pub(crate) agreement: Option<Arc<Agreement>>,
 }
 
 impl OwnChanges {
@@ -182,9 +184,10 @@ impl<'a> Supply<'a> {
     ) -> std::result::Result<Vec<(Article, u32)>, QuoteError> {
         let (mut lines, mut missing, mut unsellable) = (Vec::new(), Vec::new(), Vec::new());
         for &(id, quantity) in items {
+            let is_sold = self.own.agreement.as_ref().is_some_and(|agreed| quantity <= agreed.quantity_of(id));
             match self.sku(id)? {
                 None => missing.push(id),
-                Some(sku) if !self.view.is_for_sale(&sku, for_visitor)? => unsellable.push(id),
+                Some(sku) if !is_sold && !self.view.is_for_sale(&sku, for_visitor)? => unsellable.push(id),
                 Some(sku) => lines.push((self.article(&sku)?, quantity)),
             }
         }
@@ -207,6 +210,12 @@ impl<'a> Supply<'a> {
     pub(super) fn used(&self, quota: QuotaKey) -> Result<u64> {
         let own = if self.own.quotas.is_empty() { None } else { self.own.quotas.get(&quota.id()) };
         Ok(clamp(i128::from(self.view.quota_used(quota)?) + own.unwrap_or(&0)))
+    }
+
+    /// Returns the amount that an edited order has of a quota. It keeps that under any limit.
+    pub(super) fn held(&self, quota: QuotaKey) -> u64 {
+        let own = self.own.agreement.as_ref().and_then(|_| self.own.quotas.get(&quota.id()));
+        own.map_or(0, |amount| clamp(-amount))
     }
 
     /// Returns the units that other orders wait for.

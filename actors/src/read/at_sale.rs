@@ -1,36 +1,100 @@
 //! Reads the rules that priced an order from the audit trail, so that the order need not store them.
 
-use std::{collections::BTreeMap, ops::Bound, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::Bound,
+    sync::Arc,
+};
 
-use agora_apply::audit::AuditList;
-use agora_domain::{Order, Uid, document::DocumentBody, id::PrefixedId, pricing::RuleSet};
+use agora_apply::{
+    archive::kept,
+    audit::{AuditList, Before},
+    schema,
+};
+use agora_domain::{
+    Order, Uid,
+    document::DocumentBody,
+    id::PrefixedId,
+    order::TermsDate,
+    pricing::{Agreement, PricingRules, RuleSet},
+};
 use agora_storage::{Keyspace, Result};
 
 use super::ReadView;
+use crate::{quote::Supply, rules::ShopRules};
 
 impl ReadView {
     /// Returns the promotions, price lists and shipping fees of an order's bill as they were then, and no
     /// other rules. A bill names a list only by its code, so one that was deleted or got another is missing.
     pub(crate) fn rules_at_sale(&self, order: &Order, present: &RuleSet) -> Result<RuleSet> {
         let mut then = RuleSet::new(present.currency, present.rounding);
-        let Some((bill, index)) = order.bill().zip(order.billing_index()) else { return Ok(then) };
-        // No order is priced by a rule that changes in its own entry.
-        let index = index.saturating_sub(1);
-        for applied in bill.promotions.iter().filter(|applied| !applied.is_flash_sale) {
-            then.promotions.extend(self.rule_as_of(applied.id, index, &present.promotions)?);
+        let Some(bill) = order.bill() else { return Ok(then) };
+        let dates = order.terms_dates();
+        for (applied, (id, date)) in bill.promotions.iter().zip(&dates.promotions) {
+            if applied.is_flash_sale {
+                then.flash_sales.extend(self.rule_as_of(*id, date.index, &present.flash_sales)?);
+            } else {
+                then.promotions.extend(self.rule_as_of(*id, date.index, &present.promotions)?);
+            }
         }
         for (id, list) in &present.price_lists {
-            if bill.lines.iter().any(|line| line.price_list.as_ref() == Some(&list.code)) {
-                then.price_lists.extend(self.rule_as_of(*id, index, &present.price_lists)?);
+            if let Some(at) = bill.lines.iter().position(|line| line.price_list.as_ref() == Some(&list.code)) {
+                let date = dates.lines.get(at).unwrap_or(&dates.order);
+                then.price_lists.extend(self.rule_as_of(*id, date.index, &present.price_lists)?);
             }
         }
         let Some(shipping) = &bill.shipping else { return Ok(then) };
+        let index = dates.shipping.index;
         if let Some((id, method)) = self.rule_as_of(shipping.method, index, &present.shipping_methods)? {
             let template = self.rule_as_of(method.template_id.uid(), index, &present.shipping_templates)?;
             then.shipping_templates.extend(template);
             then.shipping_methods.insert(id, method);
         }
         Ok(then)
+    }
+
+    /// Returns an order with all the rules that an edit needs to keep its terms.
+    pub(crate) fn agreement(&self, order: Order, present: &ShopRules, now_ms: i64) -> Result<Agreement> {
+        let own = self.rules_at_sale(&order, present.pricing.set())?;
+        // The order's own offers may have been deleted.
+        let mut known = present.pricing.set().clone();
+        known.promotions = own.promotions.into_iter().chain(known.promotions).collect();
+        known.flash_sales = own.flash_sales.into_iter().chain(known.flash_sales).collect();
+        known.shipping_methods = own.shipping_methods;
+        known.shipping_templates = own.shipping_templates;
+
+        let dates = order.terms_dates();
+        let mut rules = BTreeMap::new();
+        for index in dates.all().map(|date| date.index).collect::<BTreeSet<_>>() {
+            rules.insert(index, PricingRules::new(self.offers_as_of(index, &known)?));
+        }
+        let goods = Supply::of_view(self, present, |supply| supply.sold_articles(order.purchased()))?;
+        Ok(Agreement { order, goods, dates, rules, today: TermsDate { index: self.index(), time_ms: now_ms } })
+    }
+
+    /// Returns some rules with their price lists, promotions and flash sales as they were after an entry.
+    pub(super) fn offers_as_of(&self, index: u64, present: &RuleSet) -> Result<RuleSet> {
+        Ok(RuleSet {
+            price_lists: self.all_as_of(index, &present.price_lists)?,
+            promotions: self.all_as_of(index, &present.promotions)?,
+            flash_sales: self.all_as_of(index, &present.flash_sales)?,
+            ..present.clone()
+        })
+    }
+
+    /// Returns the settings under which an order was placed, or `None` if they are the present ones.
+    pub(crate) fn earlier_settings<T: DocumentBody + Default>(&self, order: &Order) -> Result<Option<T>> {
+        let id = T::KIND.only_id();
+        let index = order.steps[0].index;
+        let is_newer = self.document_of_kind(T::KIND.number, id)?.is_some_and(|stored| stored.index > index);
+        if !is_newer || !self.has_earlier_version(id, index)? {
+            return Ok(None);
+        }
+        Ok(Some(self.content_as_of::<T>(id, index)?.unwrap_or_default()))
+    }
+
+    fn all_as_of<T: DocumentBody>(&self, index: u64, present: &BTreeMap<Uid, Arc<T>>) -> Result<BTreeMap<Uid, Arc<T>>> {
+        present.keys().filter_map(|id| self.rule_as_of(*id, index, present).transpose()).collect()
     }
 
     /// Parses a rule only if it has changed after the entry `index`.
@@ -40,12 +104,20 @@ impl ReadView {
         index: u64,
         present: &BTreeMap<Uid, Arc<T>>,
     ) -> Result<Option<(Uid, Arc<T>)>> {
-        let list = AuditList::Object(id);
-        let (from, to) = (list.key(index + 1, 0), list.key(u64::MAX, 0));
-        let mut later = self.view.scan(Keyspace::Index, Bound::Included(&from), Bound::Included(&to), false);
-        let has_changed = later.next().transpose()?.is_some();
+        let has_changed = self.has_earlier_version(id, index)?;
         let rule =
             if has_changed { self.content_as_of::<T>(id, index)?.map(Arc::new) } else { present.get(&id).cloned() };
         Ok(rule.map(|rule| (id, rule)))
+    }
+
+    /// Whether a document has changed after the entry `index`, and the rows tell what it was before.
+    /// Release 0.8 has archived flash sales and the settings of cases without keeping them.
+    fn has_earlier_version(&self, id: Uid, index: u64) -> Result<bool> {
+        let list = AuditList::Object(id);
+        let (from, to) = (list.key(index + 1, 0), list.key(u64::MAX, 0));
+        let mut later = self.view.scan(Keyspace::Index, Bound::Included(&from), Bound::Included(&to), false);
+        let Some((_, before)) = later.next().transpose()? else { return Ok(false) };
+        let Before::WrittenAt(written) = schema::decode::<Before>(&before)? else { return Ok(true) };
+        Ok(written > self.archived_through()? || kept::content(&self.view, id, written)?.is_some())
     }
 }

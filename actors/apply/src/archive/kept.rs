@@ -9,6 +9,7 @@ use std::{
 
 use agora_domain::{
     Change, DocumentEvent, OrderId, SkuId, Uid,
+    aftersales::AftersaleSettings,
     buyers::Cart,
     catalogue::{BulkChange, Import, PriceList},
     content::{Page, PageLink},
@@ -16,7 +17,7 @@ use agora_domain::{
     fact::{FactEvent, FactRow, FactSource},
     payments::Refund,
     people::{Actor, ApiKey, Staff},
-    pricing::{Promotion, ShippingMethod, ShippingTemplate},
+    pricing::{FlashSale, Promotion, ShippingMethod, ShippingTemplate},
     shop::{CheckoutSettings, GeneralSettings},
     stock::{StockBooks, StockSums},
 };
@@ -37,7 +38,9 @@ const STOCK: u8 = 6;
 
 /// The terms of a sale, and the names of removed keys. A version stays only if it is the last one, or if
 /// an order was placed or changed under it.
-const TERMS: [u16; 8] = [
+const TERMS: [u16; 10] = [
+    AftersaleSettings::KIND.number,
+    FlashSale::KIND.number,
     Promotion::KIND.number,
     PriceList::KIND.number,
     ShippingMethod::KIND.number,

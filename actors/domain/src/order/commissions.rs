@@ -57,7 +57,9 @@ impl Order {
     pub fn agent_price(&self, line_id: u32) -> Option<Money> {
         let (prices, at) = (&self.agents()?.credit.as_ref()?.prices, line_id as usize - 1);
         let is_gift = self.bill().is_some_and(|bill| bill.lines[at].gift);
-        let (_, minor) = prices.iter().find(|(sku, _)| !is_gift && *sku == self.lines[at].sku)?;
+        // An edit can give a SKU several lines. Its prices are in the order of the lines.
+        let (_, minor) =
+            prices.get(at).into_iter().chain(prices).find(|(sku, _)| !is_gift && *sku == self.lines[at].sku)?;
         Some(Money::new(*minor, self.total.currency))
     }
 

@@ -60,7 +60,18 @@ pub(super) fn decide(order: &Order, command: &OrderCommand, refund_id: Option<Ui
         OrderCommand::ConfirmReceipt => reach(order, OrderStatus::Completed),
         OrderCommand::Edit { expected_version, lines, total, parts } => {
             check_edit(order, *expected_version)?;
-            Ok(vec![OrderEvent::Edited { lines: lines.clone(), total: *total, parts: parts.clone() }])
+            let mut events = vec![OrderEvent::Edited { lines: lines.clone(), total: *total, parts: parts.clone() }];
+            if order.status() == OrderStatus::Confirmed {
+                let edited = advanced(order, &events)?;
+                events.extend(transition(
+                    &edited,
+                    OrderStatus::Confirmed,
+                    Cause::Request,
+                    "",
+                    vec![Part::Reconfirmed],
+                )?);
+            }
+            Ok(events)
         }
         OrderCommand::ChangeAddress { address, keeps_price, is_by_buyer } => {
             change_address(order, address, *keeps_price, *is_by_buyer)
@@ -151,11 +162,11 @@ fn ship(order: &Order, details: &ShippingDetails, overtimes: Option<Overtimes>) 
 }
 
 fn check_edit(order: &Order, expected_version: u64) -> Result<(), OrderRefusal> {
-    if !order.status().awaits_payment() {
-        return Err(not_allowed(order, "can no longer be edited"));
-    }
-    if order.received_minor().is_some() {
+    if order.status().awaits_payment() && order.received_minor().is_some() {
         return Err(not_allowed(order, "has received a part of its money: remove units with lines:remove"));
+    }
+    if !order.is_editable() {
+        return Err(not_allowed(order, "can no longer be edited"));
     }
     check_not_replacement(order)?;
     let current = order.version();

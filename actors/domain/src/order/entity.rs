@@ -122,6 +122,7 @@ fn check_contents(id: OrderId, lines: &[Line], total: Money, parts: &[Part]) -> 
         | Part::Allocation(_)
         | Part::Bundles(_)
         | Part::Visitor(_)
+        | Part::KeptTerms(_)
         | Part::Agents(_)
         | Part::Restock(_)
         | Part::Manual { .. }
@@ -164,9 +165,7 @@ impl Order {
                     .check_payment(to, parts)?;
                 (*cause, note.clone(), parts.clone())
             }
-            OrderEvent::Edited { lines, total, parts }
-                if status.awaits_payment() && self.received_minor().is_none() =>
-            {
+            OrderEvent::Edited { lines, total, parts } if self.is_editable() => {
                 check_contents(id, lines, *total, parts)?;
                 if self.bill().is_some() && Part::bill_in(parts).is_none() {
                     return Err(Impossible::because(format!("{id} edited without a new bill")));

@@ -13,6 +13,7 @@ use super::{
     payment::{OpenAttempt, OrderRefund, PaidOut, PaymentMethod, PaymentReceipt, ReceiptSource, ReversalMark},
     reduction::Reduction,
     refund_shares::RefundShares,
+    terms_dates::TermsDates,
 };
 use crate::{
     address::Address,
@@ -249,6 +250,10 @@ pub enum Part {
     },
     /// Follows a bill whose shipping fee has several rates. Used from feature level 9, like all following variants.
     FeeParts(Vec<FeePart>),
+    /// The edit of the same step has kept earlier terms.
+    KeptTerms(Arc<TermsDates>),
+    /// The order is still paid on delivery after the edit of the previous step.
+    Reconfirmed,
 }
 
 impl Part {

@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{
     address::Address,
-    id::{AccountId, OrderId, Uid},
+    id::{AccountId, OrderId, SkuId, Uid},
     media::PictureHash,
     money::Money,
     pricing::{Bill, FeePart},
@@ -36,7 +36,7 @@ pub struct Order {
     /// The order number is this id without its prefix.
     pub id: OrderId,
     pub account: AccountId,
-    /// One line per purchased SKU, followed by gifts.
+    /// The purchased lines, then the gifts. A SKU has several lines if an edit added units on other terms.
     pub lines: Arc<[Line]>,
     /// The grand total of the bill; without a bill, the sum of the lines.
     pub total: Money,
@@ -154,9 +154,16 @@ impl Order {
         })?
     }
 
-    /// Returns the log index of the step that has added the [`Self::bill`].
-    pub fn billing_index(&self) -> Option<u64> {
-        self.parts_with_steps().filter(|(_, part)| matches!(part, Part::Bill(_))).map(|(step, _)| step.index).max()
+    /// Returns SKU and quantity of each line that is no gift.
+    pub fn purchased(&self) -> impl Iterator<Item = (SkuId, u32)> {
+        let gifts = self.bill().map_or(0, |bill| bill.lines.iter().filter(|line| line.gift).count());
+        self.lines[..self.lines.len() - gifts].iter().map(|line| (line.sku, line.quantity))
+    }
+
+    /// Whether its lines can be replaced. Apply calls this, so it must keep accepting the same orders.
+    pub fn is_editable(&self) -> bool {
+        let is_unpaid = self.status().awaits_payment() || self.status() == OrderStatus::Confirmed;
+        is_unpaid && self.received_minor().is_none() && self.reductions().next().is_none()
     }
 
     /// Returns the log index of the step that has opened a case.
@@ -238,6 +245,8 @@ impl Order {
             | Part::FeeParts(_)
             | Part::PromotionTerms(_)
             | Part::Growth(_)
+            | Part::KeptTerms(_)
+            | Part::Reconfirmed
             | Part::Overtimes(_)
             | Part::Replaced { .. }
             | Part::StaffNote(_)

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{manual::ManualTerms, rules::coupon::Coupon};
+use super::{calculation::AgreedBasket, manual::ManualTerms, rules::coupon::Coupon};
 use crate::{
     catalogue::Handling,
     id::{AccountId, SkuId, Uid},
@@ -77,7 +77,7 @@ pub struct EnteredCoupon {
 #[derive(Clone, Debug)]
 pub struct Basket {
     pub currency: Currency,
-    /// Articles and their quantities. No SKU appears twice.
+    /// Articles and their quantities. Only an edit can have a SKU twice.
     pub lines: Vec<(Article, u32)>,
     pub buyer: Buyer,
     pub coupons: Vec<EnteredCoupon>,
@@ -94,6 +94,8 @@ pub struct Basket {
     /// window are disclosed.
     pub is_simulation: bool,
     pub manual: Option<Arc<ManualTerms>>,
+    /// The terms that an edited order keeps.
+    pub agreed: Option<Arc<AgreedBasket>>,
 }
 
 impl Basket {
@@ -112,6 +114,7 @@ impl Basket {
             now_ms,
             is_simulation: false,
             manual: None,
+            agreed: None,
         }
     }
 }
@@ -119,6 +122,11 @@ impl Basket {
 /// The counters that other orders change. They are read only for rules that would otherwise apply.
 pub trait Availability {
     fn used(&self, quota: QuotaKey) -> u64;
+
+    /// Returns the amount that an edited order has of a quota. It keeps that under any limit.
+    fn held(&self, _quota: QuotaKey) -> u64 {
+        0
+    }
 
     /// Returns the coupons of a batch that the buyer and the other account with the same e-mail
     /// address have used together, or 0 if that account has used none.

@@ -24,7 +24,7 @@ pub use self::{
     bill::{
         AppliedPromotion, Bill, BillLine, BillPresale, BillSettings, BillShipping, FeePart, GiftCondition, LineDiscount,
     },
-    calculation::{PlacedGoods, price, spread},
+    calculation::{AgreedBasket, Agreement, PlacedGoods, price, spread},
     conflicts::{CatalogueTree, PromotionConflict, conflicts},
     manual::{MANUAL_CODE, ManualDiscount, ManualTerms},
     priced::{CouponUse, Priced, RejectedRule},

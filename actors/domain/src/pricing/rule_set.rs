@@ -12,7 +12,9 @@ use super::rules::{
     trade::TradeSettings,
 };
 use crate::{
-    catalogue::{PriceList, PriceListStatus},
+    catalogue::{
+        PriceCandidate, PriceList, PriceListStatus, PriceQuery, PriceReason, is_for_customer, price_candidates,
+    },
     id::Uid,
     money::Currency,
     shop::Rounding,
@@ -51,6 +53,26 @@ impl RuleSet {
             shipping_methods: BTreeMap::new(),
         }
     }
+
+    /// Returns the lowest price that applies, or `None` if there is none in the currency.
+    pub(crate) fn lowest_price(&self, query: &PriceQuery<'_>) -> Option<PriceCandidate> {
+        let lists = self.price_lists.values().map(|list| &**list);
+        price_candidates(query, lists).into_iter().find(|one| one.why == PriceReason::Chosen)
+    }
+
+    /// Returns the lowest price for a buyer who was admitted to the list with a code. An order does not
+    /// record the level or the tier of its buyer.
+    pub(crate) fn lowest_price_with(&self, code: Option<&String>, query: &PriceQuery<'_>) -> Option<PriceCandidate> {
+        let named = self.price_lists.values().find(|list| Some(&list.code) == code);
+        let closed = named.filter(|list| {
+            !is_for_customer(&list.customer_levels, &list.agent_tiers, query.customer_level, query.agent_tier)
+        });
+        let Some(list) = closed else { return self.lowest_price(query) };
+
+        let customer_level = list.customer_levels.first().map(String::as_str);
+        let agent_tier = list.agent_tiers.first().map(String::as_str).filter(|_| customer_level.is_none());
+        self.lowest_price(&PriceQuery { customer_level, agent_tier, ..*query })
+    }
 }
 
 /// The rounds, in order of application. Coupons come last so that they cannot take an order below
@@ -86,7 +108,7 @@ impl ActiveOffer {
         Self { id, turn: (round, promotion.stage()), promotion, is_flash_sale: false, has_queue: false }
     }
 
-    fn rank(&self) -> impl Ord {
+    pub(super) fn rank(&self) -> impl Ord {
         // After the cheapest flash sale of a SKU, the others have no effect and so count no units.
         let flash_price = self.promotion.prices.first().filter(|_| self.is_flash_sale).map(|price| price.price_minor);
         (self.turn, Reverse(self.promotion.priority), flash_price, &self.promotion.code)

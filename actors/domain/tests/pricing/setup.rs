@@ -189,6 +189,7 @@ impl Setup {
             now_ms: ms(input["now"].as_str().unwrap_or("2026-03-15T04:00:00Z")),
             is_simulation: false,
             manual: None,
+            agreed: None,
         }
     }
 

@@ -185,7 +185,9 @@ async fn an_agent_gets_either_the_price_or_the_credit() {
     let edit = || post(&format!("{}/lines:edit", path_of(&credited)), json!({"items": items(&[(&sku, 5)])}));
     assert_eq!(prices(&bench.write(edit()).await.expect(200)), json!([10_000, 5_000]));
     set_mode(&bench, "AGENT_PRICE").await;
-    assert_eq!(prices(&bench.write(edit()).await.expect(200)), json!([5_000, null]));
+    assert_eq!(prices(&bench.write(edit()).await.expect(200)), json!([10_000, 5_000]));
+    let again = post(&edit().path, json!({"items": items(&[(&sku, 5)]), "reprice": true}));
+    assert_eq!(prices(&bench.write(again).await.expect(200)), json!([5_000, null]));
     assert_eq!(agents_of(&bench, &credited).await, json!([]));
 
     deactivate(&bench, &agent.id).await;

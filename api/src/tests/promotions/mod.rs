@@ -1,5 +1,6 @@
 //! What a merchant expects of promotions: their `prices`, their `refunds`, and the `tax` after them.
 
+mod edits;
 mod prices;
 mod refunds;
 mod tax;

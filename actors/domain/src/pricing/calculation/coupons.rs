@@ -48,13 +48,17 @@ impl<'a> Worksheet<'a> {
         entered: &'a EnteredCoupon,
         earlier: &[AcceptedCoupon<'a>],
     ) -> Result<AcceptedCoupon<'a>, RejectionReason> {
-        let mut coupon = self.find_coupon(entered)?;
+        let held = self.held_coupon(entered);
+        let is_new = held.is_none();
+        let mut coupon = held.map_or_else(|| self.find_coupon(entered), Ok)?;
         coupon.deferred = self.deferred_use(entered, coupon.usage);
-        if coupon.deferred.is_some_and(|needed| self.availability.used(needed.quota) >= needed.limit) {
+        if is_new && coupon.deferred.is_some_and(|needed| self.availability.used(needed.quota) >= needed.limit) {
             return Err(RejectionReason::UsesExhausted);
         }
         let promotion = self.rules.set().promotions.get(&coupon.promotion);
-        if !promotion.is_some_and(|promotion| promotion.status == RuleStatus::Active && promotion.needs_coupon) {
+        if is_new
+            && !promotion.is_some_and(|promotion| promotion.status == RuleStatus::Active && promotion.needs_coupon)
+        {
             return Err(RejectionReason::Inactive);
         }
         if earlier.iter().any(|other| other.promotion == coupon.promotion) {
@@ -69,6 +73,20 @@ impl<'a> Worksheet<'a> {
             return Err(RejectionReason::CouponLimit);
         }
         Ok(coupon)
+    }
+
+    /// Returns a coupon that an edited order has already, and which stays valid for it.
+    fn held_coupon(&self, entered: &'a EnteredCoupon) -> Option<AcceptedCoupon<'a>> {
+        let held = &self.basket.agreed.as_ref()?.coupons;
+        entered.found.iter().find_map(|(id, coupon)| {
+            Some(AcceptedCoupon {
+                promotion: *held.get(&coupon.code)?,
+                entered_code: &entered.code,
+                code: &coupon.code,
+                usage: Some(CouponUse::Stored(*id)),
+                deferred: None,
+            })
+        })
     }
 
     fn deferred_use(&self, entered: &EnteredCoupon, usage: Option<CouponUse>) -> Option<QuotaUse> {

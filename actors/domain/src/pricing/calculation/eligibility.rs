@@ -71,9 +71,12 @@ impl Promotion {
 
 impl<'a> Worksheet<'a> {
     /// Returns the lines to which a promotion applies: at least one, in ascending order.
-    pub fn eligible_lines(&self, promotion: &Promotion) -> Result<Vec<usize>, Obstacle<'a>> {
-        check_terms(promotion, self.basket)?;
-        let lines = self.open_lines(promotion)?;
+    pub fn eligible_lines(&self, offer: &ActiveOffer) -> Result<Vec<usize>, Obstacle<'a>> {
+        let promotion = &*offer.promotion;
+        if self.basket.agreed.as_ref().is_none_or(|agreed| !agreed.admitted.contains(&offer.id)) {
+            check_terms(promotion, self.basket, self.basket.now_ms)?;
+        }
+        let lines = self.open_lines(offer)?;
         let (min_quantity, min_minor) = match promotion.tiers.first() {
             Some(lowest) => (lowest.min_quantity, lowest.min_minor),
             // Its minimums depend on the units that it discounts.
@@ -85,9 +88,13 @@ impl<'a> Worksheet<'a> {
         Ok(lines)
     }
 
-    fn open_lines(&self, promotion: &Promotion) -> Result<Vec<usize>, Obstacle<'a>> {
+    fn open_lines(&self, offer: &ActiveOffer) -> Result<Vec<usize>, Obstacle<'a>> {
+        let promotion = &*offer.promotion;
+        let is_offered = |line: &usize| {
+            self.basket.agreed.as_ref().is_none_or(|agreed| agreed.lines[*line].offers.contains(&offer.id))
+        };
         let (mut open, mut first_closed) = (Vec::new(), None);
-        for line in 0..self.basket.lines.len() {
+        for line in (0..self.basket.lines.len()).filter(is_offered) {
             if self.counts_as_bought(promotion, line) || self.can_be_got(promotion, line) {
                 match self.closed_by(line, promotion) {
                     None => open.push(line),
@@ -120,7 +127,9 @@ impl<'a> Worksheet<'a> {
     }
 
     fn is_in_scope(&self, promotion: &Promotion, scope: &PromotionScope, line: usize) -> bool {
-        promotion.has_in_scope(scope, &self.basket.lines[line].0)
+        // An edit has chosen the lines, whose products may be in other categories by now.
+        let is_chosen = self.basket.agreed.is_some() && promotion.get_scope.is_none();
+        is_chosen || promotion.has_in_scope(scope, &self.basket.lines[line].0)
     }
 
     /// Finds the first promotion on a line with which `next` cannot be combined.
@@ -154,7 +163,8 @@ impl<'a> Worksheet<'a> {
             (QuotaKey::Budget(id), spent, budget, RejectionReason::BudgetExhausted),
         ];
         for (quota, amount, limit, reason) in quotas {
-            if limit.is_some_and(|limit| amount > limit.saturating_sub(self.availability.used(quota))) {
+            let is_exceeded = limit.is_some_and(|limit| amount > limit.saturating_sub(self.availability.used(quota)));
+            if is_exceeded && amount > self.availability.held(quota) {
                 return Err(reason);
             }
         }
@@ -168,10 +178,14 @@ impl<'a> Worksheet<'a> {
     }
 }
 
-fn check_terms(promotion: &Promotion, Basket { currency, buyer, now_ms, .. }: &Basket) -> Result<(), RejectionReason> {
-    promotion.window().check(*now_ms)?;
+pub fn check_terms(
+    promotion: &Promotion,
+    Basket { currency, buyer, .. }: &Basket,
+    now_ms: i64,
+) -> Result<(), RejectionReason> {
+    promotion.window().check(now_ms)?;
     // A deposit whose balance can no longer be paid would be lost at once.
-    RuleWindow(None, promotion.balance_ends_at).check(*now_ms)?;
+    RuleWindow(None, promotion.balance_ends_at).check(now_ms)?;
     if promotion.currency != *currency && promotion.has_amounts() {
         return Err(RejectionReason::WrongCurrency);
     }

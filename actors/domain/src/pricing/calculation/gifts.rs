@@ -19,7 +19,9 @@ impl<'a> Worksheet<'a> {
             if article.needs_shipping() && !self.can_send_gifts() {
                 return Err(RejectionReason::GiftNotDeliverable.into());
             }
-            let line = self.line_of(&article, quantity).ok_or(RejectionReason::WrongCurrency)?;
+            let mut agreed = self.basket.agreed.iter().flat_map(|agreed| &agreed.gifts);
+            let agreed = agreed.find(|gift| gift.sku == sku_id && gift.quantity == quantity).cloned();
+            let line = agreed.or_else(|| self.line_of(&article, quantity)).ok_or(RejectionReason::WrongCurrency)?;
             lines.push(BillLine { gift: true, ..line });
         }
         Ok(lines)

@@ -3,6 +3,9 @@
 //! The total of the items is checked against [`crate::money::AMOUNT_MINOR_MAX`] first, so sums of
 //! lines cannot overflow. Products are calculated in 128 bits or saturate.
 
+mod agreed_lines;
+mod agreed_offers;
+mod agreement;
 mod arithmetic;
 mod buy_x_get_y;
 mod coupons;
@@ -16,6 +19,7 @@ mod shipping;
 mod tax;
 mod worksheet;
 
+pub use self::agreement::{AgreedBasket, Agreement};
 pub use self::arithmetic::spread;
 pub(crate) use self::arithmetic::{allocate, round, share_of_units};
 pub use self::other_place::PlacedGoods;

@@ -27,7 +27,7 @@ impl<'a> Worksheet<'a> {
             if (offer.promotion.needs_coupon || self.excludes(&offer.promotion)) && coupon.is_none() {
                 continue;
             }
-            let lines = self.eligible_lines(&offer.promotion);
+            let lines = self.eligible_lines(offer);
             if let (PromotionType::Presale, Ok(lines)) = (offer.promotion.kind, &lines) {
                 self.check_presale_covers_all(&offer.promotion, lines)?;
             }

@@ -55,14 +55,15 @@ impl Worksheet<'_> {
         };
         let is_free = zone.free_over_minor.is_some_and(|needed| self.counted().iter().sum::<i64>() >= needed);
         let fee_minor = if is_free { 0 } else { check_total(fee(zone, size(self.basket.lines.iter(), template.by)))? };
-        let fee_minor = self.own_fee_or(fee_minor);
+        let agreed = self.basket.agreed.as_ref().map(|agreed| agreed.shipping).unwrap_or_default();
+        let fee_minor = self.own_fee_or(agreed.fee_minor.filter(|_| !is_free).unwrap_or(fee_minor));
         self.tariff = Some((template, zone));
         self.bill.shipping = Some(BillShipping {
             method: id,
             name: method.name.clone(),
             fee_minor,
             discount_minor: 0,
-            tax_rate_ppm: self.tax_rate_ppm(&template.tax_class),
+            tax_rate_ppm: agreed.tax_rate_ppm.unwrap_or_else(|| self.tax_rate_ppm(&template.tax_class)),
             tax_minor: 0,
             payable_minor: 0,
         });
@@ -134,7 +135,7 @@ impl RuleSet {
         self.template_of(method).and_then(|template| template.zone(country, region)).is_some_and(|zone| !zone.charges())
     }
 
-    fn template_of(&self, method: Uid) -> Option<&ShippingTemplate> {
+    pub(super) fn template_of(&self, method: Uid) -> Option<&ShippingTemplate> {
         Some(self.shipping_templates.get(&self.shipping_methods.get(&method)?.template_id.uid())?.as_ref())
     }
 }

@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::arithmetic::scale;
 use crate::{
-    catalogue::{PriceCandidate, PriceQuery, PriceReason, price_candidates},
+    catalogue::{PriceCandidate, PriceQuery},
     document::{CodedRefusal, RefusalCode},
     id::SkuId,
     money::AMOUNT_MINOR_MAX,
@@ -71,8 +71,9 @@ impl<'a> Worksheet<'a> {
             coupons: Vec::new(),
             waived_minor: 0,
         };
-        for (article, quantity) in &basket.lines {
-            let line = sheet.line_of(article, *quantity).ok_or_else(|| no_price(article, basket))?;
+        for (at, (article, quantity)) in basket.lines.iter().enumerate() {
+            let agreed = basket.agreed.as_ref().map(|agreed| agreed.lines[at].billed.clone());
+            let line = agreed.or_else(|| sheet.line_of(article, *quantity)).ok_or_else(|| no_price(article, basket))?;
             let line = sheet.with_own_price(line);
             sheet.totals.push(check_total(line.total_minor)?);
             sheet.bill.lines.push(line);
@@ -108,8 +109,7 @@ impl<'a> Worksheet<'a> {
         let Basket { currency, ref buyer, now_ms, .. } = *self.basket;
         let (sku, own_price, customer_level) = (article.sku, article.own_price, buyer.level.as_deref());
         let query = PriceQuery { sku, own_price, currency, quantity, customer_level, agent_tier, at_ms: now_ms };
-        let lists = self.rules.set().price_lists.values().map(|list| &**list);
-        price_candidates(&query, lists).into_iter().find(|one| one.why == PriceReason::Chosen)
+        self.rules.set().lowest_price(&query)
     }
 
     /// See [`crate::pricing::Priced::agent_prices`].
@@ -176,7 +176,7 @@ pub fn check_total(minor: i64) -> Result<i64, Rejection> {
     if (0..=AMOUNT_MINOR_MAX).contains(&minor) { Ok(minor) } else { Err(Rejection::total_too_large()) }
 }
 
-fn no_price(Article { sku, own_price, .. }: &Article, basket: &Basket) -> CodedRefusal {
+pub fn no_price(Article { sku, own_price, .. }: &Article, basket: &Basket) -> CodedRefusal {
     let detail = format!("SKU {sku} has no price in {}: order it in {}", basket.currency, own_price.currency);
     let details = json!({"sku_id": sku.to_string(), "sku_ids": [sku.to_string()], "reason": "NO_PRICE"});
     CodedRefusal::new(RefusalCode::SkuNotSellable, detail, &details)

@@ -18,6 +18,8 @@ use super::{
 const EDITED: &str = "order.order.edited";
 const RELEASED: &str = "order.order.released";
 const ADDRESS_CHANGED: &str = "order.order.address_changed";
+/// Follows the edit of an order with cash on delivery.
+const RECONFIRMED: &str = "order.order.reconfirmed";
 const NOTED: &str = "order.order.noted";
 const TAGGED: &str = "order.order.tagged";
 /// A payment that does not change the status, such as cash after the delivery.
@@ -46,6 +48,7 @@ const REVIVAL_ENDED: &str = "order.order.revival_ended";
 pub fn order_event_types() -> impl Iterator<Item = &'static str> {
     OrderStatus::ALL.map(type_of_status).into_iter().chain([
         EDITED,
+        RECONFIRMED,
         RELEASED,
         ADDRESS_CHANGED,
         NOTED,
@@ -90,6 +93,8 @@ fn type_of_status(status: OrderStatus) -> &'static str {
 pub fn order_event_type(event: &OrderEvent) -> &'static str {
     match event {
         OrderEvent::Edited { .. } => EDITED,
+        // Consumers must not see a second `confirmed` for the same order.
+        _ if matches!(event.parts(), [Part::Reconfirmed]) => RECONFIRMED,
         // Consumers must not see a second `shipped` for the same order.
         _ if matches!(event.parts(), [Part::RefundUndone(_)]) => REFUNDS_CHANGED,
         OrderEvent::Stepped { from, to, parts, .. } if from == to || *to == OrderStatus::Created => match parts.first()

@@ -11,7 +11,7 @@ use agora_api_base::{
         money::Amount,
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{about, body, id, of},
+        schema::{about, body, boolean, id, of},
     },
     shared::{
         billing::{billed, take_billing},
@@ -58,7 +58,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .gives("OrderResults"),
         Endpoint::write(Method::POST, "/api/v2/orders/{order_no}/lines:edit", "editOrder", edit)
             .needs(Permission::OrdersWrite)
-            .about("Replaces the items of an unpaid order, and prices it by the current rules.")
+            .about("Replaces the items of an unpaid order. It keeps its terms, and added units have today's price.")
             .takes("OrderEdit")
             .gives("Order"),
     ]
@@ -70,8 +70,10 @@ pub fn schemas() -> Value {
     order["properties"]["billing"] = about(of("NewBillingDetails"), "For the order's invoice. Not in a batch.");
     let orders = json!({"type": "array", "items": of("NewOrder"), "minItems": 1, "maxItems": BATCH_ORDERS_MAX});
     let editable = ["items", "coupon_codes?", "address?", "address_id?", "shipping_method_id?", "expected_total?"];
+    let mut edit = body(editable.map(|name| (name, order["properties"][name.trim_end_matches('?')].clone())));
+    edit["properties"]["reprice"] = boolean();
     json!({
-        "OrderEdit": body(editable.map(|name| (name, order["properties"][name.trim_end_matches('?')].clone()))),
+        "OrderEdit": edit,
         "NewOrder": order,
         "NewOrders": body([("orders", orders)]),
     })
@@ -98,6 +100,7 @@ struct EditBody<'a> {
     address: Option<Object<AddressBody>>,
     address_id: Option<String>,
     shipping_method_id: Option<String>,
+    reprice: Option<bool>,
     #[serde(borrow)]
     expected_total: Option<Object<Amount<'a>>>,
 }
@@ -204,7 +207,8 @@ async fn edit(mut call: Call) -> ApiResult<Reply> {
         let stored = identity::read(&call.api, Consistency::Linearizable, None).await?.order(order)?;
         stored.as_ref().and_then(Order::manual_terms).map_or(Ok(()), |(terms, _)| check_may_set(&call, terms))?;
     }
-    let command = |edit| Command::Purchase(PurchaseRequest::Edit(Box::new(edit)));
+    let request = if given.reprice == Some(true) { PurchaseRequest::Reprice } else { PurchaseRequest::Edit };
+    let command = |edit| Command::Purchase(request(Box::new(edit)));
     // The fingerprint has the masks, because a retry may find other codes in the order.
     let key = call.key(&command(edit.clone()))?;
     if let Some(sent) = edit.coupon_codes.as_mut().filter(|_| call.caller.may_be_staff) {

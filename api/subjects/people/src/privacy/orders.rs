@@ -90,6 +90,8 @@ fn redact_step<'a>(note: &mut String, parts: impl Iterator<Item = &'a mut Part>)
             | Part::RefundUndone(_)
             | Part::Agents(_)
             | Part::Restock(_)
+            | Part::KeptTerms(_)
+            | Part::Reconfirmed
             | Part::DepositForfeited
             | Part::RevivalEnded
             | Part::Replaced { .. } => {}

@@ -1,0 +1,176 @@
+//! The lines of an edited order, before their discounts.
+//!
+//! Added units join a line of their SKU if they have the same terms, and are otherwise a line of their
+//! own. A lower quantity removes the latest units first, so it undoes an earlier addition.
+
+use std::collections::BTreeSet;
+
+use super::{
+    agreed_offers::{AgreedOffer, offers_for_added},
+    agreement::EditPricing,
+    arithmetic::round,
+    worksheet::{line_id, no_price},
+};
+use crate::{
+    catalogue::{PriceCandidate, PriceQuery},
+    document::CodedRefusal,
+    id::Uid,
+    money::Money,
+    order::{LINES_MAX, TermsDate},
+    pricing::{Article, BillLine, STANDARD_TAX_CLASS, TierUse, WHOLE_PPM},
+};
+
+#[derive(Clone, Debug)]
+pub(super) struct AgreedLine {
+    pub article: Article,
+    pub billed: BillLine,
+    /// The unit price of the buyer's tier, if the difference is credited.
+    pub agent_minor: Option<i64>,
+    /// The offers that may cover it.
+    pub offers: BTreeSet<Uid>,
+    pub date: TermsDate,
+}
+
+impl AgreedLine {
+    fn has_terms_of(&self, other: &Self) -> bool {
+        let prices = |line: &Self| (line.billed.unit_price_minor, line.billed.tax_rate_ppm, line.agent_minor);
+        self.billed.sku == other.billed.sku && prices(self) == prices(other) && self.offers == other.offers
+    }
+
+    fn add(&mut self, units: u32) {
+        self.billed.quantity += units;
+        self.billed.total_minor = self.billed.unit_price_minor.saturating_mul(self.billed.quantity.into());
+    }
+}
+
+pub(super) fn undiscounted(line: &BillLine) -> BillLine {
+    BillLine { discounts: Vec::new(), tax_minor: 0, payable_minor: 0, ..line.clone() }
+}
+
+/// Returns a line without units.
+fn empty_line(article: &Article, list_price_minor: i64, unit: (i64, Option<String>), tax_rate_ppm: u32) -> BillLine {
+    let (unit_price_minor, price_list) = unit;
+    BillLine {
+        sku: article.sku,
+        quantity: 0,
+        list_price_minor,
+        unit_price_minor,
+        price_list,
+        total_minor: 0,
+        discounts: Vec::new(),
+        tax_rate_ppm,
+        tax_minor: 0,
+        payable_minor: 0,
+        gift: false,
+    }
+}
+
+fn tax_class(article: &Article) -> &str {
+    article.facts.tax_class.as_deref().unwrap_or(STANDARD_TAX_CLASS)
+}
+
+impl EditPricing<'_> {
+    pub fn lines(&self, offers: &[AgreedOffer]) -> Result<Vec<AgreedLine>, CodedRefusal> {
+        let mut lines: Vec<AgreedLine> = Vec::new();
+        for (article, quantity) in &self.basket.lines {
+            let mut missing = *quantity;
+            for (at, (sku, units)) in self.agreement.order.purchased().enumerate() {
+                if sku == article.sku && missing > 0 {
+                    let mut kept = self.kept_line(offers, article, *quantity, at);
+                    kept.add(units.min(missing));
+                    missing -= kept.billed.quantity;
+                    lines.push(kept);
+                }
+            }
+            if missing == 0 {
+                continue;
+            }
+
+            let mut added =
+                self.added_line(offers, article, *quantity).ok_or_else(|| no_price(article, self.basket))?;
+            added.add(missing);
+            match lines.last_mut().filter(|last| last.has_terms_of(&added)) {
+                Some(last) => last.add(missing),
+                None => lines.push(added),
+            }
+        }
+        if lines.len() > LINES_MAX {
+            return Err(CodedRefusal::limit("the lines of the order", LINES_MAX));
+        }
+        Ok(lines)
+    }
+
+    fn query(&self, article: &Article, quantity: u32) -> PriceQuery<'_> {
+        PriceQuery {
+            sku: article.sku,
+            own_price: article.own_price,
+            currency: self.basket.currency,
+            quantity,
+            customer_level: self.basket.buyer.level.as_deref(),
+            agent_tier: self.basket.buyer.tier_for_lists(),
+            at_ms: self.basket.now_ms,
+        }
+    }
+
+    /// Returns the line at a position of the order, whose SKU now has `quantity` units in all lines. Its
+    /// price changes only if the lists of its time had another one for that quantity.
+    fn kept_line(&self, offers: &[AgreedOffer], article: &Article, quantity: u32, at: usize) -> AgreedLine {
+        let order = &self.agreement.order;
+        let date = self.agreement.dates.lines[at];
+        let sold = order.bill().map(|bill| &bill.lines[at]);
+        let list = sold.and_then(|line| line.price_list.as_ref());
+        let list_minor = order.list_price_minor(line_id(at));
+        let own_price = Money::new(list_minor, article.own_price.currency);
+        let price_then = |quantity: u32, agent_tier: Option<&str>| -> Option<PriceCandidate> {
+            let query = PriceQuery { own_price, agent_tier, at_ms: date.time_ms, ..self.query(article, quantity) };
+            self.agreement.rules_at(date).set().lowest_price_with(list, &query)
+        };
+        let other_price = |tier: Option<&str>| {
+            let before = price_then(self.agreement.quantity_of(article.sku), tier)?;
+            price_then(quantity, tier).filter(|after| after.price != before.price)
+        };
+
+        // The calculation applies a manual price again, and needs the ordinary one to know what it waives.
+        let buyer = &self.basket.buyer;
+        let is_manual = self.basket.manual.iter().flat_map(|terms| &terms.unit_prices).any(|own| own.0 == article.sku);
+        let listed =
+            if is_manual { price_then(quantity, buyer.tier_for_lists()) } else { other_price(buyer.tier_for_lists()) };
+        let unit =
+            listed.map_or((order.lines[at].unit_price.minor, list.cloned()), |one| (one.price.minor, one.price_list));
+        let tax_rate_ppm = self.tax_rate_ppm(tax_class(article), sold.map_or(0, |line| line.tax_rate_ppm));
+        let of_tier = |agreed: Money| other_price(buyer.agent_tier.as_deref()).map_or(agreed, |one| one.price).minor;
+        let list_minor = if own_price.currency == self.basket.currency { list_minor } else { unit.0 };
+        AgreedLine {
+            article: article.clone(),
+            billed: empty_line(article, list_minor, unit, tax_rate_ppm),
+            agent_minor: order.agent_price(line_id(at)).map(of_tier),
+            offers: self.offers_for_kept(offers, article, at),
+            date,
+        }
+    }
+
+    /// Returns a line on today's terms, or `None` if the SKU has no price in the currency.
+    fn added_line(&self, offers: &[AgreedOffer], article: &Article, quantity: u32) -> Option<AgreedLine> {
+        let set = self.rules.set();
+        let basket = self.basket;
+        let query = self.query(article, quantity);
+        let chosen = set.lowest_price(&query)?;
+        let of_tier = set.lowest_price(&PriceQuery { agent_tier: basket.buyer.agent_tier.as_deref(), ..query })?;
+        let country = basket.country.as_ref().unwrap_or(&set.trade.country);
+        let tax_rate_ppm = set.tax.rate_ppm(tax_class(article), country, basket.region.as_deref(), basket.now_ms);
+
+        // The shop may have changed between prices with and without tax.
+        let scale = |has_tax: bool| i64::from(WHOLE_PPM) + if has_tax { i64::from(tax_rate_ppm) } else { 0 };
+        let [to, from] = [set, self.present.set()].map(|rules| scale(rules.trade.prices_include_tax));
+        let billed_minor = |price: Money| round(price.minor, to, from, set.rounding);
+        let list_price = if article.own_price.currency == basket.currency { article.own_price } else { chosen.price };
+        let unit = (billed_minor(chosen.price), chosen.price_list);
+        Some(AgreedLine {
+            article: article.clone(),
+            billed: empty_line(article, billed_minor(list_price), unit, tax_rate_ppm),
+            agent_minor: (basket.buyer.tier_use == TierUse::Credit).then(|| billed_minor(of_tier.price)),
+            offers: offers_for_added(offers, article),
+            date: self.agreement.today,
+        })
+    }
+}
