@@ -53,7 +53,8 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &AftersaleRequest)
     };
     let mut decided = Decided::nothing(Outcome::Document(id), 0);
     let mut change = CaseChange::begin(checkout, id, &request.by, &mut decided).await?;
-    ReadView::of(checkout.rows.as_ref())?.restore_lower_prices(id, &mut change.case, &change.orders)?;
+    let rules = checkout.applied_rules()?;
+    ReadView::of(checkout.rows.as_ref())?.restore_lower_prices(id, &mut change.case, &change.orders, &rules)?;
     change.case.prepare(id, step, &change.orders).map_err(|why| refuse(checkout, why))?;
     if change.case.is_unsettled() && !matches!(step, CaseStep::Reject | CaseStep::Cancel) {
         change.review()?;

@@ -5,13 +5,14 @@ use std::sync::Arc;
 use agora_domain::{
     Order, OrderId, Sku, SkuId, Uid,
     aftersales::{
-        Aftersale, AftersaleSettings, BUYER, CaseContext, CaseFlag, CaseLine, CaseStatus, CaseType, NewCase,
-        RefundTerms, ReturnWindow, exchange_line, line_history,
+        Aftersale, AftersaleSettings, BUYER, CaseContext, CaseFlag, CaseLine, CaseStatus, CaseType, ExchangePrices,
+        NewCase, RefundTerms, ReturnWindow, exchange_line, line_history,
     },
     catalogue::Product,
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, RefusalCode},
     id::PrefixedId,
     media::MediaFile,
+    pricing::RuleSet,
     sku::LocatedUnits,
     stock::SkuPolicy,
 };
@@ -145,6 +146,7 @@ impl ReadView {
     ) -> Result<Aftersale, CaseError> {
         ReturnWindow::of(orders, &rules.checkout, &context.settings, context.now_ms).check(request.ignore_window)?;
         let mut case = Aftersale::new(id, request, orders)?;
+        let prices = self.exchange_prices(orders, rules, context.now_ms)?;
         for (line, wanted) in case.lines.iter_mut().zip(&request.lines).filter(|_| request.kind == CaseType::Exchange) {
             let new = wanted.exchange_sku.unwrap_or(line.sku_id);
             if context.by == BUYER && !self.exchange_choices(line.sku_id, rules)?.contains(&new) {
@@ -156,7 +158,7 @@ impl ReadView {
             }
             let (old, new) = (self.named_sku(line.sku_id)?, self.named_sku(new)?);
             let then_minor = self.price_then_minor(orders, line.line_id)?;
-            line.exchange = Some(exchange_line(orders, line, (&old, then_minor), &new)?);
+            line.exchange = Some(exchange_line(orders, line, (&old, then_minor), &new, &prices)?);
         }
         case.price(id, RefundTerms { amount: request.amount, shipping: None }, orders)?;
         if self.state().feature_level < AUDIT_LEVEL {
@@ -178,21 +180,58 @@ impl ReadView {
     ///
     /// # Errors
     /// Storage errors.
-    pub fn restore_lower_prices(&self, id: Uid, case: &mut Aftersale, orders: &[Arc<Order>]) -> StorageResult<()> {
-        let Some(opened) = orders[0].opening_index(id).filter(|_| case.is_unsettled()) else { return Ok(()) };
+    pub fn restore_lower_prices(
+        &self,
+        id: Uid,
+        case: &mut Aftersale,
+        orders: &[Arc<Order>],
+        rules: &ShopRules,
+    ) -> StorageResult<()> {
+        let has_regained = case.is_unsettled() && case.lines.iter().any(|line| line.has_regained_value(orders));
+        let Some(opened) = orders[0].opening_index(id).filter(|_| has_regained) else { return Ok(()) };
+        let prices = self.prices_under(orders, rules, self.offers_as_of(opened, rules.pricing.set())?, id.time_ms())?;
         for line in &mut case.lines {
             let Some(sku) = line.exchange.as_ref().map(|exchange| exchange.sku_id) else { continue };
+            let then_minor = self.price_then_minor(orders, line.line_id)?;
             if line.has_regained_value(orders)
-                && let Some(new) = self.price_as_of(sku, opened)?
-                && self.price_as_of(line.sku_id, opened)? != Some(new)
+                && let Some((old, new)) = self.price_as_of(line.sku_id, opened)?.zip(self.price_as_of(sku, opened)?)
+                && let Some(new_minor) = prices.new_minor(line.line_id, then_minor, (line.sku_id, old), (sku, new))
             {
-                line.restore_lower_price(orders, self.price_then_minor(orders, line.line_id)?, new.minor);
+                line.restore_lower_price(orders, then_minor, new_minor);
             }
         }
         Ok(())
     }
 
-    /// Returns the own price at which the buyer has got the SKU of a line. A free exchange keeps the earlier one.
+    /// Returns the prices for an exchange that is requested now.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn exchange_prices(
+        &self,
+        orders: &[Arc<Order>],
+        rules: &ShopRules,
+        now_ms: i64,
+    ) -> StorageResult<ExchangePrices> {
+        self.prices_under(orders, rules, rules.pricing.set().clone(), now_ms)
+    }
+
+    fn prices_under(
+        &self,
+        orders: &[Arc<Order>],
+        rules: &ShopRules,
+        offers: RuleSet,
+        now_ms: i64,
+    ) -> StorageResult<ExchangePrices> {
+        let first = &orders[orders.len() - 1];
+        let has_credit = first.agents().is_some_and(|agents| agents.credit.is_some());
+        let level = self.customer_level(rules, first.account)?;
+        let tier = self.agent_tier(rules, first.account)?.filter(|_| !has_credit);
+        let at_sale = self.rules_at_sale(first, rules.pricing.set())?;
+        Ok(ExchangePrices::new(orders, (level, tier), (offers, now_ms), at_sale))
+    }
+
+    /// Returns the price at which the buyer has got the SKU of a line. A free exchange keeps the earlier one.
     ///
     /// # Errors
     /// Storage errors.
@@ -200,7 +239,7 @@ impl ReadView {
         let mut minor = 0;
         for (depth, (order, line_id)) in Vec::from_iter(line_history(orders, line_id).enumerate()).into_iter().rev() {
             let Some(exchange) = order.replaces() else {
-                minor = order.list_price_minor(line_id);
+                minor = order.buyer_price_minor(line_id);
                 continue;
             };
             let case = self.content::<Aftersale>(exchange.case)?;

@@ -1,4 +1,4 @@
-//! The price of an exchange. It compares the SKUs' own prices, so the buyer keeps any discount.
+//! The price of an exchange. It compares unit prices, so the buyer keeps any discount.
 
 use std::sync::Arc;
 
@@ -6,6 +6,7 @@ use serde_json::json;
 
 use super::{
     case::{CaseLine, ExchangeLine, short_name},
+    exchange_prices::ExchangePrices,
     payback::first_line,
     request::CASE_LINES_MAX,
 };
@@ -19,7 +20,7 @@ use crate::{
 };
 
 /// Returns the exchange of a line's units, whose SKU is `old`, for as many of `new`. `then_minor` is
-/// the own price at which the buyer has got `old`.
+/// the price at which the buyer has got `old`.
 ///
 /// # Errors
 /// The new SKU is not sold, or not in the order's currency, or it is cheaper than units whose discount
@@ -29,26 +30,26 @@ pub fn exchange_line(
     line: &CaseLine,
     (old, then_minor): (&Sku, i64),
     new: &Sku,
+    prices: &ExchangePrices,
 ) -> Result<ExchangeLine, CodedRefusal> {
     let (terms, currency) = (&new.terms, line.value.currency);
     let refusal = |why: &str| {
         let detail = format!("{} {why}: choose another SKU, or return the goods", terms.code);
         CodedRefusal::new(RefusalCode::SkuNotSellable, detail, &json!({"sku_ids": [new.id.to_string()]}))
     };
-    let minor = if new.id != old.id && !terms.sellable {
+    if new.id != old.id && !terms.sellable {
         return Err(refusal("is not for sale"));
-    } else if terms.price == old.terms.price {
-        0
-    } else if terms.price.currency == currency && old.terms.price.currency == currency {
-        // An order pays out withheld money only for returned units, so the buyer would lose the difference.
-        let is_withheld = orders[orders.len() - 1].withholds_discount_of(first_line(orders, line.line_id));
-        if is_withheld && terms.price.minor < then_minor {
-            return Err(refusal("costs less, and only a return pays out the money that is withheld for these units"));
-        }
-        difference_minor(orders, line, then_minor, terms.price.minor)
-    } else {
-        return Err(refusal(&format!("has no comparable price in {currency}")));
-    };
+    }
+    let new_minor = prices.new_minor(line.line_id, then_minor, (old.id, old.terms.price), (new.id, terms.price));
+    let new_minor = new_minor.ok_or_else(|| refusal(&format!("has no comparable price in {currency}")))?;
+
+    // An order pays out withheld money only for returned units, so the buyer would lose the difference.
+    let is_withheld = orders[orders.len() - 1].withholds_discount_of(first_line(orders, line.line_id));
+    if is_withheld && new_minor < then_minor {
+        return Err(refusal("costs less, and only a return pays out the money that is withheld for these units"));
+    }
+
+    let minor = difference_minor(orders, line, then_minor, new_minor);
     // The surcharges of all lines must add up to a valid total.
     if minor > AMOUNT_MINOR_MAX / CASE_LINES_MAX as i64 {
         return Err(refusal("costs too much"));
@@ -71,18 +72,18 @@ fn difference_minor(orders: &[Arc<Order>], line: &CaseLine, old_minor: i64, new_
 }
 
 impl CaseLine {
-    /// Returns the own price at which the buyer gets the new SKU, given that of the old one. A free exchange
+    /// Returns the price at which the buyer gets the new SKU, given that of the old one. A free exchange
     /// keeps the old price.
     ///
-    /// `requested_minor` is the new SKU's price at the request. It only undoes the rounding of a refund,
-    /// because the audit trail lacks the changes before feature level 8.
+    /// `requested_minor` is the new SKU's own price at the request. It only undoes the rounding of a refund,
+    /// because the buyer may have had another price.
     pub fn new_price_minor(&self, orders: &[Arc<Order>], old_minor: i64, requested_minor: i64) -> i64 {
         let difference = self.exchange.as_ref().map_or(0, |exchange| exchange.difference.minor);
         if difference < 0 {
             let value = self.value.minor.max(1);
             let price =
                 |error: i64| round(old_minor, (value + difference + error).clamp(0, value), value, Rounding::HalfEven);
-            return requested_minor.clamp(price(-1), price(1));
+            return if (price(-1)..=price(1)).contains(&requested_minor) { requested_minor } else { price(0) };
         }
         let bill = orders[0].bill().filter(|_| adds_tax(orders));
         let tax_ppm = bill.map_or(0, |bill| bill.lines[self.line_id as usize - 1].tax_rate_ppm);

@@ -76,8 +76,6 @@ impl Aftersale {
 /// quantity. A rule that is not listed here as harmless needs a person.
 fn are_treated_alike(bill: &Bill, line_id: u32, (old, new): (&Article, &Article), rules: &RuleSet) -> bool {
     let line = &bill.lines[line_id as usize - 1];
-    // An exchange settles the difference of the own prices, which says nothing about special prices.
-    let cost_the_same = old.own_price == new.own_price;
     let has_unit_price = |code: &String, sku: SkuId| {
         let mut prices = rules.price_lists.values().filter(|list| list.code == *code).flat_map(|list| &list.prices);
         prices.any(|price| (price.sku_id, price.min_quantity, price.price_minor) == (sku, 1, line.unit_price_minor))
@@ -87,7 +85,7 @@ fn are_treated_alike(bill: &Bill, line_id: u32, (old, new): (&Article, &Article)
         PromotionType::Presale => false,
         PromotionType::MemberPrice => {
             let price_minor = rule.member_price_minor(old.sku);
-            cost_the_same && price_minor.is_some() && price_minor == rule.member_price_minor(new.sku)
+            price_minor.is_some() && price_minor == rule.member_price_minor(new.sku)
         }
         PromotionType::Percent
         | PromotionType::Fixed
@@ -99,8 +97,7 @@ fn are_treated_alike(bill: &Bill, line_id: u32, (old, new): (&Article, &Article)
                 && rule.scopes().all(|(_, scope)| rule.has_in_scope(scope, old) == rule.has_in_scope(scope, new))
         }
     };
-    let is_listed_alike =
-        |code: &String| cost_the_same && has_unit_price(code, old.sku) && has_unit_price(code, new.sku);
+    let is_listed_alike = |code: &String| has_unit_price(code, old.sku) && has_unit_price(code, new.sku);
     let mut applied = bill.promotions.iter().filter(|applied| applied.line_ids.contains(&line_id));
     // A flash sale is not among the promotions, and its quota is for one SKU.
     line.price_list.as_ref().is_none_or(is_listed_alike)

@@ -31,7 +31,7 @@ pub struct KeptUnits {
     pub line_id: u32,
     pub quantity: u32,
     pub fate: UnitsFate,
-    /// The own price at which the buyer has got their SKU; the lower one if there are two.
+    /// The price at which the buyer has got their SKU; the lower one if there are two.
     pub price_minor: i64,
 }
 
@@ -39,7 +39,7 @@ impl KeptUnits {
     /// Returns the units in `orders[0]`, without those that a shipped replacement has taken over and
     /// those that the case `own` refunds. `cases` has the case of each hold of that order.
     ///
-    /// `prices` has the own price at which the buyer has got each line, and `new_prices` those of the open
+    /// `prices` has the price at which the buyer has got each line, and `new_prices` those of the open
     /// exchanges, by case and line.
     pub fn of(
         orders: &[Arc<Order>],

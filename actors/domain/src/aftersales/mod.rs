@@ -10,6 +10,7 @@
 mod case;
 mod exchange;
 mod exchange_gains;
+mod exchange_prices;
 mod grants;
 mod inspection;
 mod kept_units;
@@ -29,6 +30,7 @@ pub use self::{
         ReturnParcel,
     },
     exchange::exchange_line,
+    exchange_prices::ExchangePrices,
     grants::StepObstacle,
     kept_units::{KeptUnits, UnitsFate},
     loss::{EndedCase, LossAmounts, PurchaseLoss, ShippedOrder},

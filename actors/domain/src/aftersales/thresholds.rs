@@ -73,7 +73,7 @@ pub fn has_lost_free_shipping(order: &Arc<Order>, rules: &RuleSet) -> bool {
         line_id,
         quantity: line.quantity.saturating_sub(order.unsold_quantity(line_id)),
         fate: UnitsFate::Kept([line.sku; 2]),
-        price_minor: order.list_price_minor(line_id),
+        price_minor: order.buyer_price_minor(line_id),
     });
     let units: Vec<KeptUnits> = kept.filter(|units| units.quantity > 0).collect();
     let goods = KeptGoods { order, bill, units: &units };
@@ -99,7 +99,7 @@ impl KeptGoods<'_> {
     }
 
     fn is_cheaper(&self, units: &KeptUnits) -> bool {
-        matches!(units.fate, UnitsFate::Kept(_)) && units.price_minor < self.order.list_price_minor(units.line_id)
+        matches!(units.fate, UnitsFate::Kept(_)) && units.price_minor < self.order.buyer_price_minor(units.line_id)
     }
 
     fn is_unchanged(&self, units: &KeptUnits) -> bool {
@@ -206,7 +206,7 @@ impl KeptGoods<'_> {
             {
                 let old_minor = share_of_units(minor, quantity, line.quantity);
                 kept.units += if new < unit_min_minor { 0 } else { i64::from(quantity) };
-                kept.minor += round(old_minor, new, line.list_price_minor, Rounding::HalfEven);
+                kept.minor += round(old_minor, new, self.order.buyer_price_minor(line_id), Rounding::HalfEven);
             }
         }
         [sold, kept]

@@ -269,7 +269,7 @@ async fn an_exchange_of_the_item_that_earned_a_benefit_is_flagged_if_it_leaves_t
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_exchange_that_refunds_a_part_of_a_list_price_is_flagged() {
+async fn an_exchange_at_the_same_list_price_refunds_nothing_and_is_not_flagged() {
     let bench = Bench::start().await;
     let (hat, cap) = (bench.sku("HAT", 1_000, 99).await, bench.sku("CAP", 400, 99).await);
     let list = json!({"code": "SALE", "name": "Sale", "currency": "CNY"});
@@ -277,7 +277,9 @@ async fn an_exchange_that_refunds_a_part_of_a_list_price_is_flagged() {
     let prices = [&hat, &cap].map(|sku| json!({"sku_id": sku, "price_minor": 300}));
     let prices = ask(Method::PUT, &format!("/api/v2/price-lists/{list}/prices")).json(&json!({"prices": prices}));
     bench.write(prices.header("if-match", "*")).await.expect(200);
-    assert!(is_flagged(&four_of(&bench, &hat).await.open("EXCHANGE", exchange_for(&cap)).await).await);
+    let case = four_of(&bench, &hat).await.open("EXCHANGE", exchange_for(&cap)).await;
+    assert_eq!(case.read().await["amount"], money(0));
+    assert!(!is_flagged(&case).await);
 }
 
 #[tokio::test(flavor = "multi_thread")]

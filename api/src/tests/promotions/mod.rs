@@ -1,6 +1,7 @@
 //! What a merchant expects of promotions: their `prices`, their `refunds`, and the `tax` after them.
 
 mod edits;
+mod exchanges;
 mod prices;
 mod refunds;
 mod tax;

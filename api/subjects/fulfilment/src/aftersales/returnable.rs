@@ -16,7 +16,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     FULFILMENT_LEVEL, Order, SkuId,
-    aftersales::{CaseLine, ExchangeLine, ReturnWindow, exchange_line},
+    aftersales::{CaseLine, ExchangeLine, ExchangePrices, ReturnWindow, exchange_line},
 };
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -92,11 +92,12 @@ pub async fn respond(call: Call) -> ApiResult<Reply> {
     call.require_level(FULFILMENT_LEVEL)?;
     let (orders, rules) = (own_orders(&call, &view, id)?, call.api.shop.rules()?);
     let (order, mut lines) = (&orders[0], Vec::new());
+    let prices = view.exchange_prices(&orders, &rules, call.api.shop.wall_ms())?;
     for (progress, line_id) in order.line_progress().into_iter().zip(1..) {
         let unit = CaseLine::of(&orders, line_id, 1).map_err(|refusal| Problem::from(&refusal))?;
         let (gift, shipped, unshipped) = (unit.is_gift(&orders), progress.free(true), progress.free(false));
         let exchanges = if shipped > 0 && order.can_exchange(line_id) {
-            choices(&view, &rules, &orders, &unit)?
+            choices(&view, &rules, &orders, &unit, &prices)?
         } else {
             Vec::new()
         };
@@ -127,6 +128,7 @@ fn choices(
     rules: &ShopRules,
     orders: &[Arc<Order>],
     unit: &CaseLine,
+    prices: &ExchangePrices,
 ) -> ApiResult<Vec<ExchangeChoice>> {
     let (ids, mut skus) = (view.exchange_choices(unit.sku_id, rules)?, Vec::new());
     // A gift is replaced only by its own SKU, which comes first.
@@ -138,5 +140,8 @@ fn choices(
         Ok(ExchangeChoice { exchange, in_stock })
     };
     let then_minor = view.price_then_minor(orders, unit.line_id)?;
-    skus.iter().filter_map(|new| exchange_line(orders, unit, (&skus[0], then_minor), new).ok()).map(choice).collect()
+    skus.iter()
+        .filter_map(|new| exchange_line(orders, unit, (&skus[0], then_minor), new, prices).ok())
+        .map(choice)
+        .collect()
 }
