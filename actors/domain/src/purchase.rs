@@ -104,6 +104,15 @@ pub struct OrderEdit {
     pub expected_total: Option<Money>,
 }
 
+/// Further items for an order that waits for its shipment.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct OrderAddition {
+    pub order: OrderId,
+    pub items: Vec<(SkuId, u32)>,
+    /// The total of the addition alone.
+    pub expected_total: Option<Money>,
+}
+
 /// An agent whom a request names for one order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum NamedAgent {
@@ -151,6 +160,7 @@ pub enum PurchaseRequest {
     },
     /// Edits an order, and prices all of it by the current rules.
     Reprice(Box<OrderEdit>),
+    Add(Box<OrderAddition>),
 }
 
 impl PurchaseRequest {
@@ -164,7 +174,7 @@ impl PurchaseRequest {
             Self::Place(purchase) => purchase.required_level(),
             Self::PlaceMany(purchases) => purchases.iter().map(Purchase::required_level).fold(SELLING_LEVEL, u32::max),
             Self::Edit(_) => SELLING_LEVEL,
-            Self::Reprice(_) => TERMS_LEVEL,
+            Self::Reprice(_) | Self::Add(_) => TERMS_LEVEL,
             Self::PlaceReserved { .. } => FULFILMENT_LEVEL,
             Self::PlaceAnnotated { .. }
             | Self::PlaceWithAgent { .. }

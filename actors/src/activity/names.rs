@@ -73,6 +73,7 @@ impl Inspected for Order {
             OrderCommand::UndoRefund { .. } => "UNDO_REFUND",
             OrderCommand::MarkReversal { .. } => "MARK_REVERSAL",
             OrderCommand::AwaitTransit { .. } => "AWAIT_TRANSIT",
+            OrderCommand::Extend(_) => "EXTEND",
             OrderCommand::AwaitTransfer { .. } => "AWAIT_TRANSFER",
             OrderCommand::EndRevival { .. } => "END_REVIVAL",
             OrderCommand::RejectRefund { .. } => "REJECT_REFUND",

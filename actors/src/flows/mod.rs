@@ -24,6 +24,7 @@ mod holdings;
 mod listing;
 mod old_slugs;
 mod order_actions;
+mod order_additions;
 mod order_edits;
 mod order_effects;
 mod order_payments;

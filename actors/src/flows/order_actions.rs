@@ -17,7 +17,7 @@ use serde_json::json;
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::{
-        approvals,
+        approvals, order_additions,
         order_steps::{OrderStep, add_step, levels_for, move_order},
         receipts::record,
     },
@@ -80,8 +80,9 @@ async fn change_address(checkout: &Checkout<'_>, id: OrderId, address: Box<Addre
         checked.map_err(|refusal| Halt::Refuse(refusal.into(), 0))?;
         keeps_price &= check_unbilled_parcel(checkout, &order, &address)?;
     }
-    Box::pin(add_step(checkout, id, OrderCommand::ChangeAddress { address, keeps_price, is_by_buyer }, &mut decided))
-        .await?;
+    let command = OrderCommand::ChangeAddress { address, keeps_price, is_by_buyer };
+    let step = Box::pin(add_step(checkout, id, command, &mut decided)).await?;
+    Box::pin(order_additions::follow(checkout, &step, &mut decided)).await?;
     Ok(decided)
 }
 

@@ -18,6 +18,7 @@ use crate::{
     flows::{
         document_grants::failed,
         documents::create,
+        order_additions,
         order_effects::{StepEffects, end_attempts},
         order_revival::lock_if_expired,
         shipping_reports::{concerns_wechat, report_step},
@@ -66,7 +67,10 @@ pub(super) async fn move_order(checkout: &Checkout<'_>, id: OrderId, command: Or
         Box::pin(lock_if_expired(checkout, id, &mut decided)).await?;
     }
     let cancellation = command.cancellation_reason().map(str::to_owned);
-    add_step(checkout, id, command, &mut decided).await?;
+    let step = add_step(checkout, id, command, &mut decided).await?;
+    if step.after.additions().next().is_some() {
+        Box::pin(order_additions::follow(checkout, &step, &mut decided)).await?;
+    }
     if let Some(reason) = cancellation.filter(|_| decided.changes.is_empty())
         && checkout.journal.feature_level() >= AUDIT_LEVEL
     {
@@ -104,6 +108,7 @@ pub(super) async fn add_step(
         | OrderCommand::MarkReversal { .. }
         | OrderCommand::AwaitTransit { .. }
         | OrderCommand::AwaitTransfer { .. }
+        | OrderCommand::Extend(_)
         | OrderCommand::EndRevival { .. }
         | OrderCommand::RejectRefund { .. }
         | OrderCommand::PayOut(_)

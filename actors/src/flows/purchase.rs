@@ -27,6 +27,7 @@ use crate::{
         annotations,
         document_grants::failed,
         holdings::{Holder, secure},
+        order_additions,
         order_edits::{EditTerms, edit},
         orders,
         purchase_agents::{has_agent, placed_part},
@@ -107,6 +108,7 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &PurchaseRequest) 
             place_one(checkout, &rules, &purchase, None, seller.map(NamedAgent::Seller)).await?
         }
         PurchaseRequest::Edit(changes) => Box::pin(edit(checkout, &rules, changes, EditTerms::Agreed)).await?,
+        PurchaseRequest::Add(addition) => Box::pin(order_additions::add(checkout, &rules, addition)).await?,
         PurchaseRequest::Reprice(changes) => Box::pin(edit(checkout, &rules, changes, EditTerms::Current)).await?,
     };
     decided.grants.rules = Some(rules.into());

@@ -9,6 +9,7 @@ mod corrections;
 mod files;
 mod fulfilment;
 mod integrators;
+mod order_terms;
 mod payments;
 #[path = "../../apply/tests/releases/reader.rs"]
 mod reader;
@@ -177,7 +178,8 @@ fn requests() -> impl Iterator<Item = Forwarded> {
         .chain(integrators::commands())
         .chain(team::commands())
         .chain(agent_stock::commands())
-        .chain(billing::commands());
+        .chain(billing::commands())
+        .chain(order_terms::commands());
     commands().into_iter().chain(later).map(move |command| Forwarded {
         key,
         trace: 0xfeed,

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use agora_domain::{
-    OrderStatus,
-    order::{LineShare, Part, PaymentMethod, PaymentReceipt, Reduction, RefundShares, Share},
+    OrderStatus, Uid,
+    order::{LineShare, Part, PaymentMethod, PaymentReceipt, Reduction, RefundShares, Share, TermsDate, TermsDates},
     pricing::MissedBalance,
     shop::Rounding,
 };
@@ -35,4 +35,12 @@ pub fn record(shop: &mut Recorder) {
     step(shop, id, AwaitingBalance, &[receipt(PaymentMethod::BankTransfer, DEPOSIT_MINOR)]);
     step(shop, id, Paid, &[receipt(PaymentMethod::BankTransfer, TOTAL_MINOR - DEPOSIT_MINOR)]);
     step(shop, id, Paid, &[Part::KeptDeposit(Arc::new(shares(0, DEPOSIT_MINOR, 23)))]);
+
+    // These need feature level 9.
+    let date = TermsDate { index: 7, time_ms: 7_000 };
+    let dates = TermsDates { order: date, lines: vec![date], promotions: vec![(Uid(9), date)], shipping: date };
+    let addition =
+        place(shop, 89, vec![bill(Rounding::HalfEven, None), Part::KeptTerms(Arc::new(dates)), Part::AddsTo(id)]);
+    step(shop, addition, Confirmed, &[Part::Reconfirmed]);
+    step(shop, id, Paid, &[Part::Addition(addition)]);
 }

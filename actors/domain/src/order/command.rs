@@ -14,7 +14,7 @@ use crate::{
     address::Address,
     buyers::CustomerLevels,
     document::{AUDIT_LEVEL, CodedRefusal, SELLING_LEVEL},
-    id::Uid,
+    id::{OrderId, Uid},
     money::Money,
     sku::LocationId,
     stock::SkuPolicies,
@@ -209,6 +209,8 @@ pub enum OrderCommand {
     AwaitTransfer {
         grace_ms: u64,
     },
+    /// Records an order that adds goods to this one.
+    Extend(OrderId),
     /// Cancels an expired order for good.
     EndRevival {
         reason: String,
@@ -285,6 +287,7 @@ impl OrderCommand {
             | Self::MarkReversal { .. }
             | Self::AwaitTransit { .. }
             | Self::AwaitTransfer { .. }
+            | Self::Extend(_)
             | Self::EndRevival { .. }
             | Self::RejectRefund { .. }
             | Self::PayOut(_)

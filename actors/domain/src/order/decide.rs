@@ -8,6 +8,7 @@ use std::sync::Arc;
 use serde_json::json;
 
 use super::{
+    additions::extend,
     command::{OrderCommand, OrderRefusal, StaffOrderAction},
     decide_case::{check_not_replacement, set_case},
     decide_parcel::{deliver, send},
@@ -93,6 +94,7 @@ pub(super) fn decide(order: &Order, command: &OrderCommand, refund_id: Option<Ui
         OrderCommand::MarkReversal { mark: marked, holds } => mark(order, *marked, *holds),
         OrderCommand::AwaitTransit { payment } => await_transit(order, *payment),
         OrderCommand::AwaitTransfer { grace_ms } => Ok(amend(order, "", vec![Part::TransferGrace(*grace_ms)])),
+        OrderCommand::Extend(addition) => extend(order, *addition),
         OrderCommand::EndRevival { reason } => end_revival(order, reason),
         OrderCommand::RejectRefund { refund } => reject(order, *refund),
         OrderCommand::PayOut(paid) => pay_out(order, *paid),
@@ -169,6 +171,9 @@ fn check_edit(order: &Order, expected_version: u64) -> Result<(), OrderRefusal> 
         return Err(not_allowed(order, "can no longer be edited"));
     }
     check_not_replacement(order)?;
+    if order.adds_to().is_some() {
+        return Err(not_allowed(order, "is an addition: cancel it, and add other items to the first order"));
+    }
     let current = order.version();
     if expected_version != current {
         let detail = format!("expected version {expected_version}, current version {current}: read the order again");

@@ -123,6 +123,7 @@ fn check_contents(id: OrderId, lines: &[Line], total: Money, parts: &[Part]) -> 
         | Part::Bundles(_)
         | Part::Visitor(_)
         | Part::KeptTerms(_)
+        | Part::AddsTo(_)
         | Part::Agents(_)
         | Part::Restock(_)
         | Part::Manual { .. }

@@ -20,6 +20,7 @@
 //! ever added, so every earlier version can be restored.
 
 mod added_steps;
+mod additions;
 mod agents;
 mod balance;
 mod command;

@@ -17,7 +17,7 @@ use super::{
 };
 use crate::{
     address::Address,
-    id::{SkuId, Uid},
+    id::{OrderId, SkuId, Uid},
     media::PictureHash,
     money::Money,
     pricing::{Bill, FeePart, ManualTerms, PromotionTerms},
@@ -254,6 +254,10 @@ pub enum Part {
     KeptTerms(Arc<TermsDates>),
     /// The order is still paid on delivery after the edit of the previous step.
     Reconfirmed,
+    /// The order with whose goods these are to be sent.
+    AddsTo(OrderId),
+    /// An order that [`Self::AddsTo`] this one.
+    Addition(OrderId),
 }
 
 impl Part {

@@ -235,6 +235,8 @@ impl Order {
             | Part::Withdrawn(_)
             | Part::Case(_)
             | Part::Replaces(_)
+            | Part::AddsTo(_)
+            | Part::Addition(_)
             | Part::Reduction(_)
             | Part::PartialReceipt(_)
             | Part::Postponed(_)

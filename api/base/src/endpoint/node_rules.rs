@@ -70,7 +70,7 @@ fn purchases(command: &Command) -> &[Purchase] {
             PurchaseRequest::PlaceMany(purchases)
             | PurchaseRequest::PlaceAnnotated { purchases, .. }
             | PurchaseRequest::PlaceManyWithAgents { purchases, .. } => purchases.as_slice(),
-            PurchaseRequest::Edit(_) | PurchaseRequest::Reprice(_) => &[],
+            PurchaseRequest::Edit(_) | PurchaseRequest::Reprice(_) | PurchaseRequest::Add(_) => &[],
         },
         _ => &[],
     }

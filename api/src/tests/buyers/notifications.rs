@@ -299,6 +299,32 @@ async fn the_next_channel_confirms_the_orders_of_a_gap() {
     }
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_guest_gets_the_link_to_pay_for_added_items_at_once() {
+    let shop = Announcing::start().await;
+    let first = shop.buy_as_guest("mock", "de").await;
+    shop.step(&first, "pay", json!({"provider": "mock"})).await;
+    shop.mail(&first, "order.paid").await;
+
+    let more = post(&format!("/api/v2/orders/{first}/lines:add"), json!({"items": items(&[(&shop.sku, 1)])}));
+    let added = text(&shop.bench.write(more).await.expect(201)["order_no"]);
+    let mail = shop.mail(&added, "order.reminder").await.to_string();
+    assert!(
+        mail.contains(&format!("https://shop.example/o/{added}")) && mail.contains("Bestellung bezahlen"),
+        "{mail}"
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn added_items_with_cash_on_delivery_are_confirmed_with_the_new_total() {
+    let shop = Announcing::start().await;
+    let order_no = shop.buy_as_guest("cash_on_delivery", "en").await;
+    shop.mail(&order_no, "order.confirmed").await;
+    shop.step(&order_no, "lines:edit", json!({"items": items(&[(&shop.sku, 7)])})).await;
+    let sent = shop.sent(&format!("order_no={order_no}&scene=order.confirmed"), 2).await;
+    assert!(shop.whole(&sent[0]).await.to_string().contains("70.00"));
+}
+
 /// woocommerce-abandoned-cart #462: reminders of cancelled orders.
 #[tokio::test(start_paused = true)]
 async fn only_an_order_that_still_waits_is_reminded_and_an_idle_shop_writes_no_position() {

@@ -1,5 +1,6 @@
 //! What a merchant expects of promotions: their `prices`, their `refunds`, and the `tax` after them.
 
+mod additions;
 mod edits;
 mod exchanges;
 mod prices;

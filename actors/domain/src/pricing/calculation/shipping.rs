@@ -9,11 +9,11 @@ use crate::{
     money::Money,
     pricing::{
         basket::Article,
-        bill::BillShipping,
+        bill::{Bill, BillShipping},
         reason::RejectionReason,
         rule_set::RuleSet,
         rules::{
-            promotion::{Promotion, ShippingCoverage},
+            promotion::{Promotion, PromotionType, ShippingCoverage},
             shipping::{ShippingMeasure, ShippingMethod, ShippingTemplate, ShippingZone},
             status::RuleStatus,
         },
@@ -119,6 +119,33 @@ impl RuleSet {
         };
         let active = self.shipping_methods.iter().filter(|(_, method)| method.status == RuleStatus::Active);
         method.as_ref().and_then(fee_of).or_else(|| active.filter_map(|(id, _)| fee_of(id)).min())
+    }
+
+    /// Returns the template for goods that join those of a bill in their parcel. It charges what they add
+    /// to the fee, and nothing if the parcel travels for free.
+    pub fn template_for_addition(
+        &self,
+        bill: &Bill,
+        packed: &[(Article, u32)],
+        added: &[(Article, u32)],
+    ) -> Option<ShippingTemplate> {
+        let template = self.template_of(bill.shipping.as_ref()?.method)?;
+        let zone = template.zone(&bill.country, bill.region.as_deref())?;
+        let before_minor = fee(zone, size(packed.iter(), template.by));
+        let after_minor = fee(zone, size(packed.iter().chain(added), template.by));
+        let counted_minor = bill.items_minor() - bill.discount_minor();
+        let is_capped = self
+            .promotions
+            .values()
+            .any(|rule| rule.kind == PromotionType::FreeShipping && rule.off_max_minor.is_some());
+        let flat = ShippingZone {
+            regions: vec!["*".to_owned()],
+            first_fee_minor: if bill.shipping_minor() == 0 && !is_capped { 0 } else { after_minor - before_minor },
+            step: None,
+            free_over_minor: zone.free_over_minor.map(|needed| needed - counted_minor),
+            ..*zone
+        };
+        Some(ShippingTemplate { zones: vec![flat], ..template.clone() })
     }
 
     /// Whether an active method serves a place, or any place if none is given. A shop without methods

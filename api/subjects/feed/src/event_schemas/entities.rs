@@ -108,7 +108,10 @@ fn order_parts(order: &Value) -> Vec<(&'static str, Value)> {
     let units = array(object([("sku_id", id("sku_")), ("quantity", count())]));
     let parcel = object([("shipment_id", id("shp_")), ("location_id", string()), lines(), ("units", units)]);
     let reduction = object([amount(), lines(), ("shipped", boolean()), ("completes_payment", boolean())]);
-    let mut parts = fields_of(order, &["address?", "payment_provider?", "tags?", "replaces?", "test?", "manual?"]);
+    let mut parts = fields_of(
+        order,
+        &["address?", "payment_provider?", "tags?", "replaces?", "adds_to?", "additions?", "test?", "manual?"],
+    );
     parts.extend([
         ("bill?", about(bill, "Absent if the total is the sum of the lines.")),
         ("payment?", about(payment, "Money that was received. `partial` if it is less than what was due.")),

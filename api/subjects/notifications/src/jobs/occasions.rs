@@ -129,9 +129,16 @@ fn of_order(
     if confirmed == Some(step) && order.replaces().is_none() {
         all.extend([Occasion { yields_to: payment, ..occasion(Scene::OrderConfirmed) }, occasion(Scene::OrderNew)]);
     }
+    // The carrier will ask for another amount than the first confirmation states.
+    if matches!(event.parts(), [Part::Reconfirmed]) {
+        all.push(occasion(Scene::OrderConfirmed));
+    }
     all.extend(payment.map(occasion));
     let time_to_pay_ms = order.expire_ms - order.created_ms();
-    if event.is_placement() && waits_still && time_to_pay_ms >= REMINDED_FROM_MS {
+    if event.is_placement() && waits_still && order.adds_to().is_some() {
+        // The buyer has seen no checkout, and needs the link to pay at once.
+        all.push(occasion(Scene::OrderReminder));
+    } else if event.is_placement() && waits_still && time_to_pay_ms >= REMINDED_FROM_MS {
         all.push(later(Scene::OrderReminder, order.expire_ms - (time_to_pay_ms / 3).min(REMINDER_LEAD_MS_MAX)));
     }
     let mut has_parcel = false;

@@ -20,6 +20,8 @@ const RELEASED: &str = "order.order.released";
 const ADDRESS_CHANGED: &str = "order.order.address_changed";
 /// Follows the edit of an order with cash on delivery.
 const RECONFIRMED: &str = "order.order.reconfirmed";
+/// Another order adds items to this one.
+const EXTENDED: &str = "order.order.extended";
 const NOTED: &str = "order.order.noted";
 const TAGGED: &str = "order.order.tagged";
 /// A payment that does not change the status, such as cash after the delivery.
@@ -48,6 +50,7 @@ const REVIVAL_ENDED: &str = "order.order.revival_ended";
 pub fn order_event_types() -> impl Iterator<Item = &'static str> {
     OrderStatus::ALL.map(type_of_status).into_iter().chain([
         EDITED,
+        EXTENDED,
         RECONFIRMED,
         RELEASED,
         ADDRESS_CHANGED,
@@ -107,6 +110,7 @@ pub fn order_event_type(event: &OrderEvent) -> &'static str {
             _ if from != to => ATTEMPTS_CHANGED,
             Some(Part::Address(_)) => ADDRESS_CHANGED,
             Some(Part::Tags(_)) => TAGGED,
+            Some(Part::Addition(_)) => EXTENDED,
             Some(Part::PaymentMethod(_) | Part::AttemptOpened(_) | Part::AttemptEnded(_) | Part::TransferGrace(_)) => {
                 ATTEMPTS_CHANGED
             }
@@ -225,6 +229,8 @@ fn describe_part(part: &Part, caller: Caller) -> Option<(&'static str, Value)> {
         Part::TestPayment(_) => ("test", json!(true)),
         Part::Withdrawn(withdrawn) => ("unshipped_lines", json!(withdrawn.lines)),
         Part::Case(hold) if !hold.is_split() => ("aftersale", describe_hold(hold)),
+        Part::AddsTo(first) => ("adds_to", json!(first.number())),
+        Part::Addition(id) => ("additions", json!([id.number()])),
         Part::Replaces(exchange) => ("replaces", describe_exchange(*exchange)),
         _ => return None,
     })

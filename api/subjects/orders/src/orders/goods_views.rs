@@ -19,6 +19,10 @@ pub struct OrderGoodsView {
     aftersales: Vec<Value>,
     #[serde(skip_serializing_if = "Option::is_none")]
     replaces: Option<Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    adds_to: Option<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    additions: Vec<String>,
 }
 
 impl From<&Order> for OrderGoodsView {
@@ -32,6 +36,8 @@ impl From<&Order> for OrderGoodsView {
             shipments: shipments.collect(),
             aftersales: order.cases().into_iter().map(describe_hold).collect(),
             replaces: order.replaces().map(describe_exchange),
+            adds_to: order.adds_to().map(|first| first.number()),
+            additions: order.additions().map(|id| id.number()).collect(),
         }
     }
 }

@@ -26,7 +26,7 @@ use agora_domain::{
     document::{DocumentBody, DocumentId},
     id::PrefixedId,
     people::Permission,
-    purchase::{NamedAgent, OrderEdit, PurchaseRequest},
+    purchase::{NamedAgent, OrderAddition, OrderEdit, PurchaseRequest},
     stock::Reservation,
 };
 use http::Method;
@@ -61,6 +61,11 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Replaces the items of an unpaid order. It keeps its terms, and added units have today's price.")
             .takes("OrderEdit")
             .gives("Order"),
+        Endpoint::write(Method::POST, "/api/v2/orders/{order_no}/lines:add", "addToOrder", add)
+            .needs(Permission::OrdersWrite)
+            .about("Adds items to a paid or confirmed order before its shipment, as a linked order for the difference.")
+            .takes("OrderAddition")
+            .makes("Order"),
     ]
 }
 
@@ -70,10 +75,13 @@ pub fn schemas() -> Value {
     order["properties"]["billing"] = about(of("NewBillingDetails"), "For the order's invoice. Not in a batch.");
     let orders = json!({"type": "array", "items": of("NewOrder"), "minItems": 1, "maxItems": BATCH_ORDERS_MAX});
     let editable = ["items", "coupon_codes?", "address?", "address_id?", "shipping_method_id?", "expected_total?"];
-    let mut edit = body(editable.map(|name| (name, order["properties"][name.trim_end_matches('?')].clone())));
+    let field = |name: &'static str| (name, order["properties"][name.trim_end_matches('?')].clone());
+    let addition = body(["items", "expected_total?"].map(field));
+    let mut edit = body(editable.map(field));
     edit["properties"]["reprice"] = boolean();
     json!({
         "OrderEdit": edit,
+        "OrderAddition": addition,
         "NewOrder": order,
         "NewOrders": body([("orders", orders)]),
     })
@@ -101,6 +109,16 @@ struct EditBody<'a> {
     address_id: Option<String>,
     shipping_method_id: Option<String>,
     reprice: Option<bool>,
+    #[serde(borrow)]
+    expected_total: Option<Object<Amount<'a>>>,
+}
+
+/// `POST /orders/{no}/lines:add`
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct AdditionBody<'a> {
+    #[serde(borrow)]
+    items: Vec<Object<Item<'a>>>,
     #[serde(borrow)]
     expected_total: Option<Object<Amount<'a>>>,
 }
@@ -221,6 +239,20 @@ async fn edit(mut call: Call) -> ApiResult<Reply> {
     }
     let written = call.write_under(key, command(edit)).await?;
     show_written(&call, Success::Ok, &written)
+}
+
+async fn add(mut call: Call) -> ApiResult<Reply> {
+    let order = call.order_in_path()?;
+    let body = call.body().await?;
+    let given = parse::<AdditionBody>(&body)?;
+    let mut check = Check::default();
+    let items = check.items(format_args!("/items"), &given.items).unwrap_or_default();
+    let expected_total = check.expected_total("", given.expected_total);
+    let addition = check.done(Some(OrderAddition { order, items, expected_total }))?;
+
+    let written = call.write(Command::Purchase(PurchaseRequest::Add(Box::new(addition)))).await?;
+    let Answer::Order { order, .. } = &written.answer else { return Err(odd_answer(&written)) };
+    Ok(show_written(&call, Success::Created, &written)?.at(format!("{ORDERS}/{}", order.id.number())))
 }
 
 #[cfg(test)]

@@ -83,6 +83,8 @@ pub fn schemas() -> Value {
             ("shipments?", array(parcel)),
             ("aftersales?", array(case)),
             ("replaces?", object([("order_no", id("")), ("aftersale_id", id("afs_"))])),
+            ("adds_to?", id("")),
+            ("additions?", array(id(""))),
             ("deadlines?", object(deadlines.map(|name| (name, time())))),
             ("staff_notes?", array(object([("text", string()), ("author", string()), ("time", time())]))),
             ("tags?", array(string())),

@@ -1,0 +1,140 @@
+//! Places the order that adds goods to a paid or confirmed one.
+//!
+//! It has today's prices, and the buyer, address, billing data, seller and shipping fees of the first.
+
+use std::sync::Arc;
+
+use agora_domain::{
+    Change, Entity, Kind, Order, OrderCommand, OrderEvent, OrderStatus, Rejection, SkuId,
+    invoices::OrderBilling,
+    order::{Part, PaymentMethod},
+    pricing::{ManualTerms, PricingRules, Promotion, PromotionType},
+    purchase::{Destination, NamedAgent, OrderAddition, Purchase},
+    transaction::Outcome,
+};
+
+use crate::{
+    checkout::{Checkout, Decided, FlowResult, Halt},
+    flows::{
+        documents::write_also,
+        order_steps::{OrderStep, add_step},
+        purchase::place,
+    },
+    quote::Supply,
+    read::ReadView,
+    refusals,
+    rules::ShopRules,
+};
+
+pub(super) async fn add(checkout: &Checkout<'_>, present: &ShopRules, addition: &OrderAddition) -> FlowResult<Decided> {
+    let (first, rules, billing) = {
+        let id = addition.order;
+        let view = ReadView::of(checkout.rows.as_ref())?;
+        let first = view.order(id)?.ok_or(Halt::Refuse(Rejection::OrderNotFound(id), view.index()))?;
+        // The status of the order comes before any rejection of the items.
+        let checked = Order::decide(Some(&first), &OrderCommand::Extend(id));
+        checked.map_err(|refusal| Halt::Refuse(refusals::order(id, refusal), view.index()))?;
+        let rules = with_shared_parcel(&view, present, &first, &addition.items)?;
+        (first, rules, view.content::<OrderBilling>(id.0)?)
+    };
+
+    let mut decided = Decided::nothing(Outcome::None, 0);
+    let seller = first.agents().and_then(|agents| agents.levels.first()).map(|level| NamedAgent::Seller(level.agent));
+    let agent = first.restock_of().map(NamedAgent::Restock).or(seller);
+    let id = place(checkout, &rules, &purchase_of(&first, addition), agent, &mut decided).await?;
+    decided.outcome = Outcome::Order(id);
+    for change in &mut decided.changes {
+        if let Change::Order(_, OrderEvent::PlacedWithParts { parts, .. }) = change {
+            parts.push(Part::AddsTo(first.id));
+        }
+    }
+
+    let step = Box::pin(add_step(checkout, first.id, OrderCommand::Extend(id), &mut decided)).await?;
+    if step.before.version() != first.version() {
+        return Err(Halt::NotNow(Kind::Order, first.id.0.0));
+    }
+    if let Some(billing) = billing {
+        Box::pin(write_also(checkout, id.0, &OrderBilling::new(id, billing.details).put(0), &mut decided)).await?;
+    }
+    Ok(decided)
+}
+
+/// Passes a new address of an order on to its additions, and its cancellation to the unpaid ones.
+pub(super) async fn follow(checkout: &Checkout<'_>, step: &OrderStep, decided: &mut Decided) -> FlowResult<()> {
+    let OrderStep { before, after, .. } = step;
+    let is_cancelled = after.status().is_cancelled() && !before.status().is_cancelled();
+    let moved_to = after.address().filter(|new| Some(*new) != before.address());
+    let additions: Vec<_> = after.additions().collect();
+    for id in additions {
+        let Some(addition) = ReadView::of(checkout.rows.as_ref())?.order(id)? else { continue };
+        let command = match moved_to {
+            Some(new) if addition.address() == before.address() => {
+                let is_by_buyer = checkout.requester.actor.is_buyer();
+                OrderCommand::ChangeAddress { address: Box::new(new.clone()), keeps_price: true, is_by_buyer }
+            }
+            _ if is_cancelled && addition.is_editable() => OrderCommand::Cancel { reason: String::new() },
+            _ => continue,
+        };
+
+        // An addition that has left must not block the first order.
+        if Order::decide(Some(&addition), &command).is_ok() {
+            Box::pin(add_step(checkout, id, command, decided)).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Whether two orders together would get more of a promotion than one with all their goods.
+fn is_per_order(rule: &Promotion) -> bool {
+    let has_amount = rule.off_minor.is_some() || rule.tiers.iter().any(|tier| tier.off_minor.is_some());
+    let grows_with_goods = rule.each == Some(true) || rule.repeat == Some(true);
+    let is_capped = rule.off_max_minor.is_some() || rule.times_max.is_some();
+    rule.kind == PromotionType::Gift || is_capped || (has_amount && !grows_with_goods)
+}
+
+/// As a manual order, the addition has days to pay and a link that staff can pass on.
+fn purchase_of(first: &Order, addition: &OrderAddition) -> Purchase {
+    Purchase {
+        account: Some(first.account),
+        items: addition.items.clone(),
+        destination: first.address().cloned().map(Box::new).map(Destination::Address),
+        shipping_method: first.bill().and_then(|bill| bill.shipping.as_ref()).map(|shipping| shipping.method),
+        currency: Some(first.total.currency),
+        expected_total: addition.expected_total,
+        payment_method: (first.status() == OrderStatus::Confirmed).then_some(PaymentMethod::CashOnDelivery),
+        manual: Some(Arc::new(ManualTerms { automatic_promotions: true, ..ManualTerms::default() })),
+        ..Purchase::default()
+    }
+}
+
+/// Returns the present rules, with a shipping method that charges only for the larger parcel, and
+/// without the promotions that the parcel has had once.
+fn with_shared_parcel(
+    view: &ReadView,
+    present: &ShopRules,
+    first: &Order,
+    items: &[(SkuId, u32)],
+) -> FlowResult<ShopRules> {
+    let mut orders = vec![first.clone()];
+    for id in first.additions() {
+        orders.extend(view.order(id)?.filter(|earlier| earlier.status().holds_stock()));
+    }
+    let mut packed = Vec::new();
+    for order in &orders {
+        let lines = order.purchased().zip(1..);
+        packed.extend(lines.map(|((sku, units), id)| (sku, units.saturating_sub(order.unsold_quantity(id)))));
+    }
+    let packed = Supply::of_view(view, present, |supply| supply.sold_articles(packed.into_iter()))?;
+    let added = Supply::of_view(view, present, |supply| supply.sold_articles(items.iter().copied()))?;
+
+    let mut rules = present.clone();
+    let mut set = present.pricing.set().clone();
+    let agreed = view.rules_at_sale(first, &set)?;
+    let template = first.bill().and_then(|bill| agreed.template_for_addition(bill, &packed, &added));
+    set.shipping_templates.extend(agreed.shipping_templates.into_keys().zip(template.map(Arc::new)));
+    set.shipping_methods.extend(agreed.shipping_methods);
+    let given = orders.iter().filter_map(Order::bill).flat_map(|bill| &bill.promotions);
+    set.promotions.retain(|id, rule| !is_per_order(rule) || given.clone().all(|applied| applied.id != *id));
+    rules.pricing = PricingRules::new(set);
+    Ok(rules)
+}
