@@ -4,8 +4,7 @@
 use agora_domain::{
     Money, OrderCommand,
     aftersales::{
-        AftersaleRequest, CaseCommand, CaseLine, CaseStatus, CaseStep, CaseType, NewCase, RefundTerms, ReturnWindow,
-        SYSTEM,
+        AftersaleRequest, CaseCommand, CaseLine, CaseStatus, CaseStep, CaseType, NewCase, RefundTerms, SYSTEM,
     },
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentOperation, DocumentRequest, RefusalCode},
     fulfilment::NewShipment,
@@ -256,12 +255,9 @@ impl CaseChange<'_> {
 
     async fn appeal(&mut self, reason: &str, evidence: &[String], decided: &mut Decided) -> FlowResult<()> {
         let checkout = self.checkout;
-        let window = ReturnWindow::of(
-            &self.orders,
-            &checkout.applied_rules()?.checkout,
-            &self.context.settings,
-            checkout.now_ms,
-        );
+        let rules = checkout.applied_rules()?;
+        let window =
+            ReadView::of(checkout.rows.as_ref())?.return_window(&self.orders, &rules.checkout, checkout.now_ms)?;
         window.check(true).map_err(|why| refuse(checkout, why))?;
         ReadView::of(checkout.rows.as_ref())?
             .add_evidence(&mut self.case, evidence)

@@ -9,7 +9,7 @@ use agora_domain::{
     document::{AUDIT_LEVEL, CodedRefusal, RefusalCode},
     fulfilment::Shipment,
     order::{OrderAction, OrderCorrection, Removal, StaffOrderAction},
-    pricing::PlacedGoods,
+    pricing::{PlacedGoods, RuleSet},
     transaction::Outcome,
 };
 use serde_json::json;
@@ -133,10 +133,29 @@ fn costs_the_same(checkout: &Checkout<'_>, order: &Order, address: &Address) -> 
     let new = (address.country.as_str(), address.region.as_deref());
     // A threshold that was raised since must not hide that the first order was shipped for free.
     let at_sale = originals.last().map(|first| view.rules_at_sale(first, rules)).transpose()?;
+    let agreed = with_agreed_fees(&view, order, rules, new)?;
     Ok([priced].into_iter().chain(present).any(|old| {
-        goods.cost_the_same(old, new)
+        PlacedGoods { rules: &agreed, ..goods }.cost_the_same(old, new)
             && at_sale.as_ref().is_none_or(|rules| PlacedGoods { rules, ..goods }.cost_the_same(old, new))
     }))
+}
+
+/// Returns the present rules with the shipping fees of an order's own time, if these cover a place and
+/// the shop still delivers there.
+fn with_agreed_fees(
+    view: &ReadView,
+    order: &Order,
+    present: &RuleSet,
+    place: (&str, Option<&str>),
+) -> FlowResult<RuleSet> {
+    let agreed = view.rules_at_sale(order, present)?;
+    let mut rules = present.clone();
+    if agreed.delivers_to(Some(place)) && present.delivers_to(Some(place)) {
+        rules.shipping_methods.extend(agreed.shipping_methods);
+        rules.shipping_templates.extend(agreed.shipping_templates);
+        rules.promotions.extend(agreed.promotions);
+    }
+    Ok(rules)
 }
 
 /// Returns the command for a deadline that has passed. The buyer may still wait for a parcel.

@@ -10,6 +10,7 @@ use agora_domain::{
     document::{AUDIT_LEVEL, TERMS_LEVEL},
     order::{OrderRefusal, PaymentMethod, PaymentRequest},
     payments::Refund,
+    shop::CheckoutSettings,
     transaction::Outcome,
 };
 
@@ -25,6 +26,7 @@ use crate::{
         unpaid::{payment_case, would_exceed_share},
     },
     grant::numbers_of,
+    read::ReadView,
     refusals,
 };
 
@@ -51,10 +53,18 @@ pub(super) fn levels_for(checkout: &Checkout<'_>, order: OrderId) -> FlowResult<
     Ok(if earns_growth { rules.levels.clone() } else { CustomerLevels::default() })
 }
 
-pub(super) async fn ship(checkout: &Checkout<'_>, order: OrderId, details: ShippingDetails) -> FlowResult<Decided> {
+/// Returns the settings under which an order was placed, which decide its deadlines.
+pub(super) fn agreed_settings(checkout: &Checkout<'_>, order: OrderId) -> FlowResult<CheckoutSettings> {
+    let view = ReadView::of(checkout.rows.as_ref())?;
     let rules = checkout.applied_rules()?;
-    let closes_plain = rules.checkout.finish_overtime.is_some();
-    let overtimes = (checkout.journal.feature_level() >= SELLING_LEVEL).then(|| rules.checkout.overtimes());
+    let earlier = view.order(order)?.map_or(Ok(None), |order| view.earlier_settings::<CheckoutSettings>(&order))?;
+    Ok(earlier.unwrap_or_else(|| rules.checkout.clone()))
+}
+
+pub(super) async fn ship(checkout: &Checkout<'_>, order: OrderId, details: ShippingDetails) -> FlowResult<Decided> {
+    let settings = agreed_settings(checkout, order)?;
+    let closes_plain = settings.finish_overtime.is_some();
+    let overtimes = (checkout.journal.feature_level() >= SELLING_LEVEL).then(|| settings.overtimes());
     move_order(checkout, order, OrderCommand::Ship { details, overtimes, closes_plain }).await
 }
 

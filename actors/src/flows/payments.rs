@@ -25,7 +25,7 @@ use crate::{
         document_grants::failed,
         documents::{create, perform},
         order_payments::{self, Captured},
-        order_steps::add_step,
+        order_steps::{add_step, agreed_settings},
         unpaid::would_exceed_share,
     },
     read::ReadView,
@@ -81,7 +81,7 @@ async fn start(checkout: &Checkout<'_>, request: &NewPayment, choices: &AttemptC
     }
     let may_wait = order.status() == OrderStatus::AwaitingBalance && checkout.journal.feature_level() >= AUDIT_LEVEL;
     if may_wait && provider == PaymentMethod::BankTransfer {
-        let grace_ms = checkout.applied_rules()?.checkout.bank_transfer_overtime.ms;
+        let grace_ms = agreed_settings(checkout, order.id)?.bank_transfer_overtime.ms;
         Box::pin(add_step(checkout, order.id, OrderCommand::AwaitTransfer { grace_ms }, &mut decided)).await?;
     }
     let huabei =

@@ -19,7 +19,7 @@ use crate::{
     flows::{
         document_grants::failed,
         documents::{begin_with, create, json_of, release_name, take_name},
-        order_steps::add_step,
+        order_steps::{add_step, agreed_settings},
         shipping_reports::revise,
     },
     read::ReadView,
@@ -53,7 +53,7 @@ pub(super) async fn add(
         lines: new.lines.clone(),
         location: new.location,
         case,
-        overtimes: rules.checkout.overtimes(),
+        overtimes: agreed_settings(checkout, new.order)?.overtimes(),
         policies: Arc::clone(&rules.policies),
     };
     let order = add_step(checkout, new.order, OrderCommand::SendParcel(Box::new(request)), decided).await?.after;

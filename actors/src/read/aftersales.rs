@@ -13,6 +13,7 @@ use agora_domain::{
     id::PrefixedId,
     media::MediaFile,
     pricing::RuleSet,
+    shop::CheckoutSettings,
     sku::LocatedUnits,
     stock::SkuPolicy,
 };
@@ -44,6 +45,27 @@ impl ReadView {
     /// Storage errors.
     pub fn case_context(&self, by: &str, now_ms: i64) -> StorageResult<CaseContext> {
         Ok(CaseContext { by: by.to_owned(), now_ms, settings: self.aftersale_settings()? })
+    }
+
+    /// Returns the time for requests about `orders[0]`, by the settings under which its purchase was placed.
+    /// A shop that grants more time by now, as before Christmas, grants it to all.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn return_window(
+        &self,
+        orders: &[Arc<Order>],
+        present: &CheckoutSettings,
+        now_ms: i64,
+    ) -> StorageResult<ReturnWindow> {
+        let first = &orders[orders.len() - 1];
+        let checkout = self.earlier_settings::<CheckoutSettings>(first)?;
+        let cases = self.earlier_settings::<AftersaleSettings>(first)?;
+        let settings = self.aftersale_settings()?;
+        let agreed =
+            ReturnWindow::of(orders, checkout.as_ref().unwrap_or(present), cases.as_ref().unwrap_or(&settings), now_ms);
+        let current = ReturnWindow::of(orders, present, &settings, now_ms);
+        Ok(if current.until > agreed.until { current } else { agreed })
     }
 
     /// Returns the number of cases whose parcel has not arrived in time; `None` if there are none.
@@ -144,7 +166,7 @@ impl ReadView {
         rules: &ShopRules,
         context: &CaseContext,
     ) -> Result<Aftersale, CaseError> {
-        ReturnWindow::of(orders, &rules.checkout, &context.settings, context.now_ms).check(request.ignore_window)?;
+        self.return_window(orders, &rules.checkout, context.now_ms)?.check(request.ignore_window)?;
         let mut case = Aftersale::new(id, request, orders)?;
         let prices = self.exchange_prices(orders, rules, context.now_ms)?;
         for (line, wanted) in case.lines.iter_mut().zip(&request.lines).filter(|_| request.kind == CaseType::Exchange) {

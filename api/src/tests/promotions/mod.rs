@@ -3,6 +3,7 @@
 mod additions;
 mod edits;
 mod exchanges;
+mod later_settings;
 mod prices;
 mod refunds;
 mod tax;

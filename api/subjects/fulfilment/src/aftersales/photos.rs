@@ -19,9 +19,7 @@ use agora_api_pictures::{
     intake::{receive, smaller_copy, store},
     photo_links::PhotoLinks,
 };
-use agora_domain::{
-    FULFILMENT_LEVEL, KeyRef, OrderId, aftersales::ReturnWindow, document::CodedRefusal, media::MediaFile,
-};
+use agora_domain::{FULFILMENT_LEVEL, KeyRef, OrderId, document::CodedRefusal, media::MediaFile};
 use serde_json::{Value, json};
 use tokio::sync::{Mutex, Semaphore};
 
@@ -63,8 +61,7 @@ async fn check_order(call: &Call, order: OrderId) -> ApiResult<()> {
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     call.require_level(FULFILMENT_LEVEL)?;
     let (orders, rules) = (own_orders(call, &view, order)?, call.api.shop.rules()?);
-    let settings = view.aftersale_settings()?;
-    let window = ReturnWindow::of(&orders, &rules.checkout, &settings, call.api.shop.wall_ms());
+    let window = view.return_window(&orders, &rules.checkout, call.api.shop.wall_ms())?;
     let ignores_deadline = !call.caller.is_buyer() || !orders[0].cases().is_empty();
     window.check(ignores_deadline).map_err(|refusal| Box::new(Problem::from(&refusal)))
 }

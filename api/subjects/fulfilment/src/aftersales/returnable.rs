@@ -116,8 +116,7 @@ pub async fn respond(call: Call) -> ApiResult<Reply> {
             exchanges,
         });
     }
-    let settings = view.aftersale_settings()?;
-    let window = ReturnWindow::of(&orders, &rules.checkout, &settings, call.api.shop.wall_ms());
+    let window = view.return_window(&orders, &rules.checkout, call.api.shop.wall_ms())?;
     let withheld = orders.last().and_then(|first| first.withheld()).map(MoneyView::from);
     let body = ReturnableView { order_no: id.number(), window, withheld, lines };
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))

@@ -16,7 +16,6 @@ use agora_api_base::{
 };
 use agora_domain::{
     AccountId, Command, Document, OrderId, Uid,
-    aftersales::ReturnWindow,
     buyers::{Customer, CustomerAction, CustomerStatus, Registration},
     document::{DocumentBody, DocumentOperation, DocumentRequest},
     invoices::OrderBilling,
@@ -156,7 +155,7 @@ impl GuestSweep {
         }
 
         let checkout: CheckoutSettings = view.content(CheckoutSettings::KIND.only_id())?.unwrap_or_default();
-        let window = ReturnWindow::of(&orders, &checkout, &view.aftersale_settings()?, self.now_ms);
+        let window = view.return_window(&orders, &checkout, self.now_ms)?;
         let is_returnable = window.obstacle.is_none();
         let is_disputable = disputable_until_ms(order, self.settings.dispute_days).is_some_and(|ms| ms > self.now_ms);
 
