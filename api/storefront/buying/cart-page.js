@@ -10,7 +10,8 @@ import { cart, loadCart, setQuantity } from './cart.js';
 import { LeftOver } from './left-over.js';
 import { useLineNames } from './line-name.js';
 import { EmptyCart, Failure, Loaded, Notice, link, starter, useAction } from './page.js';
-import { warningText } from './reasons.js';
+import { paymentChoice, paymentMethod } from './payment.js';
+import { methodReason, warningText } from './reasons.js';
 import { Nudge, Summary, isObstacle, warnings } from './summary.js';
 
 function Cart() {
@@ -52,6 +53,7 @@ function Cart() {
             <${Notice} tone="bad" text=${warningText(one) ?? one.detail} />
           `)}
         ${obstacles.some(isOfLine) && html`<${Notice} tone="bad" text=${t('Please change or remove the marked items.')} />`}
+        ${!obstacles.length && html`<${PaymentLimits} />`}
         ${obstacles.length ? html`
           <button class="btn" data-kind="main" data-size="l" disabled>
             ${t('Go to checkout')}
@@ -64,6 +66,19 @@ function Cart() {
       </aside>
     </div>
   `;
+}
+
+/** Names the limits that leave no way to pay, while the buyer can still change the quantities. */
+function PaymentLimits() {
+  const { lines, quote } = cart.value;
+  const { payments, refused } = paymentChoice(cart.value);
+  const canPay = !quote?.totals.grand_total.amount || payments.some(one => !one.isShort);
+  if (canPay) return null;
+
+  return refused.map(one => {
+    const reason = methodReason(one, lines) ?? t('This payment method is not available.');
+    return html`<${Notice} key=${one.provider} tone="warn" text=${`${paymentMethod(one.provider, quote).title} · ${reason}`} />`;
+  });
 }
 
 /** @param {{ line: any, quote: any, title: string, options: unknown }} props */

@@ -238,7 +238,7 @@ function Checkout({ saved, country: home, regions, countries, destinations, queu
           ${unavailable.map(one => html`
             <p class="small dim" key=${one.provider}>
               <b>${paymentMethod(one.provider, quote).title}</b>
-              ${` · ${methodReason(one) ?? t('This payment method is not available.')}`}
+              ${` · ${methodReason(one, cart.value.lines) ?? t('This payment method is not available.')}`}
             </p>
           `)}
           ${!payment &&

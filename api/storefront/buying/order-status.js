@@ -11,6 +11,21 @@ export const hasNoDelivery = order =>
   !order.parcels?.length &&
   !order.history?.some((/** @type {any} */ step) => step.shipment);
 
+/**
+ * Returns the status that describes an order to its buyer. One whose items are all refunded keeps its own status
+ * while the shop keeps the shipping fee.
+ * @param {import('../../console/types').Order} order
+ */
+function shownStatus({ status, lines, refunds = [] }) {
+  const isKept = (/** @type {typeof lines[0]} */ line) =>
+    !line.gift && line.quantity > (line.refunded_quantity ?? 0) + (line.removed_quantity ?? 0);
+  if (!refunds.length || ['CANCELLED', 'REFUNDING', 'REFUNDED'].includes(status) || lines.some(isKept)) return status;
+
+  // The order's page has replaced the order's own entries by whole refunds.
+  const isSettled = (/** @type {any} */ one) => one.paid_out ?? ['SUCCEEDED', 'REJECTED'].includes(one.status);
+  return refunds.every(isSettled) ? 'REFUNDED' : 'REFUNDING';
+}
+
 /** Returns a label for lists, its tone, and the heading of the order's page. @param {any} order */
 export function statusOf(order) {
   const packing = [t('Being packed'), 'info', t('Thank you. We’re packing your order.')];
@@ -45,6 +60,6 @@ export function statusOf(order) {
   if (order.replaces) texts.PAID = [t('Reserved'), 'info', t('Your replacement is reserved.')];
   if (lostLines(order.parcels).length)
     texts.SHIPPED = texts.PARTIALLY_SHIPPED = [t('Lost in transit'), 'bad', t('We’re sorry, a parcel was lost.')];
-  const [label, tone, heading] = texts[order.status] ?? [order.status_text, '', order.status_text];
+  const [label, tone, heading] = texts[shownStatus(order)] ?? [order.status_text, '', order.status_text];
   return { label, tone, heading };
 }

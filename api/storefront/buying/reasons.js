@@ -91,14 +91,17 @@ export function explain({ code, status, details, message, isTemporary }) {
   return warningText({ ...details, code }) ?? other;
 }
 
-/** Explains why a payment method is not accepted for an order, if its reason is known. @param {any} obstacle */
-export function methodReason({ reason, max, minimum }) {
+/** Explains why a payment method is not accepted for an order, if its reason is known. @param {any} obstacle @param {any[]} lines */
+export function methodReason({ reason, max, minimum, sku_id, quantity_max }, lines = []) {
+  const name = lines.find(line => line.sku_id === sku_id)?.name;
   switch (reason) {
     case 'TOTAL_ABOVE':
       return t('Only for orders up to {amount}.', { amount: money(max) });
     case 'BELOW_MINIMUM':
       return t('Only for payments of {amount} or more.', { amount: money(minimum) });
     case 'UNPAID_STOCK':
+      if (name && quantity_max)
+        return t('We can hold at most {limit} × “{name}” without payment.', { limit: quantity_max, name });
       return t('We can’t hold this many units without payment. It may work with fewer.');
     case 'CURRENCY':
       return t('Not available in this currency.');

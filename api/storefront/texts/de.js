@@ -548,6 +548,7 @@ export default {
   'There are too many unpaid orders from your network. Please pay or cancel one of yours, or sign in to order.':
     'Aus Ihrem Netzwerk gibt es zu viele unbezahlte Bestellungen. Bitte bezahlen oder stornieren Sie eine Ihrer Bestellungen, oder melden Sie sich an.',
   'Only for orders up to {amount}.': 'Nur für Bestellungen bis {amount}.',
+  'We can hold at most {limit} × “{name}” without payment.': 'Ohne Zahlung können wir höchstens {limit} × „{name}“ reservieren.',
   'We can’t hold this many units without payment. It may work with fewer.':
     'So viele Stück können wir ohne Zahlung nicht reservieren. Versuchen Sie es mit weniger.',
   'Not available in this currency.': 'In dieser Währung nicht verfügbar.',

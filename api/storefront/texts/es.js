@@ -542,6 +542,7 @@ export default {
   'There are too many unpaid orders from your network. Please pay or cancel one of yours, or sign in to order.':
     'Hay demasiados pedidos sin pagar desde tu red. Paga o cancela uno de los tuyos, o inicia sesión para comprar.',
   'Only for orders up to {amount}.': 'Solo para pedidos de hasta {amount}.',
+  'We can hold at most {limit} × “{name}” without payment.': 'Sin pago podemos reservar como máximo {limit} × «{name}».',
   'We can’t hold this many units without payment. It may work with fewer.':
     'No podemos reservar tantas unidades sin pago. Prueba con menos.',
   'Not available in this currency.': 'No disponible en esta moneda.',

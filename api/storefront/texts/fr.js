@@ -548,6 +548,7 @@ export default {
   'There are too many unpaid orders from your network. Please pay or cancel one of yours, or sign in to order.':
     'Trop de commandes non réglées proviennent de votre réseau. Réglez ou annulez l’une des vôtres, ou connectez-vous pour commander.',
   'Only for orders up to {amount}.': 'Uniquement pour les commandes jusqu’à {amount}.',
+  'We can hold at most {limit} × “{name}” without payment.': 'Sans paiement, nous pouvons réserver au plus {limit} × « {name} ».',
   'We can’t hold this many units without payment. It may work with fewer.':
     'Nous ne pouvons pas réserver autant d’unités sans paiement. Essayez avec une quantité moindre.',
   'Not available in this currency.': 'Indisponible dans cette devise.',

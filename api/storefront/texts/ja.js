@@ -537,6 +537,7 @@ export default {
   'There are too many unpaid orders from your network. Please pay or cancel one of yours, or sign in to order.':
     'ご利用のネットワークからの未払い注文が多すぎます。ご自身の注文をお支払いまたはキャンセルするか、ログインしてご注文ください。',
   'Only for orders up to {amount}.': '{amount}以下のご注文に限ります。',
+  'We can hold at most {limit} × “{name}” without payment.': 'お支払い前にお取り置きできる「{name}」は{limit}点までです。',
   'We can’t hold this many units without payment. It may work with fewer.':
     'お支払い前にこの数量はお取り置きできません。数量を減らすとご利用いただける場合があります。',
   'Not available in this currency.': 'この通貨ではご利用いただけません。',

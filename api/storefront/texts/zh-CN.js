@@ -414,6 +414,7 @@ export default {
   'There are too many unpaid orders from your network. Please pay or cancel one of yours, or sign in to order.':
     '您所在网络的未付款订单过多。请先支付或取消一单，或登录后下单。',
   'Only for orders up to {amount}.': '仅限 {amount} 以内的订单。',
+  'We can hold at most {limit} × “{name}” without payment.': '付款前最多可为您保留 {limit} 件“{name}”。',
   'We can’t hold this many units without payment. It may work with fewer.': '未付款时无法为您保留这么多件，减少数量后或可使用。',
   'Not available in this currency.': '该币种不可用。',
   'Not available for presales.': '预售商品不可用。',
