@@ -49,14 +49,14 @@ export function ActionButtons({ of, path, needs, onDone }) {
     };
   return html`
     ${buttons.map(one => html`
-      <${Button} key=${one.path} icon=${one.icon} kind=${one === main ? 'main' : undefined} onClick=${() => ask(one)}>
+      <${Button} key=${one.label} icon=${one.icon} kind=${one === main ? 'main' : undefined} onClick=${() => ask(one)}>
         ${one.label}
       <//>
     `)}
     ${others.length > 0 && html`
       <${Menu} shape="square" title=${t('More actions')} label=${html`<${Icon} name="ellipsis" />`}>
         ${others.map(one => html`
-          <${Item} key=${one.path} icon=${one.icon} tone=${one.danger ? 'bad' : undefined} onClick=${() => ask(one)}>
+          <${Item} key=${one.label} icon=${one.icon} tone=${one.danger ? 'bad' : undefined} onClick=${() => ask(one)}>
             ${one.label}
           <//>
         `)}

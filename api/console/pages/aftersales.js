@@ -179,8 +179,10 @@ function Entry({ of: one, isShown }) {
 
 function AddressNotice() {
   const { data: settings } = useResource(may('settings:read') && '/config/aftersales');
+  /** @type {import('../types').SetupStep[]} */
+  const steps = useResource(settings?.return_address === '' && '/setup/checklist').data?.steps ?? [];
   return (
-    settings?.return_address === '' && html`
+    steps.some(one => one.code === 'RETURN_ADDRESS' && !one.is_done) && html`
       <${Banner} tone="warn" text=${t('Buyers don’t know where to send returns: the shop has no return address.')}>
         <a href=${href('/settings/aftersales')}>${t('Settings')}</a>
       <//>

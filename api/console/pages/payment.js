@@ -3,7 +3,7 @@
 import { useResource } from '../lib/api.js';
 import { money, time } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
-import { ONLINE, reversalStatuses } from '../lib/payments.js';
+import { MANUAL, ONLINE, reversalStatuses } from '../lib/payments.js';
 import { may } from '../lib/session.js';
 import { html } from '../lib/ui.js';
 import { ActionButtons, Button, usePost } from '../components/actions.js';
@@ -12,6 +12,7 @@ import { Card, Page, Pairs, UnloadedPage } from '../components/page.js';
 import { CallNotice, copyable, methodName, paymentBadge, RecordCard, refundRow, useOfOrder } from '../components/payments.js';
 import { ReversalNotices, TestNotice } from '../components/reversals.js';
 import { Banner } from '../components/state.js';
+import { receiptActions } from './order/actions.js';
 
 /** @param {{ no: string }} props */
 export default function PaymentPage({ no }) {
@@ -19,6 +20,8 @@ export default function PaymentPage({ no }) {
   const { data, error } = useResource(path);
   /** @type {import('../types').Refund[]} */
   const ofOrder = useOfOrder('/refunds', data?.order_no) ?? [];
+  const awaitsStaff = MANUAL.includes(data?.provider) && !data.paid_at && may('orders:read');
+  const order = useResource(awaitsStaff && `/orders/${data.order_no}`).data;
   const { busy, post, failure } = usePost();
   if (!data) return html`<${UnloadedPage} back=${back} error=${error} />`;
 
@@ -71,6 +74,9 @@ export default function PaymentPage({ no }) {
             <${Button} icon="refresh-cw" busy=${busy} onClick=${() => post(`${path}/query`, t('Status requested'))}>
               ${t('Ask the provider')}
             <//>
+          `}
+          ${awaitsStaff && order && html`
+            <${ActionButtons} of=${receiptActions(order)} path=${`/orders/${order.order_no}`} needs="wallets:write" />
           `}
           <${ActionButtons} of=${[close, discard, dispute]} path=${path} needs="payments:write" />
         `

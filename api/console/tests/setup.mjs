@@ -37,6 +37,8 @@ test('a credit with an unknown outcome keeps its key, also after another write',
 test('the first page lists the protections that are off, and one button turns them on', async () => {
   await visit({ ...PHONE, bypassCSP: true });
   await signIn();
+  // The demo has declined them, so only its checklist shows them.
+  await open('/?checklist=1');
   await page.getByText('What will be turned on').click();
   await see('Staff can’t approve their own requests');
   await press('Set up shop');

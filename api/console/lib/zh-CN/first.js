@@ -8,6 +8,16 @@ export default {
   'Set up shop': '完成店铺设置',
   'Set up your shop before you sell: choose its country and currency, and turn the protections on.':
     '开始销售前请完成店铺设置：选择国家或地区和货币，并开启保护措施。',
+  '{n} safer default is available|{n} safer defaults are available': '有 {n} 项更稳妥的默认设置',
+  'New shops begin with these. Nothing else changes, and you can change each of them in the settings.':
+    '新店铺默认采用这些设置。其他设置不变，每一项都可在设置中修改。',
+  'Use these defaults': '采用这些设置',
+  'Keep my settings': '保留现有设置',
+  'The safer defaults are on': '已采用新的默认设置',
+  'Your settings stay as they are': '设置保持不变',
+  'Up to 20 units can be bought without online payment': '无在线支付时也可购买 20 件',
+  'Seven days to pay by transfer': '转账付款期限为七天',
+  'cart refused by your limits|carts refused by your limits': '因限额无法下单的购物车',
   'What will be turned on': '将开启的保护措施',
   'Staff can’t approve their own requests': '员工不能审批自己的申请',
   'Unpaid orders can’t hold all stock': '未付款订单不能占满库存',

@@ -1,6 +1,15 @@
 // Simplified Chinese for shipments and after-sales.
 
 export default {
+  'Enter your address for returns': '填写退货地址',
+  'Buyers see it when you approve a return.': '同意退货后，买家会看到此地址。',
+  'The address on your invoices, or your contact address': '账单上的地址或联系地址',
+  'Receive and refund': '收货并退款',
+  'All items go back on sale. If some are damaged or missing, or for another amount, use “Receive return”.':
+    '所有商品将重新上架。如有损坏、缺失或需修改金额，请使用“签收退货”。',
+  'I have paid the money back': '我已退还款项',
+  'Otherwise it stays a task until you record it.': '否则在登记之前，它会保留为待办事项。',
+  'Photos from the buyer': '买家提供的照片',
   'Choose a carrier': '请选择承运商',
   'Another carrier…': '其他承运商…',
   'Name of the carrier': '承运商名称',

@@ -1,6 +1,18 @@
 // Simplified Chinese for the limits of buyers, keys that staff leave behind, and proxies.
 
 export default {
+  'More units than unpaid orders may hold': '超过未付款订单可占用的件数',
+  'More units of one item than an order may have': '超过单品每单件数上限',
+  'Above the largest order by transfer or on delivery': '超过转账或货到付款的最高金额',
+  'No payment method accepts this order': '没有适用于此订单的支付方式',
+  'Refused carts': '无法下单的购物车',
+  'No refused carts': '没有无法下单的购物车',
+  'Buyers filled these in the last seven days, and can’t order them. Raise the limit, or add a way to pay.':
+    '买家在最近七天选购了这些商品，但无法下单。请提高限额或添加支付方式。',
+  'Units that can always be bought without online payment': '无在线支付时始终可购买的件数',
+  'Per item and network, if you have no online payment. One unpaid order can hold a stock of this size.':
+    '按商品和网络地址计算，仅在没有在线支付时适用。一笔未付款订单即可占用这么多库存。',
+  'Defaults reviewed up to level': '默认设置已确认至级别',
   'Countries you sell to': '销售的国家或地区',
   'None chosen: buyers can order to every country.': '未选择时，买家可下单到任何国家或地区。',
   'Add a country': '添加国家或地区',

@@ -1,6 +1,18 @@
 // Simplified Chinese for payments, refunds, reconciliation, the ledger and providers.
 
 export default {
+  'Accepts a transfer until': '接受转账截止',
+  'Confirm late transfer': '确认逾期转账',
+  'Reopens the order at its old prices, if its items are still available. Otherwise send the money back.':
+    '如商品仍可供应，将按原价恢复订单；否则请退回款项。',
+  'Switch to cash on delivery': '改为货到付款',
+  'The order no longer expires, and can be shipped before it is paid.': '订单不再过期，可先发货后收款。',
+  'Refund outside the case': '在售后单之外退款',
+  'Refuse late payments': '不再接受逾期付款',
+  'Money that still arrives no longer reopens the order. This cannot be undone.': '之后到账的款项不再恢复订单。此操作无法撤销。',
+  'Name of a further field': '其他字段名称',
+  'Its value': '字段值',
+  'An empty value removes the field.': '留空则删除该字段。',
   Starting: '发起中',
   'Partly refunded': '部分退款',
   Abandoned: '已关闭',

@@ -18,6 +18,7 @@ import { parcelFields, usualCarrier } from '../../components/shipping.js';
 import { useSkus } from '../../components/skus.js';
 import { isDecided } from './decisions.js';
 import { PayingDialog } from './paying.js';
+import { receiveAndRefund } from './receive-and-refund.js';
 import { obstacleTexts } from './words.js';
 
 /** @typedef {import('../../lib/fulfilment.js').Case} Case */
@@ -79,10 +80,10 @@ export function CaseSteps({ one, order, replacement, onDecide }) {
         <//>
       `}
       <${ActionButtons}
-        of=${[...handling(one, mayShip), ...settling(one, awaitsSurcharge)].map(step => ({
+        of=${[receiveAndRefund(one, order), ...handling(one, mayShip), ...settling(one, awaitsSurcharge)].map(step => ({
           ...step,
           when: step.when !== false && allows(one, step.path),
-          dialog: step.terms && payingDialog(one, step),
+          dialog: step.terms ? payingDialog(one, step) : step.dialog,
         }))}
         path=${`/aftersales/${one.id}`}
         needs="orders:read"
@@ -149,6 +150,7 @@ const handling = (one, mayShip) => [
   {
     path: 'receive',
     main: true,
+    plain: true,
     icon: 'package-open',
     label: t('Receive return'),
     note: t('Do this when the parcel has arrived. Stock changes only with the inspection.'),

@@ -2,7 +2,7 @@
 // plain orders it omits holding, delivery and closing; those follow from the status.
 
 import { useResource } from '../../lib/api.js';
-import { money } from '../../lib/format.js';
+import { money, now } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
 import { hasOpenCase, isRefundable, isToShip, isUnpaid, mayHaveCase } from '../../lib/orders.js';
 import { MANUAL } from '../../lib/payments.js';
@@ -11,6 +11,7 @@ import { may } from '../../lib/session.js';
 import { html, useState } from '../../lib/ui.js';
 import { ActionButtons, Button } from '../../components/actions.js';
 import { AddressFields } from '../../components/address.js';
+import { AnnotationDialog } from '../../components/annotation.js';
 import { Icon } from '../../components/basic.js';
 import { useIsOwnReceipt } from '../../components/approval.js';
 import { paymentMethods } from '../../components/choices.js';
@@ -19,14 +20,29 @@ import { Dialog } from '../../components/overlay.js';
 import { NewCaseDialog } from './new-case.js';
 import { hasPayLink, PayLink } from './pay-link.js';
 import { amountDue } from './payment.js';
-import { RefundDialog } from './refund.js';
+import { RefundDialog, restOf } from './refund.js';
 import { ShipDialog } from './ship.js';
 
 /** @typedef {import('../../types').Order} Order */
 /** @typedef {import('../../components/actions.js').Action} Action */
 
-/** @param {Order} order @returns {Action[]} */
-function payments(order) {
+/** @param {Order} order */
+const hasMoneyToRefund = order => isRefundable(order) && order.totals.grand_total.amount > 0;
+
+/** Whether an expired order still accepts its transfer. @param {Order} order */
+const awaitsLateTransfer = order => now.value <= Date.parse(order.deadlines?.transfer_until ?? '');
+
+/** Returns the ways to record cash or a transfer. The page of a payment has them too. @param {Order} order @returns {Action[]} */
+export const receiptActions = order => payments(order).filter(one => one.path === 'confirm-payment');
+
+/** @param {import('../../components/form.js').Binder} field */
+const referenceFields = field => html`
+  <${Text} autofocus ...${field('reference', t('Reference'))} help=${t('Such as the number of the transfer or receipt.')} />
+  <${Check} ...${field('shared', t('This payment covers several orders'))} />
+`;
+
+/** @param {Order} order @param {string[]} methods those that the shop offers @returns {Action[]} */
+function payments(order, methods = []) {
   const due = amountDue(order);
   const amount = due && money(due);
   // With both, a page that is out of date pays neither another amount nor the next part of a presale.
@@ -57,13 +73,35 @@ function payments(order) {
           />
         `}
         <${Select} ...${field('provider', t('Payment method'))} options=${MANUAL.map(one => [one, paymentMethods()[one].name])} />
-        <${Text} autofocus ...${field('reference', t('Reference'))} help=${t('Such as the number of the transfer or receipt.')} />
-        <${Check} ...${field('shared', t('This payment covers several orders'))} />
+        ${referenceFields(field)}
       `,
     },
     {
+      path: 'confirm-payment',
+      when: awaitsLateTransfer(order),
+      needs: 'wallets:write',
+      main: true,
+      icon: 'banknote',
+      label: t('Confirm late transfer'),
+      note: t('Reopens the order at its old prices, if its items are still available. Otherwise send the money back.'),
+      verb: t('Confirm {amount}', { amount: money(order.payments?.[0]?.amount ?? order.totals.grand_total) }),
+      done: t('Payment received'),
+      initial: { ...expected, kind: order.payments?.[0]?.kind, provider: 'bank_transfer' },
+      form: referenceFields,
+    },
+    {
       path: 'pay',
-      when: isDue && (isUnpaid(order) || order.status === 'AWAITING_BALANCE'),
+      when: isUnpaid(order) && !order.replaces && !order.payments?.length && methods.includes('cash_on_delivery'),
+      icon: 'truck',
+      label: t('Switch to cash on delivery'),
+      note: t('The order no longer expires, and can be shipped before it is paid.'),
+      done: t('Saved'),
+      initial: { ...expected, provider: 'cash_on_delivery' },
+    },
+    {
+      path: 'pay',
+      // The carrier collects for a shipped order, until that is closed.
+      when: isDue && (order.fulfilment_status === 'UNFULFILLED' || order.status === 'CLOSED'),
       main: (order.payment_provider ?? (!order.manual && 'balance')) === 'balance' && order.status !== 'PAYING',
       icon: 'wallet',
       label: t('Pay from wallet'),
@@ -100,8 +138,8 @@ function payments(order) {
   ];
 }
 
-/** @param {Order} order @param {() => void} onShipped @param {boolean} needsNoParcel @returns {Action[]} */
-function actions(order, onShipped, needsNoParcel) {
+/** @param {Order} order @param {() => void} onShipped @param {boolean} needsNoParcel @param {string[]} methods @returns {Action[]} */
+function actions(order, onShipped, needsNoParcel, methods) {
   const { status } = order;
   const can = (/** @type {Order['status']} */ next) => order.allowed_transitions.includes(next);
   const isOpen = status !== 'REFUNDING' && order.fulfilment_status === 'UNFULFILLED' && (can('CANCELLED') || can('REFUNDING'));
@@ -145,7 +183,7 @@ function actions(order, onShipped, needsNoParcel) {
       note: t('The order can then be shipped.'),
       done: t('Hold released'),
     },
-    ...payments(order),
+    ...payments(order, methods),
     {
       path: 'deliver',
       when: status === 'SHIPPED' && !needsNoParcel,
@@ -176,6 +214,14 @@ function actions(order, onShipped, needsNoParcel) {
       dialog: onClose => html`<${NewCaseDialog} order=${order} onClose=${onClose} />`,
     },
     {
+      path: 'refund',
+      when: hasMoneyToRefund(order) && hasOpenCase(order) && restOf(order),
+      needs: 'refunds:write',
+      icon: 'undo-2',
+      label: t('Refund outside the case'),
+      dialog: onClose => html`<${RefundDialog} order=${order} onClose=${onClose} />`,
+    },
+    {
       path: 'hold',
       when: can('SHIPPED'),
       icon: 'pause',
@@ -198,6 +244,22 @@ function actions(order, onShipped, needsNoParcel) {
           help=${t('The buyer pays no more and no less, and the tax stays as it was calculated.')}
         />
       `,
+    },
+    {
+      path: 'annotation',
+      when: true,
+      icon: 'database',
+      label: t('Data of other systems'),
+      dialog: onClose => html`<${AnnotationDialog} of=${order} path=${`/orders/${order.order_no}`} onClose=${onClose} />`,
+    },
+    {
+      path: 'cancel',
+      when: awaitsLateTransfer(order),
+      danger: true,
+      icon: 'circle-x',
+      label: t('Refuse late payments'),
+      note: t('Money that still arrives no longer reopens the order. This cannot be undone.'),
+      done: t('Cancelled'),
     },
     {
       path: 'close',
@@ -245,16 +307,18 @@ export function Actions({ order, needsNoParcel }) {
   const [shipped, setShipped] = useState(false);
   const [refunding, setRefunding] = useState(false);
   const isOwnReceipt = useIsOwnReceipt(order);
+  const checkout = useResource(isUnpaid(order) && may('settings:read') && '/config/checkout').data;
+  const methods = checkout?.payment_methods ?? MANUAL;
   const isDone = shipped && !isToShip(order);
   return html`
-    ${isRefundable(order) && !hasOpenCase(order) && order.totals.grand_total.amount > 0 && may('refunds:write') && html`
+    ${hasMoneyToRefund(order) && !hasOpenCase(order) && may('refunds:write') && html`
       <${Button} icon="undo-2" onClick=${() => setRefunding(true)}>
         ${t('Refund')}
       <//>
     `}
     ${isDone && html`<${NextToShip} />`}
     <${ActionButtons}
-      of=${actions(order, () => setShipped(true), needsNoParcel)
+      of=${actions(order, () => setShipped(true), needsNoParcel, methods)
         .filter(one => !(isOwnReceipt && one.path === 'confirm-refund'))
         .map(one => ({ ...one, main: one.main && !isDone }))}
       path=${`/orders/${order.order_no}`}

@@ -49,6 +49,7 @@ export function Progress({ order, needsNoParcel }) {
 export function Deadlines({ order: { deadlines = {}, status, expire_time, replaces } }) {
   const rows = [
     [t('Reserved until'), isUnpaid({ status }) && !replaces && expire_time],
+    [t('Accepts a transfer until'), deadlines.transfer_until],
     [t('Balance due from'), deadlines.balance_from],
     [t('Balance due until'), deadlines.balance_until],
     [t('Completes on'), deadlines.confirm_at],

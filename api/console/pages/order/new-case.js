@@ -1,11 +1,12 @@
 // The dialog in which staff open an after-sales case for a buyer. Its figures are the server's dry run.
 
-import { send, useResource } from '../../lib/api.js';
+import { send, sendFile, useResource } from '../../lib/api.js';
 import { money } from '../../lib/format.js';
 import { caseKinds, caseRequest, kindsFor, linesFor, replacementOf, replacementOptions } from '../../lib/fulfilment.js';
 import { t } from '../../lib/i18n.js';
+import { productPicture } from '../../lib/photos.js';
 import { may } from '../../lib/session.js';
-import { html } from '../../lib/ui.js';
+import { html, useState } from '../../lib/ui.js';
 import { useQuote } from '../../components/bill.js';
 import { useWrite } from '../../components/edit.js';
 import { Amount, Check, Select, Stepper, Text } from '../../components/fields.js';
@@ -26,8 +27,15 @@ export function NewCaseDialog({ order, onClose }) {
   const request = returnable && caseRequest(returnable, values);
   const body = request && { ...request, ignore_window: values.ignore_window || undefined };
   const preview = /** @type {any} */ (useQuote('/aftersales?dry_run=true', body));
+  const [photos, setPhotos] = useState(/** @type {File[]} */ ([]));
   const write = async () => {
-    const { id } = await send('POST', '/aftersales', { ...body, reason: values.reason.trim() });
+    const evidence = [];
+    for (const photo of photos) {
+      const stored = await sendFile('/aftersales/photos', { order_no: order.order_no }, await productPicture(photo));
+      evidence.push(stored.body.hash);
+    }
+
+    const { id } = await send('POST', '/aftersales', { ...body, evidence, reason: values.reason.trim() });
     location.hash = pageOfCase(id, order.order_no) ?? location.hash;
   };
   return html`
@@ -62,6 +70,15 @@ export function NewCaseDialog({ order, onClose }) {
         `)}
         ${values.kind === 'CLAIM' && html`<${Amount} ...${field('amount', t('Amount'))} help=${t('The buyer keeps the items.')} />`}
         <${Text} ...${field('reason', t('Reason'))} help=${t('The buyer sees this.')} />
+        <label class="field">
+          <span class="label">${t('Photos from the buyer')}</span>
+          <input
+            type="file"
+            accept="image/*"
+            multiple
+            onChange=${(/** @type {any} */ event) => setPhotos([...event.target.files])}
+          />
+        </label>
         ${returnable.obstacle === 'WINDOW_CLOSED' && may('refunds:write') && html`
           <${Check} ...${field('ignore_window', t('Accept it although the return period has ended'))} />
         `}

@@ -5,7 +5,7 @@ import { isTemporary, send, useResource } from '../../lib/api.js';
 import { money } from '../../lib/format.js';
 import { chosenLines, unitsOf } from '../../lib/fulfilment.js';
 import { comma, t } from '../../lib/i18n.js';
-import { lineOf } from '../../lib/orders.js';
+import { hasOpenCase, lineOf } from '../../lib/orders.js';
 import { MANUAL } from '../../lib/payments.js';
 import { may } from '../../lib/session.js';
 import { html } from '../../lib/ui.js';
@@ -33,6 +33,22 @@ function scopeOf({ by, units, shipping, amount, restock }) {
   return lines.length ? { lines, shipping, restock } : shipping && { shipping };
 }
 
+/** Returns the scope of all that can be refunded beside the open cases, if there is anything. @param {Order} order */
+export function restOf(order) {
+  if (!hasOpenCase(order)) return { all: true };
+
+  const held = order.aftersales?.flatMap(one => (one.open ? one.lines : [])) ?? [];
+  const lines = order.lines.flatMap((line, at) => {
+    const line_id = line.line_id ?? at + 1;
+    const inCases = unitsOf(held.filter(one => one.line_id === line_id));
+    const quantity = line.quantity - (line.refunded_quantity ?? 0) - (line.removed_quantity ?? 0) - inCases;
+    return quantity > 0 ? { line_id, quantity } : [];
+  });
+  const shipping = !!order.totals.shipping?.amount && !order.refunds;
+  if (lines.length) return { lines, shipping };
+  return shipping ? { shipping } : undefined;
+}
+
 /** @param {{ order: Order, onClose: () => void }} props */
 export function RefundDialog({ order, onClose }) {
   const { order_no } = order;
@@ -47,7 +63,7 @@ export function RefundDialog({ order, onClose }) {
   const body = scope && { order_no, ...scope, to: values.to };
   // After an unknown outcome the request has to stay the same, so that it keeps its idempotency key.
   const rejection = problem && !isTemporary(problem) ? problem : null;
-  const { quote: rest, error } = useDryRun({ order_no, all: true }, rejection);
+  const { quote: rest, error } = useDryRun({ order_no, ...restOf(order) }, rejection);
   const preview = useDryRun(body, rejection);
   const refund = preview.quote;
   const needsApproval = refund?.status === 'REQUESTED';

@@ -23,6 +23,7 @@ function Form({ values, field, set }) {
           <${Text}
             lines=${3}
             ...${field('return_address', t('Return address'))}
+            placeholder=${t('The address on your invoices, or your contact address')}
             help=${t('Buyers see it when their return or exchange is approved. Include a name and a phone number.')}
           />
           <${Check}

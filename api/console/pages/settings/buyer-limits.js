@@ -79,6 +79,11 @@ export const BuyerLimits = ({ field }) => html`
         )}
       />
       <${Count}
+        ...${field('unpaid_allowance_units', t('Units that can always be bought without online payment'))}
+        placeholder="5"
+        help=${t('Per item and network, if you have no online payment. One unpaid order can hold a stock of this size.')}
+      />
+      <${Count}
         ...${field('unpaid_orders_per_network_max', t('Unpaid orders of guests per network address'))}
         help=${t('If empty: 10 for each e-mail address. Customers who sign in can always have 10.')}
       />

@@ -1,11 +1,14 @@
-// The protections that are off, until the shop is set up.
+// The protections that the shop has neither taken nor declined: all until it is set up, then those of later releases.
 
-import { useResource } from '../../lib/api.js';
+import { refresh, send, useResource } from '../../lib/api.js';
 import { lang, loadWords, t } from '../../lib/i18n.js';
-import { go } from '../../lib/router.js';
+import { go, route } from '../../lib/router.js';
 import { may } from '../../lib/session.js';
 import { html, useState } from '../../lib/ui.js';
+import { Check } from '../../components/fields.js';
 import { Card } from '../../components/page.js';
+import { Reason } from '../../components/state.js';
+import { toast } from '../../components/toast.js';
 
 /** On a phone, the open list would fill the screen. */
 const IS_WIDE = matchMedia('(min-width: 52rem)').matches;
@@ -13,10 +16,12 @@ const IS_WIDE = matchMedia('(min-width: 52rem)').matches;
 /** @returns {Record<import('../../types').Protection['name'], string>} */
 const labels = () => ({
   unpaid_share_max_bps: t('Unpaid orders can’t hold all stock'),
+  unpaid_allowance_units: t('Up to 20 units can be bought without online payment'),
   unpaid_orders_per_network_max: t('Limit on guests’ unpaid orders'),
   abandoned_holds_max: t('No repeated holds without paying'),
   line_quantity_max: t('Limit on units per order'),
   bank_transfer_max_minor: t('Largest order by transfer'),
+  bank_transfer_overtime: t('Seven days to pay by transfer'),
   cash_on_delivery_listed_only: t('Cash on delivery limited by currency'),
   coupons_per_order_max: t('One coupon per order'),
   free_skus_blocked: t('Items priced at 0 are only gifts'),
@@ -39,7 +44,9 @@ export function Protections({ isEmpty }) {
   const setup = useResource(may('settings:write') && '/setup').data;
   const [dialog, setDialog] = useState(/** @type {any} */ (null));
   const off = setup?.protections.filter(one => !one.is_on) ?? [];
-  if (!setup || setup.set_up_at || !off.length) return null;
+  const offered = off.filter(one => one.is_offered).map(one => one.name);
+  if (setup?.set_up_at) return offered.length > 0 && html`<${NewDefaults} offered=${offered} />`;
+  if (!setup || !(offered.length || route.value.query.checklist)) return null;
   const open = async () => {
     const [{ SetupDialog }] = await Promise.all([import('./setup.js'), loadWords(lang.value, 'all')]);
     setDialog(html`<${SetupDialog} of=${setup} onClose=${() => setDialog(null)} />`);
@@ -65,5 +72,46 @@ export function Protections({ isEmpty }) {
       </div>
     <//>
     ${dialog}
+  `;
+}
+
+/** @param {{ offered: import('../../types').Protection['name'][] }} props */
+function NewDefaults({ offered }) {
+  const [declined, setDeclined] = useState(/** @type {Record<string, boolean>} */ ({}));
+  const [problem, setProblem] = useState(null);
+  const chosen = offered.filter(name => !declined[name]);
+
+  /** @param {string[]} take */
+  const review = take =>
+    send('POST', '/setup/defaults', { take }).then(() => {
+      toast(take.length ? t('The safer defaults are on') : t('Your settings stay as they are'));
+      refresh();
+    }, setProblem);
+
+  return html`
+    <${Card} title=${t('{n} safer default is available|{n} safer defaults are available', { n: offered.length })}>
+      <div class="stack protections">
+        <p>${t('New shops begin with these. Nothing else changes, and you can change each of them in the settings.')}</p>
+        <div class="stack" data-gap="s">
+          ${offered.map(name => html`
+            <${Check}
+              key=${name}
+              label=${labels()[name]}
+              value=${!declined[name]}
+              onInput=${(/** @type {boolean} */ isOn) => setDeclined({ ...declined, [name]: !isOn })}
+            />
+          `)}
+        </div>
+        <${Reason} of=${problem} />
+        <div class="btn-row">
+          <button type="button" class="btn" data-kind="main" disabled=${!chosen.length} onClick=${() => review(chosen)}>
+            ${t('Use these defaults')}
+          </button>
+          <button type="button" class="btn" onClick=${() => review([])}>
+            ${t('Keep my settings')}
+          </button>
+        </div>
+      </div>
+    <//>
   `;
 }

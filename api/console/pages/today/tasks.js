@@ -254,6 +254,24 @@ function useLosses() {
   };
 }
 
+/** Reads them only once, because each request prices the recent carts. */
+function useRefusedCarts() {
+  const [n, setCount] = useState(0);
+  useEffect(() => {
+    if (!may('orders:read')) return;
+    get('/carts/refused').then(
+      ({ body }) => setCount(body.data.length),
+      () => {},
+    );
+  }, []);
+  return {
+    count: n || undefined,
+    label: t('cart refused by your limits|carts refused by your limits', { n }),
+    to: href('/refused-carts'),
+    icon: 'ban',
+  };
+}
+
 /** @param {{ of: import('../../types').Tasks }} props */
 export function Tasks({ of }) {
   const { tasks, failed, matchedDay } = useMoneyTasks(of);
@@ -291,6 +309,7 @@ export function Tasks({ of }) {
       to: href('/orders', { uncollected: 1 }),
       icon: 'wallet',
     },
+    useRefusedCarts(),
     useLowStock(of.low_stock ?? 0),
     {
       count: of.on_hold,

@@ -1,0 +1,82 @@
+// The usual end of a return in one dialog: the goods are back and fine, and the buyer gets the money.
+
+import { get, send, useResource } from '../../lib/api.js';
+import { money } from '../../lib/format.js';
+import { t } from '../../lib/i18n.js';
+import { isRefundable } from '../../lib/orders.js';
+import { MANUAL } from '../../lib/payments.js';
+import { go } from '../../lib/router.js';
+import { may } from '../../lib/session.js';
+import { html } from '../../lib/ui.js';
+import { useIsOwnReceipt } from '../../components/approval.js';
+import { FormDialog } from '../../components/dialog-form.js';
+import { Check } from '../../components/fields.js';
+import { flagBanner } from './words.js';
+
+/** @typedef {import('../../lib/fulfilment.js').Case} Case */
+/** @typedef {import('../../types').Order} Order */
+
+/** @param {Case} one @param {Order} [order] @returns {import('./steps.js').Step} */
+export const receiveAndRefund = (one, order) => ({
+  path: 'receive',
+  when: one.type === 'RETURN_REFUND' && !!order && isRefundable(order),
+  needs: 'aftersales:write',
+  main: true,
+  icon: 'undo-2',
+  label: t('Receive and refund'),
+  dialog: onClose => html`<${ReceiveAndRefund} ...${{ one, order, onClose }} />`,
+});
+
+/**
+ * Takes the steps that are left, so that a second try continues after a failure.
+ * @param {Case} shown @param {boolean} isPaidBack
+ */
+async function settle(shown, isPaidBack) {
+  const path = `/aftersales/${shown.id}`;
+  /** @type {Case} */
+  let one = (await get(path)).body;
+  if (one.allowed_actions?.includes('receive')) one = await send('POST', `${path}/receive`, {});
+  if (one.status === 'RECEIVED') one = await send('POST', `${path}/inspect`, { disposition: 'GOOD' });
+  const isRefunded = ['REFUNDING', 'REFUNDED'].includes(one.status);
+  if (!isRefunded) one = await send('POST', `${path}/refund`, { expected_amount: shown.amount });
+  if (!isPaidBack) return;
+
+  const open = one.refunds.filter(({ status }) => !['SUCCEEDED', 'REJECTED'].includes(status));
+  for (const { id } of open) {
+    /** @type {import('../../types').Refund} */
+    const refund = (await get(`/refunds/${id}`)).body;
+    const isAsShown = refund.allowed_actions?.includes('confirm') && !refund.payouts.some(payout => payout.set_off_minor);
+    if (!isAsShown) return go(`/refunds/${id}`);
+    await send('POST', `/refunds/${id}/confirm`, {});
+  }
+}
+
+/** @param {{ one: Case, order: Order, onClose: () => void }} props */
+function ReceiveAndRefund({ one, order, onClose }) {
+  const isOwnReceipt = useIsOwnReceipt(order);
+  const isPaidByHand = order.receipts?.length === 1 && MANUAL.includes(order.receipts[0].provider) && !order.replaces;
+  const limit = useResource(may('settings:read') && '/config/refunds').data?.approval_above_minor;
+  const isBelowApproval = limit === null || one.amount.amount + (order.refunded?.amount ?? 0) <= limit;
+  // An agent's debt may lower the payout.
+  const isFinal = isBelowApproval && !order.agents?.length && !order.restock_agent_id;
+  const mayRecord = isPaidByHand && isFinal && may('wallets:write') && !isOwnReceipt;
+  return html`
+    <${FormDialog}
+      title=${t('Receive and refund')}
+      note=${t('All items go back on sale. If some are damaged or missing, or for another amount, use “Receive return”.')}
+      verb=${t('Refund {amount}', { amount: money(one.amount) })}
+      done=${t('Refund started')}
+      write=${(/** @type {{ paid_back?: boolean }} */ values) => settle(one, !!values.paid_back)}
+      onClose=${onClose}>
+      ${(/** @type {import('../../components/form.js').Binder} */ field) => html`
+        ${flagBanner(one)}
+        ${mayRecord && html`
+          <${Check}
+            ...${field('paid_back', t('I have paid the money back'))}
+            help=${t('Otherwise it stays a task until you record it.')}
+          />
+        `}
+      `}
+    <//>
+  `;
+}
