@@ -138,6 +138,15 @@ async function savePapers(papers, ids, onGaps, query) {
   const save = async some => {
     const { body, headers } = await get(`/shipments/${papers}`, { [isPending ? 'order_nos' : 'ids']: some.join(','), ...query });
     download(body, `${papers.replace('pending/', '')}-${isPending ? shortNumber(some[0]) : some[0]}.pdf`);
+    const n = Number(headers.get('x-replaced-labels'));
+    if (n)
+      toast(
+        t(
+          '{n} SF Express parcel has the shop’s label, which the courier may refuse.|{n} SF Express parcels have the shop’s label, which the courier may refuse.',
+          { n },
+        ),
+        { isWarning: true },
+      );
     const orders = headers.get('x-unprintable-orders');
     const packages = headers.get('x-missing-fonts')?.replaceAll(',', ', ');
     const advice =

@@ -166,6 +166,7 @@ const messages = [
     /^must be the shop's HTTPS address/,
     () => t('Enter an HTTPS address without a path, such as {example}', { example: 'https://shop.example' }),
   ],
+  [/^must be a free file name/, () => t('Copy the file’s name, which ends in .txt, .html or .xml')],
   [/^must have at most \d+ bytes$/, () => t('This is too long for a key')],
   [/^must name one or more scenes/, () => t('Choose at least one')],
   [/^belongs to another account/, () => t('This belongs to another merchant account. Disable this one, then connect the other.')],

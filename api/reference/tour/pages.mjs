@@ -16,6 +16,7 @@ export async function pages(tour) {
   await tour.call('getOrderConsent');
 
   tour.ids.language = 'de';
+  await tour.call('replaceRootFiles', { files: [{ name: 'MP_verify_a1B2c3.txt', text: 'a1B2c3' }] });
   await tour.call('replaceShopWords', { texts: { Cart: 'Einkaufskorb' } });
   await tour.call('getShopWords');
   await tour.call('listStorefrontTexts');

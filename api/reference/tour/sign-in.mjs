@@ -25,6 +25,8 @@ export function identities(tour) {
   const query = `appid=${app_id}&redirect_uri=https%3A%2F%2Fshop.example%2Faccount&response_type=code&scope=snsapi_userinfo`;
   const url = `https://open.weixin.qq.com/connect/oauth2/authorize?${query}&state=${'5f'.repeat(16)}#wechat_redirect`;
   described('authorizeAtWechat', { return_to: '/account' }, { url });
+  const config = { appId: app_id, timestamp: 1794326400, nonceStr: '5f'.repeat(16), signature: '0f9d'.repeat(10) };
+  described('signWechatPage', { path: '/agent' }, config);
   described('proveWechatOpenid', wechat, { app_id, openid_proof: 'MTc5'.padEnd(100, 'x'), expires_in: 7200 });
   described('linkMyPhone', sms, ofPhone);
   described('linkMyWechat', wechat, { data: [{ ...owned, kind: 'WECHAT', app_id, phone: null }] });

@@ -39,8 +39,18 @@ function payeeFields(channel, minor, { wechat }) {
   return needsName ? { name: t('Your real name, as verified in WeChat') } : {};
 }
 
+/** Returns the terms with the lower of the shop's limits and the channel's. @param {string} channel @param {any} terms */
+function termsOf(channel, terms) {
+  if (channel !== 'wechat' || !terms.wechat) return terms;
+  const lowest = (/** @type {any[]} */ ...limits) => limits.filter(Boolean).sort((a, b) => a.amount - b.amount)[0];
+  const max = lowest(terms.max, terms.wechat.max);
+  const left_today = lowest(terms.left_today, terms.wechat.left_today);
+  return { ...terms, max, left_today, withdrawable: lowest(terms.withdrawable, max, left_today) };
+}
+
 /** @param {string} channel @param {number} minor @param {any} terms */
-function amountFault(channel, minor, { currency, min, wechat, withdrawable }) {
+function amountFault(channel, minor, terms) {
+  const { currency, min, wechat, withdrawable } = termsOf(channel, terms);
   if (minor > withdrawable.amount) return t('You can withdraw up to {amount} now.', { amount: money(withdrawable) });
   const amount = Math.max(min?.amount ?? 1, channel === 'wechat' && wechat ? wechat.min.amount : 1);
   return minor < amount && t('Withdraw at least {amount}.', { amount: money({ amount, currency }) });
@@ -76,12 +86,13 @@ function Review({ form, rows, payout, onSend, onBack }) {
 /** @param {{ first: any, owed: any, earlier: any[], reload: () => Promise<any>, onSent: () => void }} props `earlier` has the latest withdrawals. */
 function Request({ first, owed, earlier, reload, onSent }) {
   const [terms, setTerms] = useState(first);
-  const { currency, channels, fee_bps, min, max, left_today, available, withdrawable } = terms;
+  const { currency, channels, fee_bps, min, available } = terms;
   const form = useForm({ name: ownContact().name, channel: earlier[0]?.channel });
   const [isReviewing, setReviewing] = useState(false);
   const [wantsSame, setWantsSame] = useState(/** @type {boolean | undefined} */ (undefined));
   const [amount, setAmount] = useState(/** @type {any} */ ({ currency }));
   const channel = channels.includes(form.values.channel) ? form.values.channel : channels[0];
+  const { max, left_today, withdrawable } = termsOf(channel, terms);
   const feeMinor = Number((BigInt(amount.amount ?? 0) * BigInt(fee_bps)) / 10_000n);
   const payoutMinor = (amount.amount ?? 0) - feeMinor;
   const fault = amountFault(channel, amount.amount, terms);
@@ -124,7 +135,7 @@ function Request({ first, owed, earlier, reload, onSent }) {
       <${Sums} rows=${limits.filter(([, limit]) => limit).map(([label, limit]) => [label, money(limit)])} />
       ${owed.amount ? html`
         <${Debt} owed=${owed} />
-      ` : !channels.length || !withdrawable.amount ? html`
+      ` : !channels.length || !terms.withdrawable.amount ? html`
         <${Notice}
           text=${
             channels.length

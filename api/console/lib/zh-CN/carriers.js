@@ -4,6 +4,8 @@ export default {
   'Some characters couldn’t be printed': '部分字符无法打印',
   'The papers of these orders show ? in their place. Complete them by hand before the parcels leave.':
     '以下订单的单据中，这些字符显示为“?”。请在包裹发出前手工补写。',
+  '{n} SF Express parcel has the shop’s label, which the courier may refuse.|{n} SF Express parcels have the shop’s label, which the courier may refuse.':
+    '{n} 个顺丰包裹使用的是店铺面单，快递员可能拒收。',
   'To print every letter, install {packages} on the shop’s servers and restart them.':
     '要完整打印所有文字，请在店铺的服务器上安装 {packages} 并重启。',
   Carriers: '承运商',

@@ -33,6 +33,7 @@ export default {
   'Unpaid orders use up no codes': '未付款订单不消耗优惠码',
   'Back-in-stock requests need a confirmation': '到货提醒需确认邮箱',
   'Only warehouse staff add stock': '仅库存人员可录入库存',
+  'WeChat’s usual limit of ¥200 a payout': '微信提现默认单笔 200 元',
   'No test money in wallets': '测试款项不入钱包',
   'People review refunds without a return': '仅退款须人工审核',
   '14 days for returns': '14 天退货期',

@@ -31,6 +31,20 @@ export default {
   'An official account lets buyers sign in and pay in WeChat’s browser. If you have several apps, connect them in WeChat’s open platform first, so that each person gets one account.':
     '添加服务号后，买家可在微信内登录和支付。如有多个应用，请先将它们绑定到同一个微信开放平台账号，以免同一个人产生多个账户。',
   'Add an app': '添加应用',
+  'Domain verification': '域名验证',
+  'MP_verify, WeChat, search engines': 'MP_verify、微信、校验文件、搜索引擎',
+  'Add WeChat’s verification file': '添加微信校验文件',
+  'Verification files': '校验文件',
+  'Add a file': '添加文件',
+  'File name': '文件名',
+  'Content of the file': '文件内容',
+  'WeChat and search engines give you a file to prove that the domain is yours. Copy its name and its content here. It works even while the shop is closed.':
+    '微信和搜索引擎会提供一个文件，用来证明域名归您所有。请把文件名和内容复制到这里。店铺未开业时同样有效。',
+  'Add only files from your own accounts: whoever made a file can claim the domain at that service.':
+    '请只添加您自己账号的文件：生成文件的人可以在该平台认领此域名。',
+  'Copy the file’s name, which ends in .txt, .html or .xml': '请复制以 .txt、.html 或 .xml 结尾的文件名',
+  'For Microsoft Entra, add the optional claims email and xms_edov to the ID token.':
+    '使用 Microsoft Entra 时，请在 ID 令牌中添加可选声明 email 和 xms_edov。',
   'In the official account, enter {host} as the domain for web authorisation (网页授权域名).':
     '请在服务号后台将 {host} 设为网页授权域名。',
   'Enter one phone number': '请输入一个手机号',

@@ -332,6 +332,12 @@ export default {
   'Type of the statement': '报备信息类型',
   'Statements to WeChat Pay': '转账场景报备信息',
   'Parcels last changed': '包裹最近变更',
+  'WeChat’s limits for payouts': '微信转账额度',
+  '¥200 a transfer and ¥2,000 per agent and day, unless you have entered others.':
+    '单笔 200 元、每位代理每日 2,000 元；为微信支付填写了其他额度时，以填写的为准。',
+  'Limit per transfer': '单笔限额',
+  'Copy them from 转账额度 in the merchant platform. They begin at ¥200 a transfer and ¥2,000 a day, or ¥200 a day for sole traders.':
+    '请按商户平台的“转账额度”填写。初始为单笔 200 元、每人每日 2,000 元，个体户为每人每日 200 元。',
   'Transfer scene ID': '转账场景 ID',
   'Type of statement {n}': '报备信息类型 {n}',
   'Text of statement {n}': '报备信息内容 {n}',

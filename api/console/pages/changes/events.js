@@ -248,6 +248,7 @@ export const names = () =>
     ...edits('shop.visit_count', t('Count of visits')),
     ...edits('shop.alert_routing', t('Routing of alerts')),
     ...edits('shop.alert_silence', t('Silence')),
+    ...edits('shop.root_files', t('Domain verification')),
     ...edits('shop.visit_settings', t('Visitor statistics')),
     ...edits('content.page', t('Page of the shop')),
     ...edits('content.page_link', t('Link to a page')),

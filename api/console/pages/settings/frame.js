@@ -21,7 +21,7 @@ export function SettingsPage({ path, editNeeds = 'settings:write', children }) {
 }
 
 /** The API replaces these documents as a whole. */
-const WHOLE = ['/config/tax', '/config/invoices', '/config/visits', '/config/staff', '/config/privacy'];
+const WHOLE = ['/config/tax', '/config/invoices', '/config/visits', '/config/staff', '/config/privacy', '/config/root-files'];
 
 /**
  * Edits a document, and some fields of others in the same form, so that a page can follow a task.

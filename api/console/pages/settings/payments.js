@@ -26,7 +26,13 @@ export default function PaymentSettings() {
     statusHelp: t('A disabled account takes no new payments, but still refunds.'),
   };
   const { data: settings, editor } = useSettings('/config/checkout', {
-    '/config/refunds': ['approval_above_minor', 'wallet_approval_above_minor', 'four_eyes', 'test_money_blocked'],
+    '/config/refunds': [
+      'approval_above_minor',
+      'wallet_approval_above_minor',
+      'four_eyes',
+      'test_money_blocked',
+      'wechat_payouts_limited',
+    ],
     '/settings': ['normal_order_overtime'],
   });
   const { field, view } = editor;
@@ -80,6 +86,10 @@ export default function PaymentSettings() {
                 <${Check}
                   ...${field('test_money_blocked', t('Keep test money out of wallets'))}
                   help=${t('A payment with test keys then cannot be refunded to a wallet, where it would buy real goods.')}
+                />
+                <${Check}
+                  ...${field('wechat_payouts_limited', t('WeChat’s usual limit of ¥200 a payout'))}
+                  help=${t('¥200 a transfer and ¥2,000 per agent and day, unless you have entered others.')}
                 />
               </fieldset>
             <//>

@@ -27,6 +27,7 @@ const all = () => [
   ['/settings/trade', t('Discount rules'), t('maximum discount, free orders, minimum spend')],
   ['/settings/sign-in', t('Customer sign-in'), t('WeChat, mini program, SMS')],
   ['/settings/staff-sign-in', t('Staff sign-in'), t('two-step, 2FA, single sign-on, SSO, OpenID Connect')],
+  ['/settings/root-files', t('Domain verification'), t('MP_verify, WeChat, search engines')],
   ['/settings/levels', t('Customer levels'), t('members, VIP')],
   ['/settings/privacy', t('Data retention'), t('personal data, privacy, GDPR, erase')],
   ['/settings/visits', t('Visitor counting'), t('analytics, statistics, privacy, cookies')],

@@ -152,7 +152,8 @@ function Wechat({ values, field, saved, working }) {
           <p class="small dim">
             ${t('In the official account, enter {host} as the domain for web authorisation (网页授权域名).', {
               host: new URL(shop.public_url).hostname,
-            })}
+            })}${' '}
+            <a href=${href('/settings/root-files')}>${t('Add WeChat’s verification file')}</a>
           </p>
         `}
       </div>

@@ -132,7 +132,12 @@ function EditProvider({ old, address, onSaved, onClose }) {
           <${Copy} text=${address} />
         </div>
         <${Text} ...${field('name', t('Name'))} autofocus help=${t('Shown on the sign-in page.')} />
-        <${Text} ...${field('issuer', t('Issuer URL'))} disabled=${!!old.id} placeholder="https://id.example.com" />
+        <${Text}
+          ...${field('issuer', t('Issuer URL'))}
+          disabled=${!!old.id}
+          placeholder="https://id.example.com"
+          help=${t('For Microsoft Entra, add the optional claims email and xms_edov to the ID token.')}
+        />
         <${Text} ...${field('client_id', t('Client ID'))} autocomplete="off" />
         <${Text}
           ...${field('client_secret', t('Client secret'))}

@@ -3,7 +3,7 @@
 import { t } from '../../lib/i18n.js';
 import { html } from '../../lib/ui.js';
 import { Text } from '../../components/fields.js';
-import { Choices, Group } from '../../components/inputs.js';
+import { Choices, Group, Minor } from '../../components/inputs.js';
 
 /** @typedef {import('../../types').AccountOptions} Options */
 
@@ -15,26 +15,39 @@ const DEFAULT_SCENE = {
     { info_type: '报酬说明', info_content: '推广佣金' },
   ],
 };
+/** The API's defaults, in fen. */
+const DEFAULT_LIMITS = { max_minor: 20_000, daily_limit_minor: 200_000 };
+const NO_LIMITS = { max_minor: null, daily_limit_minor: null };
 const NO_DETAIL = { info_type: '', info_content: '' };
 
 /** @param {string} text */
 const appsIn = text => [...new Set(text.split(/[\s,，;；]+/).filter(Boolean))];
 
 /** Returns the options as the form edits them. @param {Options} options */
-export function wechatDraft({ app_ids = [], shipping_app_ids = [], transfer_scene = DEFAULT_SCENE }) {
+export function wechatDraft({ app_ids = [], shipping_app_ids = [], transfer_scene = DEFAULT_SCENE, transfer_limits }) {
   const details = transfer_scene.report_infos;
   const report_infos = Array.from({ length: Math.max(details.length, 2) }, (_, at) => details[at] ?? NO_DETAIL);
-  return { app_ids: app_ids.join(' '), shipping_app_ids, transfer_scene: { ...transfer_scene, report_infos } };
+  return {
+    app_ids: app_ids.join(' '),
+    shipping_app_ids,
+    transfer_scene: { ...transfer_scene, report_infos },
+    transfer_limits: transfer_limits ?? NO_LIMITS,
+  };
 }
 
-/** The reverse of `wechatDraft`. @param {ReturnType<typeof wechatDraft>} draft @param {string} ownApp @returns {Options} */
-export function wechatOptions({ app_ids, shipping_app_ids, transfer_scene: { scene_id, report_infos } }, ownApp) {
+/** The reverse of `wechatDraft`. @param {ReturnType<typeof wechatDraft>} draft @param {string} ownApp */
+export function wechatOptions(
+  { app_ids, shipping_app_ids, transfer_scene: { scene_id, report_infos }, transfer_limits },
+  ownApp,
+) {
+  const limits = Object.entries(transfer_limits).filter(([, minor]) => minor !== null);
   const apps = appsIn(app_ids).filter(app => app !== ownApp);
   const details = report_infos.map(one => ({ info_type: one.info_type.trim(), info_content: one.info_content.trim() }));
   return {
     app_ids: apps,
     shipping_app_ids: shipping_app_ids.filter(app => app === ownApp || apps.includes(app)),
     transfer_scene: { scene_id: scene_id.trim(), report_infos: details.filter(one => one.info_type || one.info_content) },
+    transfer_limits: limits.length ? { ...DEFAULT_LIMITS, ...Object.fromEntries(limits) } : null,
   };
 }
 
@@ -62,6 +75,16 @@ export const WechatFields = ({ field, draft, ownApp }) => html`
           />
         </div>
       `)}
+    </div>
+  <//>
+  <${Group}
+    label=${t('WeChat’s limits for payouts')}
+    help=${t(
+      'Copy them from 转账额度 in the merchant platform. They begin at ¥200 a transfer and ¥2,000 a day, or ¥200 a day for sole traders.',
+    )}>
+    <div class="grid-2">
+      <${Minor} currency="CNY" ...${field('options/transfer_limits/max_minor', t('Limit per transfer'))} />
+      <${Minor} currency="CNY" ...${field('options/transfer_limits/daily_limit_minor', t('Limit per agent and day'))} />
     </div>
   <//>
 `;
