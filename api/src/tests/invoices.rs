@@ -51,7 +51,10 @@ fn numbers(papers: &[Value]) -> Vec<String> {
 
 impl Seller {
     async fn start() -> Self {
-        let bench = Bench::start().await;
+        Self::on(Bench::start().await).await
+    }
+
+    async fn on(bench: Bench) -> Self {
         bench.write(rates(190_000)).await.expect(200);
         let mut lines = Vec::new();
         for (code, price, class) in [("BOOK", 1_070, "reduced"), ("BEANS", 1_190, "standard")] {

@@ -1,6 +1,7 @@
 //! Checks of the books. Every test of the API ends with one, so a false alarm fails the test that causes it.
 
 mod damaged_rows;
+mod lives;
 
 use std::time::Duration;
 

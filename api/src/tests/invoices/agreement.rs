@@ -12,6 +12,17 @@ impl Seller {
         shop
     }
 
+    /// Returns the number of a shipped order, and the path at which its provider reports disputes.
+    async fn ship_disputable(&self) -> (String, String) {
+        let no = self.place(json!({})).await;
+        let payment = post("/api/v2/payments?wait=30s", json!({"order_no": no, "provider": "mock"}));
+        let path =
+            format!("/api/v2/payments/{}/reversals", text(&self.bench.write(payment).await.expect(201)["pay_no"]));
+        self.bench.until(&format!("/api/v2/orders/{no}"), |order| order["status"] == "PAID").await;
+        self.step(&no, "ship", json!({})).await;
+        (no, path)
+    }
+
     /// Reads the tax report when it has all earlier writes.
     async fn tax_report(&self, query: &str) -> Value {
         let index = self.bench.state.shop.read_local().unwrap().index();
@@ -43,11 +54,7 @@ impl Seller {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_lost_dispute_over_shipped_goods_leaves_the_invoice_valid() {
     let shop = Seller::invoicing("MANUAL").await;
-    let no = shop.place(json!({})).await;
-    let payment = post("/api/v2/payments?wait=30s", json!({"order_no": no, "provider": "mock"}));
-    let path = format!("/api/v2/payments/{}/reversals", text(&shop.bench.write(payment).await.expect(201)["pay_no"]));
-    shop.bench.until(&format!("/api/v2/orders/{no}"), |order| order["status"] == "PAID").await;
-    shop.step(&no, "ship", json!({})).await;
+    let (no, path) = shop.ship_disputable().await;
     let invoice = shop.issue(&no).await.expect(200);
 
     for status in ["LOST", "WON"] {
@@ -178,4 +185,47 @@ async fn the_tax_report_and_the_check_name_unpaid_invoices_and_uninvoiced_sales(
     let open = &check["result"]["open_invoices"]["orders"];
     rules::check_fields(&open[0], json!({"rule": "INVOICE_MISSING", "found": 0, "expected": 2_832}));
     rules::check_fields(&open[1], json!({"rule": "INVOICE_UNPAID", "found": 4_972, "expected": 0}));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn during_an_upgrade_nothing_new_is_stored_and_the_figures_agree() {
+    let shop = Seller::on(Bench::at_level(agora_domain::AUDIT_LEVEL).await).await;
+    shop.bench.write(settings(json!({}))).await.expect(200);
+    let no = shop.buy(json!({})).await;
+    for count in 2..6 {
+        shop.refund(&no, json!({"amount": money(99)})).await;
+        shop.assert_all_agree(&shop.papers(&no, count).await).await;
+    }
+    shop.refund(&no, json!({"lines": [{"line_id": 1, "quantity": 2}, {"line_id": 2, "quantity": 2}]})).await;
+    let close = || post(&format!("/api/v2/orders/{no}/close"), json!({}));
+    shop.bench.write(close()).await.problem(409, "INVALID_TRANSITION");
+
+    let id = OrderId::parse_number_or_id(&no).unwrap();
+    let order = shop.bench.state.shop.read_local().unwrap().order(id).unwrap().unwrap();
+    assert!(order.parts.iter().all(|(_, part)| !matches!(part, agora_domain::order::Part::FeeParts(_))));
+    shop.issue(&shop.place(json!({})).await).await.expect(200);
+    let result = books::check(&shop.bench).await["result"].take();
+    assert!(result["open_invoices"].is_null() && result["reports_compared"].is_null(), "{result}");
+
+    shop.bench.state.shop.cluster().finish_upgrade().await.unwrap();
+    assert_eq!(shop.bench.write(close()).await.expect(200)["status"], "CLOSED");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_dispute_that_was_credited_before_the_upgrade_is_listed_and_invoiced_again() {
+    let shop = Seller::on(Bench::at_level(agora_domain::AUDIT_LEVEL).await).await;
+    shop.bench.offer_all_methods().await;
+    shop.bench.write(settings(json!({}))).await.expect(200);
+    let (no, reversals) = shop.ship_disputable().await;
+    shop.issue(&no).await.expect(200);
+    let lost = json!({"provider_ref": "dispute", "status": "LOST", "amount": money(2_000)});
+    shop.bench.write(post(&reversals, lost)).await.expect(200);
+    shop.papers(&no, 2).await;
+
+    shop.bench.state.shop.cluster().finish_upgrade().await.unwrap();
+    let result = books::check(&shop.bench).await["result"].take();
+    assert_eq!(result["difference_count"], 0);
+    rules::check_fields(&result["open_invoices"]["orders"][0], json!({"rule": "INVOICE_MISSING", "found": 2_972}));
+    assert_eq!(shop.issue(&no).await.expect(200)["gross_minor"], 4_972);
+    shop.assert_all_agree(&shop.papers(&no, 4).await).await;
 }

@@ -1,0 +1,209 @@
+//! Random lives of orders across subjects, in shops whose rules change in between.
+//!
+//! `steps` has the actions, and what a buyer may gain by one and its reversal. `laws` has what holds after
+//! each of them. With `AGORA_LONG=1` there are 100,000 steps, and `AGORA_SEED` repeats one shop.
+
+mod laws;
+mod steps;
+
+use std::{cell::Cell, collections::BTreeSet};
+
+use agora_actors::OrderFilter;
+use agora_api_base::response::schema::merge;
+use agora_domain::{AccountId, Order, id::PrefixedId};
+
+use super::*;
+
+/// Each shop has one life for each. Only the mock has disputes.
+const PAYMENT_METHODS: [&str; 5] = ["balance", "mock", "cash_on_delivery", "bank_transfer", "mock"];
+const STEPS_PER_LIFE: u64 = 10;
+/// The difference between the lamp's price and its price for agents. No other SKU has one.
+const LAMP_CREDIT_MINOR: i64 = 4_000;
+
+/// Two variants of one product, which buyers exchange for each other.
+type SkuPair = [String; 2];
+
+struct RandomShop {
+    bench: Bench,
+    dice: Cell<u64>,
+    /// They have the reduced rate, and their prices change.
+    teas: SkuPair,
+    /// They cost 30.00 and 35.00, and are both on sale for 20.00.
+    shirts: SkuPair,
+    /// Both cost 100.00, and the first has a price for agents.
+    lamps: SkuPair,
+    agent: String,
+    shipping_method: String,
+    /// Paths of the rules that change.
+    shipping_template: String,
+    promotions: Vec<String>,
+}
+
+impl RandomShop {
+    async fn open(seed: u64) -> Self {
+        let bench = Bench::with_paused_clock().await;
+        bench.offer_all_methods().await;
+        let create = async |path: &str, body: Value| rules::create(&bench, &format!("/api/v2/{path}"), body).await;
+        let put = async |path: &str, body: Value| change(&bench, Method::PUT, &format!("/api/v2/{path}"), body).await;
+
+        put("config/tax", tax_rates(190_000)).await;
+        let calculation = ["LINE_ITEM_LEVEL", "RATE_LEVEL", "UNIT_PRICE_LEVEL"][seed as usize % 3];
+        put("config/trade", json!({"prices_include_tax": seed.is_multiple_of(2), "tax_calculation": calculation}))
+            .await;
+        let issue_when = ["PAID", "SHIPPED"][seed as usize / 2 % 2];
+        let seller =
+            json!({"enabled": true, "issue_when": issue_when, "seller_name": "Tee", "seller_address": "Weg 1"});
+        put("config/invoices", seller).await;
+        put("config/commission", commission_rates(1_000)).await;
+        change(&bench, Method::PATCH, "/api/v2/config/aftersales", json!({"return_window": "14d"})).await;
+        change(&bench, Method::PATCH, "/api/v2/config/agents", json!({"release_after_returns": true})).await;
+
+        let pair = async |title: &str, class: &str, prices: [i64; 2]| -> SkuPair {
+            let variants = prices.iter().zip(["S", "L"]).map(|(minor, size)| {
+                json!({"code": format!("{title}-{size}"), "options": [size], "price": money(*minor), "on_hand": 9_999})
+            });
+            let variants = Vec::from_iter(variants);
+            let product = json!({
+                "title": title, "status": "ACTIVE", "tax_class": class, "options": ["Size"], "variants": variants,
+            });
+            let product = bench.write(post("/api/v2/products", product)).await.expect(201);
+            [0_usize, 1].map(|at| text(&product["variants"][at]["sku_id"]))
+        };
+        let teas = pair("TEA", "reduced", [1_299, 2_337]).await;
+        let shirts = pair("SHIRT", "standard", [3_000, 3_500]).await;
+        let lamps = pair("LAMP", "standard", [10_000, 10_000]).await;
+
+        for (list, skus, minor) in [
+            (json!({"code": "SALE", "name": "Sale"}), &shirts[..], 2_000),
+            (
+                json!({"code": "AGENTS", "name": "Agents", "agent_tiers": ["A"]}),
+                &lamps[..1],
+                10_000 - LAMP_CREDIT_MINOR,
+            ),
+        ] {
+            let prices = Vec::from_iter(skus.iter().map(|sku| json!({"sku_id": sku, "price_minor": minor})));
+            let (_, id) = create("price-lists", list).await;
+            put(&format!("price-lists/{id}/prices"), json!({"prices": prices})).await;
+        }
+
+        let gifts = items(&[(&bench.sku("CUP", 499, 9_999).await, 1)]);
+        let (gift, _) =
+            create("promotions", json!({"code": "CUP", "type": "GIFT", "gifts": gifts, "min_quantity": 4})).await;
+        let (percent, _) = create("promotions", rules::promotion(json!({"off_bps": 700}))).await;
+        let (_, id) = create("promotions", rules::promotion(json!({"code": "CODE", "needs_coupon": true}))).await;
+        create(
+            "coupons/batches",
+            json!({"code": "CODE", "promotion_id": id, "public": true, "return_on_refund": true}),
+        )
+        .await;
+
+        let template = merge([json!({"code": "POST", "by": "QUANTITY", "tax_like_goods": true}), fee(524)]);
+        let (shipping_template, id) = create("shipping-templates", template).await;
+        let (_, shipping_method) = create("shipping-methods", json!({"code": "POST", "template_id": id})).await;
+        let agent = new_agent(&bench, &bench.account(0).await).await;
+        let promotions = vec![gift, percent];
+        Self {
+            bench,
+            dice: Cell::new(seed),
+            teas,
+            shirts,
+            lamps,
+            agent,
+            shipping_method,
+            shipping_template,
+            promotions,
+        }
+    }
+
+    fn below(&self, limit: usize) -> usize {
+        self.dice.set(self.dice.get().wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407));
+        (self.dice.get() >> 33) as usize % limit
+    }
+
+    fn pick<T: Clone>(&self, values: &[T]) -> T {
+        values[self.below(values.len())].clone()
+    }
+
+    fn rows(&self) -> ReadView {
+        self.bench.state.shop.read_local().unwrap()
+    }
+
+    /// Returns a buyer's only purchase: the first order, then its replacements and additions.
+    fn orders(&self, buyer: AccountId) -> Vec<Order> {
+        self.rows().orders(OrderFilter { account: Some(buyer), status: None }, None, false, 100).unwrap().0.items
+    }
+
+    async fn read(&self, path: &str) -> Value {
+        self.bench.send(get(&format!("/api/v2/{path}"))).await.expect(200)
+    }
+
+    /// Returns `None` if a rule of the shop refuses the request.
+    async fn attempt(&self, path: &str, body: Value) -> Option<Value> {
+        let got = self.bench.write(post(&format!("/api/v2/{path}"), body.clone())).await;
+        let answer = got.json();
+        println!("{path} {body}: {} {}", got.status, answer["detail"].as_str().unwrap_or_default());
+        assert!(got.status < 300 || matches!(got.status, 402 | 409 | 422), "{answer}");
+        (got.status < 300).then_some(answer)
+    }
+}
+
+async fn change(bench: &Bench, method: Method, path: &str, body: Value) {
+    println!("{path} {body}");
+    bench.write(ask(method, path).json(&body).header("if-match", "*")).await.expect(200);
+}
+
+async fn new_agent(bench: &Bench, account: &str) -> String {
+    text(&bench.write(post("/api/v2/agents", json!({"customer_id": account, "tier": "A"}))).await.expect(201)["id"])
+}
+
+fn tax_rates(standard_ppm: u32) -> Value {
+    let class = |code: &str, ppm: u32| json!({"code": code, "rates": [{"rate_ppm": ppm}]});
+    json!({"classes": [class("standard", standard_ppm), class("reduced", 70_000)]})
+}
+
+fn commission_rates(rate_bps: u32) -> Value {
+    json!({"levels": [{"level": 1, "rate_bps": rate_bps}], "self_purchase": "CREDIT"})
+}
+
+fn fee(minor: i64) -> Value {
+    json!({"zones": [{"regions": ["*"], "first_fee_minor": minor}]})
+}
+
+/// Returns the money that the buyer has paid and not received back.
+fn spent_minor(orders: &[Order]) -> i64 {
+    orders.iter().map(Order::refundable_minor).sum()
+}
+
+/// Returns the actions that the shop has granted.
+async fn live(seed: u64) -> BTreeSet<steps::Action> {
+    println!("AGORA_SEED={seed}");
+    let shop = RandomShop::open(seed).await;
+    let mut reported = laws::ReportedSales::default();
+    let mut granted = BTreeSet::<steps::Action>::new();
+    for method in PAYMENT_METHODS {
+        let buyer = shop.place(method).await;
+        for _ in 0..STEPS_PER_LIFE {
+            let action = Box::pin(shop.step(buyer, &granted)).await;
+            granted.extend(action);
+            // The mock provider reports, and invoices are issued.
+            sleep(Duration::from_millis(300)).await;
+            shop.check_laws(buyer, &mut reported).await;
+        }
+    }
+    granted
+}
+
+#[test]
+fn the_books_agree_and_nobody_is_ahead_after_every_step() {
+    let is_long = std::env::var("AGORA_LONG").is_ok_and(|value| value == "1");
+    let shops = if is_long { 100_000 / (PAYMENT_METHODS.len() as u64 * STEPS_PER_LIFE) } else { 4 };
+    let only: Option<u64> = std::env::var("AGORA_SEED").ok().map(|seed| seed.parse().unwrap());
+
+    let mut granted = BTreeSet::new();
+    for seed in only.map_or(0..shops, |seed| seed..seed + 1) {
+        // The jobs of a shop end with its runtime.
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build().unwrap();
+        granted.extend(runtime.block_on(Box::pin(live(seed))));
+    }
+    assert!(only.is_some() || granted == steps::all_actions(), "only these were ever granted: {granted:?}");
+}
