@@ -31,6 +31,7 @@ export function statusOf(order) {
   const packing = [t('Being packed'), 'info', t('Thank you. We’re packing your order.')];
   const arrived = [t('Delivered'), 'good', t('Your order has arrived.')];
   const unpaid = [t('Awaiting payment'), 'warn', t('Your items are reserved.')];
+  const wasHandedOver = order.payment_status === 'PAID' && order.fulfilment_status !== 'UNFULFILLED';
   const isLate = order.history?.at(-1).cause === 'EXPIRED';
   /** @type {Record<string, string[]>} */
   const texts = {
@@ -45,7 +46,7 @@ export function statusOf(order) {
     SHIPPED: [t('In transit'), 'info', t('Your order is in transit.')],
     DELIVERED: arrived,
     COMPLETED: arrived,
-    CLOSED: order.payment_status === 'PAID' ? arrived : [t('Closed'), '', t('This order is closed.')],
+    CLOSED: wasHandedOver ? arrived : [t('Closed'), '', t('This order is closed.')],
     REFUNDING: [t('Refund pending'), '', t('We’re refunding your order.')],
     REFUNDED: [t('Refunded'), '', t('Your order has been refunded.')],
     CANCELLED: [t('Cancelled'), '', isLate ? t('This order was not paid in time.') : t('This order is cancelled.')],
