@@ -55,7 +55,7 @@ export default function BooksChecks() {
         columns=${columns()}
         empty=${
           html`<${Empty} icon="shield-check" title=${t('Nothing compared yet')}>
-            ${t('Every night, the shop compares all orders with stock, payments, coupons, commissions and the ledger.')}
+            ${t('Every night, the shop compares all orders with stock, payments, coupons, commissions, invoices and the ledger.')}
           <//>`
         }
       />

@@ -116,7 +116,7 @@ function Breakdown({ query: ofPage, currency }) {
   const hasRest = data?.rows.at(-1)?.rest;
   const notes = [
     data?.rows_overlap && t('A sale can be in several rows, so the rows add up to more than the total.'),
-    dims.includes('category') && t('A product counts only in its first category.'),
+    dims.includes('category') && t('A product counts once: in the first of its categories that this report covers.'),
     dims.some(one => ['category', 'product', 'sku', 'tax_rate'].includes(one)) &&
       t('An order counts in each of its rows, and once in the total.'),
     data?.orders_unknown && t('The period has too many orders to count them for each row.'),

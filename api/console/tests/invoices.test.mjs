@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { PHONE, assertAccessible, dialog, open, page, signIn, visit } from './browser.mjs';
 import { beginToBuy, button, expectFailures, fill, orderPath, press, product, see, unique } from './buyer.mjs';
-import { api, home, signInApi } from './shop.mjs';
+import { api, builtReport, home, signInApi } from './shop.mjs';
 
 const SETTINGS = '/config/invoices';
 const configure = settings => api('PUT', SETTINGS, settings, { 'if-match': '*' });
@@ -99,4 +99,22 @@ test('an owner changes the settings, and resumes invoices after a restore', asyn
   // The shop itself was never restored.
   await dialog().getByText('Invoices have already been resumed').waitFor();
   expectFailures(/400|409/);
+});
+
+test('the tax report and a check of the books name an invoice that is not paid', async () => {
+  await beginToBuy(await product(), PHONE);
+  await page.getByLabel('Bank transfer').check();
+  await press('Place order for');
+  await see('Your items are reserved.');
+  const { order_number } = await api('POST', '/invoices', { order_no: orderPath().split('/')[2] });
+  await builtReport('/reports/tax');
+
+  await visit({ bypassCSP: true, reducedMotion: 'reduce' });
+  await signIn();
+  await open('/reports/tax');
+  await page.getByRole('row', { name: `${order_number} Unpaid` }).waitFor();
+  await assertAccessible('invoices in the tax report');
+  await open('/books');
+  await press('Check the books');
+  await see('Invoiced, not paid');
 });

@@ -23,17 +23,31 @@ export default {
   'Money owed against open refunds': '应退金额与未完成退款',
   'Ledger against a wallet': '总账与钱包',
   'Ledger against an agent’s money': '总账与代理资金',
+  'Invoices and credit notes against the sale': '账单及其冲销与销售额',
+  'Invoiced tax against the ledger': '账单税额与总账',
+  'Reports against the account {name}': '报表与科目 {name}',
+  'Unpaid and missing invoices': '未收款和未开具的账单',
+  Invoiced: '已开账单',
+  'Invoiced, not paid': '已开账单，未收款',
+  'Paid, not invoiced': '已收款，未开账单',
+  'Compared with invoices': '与账单核对',
+  'Invoices less credit notes': '账单减去冲销',
+  'Paid or invoiced in another period': '在其他期间收款或开具账单',
+  'Sales count when they are paid, and invoices when they are issued. Imported orders are left out.':
+    '销售额按收款时间计算，账单按开具时间计算。不含导入的订单。',
+  'This period has too many orders to compare them with invoices. Choose a shorter one.':
+    '此期间订单过多，无法与账单核对。请选择较短的期间。',
   'Check of the books': '账目自检',
   'Check of the books started': '账目自检已开始',
   'Check the books': '检查账目',
   'The books do not add up': '账目自检发现差异',
   'The books could not be checked': '账目自检失败',
-  'Every night, the shop compares all orders with stock, payments, coupons, commissions and the ledger.':
-    '店铺每晚把所有订单与库存、支付、优惠券、佣金和总账核对。',
+  'Every night, the shop compares all orders with stock, payments, coupons, commissions, invoices and the ledger.':
+    '店铺每晚把所有订单与库存、支付、优惠券、佣金、账单和总账核对。',
   'Nightly schedule': '每晚自动',
   'Checking the books. The shop keeps selling.': '正在检查账目，店铺照常营业。',
-  'No differences. Orders, stock, payments, coupons, commissions and the ledger agree.':
-    '没有差异。订单、库存、支付、优惠券、佣金和总账一致。',
+  'No differences. Orders, stock, payments, coupons, commissions, invoices and the ledger agree.':
+    '没有差异。订单、库存、支付、优惠券、佣金、账单和总账一致。',
   'The check has changed nothing. Show this page to your operator before you correct any amount.':
     '自检没有改动任何数据。更正金额前，请先把本页交给运维人员。',
   'Ledger accounts': '总账科目',

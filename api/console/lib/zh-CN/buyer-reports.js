@@ -56,6 +56,8 @@ export default {
   'Orders of this period with at least one parcel. With cash on delivery, this comes before the payment.':
     '本期订单中至少发出一个包裹的订单。货到付款的订单先发货，后付款。',
   'Orders of this period that have been completed, also after the period.': '本期订单中已完成的订单，包括本期之后完成的。',
+  'Paid orders': '已付款订单',
+  'Orders that were paid in full in this period, by any method.': '在此期间以任意方式付清的订单。',
   'Successful payments': '支付成功次数',
   'Attempts to pay in which the money arrived. An order can have several. Payments from the wallet do not count.':
     '款项已到账的支付。一笔订单可能有多次。余额支付不计入。',
@@ -118,8 +120,8 @@ export default {
   Estimate: '估算',
   'No attempts to pay online have ended in this period, so there is no success rate.':
     '此期间没有已结束的在线支付，因此没有支付成功率。',
-  'An attempt is a payment through a provider, such as by card. Bank transfers and cash that you confirm, and payments from the wallet, count only in the funnel.':
-    '支付次数只统计通过支付渠道（如银行卡）的支付。您确认的银行转账和现金，以及余额支付，只计入订单漏斗。',
+  'An attempt is a payment through a provider, such as by card. Bank transfers and cash that you confirm, and payments from the wallet, count only as paid orders.':
+    '支付次数只统计通过支付渠道（如银行卡）的支付。您确认的银行转账和现金，以及余额支付，只计入已付款订单。',
   'Order funnel': '订单漏斗',
   'How far the orders placed in this period have come since.': '本期提交的订单至今走到了哪一步。',
   'Orders waiting for their first parcel now: {count}.': '目前等待首次发货的订单：{count} 笔。',

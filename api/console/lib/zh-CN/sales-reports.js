@@ -101,7 +101,8 @@ export default {
   'By tax rate': '按税率',
   'By rate and region': '按税率和地区',
   'Only its own products, without subcategories': '仅含本分类的商品，不含下级分类',
-  'A product counts only in its first category.': '商品只计入其第一个分类。',
+  'A product counts once: in the first of its categories that this report covers.':
+    '商品只计一次：计入其分类中本报表涵盖的第一个。',
   'This is the report as of {time}.': '这是截至 {time} 的报表。',
   'The compared period is longer. The rest of it counts in its totals, but is not in the chart.':
     '对比时段更长。多出的部分计入其合计，但不在图表中显示。',

@@ -41,6 +41,7 @@ export default function BooksCheckPage({ id }) {
       <div class="beside">
         <div class="stack">
           ${result?.difference_count > 0 && html`<${Differences} of=${result} />`}
+          ${result?.open_invoices && html`<${OpenInvoices} ...${result.open_invoices} />`}
           ${result && html`<${Checked} of=${result.checked} />`}
         </div>
         <${Card} title=${t('Record')}>
@@ -55,7 +56,7 @@ export default function BooksCheckPage({ id }) {
 function Verdict({ of: { status, result, error } }) {
   const [tone, text, detail] = {
     RUNNING: [undefined, t('Checking the books. The shop keeps selling.')],
-    MATCHED: ['good', t('No differences. Orders, stock, payments, coupons, commissions and the ledger agree.')],
+    MATCHED: ['good', t('No differences. Orders, stock, payments, coupons, commissions, invoices and the ledger agree.')],
     DIFFERENCES: [
       'bad',
       t('{n} difference needs your attention.|{n} differences need your attention.', { n: result?.difference_count }),
@@ -91,6 +92,11 @@ const ruleName = ({ rule, subject }) =>
     REFUNDS_OWED: t('Money owed against open refunds'),
     WALLET_BALANCE: t('Ledger against a wallet'),
     AGENT_LEDGER: t('Ledger against an agent’s money'),
+    INVOICE_TOTAL: t('Invoices and credit notes against the sale'),
+    INVOICE_TAX: t('Invoiced tax against the ledger'),
+    REPORTED_SALES: t('Reports against the account {name}', { name: subject }),
+    INVOICE_UNPAID: t('Invoiced, not paid'),
+    INVOICE_MISSING: t('Paid, not invoiced'),
   })[rule];
 
 /** Links to the page of an object, if it has one. @param {string | null} id */
@@ -107,13 +113,7 @@ function link(id) {
     pro: [t('Promotion'), `/promotions/${id}`],
     cpb: [t('Coupons'), `/coupons/batches/${id}`],
   }[prefix];
-  return (
-    place && html`
-      <a href=${href(place[1])}>
-        ${place[0]}
-      </a>
-    `
-  );
+  return place && html`<a href=${href(place[1])}>${place[0]}</a>`;
 }
 
 /** @param {number | null} amount @param {string | null} currency */
@@ -123,21 +123,26 @@ function figure(amount, currency) {
 }
 
 /** @param {{ of: BooksResult }} props */
-const Differences = ({ of: { differences, difference_count: count } }) => html`
-  <${Card}
-    title=${t('Differences')}
-    foot=${count > differences.length && t('The first {n} are shown.', { n: differences.length })}
-    flush>
+const Differences = ({ of: { differences, difference_count: count } }) =>
+  findings(t('Differences'), [t('What was compared'), t('In the shop'), t('Should be')], differences, count);
+
+/** @param {{ orders: BooksDifference[], count: number }} props */
+const OpenInvoices = ({ orders, count }) =>
+  findings(t('Unpaid and missing invoices'), [t('Order'), t('Invoiced'), t('Paid')], orders, count);
+
+/** @param {string} title @param {string[]} heads @param {BooksDifference[]} rows @param {number} count */
+const findings = (title, [subject, found, expected], rows, count) => html`
+  <${Card} title=${title} foot=${count > rows.length && t('The first {n} are shown.', { n: rows.length })} flush>
     <table class="table">
       <thead>
         <tr>
-          <th>${t('What was compared')}</th>
-          <th class="end">${t('In the shop')}</th>
-          <th class="end">${t('Should be')}</th>
+          <th>${subject}</th>
+          <th class="end">${found}</th>
+          <th class="end">${expected}</th>
         </tr>
       </thead>
       <tbody>
-        ${differences.map(one => html`
+        ${rows.map(one => html`
           <tr>
             <td class="wrap">
               <span class="two-lines">

@@ -159,6 +159,7 @@ const payments = () => ({
       about: t('Orders of this period that have been completed, also after the period.'),
       follows: true,
     },
+    paid_orders: { name: t('Paid orders'), about: t('Orders that were paid in full in this period, by any method.') },
     captured: {
       name: t('Successful payments'),
       about: t('Attempts to pay in which the money arrived. An order can have several. Payments from the wallet do not count.'),

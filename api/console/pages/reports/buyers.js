@@ -125,11 +125,11 @@ function Content({ view }) {
             </div>
           `,
       )}
-    ${totals.placed > 0 && !providers?.length && html`
+    ${totals.placed > 0 && !(totals.captured || totals.failed || totals.closed) && html`
       <${Banner}
         text=${t('No attempts to pay online have ended in this period, so there is no success rate.')}
         detail=${t(
-          'An attempt is a payment through a provider, such as by card. Bank transfers and cash that you confirm, and payments from the wallet, count only in the funnel.',
+          'An attempt is a payment through a provider, such as by card. Bank transfers and cash that you confirm, and payments from the wallet, count only as paid orders.',
         )}
       />
     `}
@@ -143,8 +143,8 @@ function Content({ view }) {
         view=${view}
         title=${t('By payment method')}
         head=${t('Payment method')}
-        columns=${ATTEMPTS}
-        rows=${ranked(providers, 'captured')}
+        columns=${['paid_orders', ...ATTEMPTS]}
+        rows=${ranked(providers, 'paid_orders')}
       />
       <${FigureTable}
         view=${view}

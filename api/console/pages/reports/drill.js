@@ -151,7 +151,7 @@ export default function Drill() {
 function Orders({ orders, total, metrics, main }) {
   if (!orders.length) return html`<${Empty} title=${t('No orders')} />`;
   const [isSales, hasMinutes] = [orders.some(one => one.figures), orders.some(one => one.minutes !== undefined)];
-  const hasBuyers = orders.some(one => one.customer);
+  const hasBuyers = orders.some(one => one.customer?.name || one.customer?.email);
   return html`
     <div class="table-box">
       <table class="table">

@@ -123,7 +123,6 @@ function ScopeBanner() {
   const scope = session.value?.report_scope;
   const text = html`
     ${t('These figures cover only the part of the shop that you may see.')}${' '}
-    ${!!scope?.category_ids?.length && t('A product counts only in its first category.')}
     ${scope && html`<${ScopeLine} of=${scope} />`}
   `;
   return html`<${Banner} text=${text} />`;

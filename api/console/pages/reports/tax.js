@@ -11,6 +11,7 @@ import { ReportFigure, SalesFigure } from './figures.js';
 import { ReportFrame } from './frame.js';
 import { chosenCurrency, reportQuery } from './range.js';
 import { SalesTable } from './sales-table.js';
+import { InvoiceComparison } from './tax-invoices.js';
 
 const PATH = '/reports/tax';
 /** All channels but that of past orders. */
@@ -79,6 +80,7 @@ export default function TaxReport() {
         </div>
         ${rates.data.rows.some(isChosen) && table(t('By tax rate'), t('Tax rate'), rates.data)}
         ${table(t('By rate and region'), `${t('Tax rate')} / ${t('Country or region')}`, data)}
+        ${data.invoices && html`<${InvoiceComparison} of=${data.invoices} currency=${chosenCurrency(currencies)} />`}
       `}
     <//>
   `;

@@ -111,8 +111,7 @@ function Lists({ value, onInput, problem }) {
       `}
     <//>
     <p class="small dim">
-      ${t('Choose at least one entry. A sale must match each list that has entries. A category includes those below it.')}${' '}
-      ${t('A product counts only in its first category.')}
+      ${t('Choose at least one entry. A sale must match each list that has entries. A category includes those below it.')}
     </p>
   `;
 }
