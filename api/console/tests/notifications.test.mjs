@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { context, open, page, said, signIn, trouble, visit } from './browser.mjs';
+import { context, dialog, open, page, said, signIn, trouble, visit } from './browser.mjs';
 import { fill, press, see } from './buyer.mjs';
-import { api, cny, run, signInApi } from './shop.mjs';
+import { api, cny, email, run, signInApi } from './shop.mjs';
 
 test('an edited template is previewed, sent and restored', async () => {
   await signInApi();
@@ -42,4 +42,35 @@ test('an edited template is previewed, sent and restored', async () => {
   await press('Back to the default');
   await press('Delete my text');
   await see('Default text');
+});
+
+test('Today leads to the failed messages, and all pages of them are resent', async () => {
+  await signInApi();
+  const [sent] = (await api('GET', '/notifications?limit=1')).data;
+  const result = 'the mail server accepts no mail from this account: 550 5.4.5';
+  const data = [{ ...sent, status: 'FAILED', is_missed: true, result }];
+  await visit();
+  await page.route(/api.*notifications\?.*status=FAILED/, route => route.fulfill({ json: { data, has_more: false } }));
+  await page.route('**/resend-failed', route => route.fulfill({ json: { resent: 2, next_before: sent.id } }), { times: 1 });
+  await signIn();
+  await page.getByRole('link', { name: '1 message didn’t arrive' }).click();
+  await see('The mail server refuses this account');
+
+  await press('Resend failed messages');
+  const lastPage = page.waitForRequest(request => !!request.postData()?.includes(sent.id));
+  await press('Send again');
+  await lastPage;
+  await said('2 messages are being sent again');
+});
+
+test('a new mail server has the owner as its recipient, and offers OAuth for Microsoft', async () => {
+  await visit();
+  await signIn();
+  await open('/notifications/channels');
+  await press('Set up e-mail');
+  assert.equal(await dialog().getByLabel('E-mail', { exact: true }).inputValue(), email);
+  assert.equal(await dialog().getByLabel('Client ID').count(), 0);
+
+  await fill('Mail server', 'smtp.office365.com');
+  await dialog().getByLabel('Client ID').waitFor();
 });

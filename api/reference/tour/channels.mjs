@@ -10,7 +10,7 @@ export async function channels(tour) {
   await tour.call('resumeNotificationChannel');
   tour.describe('checkNotificationChannel', {
     body: { recipient: 'ada@example.com' },
-    response: { accepted: true, receipt: '250 2.0.0 Ok: queued' },
+    response: { accepted: true, receipt: '250 2.0.0 Ok: queued', delivered: false },
   });
   await tour.call('deleteNotificationChannel');
 }

@@ -15,6 +15,7 @@ export async function messages(tour, buyer, colleague) {
   await tour.until('listNotifications', page => page.data.length, { query });
   tour.ids.notification_id = (await tour.call('listNotifications', undefined, { query })).data[0].id;
   await tour.call('resendNotification');
+  await tour.call('resendFailedNotifications', { since: new Date(Date.now() - 3_600_000).toISOString() });
   // The mail itself is long, and in a preview its link is not masked.
   const inbox = await tour.until('listNotifications', page => page.data.length, { query: { medium: 'INBOX', limit: 1 } });
   tour.ids.notification_id = inbox.data[0].id;

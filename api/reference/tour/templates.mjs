@@ -11,7 +11,7 @@ export async function templates(tour) {
   tour.describe('testNotificationTemplate', {
     body: { channel_id: 'nch_01m7vzb9ad0000000100000006', recipient: '+8613800138000', template },
     status: 200,
-    response: { receipt: 'OK' },
+    response: { receipt: 'OK', delivered: false },
   });
   await tour.call('deleteNotificationTemplate');
 }

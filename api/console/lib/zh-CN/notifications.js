@@ -120,6 +120,30 @@ export default {
   'On a computer': '电脑',
   'On a phone': '手机',
   'Plain text': '纯文本',
+  'Resend failed messages': '重发失败的消息',
+  '{n} message is being sent again|{n} messages are being sent again': '正在重新发送 {n} 条消息',
+  'Failed since': '失败时间不早于',
+  'Each is sent once, and only if it still applies. Links that open an account must be requested again.':
+    '每条只重发一次，且仅限仍然有效的消息。用于登录账户的链接需要重新申请。',
+  'Show them': '查看',
+  'Send alerts to me': '把提醒发给我',
+  'The messages to staff will go to {address}.': '发给员工的消息将发送到 {address}。',
+  'Announce returns': '开启售后提醒',
+  'Staff will also hear of each request for a return, an exchange or a refund.': '每次有退货、换货或退款申请时，也会通知员工。',
+  'OAuth token endpoint': 'OAuth 令牌终结点',
+  'For Microsoft 365, instead of a password. Copy it from your app in Entra.':
+    '用于 Microsoft 365，代替密码。请从 Entra 中的应用复制。',
+  'Connections at a time': '同时连接数',
+  'Leave it empty unless your provider allows fewer than 10.': '服务商允许的连接少于 10 个时才需填写。',
+  'After-sales alert': '售后申请提醒',
+  'A return, an exchange or a refund is requested.': '有退货、换货或退款申请。',
+  'The mail server refuses this account. Check its sending limit and the sender’s address.':
+    '邮件服务器拒绝此账户发信。请检查发送限额和发件地址。',
+  'Microsoft didn’t accept the app. Check its secret and its permissions.': 'Microsoft 未接受该应用。请检查其密钥和权限。',
+  'The mobile network didn’t deliver it. A new signature must first be registered there.':
+    '运营商未送达。新签名需要先完成运营商报备。',
+  'The test message has arrived': '测试消息已送达',
+  'Aliyun has accepted it, but not confirmed its delivery. Check the phone.': '阿里云已受理，但尚未确认送达。请查看手机。',
   'Sending channels': '发送渠道',
   'Message templates': '消息模板',
   'This log is the mailbox of a trial: a preview channel sends nothing. Open a message to follow its links.':
@@ -145,7 +169,8 @@ export default {
   'None (only in a private network)': '不加密（仅限内网）',
   'Often the whole e-mail address.': '通常是完整的邮箱地址。',
   'Many providers issue a separate password for programs.': '许多服务商会为程序另行提供授权码。',
-  'Set up SPF and DKIM for its domain, or e-mails may count as spam.': '请为其域名配置 SPF 和 DKIM，否则邮件可能被当作垃圾邮件。',
+  'Set up SPF, DKIM and DMARC for its domain, or e-mails may count as spam.':
+    '请为其域名配置 SPF、DKIM 和 DMARC，否则邮件可能被当作垃圾邮件。',
   'Leave it empty for the name of the shop.': '留空则使用店铺名称。',
   'Leave it empty for the sender’s address.': '留空则使用发件地址。',
   'Aliyun SMS': '阿里云短信',

@@ -2,6 +2,7 @@
 
 import { send } from '../../lib/api.js';
 import { t } from '../../lib/i18n.js';
+import { session } from '../../lib/session.js';
 import { html } from '../../lib/ui.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { Select, Text } from '../../components/fields.js';
@@ -24,7 +25,7 @@ export function ChannelForm({ service, old, isSpare, onSaved, onClose }) {
     name: old?.name ?? name,
     settings: old?.settings ?? {},
     scenes: old?.scenes ?? audiences.flatMap(audience => Object.keys(scenes[audience])),
-    staff_recipients: old?.staff_recipients ?? [],
+    staff_recipients: old?.staff_recipients ?? (service === 'SMTP' ? [session.value?.staff.email] : []),
     version: old?.version,
   };
   /** @param {any} values */
@@ -33,6 +34,8 @@ export function ChannelForm({ service, old, isSpare, onSaved, onClose }) {
     const changed = Object.entries(values.settings).filter(([key, text]) => text !== (initial.settings[key] ?? ''));
     const body = {
       ...values,
+      // The default has only the scenes that an unfinished upgrade allows.
+      scenes: !old && values.scenes.length === initial.scenes.length ? undefined : values.scenes,
       staff_recipients: values.staff_recipients.filter(Boolean),
       settings: changed.length ? Object.fromEntries(changed.map(([key, text]) => [key, text || null])) : undefined,
     };
@@ -43,16 +46,18 @@ export function ChannelForm({ service, old, isSpare, onSaved, onClose }) {
   };
   return html`
     <${FormDialog} size="l" title=${name} note=${help} ...${{ initial, write, onClose }}>
-      ${(/** @type {import('../../components/form.js').Binder} */ field) => html`
+      ${(/** @type {import('../../components/form.js').Binder} */ field, /** @type {any} */ values) => html`
         <div class="grid-2" data-wide>
-          ${settings.map(one => {
-            const bound = field(`settings/${one.name}`, one.label);
-            return one.options ? html`
-              <${Select} key=${one.name} ...${bound} value=${bound.value ?? ''} options=${one.options} />
-            ` : html`
-              <${KeyField} key=${one.name} of=${one} isStored=${old?.secret_fields.includes(one.name)} bound=${bound} />
-            `;
-          })}
+          ${settings
+            .filter(one => one.isShown?.(values.settings) ?? true)
+            .map(one => {
+              const bound = field(`settings/${one.name}`, one.label);
+              return one.options ? html`
+                <${Select} key=${one.name} ...${bound} value=${bound.value ?? ''} options=${one.options} />
+              ` : html`
+                <${KeyField} key=${one.name} of=${one} isStored=${old?.secret_fields.includes(one.name)} bound=${bound} />
+              `;
+            })}
           <${Text} ...${field('name', t('Name'))} help=${t('Only staff see this.')} />
         </div>
         ${audiences.map(audience => html`

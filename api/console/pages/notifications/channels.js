@@ -3,7 +3,7 @@
 import { send } from '../../lib/api.js';
 import { comma, t } from '../../lib/i18n.js';
 import { href } from '../../lib/router.js';
-import { may } from '../../lib/session.js';
+import { may, session } from '../../lib/session.js';
 import { lastError, useStuckMessages } from '../../lib/stuck-messages.js';
 import { html, useState } from '../../lib/ui.js';
 import { ActionButtons, Button } from '../../components/actions.js';
@@ -145,6 +145,9 @@ function actionsOf(channel, rival) {
     medium === 'EMAIL'
       ? t('Unsent e-mails, and those to buyers of the next 6 hours, wait up to 24 hours for an active channel.')
       : t('Messages of the meantime are not sent later.');
+  const own = session.value?.staff.email;
+  const scenes = [...channel.scenes, 'aftersale.requested'];
+  const omitsCases = channel.scenes.includes('order.new') && !channel.scenes.includes('aftersale.requested');
   return [
     {
       path: 'resume',
@@ -157,6 +160,24 @@ function actionsOf(channel, rival) {
       done: t('Saved'),
     },
     { path: 'on', when: when && !isActive, plain: true, icon: 'play', ...asking(t('Start sending'), enabling, enable) },
+    {
+      path: 'own',
+      when: when && service === 'SMTP' && !channel.staff_recipients.length,
+      plain: true,
+      icon: 'plus',
+      ...asking(t('Send alerts to me'), t('The messages to staff will go to {address}.', { address: own }), () =>
+        send('PATCH', path, { staff_recipients: [own] }, { version }),
+      ),
+    },
+    {
+      path: 'cases',
+      when: when && omitsCases,
+      plain: true,
+      icon: 'plus',
+      ...asking(t('Announce returns'), t('Staff will also hear of each request for a return, an exchange or a refund.'), () =>
+        send('PATCH', path, { scenes }, { version }),
+      ),
+    },
     {
       path: 'check',
       when: !paused && service !== 'PREVIEW',

@@ -8,6 +8,7 @@ import { useStuckMessages } from '../../lib/stuck-messages.js';
 import { html } from '../../lib/ui.js';
 import { Page, Tabs } from '../../components/page.js';
 import { Banner } from '../../components/state.js';
+import { MissedBanner, ResendButton } from './missed.js';
 
 /** @typedef {import('../../types').NotificationChannel} Channel */
 
@@ -31,7 +32,7 @@ export function MessagesPage({ path, actions, children }) {
     ['/notifications/templates', t('Message templates')],
   ];
   return html`
-    <${Page} title=${t('Messages')} call=${{ path }} actions=${actions}>
+    <${Page} title=${t('Messages')} call=${{ path }} actions=${actions ?? html`<${ResendButton} />`}>
       <${Tabs} of=${tabs} label=${t('Messages')} />
       ${active.length > 0 && settings && !settings.public_url && html`
         <${Banner}
@@ -42,6 +43,7 @@ export function MessagesPage({ path, actions, children }) {
           </a>
         <//>
       `}
+      <${MissedBanner} />
       ${held.length > 0 && html`
         <${Banner}
           tone="bad"

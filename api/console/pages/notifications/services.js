@@ -2,7 +2,8 @@
 
 import { t } from '../../lib/i18n.js';
 
-/** @typedef {{ name: string, label: string, help?: string, secret?: boolean, removable?: boolean, options?: string[][] }} Setting */
+/** @typedef {{ name: string, label: string, help?: string, secret?: boolean, removable?: boolean, options?: string[][],
+ *   isShown?: (settings: Record<string, string>) => boolean }} Setting */
 /** @typedef {{ name: string, medium: string, help: string, audiences: string[], settings: Setting[] }} MessageService */
 
 /** @param {string} name @param {string} medium @param {string} where @param {Setting[]} [more] @returns {MessageService} */
@@ -13,6 +14,9 @@ const robot = (name, medium, where, more = []) => ({
   audiences: ['STAFF'],
   settings: [{ name: 'url', label: t('Webhook address'), help: where, secret: true }, ...more],
 });
+
+/** @param {Record<string, string>} settings */
+const isMicrosoft = ({ host, token_url, client_id }) => /office365|outlook/i.test(host ?? '') || !!token_url || !!client_id;
 
 /** @returns {Record<string, MessageService>} */
 export const messageServices = () => ({
@@ -43,12 +47,25 @@ export const messageServices = () => ({
         removable: true,
       },
       {
+        name: 'token_url',
+        label: t('OAuth token endpoint'),
+        help: t('For Microsoft 365, instead of a password. Copy it from your app in Entra.'),
+        isShown: isMicrosoft,
+      },
+      { name: 'client_id', label: t('Client ID'), isShown: isMicrosoft },
+      { name: 'client_secret', label: t('Client secret'), secret: true, removable: true, isShown: isMicrosoft },
+      {
         name: 'from_address',
         label: t('Sender’s address'),
-        help: t('Set up SPF and DKIM for its domain, or e-mails may count as spam.'),
+        help: t('Set up SPF, DKIM and DMARC for its domain, or e-mails may count as spam.'),
       },
       { name: 'from_name', label: t('Sender’s name'), help: t('Leave it empty for the name of the shop.') },
       { name: 'reply_to', label: t('Address for replies'), help: t('Leave it empty for the sender’s address.') },
+      {
+        name: 'connections',
+        label: t('Connections at a time'),
+        help: t('Leave it empty unless your provider allows fewer than 10.'),
+      },
     ],
   },
   ALIYUN: {

@@ -20,7 +20,12 @@ export function TestDialog({ channel: { name, medium, service, staff_recipients 
   const own = medium === 'EMAIL' ? session.value?.staff.email : staff_recipients[0];
   const { values, field } = useDraft({ recipient: own, parameters: [] }, problem);
   const refusal = problem?.code?.startsWith('PROVIDER_') && problem.body.detail;
-  const done = service === 'PREVIEW' ? t('A preview channel sends nothing') : t('The service has accepted the test message');
+  /** @param {{ delivered: boolean }} result */
+  const done = ({ delivered }) => {
+    if (delivered) return t('The test message has arrived');
+    if (service === 'ALIYUN') return t('Aliyun has accepted it, but not confirmed its delivery. Check the phone.');
+    return service === 'PREVIEW' ? t('A preview channel sends nothing') : t('The service has accepted the test message');
+  };
   return html`
     <${ActionDialog}
       title=${t('Send a test')}

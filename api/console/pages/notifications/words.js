@@ -25,6 +25,7 @@ export const scenesByAudience = () => ({
   STAFF: {
     'order.new': [t('New order alert'), t('An order is confirmed.')],
     'stock.low': [t('Low stock alert'), t('A product is running out, or sold out.')],
+    'aftersale.requested': [t('After-sales alert'), t('A return, an exchange or a refund is requested.')],
     'dispute.opened': [t('Dispute alert'), t('A buyer disputes a payment.')],
     'withdrawal.requested': [t('Withdrawal alert'), t('An agent requests a withdrawal.')],
     'agent.applied': [t('Application alert'), t('A customer applies to become an agent.')],
@@ -97,6 +98,9 @@ const REASONS = [
   [/^a value does not fit/, () => t('A value doesn’t fit its field of the template at WeChat.')],
   [/public_url/, () => t('The shop has no public address for the link. Enter it in the settings.')],
   [/username and password/, () => t('The mail server didn’t accept the username and password.')],
+  [/accepts no mail from/, () => t('The mail server refuses this account. Check its sending limit and the sender’s address.')],
+  [/got no token|application's token/, () => t('Microsoft didn’t accept the app. Check its secret and its permissions.')],
+  [/^the carrier did not/, () => t('The mobile network didn’t deliver it. A new signature must first be registered there.')],
   [/did not accept the sender/, () => t('The mail server doesn’t let this account send from this address.')],
   [/did not accept the recipient|only addresses in ASCII/, () => t('The mail server didn’t accept the recipient’s address.')],
   [/^cannot encrypt/, () => t('The connection couldn’t be encrypted. Check the port and the encryption.')],

@@ -10,6 +10,7 @@ import { lastError, useStuckMessages } from '../../lib/stuck-messages.js';
 import { html, useEffect, useState } from '../../lib/ui.js';
 import { Icon } from '../../components/basic.js';
 import { withoutPayouts, withoutRefunds } from './overlap.js';
+import { MessageTasks } from './message-tasks.js';
 
 /** @typedef {import('../../types').Refund} Refund */
 
@@ -375,6 +376,7 @@ export function Tasks({ of }) {
           </a>
         </li>
       `}
+      <${MessageTasks} />
       ${stuck.length > 0 && html`
         <li>
           <a href=${href('/notifications/channels')}>
