@@ -82,7 +82,7 @@ pub trait PaymentProvider: Send + Sync {
     /// Downloads the records of a day, which is in UTC at Stripe and in China time elsewhere.
     fn day_file(&self, date: Date, now_ms: i64) -> ProviderCall<'_, DayFile>;
 
-    /// Tests the keys with calls that change nothing.
+    /// Tests the keys with calls that move no money.
     fn check_keys(&self, now_ms: i64) -> ProviderCall<'_, ()>;
 
     /// Downloads the provider's current keys, after a callback has named one that is unknown.

@@ -11,6 +11,8 @@ use crate::{
     records::{DASHBOARD, Movement, Records, Trade, TradeDispute, TradeRefund, TradeStatus, local_time, major},
 };
 
+/// A restricted key that may only read.
+const READING_KEY: &str = "rk_test_reading";
 const SECRET_KEY: &str = "sk_test_fake";
 const WEBHOOK_SECRET: &str = "whsec_fake";
 /// Maximum page size. It is tiny, so that small tests need several pages.
@@ -46,8 +48,11 @@ impl Protocol for Stripe {
         let idempotency_key = request.headers().get("idempotency-key").map(|key| format!("{day} {key:?}"));
         let mut is_replayed = false;
         let (status, body) = match idempotency_key.as_ref().and_then(|key| records.responses.get(key)) {
+            _ if key == READING_KEY && request.method() != "GET" => error((403, "more_permissions_required")),
             // Stripe repeats a part of a wrong key in its message.
-            _ if key != SECRET_KEY => (401, json!({"error": {"message": format!("invalid key {key}")}})),
+            _ if key != SECRET_KEY && key != READING_KEY => {
+                (401, json!({"error": {"message": format!("invalid key {key}")}}))
+            }
             _ if records.outage == Some(Outage::ExpiredCertificate) => error((401, "api_key_expired")),
             _ if records.outage == Some(Outage::Busy) => error((429, "rate_limit")),
             Some((earlier, status, body)) if earlier == request.body() => {

@@ -337,7 +337,18 @@ impl PaymentProvider for Stripe {
     }
 
     fn check_keys(&self, _: i64) -> ProviderCall<'_, ()> {
-        Box::pin(async move { self.get::<StripePage>(REFUNDS, &[("limit", "1")]).await.map(drop) })
+        Box::pin(async move {
+            self.get::<StripePage>(REFUNDS, &[("limit", "1")]).await?;
+
+            // A request without parameters creates nothing, but needs the right to write.
+            for path in [INTENTS, SESSIONS, REFUNDS] {
+                let request = self.client.post(self.urls.of(path)).header(CONTENT_TYPE, FORM_TYPE).body("");
+                if let Err(ProviderError::Keys(reason)) = self.call::<Value>(request).await {
+                    return Err(ProviderError::Keys(format!("{reason}: allow it to write {path}")));
+                }
+            }
+            Ok(())
+        })
     }
 }
 

@@ -210,6 +210,27 @@ impl Wechat {
         }
     }
 
+    /// Only a new payment names the app. Nobody sees its code, so it cannot be paid. Other refusals
+    /// prove nothing, because a merchant need not have QR codes.
+    async fn check_app(&self, now_ms: i64) -> Result<(), ProviderError> {
+        let pay_no = format!("KEYCHECK{:.24}", nonce());
+        let body = json!({
+            "appid": self.keys.app_id, "mchid": self.keys.merchant_id, "out_trade_no": pay_no,
+            "description": "密钥检查", "notify_url": self.urls.notify_url, "amount": {"total": 1, "currency": "CNY"},
+        });
+
+        match self.call(&format!("{PAYMENTS}/native"), Some(body), now_ms).await? {
+            Ok(_) => {
+                let path = format!("{PAYMENTS}/out-trade-no/{pay_no}/close");
+                self.call(&path, Some(json!({"mchid": self.keys.merchant_id})), now_ms).await.map(drop)
+            }
+            Err(declined) if declined.code == "APPID_MCHID_NOT_MATCH" => {
+                Err(ProviderError::Keys("app_id is not linked to this merchant at WeChat Pay".into()))
+            }
+            Err(_) => Ok(()),
+        }
+    }
+
     fn app_of<'a>(&'a self, payment: &'a ProviderPayment) -> &'a str {
         payment.app_id.as_deref().unwrap_or(&self.keys.app_id)
     }
@@ -411,6 +432,7 @@ impl PaymentProvider for Wechat {
     fn check_keys(&self, now_ms: i64) -> ProviderCall<'_, ()> {
         Box::pin(async move {
             self.find_trade("KEYCHECK", now_ms).await?;
+            self.check_app(now_ms).await?;
             // No other response is encrypted. Merchants without platform certificates get an error.
             let Ok(Ok(response)) = self.call(CERTIFICATES, None, now_ms).await else { return Ok(()) };
             match WechatCiphertext::deserialize(&response.json::<Value>()?["data"][0]["encrypt_certificate"]) {

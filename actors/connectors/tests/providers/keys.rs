@@ -67,6 +67,8 @@ async fn keys_that_the_provider_refuses_are_named() {
     for (brand, field, value) in [
         (Brand::Wechat, "merchant_id", "1900000009"),
         (Brand::Wechat, "api_v3_key", "00000000000000000000000000000000"),
+        (Brand::Wechat, "app_id", "wx0000000000000009"),
+        (Brand::Stripe, "secret_key", "rk_test_reading"),
         (Brand::Alipay, "app_id", "2021000000000009"),
         (Brand::Stripe, "secret_key", "sk_test_wrong"),
     ] {

@@ -25,7 +25,7 @@ async fn calls_go_through_the_configured_proxy() {
     let [provider, proxy] = [Brand::Stripe; 2].map(FakeProvider::start);
     let client = OutboundClient::new(&proxy.url(), Vec::new()).unwrap();
     assert_eq!(check_keys(&provider, provider.url(), client).await, Ok(()));
-    assert_eq!([provider.requests(), proxy.requests()], [0, 1]);
+    assert_eq!([provider.requests(), proxy.requests()], [0, 4]);
 }
 
 #[tokio::test]
