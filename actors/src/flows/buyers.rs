@@ -107,11 +107,11 @@ async fn check_out(checkout: &Checkout<'_>, id: Uid, version: u64, purchase: &Pu
 struct CartInvitation {
     agent: DocumentId<Agent>,
     /// The customer, and the version that has no agent. `None` for a guest, whose account is shared,
-    /// and for an account without a customer.
+    /// for an agent, and for an account without a customer.
     binds: Option<(AccountId, u64)>,
 }
 
-/// Returns `None` if the code is no longer valid, or if the buyer is an agent or has one. Neither
+/// Returns `None` if the code is no longer valid, or if the buyer has a referrer. Neither
 /// prevents the order.
 fn invitation(checkout: &Checkout<'_>, code: &str, buyer: AccountId) -> FlowResult<Option<CartInvitation>> {
     let view = ReadView::of(checkout.rows.as_ref())?;
@@ -122,8 +122,8 @@ fn invitation(checkout: &Checkout<'_>, code: &str, buyer: AccountId) -> FlowResu
         return Ok(Some(CartInvitation { agent, binds: None }));
     };
     let customer: Customer = document.read().map_err(|error| failed(error.to_string()))?;
-    let binds = (!customer.is_guest()).then_some((buyer, document.version));
-    Ok((customer.agent_id.is_none() && customer.referrer_id.is_none()).then_some(CartInvitation { agent, binds }))
+    let binds = (!customer.is_guest() && customer.agent_id.is_none()).then_some((buyer, document.version));
+    Ok(customer.referrer_id.is_none().then_some(CartInvitation { agent, binds }))
 }
 
 /// A cart that no other request can change before the transaction is in the journal.

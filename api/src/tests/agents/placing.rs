@@ -209,11 +209,25 @@ async fn an_invite_code_counts_for_one_order_of_a_guest_and_binds_a_customer_onc
         (Some(&customer.token), invited(&first), &of_first),
         (Some(&customer.token), json!({}), &of_first),
         (Some(&customer.token), invited(&second), &of_first),
-        (Some(&second.token), invited(&first), &nobody),
+        // AffiliateWP/AffiliateWP#2206: nobody earned when the buyer was an agent too.
+        (Some(&second.token), invited(&first), &of_first),
+        (Some(&second.token), json!({}), &nobody),
+        // Paymenter/Paymenter#712: an agent earned with the own code.
+        (Some(&second.token), invited(&second), &nobody),
     ] {
         let placed = check_out(&bench, token.map(String::as_str), &sku, cart.clone()).await;
         assert_eq!(&agents_of(&bench, &placed).await, expected, "{cart}");
     }
+}
+
+#[tokio::test]
+async fn an_agent_who_buys_through_the_own_team_earns_nothing_with_it() {
+    let (bench, sku) = tea_shop().await;
+    let top = signed_in_agent(&bench, "ada", json!({})).await;
+    let below = signed_in_agent(&bench, "bob", json!({"parent_id": top.id})).await;
+
+    let placed = check_out(&bench, Some(&top.token), &sku, json!({"invite_code": below.invite_code})).await;
+    assert_eq!(agents_of(&bench, &placed).await, json!([[1, below.id, 1_000], [2, top.id, 0]]));
 }
 
 #[tokio::test]
