@@ -25,15 +25,16 @@ pub enum CommissionFlag {
 
 impl CommissionFlag {
     /// Compares a buyer, the address of an order and the openids of its payers with the profile, the
-    /// address book and the identities of an agent.
+    /// address book and the identities of an agent, and with the addresses to which the agent has ordered.
     pub fn find(
         (agent, identities): (&Customer, &[CustomerIdentity]),
+        ordered_to: &[&Address],
         buyer: Option<&Customer>,
         address: Option<&Address>,
         openids: &[String],
     ) -> Vec<Self> {
         let proven = |kind: IdentityKind| identities.iter().filter(move |one| one.kind == kind).map(|one| &one.subject);
-        let own_addresses = || agent.addresses.iter().map(|saved| &saved.address);
+        let own_addresses = || agent.addresses.iter().map(|saved| &saved.address).chain(ordered_to.iter().copied());
         let own_phones =
             || own_addresses().map(|own| &own.phone).chain([&agent.phone]).chain(proven(IdentityKind::Phone));
         let mut phones = address.map(|address| &address.phone).into_iter().chain(buyer.map(|buyer| &buyer.phone));
@@ -81,7 +82,7 @@ mod tests {
         let identities = [number.owned_by(account)];
         for (phone, flags) in [("13800138000", vec![CommissionFlag::OwnPhone]), ("13900139000", Vec::new())] {
             let address = Address { phone: phone.into(), ..Address::default() };
-            assert_eq!(CommissionFlag::find((&agent, &identities), None, Some(&address), &[]), flags);
+            assert_eq!(CommissionFlag::find((&agent, &identities), &[], None, Some(&address), &[]), flags);
         }
     }
 

@@ -26,13 +26,15 @@ use crate::{
         order_steps::add_step,
         rule_checks::refuse,
     },
-    read::ReadView,
+    read::{OrderFilter, ReadView},
 };
 
 /// Time by which an open case, refund or dispute postpones a release, in milliseconds.
 const POSTPONEMENT_MS: i64 = 60 * 60 * 1_000;
 /// Maximum number of orders that a release checks: its own, and their replacements.
 const CHECKED_ORDERS_MAX: usize = 1_000;
+/// Number of an agent's latest orders whose addresses count as the agent's own.
+const OWN_ORDERS: usize = 20;
 
 /// Brings the commissions of an order up to date with all its steps in a transaction.
 pub(super) async fn follow_order(
@@ -183,7 +185,12 @@ fn flags(checkout: &Checkout<'_>, order: &Order, agent: Uid) -> FlowResult<Vec<C
         openids.extend(view.content::<Payment>(source.payment)?.and_then(|payment| payment.payer.openid));
     }
     let buyer = view.content::<Customer>(order.account.0)?;
-    Ok(CommissionFlag::find((&own, &identities), buyer.as_ref(), order.address(), &openids))
+
+    let of_agent = OrderFilter { account: Some(agent.customer_id), status: None };
+    let own_orders =
+        if order.address().is_some() { view.orders(of_agent, None, true, OWN_ORDERS)?.0.items } else { Vec::new() };
+    let ordered_to: Vec<_> = own_orders.iter().filter_map(Order::address).collect();
+    Ok(CommissionFlag::find((&own, &identities), &ordered_to, buyer.as_ref(), order.address(), &openids))
 }
 
 /// Books the difference between two contents where the money is, and then moves the rest to its new

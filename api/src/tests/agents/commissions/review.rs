@@ -140,3 +140,16 @@ async fn an_agent_sees_only_their_own_commissions_and_not_the_buyer() {
         read(query.to_owned(), SHOP_KEY).await.problem(400, "VALIDATION_FAILED");
     }
 }
+
+// AffiliateWP/AffiliateWP#974: agents earned with their own orders as guests.
+#[tokio::test(start_paused = true)]
+async fn the_address_of_an_own_order_flags_a_commission_although_it_is_not_saved() {
+    let (trade, ada) = Trade::of_ada().await;
+    let mut office = home();
+    office["line1"] = json!("龙井路 9");
+    office["phone"] = json!("13700137000");
+    trade.place(json!({"user_id": ada.account, "address": office})).await;
+
+    let number = trade.paid_with(json!({"address": office})).await;
+    assert_eq!(trade.commission(&number).await["flags"], json!(["OWN_PHONE", "OWN_ADDRESS"]));
+}
