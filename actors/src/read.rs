@@ -27,6 +27,8 @@ use serde::de::DeserializeOwned;
 use crate::ids::claim_id;
 
 mod aftersales;
+mod agent_credit;
+mod agent_debts;
 mod agent_money;
 mod agents;
 mod archive;
@@ -63,6 +65,7 @@ mod wechat_allowance;
 mod worth;
 
 pub use aftersales::CaseError;
+pub use agent_debts::PaidOutCommission;
 pub use agora_apply::audit::AuditSubject;
 pub use agora_apply::chain_check::ChainReport;
 pub use agora_apply::{archive::UNAVAILABLE as ARCHIVE_UNAVAILABLE, trim_plan::TrimLimits};

@@ -156,6 +156,20 @@ pub(super) fn written<T: DocumentBody>(decided: &Decided) -> FlowResult<Option<(
     }
 }
 
+/// Returns id and new content of all documents of kind `T` that the transaction writes.
+pub(super) fn all_written<T: DocumentBody>(decided: &Decided) -> FlowResult<Vec<(Uid, T)>> {
+    let mut found = Vec::new();
+    for change in &decided.changes {
+        if let Change::Document(id, event) = change
+            && let DocumentEvent::Written { kind, body, .. } = event.as_ref()
+            && *kind == T::KIND.number
+        {
+            found.push((*id, parse_body(*id, body).map_err(|error| failed(error.to_string()))?));
+        }
+    }
+    Ok(found)
+}
+
 pub(super) fn json_of(value: &impl Serialize) -> FlowResult<String> {
     agora_domain::document::to_json(value).map_err(|error| failed(error.to_string()))
 }

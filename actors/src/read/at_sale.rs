@@ -93,7 +93,11 @@ impl ReadView {
         Ok(Some(self.content_as_of::<T>(id, index)?.unwrap_or_default()))
     }
 
-    fn all_as_of<T: DocumentBody>(&self, index: u64, present: &BTreeMap<Uid, Arc<T>>) -> Result<BTreeMap<Uid, Arc<T>>> {
+    pub(super) fn all_as_of<T: DocumentBody>(
+        &self,
+        index: u64,
+        present: &BTreeMap<Uid, Arc<T>>,
+    ) -> Result<BTreeMap<Uid, Arc<T>>> {
         present.keys().filter_map(|id| self.rule_as_of(*id, index, present).transpose()).collect()
     }
 

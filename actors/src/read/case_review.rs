@@ -10,7 +10,7 @@ use agora_domain::{
     AccountId, Order, SkuId, Uid,
     aftersales::{Aftersale, CaseContext, CaseFlag, KeptUnits, UnitsFate},
     buyers::CustomerLevels,
-    document::{AUDIT_LEVEL, DocumentBody},
+    document::{AUDIT_LEVEL, DocumentBody, TERMS_LEVEL},
     id::PrefixedId,
     payments::RefundStatus,
     pricing::{Article, Bill, RuleSet},
@@ -60,6 +60,12 @@ impl ReadView {
         self.review_level(case, orders, rules)?;
         if self.adds_unbilled_parcel(case, orders, rules)? {
             case.flag(CaseFlag::HigherShipping);
+        }
+        if self.state().feature_level >= TERMS_LEVEL && self.paid_out_commission(id, case, orders, rules)?.is_some() {
+            case.flag(CaseFlag::CommissionPaidOut);
+        }
+        if first.has_credit() && self.loses_agent_price(case, first, &self.kept_units(id, case, orders)?, rules)? {
+            case.flag(CaseFlag::ThresholdLost);
         }
         let Some(bill) = first.bill() else { return Ok(()) };
         if !case.shipped && first.deposit_to_keep().is_some() {

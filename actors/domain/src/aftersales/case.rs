@@ -80,6 +80,8 @@ pub enum CaseFlag {
     HigherShipping,
     /// The refund lowers the growth points, and a later order has the prices of a level.
     LevelLost,
+    /// An agent has withdrawn commission that the case reverses. Used from feature level 9.
+    CommissionPaidOut,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -8,9 +8,11 @@ use serde_json::json;
 
 use super::agent::Agent;
 use crate::{
-    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, NoAction, RefusalCode},
+    document::{
+        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, NoAction, RefusalCode, TERMS_LEVEL,
+    },
     id::{PrefixedId, Uid},
-    json_text::{currency_text, money_object},
+    json_text::{currency_text, is_default, money_object},
     ledger::{LedgerAccount, Leg},
     money::{Currency, Money},
     people::{AuditTopic, Permission},
@@ -47,6 +49,9 @@ pub struct AgentBalance {
     pub day_minor: i64,
     /// Time of the latest entry. The next one is never earlier.
     pub booked_at: Timestamp,
+    /// Sum of the debts that were taken from the agent's wallet.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub from_wallet_minor: i64,
 }
 
 impl AgentBalance {
@@ -61,6 +66,7 @@ impl AgentBalance {
             day: None,
             day_minor: 0,
             booked_at: Timestamp::clamped(0),
+            from_wallet_minor: 0,
         }
     }
 
@@ -149,7 +155,7 @@ impl DocumentBody for AgentBalance {
         read_permission: Permission::AgentsRead,
         audit_topic: AuditTopic::Money,
         level: AUDIT_LEVEL,
-        additions: &[],
+        additions: &[("from_wallet_minor", TERMS_LEVEL)],
     };
     type Action = NoAction;
 

@@ -13,7 +13,7 @@ use super::{
     withdrawal::Withdrawal,
 };
 use crate::{
-    document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentKind, ListKey, NoAction},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentKind, ListKey, NoAction, TERMS_LEVEL},
     id::{OrderId, PrefixedId, Uid},
     json_text::{money_object, optional_id},
     money::{Currency, Money},
@@ -33,16 +33,19 @@ pub enum BalanceCause {
     WithdrawalReturned,
     Withdrawn,
     Adjusted,
+    /// A debt was taken from a refund of the entry's order or, without one, from the wallet.
+    SetOff,
 }
 
 impl BalanceCause {
-    pub const ALL: [Self; 6] = [
+    pub const ALL: [Self; 7] = [
         Self::Released,
         Self::Reversed,
         Self::WithdrawalRequested,
         Self::WithdrawalReturned,
         Self::Withdrawn,
         Self::Adjusted,
+        Self::SetOff,
     ];
 
     /// Adds the amount of an entry with this cause to its sum.
@@ -51,7 +54,7 @@ impl BalanceCause {
             Self::Released => &mut totals.released_minor,
             Self::Reversed => &mut totals.reversed_minor,
             Self::Withdrawn => &mut totals.withdrawn_minor,
-            Self::Adjusted => &mut totals.adjusted_minor,
+            Self::Adjusted | Self::SetOff => &mut totals.adjusted_minor,
             Self::WithdrawalRequested | Self::WithdrawalReturned => return,
         };
         *sum = sum.saturating_add(minor);
@@ -66,6 +69,7 @@ impl BalanceCause {
             Self::WithdrawalReturned => "WITHDRAWAL_RETURNED",
             Self::Withdrawn => "WITHDRAWN",
             Self::Adjusted => "ADJUSTED",
+            Self::SetOff => "SET_OFF",
         }
     }
 }
@@ -77,6 +81,8 @@ pub enum BalanceSource<'a> {
     Withdrawal(Uid),
     /// With its reason.
     Adjustment(Uid, &'a str),
+    Refund(OrderId),
+    Wallet,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -141,6 +147,8 @@ impl BalanceEntry {
             BalanceSource::Commission(id, order) => {
                 Self { commission_id: Some(id.into()), order_id: Some(order), ..entry }
             }
+            BalanceSource::Refund(order) => Self { order_id: Some(order), ..entry },
+            BalanceSource::Wallet => entry,
             BalanceSource::Withdrawal(id) => Self { withdrawal_id: Some(id.into()), ..entry },
             BalanceSource::Adjustment(id, reason) => {
                 Self { adjustment_id: Some(id.into()), reason: Some(reason.to_owned()), ..entry }
@@ -167,7 +175,7 @@ impl DocumentBody for BalanceEntry {
         read_permission: Permission::AgentsRead,
         audit_topic: AuditTopic::Money,
         level: AUDIT_LEVEL,
-        additions: &[],
+        additions: &[("cause=SET_OFF", TERMS_LEVEL)],
     };
     type Action = NoAction;
 

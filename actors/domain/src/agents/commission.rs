@@ -4,7 +4,8 @@
 //! PENDING ─▶ FROZEN ─▶ AVAILABLE        each of them ◀─▶ REVERSED
 //! ```
 //!
-//! Invariant: `amount` is the formula on what is left of the order, or 0 if the commission is void.
+//! Invariant: `amount` is the formula on what is left of the order less `forfeited`, or 0 if the
+//! commission is void.
 //! It is in the ledger account of [`Commission::holding_account`], or has reached the agent's balance.
 
 use serde::{Deserialize, Serialize};
@@ -12,12 +13,14 @@ use serde_json::json;
 
 use super::{agent::Agent, self_referral::CommissionFlag};
 use crate::{
-    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, Due, ListKey, RefusalCode},
+    document::{
+        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, Due, ListKey, RefusalCode, TERMS_LEVEL,
+    },
     id::{OrderId, PrefixedId, as_text},
     json_text::{is_default, money_object},
     ledger::LedgerAccount,
     money::Money,
-    order::{LevelCommission, Order, OrderStatus},
+    order::{LevelCommission, LineCommission, Order, OrderStatus},
     payments::SignOff,
     people::{AuditTopic, Permission},
     time::{DAY_MS, Timestamp},
@@ -106,6 +109,9 @@ pub struct Commission {
     pub flags: Vec<CommissionFlag>,
     #[serde(default, skip_serializing_if = "is_default")]
     pub review: Option<SignOff>,
+    /// The credit that lines have lost, because units were exchanged for SKUs with a higher agent's price.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub forfeited: Vec<CommissionLine>,
 }
 
 impl Commission {
@@ -133,19 +139,30 @@ impl Commission {
             voided: false,
             flags: Vec::new(),
             review: None,
+            forfeited: Vec::new(),
         }
     }
 
     /// Takes the lines of its level, and begins the freeze if the paid order is completed.
     pub fn follow(mut self, order: &Order, level: &LevelCommission, now_ms: i64) -> Self {
-        self.lines =
-            level.lines.iter().map(|line| CommissionLine { line_id: line.line_id, amount: line.amount }).collect();
+        self.lines = level.lines.iter().map(|line| self.kept_of(line)).collect();
         // An order with cash on delivery can be closed without a completion.
         let is_completed = matches!(order.status(), OrderStatus::Completed | OrderStatus::Closed);
         if let Some(agents) = order.agents().filter(|_| is_completed && self.release_at.is_none()) {
             self.release_at = Some(Timestamp::clamped(now_ms + i64::from(agents.freeze_days) * DAY_MS));
         }
         self.settled()
+    }
+
+    /// Returns the amount of a level without the forfeited credit.
+    pub fn amount_of(&self, level: &LevelCommission) -> Money {
+        Money::new(level.lines.iter().map(|line| self.kept_of(line).amount.minor).sum(), level.amount.currency)
+    }
+
+    fn kept_of(&self, &LineCommission { line_id, amount }: &LineCommission) -> CommissionLine {
+        let lost = self.forfeited.iter().filter(|lost| lost.line_id == line_id);
+        let lost_minor: i64 = lost.map(|lost| lost.amount.minor).sum();
+        CommissionLine { line_id, amount: Money::new((amount.minor - lost_minor).max(0), amount.currency) }
     }
 
     /// Whether it is not released until staff have accepted it.
@@ -212,7 +229,7 @@ impl DocumentBody for Commission {
         read_permission: Permission::AgentsRead,
         audit_topic: AuditTopic::Money,
         level: AUDIT_LEVEL,
-        additions: &[],
+        additions: &[("forfeited", TERMS_LEVEL)],
     };
     /// The next content. Only the flow of commissions may write it, because it also moves the money.
     type Action = Self;

@@ -4,7 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use super::WithdrawalRules;
 use crate::{
-    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction, TERMS_LEVEL},
+    json_text::is_default,
     people::{AuditTopic, Permission},
 };
 
@@ -16,6 +17,12 @@ pub struct AgentSettings {
     /// Whether customers may apply to become agents.
     pub applications_open: bool,
     pub withdrawals: WithdrawalRules,
+    /// Whether a commission stays frozen while its buyer can return goods.
+    #[serde(skip_serializing_if = "is_default")]
+    pub release_after_returns: bool,
+    /// Whether a debt is taken from the agent's own refunds, and from withdrawals that are in the wallet.
+    #[serde(skip_serializing_if = "is_default")]
+    pub debts_set_off: bool,
 }
 
 impl DocumentBody for AgentSettings {
@@ -28,7 +35,7 @@ impl DocumentBody for AgentSettings {
         read_permission: Permission::AgentsRead,
         audit_topic: AuditTopic::Settings,
         level: AUDIT_LEVEL,
-        additions: &[],
+        additions: &[("release_after_returns", TERMS_LEVEL), ("debts_set_off", TERMS_LEVEL)],
     };
     type Action = NoAction;
 

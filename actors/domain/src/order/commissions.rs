@@ -7,7 +7,7 @@ use super::{
     agents::{LevelAgent, OrderAgents},
     parts::Part,
     refund_calculation::Refundable,
-    refund_shares::LineShare,
+    refund_shares::{LineShare, RefundShares},
     state::Order,
 };
 use crate::{
@@ -47,6 +47,11 @@ impl Order {
         self.latest(|part| if let Part::Agents(agents) = part { Some(agents.as_ref()) } else { None })
     }
 
+    /// Whether an agent has bought for the own account, and earns the difference to the tier's prices.
+    pub fn has_credit(&self) -> bool {
+        self.agents().is_some_and(|agents| agents.credit.is_some())
+    }
+
     /// Returns the agent whose stock receives the goods.
     pub fn restock_of(&self) -> Option<Uid> {
         self.latest(|part| if let Part::Restock(agent) = part { Some(*agent) } else { None })
@@ -69,11 +74,17 @@ impl Order {
     /// Test payments count here: whether they earn depends on the shop's channels for withdrawals,
     /// so the step that creates the documents decides that.
     pub fn commissions(&self) -> Vec<LevelCommission> {
+        self.commissions_after(None)
+    }
+
+    /// Returns the [`Self::commissions`] as they would be after one more refund.
+    pub fn commissions_after(&self, refund: Option<&RefundShares>) -> Vec<LevelCommission> {
         let Some(agents) = self.agents().filter(|_| self.is_paid()) else { return Vec::new() };
         let bases = |shares: &Refundable<'_>| -> Vec<LineBase> {
             shares.lines().iter().map(|line| self.base_of(agents, line)).collect()
         };
-        let (sold, left) = (bases(&Refundable::unpaid(self)), bases(&self.refundable()));
+        let sold = bases(&Refundable::unpaid(self));
+        let left = bases(&Refundable::after(self, self.refunds().map(|earlier| &earlier.shares).chain(refund)));
         let money = |minor| Money::new(minor, self.total.currency);
         let of_level = |(level, LevelAgent { agent, rate_bps, commission }): (u32, LevelAgent)| {
             let earns = |base: &LineBase| base.commission_minor(level, rate_bps);
@@ -87,6 +98,23 @@ impl Order {
             LevelCommission { id: commission, agent, level, rate_bps, lines, earned, amount }
         };
         agents.numbered().map(of_level).filter(|commission| commission.earned.minor > 0).collect()
+    }
+
+    /// Returns the credit that one unit of a line loses if it is exchanged for a SKU with another agent's
+    /// price. The surcharge includes tax, and has paid a part of that price.
+    pub fn exchanged_credit_minor(&self, line_id: u32, price_minor: i64, surcharge_minor: i64) -> i64 {
+        let Some((agents, old_price)) = self.agents().zip(self.agent_price(line_id)) else { return 0 };
+        let at = line_id as usize - 1;
+        let added_tax = self.bill().filter(|bill| !bill.settings.prices_include_tax);
+        let paid_minor = added_tax.map_or(surcharge_minor, |bill| {
+            let whole = i64::from(WHOLE_PPM);
+            round(surcharge_minor, whole, whole + i64::from(bill.lines[at].tax_rate_ppm), bill.settings.rounding)
+        });
+
+        let sold = Refundable::unpaid(self).lines()[at];
+        let units = i64::from(sold.quantity.max(1));
+        let earned_minor = (self.base_of(agents, &sold).credit_minor + units - 1) / units;
+        (price_minor - old_price.minor - paid_minor).clamp(0, earned_minor)
     }
 
     fn base_of(&self, agents: &OrderAgents, &LineShare { line_id, quantity, share }: &LineShare) -> LineBase {

@@ -73,7 +73,8 @@ pub struct Payout {
     /// idempotency key.
     #[serde(default, skip_serializing_if = "is_default")]
     pub unsettled: u32,
-    /// The part of the amount that is not sent, because a reversal has returned it to the buyer.
+    /// The part of the amount that is not sent, because a reversal has returned it to the buyer, or
+    /// because of `debt_minor`.
     #[serde(default, skip_serializing_if = "is_default")]
     pub set_off_minor: i64,
     /// Whether it waits for the result of a dispute of its payment.
@@ -86,6 +87,9 @@ pub struct Payout {
     /// Whether staff have paid it in another way than through its provider.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub paid_otherwise: bool,
+    /// The part of `set_off_minor` that has paid the buyer's debt as an agent. Used from feature level 9.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub debt_minor: i64,
 }
 
 /// The parts of [`Payout::refund_no`].
@@ -139,6 +143,7 @@ impl Payout {
             deferred: false,
             pinned: false,
             paid_otherwise: false,
+            debt_minor: 0,
         }
     }
 

@@ -73,6 +73,8 @@ pub enum RefundAction {
     },
     /// Records that the money of a chargeback is back, and that the shop owes nothing for it.
     Undo,
+    /// Stands for an approval whose payouts the same transaction has lowered by a debt.
+    ApproveAs(Box<Refund>),
     /// Keeps a payout as it is. See [`Payout::pinned`].
     Pin {
         refund_no: String,
@@ -305,10 +307,11 @@ impl DocumentBody for Refund {
                 (self.status, self.reviewed_by, self.rejection, self.scope) = (Rejected, Some(by), Some(reason), None);
                 self.coupons_returned.clear();
             }
+            (Requested, RefundAction::ApproveAs(approved)) => self = *approved,
             (Requested, _) => return Err(self.refusal("approve it first")),
             (Rejected, RefundAction::Reject { .. }) => {}
             (Rejected, _) => return Err(self.refusal("request a new one")),
-            (_, RefundAction::Approve { .. }) => {}
+            (_, RefundAction::Approve { .. } | RefundAction::ApproveAs(_)) => {}
             (_, RefundAction::Reject { .. }) => return Err(self.refusal("it is too late to reject it")),
             (_, RefundAction::Retry { now_ms }) if before == Failed || self.next_call().is_some() => {
                 self.payouts.iter_mut().try_for_each(Payout::retry)?;

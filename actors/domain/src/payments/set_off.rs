@@ -62,11 +62,21 @@ impl Payout {
     }
 
     /// Returns the legs to add to those of a payout from an account. They undo the loss that the
-    /// excess was posted as.
+    /// excess was posted as, and leave out a debt, which has been cleared since the approval.
     pub fn set_off_legs(&self, from: LedgerAccount) -> impl Iterator<Item = Leg> + use<> {
-        let legs =
-            ledger::transfer(from, LedgerAccount::Chargebacks, Money::new(self.set_off_minor, self.amount.currency));
-        legs.into_iter().filter(|leg| leg.amount.minor != 0)
+        let money = |minor| Money::new(minor, self.amount.currency);
+        let excess = ledger::transfer(from, LedgerAccount::Chargebacks, money(self.set_off_minor - self.debt_minor));
+        let debt = ledger::transfer(from, LedgerAccount::RefundClearing, money(self.debt_minor));
+        excess.into_iter().chain(debt).filter(|leg| leg.amount.minor != 0)
+    }
+
+    /// Keeps back as much of a debt as leaves an amount that the provider can send. Returns that part.
+    pub fn set_off_debt(&mut self, owed_minor: i64) -> Money {
+        let mut kept = Money::new(owed_minor.min(self.sent().minor), self.amount.currency);
+        kept.minor -= self.provider.remainder_minor(kept);
+        self.debt_minor += kept.minor;
+        self.set_off_minor += kept.minor;
+        kept
     }
 }
 

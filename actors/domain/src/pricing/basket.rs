@@ -99,6 +99,14 @@ pub struct Basket {
 }
 
 impl Basket {
+    /// Returns the amount by which staff have raised the price of a unit. It adds nothing to an agent's credit.
+    pub(super) fn markup_minor(&self, sku: SkuId, usual_minor: i64) -> i64 {
+        let own = self.manual.iter().flat_map(|terms| &terms.unit_prices).find(|own| own.0 == sku);
+        own.map_or(0, |own| (own.1 - usual_minor).max(0))
+    }
+}
+
+impl Basket {
     /// Returns the basket of an unknown buyer, without coupons and shipping.
     pub fn new(currency: Currency, lines: Vec<(Article, u32)>, now_ms: i64) -> Self {
         Self {

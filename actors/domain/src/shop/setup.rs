@@ -15,6 +15,7 @@ use super::{
 };
 use crate::{
     aftersales::AftersaleSettings,
+    agents::AgentSettings,
     document::{DocumentBody, DocumentKind, TERMS_LEVEL},
     money::{AMOUNT_MINOR_MAX, Currency},
     payment_method::PaymentMethod,
@@ -196,6 +197,7 @@ pub static PROTECTED: &[ProtectedSettings] = &[
         ("test_money_blocked", Flag(true)),
         ("wechat_payouts_limited", Flag(true)),
     ]),
+    ProtectedSettings::of::<AgentSettings>(&[("release_after_returns", Flag(true)), ("debts_set_off", Flag(true))]),
     ProtectedSettings::of::<AftersaleSettings>(&[
         ("auto_approve_shipped", Flag(false)),
         ("return_window", Text("14d")),

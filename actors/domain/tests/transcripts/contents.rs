@@ -224,6 +224,7 @@ fn stored_contents_are_read_and_written_unchanged() {
         ]),
         check::<AgentBalance>(&[
             r#"{"agent_id":"agt_01m7vzb9ad0000000100000007","currency":"CNY","available_minor":0,"withdrawing_minor":900,"owed_minor":100,"totals":{"released_minor":900,"reversed_minor":100,"withdrawn_minor":0,"adjusted_minor":0},"day":"2026-11-20","day_minor":900,"booked_at":"2026-11-20T08:00:00.000Z"}"#,
+            r#"{"agent_id":"agt_01m7vzb9ad0000000100000007","currency":"CNY","available_minor":0,"withdrawing_minor":900,"owed_minor":100,"totals":{"released_minor":900,"reversed_minor":100,"withdrawn_minor":0,"adjusted_minor":0},"day":"2026-11-20","day_minor":900,"booked_at":"2026-11-20T08:00:00.000Z","from_wallet_minor":50}"#,
         ]),
         check::<BalanceEntry>(&[
             r#"{"agent_id":"agt_01m7vzb9ad0000000100000007","cause":"REVERSED","amount":{"amount":100,"currency":"CNY"},"change":{"amount":-100,"currency":"CNY"},"balance":{"amount":800,"currency":"CNY"},"available":{"amount":0,"currency":"CNY"},"withdrawing":{"amount":900,"currency":"CNY"},"owed":{"amount":100,"currency":"CNY"},"totals":{"released_minor":900,"reversed_minor":100,"withdrawn_minor":0,"adjusted_minor":0},"booked_at":"2026-11-20T08:00:00.000Z","commission_id":"com_01m7vzb9ad0000000100000007","order_id":"ord_01m7vzb9ad0000000100000007","withdrawal_id":"wdr_01m7vzb9ad0000000100000007","adjustment_id":"adj_01m7vzb9ad0000000100000007","reason":"Fine"}"#,
@@ -271,6 +272,7 @@ fn stored_contents_are_read_and_written_unchanged() {
         ]),
         check::<Commission>(&[
             r#"{"order_id":"ord_01m7vzb9ad0000000100000005","agent_id":"agt_01m7vzb9ad0000000100000006","level":1,"rate_bps":1000,"status":"AVAILABLE","lines":[{"line_id":1,"amount":{"amount":66,"currency":"CNY"}}],"earned":{"amount":100,"currency":"CNY"},"amount":{"amount":66,"currency":"CNY"},"clawback":{"amount":4,"currency":"CNY"},"release_at":"2026-11-10T16:00:00.000Z","released_at":"2026-11-10T16:00:00.100Z","voided":false,"flags":["OWN_PHONE"],"review":{"by":"shop","note":"Family"}}"#,
+            r#"{"order_id":"ord_01m7vzb9ad0000000100000005","agent_id":"agt_01m7vzb9ad0000000100000006","level":1,"rate_bps":1000,"status":"AVAILABLE","lines":[{"line_id":1,"amount":{"amount":66,"currency":"CNY"}}],"earned":{"amount":100,"currency":"CNY"},"amount":{"amount":66,"currency":"CNY"},"clawback":{"amount":4,"currency":"CNY"},"release_at":"2026-11-10T16:00:00.000Z","released_at":"2026-11-10T16:00:00.100Z","voided":false,"flags":["OWN_PHONE"],"review":{"by":"shop","note":"Family"},"forfeited":[{"line_id":1,"amount":{"amount":34,"currency":"CNY"}}]}"#,
         ]),
         check::<Reversal>(&[
             r#"{"kind":"DISPUTE","status":"WON","order_id":"ord_01m7vzb9ad0000000100000006","payment_id":"pay_01m7vzb9ad0000000100000007","provider":"stripe","provider_ref":"du_1","amount":{"amount":400,"currency":"CNY"},"reason":"fraudulent","respond_by":null,"withdrawn_at":"2026-11-10T16:00:00.000Z","returned_at":"2026-11-12T16:00:00.000Z","refund_id":"ref_01m7vzb9ad0000000100000008","refund_nos":["01m7vzb9ad0000000100000008P0R0"],"excess_minor":0,"won_minor":1,"fee_minor":15,"unsettled_minor":1,"review":{"by":"shop","note":""}}"#,
@@ -339,6 +341,7 @@ fn stored_contents_are_read_and_written_unchanged() {
         ]),
         check::<AgentSettings>(&[
             r#"{"enabled":true,"applications_open":true,"withdrawals":{"channels":["wallet","wechat"],"min_minor":100,"max_minor":500000,"daily_limit_minor":1000000,"fee_bps":60,"approval_above_minor":200000}}"#,
+            r#"{"enabled":true,"applications_open":true,"withdrawals":{"channels":["wallet","wechat"],"min_minor":100,"max_minor":500000,"daily_limit_minor":1000000,"fee_bps":60,"approval_above_minor":200000},"release_after_returns":true,"debts_set_off":true}"#,
         ]),
         check::<CustomerIdentity>(&[
             r#"{"customer_id":"acc_01m7vzb9ad0000000100000006","kind":"WECHAT","app_id":"wx1","subject":"o1","code":"wechat:wx1:o1"}"#,

@@ -4,20 +4,25 @@
 //! again if it meets another change. Until the release, their money is only in the ledger: the orders
 //! of one agent have no grant in common.
 
+use std::sync::Arc;
+
 use agora_domain::{
     Money, Order, OrderCommand, OrderId, Uid,
     aftersales::Aftersale,
     agents::{Agent, Commission, CommissionFlag, CommissionVerdict},
     buyers::Customer,
-    document::{CodedRefusal, DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    document::{CodedRefusal, DocumentBody, DocumentId, DocumentOperation, DocumentRequest, TERMS_LEVEL},
     id::PrefixedId,
     ledger::{self, LedgerAccount},
     payments::Payment,
-    time::Timestamp,
+    time::{MINUTE_MS, Timestamp},
     transaction::Outcome,
 };
 
-use super::balances;
+use super::{
+    balances::{self, may_earn},
+    debts,
+};
 use crate::{
     checkout::{Checkout, Decided, FlowResult},
     flows::{
@@ -36,11 +41,13 @@ const CHECKED_ORDERS_MAX: usize = 1_000;
 /// Number of an agent's latest orders whose addresses count as the agent's own.
 const OWN_ORDERS: usize = 20;
 
-/// Brings the commissions of an order up to date with all its steps in a transaction.
+/// Brings the commissions of an order up to date with all its steps in a transaction. `moved` has the
+/// orders in which that has changed a case or shipped a replacement.
 pub(super) async fn follow_order(
     checkout: &Checkout<'_>,
     before: &Order,
-    after: &Order,
+    after: &Arc<Order>,
+    moved: &[Arc<Order>],
     decided: &mut Decided,
 ) -> FlowResult<()> {
     let is_payment = !before.is_paid();
@@ -55,7 +62,22 @@ pub(super) async fn follow_order(
             let Some((old, version)) = stored(checkout, level.id)? else { continue };
             (old, Some(version))
         };
-        let mut new = old.clone().follow(after, &level, checkout.now_ms);
+        let mut new = old.clone();
+        let may_be_exchanged = (is_payment || !moved.is_empty()) && !after.cases().is_empty();
+        if level.level == 0 && may_be_exchanged && checkout.journal.feature_level() >= TERMS_LEVEL {
+            let rules = checkout.applied_rules()?;
+            new.forfeited =
+                ReadView::of(checkout.rows.as_ref())?.forfeited_credit(after, moved, rules.pricing.set())?;
+        }
+
+        new = new.follow(after, &level, checkout.now_ms);
+        if let Some(release_at) = new.release_at.filter(|_| old.release_at.is_none()) {
+            // The new steps get their time with the log entry.
+            let mut completed = Order::clone(after);
+            completed.steps[before.steps.len()..].iter_mut().for_each(|step| step.at_ms = checkout.now_ms);
+            let end_ms = returns_end_ms(checkout, &[Arc::new(completed)], release_at.ms())?;
+            new.release_at = Some(end_ms.map_or(release_at, Timestamp::clamped));
+        }
         if level.level > 0 && (is_payment || before.address() != after.address()) {
             new.flag(flags(checkout, after, level.agent)?);
         }
@@ -93,6 +115,7 @@ pub(in crate::flows) async fn request(checkout: &Checkout<'_>, request: &Documen
     };
     let new = move_money(checkout, id, &old, new.settled(), &mut decided).await?;
     perform_on::<Commission>(checkout, id, version, &new, &mut decided).await?;
+    Box::pin(debts::set_off(checkout, &[], &mut decided)).await?;
     Ok(decided)
 }
 
@@ -123,35 +146,58 @@ async fn process_due(
     let order = Box::pin(add_step(checkout, commission.order_id, OrderCommand::Use, decided)).await?.before;
     if !may_earn(checkout, &order)? {
         commission.voided = true;
-    } else if is_contested(checkout, &order, decided).await? {
-        commission.release_at = Some(Timestamp::clamped(checkout.now_ms.max(at_ms) + POSTPONEMENT_MS));
+    } else if let Some(later_ms) = postponed_ms(checkout, &order, checkout.now_ms.max(at_ms), decided).await? {
+        commission.release_at = Some(Timestamp::clamped(later_ms));
     } else {
         commission.released_at = Some(Timestamp::clamped(checkout.now_ms));
     }
     Ok(commission)
 }
 
-/// Whether the buyer may soon get money back. Holds the replacements of the order, because their
-/// refunds reach it. So no case or refund begins before the transaction is in the journal.
-async fn is_contested(checkout: &Checkout<'_>, order: &Order, decided: &mut Decided) -> FlowResult<bool> {
+/// Returns the next release time if the buyer may still get money back. Holds the replacements of the
+/// order, because their refunds reach it. So no case or refund begins before the transaction is in
+/// the journal.
+async fn postponed_ms(
+    checkout: &Checkout<'_>,
+    order: &Arc<Order>,
+    now_ms: i64,
+    decided: &mut Decided,
+) -> FlowResult<Option<i64>> {
     let has_claim = |order: &Order| {
         order.cases().iter().any(|hold| hold.is_open)
             || order.requested_refund().is_some()
             || order.blocking_reversal().is_some()
     };
     if has_claim(order) {
-        return Ok(true);
+        return Ok(Some(now_ms + POSTPONEMENT_MS));
     }
+
+    let mut end_ms = returns_end_ms(checkout, std::slice::from_ref(order), now_ms)?;
     let mut unchecked = replacements(checkout, order)?;
     for _ in 1..CHECKED_ORDERS_MAX {
         let Some(id) = unchecked.pop() else { break };
         let replacement = Box::pin(add_step(checkout, id, OrderCommand::Use, decided)).await?.before;
         if has_claim(&replacement) {
-            return Ok(true);
+            return Ok(Some(now_ms + POSTPONEMENT_MS));
         }
         unchecked.extend(replacements(checkout, &replacement)?);
+        end_ms = end_ms.max(returns_end_ms(checkout, &[replacement, Arc::clone(order)], now_ms)?);
     }
-    Ok(false)
+    Ok(end_ms)
+}
+
+/// Returns the time for which a release waits, if goods of `orders[0]` can still be returned at `at_ms`.
+/// The last of `orders` is the first order of the purchase.
+fn returns_end_ms(checkout: &Checkout<'_>, orders: &[Arc<Order>], at_ms: i64) -> FlowResult<Option<i64>> {
+    let rules = checkout.applied_rules()?;
+    if !rules.agents.release_after_returns {
+        return Ok(None);
+    }
+
+    let window = ReadView::of(checkout.rows.as_ref())?.return_window(orders, &rules.checkout, at_ms)?;
+    // A request of the last moment is decided before the release.
+    let end_ms = window.until.map_or(at_ms + POSTPONEMENT_MS, |until| until.ms() + MINUTE_MS);
+    Ok(window.obstacle.is_none().then_some(end_ms))
 }
 
 fn replacements(checkout: &Checkout<'_>, order: &Order) -> FlowResult<Vec<OrderId>> {
@@ -161,11 +207,6 @@ fn replacements(checkout: &Checkout<'_>, order: &Order) -> FlowResult<Vec<OrderI
         ids.extend(case.and_then(|case| case.replacement_order_id));
     }
     Ok(ids)
-}
-
-/// Test money must never become real money.
-fn may_earn(checkout: &Checkout<'_>, order: &Order) -> FlowResult<bool> {
-    Ok(!order.is_test() || checkout.applied_rules()?.agents.withdrawals.is_mock_only())
 }
 
 fn stored(checkout: &Checkout<'_>, id: Uid) -> FlowResult<Option<(Commission, u64)>> {

@@ -3,6 +3,7 @@
 pub(super) mod adjustments;
 pub(super) mod balances;
 pub(super) mod commissions;
+mod debts;
 pub(super) mod deliveries;
 pub(super) mod order_changes;
 mod restocks;

@@ -1,7 +1,7 @@
 //! The flow of withdrawals: each step, and the money that it moves, in one transaction.
 
 use agora_domain::{
-    AccountCommand, Change, Uid,
+    AccountCommand, Uid,
     agents::{
         Agent, AgentBalance, AgentSettings, BalanceCause, BalanceSource, NewWithdrawal, PayoutGuard, Withdrawal,
         WithdrawalAction, WithdrawalChannel, WithdrawalStatus, WithdrawalStep,
@@ -129,13 +129,12 @@ async fn pay_out(checkout: &Checkout<'_>, id: Uid, paid: &Withdrawal, decided: &
     Ok(())
 }
 
-/// Stores the lineage in which payouts are allowed, if the transaction is the first that changes the
-/// settings of agents. The first agent does.
+/// Stores the lineage in which payouts are allowed, if the transaction is the first that enables
+/// agents, as the first agent does. A shop without agents has no payouts to compare after a restore.
 pub(crate) async fn guard_payouts(checkout: &Checkout<'_>, decided: &mut Decided) -> FlowResult<()> {
-    let (settings, id) = (AgentSettings::KIND.only_id(), PayoutGuard::KIND.only_id());
-    let is_changed =
-        decided.changes.iter().any(|change| matches!(change, Change::Document(one, _) if *one == settings));
-    if !is_changed || ReadView::of(checkout.rows.as_ref())?.content::<PayoutGuard>(id)?.is_some() {
+    let id = PayoutGuard::KIND.only_id();
+    let is_enabled = documents::all_written::<AgentSettings>(decided)?.iter().any(|(_, settings)| settings.enabled);
+    if !is_enabled || ReadView::of(checkout.rows.as_ref())?.content::<PayoutGuard>(id)?.is_some() {
         return Ok(());
     }
     let operation = DocumentOperation::Patch(documents::json_of(&PayoutGuard::allowing(checkout.journal.lineage()))?);

@@ -64,7 +64,8 @@ pub(super) fn check_refund(view: &ReadView, id: Uid, refund: &Refund, tally: &mu
         tally.compare(BooksRule::RefundAmount, (&name, refund.order_id), taken_from_order(refund), None);
     }
     for payout in refund.payouts.iter().filter(|payout| refund.status.is_granted() && !payout.has_succeeded()) {
-        tally.add_expected(BooksSum::Ledger(LedgerAccount::RefundClearing), payout.amount);
+        let owed = Money::new(payout.amount.minor - payout.debt_minor, payout.amount.currency);
+        tally.add_expected(BooksSum::Ledger(LedgerAccount::RefundClearing), owed);
     }
     Ok(())
 }

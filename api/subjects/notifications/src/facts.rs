@@ -9,7 +9,7 @@ use agora_api_base::{
 use agora_domain::{
     Money, Order,
     aftersales::{Aftersale, CaseStatus},
-    agents::{Agent, AgentBalance, BalanceEntry, Withdrawal},
+    agents::{Agent, AgentBalance, BalanceCause, BalanceEntry, Withdrawal},
     catalogue::Import,
     document::{DocumentBody, DocumentId},
     fulfilment::{CarrierCode, Shipment, TrackingNo},
@@ -159,11 +159,16 @@ fn to_portal(facts: Variables, language: ShopLanguage, tab: &str) -> Variables {
 
 /// Only a correction by staff has a reason of its own.
 fn with_entry(entry: BalanceEntry, language: ShopLanguage, facts: Variables) -> Variables {
+    let cause = match (entry.cause, entry.order_id) {
+        (BalanceCause::SetOff, Some(_)) => "set_off_refund",
+        (BalanceCause::SetOff, None) => "set_off_wallet",
+        _ => "reversed",
+    };
     Variables {
         amount: Some(entry.change),
         balance: Some(entry.available),
         owed: (entry.owed.minor > 0).then_some(entry.owed),
-        note: entry.reason.unwrap_or_else(|| default_text(language, "words", "reversed").to_owned()),
+        note: entry.reason.unwrap_or_else(|| default_text(language, "words", cause).to_owned()),
         ..to_portal(facts, language, "#statements")
     }
 }

@@ -66,6 +66,8 @@ pub fn schemas() -> Value {
             required.push(name.into());
         }
     }
+    let debt = object([("agents", count()), ("owed", of("Money"))]);
+    report["properties"]["agent_debts"] = json!({"type": "array", "items": debt});
     json!({
         "PurchaseLoss": object(purchase.into_iter().chain(amounts()).chain(unvalued::fields())),
         "LossTotal": object(total.into_iter().chain(amounts())),
@@ -78,6 +80,8 @@ struct LossReportView {
     from: Time,
     to: Time,
     totals: Vec<LossTotalView>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    agent_debts: Vec<AgentDebtsView>,
     complete: bool,
     #[serde(flatten)]
     page: PageView<PurchaseLossView>,
@@ -103,6 +107,12 @@ struct LossTotalView {
     with_loss: u64,
     #[serde(flatten)]
     amounts: LossAmountsView,
+}
+
+#[derive(Serialize)]
+struct AgentDebtsView {
+    agents: u64,
+    owed: MoneyView,
 }
 
 #[derive(Serialize)]
@@ -155,6 +165,18 @@ fn totals(losses: &[PurchaseLoss]) -> Vec<LossTotalView> {
     views.collect()
 }
 
+fn agent_debts(rows: &ReadView) -> ApiResult<Vec<AgentDebtsView>> {
+    let mut sums = BTreeMap::<Currency, (u64, i64)>::new();
+    for debt in rows.agent_debts(None)? {
+        let (agents, minor) = sums.entry(debt.currency).or_default();
+        *agents += 1;
+        *minor = minor.saturating_add(debt.owed_minor);
+    }
+
+    let view = |(currency, (agents, minor))| AgentDebtsView { agents, owed: Money::new(minor, currency).into() };
+    Ok(sums.into_iter().map(view).collect())
+}
+
 /// Returns the id of the order with the time of the change in place of its own. The rest of an id is
 /// unique.
 fn sort_key(loss: &PurchaseLoss) -> u128 {
@@ -188,6 +210,7 @@ async fn report(call: Call) -> ApiResult<Reply> {
             from: Time(from_ms),
             to: Time(to_ms),
             totals: totals(&losses),
+            agent_debts: agent_debts(&rows)?,
             complete: has_all_orders && has_read_all,
             page: PageView { data: data?, has_more, next_cursor, as_of_index },
         };

@@ -101,6 +101,7 @@ pub fn schemas() -> Value {
             ("refunds_to_pay?", count()),
             ("credits_to_approve?", count()),
             ("agents_to_approve?", count()),
+            ("agents_owing?", count()),
             ("commissions_to_review?", count()),
             ("withdrawals_to_approve?", count()),
             ("withdrawals_to_pay?", count()),
@@ -202,6 +203,9 @@ struct TasksView {
     /// Agents with the status APPLIED, if there are any.
     #[serde(skip_serializing_if = "Option::is_none")]
     agents_to_approve: Option<u64>,
+    /// Agents in the list with `owing=1`, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    agents_owing: Option<usize>,
     /// Commissions in the list with `flagged=1`, if there are any.
     #[serde(skip_serializing_if = "Option::is_none")]
     commissions_to_review: Option<u64>,
@@ -266,6 +270,14 @@ async fn tasks(call: Call) -> ApiResult<Reply> {
     };
     let ((to_ship, [unpaid, uncollected], [on_hold, to_refund], low_stock), as_of_index) =
         call.tables(rows.index(), read).await?;
+    let has_agents = call.may(Permission::AgentsRead);
+    let search = move || -> ApiResult<_> {
+        let mut debts = if has_agents { rows.agent_debts(None)? } else { Vec::new() };
+        debts.dedup_by_key(|debt| debt.agent_id);
+        Ok((rows, debts.len()))
+    };
+    let (rows, agents_owing) = call.api.shop.run_blocking(search).await.map_err(Problem::storage)??;
+
     let mut since_ms = Vec::new();
     for status in OrderStatus::TO_SHIP {
         let oldest = OrderFilter { account: None, status: Some(status) };
@@ -277,7 +289,6 @@ async fn tasks(call: Call) -> ApiResult<Reply> {
     let cases = |status| waiting::<Aftersale>(&rows, Aftersale::with_status(status), has_orders);
     let (aftersales_to_review, aftersales_to_inspect) = (cases(CaseStatus::Requested)?, cases(CaseStatus::Received)?);
     let (has_payments, has_customers) = (call.may(Permission::PaymentsRead), call.may(Permission::CustomersRead));
-    let has_agents = call.may(Permission::AgentsRead);
     let lineage = call.api.lineage().filter(|_| has_agents);
     let restore =
         rows.latest::<BackupChange>(BackupChange::RESTORES)?.filter(|(id, _)| now_ms() < id.time_ms() + DAY_MS);
@@ -301,6 +312,7 @@ async fn tasks(call: Call) -> ApiResult<Reply> {
         refunds_to_pay: if has_payments { refunds_to_pay(&rows)? } else { None },
         credits_to_approve: waiting::<WalletCredit>(&rows, CreditStatus::Requested.list(), has_customers)?,
         agents_to_approve: waiting::<Agent>(&rows, Agent::with_status(AgentStatus::Applied), has_agents)?,
+        agents_owing: (agents_owing > 0).then_some(agents_owing),
         commissions_to_review: waiting::<Commission>(&rows, Commission::TO_REVIEW, has_agents)?,
         withdrawals_to_approve: waiting::<Withdrawal>(&rows, WithdrawalStatus::Requested.list(), has_agents)?,
         withdrawals_to_pay: waiting::<Withdrawal>(&rows, WithdrawalStatus::Approved.list(), has_agents)?,

@@ -138,7 +138,10 @@ impl EditPricing<'_> {
         let unit =
             listed.map_or((order.lines[at].unit_price.minor, list.cloned()), |one| (one.price.minor, one.price_list));
         let tax_rate_ppm = self.tax_rate_ppm(tax_class(article), sold.map_or(0, |line| line.tax_rate_ppm));
-        let of_tier = |agreed: Money| other_price(buyer.agent_tier.as_deref()).map_or(agreed, |one| one.price).minor;
+        let markup_minor = self.basket.markup_minor(article.sku, unit.0);
+        let of_tier = |agreed: Money| {
+            other_price(buyer.agent_tier.as_deref()).map_or(agreed.minor, |one| one.price.minor + markup_minor)
+        };
         let list_minor = if own_price.currency == self.basket.currency { list_minor } else { unit.0 };
         AgreedLine {
             article: article.clone(),
@@ -165,10 +168,11 @@ impl EditPricing<'_> {
         let billed_minor = |price: Money| round(price.minor, to, from, set.rounding);
         let list_price = if article.own_price.currency == basket.currency { article.own_price } else { chosen.price };
         let unit = (billed_minor(chosen.price), chosen.price_list);
+        let agent_minor = billed_minor(of_tier.price) + basket.markup_minor(article.sku, unit.0);
         Some(AgreedLine {
             article: article.clone(),
             billed: empty_line(article, billed_minor(list_price), unit, tax_rate_ppm),
-            agent_minor: (basket.buyer.tier_use == TierUse::Credit).then(|| billed_minor(of_tier.price)),
+            agent_minor: (basket.buyer.tier_use == TierUse::Credit).then_some(agent_minor),
             offers: offers_for_added(offers, article),
             date: self.agreement.today,
         })

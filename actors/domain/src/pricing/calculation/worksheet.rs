@@ -119,7 +119,9 @@ impl<'a> Worksheet<'a> {
             return Vec::new();
         };
         let of_line = |(article, quantity): &(Article, u32)| {
-            Some((article.sku, self.lowest_price(article, *quantity, Some(tier))?.price.minor))
+            let tier_minor = self.lowest_price(article, *quantity, Some(tier))?.price.minor;
+            let usual_minor = self.lowest_price(article, *quantity, None)?.price.minor;
+            Some((article.sku, tier_minor + self.basket.markup_minor(article.sku, usual_minor)))
         };
         self.basket.lines.iter().filter_map(of_line).collect()
     }

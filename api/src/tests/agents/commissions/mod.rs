@@ -1,5 +1,7 @@
 //! Commissions from the payment of their order to their release, and back.
 
+mod credit;
+mod debts;
 mod random;
 mod refunds;
 mod review;

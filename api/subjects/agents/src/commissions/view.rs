@@ -32,6 +32,7 @@ pub(super) fn schema() -> Value {
         ("rate_bps", count()),
         ("status", of("CommissionStatus")),
         ("lines", array(object([("line_id", count()), ("amount", of("Money"))]))),
+        ("forfeited?", array(object([("line_id", count()), ("amount", of("Money"))]))),
         ("line_names", array(string())),
         ("earned", of("Money")),
         ("amount", of("Money")),

@@ -44,7 +44,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/agents", Access::Shop, "listAgents", list)
             .needs(Permission::AgentsRead)
             .about("Lists agents and applications, by default the newest first.")
-            .reads(&["status", "tier", "parent_id", "q", "sort", "limit", "cursor"])
+            .reads(&["status", "tier", "parent_id", "owing", "q", "sort", "limit", "cursor"])
             .describes(parameter)
             .gives("AgentPage"),
         Endpoint::get("/api/v2/agents/{agent_id}", Access::Shop, "getAgent", read)
@@ -82,6 +82,7 @@ fn parameter(name: &str) -> Option<Value> {
         "status" => about(status(), "Selects by status."),
         "tier" => about(code(PRICE_CODE_CHARS_MAX), "Selects by tier."),
         "parent_id" => parameters::like("none", "Selects those directly below this agent, or with `none` the top."),
+        "owing" => parameters::switch("Selects those who owe money in any currency."),
         "q" => parameters::search("A part of a name, an invite code, or the id of an agent or its account."),
         "sort" => parameters::sorting(&["-created_at", "created_at"]),
         _ => return None,
@@ -194,12 +195,14 @@ async fn list(call: Call) -> ApiResult<Reply> {
     })?;
     let (tier, sought) = (query.given("tier"), query.search_text()?.map(|text| text.trim().to_lowercase()));
     let newest_first = query.read_sorting([("-created_at", true), ("created_at", false)])?;
+    let is_owing = query.read_switch("owing", "agents with debts")?;
     let key = parent.map(Agent::below).or(tier.map(Agent::in_tier)).or(status.map(Agent::with_status));
     let show = |rows: &ReadView, document: &Document| {
         let agent: Agent = document.read()?;
         let is_selected = status.is_none_or(|status| agent.status == status)
             && (tier.is_none() || agent.tier.as_deref() == tier)
-            && sought.as_deref().is_none_or(|sought| is_found(document.id.into(), &agent, sought));
+            && sought.as_deref().is_none_or(|sought| is_found(document.id.into(), &agent, sought))
+            && !(is_owing && rows.agent_debts(Some(document.id))?.is_empty());
         is_selected.then(|| AgentView::read(&call, rows, document, LISTED_COUNT_MAX)).transpose()
     };
     documents::sorted_page::<Agent, _>(&call, key.unwrap_or(ListKey::ALL), newest_first, show).await

@@ -16,6 +16,7 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Code, Problem},
         reply::Reply,
+        schema::merge,
     },
 };
 use agora_domain::{
@@ -45,7 +46,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
         Endpoint::write(Method::PATCH, PATH, "changeAgentSettings", patch)
             .versioned()
             .needs(Permission::AgentsWrite)
-            .about("Changes some settings of agents. A change of `withdrawals` also needs `settings:write`.")
+            .about("Changes some settings of agents. A change of `withdrawals` or of a protection also needs `settings:write`.")
             .takes("AgentSettingsPatch")
             .gives("AgentSettings"),
     ]
@@ -72,6 +73,9 @@ fn fields() -> Vec<FormField> {
     vec![
         flag("enabled"),
         flag("applications_open"),
+        flag("release_after_returns").about("Whether a commission stays frozen while its buyer can return goods."),
+        flag("debts_set_off")
+            .about("Whether a debt is taken from the agent's own refunds, and from withdrawals to the wallet."),
         preset("withdrawals", FieldType::Object(withdrawals), json!({}))
             .about("The rules of withdrawals. Amounts are in minor units of the shop's currency."),
     ]
@@ -94,8 +98,10 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
             reader.rule(&FORM, &write.given, &before)
         })?;
         // They limit those who manage agents, and decide whether test money earns.
-        if !may_set_rules && json!(after.withdrawals) != before["withdrawals"] {
-            return Err(Problem::new(Code::Forbidden, "changing withdrawals needs the permission settings:write"));
+        let switches = json!({"enabled": after.enabled, "applications_open": after.applications_open});
+        if !may_set_rules && json!(after) != merge([before, switches]) {
+            let detail = "changing withdrawals or a protection needs the permission settings:write";
+            return Err(Problem::new(Code::Forbidden, detail));
         }
         write.request::<AgentSettings>(DocumentOperation::Put(json_text(&after))).map(Command::Document)
     };

@@ -83,6 +83,7 @@ fn stored_fields(kind: &str, components: &Value) -> Vec<(&'static str, Value)> {
             ("owed_minor", about(count(), "Reversed commissions that the balance could not cover.")),
             ("day", about(or_null(string()), "The latest day of the shop with a withdrawal.")),
             ("day_minor", about(count(), "The sum of the withdrawals of that day.")),
+            ("from_wallet_minor?", about(count(), "The sum of the debts that were taken from the agent's wallet.")),
             ("booked_at", about(time(), "The time of the latest entry.")),
         ],
         "shipment" => {

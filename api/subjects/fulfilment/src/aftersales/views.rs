@@ -8,6 +8,7 @@ use agora_api_base::{
     documents::{self, DocumentView},
     endpoint::Call,
     response::{
+        money::MoneyView,
         page,
         problem::ApiResult,
         schema::{boolean, count, hex, id, list, location_id, object, of, one_of, or_null, string, time},
@@ -62,6 +63,7 @@ pub fn schemas() -> Value {
                 "MANY_UNSHIPPED",
                 "HIGHER_SHIPPING",
                 "LEVEL_LOST",
+                "COMMISSION_PAID_OUT",
             ])),
         ),
         ("appealed", boolean()),
@@ -77,6 +79,8 @@ pub fn schemas() -> Value {
         ("history", many(object([("status", of("CaseStatus")), ("at", time()), ("by", string()), ("note", string())]))),
         ("compensated?", money()),
         ("waived?", money()),
+        ("commission_paid_out?", money()),
+        ("commission_unrecoverable?", money()),
         ("allowed_actions?", many(string())),
         (
             "obstacles?",
@@ -117,6 +121,11 @@ pub struct CaseView {
     /// Only in reads, because it follows the present settings.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub expected_by: Option<Timestamp>,
+    /// Only in reads by staff, like the next field, because it follows the agents' balances.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub commission_paid_out: Option<MoneyView>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub commission_unrecoverable: Option<MoneyView>,
     evidence_urls: Vec<String>,
     replacement_order_no: Option<String>,
     /// Lets a guest pay and follow the replacement.
@@ -153,6 +162,8 @@ impl CaseView {
             short_no: call.api.shop.short_no(case.order_id),
             customer_name: None,
             expected_by: None,
+            commission_paid_out: None,
+            commission_unrecoverable: None,
             replacement_order_no: case.replacement_order_id.map(OrderId::number),
             replacement_order_token: of_guest.map(|order| call.api.tokens.orders.token(order.0)),
             allowed_actions,

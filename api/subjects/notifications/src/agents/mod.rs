@@ -40,7 +40,7 @@ pub fn message(
         "agent.balance_entry.created" => {
             let entry: BalanceEntry = parse_body(id, body)?;
             let adds_debt = entry.cause == BalanceCause::Reversed && entry.owed.minor > 0;
-            if !adds_debt && entry.cause != BalanceCause::Adjusted {
+            if !adds_debt && !matches!(entry.cause, BalanceCause::Adjusted | BalanceCause::SetOff) {
                 return credits.message(view, &entry, draft);
             }
             view.content::<Agent>(entry.agent_id.uid())?.map(|agent| Notification {

@@ -70,6 +70,7 @@ pub fn schemas() -> Value {
             ("keeps_number?", boolean()),
             ("unsettled?", count()),
             ("set_off_minor?", integer()),
+            ("debt_minor?", integer()),
             ("deferred?", boolean()),
             ("pinned?", boolean()),
             ("paid_otherwise?", boolean()),
