@@ -60,6 +60,7 @@ mod shared;
 mod shipping_manifest;
 mod translations;
 mod unbilled_parcels;
+mod underpriced;
 mod waived_shipping;
 mod wechat_allowance;
 mod worth;
@@ -79,6 +80,7 @@ pub(crate) use other_account::OtherAccount;
 pub use past::{PastError, PastStock, ShopPast};
 pub(crate) use reservations::{HeldReservation, ReservationsInUse};
 pub(crate) use unbilled_parcels::ParcelMove;
+pub use underpriced::UnderpricedLine;
 pub use worth::{CurrencySums, SaleWorth, UnvaluedGoods};
 
 /// Maximum page size.

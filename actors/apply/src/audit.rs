@@ -20,7 +20,7 @@ use agora_domain::{
     aftersales::Aftersale,
     buyers::{Cart, Customer},
     catalogue::{Category, DescriptionFormat, ImportPart, Product},
-    document::DocumentBody,
+    document::{DocumentBody, TERMS_LEVEL},
     order::Part,
     people::Actor,
     pricing::{Coupon, CouponStatus},
@@ -128,6 +128,7 @@ impl AuditRows {
         transaction: &Transaction,
         actor: Actor,
         first_sub: u32,
+        feature_level: u32,
     ) -> Result<()> {
         if transaction.changes.is_empty() || is_passed_on(actor, transaction) {
             return Ok(());
@@ -150,6 +151,9 @@ impl AuditRows {
             }
         }
         if matches!(actor, Actor::Staff(_)) && changes_address_book(rows, tables, transaction)? {
+            subjects.push(AuditSubject::Losses);
+        }
+        if feature_level >= TERMS_LEVEL && actor.works_for_shop() && changes_referrer(rows, tables, transaction)? {
             subjects.push(AuditSubject::Losses);
         }
         if !subjects.is_empty() {
@@ -253,6 +257,23 @@ fn changes_address_book(rows: &dyn Rows, tables: &mut Tables, transaction: &Tran
             && *kind == Customer::KIND.number
             && let Some(before) = tables.documents.get(rows, id.0)?
             && addresses(&before.body) != addresses(body)
+        {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// Whether a transaction changes the agent who earns with a customer's orders.
+fn changes_referrer(rows: &dyn Rows, tables: &mut Tables, transaction: &Transaction) -> Result<bool> {
+    // Parsing the customers without one would slow down an import.
+    let referrer =
+        |body: &str| if body.contains("\"referrer_id\":\"") { Customer::parse(body).ok()?.referrer_id } else { None };
+    for change in &transaction.changes {
+        if let Change::Document(id, event) = change
+            && let DocumentEvent::Written { kind, body, .. } = event.as_ref()
+            && *kind == Customer::KIND.number
+            && tables.documents.get(rows, id.0)?.and_then(|before| referrer(&before.body)) != referrer(body)
         {
             return Ok(true);
         }

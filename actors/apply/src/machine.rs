@@ -486,7 +486,7 @@ impl Machine {
         }
         let first_sub = staged.events + 1;
         if let Some(origin) = origin {
-            staged.audit.add(rows, &mut self.tables, transaction, origin.actor, first_sub)?;
+            staged.audit.add(rows, &mut self.tables, transaction, origin.actor, first_sub, self.state.feature_level)?;
         }
         let mut events = Vec::with_capacity(transaction.changes.len());
         for (at_sub, change) in (first_sub..).zip(&transaction.changes) {

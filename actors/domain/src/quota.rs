@@ -61,6 +61,8 @@ pub enum QuotaKey {
     Abandoned(Uid, Uid),
     /// Orders that have used the limits which the accounts of this mailbox share.
     SharedOrders(Uid),
+    /// Reserved units of a SKU that agents' unpaid restocks hold.
+    UnpaidRestocks(SkuId),
 }
 
 impl QuotaKey {
@@ -86,6 +88,7 @@ impl QuotaKey {
             Self::SharedOrders(mailbox) => (23, mailbox, none),
             Self::NetworkUnits(network, sku) => (24, network, sku.0),
             Self::Unpaid(supply) => (25, supply, none),
+            Self::UnpaidRestocks(sku) => (32, sku.0, none),
         };
         let mut bytes = [tag; 33];
         bytes[1..17].copy_from_slice(&first.0.to_be_bytes());

@@ -22,7 +22,7 @@ use agora_domain::{
 
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt, Undecided},
-    flows::{document_grants::failed, holdings::present_limits, quotas::change_quota},
+    flows::{agents::restocks, document_grants::failed, holdings::present_limits, quotas::change_quota},
     network::network_of,
     read::ReadView,
     rules::ShopRules,
@@ -40,7 +40,7 @@ pub(super) struct UnpaidCounter {
 
 impl UnpaidCounter {
     /// Returns `None` if the order is not a visitor's, or cannot be counted before an upgrade is
-    /// finished. Refuses if there is no room for it. A restock counts as an order, but not with its units.
+    /// finished. Refuses if there is no room for it. The units of restocks have a limit of their own.
     pub(super) fn of(
         checkout: &Checkout<'_>,
         rules: &ShopRules,
@@ -63,7 +63,10 @@ impl UnpaidCounter {
         if unpaid >= limit {
             return Err(Halt::Undecided(Undecided::TooManyUnpaid(too_many_unpaid(unpaid, limit, is_guest))));
         }
-        let counts_network = rules.checkout.abandoned_holds_max.is_some() && !is_restock;
+        if is_restock {
+            return Ok(Some(Self { id, limit, network: rules.agents.unpaid_restocks_max_bps.map(|_| account.0) }));
+        }
+        let counts_network = rules.checkout.abandoned_holds_max.is_some();
         Ok(Some(Self { id, limit, network: counts_network.then_some(network) }))
     }
 
@@ -97,9 +100,11 @@ impl UnpaidCounter {
         id: OrderId,
         decided: &mut Decided,
     ) -> FlowResult<()> {
-        let after = with_changes(None, id, decided)?.unpaid_quotas();
+        let order = with_changes(None, id, decided)?;
+        let after = order.unpaid_quotas();
         let mut limits = unit_limits(checkout, rules, &after)?;
         limits.extend(network_limits(checkout, rules, &after)?);
+        limits.extend(restocks::unpaid_limits(checkout, rules, &order)?);
         self.allow_small_order(checkout, rules, &after, &mut limits)?;
         limits.insert(QuotaKey::UnpaidOrders(self.id), self.limit);
         let full = count(checkout, id, (UnpaidQuotas::new(), after), &limits, decided).await?;
@@ -155,7 +160,7 @@ pub(super) async fn count_step(
     // Staff cancel a false order that would hold its stock for long, instead of waiting for its expiry.
     let is_long = before.has_awaited_transit() || was.keys().any(|quota| matches!(quota, QuotaKey::UnpaidUnits(_)));
     let is_abandoned = after.status().is_cancelled() && (is_expired || is_long || checkout.requester.actor.is_buyer());
-    if is_abandoned && rules.checkout.abandoned_holds_max.is_some() {
+    if is_abandoned && before.restock_of().is_none() && rules.checkout.abandoned_holds_max.is_some() {
         let shares = abandoned_shares(checkout, &rules, before, is_long)?;
         count(checkout, before.id, (UnpaidQuotas::new(), shares), &UnpaidQuotas::new(), decided).await?;
     }

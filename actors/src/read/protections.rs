@@ -5,10 +5,11 @@ use std::sync::Arc;
 use agora_domain::{
     Document, Kind, Order, Uid,
     aftersales::Aftersale,
-    document::DocumentBody,
+    document::{DocumentBody, ListKey},
+    id::PrefixedId,
     order::OrderRefund,
     payments::{ApprovalRules, Refund, RefundCause, RefundDestination, RefundSettings},
-    people::{Actor, Requester},
+    people::{Actor, Permission, Requester, Staff, StaffStatus},
     shop::{GeneralSettings, ProtectedSettings},
 };
 use agora_storage::{Error, Result};
@@ -16,6 +17,9 @@ use serde_json::Value;
 
 use super::ReadView;
 use crate::rules::ShopRules;
+
+/// Maximum number of members of staff among whom a second reviewer is searched.
+const STAFF_READS_MAX: usize = 1_000;
 
 impl ReadView {
     /// Whether the shop is set up, so that limits apply which release 0.7 did not have.
@@ -31,7 +35,24 @@ impl ReadView {
     /// Storage errors.
     pub fn approval_rules(&self, rules: &ShopRules, requester: Requester) -> Result<ApprovalRules> {
         let settings = self.content(RefundSettings::KIND.only_id())?.unwrap_or_default();
-        Ok(ApprovalRules { settings, shop_currency: rules.pricing.set().currency, requester })
+        let works_alone = requester.is_owner() && !self.has_other_reviewer(requester.actor)?;
+        Ok(ApprovalRules { settings, shop_currency: rules.pricing.set().currency, requester, works_alone })
+    }
+
+    /// The roles that approve refunds also approve credits and withdrawals.
+    fn has_other_reviewer(&self, actor: Actor) -> Result<bool> {
+        let can_approve = |staff: Staff| {
+            staff.status == StaffStatus::Active
+                && !staff.is_invited()
+                && staff.granted().has(Permission::RefundsApprove)
+        };
+        for id in self.document_ids::<Staff>(ListKey::ALL, None, false).take(STAFF_READS_MAX) {
+            let id = id?.uid();
+            if actor != Actor::Staff(id) && self.content::<Staff>(id)?.is_some_and(can_approve) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Returns the sum of an order's refunds above which they need approval.

@@ -28,6 +28,7 @@ export async function withdrawals(tour, colleague) {
   await tour.create('createWithdrawal', 'withdrawal_id', request);
   await tour.call('rejectWithdrawal', { reason: 'The name differs from that in the contract' }, other);
   await tour.create('createWithdrawal', 'withdrawal_id', request);
+  await tour.call('confirmWithdrawalAccount');
   await tour.call('approveWithdrawal', undefined, other);
   await tour.call('markWithdrawalFailed', { reason: 'The bank was closed' }, other);
   await tour.call('retryWithdrawal', undefined, other);

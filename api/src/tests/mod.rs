@@ -93,6 +93,7 @@ mod sign_in;
 mod sinks;
 mod smoke;
 mod sockets;
+mod staff_limits;
 mod staff_sign_in;
 mod stock_and_skus;
 mod stock_control;

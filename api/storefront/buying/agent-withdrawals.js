@@ -96,7 +96,7 @@ function Request({ first, owed, earlier, reload, onSent }) {
   const feeMinor = Number((BigInt(amount.amount ?? 0) * BigInt(fee_bps)) / 10_000n);
   const payoutMinor = (amount.amount ?? 0) - feeMinor;
   const fault = amountFault(channel, amount.amount, terms);
-  const last = channel !== 'wechat' && earlier.find(one => one.channel === channel && one.account);
+  const last = channel !== 'wechat' && earlier.find(one => !one.is_account_unconfirmed && one.channel === channel && one.account);
   // The account may be the reason for a failure or a rejection.
   const isSame = !!last && (wantsSame ?? !['FAILED', 'REJECTED'].includes(last.status));
   const accountFault = channel === 'bank_transfer' && !isSame && numberFault(form.values.number?.trim());

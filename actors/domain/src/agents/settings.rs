@@ -23,6 +23,12 @@ pub struct AgentSettings {
     /// Whether a debt is taken from the agent's own refunds, and from withdrawals that are in the wallet.
     #[serde(skip_serializing_if = "is_default")]
     pub debts_set_off: bool,
+    /// Whether an agent must confirm a new account that somebody else has entered for a withdrawal.
+    #[serde(skip_serializing_if = "is_default")]
+    pub new_payees_confirmed: bool,
+    /// Maximum share of a SKU's stock that the unpaid restocks of all agents hold.
+    #[serde(skip_serializing_if = "is_default")]
+    pub unpaid_restocks_max_bps: Option<u32>,
 }
 
 impl DocumentBody for AgentSettings {
@@ -35,7 +41,12 @@ impl DocumentBody for AgentSettings {
         read_permission: Permission::AgentsRead,
         audit_topic: AuditTopic::Settings,
         level: AUDIT_LEVEL,
-        additions: &[("release_after_returns", TERMS_LEVEL), ("debts_set_off", TERMS_LEVEL)],
+        additions: &[
+            ("release_after_returns", TERMS_LEVEL),
+            ("debts_set_off", TERMS_LEVEL),
+            ("new_payees_confirmed", TERMS_LEVEL),
+            ("unpaid_restocks_max_bps", TERMS_LEVEL),
+        ],
     };
     type Action = NoAction;
 

@@ -17,10 +17,10 @@ use crate::{
     calls::{CallAttempts, DEAD_LETTERS},
     document::{
         AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, DocumentOperation, DocumentRequest, Due,
-        ListKey, RefusalCode,
+        ListKey, RefusalCode, TERMS_LEVEL,
     },
     id::{PrefixedId, Uid},
-    json_text::money_object,
+    json_text::{is_default, money_object},
     lengths::TEXT_CHARS_MAX,
     money::{Currency, Money},
     payments::{PayoutCall, ProviderAccount},
@@ -134,6 +134,9 @@ pub struct Withdrawal {
     pub action: BTreeMap<String, String>,
     #[serde(default, skip_serializing_if = "CallAttempts::is_idle")]
     pub calls: CallAttempts,
+    /// Whether somebody else has entered a new account, which the agent must confirm before any approval.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub is_account_unconfirmed: bool,
 }
 
 /// A step with its circumstances. Only the flow of withdrawals may perform it, because it also moves
@@ -145,6 +148,8 @@ pub struct WithdrawalAction {
     pub by: String,
     /// Whether `by` may approve their own request.
     pub may_approve_own: bool,
+    /// See [`crate::payments::ApprovalRules::works_alone`].
+    pub works_alone: bool,
     pub now_ms: i64,
 }
 
@@ -195,6 +200,7 @@ impl Withdrawal {
             is_accepted: false,
             action: BTreeMap::new(),
             calls: CallAttempts::default(),
+            is_account_unconfirmed: false,
         }
     }
 
@@ -235,6 +241,15 @@ impl Withdrawal {
         self.status == WithdrawalStatus::Approved || self.calls.is_dead()
     }
 
+    /// Whether somebody has typed an account other than that of the latest payout.
+    pub fn has_new_account(&self) -> bool {
+        self.channel.is_manual() && self.payee_check != Some(PayeeCheck::Same)
+    }
+
+    pub fn awaits_agent(&self) -> bool {
+        self.is_account_unconfirmed && self.status == WithdrawalStatus::Requested
+    }
+
     /// Returns the reason as the agent sees it. The provider's own text is only for staff.
     pub fn reason_for_agent(&self) -> Option<&str> {
         let is_of_provider = self.status == WithdrawalStatus::Failed && self.closed_by.is_none();
@@ -242,8 +257,8 @@ impl Withdrawal {
     }
 
     /// Returns the reason why a person may not approve, if there is one.
-    pub fn reviewer_fault(&self, by: &str, may_approve_own: bool) -> Option<&'static str> {
-        if self.status != WithdrawalStatus::Requested {
+    pub fn reviewer_fault(&self, by: &str, may_approve_own: bool, works_alone: bool) -> Option<&'static str> {
+        if self.status != WithdrawalStatus::Requested || works_alone {
             None
         } else if self.approved_by.iter().any(|reviewer| reviewer == by) {
             Some("you have approved this withdrawal already: it needs a second reviewer")
@@ -325,11 +340,11 @@ impl DocumentBody for Withdrawal {
         name: "withdrawal",
         id_prefix: "wdr_",
         event_prefix: "agent.withdrawal",
-        event_verbs: &["requested", "approved", "paid", "failed", "rejected", "cancelled", "changed"],
+        event_verbs: &["requested", "confirmed", "approved", "paid", "failed", "rejected", "cancelled", "changed"],
         read_permission: Permission::AgentsRead,
         audit_topic: AuditTopic::Money,
         level: AUDIT_LEVEL,
-        additions: &[],
+        additions: &[("is_account_unconfirmed", TERMS_LEVEL), ("confirm_account", TERMS_LEVEL)],
     };
     const SECRETS: &'static [&'static str] = &["encrypted_account", "action"];
     const ENCRYPTED: &'static [&'static str] = &["/encrypted_account"];
@@ -341,11 +356,24 @@ impl DocumentBody for Withdrawal {
 
     fn perform(mut self, action: WithdrawalAction) -> Result<(Self, &'static str), CodedRefusal> {
         use WithdrawalStatus::{Approved, Cancelled, Failed, Paying, Rejected, Requested};
-        let WithdrawalAction { id, step, by, may_approve_own, now_ms } = action;
+        let WithdrawalAction { id, step, by, may_approve_own, works_alone, now_ms } = action;
         Ok(match (self.status, step) {
+            (Requested, WithdrawalStep::ConfirmAccount) => {
+                let verb = if self.is_account_unconfirmed { "confirmed" } else { "changed" };
+                (Self { is_account_unconfirmed: false, ..self }, verb)
+            }
+            (Requested, WithdrawalStep::Approve) if self.is_account_unconfirmed => {
+                let detail = "somebody else has entered this account: the agent or an owner must confirm it first";
+                let details = json!({"reason": "UNCONFIRMED_ACCOUNT"});
+                return Err(CodedRefusal::new(RefusalCode::WithdrawalLocked, detail, &details));
+            }
             (Requested, WithdrawalStep::Approve) => {
-                if let Some(detail) = self.reviewer_fault(&by, may_approve_own) {
+                if let Some(detail) = self.reviewer_fault(&by, may_approve_own, works_alone) {
                     return Err(CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({})));
+                }
+                if works_alone {
+                    self.approved_by.retain(|reviewer| *reviewer != by);
+                    self.approvals_required = 1;
                 }
                 self.approved_by.push(by);
                 if self.approved_by.len() < usize::from(self.approvals_required) {
@@ -375,6 +403,7 @@ impl DocumentBody for Withdrawal {
             (
                 status,
                 WithdrawalStep::Approve
+                | WithdrawalStep::ConfirmAccount
                 | WithdrawalStep::Reject { .. }
                 | WithdrawalStep::Cancel
                 | WithdrawalStep::MarkPaid { .. }
@@ -409,7 +438,14 @@ mod tests {
     const ID: Uid = Uid(9);
 
     fn step(withdrawal: Withdrawal, step: WithdrawalStep) -> Result<Withdrawal, CodedRefusal> {
-        let action = WithdrawalAction { id: ID.into(), step, by: "shop".into(), may_approve_own: false, now_ms: 0 };
+        let action = WithdrawalAction {
+            id: ID.into(),
+            step,
+            by: "shop".into(),
+            may_approve_own: false,
+            works_alone: false,
+            now_ms: 0,
+        };
         withdrawal.perform(action).map(|(next, _)| next)
     }
 

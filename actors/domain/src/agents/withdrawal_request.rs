@@ -90,6 +90,8 @@ impl PayeeAccount {
 #[serde(rename_all = "snake_case")]
 pub enum WithdrawalStep {
     Approve,
+    /// States that the account is the agent's own.
+    ConfirmAccount,
     Reject {
         reason: String,
     },

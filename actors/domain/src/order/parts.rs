@@ -160,7 +160,8 @@ pub struct VisitorOrder {
     /// The same for all orders that share a limit.
     pub counter: Uid,
     /// The same for all orders from one network, whatever their accounts. `None` if the shop did not
-    /// limit the holds of networks when the order was placed.
+    /// limit the holds of networks when the order was placed. A restock has its account instead, if
+    /// the shop limited unpaid restocks.
     pub network: Option<Uid>,
     /// Whether the time to pay is longer than [`crate::shop::SHORT_HOLD_MS`].
     pub has_long_to_pay: bool,

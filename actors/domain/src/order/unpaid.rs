@@ -26,6 +26,8 @@ impl Order {
         let Some(visitor) = self.visitor().filter(|_| is_unpaid()) else { return BTreeMap::new() };
         let mut quotas = BTreeMap::from([(QuotaKey::UnpaidOrders(visitor.counter), 1)]);
         if self.restock_of().is_some() {
+            let counted = self.holdings().reserved.into_iter().filter(|_| visitor.network.is_some());
+            quotas.extend(counted.map(|(sku, units)| (QuotaKey::UnpaidRestocks(sku), u64::from(units))));
             return quotas;
         }
         if let Some(network) = visitor.network {

@@ -23,17 +23,19 @@ pub struct ApprovalRules {
     pub settings: RefundSettings,
     pub shop_currency: Currency,
     pub requester: Requester,
+    /// Whether the requester is an owner, and no other member of staff could approve.
+    pub works_alone: bool,
 }
 
 impl ApprovalRules {
     /// The shop's key counts as an owner, because it can appoint owners.
-    fn is_owner(&self) -> bool {
+    pub fn is_owner(&self) -> bool {
         self.requester.is_owner() || self.requester.actor == Actor::Shop
     }
 
     /// Whether the requester may approve their own refund, credit or repair.
     pub fn may_approve_own(&self) -> bool {
-        self.settings.four_eyes && self.is_owner()
+        self.works_alone || (self.settings.four_eyes && self.is_owner())
     }
 
     /// Whether the requester may approve an after-sales case that they have opened.

@@ -44,9 +44,10 @@ pub struct ShopSetup {
 }
 
 /// The limits whose defaults depend on the currency, in hundredths of a yuan, a euro or a dollar.
-const DEFAULT_LIMITS: [(&str, i64); 4] = [
+const DEFAULT_LIMITS: [(&str, i64); 5] = [
     ("cash_on_delivery_max_minor", 200_000),
     ("bank_transfer_max_minor", 2_000_000),
+    ("approval_above_minor", 50_000),
     ("support_limit_minor", 50_000),
     ("support_daily_limit_minor", 200_000),
 ];
@@ -194,10 +195,16 @@ pub static PROTECTED: &[ProtectedSettings] = &[
     ]),
     ProtectedSettings::of::<RefundSettings>(&[
         ("four_eyes", Flag(true)),
+        ("approval_above_minor", Since(TERMS_LEVEL, &Number(50_000))),
         ("test_money_blocked", Flag(true)),
         ("wechat_payouts_limited", Flag(true)),
     ]),
-    ProtectedSettings::of::<AgentSettings>(&[("release_after_returns", Flag(true)), ("debts_set_off", Flag(true))]),
+    ProtectedSettings::of::<AgentSettings>(&[
+        ("release_after_returns", Flag(true)),
+        ("debts_set_off", Flag(true)),
+        ("new_payees_confirmed", Flag(true)),
+        ("unpaid_restocks_max_bps", Number(5_000)),
+    ]),
     ProtectedSettings::of::<AftersaleSettings>(&[
         ("auto_approve_shipped", Flag(false)),
         ("return_window", Text("14d")),

@@ -231,6 +231,7 @@ fn stored_contents_are_read_and_written_unchanged() {
         ]),
         check::<Withdrawal>(&[
             r#"{"agent_id":"agt_01m7vzb9ad0000000100000007","amount":{"amount":900,"currency":"CNY"},"fee":{"amount":9,"currency":"CNY"},"payout":{"amount":891,"currency":"CNY"},"channel":"wechat","account":{"number":"****3445","name":"****三","bank":null,"app_id":"wx1"},"encrypted_account":"AAAA","payee_check":"CHANGED","previous_account":{"number":"****3445","name":"****三","bank":null,"app_id":"wx1"},"provider_account_id":"pva_01m7vzb9ad0000000100000007","status":"PAYING","day":"2026-11-20","requested_by":"acc_01m7vzb9ad0000000100000007","approvals_required":1,"approved_by":["shop"],"closed_by":null,"reason":null,"reference":"1330","paid_at":null,"payout_no":"01m7vzb9ad0000000100000007N2","attempt":2,"is_accepted":true,"action":{"package":"p"},"calls":{"count":1,"last_error":"busy","next_at":"2026-11-20T08:00:00.000Z"}}"#,
+            r#"{"agent_id":"agt_01m7vzb9ad0000000100000007","amount":{"amount":900,"currency":"CNY"},"fee":{"amount":9,"currency":"CNY"},"payout":{"amount":891,"currency":"CNY"},"channel":"wechat","account":{"number":"****3445","name":"****三","bank":null,"app_id":"wx1"},"encrypted_account":"AAAA","payee_check":"CHANGED","previous_account":{"number":"****3445","name":"****三","bank":null,"app_id":"wx1"},"provider_account_id":"pva_01m7vzb9ad0000000100000007","status":"PAYING","day":"2026-11-20","requested_by":"acc_01m7vzb9ad0000000100000007","approvals_required":1,"approved_by":["shop"],"closed_by":null,"reason":null,"reference":"1330","paid_at":null,"payout_no":"01m7vzb9ad0000000100000007N2","attempt":2,"is_accepted":true,"action":{"package":"p"},"calls":{"count":1,"last_error":"busy","next_at":"2026-11-20T08:00:00.000Z"},"is_account_unconfirmed":true}"#,
         ]),
         check::<BalanceAdjustment>(&[
             r#"{"agent_id":"agt_01m7vzb9ad0000000100000007","amount":{"amount":900,"currency":"CNY"},"reason":"Bonus","status":"REJECTED","requested_by":"shop","reviewed_by":"shop","rejection":"Too much"}"#,
@@ -341,6 +342,7 @@ fn stored_contents_are_read_and_written_unchanged() {
         ]),
         check::<AgentSettings>(&[
             r#"{"enabled":true,"applications_open":true,"withdrawals":{"channels":["wallet","wechat"],"min_minor":100,"max_minor":500000,"daily_limit_minor":1000000,"fee_bps":60,"approval_above_minor":200000}}"#,
+            r#"{"enabled":true,"applications_open":true,"withdrawals":{"channels":["wallet","wechat"],"min_minor":100,"max_minor":500000,"daily_limit_minor":1000000,"fee_bps":60,"approval_above_minor":200000},"new_payees_confirmed":true,"unpaid_restocks_max_bps":5000}"#,
             r#"{"enabled":true,"applications_open":true,"withdrawals":{"channels":["wallet","wechat"],"min_minor":100,"max_minor":500000,"daily_limit_minor":1000000,"fee_bps":60,"approval_above_minor":200000},"release_after_returns":true,"debts_set_off":true}"#,
         ]),
         check::<CustomerIdentity>(&[

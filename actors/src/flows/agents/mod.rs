@@ -6,7 +6,7 @@ pub(super) mod commissions;
 mod debts;
 pub(super) mod deliveries;
 pub(super) mod order_changes;
-mod restocks;
+pub(super) mod restocks;
 mod stock;
 pub(super) mod tree;
 pub(super) mod withdrawals;

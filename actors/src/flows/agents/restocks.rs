@@ -10,15 +10,55 @@ use agora_domain::{
     Change, DocumentEvent, Order, SkuId, Uid,
     aftersales::Aftersale,
     agents::{AgentMoveCause, AgentMoveKind},
-    document::DocumentBody,
+    document::{CodedRefusal, DocumentBody, RefusalCode},
+    pricing::WHOLE_BPS,
+    quota::QuotaKey,
 };
+use serde_json::json;
 
 use super::stock::{cause_of, move_agent_units};
 use crate::{
-    checkout::{Checkout, Decided, FlowResult},
+    checkout::{Checkout, Decided, FlowResult, Halt},
     flows::document_grants::failed,
     read::ReadView,
+    rules::ShopRules,
 };
+
+/// Units of a SKU that unpaid restocks may always hold, so that agents can buy the last ones.
+const UNPAID_UNITS_MIN: u64 = 10;
+
+/// Returns the limits for the units of a new restock, or refuses it. There are none if the wallet holds
+/// its money.
+pub(in crate::flows) fn unpaid_limits(
+    checkout: &Checkout<'_>,
+    rules: &ShopRules,
+    order: &Order,
+) -> FlowResult<Vec<(QuotaKey, u64)>> {
+    let is_limited = order.restock_of().is_some() && !order.held;
+    let Some(share_bps) = rules.agents.unpaid_restocks_max_bps.filter(|_| is_limited) else { return Ok(Vec::new()) };
+    let view = ReadView::of(checkout.rows.as_ref())?;
+
+    let mut limits = Vec::new();
+    for (quota, units) in order.unpaid_quotas() {
+        let QuotaKey::UnpaidRestocks(sku) = quota else { continue };
+        let on_hand = view.sku(sku)?.map_or(0, |stored| stored.on_hand_units);
+        let limit = (on_hand.saturating_mul(share_bps.into()) / u64::from(WHOLE_BPS)).max(UNPAID_UNITS_MIN);
+        let left = limit.saturating_sub(view.quota_used(quota)?);
+        if units > left {
+            let detail = format!(
+                "unpaid restocks can hold {left} more units of {sku}, requested {units}: order fewer, pay from the \
+                 wallet, or ask the shop"
+            );
+            let details = json!({"reason": "UNPAID_RESTOCKS", "sku_id": sku.to_string(), "limit": left});
+            return Err(Halt::Refuse(
+                CodedRefusal::new(RefusalCode::LimitExceeded, detail, &details).into(),
+                view.index(),
+            ));
+        }
+        limits.push((quota, limit));
+    }
+    Ok(limits)
+}
 
 /// Books all steps that a transaction has taken from `before` to `after`. It is called once, after the
 /// flow, because a transaction can change each stock only once.

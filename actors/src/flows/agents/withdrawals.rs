@@ -6,11 +6,14 @@ use agora_domain::{
         Agent, AgentBalance, AgentSettings, BalanceCause, BalanceSource, NewWithdrawal, PayoutGuard, Withdrawal,
         WithdrawalAction, WithdrawalChannel, WithdrawalStatus, WithdrawalStep,
     },
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    buyers::Customer,
+    document::{CodedRefusal, DocumentBody, DocumentId, DocumentOperation, DocumentRequest, RefusalCode},
     id::PrefixedId,
     ledger::{LedgerAccount, Leg},
+    people::Actor,
     transaction::Outcome,
 };
+use serde_json::json;
 
 use super::balances::BalanceBooking;
 use crate::{
@@ -59,12 +62,22 @@ async fn create(checkout: &Checkout<'_>, mut new: NewWithdrawal) -> FlowResult<D
     new.day = booking.balance.counted_day(&new.day).to_owned();
     let previous = ReadView::of(checkout.rows.as_ref())?.latest::<Withdrawal>(Withdrawal::paid_payees_of(agent))?;
     let (by, previous) = (checkout.requester.actor.to_string(), previous.map(|(_, previous)| previous));
-    let withdrawal = Withdrawal::new(id, new, by, (rules, shop_currency), previous);
+    let mut withdrawal = Withdrawal::new(id, new, by, (rules, shop_currency), previous);
+    withdrawal.is_account_unconfirmed =
+        shop.agents.new_payees_confirmed && withdrawal.has_new_account() && !speaks_for(checkout, agent)?;
     documents::create(checkout, id, &withdrawal, &mut decided).await?;
     let lock = |balance: &mut AgentBalance| balance.lock(amount.minor, &withdrawal.day);
     booking.enter(BalanceCause::WithdrawalRequested, amount, BalanceSource::Withdrawal(id), lock);
     booking.write(checkout, &mut decided).await?;
     Ok(decided)
+}
+
+/// Whether the requester is the agent, or an owner. Staff who have set the agent's password could sign in
+/// with it.
+fn speaks_for(checkout: &Checkout<'_>, agent: Uid) -> FlowResult<bool> {
+    let Actor::Customer(account) = checkout.requester.actor else { return Ok(approvals::rules(checkout)?.is_owner()) };
+    let customer = ReadView::of(checkout.rows.as_ref())?.content::<Customer>(account.0)?;
+    Ok(customer.is_some_and(|own| own.agent_id.map(PrefixedId::uid) == Some(agent) && own.password_reset.is_none()))
 }
 
 async fn take_step(checkout: &Checkout<'_>, id: Uid, step: WithdrawalStep) -> FlowResult<Decided> {
@@ -74,15 +87,23 @@ async fn take_step(checkout: &Checkout<'_>, id: Uid, step: WithdrawalStep) -> Fl
     {
         return Err(refuse(checkout, PayoutGuard::refusal()));
     }
+    let is_confirmation = step == WithdrawalStep::ConfirmAccount;
+    let rules = approvals::rules(checkout)?;
     let action = WithdrawalAction {
         id: id.into(),
         step,
         by: checkout.requester.actor.to_string(),
-        may_approve_own: is_approval && approvals::rules(checkout)?.may_approve_own(),
+        may_approve_own: rules.may_approve_own(),
+        works_alone: rules.works_alone,
         now_ms: checkout.now_ms,
     };
     let operation = DocumentOperation::Perform(documents::json_of(&action)?);
     let (before, mut decided) = documents::begin_with::<Withdrawal>(checkout, id, None, operation).await?;
+    if is_confirmation && !speaks_for(checkout, before.agent_id.uid())? {
+        let detail = "only an owner confirms an account, or its agent with a password that staff have not set";
+        let details = json!({"reason": "UNCONFIRMED_ACCOUNT"});
+        return Err(refuse(checkout, CodedRefusal::new(RefusalCode::WithdrawalLocked, detail, &details)));
+    }
     let Some((_, after)) = documents::written::<Withdrawal>(&decided)? else { return Ok(decided) };
     if after.status == before.status && !is_approval {
         return Ok(decided);

@@ -5,6 +5,7 @@
 use agora_actors::read::AuditSubject;
 use agora_domain::{
     Change, ClaimEvent, DocumentEvent, SkuEvent,
+    agents::{Agent, AgentSettings},
     annotation::Annotation,
     claim,
     document::{DocumentBody, DocumentRules, KINDS},
@@ -19,10 +20,18 @@ use Permission::{CatalogRead, CustomersRead, OrdersRead, PromotionsRead, StockRe
 
 use crate::access::auth::Caller;
 
+/// Agents and their settings have other topics too, but decide who earns.
+const MONEY_SUBJECTS: [AuditSubject; 4] = [
+    AuditSubject::Ledger,
+    AuditSubject::Losses,
+    AuditSubject::Documents(Agent::KIND.number),
+    AuditSubject::Documents(AgentSettings::KIND.number),
+];
+
 /// Returns the lists of the audit trail that belong to a topic.
 pub fn subjects_of(topic: AuditTopic) -> impl Iterator<Item = AuditSubject> {
     let own: &[AuditSubject] = match topic {
-        Money => &[AuditSubject::Ledger, AuditSubject::Losses],
+        Money => &MONEY_SUBJECTS,
         Prices => &[AuditSubject::Prices],
         Stock => &[AuditSubject::Stock],
         Access => &[AuditSubject::Passwords],

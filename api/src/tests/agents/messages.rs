@@ -170,3 +170,23 @@ async fn an_applicant_hears_why_and_only_staff_for_agents_hear_of_the_applicatio
         assert_eq!(inbox["data"].as_array().unwrap().iter().filter(|item| item["link"] == link).count(), count);
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_agent_is_asked_to_confirm_a_new_account_and_staff_are_notified_afterwards() {
+    let shop = Newsroom::start().await;
+    let bench = &shop.bench;
+    shop.credit(1_000).await;
+    let protect = ask(Method::PATCH, "/api/v2/config/agents").json(&json!({"new_payees_confirmed": true}));
+    bench.write(protect.header("if-match", "*")).await.expect(200);
+
+    let body = json!({"agent_id": shop.agent.id, "amount": money(500), "channel": "bank_transfer", "account": "12345"});
+    let made =
+        bench.write(with(post("/api/v2/withdrawals", body), &bench.signed_in_as("MANAGER").await)).await.expect(201);
+    assert_one_has(
+        &shop.mails("withdrawal.reviewed", "SENT", 1).await,
+        &["5.00 needs your confirmation", "a new account"],
+    );
+
+    shop.step(&format!("/api/v2/withdrawals/{}", text(&made["id"])), "confirm-account", json!({})).await;
+    assert_one_has(&shop.mails("withdrawal.requested", "SENT", 1).await, &["5.00"]);
+}

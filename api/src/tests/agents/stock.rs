@@ -437,3 +437,29 @@ async fn a_restock_that_is_closed_with_a_part_of_its_cash_enters_the_stock() {
     }
     assert_eq!(stall.units().await, json!([3, 0]));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn after_the_setup_unpaid_restocks_hold_at_most_half_of_a_stock() {
+    let stall = Stall::open().await;
+    stall.bench.offer_all_methods().await;
+    let address = json!({"name": "Ada", "country": "CN", "region": "CN-33", "city": "杭州", "line1": "西湖路 1", "phone": "13800138000"});
+    let restock = |units: u64, method: &str| json!({"items": items(&[(&stall.sku, units)]), "payment_provider": method, "address": address});
+    let earlier = text(&stall.own("/restocks", restock(10, "bank_transfer")).await.expect(201)["order_no"]);
+    stall.bench.set_up().await;
+    stall.own("/restocks", restock(51, "bank_transfer")).await.problem(409, "LIMIT_EXCEEDED");
+
+    let racing =
+        futures_util::future::join_all((0..3).map(|_| stall.own("/restocks", restock(26, "bank_transfer")))).await;
+    let placed: Vec<_> =
+        racing.iter().filter(|got| got.status == 201).map(|got| text(&got.json()["order_no"])).collect();
+    assert_eq!(placed.len(), 1);
+    stall.post(&format!("/orders/{earlier}/cancel"), json!({})).await.expect(200);
+    stall.own("/restocks", restock(25, "bank_transfer")).await.problem(409, "LIMIT_EXCEEDED");
+
+    stall
+        .post(&format!("/orders/{}/confirm-payment", placed[0]), json!({"provider": "bank_transfer"}))
+        .await
+        .expect(200);
+    stall.own("/restocks", restock(50, "bank_transfer")).await.expect(201);
+    stall.own("/restocks", restock(24, "balance")).await.expect(201);
+}

@@ -555,3 +555,88 @@ async fn the_account_of_a_payee_outlives_a_key() {
     assert_eq!(desk.bench.write(post(WITHDRAWALS, again)).await.expect(201)["payee_check"], "SAME");
     assert_eq!(desk.bench.books().await["bank"], -3_000);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_owner_needs_a_second_reviewer_only_while_there_is_one() {
+    let desk = Desk::start(json!({"approval_above_minor": 500}), 5_000).await;
+    let owner = desk.staff("olga", "OWNER").await;
+    desk.staff("max", "MANAGER").await;
+    let approve = |withdrawal: &Value| with(step(withdrawal, "approve"), &owner);
+    assert_eq!(desk.bench.write(approve(&desk.requested(600, "wallet").await)).await.expect(200)["status"], "PAID");
+
+    let (finance, _) = desk.bench.staff("fen@shop.example", "FINANCE").await;
+    let waiting = desk.requested(600, "wallet").await;
+    assert_eq!(desk.bench.write(approve(&waiting)).await.expect(200)["status"], "REQUESTED");
+    desk.bench.write(approve(&waiting)).await.problem(403, "FOUR_EYES_REQUIRED");
+
+    desk.configure(Method::PATCH, &format!("staff/{finance}"), json!({"status": "DISABLED"})).await;
+    assert_eq!(desk.bench.write(approve(&waiting)).await.expect(200)["status"], "PAID");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_agent_or_an_owner_confirms_a_new_account_that_staff_have_entered() {
+    let desk = Desk::start(json!({}), 5_000).await;
+    desk.bench.set_up().await;
+    let manager = desk.staff("max", "MANAGER").await;
+    let finance = desk.staff("fen", "FINANCE").await;
+    let request = async |account: &str| {
+        let body =
+            json!({"agent_id": desk.agent.id, "amount": money(500), "channel": "bank_transfer", "account": account});
+        desk.bench.write(with(post(WITHDRAWALS, body), &manager)).await.expect(201)
+    };
+    let switch_off = ask(Method::PATCH, "/api/v2/config/agents").json(&json!({"new_payees_confirmed": false}));
+    desk.bench.write(with(switch_off.header("if-match", "*"), &manager)).await.problem(403, "FORBIDDEN");
+
+    let first = request(CARD).await;
+    desk.step(&first, "approve").await.problem(409, "WITHDRAWAL_LOCKED");
+    let stranger = signed_in_agent(&desk.bench, "bob", json!({})).await.token;
+    for (token, status) in [(&manager, 403), (&finance, 409), (&stranger, 404)] {
+        desk.bench.write(with(step(&first, "confirm-account"), token)).await.expect(status);
+    }
+    assert_eq!(desk.read(desk.own(get(&path(&first)))).await["account"]["number"], CARD);
+    desk.bench.write(desk.own(step(&first, "confirm-account"))).await.expect(200);
+    desk.step(&first, "approve").await.expect(200);
+    desk.step(&first, "mark-paid").await.expect(200);
+
+    assert!(request(CARD).await["is_account_unconfirmed"].is_null());
+    assert!(desk.requested(100, "bank_transfer").await["is_account_unconfirmed"].is_null());
+    let changed = request("6222020200119999999").await;
+    assert_eq!(changed["is_account_unconfirmed"], true);
+    let reuse = json!({"amount": money(100), "channel": "bank_transfer", "same_account_as": changed["id"]});
+    desk.bench.write(desk.own(post(WITHDRAWALS, reuse))).await.expect(400);
+    desk.step(&changed, "confirm-account").await.expect(200);
+    desk.step(&changed, "approve").await.expect(200);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_reviewer_sees_the_open_cases_and_the_assigned_buyers_behind_a_withdrawal() {
+    let desk = Desk::start(json!({}), 0).await;
+    let bench = &desk.bench;
+    let earned = desk.earn().await;
+    let manager = desk.staff("max", "MANAGER").await;
+    let buyer = bench.account(3_000).await;
+    let bind =
+        ask(Method::PUT, &format!("/api/v2/customers/{buyer}/referrer")).json(&json!({"referrer_id": desk.agent.id}));
+    bench.write(with(bind, &manager)).await.expect(200);
+    let trail = desk.read(get("/api/v2/audit?topic_in=money")).await;
+    assert_eq!(trail["data"][0]["changes"][0]["after"]["referrer_id"], desk.agent.id);
+    assert!(trail.to_string().contains("agent.agent.created"), "{trail}");
+
+    let cup = bench.sku("CUP", 3_000, 1).await;
+    let number = text(&bench.place(&buyer, &[(&cup, 1)]).await.expect(201)["order_no"]);
+    bench.write(post(&format!("/api/v2/orders/{number}/pay"), json!({"provider": "balance"}))).await.expect(200);
+    complete(bench, &number).await;
+    bench.until(&desk.agent.path("/balance"), |balance| balance["available"] == money(1_300)).await;
+    let lines = json!([{"line_id": 1, "quantity": 1}]);
+    let case = json!({"order_no": earned, "type": "RETURN_REFUND", "lines": lines, "reason": "Too bitter"});
+    let case = bench.write(post("/api/v2/aftersales", case)).await.expect(201);
+
+    let read = get(&path(&desk.requested(1_300, "wallet").await));
+    let shown = desk.read(read.clone()).await;
+    check_fields(&shown["open_cases"][0], json!({"id": case["id"], "order_no": earned, "commission": money(1_000)}));
+    let expected = json!({"customer_id": buyer, "actor": trail["data"][0]["actor"], "commission": money(300)});
+    check_fields(&shown["assigned_buyers"][0], expected);
+    assert!(shown["assigned_buyers"][1].is_null(), "{shown}");
+    let own = desk.read(desk.own(read)).await;
+    assert!(own["open_cases"].is_null() && own["assigned_buyers"].is_null(), "{own}");
+}

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use agora_actors::{OrderFilter, ReadView};
+use agora_actors::{OrderFilter, ReadView, read::UnderpricedLine};
 use agora_api_base::{
     access::auth::Access,
     config::ApiConfig,
@@ -17,6 +17,7 @@ use agora_api_base::{
         parameters,
     },
     response::{
+        money::MoneyView,
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
         schema::{about, boolean, count, id, list, object, of, one_of, string, time},
@@ -81,9 +82,17 @@ fn parameter(name: &str) -> Option<Value> {
 pub fn schemas() -> Value {
     let counts = |schema: Value| json!({"type": "array", "items": schema});
     json!({
+        "UnderpricedOrder": object([
+            ("order_no", string()),
+            ("name", string()),
+            ("price", of("Money")),
+            ("usual_price", of("Money")),
+        ]),
         "Tasks": object([
             ("to_ship?", count()),
             ("to_ship_since?", time()),
+            ("underpriced?", count()),
+            ("underpriced_orders?", list("UnderpricedOrder")),
             ("disk_space?", one_of(&["low", "full"])),
             ("in_maintenance?", boolean()),
             ("is_copy?", boolean()),
@@ -156,6 +165,11 @@ struct TasksView {
     /// Time at which the oldest of them became ready to ship.
     #[serde(skip_serializing_if = "Option::is_none")]
     to_ship_since: Option<Time>,
+    /// Those of them that were placed at a suspect price, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    underpriced: Option<usize>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    underpriced_orders: Vec<UnderpricedOrderView>,
     #[serde(skip_serializing_if = "Option::is_none")]
     disk_space: Option<&'static str>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -233,6 +247,22 @@ struct TasksView {
     as_of_index: u64,
 }
 
+#[derive(Serialize)]
+struct UnderpricedOrderView {
+    order_no: String,
+    name: String,
+    price: MoneyView,
+    usual_price: MoneyView,
+}
+
+impl From<UnderpricedLine> for UnderpricedOrderView {
+    fn from(UnderpricedLine { order, name, price, usual_price }: UnderpricedLine) -> Self {
+        Self { order_no: order.number(), name, price: price.into(), usual_price: usual_price.into() }
+    }
+}
+
+/// Maximum number of orders with a suspect price that the tasks name.
+const UNDERPRICED_LISTED_MAX: usize = 50;
 /// Maximum number of orders of a status that are read to find the oldest that is no replacement.
 const OLDEST_READS_MAX: usize = 50;
 /// Number of waiting documents at which counting stops.
@@ -271,12 +301,14 @@ async fn tasks(call: Call) -> ApiResult<Reply> {
     let ((to_ship, [unpaid, uncollected], [on_hold, to_refund], low_stock), as_of_index) =
         call.tables(rows.index(), read).await?;
     let has_agents = call.may(Permission::AgentsRead);
+    let wall_ms = call.api.shop.wall_ms();
     let search = move || -> ApiResult<_> {
         let mut debts = if has_agents { rows.agent_debts(None)? } else { Vec::new() };
         debts.dedup_by_key(|debt| debt.agent_id);
-        Ok((rows, debts.len()))
+        let underpriced = if has_orders { rows.underpriced_orders(wall_ms)? } else { Vec::new() };
+        Ok((rows, debts.len(), underpriced))
     };
-    let (rows, agents_owing) = call.api.shop.run_blocking(search).await.map_err(Problem::storage)??;
+    let (rows, agents_owing, underpriced) = call.api.shop.run_blocking(search).await.map_err(Problem::storage)??;
 
     let mut since_ms = Vec::new();
     for status in OrderStatus::TO_SHIP {
@@ -295,6 +327,8 @@ async fn tasks(call: Call) -> ApiResult<Reply> {
     let body = TasksView {
         to_ship,
         to_ship_since,
+        underpriced: Some(underpriced.len()).filter(|count| *count > 0),
+        underpriced_orders: underpriced.into_iter().take(UNDERPRICED_LISTED_MAX).map(Into::into).collect(),
         disk_space: disk_warning(&call.api),
         in_maintenance: call.api.shop.is_in_maintenance().then_some(true),
         is_copy: call.api.config.backups.is_copy.then_some(true),

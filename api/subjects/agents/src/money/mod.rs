@@ -3,6 +3,7 @@
 mod adjustments;
 mod balances;
 mod guard;
+mod origins;
 mod requests;
 mod statements;
 mod steps;

@@ -242,7 +242,7 @@ fn earlier_account(
     id: DocumentId<Withdrawal>,
     (agent_id, channel): (DocumentId<Agent>, WithdrawalChannel),
 ) -> ApiResult<PayeeAccount> {
-    let earlier = view.content::<Withdrawal>(id.uid())?;
+    let earlier = view.content::<Withdrawal>(id.uid())?.filter(|one| !one.is_account_unconfirmed);
     let earlier = earlier.filter(|one| one.agent_id == agent_id && one.channel == channel && channel.is_manual());
     let fields = earlier.and_then(|one| vault.decrypt(&one.encrypted_account?));
     fields.and_then(|fields| PayeeAccount::from_fields(fields.0)).ok_or_else(|| {

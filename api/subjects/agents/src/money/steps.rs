@@ -43,6 +43,11 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
         .needs(Permission::AgentsWrite)
         .open_to(OpenTo::Customers)
         .about("Cancels a withdrawal that is not approved yet, and returns its amount to the balance."),
+        step("/api/v2/withdrawals/{withdrawal_id}/confirm-account", "confirmWithdrawalAccount", |body| {
+            parse_or_empty::<Nothing>(body).map(|_| WithdrawalStep::ConfirmAccount)
+        })
+        .open_to(OpenTo::Customers)
+        .about("Confirms that an account which somebody else has entered is the agent's. For the agent and owners."),
         step("/api/v2/withdrawals/{withdrawal_id}/approve", "approveWithdrawal", |body| {
             parse_or_empty::<Nothing>(body).map(|_| WithdrawalStep::Approve)
         })
@@ -120,7 +125,7 @@ async fn take_step(mut call: Call, read: ReadStep) -> ApiResult<Reply> {
         // The leader refuses this too, but a stored refusal cannot have the status 403.
         if step == WithdrawalStep::Approve && !call.is_retry(&view)? {
             let (by, rules) = (call.requester().actor.to_string(), approval_rules(&call, &view)?);
-            if let Some(detail) = withdrawal.reviewer_fault(&by, rules.may_approve_own()) {
+            if let Some(detail) = withdrawal.reviewer_fault(&by, rules.may_approve_own(), rules.works_alone) {
                 return Err(Problem::new(Code::FourEyesRequired, detail));
             }
         }

@@ -1,4 +1,5 @@
-//! Reads withdrawals. Only these responses can contain a whole account, and only for those who pay it.
+//! Reads withdrawals. Only these responses can contain a whole account, and only for those who pay
+//! or confirm it.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +12,7 @@ use agora_api_base::{
     response::{
         money::MoneyView,
         page,
-        problem::{ApiResult, Code, Success},
+        problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
         schema::{about, boolean, count, id, object, of, one_of, or_null, string, time},
     },
@@ -31,6 +32,7 @@ use serde_json::{Value, json};
 use super::{
     balances::{for_agents, money_fields, owner_of},
     guard::is_held,
+    origins::{self, OriginsView},
 };
 use crate::access::{own_agent, visible_agent};
 
@@ -75,13 +77,14 @@ pub(super) fn schemas() -> Value {
             ("bank", maybe_text()),
             ("app_id", maybe_text()),
         ]),
-        "Withdrawal": documents::schema::<Withdrawal>(object(amounts.chain([
+        "Withdrawal": documents::schema::<Withdrawal>(object(amounts.chain(origins::fields()).chain([
             ("agent_id", id("agt_")),
             ("agent_name?", string()),
             ("agent_status?", string()),
             ("channel", one_of(&WithdrawalChannel::ALL.map(WithdrawalChannel::as_str))),
             ("account", or_null(of("PayeeAccount"))),
             ("is_account_whole?", boolean()),
+            ("is_account_unconfirmed?", boolean()),
             ("payee_check", or_null(one_of(&["FIRST", "SAME", "CHANGED"]))),
             ("previous_account", or_null(of("PayeeAccount"))),
             ("provider_account_id", or_null(id("pva_"))),
@@ -114,6 +117,8 @@ struct WithdrawalView {
     is_account_whole: bool,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     action: BTreeMap<String, String>,
+    #[serde(flatten)]
+    origins: OriginsView,
 }
 
 fn show(call: &Call, view: &ReadView, mut withdrawal: Withdrawal, document: &Document) -> ApiResult<WithdrawalView> {
@@ -125,7 +130,8 @@ fn show(call: &Call, view: &ReadView, mut withdrawal: Withdrawal, document: &Doc
         && withdrawal.channel.is_manual()
         && !has_late_debt
         && !is_held(call, view)?;
-    let encrypted = withdrawal.encrypted_account.as_deref().filter(|_| pays);
+    let confirms = call.caller.is_buyer() && withdrawal.awaits_agent();
+    let encrypted = withdrawal.encrypted_account.as_deref().filter(|_| pays || confirms);
     let fields = encrypted.and_then(|text| KeyVault::new(&call.api.config.keyring).decrypt(text));
     let whole = fields.and_then(|fields| PayeeAccount::from_fields(fields.0));
     let is_account_whole = whole.is_some();
@@ -142,6 +148,7 @@ fn show(call: &Call, view: &ReadView, mut withdrawal: Withdrawal, document: &Doc
         agent_owed: balance.money(balance.owed_minor).into(),
         is_account_whole,
         action,
+        origins: OriginsView::default(),
     })
 }
 
@@ -149,8 +156,18 @@ async fn read(call: Call) -> ApiResult<Reply> {
     let id = path_id::<Withdrawal>(&call)?;
     let view = call.view(Reading::One).await?;
     let document = documents::find(&view, id)?;
-    let body = show(&call, &view, document.read()?, &document)?;
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    let withdrawal: Withdrawal = document.read()?;
+    let mut body = show(&call, &view, withdrawal.clone(), &document)?;
+    let index = view.index();
+    let staleness = view.staleness();
+
+    let caller = call.caller;
+    let can_be_stopped = matches!(withdrawal.status, WithdrawalStatus::Requested | WithdrawalStatus::Approved);
+    if can_be_stopped && !caller.is_buyer() && caller.account.is_none() {
+        let search = move || OriginsView::of(&view, caller, &withdrawal);
+        body.origins = call.api.shop.run_blocking(search).await.map_err(Problem::storage)??;
+    }
+    Ok(Reply::json(Success::Ok, &body).read(index, staleness))
 }
 
 async fn list(call: Call) -> ApiResult<Reply> {

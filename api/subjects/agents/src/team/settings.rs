@@ -76,6 +76,10 @@ fn fields() -> Vec<FormField> {
         flag("release_after_returns").about("Whether a commission stays frozen while its buyer can return goods."),
         flag("debts_set_off")
             .about("Whether a debt is taken from the agent's own refunds, and from withdrawals to the wallet."),
+        flag("new_payees_confirmed")
+            .about("Whether an agent must confirm a new account that somebody else has entered."),
+        optional("unpaid_restocks_max_bps", FieldType::Whole(1..=10_000))
+            .about("The share of a SKU's stock that the unpaid restocks of all agents may hold. Null for no limit."),
         preset("withdrawals", FieldType::Object(withdrawals), json!({}))
             .about("The rules of withdrawals. Amounts are in minor units of the shop's currency."),
     ]

@@ -77,6 +77,7 @@ fn stored_fields(kind: &str, components: &Value) -> Vec<(&'static str, Value)> {
             vec![("lines", array(object([("sku_id", id("sku_")), ("quantity", count()), ("seen_price", price)])))]
         }
         "payment" => payment_fields(response),
+        "agent_settings" => fields_of(response, &["release_after_returns?", "debts_set_off?", "new_payees_confirmed?"]),
         "agent_balance" => vec![
             ("available_minor", about(count(), "Released money that no withdrawal has taken.")),
             ("withdrawing_minor", about(count(), "Withdrawals that are requested and not yet paid.")),

@@ -64,8 +64,15 @@ pub fn message(
                 ..about_agent(Scene::AgentReviewed)
             })
         }
-        "agent.withdrawal.requested" => {
+        "agent.withdrawal.requested" | "agent.withdrawal.confirmed" => {
             let withdrawal: Withdrawal = parse_body(id, body)?;
+            if withdrawal.awaits_agent() {
+                return Ok(view.content::<Agent>(withdrawal.agent_id.uid())?.map(|agent| Notification {
+                    customer_id: Some(agent.customer_id),
+                    detail: Some(decisions::detail(AgentDecision::ConfirmAccount, "")),
+                    ..about_withdrawal(Scene::WithdrawalReviewed)
+                }));
+            }
             (!follows_undecided(view, id, &withdrawal)?).then(|| about_withdrawal(Scene::WithdrawalRequested))
         }
         "agent.withdrawal.approved"

@@ -54,6 +54,7 @@ pub struct Variables {
 pub enum AgentDecision {
     Approved,
     AwaitsConfirmation,
+    ConfirmAccount,
     Paid,
     PaidToWallet,
     Rejected,
@@ -63,8 +64,9 @@ pub enum AgentDecision {
 }
 
 impl AgentDecision {
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 9] = [
         Self::Approved,
+        Self::ConfirmAccount,
         Self::AwaitsConfirmation,
         Self::Paid,
         Self::PaidToWallet,
@@ -79,6 +81,7 @@ impl AgentDecision {
         match self {
             Self::Approved => "APPROVED",
             Self::AwaitsConfirmation => "AWAITS_CONFIRMATION",
+            Self::ConfirmAccount => "CONFIRM_ACCOUNT",
             Self::Paid => "PAID",
             Self::PaidToWallet => "PAID_TO_WALLET",
             Self::Rejected => "REJECTED",
