@@ -25,6 +25,7 @@ use agora_cluster_tests::{
     turn::Turn,
 };
 use agora_process::reports::{ALL_SALES, BOOKED};
+use http::Method;
 use rustix::process::Signal;
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -213,6 +214,10 @@ async fn erase_all_customers(client: &Client) {
         for step in ["cancel", "confirm-refund", "confirm-receipt", "close"] {
             client.ask(1, &act(order["order_no"].as_str().expect("an order number"), step, json!({}))).await;
         }
+    }
+    for agent in list(client, 1, "/agents", "linearizable").await {
+        let change = Call::keyed(Method::PATCH, &format!("/agents/{}", agent["id"].as_str().expect("an id")));
+        client.must(1, &change.header("if-match", "*").json(&json!({"status": "INACTIVE"})), 200).await;
     }
     for account in list(client, 1, "/accounts", "linearizable").await.iter().filter(|one| one["kind"] == "customer") {
         let id = account["id"].as_str().expect("an id");
