@@ -9,7 +9,7 @@ use std::{
     cell::Cell,
     net::IpAddr,
     num::NonZero,
-    sync::{Arc, LazyLock},
+    sync::{Arc, LazyLock, OnceLock},
     task::{Context, Poll, Wake, Waker},
     thread::available_parallelism,
     time::Duration,
@@ -152,6 +152,20 @@ pub async fn in_turns<T: Send + 'static>(
             (Poll::Pending, rest) => future = rest,
         }
         wakeup.0.notified().await;
+    }
+}
+
+/// Returns a value that takes long to make, and that the first request makes for all later ones.
+///
+/// # Errors
+/// 500 if the node stops.
+pub async fn made_once<T: Send + Sync>(
+    cell: &'static OnceLock<T>,
+    make: impl FnOnce() -> T + Send + 'static,
+) -> ApiResult<&'static T> {
+    match cell.get() {
+        Some(made) => Ok(made),
+        None => tokio::task::spawn_blocking(move || cell.get_or_init(make)).await.map_err(Problem::storage),
     }
 }
 

@@ -5,6 +5,7 @@ use std::sync::OnceLock;
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
+    long_work::made_once,
     response::{
         problem::{ApiResult, Code},
         reply::Reply,
@@ -24,7 +25,7 @@ pub fn endpoints(document: fn() -> Value) -> Vec<Endpoint> {
 
 async fn show(call: Call, document: fn() -> Value) -> ApiResult<Reply> {
     static FILE: OnceLock<(EmbeddedFile, HeaderValue)> = OnceLock::new();
-    let (file, tag) = FILE.get_or_init(|| prepare_file("openapi.json", document().to_string()));
+    let (file, tag) = made_once(&FILE, move || prepare_file("openapi.json", document().to_string())).await?;
     Ok(Reply::file(serve_file(&call.headers, file, tag)))
 }
 

@@ -8,6 +8,7 @@ use std::{
 use agora_api_base::{
     access::auth::Access,
     endpoint::Endpoint,
+    long_work::made_once,
     response::problem::{ApiResult, Problem},
 };
 use async_graphql::dynamic::{
@@ -61,13 +62,7 @@ pub struct GraphRead {
 impl ShopGraph {
     pub async fn get(rest: RestApi) -> ApiResult<&'static Self> {
         static GRAPH: OnceLock<Result<ShopGraph, String>> = OnceLock::new();
-        let graph = match GRAPH.get() {
-            Some(graph) => graph,
-            None => tokio::task::spawn_blocking(move || GRAPH.get_or_init(|| derive(rest)))
-                .await
-                .map_err(Problem::storage)?,
-        };
-        graph.as_ref().map_err(Problem::storage)
+        made_once(&GRAPH, move || derive(rest)).await?.as_ref().map_err(Problem::storage)
     }
 
     pub fn field(&self, owner: &str, name: &str) -> Option<&GraphField> {

@@ -8,6 +8,7 @@ use agora_api_base::{
     config::ApiConfig,
     documents::{DocumentView, find, path_id, sorted_page},
     endpoint::{Call, Endpoint},
+    long_work::WorkTurn,
     parts::Part,
     request::{
         body::{parse, parse_or_empty},
@@ -167,7 +168,7 @@ async fn print(call: Call) -> ApiResult<Reply> {
     let (_, invoice) = own_invoice(&call, &view, id)?;
     let (api, name) = (call.api.clone(), invoice_file_name(&invoice));
     let render = move || invoice_pdf(&readable(&api, invoice), &api.part::<InvoiceFonts>().0);
-    let pdf = tokio::task::spawn_blocking(render).await.map_err(Problem::storage)?;
+    let pdf = WorkTurn::wait(&call.api, call.network).await?.run(render).await?;
     Ok(Reply::stream(pdf.into(), "application/pdf").saved_as(name).read(view.index(), view.staleness()))
 }
 

@@ -12,6 +12,7 @@ use std::{collections::BTreeMap, sync::OnceLock};
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
+    long_work::made_once,
     request::parameters,
     response::{
         problem::{ApiResult, Code, Problem, Success},
@@ -99,7 +100,7 @@ async fn list_types(_: Call) -> ApiResult<Reply> {
 
 async fn show(call: Call, components: fn() -> Value) -> ApiResult<Reply> {
     static TEXTS: OnceLock<BTreeMap<String, String>> = OnceLock::new();
-    let texts = TEXTS.get_or_init(|| {
+    let texts = made_once(&TEXTS, move || {
         let components = components();
         let text = |(name, schema): (String, Value)| {
             let text = standalone(&name, schema, &components).to_string();
@@ -107,6 +108,7 @@ async fn show(call: Call, components: fn() -> Value) -> ApiResult<Reply> {
         };
         data_schemas(&components).into_iter().map(text).collect()
     });
+    let texts = texts.await?;
     let (name, version) = (call.param("type"), call.param("version"));
     let text = texts.get(without_alias(name)).filter(|_| version == DATA_VERSION.to_string());
     let text = text.ok_or_else(|| Problem::not_found("event schema", format!("{name}/{version}")))?;
