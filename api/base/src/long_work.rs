@@ -24,10 +24,11 @@ use rustix::{
 use tokio::{
     runtime::{Builder, Handle, Runtime},
     sync::{Notify, OwnedSemaphorePermit, Semaphore},
-    time::timeout,
+    time::{sleep, timeout},
 };
 
 use crate::{
+    access::limits::WORK_SHARE,
     config::ApiConfig,
     parts::Part,
     response::problem::{ApiResult, Code, Problem},
@@ -61,13 +62,18 @@ thread_local! {
 struct WorkQueues {
     ordinary: Arc<Semaphore>,
     slow: Arc<Semaphore>,
+    paced: Semaphore,
 }
 
 impl Part for WorkQueues {
     fn new(_: &ApiConfig) -> Self {
         let cores = available_parallelism().map_or(1, NonZero::get);
         let slow_turns = (cores / 2).clamp(1, TURNS_MAX);
-        Self { ordinary: Arc::new(Semaphore::new(TURNS_MAX)), slow: Arc::new(Semaphore::new(slow_turns)) }
+        Self {
+            ordinary: Arc::new(Semaphore::new(TURNS_MAX)),
+            slow: Arc::new(Semaphore::new(slow_turns)),
+            paced: Semaphore::new(1),
+        }
     }
 }
 
@@ -85,8 +91,7 @@ impl WorkTurn {
     /// # Errors
     /// 503 if the work of others takes too long.
     pub async fn wait(api: &ApiState, network: Option<IpAddr>) -> ApiResult<Self> {
-        let busy = |_| Problem::new(Code::Overloaded, "too many pages and queries are waiting: repeat the request");
-        timeout(PATIENCE, Self::take(api, network)).await.map_err(busy)?
+        timeout(PATIENCE, Self::take(api, network)).await.map_err(|_| busy())?
     }
 
     async fn take(api: &ApiState, network: Option<IpAddr>) -> ApiResult<Self> {
@@ -153,6 +158,23 @@ pub async fn in_turns<T: Send + 'static>(
         }
         wakeup.0.notified().await;
     }
+}
+
+/// Charges work that stays on the threads that serve orders. All networks that are beyond their share
+/// wait here, so that together they get one more share.
+///
+/// # Errors
+/// 503 if the work of others takes too long.
+pub(crate) async fn pace(api: &ApiState, network: Option<IpAddr>, estimate: Duration) -> ApiResult<()> {
+    if !api.limits.charge_work(network, estimate) {
+        let _place = timeout(PATIENCE, api.part::<WorkQueues>().paced.acquire()).await.map_err(|_| busy())?;
+        sleep(PATIENCE.min(estimate * WORK_SHARE)).await;
+    }
+    Ok(())
+}
+
+fn busy() -> Box<Problem> {
+    Problem::new(Code::Overloaded, "too many pages, queries or large bodies are waiting: repeat the request")
 }
 
 /// Returns a value that takes long to make, and that the first request makes for all later ones.

@@ -41,6 +41,8 @@ pub struct ApiParts {
     pub tokens: TokenKeys,
     pub cursors: CursorKey,
     pub bodies: BodyBudget,
+    /// Apart from those of staff and programs, because anybody can fill this budget.
+    pub(crate) buyers_bodies: BodyBudget,
     pub metrics: HttpMetrics,
     pub limits: RequestLimits,
     pub node: u64,
@@ -87,6 +89,7 @@ impl ApiState {
             tokens: TokenKeys::new(&config.keyring),
             cursors: CursorKey::new(&config.keyring, &shop_keys, move || journal.feature_level() >= AUDIT_LEVEL),
             bodies: BodyBudget::default(),
+            buyers_bodies: BodyBudget::default(),
             metrics: HttpMetrics::new(config.polls_max),
             limits: RequestLimits::new(config.limits.clone()),
             node,

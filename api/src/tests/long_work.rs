@@ -3,6 +3,11 @@
 use std::{thread, time::Duration};
 
 use agora_api_base::long_work::{WorkTurn, in_turns};
+use futures_util::{
+    FutureExt,
+    future::{join_all, select_all},
+    stream,
+};
 
 use super::*;
 
@@ -45,7 +50,7 @@ async fn requests_that_were_sent_together_move_to_the_slow_queue_while_they_wait
     let bench = Bench::without_jobs().await;
     let held = [turn(&bench, GREEDY).await, turn(&bench, GREEDY).await];
     let mut waiting = Box::pin(turn(&bench, GREEDY));
-    assert!(futures_util::FutureExt::now_or_never(&mut waiting).is_none());
+    assert!(waiting.as_mut().now_or_never().is_none());
 
     use_up_share(&bench);
     drop(held);
@@ -83,4 +88,34 @@ async fn a_future_holds_no_turn_while_it_waits() {
 
     let (received, ()) = tokio::join!(in_turns(&bench.state, None, waiting), others);
     assert_eq!(received.unwrap(), 7);
+}
+
+#[tokio::test(start_paused = true)]
+async fn large_bodies_of_a_network_beyond_its_share_wait_for_each_other() {
+    let bench = Bench::without_jobs().await;
+    use_up_share(&bench);
+
+    for (address, spaces, served) in [(GREEDY, 1_000_000, 2), (GREEDY, 16_000, 4), (OTHER, 1_000_000, 4)] {
+        let body = format!("{{\"query\": 1}}{}", " ".repeat(spaces));
+        let request = post("/api/v2/graphql", json!({})).bytes(body).without("authorization").from(address);
+        let responses = join_all((0..4).map(|_| bench.send(request.clone()))).await;
+        let count = |status| responses.iter().filter(|response| response.status == status).count();
+        assert_eq!((count(400), count(503)), (served, 4 - served), "{address}, {spaces} spaces");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn uploads_that_stall_reject_no_order() {
+    let bench = Bench::without_jobs().await;
+    let upload = || {
+        let request = Request::post("/api/v2/auth/login").header("content-type", "application/json");
+        let silence = Body::from_stream(stream::pending::<std::io::Result<Bytes>>());
+        bench.router.clone().oneshot(request.extension(PeerAddress(GREEDY.parse().unwrap())).body(silence).unwrap())
+    };
+    let (refused, _, _stalled) = select_all((0..65).map(|_| Box::pin(upload()))).await;
+    assert_eq!(refused.unwrap().status(), 503);
+
+    bench.write(post("/api/v2/carts", json!({})).without("authorization").from(OTHER)).await.expect(201);
+    let large = format!("{{\"name\": \"Tea\"}}{}", " ".repeat(100_000));
+    bench.write(post("/api/v2/categories", json!({})).bytes(large)).await.expect(201);
 }

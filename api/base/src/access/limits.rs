@@ -33,7 +33,7 @@ const MINUTE_NS: u64 = 60_000_000_000;
 /// Number of proxies that one request may have passed.
 const PROXIES_PASSED_MAX: usize = 16;
 /// The long work of a network has priority while it takes one part in this many of a processor's time.
-const WORK_SHARE: u64 = 50;
+pub(crate) const WORK_SHARE: u32 = 50;
 /// Time over which the share of long work is averaged.
 const WORK_PERIOD_NS: u64 = MINUTE_NS / 6;
 const X_FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
@@ -433,7 +433,7 @@ impl RequestLimits {
 
         let mut busy = self.busy.lock();
         let busy_until = busy.get_mut((client, LimitedAction::LongWork), clients_max);
-        let ahead = busy_until.saturating_sub(now).saturating_add(nanos(used).saturating_mul(WORK_SHARE));
+        let ahead = busy_until.saturating_sub(now).saturating_add(nanos(used).saturating_mul(WORK_SHARE.into()));
         *busy_until = now.saturating_add(ahead.min(MINUTE_NS));
         ahead <= WORK_PERIOD_NS
     }

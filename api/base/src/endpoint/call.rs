@@ -26,6 +26,7 @@ use crate::{
         code_masks::CodeMasks,
         revocation,
     },
+    long_work::pace,
     request::{
         body::{self, BodyBudget},
         cursor::{Cursor, now_s},
@@ -37,6 +38,9 @@ use crate::{
     response::problem::{ApiResult, Code, Problem, WasApplied},
     state::ApiState,
 };
+
+/// Estimate of the processor time for parsing and checking one byte of JSON, in nanoseconds.
+const BYTE_NS: u64 = 40;
 
 /// An extension of a request that may be handled twice. It receives a copy of the body.
 #[derive(Default)]
@@ -194,12 +198,27 @@ impl Call {
         }
         let length = body.size_hint().exact();
         let timeout = Duration::from_millis(self.api.config.body_timeout_ms);
-        let bytes = body::receive(body, length, self.api.config.body_bytes_max, timeout, &self.api.bodies).await?;
+        let budget = if self.network.is_some() { &self.api.buyers_bodies } else { &self.api.bodies };
+        let bytes = body::receive(body, length, self.api.config.body_bytes_max, timeout, budget).await?;
+        self.pace_parsing(&bytes, budget).await?;
         let bytes = body::plain(bytes)?;
         if let Some(kept) = self.extensions.get::<Arc<KeptBody>>() {
             kept.0.get_or_init(|| bytes.clone());
         }
         Ok(bytes)
+    }
+
+    /// Charges a large body to the network that has sent it without a key, and waits if that sends many.
+    ///
+    /// # Errors
+    /// 503 if too many large bodies are waiting.
+    pub async fn pace_parsing(&self, bytes: &[u8], budget: &BodyBudget) -> ApiResult<()> {
+        if self.network.is_none() || bytes.len() <= body::PERMIT_BYTES {
+            return Ok(());
+        }
+
+        let _memory = budget.take(bytes.len())?;
+        Box::pin(pace(&self.api, self.network, Duration::from_nanos(BYTE_NS * bytes.len() as u64))).await
     }
 
     /// Receives the body like [`Self::body`], and keeps it for the handler.

@@ -24,14 +24,15 @@ use crate::{
 /// Maximum size of all bodies that are being received over all connections, in units of
 /// [`PERMIT_BYTES`].
 const PERMITS_MAX: usize = 4_096;
-/// Unit of the budget, in bytes. A smaller body also takes one permit.
-const PERMIT_BYTES: usize = 16 * 1_024;
+/// Unit of the budget, in bytes. A body of at most this size takes no permit, so that stalled uploads
+/// reject no order. The number of connections limits their memory.
+pub(crate) const PERMIT_BYTES: usize = 16 * 1_024;
 /// Maximum number of characters of a client's text, such as an unknown key, that an error repeats.
 const KEY_CHARS_SHOWN: usize = 80;
 /// Maximum number of characters of a parser's message that an error repeats.
 const MESSAGE_CHARS_SHOWN: usize = 300;
 
-/// Limits the memory for all bodies that are being received to 64 MiB.
+/// Limits the memory for all large bodies that are being received to 64 MiB.
 pub struct BodyBudget(Semaphore);
 
 impl Default for BodyBudget {
@@ -41,8 +42,9 @@ impl Default for BodyBudget {
 }
 
 impl BodyBudget {
-    fn take(&self, bytes: usize) -> ApiResult<SemaphorePermit<'_>> {
-        let permits = u32::try_from(bytes.div_ceil(PERMIT_BYTES).clamp(1, PERMITS_MAX)).unwrap_or(u32::MAX);
+    pub(crate) fn take(&self, bytes: usize) -> ApiResult<SemaphorePermit<'_>> {
+        let permits = if bytes > PERMIT_BYTES { bytes.div_ceil(PERMIT_BYTES) } else { 0 };
+        let permits = u32::try_from(permits.min(PERMITS_MAX)).unwrap_or(u32::MAX);
         self.0.try_acquire_many(permits).map_err(|_| {
             Problem::new(
                 Code::Overloaded,

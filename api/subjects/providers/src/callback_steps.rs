@@ -55,5 +55,8 @@ impl Part for CallbackBodies {
 pub async fn callback_body(call: &mut Call) -> ApiResult<Bytes> {
     let api = call.api.clone();
     let timeout = Duration::from_millis(api.config.body_timeout_ms);
-    call.file(CALLBACK_BYTES_MAX, timeout, &api.part::<CallbackBodies>().0).await
+    let budget = &api.part::<CallbackBodies>().0;
+    let bytes = call.file(CALLBACK_BYTES_MAX, timeout, budget).await?;
+    call.pace_parsing(&bytes, budget).await?;
+    Ok(bytes)
 }
