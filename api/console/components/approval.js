@@ -1,5 +1,6 @@
 // Requests that a second person has to approve.
 
+import { useResource } from '../lib/api.js';
 import { t } from '../lib/i18n.js';
 import { MANUAL } from '../lib/payments.js';
 import { may, session } from '../lib/session.js';
@@ -7,9 +8,19 @@ import { html } from '../lib/ui.js';
 import { useSetting } from './choices.js';
 import { Tabs } from './page.js';
 
+/** Returns whether the person is an owner, and no other member of staff could approve. */
+export function useWorksAlone() {
+  const me = session.value?.staff;
+  /** @type {import('../types').Staff[] | undefined} */
+  const staff = useResource(me?.role === 'OWNER' && '/staff', { limit: 200 }).data?.data;
+  const reviewers = staff?.filter(one => ['OWNER', 'FINANCE'].includes(one.role) && one.status === 'ACTIVE');
+  return !!reviewers?.every(one => one.id === me?.id || (one.needs_password && !one.identities?.length));
+}
+
 /** Returns a check whether a request is the person's own, and somebody else has to approve it. */
 export function useNeedsOther() {
-  const mayApproveOwn = useSetting('/config/refunds')?.four_eyes && session.value?.staff.role === 'OWNER';
+  const hasFourEyes = useSetting('/config/refunds')?.four_eyes;
+  const mayApproveOwn = useWorksAlone() || (hasFourEyes && session.value?.staff.role === 'OWNER');
   return (/** @type {string | null | undefined} */ requester) => requester === session.value?.staff.id && !mayApproveOwn;
 }
 

@@ -52,6 +52,7 @@ export default function Agents() {
           { label: t('All'), query: {} },
           { label: t('Applications'), query: { status: 'APPLIED' }, count: applied },
           ...['ACTIVE', 'INACTIVE', 'REJECTED'].map(status => ({ label: agentStatuses()[status][0], query: { status } })),
+          { label: t('Owes money'), query: { owing: '1' } },
         ]}
         filters=${tiers.length ? [{ id: 'tier', label: t('Agent tier'), type: 'one', options: tiers }] : []}
         link=${(/** @type {Agent} */ one) => href(`/agents/${one.id}`)}

@@ -93,7 +93,8 @@ export default function CommissionPage({ id }) {
 
   /** @type {Commission} */
   const commission = data;
-  const { amount, earned, clawback, released_at, review } = commission;
+  const { amount, earned, clawback, released_at, review, forfeited = [] } = commission;
+  const lost = forfeited.reduce((sum, line) => sum + line.amount.amount, 0);
   return html`
     <${Page}
       width="narrow"
@@ -119,6 +120,7 @@ export default function CommissionPage({ id }) {
                 end
                 of=${[
                   earned.amount !== amount.amount && [t('Earned at the payment'), money(earned)],
+                  lost > 0 && [t('Lost through exchanges'), money({ ...amount, amount: lost })],
                   [t('The agent gets'), html`<b class="strong">${money(amount)}</b>`],
                   clawback.amount > 0 && [t('Not covered by the balance when taken back'), money(clawback)],
                 ]}

@@ -4,10 +4,11 @@ import { useResource } from '../lib/api.js';
 import { money, number } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { href, route } from '../lib/router.js';
+import { may } from '../lib/session.js';
 import { html } from '../lib/ui.js';
 import { Money, Time } from '../components/basic.js';
 import { Figure } from '../components/page.js';
-import { Empty } from '../components/state.js';
+import { Banner, Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 import { LossesFrame, chosenPeriod, orderColumns } from './losses/frame.js';
 
@@ -52,6 +53,17 @@ export default function Losses() {
   const report = useResource(PATH, { limit: PAGE_ROWS, cursor, ...period }).data;
   return html`
     <${LossesFrame} path=${PATH} complete=${report?.complete} note=${t('Goods that are gone, less their discount and what was paid.')}>
+      ${report?.agent_debts?.map(({ agents, owed }) => html`
+        <${Banner}
+          key=${owed.currency}
+          tone="warn"
+          text=${t('{n} agent owes {amount} of withdrawn commission.|{n} agents owe {amount} of withdrawn commission.', {
+            n: agents,
+            amount: money(owed),
+          })}>
+          ${may('agents:read') && html`<a href=${href('/agents', { owing: 1 })}>${t('Details')}</a>`}
+        <//>
+      `)}
       ${report?.totals.map(total => html`
         <div class="figures long-amounts" key=${total.currency}>
           <${Figure}

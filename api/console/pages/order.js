@@ -19,6 +19,7 @@ import { Applied, priceListName, Totals } from '../components/bill.js';
 import { FormDialog } from '../components/dialog-form.js';
 import { Text } from '../components/fields.js';
 import { Card, Page, Pairs, UnloadedCard } from '../components/page.js';
+import { Underpriced } from '../components/underpriced.js';
 import { ReversalNotices, TestNotice } from '../components/reversals.js';
 import { Loading } from '../components/state.js';
 import { CommissionList } from './agents/commission-list.js';
@@ -131,6 +132,7 @@ function Present({ no }) {
           <${Actions} order=${order} needsNoParcel=${needsNoParcel} />
         `
       }>
+      <${Underpriced} only=${order.order_no} />
       <${ReplacementNotice} order=${order} />
       <${TestNotice} of=${order} />
       <${ReversalNotices} orderNo=${order.reversal_ids && order.order_no} />

@@ -40,7 +40,16 @@ const checkAdvice = () =>
 const toSend = ({ amount, set_off_minor = 0 }) => ({ ...amount, amount: amount.amount - set_off_minor });
 
 /** Returns what the provider had returned to the buyer before. @param {Refund} refund */
-const setOff = ({ amount, payouts }) => ({ ...amount, amount: payouts.reduce((sum, one) => sum + (one.set_off_minor ?? 0), 0) });
+const setOff = ({ amount, payouts }) => ({
+  ...amount,
+  amount: payouts.reduce((sum, one) => sum + (one.set_off_minor ?? 0) - (one.debt_minor ?? 0), 0),
+});
+
+/** Returns the part that has paid the buyer's debt as an agent. @param {Refund} refund */
+const keptForDebt = ({ amount, payouts }) => ({
+  ...amount,
+  amount: payouts.reduce((sum, one) => sum + (one.debt_minor ?? 0), 0),
+});
 
 /** Returns the first payout that waits for staff. @param {Refund} refund */
 const stuckPayout = ({ payouts }) =>
@@ -181,6 +190,15 @@ function NextStep({ of: refund, debt }) {
       `
     );
   if (refund.own_receipt) return html`<${Banner} tone="warn" text=${ownReceiptAdvice()} />`;
+  if (payout.status === 'PENDING' && payout.debt_minor)
+    return html`
+      <${Banner}
+        tone="warn"
+        text=${t('Pay back only {amount}, then confirm the refund. The rest has paid the buyer’s debt as an agent.', {
+          amount: money(toSend(payout)),
+        })}
+      />
+    `;
   if (payout.status === 'PENDING') return html`<${Banner} tone="warn" text=${t('Pay it back, then confirm the refund.')} />`;
   const text =
     payout.status === 'FAILED'
@@ -244,6 +262,9 @@ export default function RefundPage({ id }) {
                   amount=${toSend(one)}
                 />
               `)}
+              ${keptForDebt(refund).amount > 0 && html`
+                <${MoneyRow} icon="percent" name=${t('Set off against the agent’s debt')} amount=${keptForDebt(refund)} />
+              `}
               ${setOff(refund).amount > 0 && html`
                 <${MoneyRow} icon="undo-2" name=${t('Already returned by the provider')} amount=${setOff(refund)} />
               `}

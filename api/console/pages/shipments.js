@@ -13,6 +13,7 @@ import { locationFilters, locationName, useLocations } from '../components/locat
 import { NoteMark, PrintButtons } from '../components/shipping.js';
 import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
+import { Underpriced } from '../components/underpriced.js';
 import { ListedBadge } from './order/status.js';
 import { BatchDialog } from './shipments/batch.js';
 import { ShipmentsPage } from './shipments/frame.js';
@@ -37,6 +38,7 @@ export default function Shipments() {
   ];
   return html`
     <${ShipmentsPage} path=${path}>
+      <${Underpriced} />
       <${DataTable}
         id="pending"
         label=${t('Orders to ship')}

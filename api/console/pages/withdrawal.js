@@ -7,7 +7,7 @@ import { href } from '../lib/router.js';
 import { may, session } from '../lib/session.js';
 import { html } from '../lib/ui.js';
 import { ActionButtons } from '../components/actions.js';
-import { useNeedsOther } from '../components/approval.js';
+import { useNeedsOther, useWorksAlone } from '../components/approval.js';
 import { Badge, Copy, Time } from '../components/basic.js';
 import { logEntry } from '../components/log-entry.js';
 import { negative } from '../components/bill.js';
@@ -16,6 +16,7 @@ import { copyable, MoneyRow, Principal } from '../components/payments.js';
 import { Banner } from '../components/state.js';
 import { agentLink, isStuck, payoutChannel, withdrawalBadge } from './agents/money-words.js';
 import { PayoutGuard, useIsHeld } from './withdrawals/frame.js';
+import { Origins } from './withdrawals/origins.js';
 import { ChangedPayee, steps } from './withdrawals/steps.js';
 
 /** @typedef {import('../types').Withdrawal} Withdrawal */
@@ -71,6 +72,8 @@ function NextStep({ of: withdrawal, needsOther }) {
         amount: money(agent_owed),
       }),
     );
+  if (withdrawal.is_account_unconfirmed)
+    return banner('warn', t('Somebody else has entered this new account. The agent or an owner has to confirm it first.'));
   if (needsOther)
     return banner('warn', t('You have requested or approved this withdrawal, so somebody else has to approve it now.'));
   return (
@@ -196,13 +199,16 @@ export default function WithdrawalPage({ id }) {
   const [path, back] = [`/withdrawals/${id}`, ['/withdrawals', t('Withdrawals')]];
   const { data, error } = useResource(path);
   const [isHeld, isOwnRequest] = [useIsHeld(), useNeedsOther()];
+  const worksAlone = useWorksAlone();
   if (!data) return html`<${UnloadedPage} back=${back} error=${error} />`;
 
   /** @type {Withdrawal} */
-  const withdrawal = data;
+  const withdrawal = worksAlone ? { ...data, approvals_required: 1 } : data;
   const { status, requested_by, approved_by, closed_by, paid_at } = withdrawal;
   const needsOther =
-    may('withdrawals:approve') && (isOwnRequest(requested_by) || approved_by.includes(session.value?.staff.id ?? ''));
+    !worksAlone &&
+    may('withdrawals:approve') &&
+    (isOwnRequest(requested_by) || approved_by.includes(session.value?.staff.id ?? ''));
   const person = (/** @type {string} */ label, /** @type {string | null} */ who) =>
     who && [label, who.startsWith('acc_') ? withdrawal.agent_name : html`<${Principal} id=${who} />`];
   return html`
@@ -220,6 +226,7 @@ export default function WithdrawalPage({ id }) {
       ${!(isHeld && status === 'APPROVED') && html`<${NextStep} of=${withdrawal} needsOther=${needsOther} />`}
       <div class="beside">
         <div class="stack">
+          <${Origins} of=${withdrawal} />
           <${Payout} of=${withdrawal} />
           <${Others} of=${withdrawal} />
         </div>

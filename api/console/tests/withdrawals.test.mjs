@@ -60,3 +60,28 @@ test('a withdrawal is a task, warns of a changed account, and is paid by hand', 
   await see('Paid out to the agent');
   await see('Withdrawal approved');
 });
+
+test('an owner confirms for the agent an account that somebody else has entered', async context => {
+  const protect = new_payees_confirmed => api('PATCH', '/config/agents', { new_payees_confirmed }, { 'if-match': '*' });
+  await protect(true);
+  context.after(() => protect(false));
+  const name = unique();
+  const account = await api('POST', '/accounts', { name, kind: 'customer' });
+  const agent = await api('POST', '/agents', { customer_id: account.id });
+  await api('POST', `/agents/${agent.id}/adjust`, { amount: cny(5_000), reason: 'bonus' });
+  const { secret } = await api('POST', '/api-keys', { name, permissions: ['agents:read', 'agents:write'] });
+  const body = { agent_id: agent.id, amount: cny(5_000), channel: 'bank_transfer', account: '6222020200112233445' };
+  await api('POST', '/withdrawals', body, { authorization: `Bearer ${secret}` });
+
+  await visit({ bypassCSP: true });
+  await signIn();
+  await page.getByRole('link', { name: /withdrawals? to approve/ }).click();
+  await page.getByRole('row').filter({ hasText: name }).getByText('To approve').click();
+  await see('Somebody else has entered this new account');
+  await press('Confirm for the agent');
+  await confirm(/^Confirm/);
+  await said('Payee’s account confirmed');
+  await press('Approve');
+  await confirm(/^Approve/);
+  await see('to the account below');
+});

@@ -102,6 +102,7 @@ export function Rates({ of, tier = '' }) {
             )
           : t('A commission is released when its order is completed.')}
       </p>
+      <p class="dim">${t('The release may also wait until the time for returns has ended. Each commission shows its date.')}</p>
     </section>
   `;
 }

@@ -23,6 +23,7 @@ function row({ cause, change, amount, balance, booked_at, order_no, reason, fee,
     WITHDRAWAL_RETURNED: t('Withdrawal of {amount} not paid out', { amount: money(amount) }),
     WITHDRAWN: t('Paid out'),
     ADJUSTED: t('Corrections'),
+    SET_OFF: order_no ? t('Kept from your refund') : t('Taken from your wallet'),
   };
   const notes = [
     dateText(booked_at, timeZone),

@@ -193,7 +193,8 @@ function Request({ first, owed, earlier, reload, onSent }) {
 
 /** @param {{ first: any, onChange: () => void }} props */
 function Withdrawal({ first, onChange }) {
-  const [{ id, status, amount, fee, channel, account, reason, closed_by, action, created_at }, setWithdrawal] = useState(first);
+  const [withdrawal, setWithdrawal] = useState(first);
+  const { id, status, amount, fee, channel, account, reason, closed_by, action, created_at } = withdrawal;
   const [sheet, setSheet] = useState('');
   const { isBusy, problem, on } = useAction();
   const read = async () => setWithdrawal(await get(`/withdrawals/${id}`));
@@ -209,6 +210,7 @@ function Withdrawal({ first, onChange }) {
     await send('POST', `/withdrawals/${id}/cancel`, {}).finally(read);
     onChange();
   };
+  const confirmAccount = () => send('POST', `/withdrawals/${id}/confirm-account`, {}).finally(read);
   /** @type {Record<string, string[]>} */
   const statuses = {
     REQUESTED: [t('In review'), 'warn'],
@@ -241,6 +243,13 @@ function Withdrawal({ first, onChange }) {
     <div class="whole stack" data-gap="s">
       ${tone === 'bad' && html`<p class="small dim">${t('The amount is back in your balance.')}</p>`}
       ${tone === 'bad' && why && html`<p class="small">${t('Reason: {reason}', { reason: why })}</p>`}
+      ${status === 'REQUESTED' && withdrawal.is_account_unconfirmed && html`
+        <${Notice} tone="warn" text=${t('This was requested to a new account. Confirm it only if it is yours.')} />
+        <p>${[account.name, account.bank, account.number].filter(Boolean).join(' · ')}</p>
+        <button class="btn" data-kind="main" aria-busy=${isBusy} onClick=${on(confirmAccount)}>
+          ${t('This is my account')}
+        </button>
+      `}
       ${status === 'REQUESTED' && html`
         <div>
           <button class="btn" aria-busy=${isBusy} onClick=${on(cancel)}>

@@ -61,7 +61,7 @@ async function load() {
   const own = customer.value && (await send('POST', '/carts', {}));
   const [next, lines] = own && open ? await merge(own, open, guest.token) : [own ?? open, 0];
   leftOver.value = lines;
-  show(token ? await withInvite(next, token) : next);
+  show(next && (await withInvite(next, token)));
   // The guest's cart is forgotten only when it is merged or no longer open.
   if (guest && (!open || (own && next !== own))) memory.guestCart.clear();
 }

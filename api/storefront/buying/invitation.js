@@ -16,12 +16,15 @@ function dropInvite(problem) {
 /** Binds the customer, if one is signed in. */
 export async function acceptInvite() {
   const invite_code = inviteCode();
-  if (invite_code && customer.value) await send('POST', '/me/referrer', { invite_code }).then(memory.invite.clear, dropInvite);
+  // An agent cannot be bound, but the code counts for the next order.
+  const refused = (/** @type {any} */ problem) => problem.code !== 'AGENT_ALREADY_BOUND' && dropInvite(problem);
+  if (invite_code && customer.value) await send('POST', '/me/referrer', { invite_code }).then(memory.invite.clear, refused);
 }
 
-/** Returns a guest's cart with the code in it. @param {any} cart @param {string} token */
+/** Returns a cart with the code in it. Only a guest keeps the code for later carts. @param {any} cart @param {string} [token] */
 export async function withInvite(cart, token) {
   const invite_code = inviteCode();
+  if (!token) memory.invite.clear();
   if (!invite_code || invite_code === cart.invite_code) return cart;
   return (await send('PATCH', `/carts/${cart.id}`, { invite_code }, token).catch(dropInvite)) ?? cart;
 }

@@ -137,6 +137,8 @@ export function warningText({ code, reason, available, limit, previous, current 
       return t(
         'There are too many unpaid orders for one of these items from your network. Please pay or cancel one, or try later.',
       );
+    case 'UNPAID_RESTOCKS':
+      return t('Unpaid restocks can hold only {limit} more of one of these items. Order fewer, or contact the shop.', { limit });
     case 'ABANDONED':
       return t('Several orders for one of these items from your network were not paid. Please try later, or contact the shop.');
     case 'FREE':

@@ -10,10 +10,12 @@ import { paymentMethod } from './payment.js';
 /** @typedef {import('../../console/types').Refund} Refund */
 
 /** @param {Refund} refund @param {import('../../console/types').Order} order */
-function subject({ cause, lines, reason }, order) {
+function subject({ cause, lines, reason, amount, payouts }, order) {
   if (cause === 'SURPLUS') return t('This money was not due, so it is returned to you.');
   const items = lines.filter(line => line.quantity).map(line => `${line.quantity} × ${lineOf(order, line.line_id)?.name}`);
-  return [...items, reason].filter(Boolean).join(' · ');
+  const debt = { ...amount, amount: payouts.reduce((sum, one) => sum + (one.debt_minor ?? 0), 0) };
+  const kept = debt.amount > 0 && t('We kept {amount} of this for commission that you owed.', { amount: money(debt) });
+  return [...items, reason, kept].filter(Boolean).join(' · ');
 }
 
 /** A failed refund is shown as in progress: the shop still owes it. @param {{ of: Refund[], order: any }} props */

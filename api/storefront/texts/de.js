@@ -265,6 +265,16 @@ export default {
   'We have your request, and will review it.': 'Wir haben Ihren Antrag erhalten und prüfen ihn.',
   'Cancel this withdrawal?': 'Diese Auszahlung stornieren?',
   'Cancel withdrawal': 'Stornieren',
+  'This is my account': 'Das ist mein Konto',
+  'This was requested to a new account. Confirm it only if it is yours.':
+    'Diese Auszahlung wurde auf ein neues Konto beantragt. Bestätigen Sie es nur, wenn es Ihres ist.',
+  'The release may also wait until the time for returns has ended. Each commission shows its date.':
+    'Die Freigabe kann auch das Ende der Rückgabefrist abwarten. Jede Provision nennt ihr Datum.',
+  'Taken from your wallet': 'Von Ihrem Guthaben abgezogen',
+  'Kept from your refund': 'Von Ihrer Erstattung einbehalten',
+  'Unpaid restocks can hold only {limit} more of one of these items. Order fewer, or contact the shop.':
+    'Von einem dieser Artikel lassen sich unbezahlt nur noch {limit} Stück reservieren. Bestellen Sie weniger oder wenden Sie sich an den Shop.',
+  'We kept {amount} of this for commission that you owed.': 'Davon haben wir {amount} für offene Provision einbehalten.',
   'Being paid out': 'In Auszahlung',
   'Paid out': 'Ausgezahlt',
   Failed: 'Fehlgeschlagen',

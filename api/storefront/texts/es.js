@@ -265,6 +265,16 @@ export default {
   'We have your request, and will review it.': 'Hemos recibido tu solicitud y la revisaremos.',
   'Cancel this withdrawal?': '¿Cancelar esta retirada?',
   'Cancel withdrawal': 'Cancelar retirada',
+  'This is my account': 'Esta cuenta es mía',
+  'This was requested to a new account. Confirm it only if it is yours.':
+    'Se ha solicitado a una cuenta nueva. Confírmala solo si es tuya.',
+  'The release may also wait until the time for returns has ended. Each commission shows its date.':
+    'La liberación también puede esperar al fin del plazo de devolución. Cada comisión muestra su fecha.',
+  'Taken from your wallet': 'Descontado de tu monedero',
+  'Kept from your refund': 'Retenido de tu reembolso',
+  'Unpaid restocks can hold only {limit} more of one of these items. Order fewer, or contact the shop.':
+    'De uno de estos artículos solo se pueden reservar {limit} unidades más sin pagar. Pide menos o contacta con la tienda.',
+  'We kept {amount} of this for commission that you owed.': 'Hemos retenido {amount} por la comisión que debías.',
   'Being paid out': 'Pago en curso',
   'Paid out': 'Pagado',
   Failed: 'Fallida',

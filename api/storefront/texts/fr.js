@@ -266,6 +266,16 @@ export default {
   'We have your request, and will review it.': 'Nous avons reçu votre demande et allons l’examiner.',
   'Cancel this withdrawal?': 'Annuler ce retrait ?',
   'Cancel withdrawal': 'Annuler le retrait',
+  'This is my account': 'C’est mon compte',
+  'This was requested to a new account. Confirm it only if it is yours.':
+    'Ce retrait a été demandé vers un nouveau compte. Ne le confirmez que s’il est à vous.',
+  'The release may also wait until the time for returns has ended. Each commission shows its date.':
+    'Le déblocage peut aussi attendre la fin du délai de retour. Chaque commission indique sa date.',
+  'Taken from your wallet': 'Prélevé sur votre porte-monnaie',
+  'Kept from your refund': 'Retenu sur votre remboursement',
+  'Unpaid restocks can hold only {limit} more of one of these items. Order fewer, or contact the shop.':
+    'Pour l’un de ces articles, seules {limit} unités peuvent encore être réservées sans paiement. Commandez moins ou contactez la boutique.',
+  'We kept {amount} of this for commission that you owed.': 'Nous en avons retenu {amount} pour la commission que vous deviez.',
   'Being paid out': 'Versement en cours',
   'Paid out': 'Versé',
   Failed: 'Échec',

@@ -261,6 +261,16 @@ export default {
   'We have your request, and will review it.': '申請を受け付けました。内容を確認します。',
   'Cancel this withdrawal?': 'この出金を取り消しますか？',
   'Cancel withdrawal': '出金を取り消す',
+  'This is my account': '自分の口座です',
+  'This was requested to a new account. Confirm it only if it is yours.':
+    '新しい口座への出金が申請されました。ご本人の口座の場合のみ確認してください。',
+  'The release may also wait until the time for returns has ended. Each commission shows its date.':
+    '返品期間の終了まで確定しない場合があります。確定日は各報酬に表示されます。',
+  'Taken from your wallet': 'ウォレットから差し引き',
+  'Kept from your refund': '返金から差し引き',
+  'Unpaid restocks can hold only {limit} more of one of these items. Order fewer, or contact the shop.':
+    '未払いの仕入れで確保できるのは、あと{limit}点までの商品があります。数量を減らすか、ショップにお問い合わせください。',
+  'We kept {amount} of this for commission that you owed.': 'このうち{amount}を、返還が必要な報酬として差し引きました。',
   'Being paid out': '出金処理中',
   'Paid out': '出金済み',
   Failed: '失敗',

@@ -147,6 +147,16 @@ export default {
   'We have your request, and will review it.': '已收到您的申请，我们将尽快审核。',
   'Cancel this withdrawal?': '取消这笔提现？',
   'Cancel withdrawal': '取消提现',
+  'This is my account': '这是我的账户',
+  'This was requested to a new account. Confirm it only if it is yours.':
+    '该提现使用了新的收款账户。请仅在账户属于您本人时确认。',
+  'The release may also wait until the time for returns has ended. Each commission shows its date.':
+    '佣金也可能在退货期结束后才解冻，具体日期见每笔佣金。',
+  'Taken from your wallet': '从钱包中抵扣',
+  'Kept from your refund': '从退款中抵扣',
+  'Unpaid restocks can hold only {limit} more of one of these items. Order fewer, or contact the shop.':
+    '其中一件商品的未付款进货最多还能占用 {limit} 件。请减少数量，或联系商家。',
+  'We kept {amount} of this for commission that you owed.': '其中 {amount} 已用于抵扣您的佣金欠款。',
   'Being paid out': '提现中',
   'Paid out': '已提现',
   Failed: '失败',

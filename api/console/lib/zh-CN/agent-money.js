@@ -1,6 +1,37 @@
 // Simplified Chinese for agents' commissions, balances and withdrawals.
 
 export default {
+  'Somebody else has entered this new account. The agent or an owner has to confirm it first.':
+    '该新账户由他人填写，须先由代理本人或店主确认。',
+  'Assigned by {name}': '由 {name} 分配',
+  '{n} open case may take commission back|{n} open cases may take commission back': '{n} 个未结售后可能扣回佣金',
+  'Commission of the whole order': '整个订单的佣金',
+  '{n} buyer was assigned, not invited|{n} buyers were assigned, not invited': '{n} 位买家由店铺分配，并非代理邀请',
+  'Confirm for the agent': '代为确认账户',
+  'Do this only if the agent has told you, by a number that you already know, that this is the right account.':
+    '请先通过已知的电话号码向代理核实账户无误。',
+  'Payee’s account confirmed': '收款账户已确认',
+  'Set off against the agent’s debt': '抵扣代理欠款',
+  'Lost through exchanges': '因换货扣回',
+  'Debts taken from the wallet': '从钱包抵扣的欠款',
+  'Account not confirmed': '账户未确认',
+  'Commission already withdrawn': '佣金已被提现',
+  'Protection against losses': '防止损失',
+  'None is released while its buyer can still return the goods.': '买家仍可退货时，佣金不会解冻。',
+  'Against refunds of their own orders, and against withdrawals to their wallets. Say so in your terms for agents.':
+    '从代理本人订单的退款及提现到钱包的金额中抵扣。请在代理协议中写明。',
+  'For withdrawals that staff request in their name.': '适用于员工代为申请的提现。',
+  'The share of an item’s stock that all agents together can hold without paying.': '所有代理未付款时合计可占用的单品库存比例。',
+  'From the completion of the order. The agents’ settings can extend this to the return period.':
+    '从订单完成时算起。可在代理设置中延长至退货期结束。',
+  'An agent has already withdrawn commission for these items.': '代理已提现这些商品的佣金。',
+  'Withdrawn: {paid}. Left as the agent’s debt after this case: {lost}.': '已提现 {paid}，售后完成后将形成欠款 {lost}。',
+  'Pay back only {amount}, then confirm the refund. The rest has paid the buyer’s debt as an agent.':
+    '只需退还 {amount}，然后确认退款。其余部分已抵扣该买家的代理欠款。',
+  '{n} agent owes {amount} of withdrawn commission.|{n} agents owe {amount} of withdrawn commission.':
+    '{n} 位代理共欠已提现的佣金 {amount}。',
+  '{name} was ordered at {price} instead of {usual}. Check that before you ship.':
+    '{name} 的下单价为 {price}，通常为 {usual}。请在发货前核对。',
   'Paid out to the agent': '已向代理打款',
   'The order has the agent’s phone number.': '订单使用了该代理的电话号码。',
   'The order goes to an address of the agent.': '订单寄往该代理自己的地址。',

@@ -74,7 +74,6 @@ export default {
   'All levels together at most': '各级合计上限',
   'The levels nearest to the buyer come first.': '优先满足离买家最近的层级。',
   'Days until the release': '冻结天数',
-  'From the completion of the order. Choose at least your return period.': '自订单完成起计算。建议不短于退货期限。',
   'Leave out the tax that prices include': '计算佣金时扣除价内税',
   'Agents’ own orders': '代理自购',
   'They pay what other buyers pay. The difference to their tier’s price becomes a commission.':

@@ -53,11 +53,21 @@ const flagTexts = () => ({
     'The shipping fee would have been higher for the new items, or no shipping method delivers them to this address. The exchange charges no shipping.',
   ),
   LEVEL_LOST: t('This refund lowers the buyer’s growth points, and a later order may owe its prices to them.'),
+  COMMISSION_PAID_OUT: t('An agent has already withdrawn commission for these items.'),
   LOST_GOODS: t('Items are missing from this return. You may have a claim against the carrier.'),
 });
 
 /** @param {Case} one */
-export const flagBanner = ({ flags }) => flags.map(flag => html`<${Banner} key=${flag} tone="warn" text=${flagTexts()[flag]} />`);
+const commissionText = ({ commission_paid_out: paid, commission_unrecoverable: lost }) =>
+  paid &&
+  lost &&
+  t('Withdrawn: {paid}. Left as the agent’s debt after this case: {lost}.', { paid: money(paid), lost: money(lost) });
+
+/** @param {Case} one */
+export const flagBanner = one =>
+  one.flags.map(flag => html`
+    <${Banner} key=${flag} tone="warn" text=${flagTexts()[flag]} detail=${flag === 'COMMISSION_PAID_OUT' && commissionText(one)} />
+  `);
 
 /** Says why a step is missing, and who can take it. @returns {Record<string, string>} */
 export const obstacleTexts = () => ({

@@ -83,4 +83,5 @@ export const balanceCauses = () => ({
   WITHDRAWAL_RETURNED: t('Withdrawal returned to the balance'),
   WITHDRAWN: t('Withdrawal paid'),
   ADJUSTED: t('Agent’s balance corrected'),
+  SET_OFF: t('Set off against the agent’s debt'),
 });

@@ -118,7 +118,7 @@ function Form({ values, field, set, fault }) {
             <${Count}
               ...${field('freeze_days', t('Days until the release'))}
               placeholder="7"
-              help=${t('From the completion of the order. Choose at least your return period.')}
+              help=${t('From the completion of the order. The agents’ settings can extend this to the return period.')}
             />
           </div>
           <${Check} ...${field('without_tax', t('Leave out the tax that prices include'))} />

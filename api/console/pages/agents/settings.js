@@ -31,7 +31,7 @@ function Form({ values, field }) {
     ? t('Only those who may change the shop’s settings can change these rules.')
     : t('Changes apply to new requests.');
   return html`
-    <fieldset class="bare" disabled=${isLocked}>
+    <fieldset class="bare stack" disabled=${isLocked}>
       <${Card} title=${t('Withdrawals')} foot=${foot}>
         <div class="stack">
           <${Choices}
@@ -45,6 +45,32 @@ function Form({ values, field }) {
             ${limit('approval_above_minor', t('Two approvals above'), t('Up to this amount, one is enough.'))}
             <${Percent} ...${field('withdrawals/fee_bps', t('Fee'))} help=${t('Deducted from what the agent receives.')} />
           </div>
+        </div>
+      <//>
+      <${Card} title=${t('Protection against losses')}>
+        <div class="stack">
+          <${Check}
+            look="switch"
+            ...${field('release_after_returns', t('Commissions wait for the return period'))}
+            help=${t('None is released while its buyer can still return the goods.')}
+          />
+          <${Check}
+            look="switch"
+            ...${field('debts_set_off', t('Agents’ debts are set off'))}
+            help=${t(
+              'Against refunds of their own orders, and against withdrawals to their wallets. Say so in your terms for agents.',
+            )}
+          />
+          <${Check}
+            look="switch"
+            ...${field('new_payees_confirmed', t('Agents confirm new accounts'))}
+            help=${t('For withdrawals that staff request in their name.')}
+          />
+          <${Percent}
+            ...${field('unpaid_restocks_max_bps', t('Limit on agents’ unpaid restocks'))}
+            placeholder=${t('No limit')}
+            help=${t('The share of an item’s stock that all agents together can hold without paying.')}
+          />
         </div>
       <//>
     </fieldset>

@@ -66,6 +66,7 @@ const CHOICES = {
     THRESHOLD_LOST: t('Discount no longer earned'),
     HIGHER_SHIPPING: t('Higher shipping fee'),
     LEVEL_LOST: t('Level no longer earned'),
+    COMMISSION_PAID_OUT: t('Commission already withdrawn'),
     LOST_GOODS: t('Goods that did not come back'),
   }),
   fulfilment_status: () => ({

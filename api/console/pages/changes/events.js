@@ -332,6 +332,7 @@ export const names = () =>
     'agent.balance_adjustment.approved': t('Agent’s balance corrected'),
     'agent.balance_adjustment.rejected': t('Correction of a balance rejected'),
     'agent.withdrawal.requested': t('Withdrawal requested'),
+    'agent.withdrawal.confirmed': t('Payee’s account confirmed'),
     'agent.withdrawal.approved': t('Withdrawal approved'),
     'agent.withdrawal.paid': t('Withdrawal paid'),
     'agent.withdrawal.failed': t('Withdrawal failed'),

@@ -210,7 +210,13 @@ function agentTasks(counts) {
       icon: 'user-plus',
     },
   ];
-  return [...(may('withdrawals:approve') ? ofPayers : []), ...(may('agents:write') ? ofManagers : [])];
+  const owing = {
+    count: counts.agents_owing,
+    label: t('agent who owes money|agents who owe money', { n: counts.agents_owing }),
+    to: href('/agents', { owing: 1 }),
+    icon: 'triangle-alert',
+  };
+  return [owing, ...(may('withdrawals:approve') ? ofPayers : []), ...(may('agents:write') ? ofManagers : [])];
 }
 
 /** @param {import('../../types').Tasks} counts @param {Refund[]} failed */
@@ -289,6 +295,12 @@ export function Tasks({ of }) {
       label: t('dispute or outside refund|disputes or outside refunds', { n: of.reversals_to_review }),
       to: href('/reversals', { flagged: 1 }),
       icon: 'credit-card',
+    },
+    {
+      count: of.underpriced,
+      label: t('very low price to check before shipping|very low prices to check before shipping', { n: of.underpriced }),
+      to: href(`/orders/${of.underpriced_orders?.[0].order_no}`),
+      icon: 'triangle-alert',
     },
     {
       count: of.to_ship,

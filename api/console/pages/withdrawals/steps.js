@@ -2,6 +2,7 @@
 
 import { money } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
+import { session } from '../../lib/session.js';
 import { html } from '../../lib/ui.js';
 import { Text } from '../../components/fields.js';
 import { Banner } from '../../components/state.js';
@@ -30,7 +31,7 @@ export const ChangedPayee = ({ of: { payee_check, previous_account: earlier } })
  * @returns {import('../../components/actions.js').Action[]}
  */
 export function steps(withdrawal, { isHeld, needsOther }) {
-  const { status, channel, approved_by, approvals_required, agent_owed } = withdrawal;
+  const { status, channel, approved_by, approvals_required, agent_owed, is_account_unconfirmed } = withdrawal;
   const [isRequested, stuck, amount] = [status === 'REQUESTED', isStuck(withdrawal), money(withdrawal.payout)];
   const isByHand = ['bank_transfer', 'alipay'].includes(channel);
   const isLast = approved_by.length + 1 >= approvals_required;
@@ -58,8 +59,17 @@ export function steps(withdrawal, { isHeld, needsOther }) {
       form: reason,
     },
     {
+      path: 'confirm-account',
+      when: isRequested && is_account_unconfirmed && session.value?.staff.role === 'OWNER',
+      plain: true,
+      icon: 'shield-check',
+      label: t('Confirm for the agent'),
+      note: t('Do this only if the agent has told you, by a number that you already know, that this is the right account.'),
+      done: t('Payee’s account confirmed'),
+    },
+    {
       path: 'approve',
-      when: isRequested && !isHeld && !needsOther && !agent_owed?.amount,
+      when: isRequested && !isHeld && !needsOther && !agent_owed?.amount && !is_account_unconfirmed,
       main: true,
       icon: 'check',
       label: t('Approve'),
