@@ -73,6 +73,7 @@ pub fn write_products(rows: &ReadView, out: &mut (dyn Write + Send)) -> Result<u
             let page = rows.skus(after, PAGE_SKUS).map_err(unreadable)?;
             for sku in &page.items {
                 let owner = rows.product_of(sku.id).map_err(unreadable)?;
+                let owner = owner.or(rows.former_product_of(sku.id).map_err(unreadable)?);
                 if owner != product.as_ref().map(|last| last.id) {
                     let stored = owner.map_or(Ok(None), |id| rows.content::<Product>(id.uid())).map_err(unreadable)?;
                     product = owner.zip(stored).map(|(id, stored)| PublishedProduct {

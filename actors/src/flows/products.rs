@@ -14,11 +14,15 @@ use agora_domain::{
     Change, Claim, ClaimEvent, Document, DocumentCommand, Entity, Kind, Rejection, Sku, SkuCommand, SkuEvent, SkuId,
     SkuTerms, Uid,
     catalogue::{
-        PRODUCT_SKUS, Product, ProductFields, ProductStatus, ProductVariant, RequestedSku, SkuOfVariant, Translation,
-        VariantSale, numbered_slug, sku_name, slug_of,
+        PRODUCT_OLD_SKUS, PRODUCT_SKUS, Product, ProductFields, ProductStatus, ProductVariant, RequestedSku,
+        SkuOfVariant, Translation, VariantSale, numbered_slug, sku_name, slug_of,
     },
     claim::SKU_CODES,
-    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentOperation, DocumentRequest, RefusalCode},
+    document::{
+        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentOperation, DocumentRequest, RefusalCode,
+        TERMS_LEVEL,
+    },
+    id::PrefixedId,
     quota::QuotaKey,
     transaction::Outcome,
 };
@@ -30,7 +34,7 @@ use crate::{
         annotations::index_product,
         basket::sku_changes,
         document_grants::{failed, journal_applied, refused, use_document},
-        documents::{json_of, release_name, take_name, write, write_also},
+        documents::{json_of, pass_name, release_name, take_name, write, write_also},
         listing::set_listed,
         old_slugs::keep_old_slug,
         sales::{changed_sales, write_sales},
@@ -236,6 +240,10 @@ async fn change_skus(
     for id in left.into_keys() {
         // A SKU that was off sale stays so, because it may never have been meant to be sold.
         release_name(checkout, PRODUCT_SKUS, &id.to_string(), product, decided).await?;
+        if checkout.journal.feature_level() >= TERMS_LEVEL {
+            let earlier = ReadView::of(checkout.rows.as_ref())?.former_product_of(id)?.map(PrefixedId::uid);
+            pass_name(checkout, PRODUCT_OLD_SKUS, &id.to_string(), earlier, product, decided).await?;
+        }
         // A leader of the previous release would not list it again when it joins a product.
         if let Some(sku) = stored.get(&id).filter(|_| checkout.journal.feature_level() >= AUDIT_LEVEL) {
             set_listed(checkout, id, false, decided).await?;

@@ -7,7 +7,7 @@ use agora_domain::{
     AccountId, Claim, Document, Kind, Order, Sku, SkuId, Uid,
     annotation::{AnnotatedKind, Annotation},
     buyers::Customer,
-    catalogue::{Category, Handling, PRODUCT_OLD_SLUGS, PRODUCT_SKUS, Product},
+    catalogue::{Category, Handling, PRODUCT_OLD_SKUS, PRODUCT_OLD_SLUGS, PRODUCT_SKUS, Product},
     document::{DocumentBody, DocumentId, DocumentKind, DocumentList, ListKey},
     id::PrefixedId,
     people::Credential,
@@ -161,6 +161,15 @@ impl ReadView {
     /// Storage errors.
     pub fn product_of(&self, sku: SkuId) -> Result<Option<DocumentId<Product>>> {
         let claim: Option<Claim> = self.entity(Kind::Claim, claim_id(PRODUCT_SKUS, &sku.to_string()).0.0)?;
+        Ok(claim.map(|claim| claim.owner.into()))
+    }
+
+    /// Returns the last product from which a SKU was removed.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn former_product_of(&self, sku: SkuId) -> Result<Option<DocumentId<Product>>> {
+        let claim: Option<Claim> = self.entity(Kind::Claim, claim_id(PRODUCT_OLD_SKUS, &sku.to_string()).0.0)?;
         Ok(claim.map(|claim| claim.owner.into()))
     }
 

@@ -30,8 +30,8 @@ pub use price_list::{
 };
 pub use product::{
     ATTRIBUTES_MAX, DESCRIPTION_CHARS_MAX, DescriptionFormat, OPTIONS_MAX, PICTURES_MAX, PRODUCT_BYTES_MAX,
-    PRODUCT_CATEGORIES_MAX, PRODUCT_OLD_SLUGS, PRODUCT_SKUS, Product, ProductAction, ProductStatus, ProductVariant,
-    TAGS_MAX, UNLISTED_SKUS, VARIANTS_MAX,
+    PRODUCT_CATEGORIES_MAX, PRODUCT_OLD_SKUS, PRODUCT_OLD_SLUGS, PRODUCT_SKUS, Product, ProductAction, ProductStatus,
+    ProductVariant, TAGS_MAX, UNLISTED_SKUS, VARIANTS_MAX,
 };
 pub use product_edit::{PriceFormula, ProductEdit, SaleFormula};
 pub use product_request::{OmittedFields, ProductFields, RequestedSku, RequestedVariant, SkuOfVariant, sku_name};

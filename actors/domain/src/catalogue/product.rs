@@ -26,6 +26,9 @@ use crate::{
 /// The realm of [`crate::Claim`]s that name the product of each SKU, by the id of the SKU.
 pub const PRODUCT_SKUS: &str = "product_sku";
 
+/// The realm of [`crate::Claim`]s that name the last product which a SKU has left. Used from feature level 9.
+pub const PRODUCT_OLD_SKUS: &str = "product_exvariant";
+
 /// The realm of [`crate::Claim`]s that name the product to which a former slug leads.
 pub const PRODUCT_OLD_SLUGS: &str = "product_alias";
 

@@ -549,3 +549,17 @@ async fn a_filter_or_a_scope_has_the_products_whose_second_category_it_is() {
     shop.refund_cup().await;
     assert_eq!(listed(&shop.sales(&query).await, "net_sales"), json!([["Gifts", 0]]));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_sales_of_a_removed_variant_stay_with_its_product_until_it_joins_another() {
+    let shop = TeaShop::start().await;
+    let leaf = shop.sales("dim=product,sku").await["rows"][0]["keys"].take();
+    let change = ask(Method::PATCH, &format!("/api/v2/products/{}", text(&leaf[0]["id"]))).header("if-match", "*");
+    shop.bench.write(change.json(&json!({"variants": [{"code": "NEW", "price": money(900)}]}))).await.expect(200);
+    let query = format!("dim=product&category={}", shop.tea_category);
+    assert_eq!(listed(&shop.sales(&query).await, "net_sales"), json!([["LEAF", 3_000]]));
+
+    let other = json!({"title": "Rest", "variants": [{"sku_id": leaf[1]["id"]}]});
+    shop.bench.write(post("/api/v2/products", other)).await.expect(201);
+    assert_eq!(listed(&shop.sales(&query).await, "net_sales"), json!([]));
+}

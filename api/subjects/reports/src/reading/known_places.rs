@@ -15,7 +15,9 @@ const SKUS_MAX: usize = 450_000;
 
 #[derive(Clone)]
 pub struct SkuPlace {
+    /// Its present product, or else the one from which it was removed.
     pub product: Option<Uid>,
+    pub is_variant: bool,
     /// The product's first.
     pub category: Option<Uid>,
     pub other_categories: Option<Arc<[Uid]>>,
@@ -41,7 +43,8 @@ impl Part for NodePlaces {
 /// Returns whether a place is still right. `changed` is `None` if the changes are unknown.
 fn has_stayed(place: &SkuPlace, changed: Option<&[Uid]>) -> bool {
     // Any product can have received a SKU that had none.
-    changed.is_some_and(|ids| place.product.map_or(ids.is_empty(), |product| ids.binary_search(&product).is_err()))
+    let product = place.product.filter(|_| place.is_variant);
+    changed.is_some_and(|ids| product.map_or(ids.is_empty(), |product| ids.binary_search(&product).is_err()))
 }
 
 impl NodePlaces {

@@ -177,15 +177,20 @@ impl<'a> SkuPlaces<'a> {
         if let Some(place) = self.known.get(sku) {
             return Ok(place);
         }
-        let id = self.rows.product_of(sku)?.map(PrefixedId::uid);
+        let id = self.rows.product_of(sku)?.or(self.rows.former_product_of(sku)?).map(PrefixedId::uid);
         let product = id.map_or(Ok(None), |id| self.rows.content::<Product>(id))?;
         let category = product.as_ref().and_then(|product| product.category_ids.first()).map(|first| first.uid());
         let others = product.as_ref().and_then(|product| product.category_ids.get(1..)).filter(|ids| !ids.is_empty());
         let other_categories = others.map(|ids| ids.iter().map(|id| id.uid()).collect());
-        let mut place =
-            SkuPlace { product: id.filter(|_| product.is_some()), category, other_categories, counts_stock: true };
+        let mut place = SkuPlace {
+            product: id.filter(|_| product.is_some()),
+            category,
+            other_categories,
+            is_variant: false,
+            counts_stock: true,
+        };
         for variant in product.iter().flat_map(|product| &product.variants) {
-            let sibling = SkuPlace { counts_stock: variant.counts_stock(), ..place.clone() };
+            let sibling = SkuPlace { is_variant: true, counts_stock: variant.counts_stock(), ..place.clone() };
             self.known.add(variant.sku_id, sibling.clone());
             if variant.sku_id == sku {
                 place = sibling;
