@@ -47,6 +47,8 @@ pub enum QuotaKey {
     Credited(Uid, Uid),
     /// Money that a person has granted in after-sales cases under the limits for support.
     Granted(Uid, Uid),
+    /// Money that a person has waived in manual orders.
+    Waived(Uid, Uid),
     /// Unpaid orders of a customer, or of the guests in a network.
     UnpaidOrders(Uid),
     /// Units of a SKU that visitors' unpaid orders hold for long.
@@ -80,6 +82,7 @@ impl QuotaKey {
             Self::Admissions(rule, second) => (8, rule, Uid(second.into())),
             Self::Credited(person, day) => (30, person, day),
             Self::Granted(person, day) => (31, person, day),
+            Self::Waived(person, day) => (33, person, day),
             Self::Awaited(sku) => (9, sku.0, none),
             Self::PendingGrowth(account) => (10, account.0, none),
             Self::UnpaidOrders(counter) => (20, counter, none),

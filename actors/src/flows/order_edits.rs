@@ -22,7 +22,7 @@ use crate::{
         purchase::{parts, stock_parts},
         purchase_agents::edited_part,
         purchase_checks::checked_quote,
-        purchase_manual::manual_part,
+        purchase_manual::{count_waived, manual_part},
         unpaid::count_edit,
         wallets::change_account,
     },
@@ -75,6 +75,7 @@ pub(super) async fn edit(
     let kept = quote.dates.take().map(Arc::new).map(Part::KeptTerms);
 
     let mut decided = Decided::nothing(Outcome::Order(id), 0);
+    count_waived(checkout, id, &quote, Some(&order), &mut decided).await?;
     let total = quote.priced.bill.grand_total();
     let more_minor = order.held_amount().map_or(0, |held| quote.priced.bill.due_first().minor - held.minor);
     if more_minor != 0 {

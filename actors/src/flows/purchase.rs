@@ -32,7 +32,7 @@ use crate::{
         orders,
         purchase_agents::{has_agent, placed_part},
         purchase_checks::checked_quote,
-        purchase_manual::manual_part,
+        purchase_manual::{count_waived, manual_part},
         reservations,
         unpaid::UnpaidCounter,
         wallets::change_account,
@@ -238,6 +238,7 @@ async fn place_after(
         counter.check_abandoned(checkout, rules, promotions)?;
     }
     let id = checkout.order_id()?;
+    count_waived(checkout, id, &quote, None, decided).await?;
     let (total, method) = (quote.priced.bill.grand_total(), purchase.payment_method);
     // Programs of the first release pay their orders themselves, also those of free SKUs.
     let may_be_free = !quote.priced.bill.promotions.is_empty()

@@ -2,10 +2,18 @@
 
 use std::sync::Arc;
 
-use agora_domain::{Money, Order, order::Part, purchase::Purchase};
+use agora_domain::{
+    Money, Order, OrderId,
+    document::{CodedRefusal, RefusalCode},
+    order::Part,
+    purchase::Purchase,
+    quota::QuotaKey,
+};
+use serde_json::json;
 
 use crate::{
-    checkout::{Checkout, FlowResult, Halt},
+    checkout::{Checkout, Decided, FlowResult, Halt},
+    flows::{approvals, rule_checks::refuse},
     quote::Quote,
     read::ReadView,
     rules::ShopRules,
@@ -28,4 +36,31 @@ pub(super) fn manual_part(
         checked.map_err(|refusal| Halt::Refuse(refusal.into(), view.index()))?;
     }
     Ok(Some(Part::Manual { terms: Arc::clone(terms), waived_minor }))
+}
+
+/// Takes what an order waives beyond its state `before` from the requester's daily allowance, so that
+/// many small orders do not avoid the limit for one.
+pub(super) async fn count_waived(
+    checkout: &Checkout<'_>,
+    id: OrderId,
+    quote: &Quote,
+    before: Option<&Order>,
+    decided: &mut Decided,
+) -> FlowResult<()> {
+    let more_minor = quote.priced.waived_minor - before.and_then(Order::manual_terms).map_or(0, |(_, minor)| minor);
+    if more_minor <= 0 {
+        return Ok(());
+    }
+    let rules = approvals::rules(checkout)?;
+    let Some(limit_minor) = rules.settings.waived_daily_limit_minor.filter(|_| !rules.is_owner()) else {
+        return Ok(());
+    };
+
+    let more = Money::new(more_minor, quote.priced.bill.currency);
+    let allowance = rules.daily_use(QuotaKey::Waived, more, limit_minor, checkout.now_ms);
+    approvals::take(checkout, id.0, allowance, decided).await?.map_err(|_| {
+        let max = Money::new(limit_minor, rules.shop_currency);
+        let detail = format!("waiving another {more} exceeds your daily limit of {max}: waive less, or ask an owner");
+        refuse(checkout, CodedRefusal::new(RefusalCode::LimitExceeded, detail, &json!({"reason": "WAIVED_TODAY"})))
+    })
 }

@@ -297,6 +297,8 @@ export function rejection({ code, detail, details = {} }) {
     return details.grand_total
       ? t('The total is now {amount}. Check it and try again.', { amount: money(details.grand_total) })
       : t('Shipping or tax differ there. Keep the price, use “Edit order” before payment, or place a new order.');
+  if (code === 'LIMIT_EXCEEDED' && details.reason === 'WAIVED_TODAY')
+    return t('This exceeds what you can take off in one day. Take off less, or ask an owner.');
   if (code === 'LIMIT_EXCEEDED' && details.reason === 'WAIVED')
     return t('Own prices, discount and fee take off {waived}, and your limit is {max}. Take off less, or ask an owner.', {
       waived: money(details.waived),

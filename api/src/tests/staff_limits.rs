@@ -13,7 +13,7 @@ async fn change(bench: &Bench, path: &str, body: Value) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn only_an_owner_waives_more_than_the_limit_of_the_setup() {
+async fn only_an_owner_waives_more_than_the_limits_of_the_setup() {
     let bench = Bench::start().await;
     let sku = bench.sku("POT", 50_000, 10).await;
     let buyer = bench.account(0).await;
@@ -21,7 +21,8 @@ async fn only_an_owner_waives_more_than_the_limit_of_the_setup() {
     let manager = bench.signed_in_as("MANAGER").await;
     let owner = bench.signed_in_as("OWNER").await;
 
-    for (token, units, status) in [(&manager, 1, 201), (&manager, 2, 409), (&owner, 2, 201)] {
+    let of_one_day = [(&manager, 1, 201); 4].into_iter().chain([(&manager, 1, 409)]);
+    for (token, units, status) in [(&manager, 2, 409), (&owner, 5, 201)].into_iter().chain(of_one_day) {
         let gift = json!({"order": order(&buyer, &[(&sku, units)]), "discount": {"off_bps": 10_000, "reason": "Gift"}});
         bench.write(with(post("/api/v2/orders/manual", gift), token)).await.expect(status);
     }

@@ -30,6 +30,9 @@ pub struct RefundSettings {
     /// Whether owners, and nobody else, decide alone. See [`super::ApprovalRules`].
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub four_eyes: bool,
+    /// Maximum sum that one person or key, other than an owner, waives in manual orders in a day of UTC.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub waived_daily_limit_minor: Option<i64>,
 }
 
 impl RefundSettings {
@@ -62,6 +65,7 @@ impl DocumentBody for RefundSettings {
             ("wechat_payouts_limited", TERMS_LEVEL),
             ("wallet_approval_above_minor", AUDIT_LEVEL),
             ("four_eyes", AUDIT_LEVEL),
+            ("waived_daily_limit_minor", TERMS_LEVEL),
         ],
     };
     type Action = NoAction;

@@ -44,10 +44,11 @@ pub struct ShopSetup {
 }
 
 /// The limits whose defaults depend on the currency, in hundredths of a yuan, a euro or a dollar.
-const DEFAULT_LIMITS: [(&str, i64); 5] = [
+const DEFAULT_LIMITS: [(&str, i64); 6] = [
     ("cash_on_delivery_max_minor", 200_000),
     ("bank_transfer_max_minor", 2_000_000),
     ("approval_above_minor", 50_000),
+    ("waived_daily_limit_minor", 200_000),
     ("support_limit_minor", 50_000),
     ("support_daily_limit_minor", 200_000),
 ];
@@ -196,6 +197,7 @@ pub static PROTECTED: &[ProtectedSettings] = &[
     ProtectedSettings::of::<RefundSettings>(&[
         ("four_eyes", Flag(true)),
         ("approval_above_minor", Since(TERMS_LEVEL, &Number(50_000))),
+        ("waived_daily_limit_minor", Number(200_000)),
         ("test_money_blocked", Flag(true)),
         ("wechat_payouts_limited", Flag(true)),
     ]),

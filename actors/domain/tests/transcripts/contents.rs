@@ -215,6 +215,7 @@ fn stored_contents_are_read_and_written_unchanged() {
         ]),
         check::<RefundSettings>(&[
             r#"{"approval_above_minor":50000}"#,
+            r#"{"approval_above_minor":50000,"waived_daily_limit_minor":200000}"#,
             r#"{"approval_above_minor":50000,"test_money_blocked":true}"#,
             r#"{"approval_above_minor":50000,"wechat_payouts_limited":true}"#,
             r#"{"approval_above_minor":50000,"wallet_approval_above_minor":100,"four_eyes":true}"#,

@@ -1,6 +1,8 @@
 // Setting up the shop, and credits that need approval.
 
 export default {
+  'For each person and each key. Owners have no limit.': '按每位员工和每个密钥计算，店主不受限制。',
+  'This exceeds what you can take off in one day. Take off less, or ask an owner.': '已超出您当天的优惠额度。请减少优惠，或请店主处理。',
   'Needs a second person': '待他人复核',
   'The books match a file that staff have uploaded.': '账目与员工上传的文件一致。',
   'Compare again with the provider’s own statement. Otherwise, a second person checks the file and closes the day.':

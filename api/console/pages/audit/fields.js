@@ -200,6 +200,7 @@ export const otherFields = () => ({
   flash_sale_id: t('Flash sale'),
   format_name: t('Format'),
   four_eyes: t('Staff can’t approve their own requests'),
+  waived_daily_limit_minor: t('Daily limit on discounts in manual orders'),
   page: t('Page that a message opens'),
   parameters: t('Fields of the template'),
   paused_shipping_blocked: t('No orders while all shipping is paused'),

@@ -29,6 +29,7 @@ export default function PaymentSettings() {
     '/config/refunds': [
       'approval_above_minor',
       'wallet_approval_above_minor',
+      'waived_daily_limit_minor',
       'four_eyes',
       'test_money_blocked',
       'wechat_payouts_limited',
@@ -78,6 +79,10 @@ export default function PaymentSettings() {
                 <${Minor}
                   ...${field('wallet_approval_above_minor', t('Wallet credits without approval, per day'))}
                   help=${t('For each person and each key. Further credits wait for approval.')}
+                />
+                <${Minor}
+                  ...${field('waived_daily_limit_minor', t('Daily limit on discounts in manual orders'))}
+                  help=${t('For each person and each key. Owners have no limit.')}
                 />
                 <${Check}
                   ...${field('four_eyes', t('Staff can’t approve their own requests'))}

@@ -35,6 +35,7 @@ const labels = () => ({
   auto_approve_shipped: t('People review refunds without a return'),
   return_window: t('14 days for returns'),
   four_eyes: t('Staff can’t approve their own requests'),
+  waived_daily_limit_minor: t('Daily limit on discounts in manual orders'),
   approval_above_minor: t('Large refunds and discounts need approval'),
   release_after_returns: t('Commissions wait for the return period'),
   debts_set_off: t('Agents’ debts are set off'),

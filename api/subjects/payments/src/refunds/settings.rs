@@ -37,6 +37,7 @@ pub fn schemas() -> Value {
         [
             (limit, maybe_whole(0, AMOUNT_MINOR_MAX)),
             ("wallet_approval_above_minor?", maybe_whole(0, AMOUNT_MINOR_MAX)),
+            ("waived_daily_limit_minor?", maybe_whole(0, AMOUNT_MINOR_MAX)),
             ("four_eyes?", boolean()),
             ("test_money_blocked?", boolean()),
             ("wechat_payouts_limited?", boolean()),
@@ -59,6 +60,8 @@ struct RefundSettingsPatch {
     wechat_payouts_limited: Option<bool>,
     #[serde(default, deserialize_with = "nullable")]
     wallet_approval_above_minor: Option<Option<Whole>>,
+    #[serde(default, deserialize_with = "nullable")]
+    waived_daily_limit_minor: Option<Option<Whole>>,
     #[serde(default, deserialize_with = "present")]
     four_eyes: Option<bool>,
 }
@@ -69,6 +72,7 @@ impl RefundSettingsPatch {
         for (name, given) in [
             ("approval_above_minor", self.approval_above_minor),
             ("wallet_approval_above_minor", self.wallet_approval_above_minor),
+            ("waived_daily_limit_minor", self.waived_daily_limit_minor),
         ] {
             changes.set(name, given.map(|minor| check.whole(format_args!("/{name}"), minor?, 0, AMOUNT_MINOR_MAX)));
         }
