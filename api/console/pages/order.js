@@ -5,7 +5,7 @@ import { readableEmail } from '../lib/email.js';
 import { money, split } from '../lib/format.js';
 import { unitsOf } from '../lib/fulfilment.js';
 import { colon, t } from '../lib/i18n.js';
-import { hasRecipient, isUnpaid, shortNumber, unshippedUnits } from '../lib/orders.js';
+import { hasRecipient, shortNumber, unshippedUnits } from '../lib/orders.js';
 import { addressText } from '../lib/regions.js';
 import { href, route } from '../lib/router.js';
 import { may } from '../lib/session.js';
@@ -25,9 +25,10 @@ import { Loading } from '../components/state.js';
 import { CommissionList } from './agents/commission-list.js';
 import { MessagesCard } from './notifications/card.js';
 import { Actions } from './order/actions.js';
+import { AdditionNotices } from './order/additions.js';
 import { Agents } from './order/agents.js';
 import { Consent } from './order/consent.js';
-import { EditOrder } from './order/edit.js';
+import { AddItems, EditOrder, isEditable, isExtendable } from './order/edit.js';
 import { Cases, Parcels, ReplacementNotice } from './order/fulfilment.js';
 import { Deadlines, History, Progress } from './order/history.js';
 import { hasPayLink, PayLink } from './order/pay-link.js';
@@ -87,7 +88,7 @@ function Past({ no, as_of }) {
 /** @param {{ no: string }} props */
 function Present({ no }) {
   const { data: order, error } = useResource(`/orders/${no}`, { expand: 'customer' });
-  const [editing, setEditing] = useState(/** @type {'edit' | 'remove' | null} */ (null));
+  const [editing, setEditing] = useState(/** @type {string | null} */ (null));
   const needsNoParcel = useNeedsNoParcel(order);
   const back = /** @type {[string, string]} */ (['/orders', t('Orders')]);
   if (error)
@@ -134,6 +135,7 @@ function Present({ no }) {
       }>
       <${Underpriced} only=${order.order_no} />
       <${ReplacementNotice} order=${order} />
+      <${AdditionNotices} order=${order} />
       <${TestNotice} of=${order} />
       <${ReversalNotices} orderNo=${order.reversal_ids && order.order_no} />
       <${Progress} order=${order} needsNoParcel=${needsNoParcel} />
@@ -144,7 +146,7 @@ function Present({ no }) {
               <${PayLink} order=${order} />
             <//>
           `}
-          <${Lines} order=${order} onEdit=${() => setEditing(isReducible(order) ? 'remove' : 'edit')} />
+          <${Lines} order=${order} onEdit=${setEditing} />
           <${Parcels} order=${order} needsNoParcel=${needsNoParcel} />
           <${Cases} order=${order} />
           <${Payment} order=${order} />
@@ -195,25 +197,34 @@ function Present({ no }) {
         </aside>
       </div>
       ${editing === 'edit' && html`<${EditOrder} order=${order} onClose=${() => setEditing(null)} />`}
+      ${editing === 'add' && html`<${AddItems} order=${order} onClose=${() => setEditing(null)} />`}
       ${editing === 'remove' && html`<${RemoveItems} order=${order} onClose=${() => setEditing(null)} />`}
     <//>
   `;
 }
 
-/** @param {{ order: Order, onEdit?: () => void }} props */
+/** @param {Order} order */
+const itemChanges = order =>
+  [
+    { dialog: 'edit', icon: 'pencil', label: t('Edit order'), when: isEditable(order) },
+    { dialog: 'add', icon: 'plus', label: t('Add items'), when: isExtendable(order) },
+    { dialog: 'remove', icon: 'minus', label: t('Remove items'), when: isReducible(order) },
+  ].filter(one => one.when);
+
+/** @param {{ order: Order, onEdit?: (dialog: string) => void }} props */
 const Lines = ({ order, onEdit }) => html`
   <${Card}
     title=${t('Items')}
     note=${t('{n} unit|{n} units', { n: unitsOf(order.lines) })}
     end=${
       onEdit &&
-      (isReducible(order) || (isUnpaid(order) && order.payment_status === 'UNPAID' && !order.replaces)) &&
-      may('orders:write') && html`
-        <button type="button" class="btn" data-size="s" onClick=${onEdit}>
-          <${Icon} name="pencil" size="s" />
-          ${isReducible(order) ? t('Remove items') : t('Edit order')}
+      may('orders:write') &&
+      itemChanges(order).map(({ dialog, icon, label }) => html`
+        <button key=${dialog} type="button" class="btn" data-size="s" onClick=${() => onEdit(dialog)}>
+          <${Icon} name=${icon} size="s" />
+          ${label}
         </button>
-      `
+      `)
     }
     flush>
     <table class="table">
@@ -226,8 +237,8 @@ const Lines = ({ order, onEdit }) => html`
         </tr>
       </thead>
       <tbody>
-        ${order.lines.map(line => html`
-          <tr key=${line.line_id ?? line.sku_id}>
+        ${order.lines.map((line, at) => html`
+          <tr key=${at}>
             <td class="cut">
               <span class="with-thumb">
                 <${Thumb} of=${line.picture} name=${line.name} />

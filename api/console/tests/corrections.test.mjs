@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
-import { PHONE, assertAccessible, dialog, open, page, said, signIn, visit } from './browser.mjs';
+import { PHONE, assertAccessible, dialog, open, page, said, signIn, trouble, visit } from './browser.mjs';
 import { add, checkOut, fill, orderPath, product, see } from './buyer.mjs';
 import { api, cny, run, signInApi } from './shop.mjs';
 
@@ -55,6 +55,33 @@ for (const [screen, options] of Object.entries({ desk: {}, phone: PHONE }))
     await dialog().waitFor({ state: 'detached' });
     const paid = await api('GET', `/orders/${order.order_no}`);
     assert.deepEqual([paid.status, paid.receipts.map(one => one.amount.amount)], ['PAID', [1_500, 1_500]]);
+  });
+
+for (const [screen, options] of Object.entries({ desk: {}, phone: PHONE }))
+  test(`on a ${screen}, a cup is added to a confirmed order, and another one after its payment`, async () => {
+    const { order, cup } = await onDelivery(`more-${screen}`);
+    await visit({ ...WITH_AXE, ...options });
+    await signIn();
+    await open(`/orders/${order.order_no}`);
+    await press('Edit order');
+    await dialog().getByRole('button', { name: 'Increase' }).last().click();
+    await press('Save', dialog());
+    await press('Save for ¥50.00', dialog());
+    await dialog().waitFor({ state: 'detached' });
+
+    await api('POST', `/orders/${order.order_no}/confirm-payment`, { provider: 'cash_on_delivery' });
+    await press('Add items');
+    await dialog().getByLabel('Add a product').fill(cup.title);
+    await dialog().getByRole('button', { name: cup.title }).click();
+    await press('Add items', dialog());
+    await dialog().getByText('The buyer pays ¥10.00 more').waitFor();
+    await assertAccessible('the addition of items');
+    await press('Add for ¥10.00', dialog());
+    await page.getByText('These items were added to another order.').waitFor();
+    assert.match(trouble.splice(0).join(), /409/, 'the totals had to be confirmed');
+
+    await page.goto(await page.getByRole('textbox', { name: 'Link to pay' }).inputValue());
+    await page.getByText('These items were added to your earlier order.').waitFor();
   });
 
 test('a change of a price shows the unpaid orders that keep the old one', async () => {

@@ -76,6 +76,8 @@ export async function orders(tour) {
   await tour.call('confirmRefund', { reference: 'Statement 119, line 2' });
 
   await placePaid(tour);
+  await tour.call('addToOrder', { items: purchase(tour, 1).items });
+  await placePaid(tour);
   await tour.call('getOrder');
   await tour.call('holdOrder', { reason: 'The street number is missing' });
   await tour.call('changeOrderAddress', { address: { ...address, line1: '12 Example Road' } });

@@ -125,6 +125,8 @@ function Order({ first, bank, transfers, cash, methods, regions, country, destin
   return html`
     <div class="status">
       ${header}
+      ${order.adds_to && html`<${Notice} text=${t('These items were added to your earlier order.')} />`}
+      ${order.additions && html`<${Notice} text=${t('The items that were added later are in an order of their own.')} />`}
       ${replaces && html`
         <${Notice}
           text=${

@@ -879,6 +879,9 @@ export default {
   'Partly shipped': 'Teilweise versendet',
   'Part of your order has been shipped.': 'Ein Teil Ihrer Bestellung wurde versendet.',
   Reserved: 'Reserviert',
+  'These items were added to your earlier order.': 'Diese Artikel wurden zu Ihrer früheren Bestellung hinzugefügt.',
+  'The items that were added later are in an order of their own.':
+    'Die später hinzugefügten Artikel stehen in einer eigenen Bestellung.',
   'Your replacement is reserved.': 'Ihr Ersatz ist reserviert.',
   'Cancel items': 'Artikel stornieren',
   'Return or exchange': 'Zurückgeben oder umtauschen',

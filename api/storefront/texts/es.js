@@ -862,6 +862,8 @@ export default {
   'Partly shipped': 'Enviado en parte',
   'Part of your order has been shipped.': 'Se ha enviado parte de tu pedido.',
   Reserved: 'Reservado',
+  'These items were added to your earlier order.': 'Estos artículos se añadieron a tu pedido anterior.',
+  'The items that were added later are in an order of their own.': 'Los artículos añadidos después están en un pedido aparte.',
   'Your replacement is reserved.': 'Tu reemplazo está reservado.',
   'Cancel items': 'Cancelar artículos',
   'Return or exchange': 'Devolver o cambiar',

@@ -874,6 +874,9 @@ export default {
   'Partly shipped': 'Partiellement expédiée',
   'Part of your order has been shipped.': 'Une partie de votre commande a été expédiée.',
   Reserved: 'Réservé',
+  'These items were added to your earlier order.': 'Ces articles ont été ajoutés à votre commande précédente.',
+  'The items that were added later are in an order of their own.':
+    'Les articles ajoutés ensuite figurent dans une commande distincte.',
   'Your replacement is reserved.': 'Votre remplacement est réservé.',
   'Cancel items': 'Annuler des articles',
   'Return or exchange': 'Retourner ou échanger',

@@ -857,6 +857,8 @@ export default {
   'Partly shipped': '一部発送済み',
   'Part of your order has been shipped.': 'ご注文の一部を発送しました。',
   Reserved: '確保済み',
+  'These items were added to your earlier order.': '以前のご注文に追加された商品です。',
+  'The items that were added later are in an order of their own.': '後から追加された商品は、別のご注文になっています。',
   'Your replacement is reserved.': '交換品を確保しました。',
   'Cancel items': '商品をキャンセル',
   'Return or exchange': '返品・交換',

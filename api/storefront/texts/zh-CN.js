@@ -709,6 +709,8 @@ export default {
   'Partly shipped': '部分发货',
   'Part of your order has been shipped.': '部分商品已发货。',
   Reserved: '已预留',
+  'These items were added to your earlier order.': '这些商品是您之前订单的追加商品。',
+  'The items that were added later are in an order of their own.': '之后追加的商品在另一笔订单中。',
   'Your replacement is reserved.': '换货商品已预留。',
   'Return or exchange': '申请退换货',
   'We’ll ship this replacement when we have checked your return.': '退回的商品验收后，我们将发出换货商品。',

@@ -232,8 +232,19 @@ export default {
   'Its stock is released. You have to pay back cash or a transfer yourself. This cannot be undone.':
     '库存将被释放。现金或转账需要您自行退还。此操作无法撤销。',
   'The terms of this presale allow you to keep it.': '按本次预售的规则，定金可以不退。',
-  'It is priced again by the current rules. You confirm a new total before it is saved.':
-    '订单将按当前规则重新计价。总额有变化时，经您确认才会保存。',
+  'The order keeps its prices and discounts, and what you add has today’s price. You confirm a new total before it is saved.':
+    '订单保留原有价格和优惠，新增的商品按当前价格计算。总额有变化时，经您确认才会保存。',
+  'Price the whole order by today’s rules': '整单按当前规则重新计价',
+  'Add items': '追加商品',
+  'Items added': '已追加商品',
+  'Add for {amount}': '按 {amount} 追加',
+  'They become a linked order at today’s prices, which the buyer pays separately. This order stays as it is.':
+    '追加的商品按当前价格生成一笔关联订单，由买家另行付款。本订单保持不变。',
+  'The buyer pays {amount} more, including tax and any further shipping.': '买家需补付 {amount}，含税费和增加的运费。',
+  'These items were added to another order.': '这些商品是另一笔订单的追加商品。',
+  'Items were added to this order.': '本订单有追加商品。',
+  'Pack both together, and ship each with the same tracking number.': '请合并打包，并用同一运单号分别发货。',
+  'Their addresses differ.': '两笔订单的收货地址不同。',
   'Save for {amount}': '按 {amount} 保存',
   'The total changes from {before} to {after}.': '总额将从 {before} 变为 {after}。',
   Confirmed: '已确认',

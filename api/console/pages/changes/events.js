@@ -94,6 +94,8 @@ export const names = () =>
     'order.order.closed': t('Closed'),
     'order.order.refunding': t('To refund'),
     'order.order.edited': t('Order edited'),
+    'order.order.reconfirmed': t('Order edited'),
+    'order.order.extended': t('Items added'),
     'order.order.address_changed': t('Address changed'),
     'order.order.noted': t('Note added'),
     'order.order.tagged': t('Tags changed'),

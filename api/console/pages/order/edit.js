@@ -1,26 +1,48 @@
-// Changes an unpaid order. A quote would count the order's own coupons and stock as taken, so the new total
+// Changes the items of an order. A quote would count the order's own coupons and stock as taken, so the new total
 // comes from the edit itself: the server rejects it, with that total, until the person has confirmed it.
 
 import { send } from '../../lib/api.js';
 import { money, split } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
+import { isToShip, isUnpaid } from '../../lib/orders.js';
+import { go } from '../../lib/router.js';
 import { html, useState } from '../../lib/ui.js';
 import { AddressFields } from '../../components/address.js';
-import { Icon } from '../../components/basic.js';
 import { useShippingMethods } from '../../components/choices.js';
 import { useWrite } from '../../components/edit.js';
+import { Check } from '../../components/fields.js';
 import { useDraft } from '../../components/form.js';
 import { Code, Optional } from '../../components/inputs.js';
 import { ActionDialog } from '../../components/overlay.js';
 import { Quantities } from '../../components/skus.js';
+import { Banner } from '../../components/state.js';
 
-/** @param {{ order: import('../../types').Order, onClose: () => void }} props */
+/** @typedef {import('../../types').Order} Order */
+
+/** @param {Order} order */
+export const isEditable = order =>
+  (isUnpaid(order) || order.status === 'CONFIRMED') &&
+  order.payment_status === 'UNPAID' &&
+  !(order.reductions || order.replaces || order.adds_to);
+
+/** @param {Order} order */
+export const isExtendable = order =>
+  isToShip(order) && order.fulfilment_status === 'UNFULFILLED' && !order.adds_to && !isEditable(order);
+
+/** A SKU has several lines if units were added at another price. @param {Order} order */
+function itemsOf(order) {
+  const units = new Map();
+  for (const line of order.lines) if (!line.gift) units.set(line.sku_id, (units.get(line.sku_id) ?? 0) + line.quantity);
+  return [...units].map(([sku_id, quantity]) => ({ sku_id, quantity }));
+}
+
+/** @param {{ order: Order, onClose: () => void }} props */
 export function EditOrder({ order, onClose }) {
   const { busy, problem, run } = useWrite(onClose);
   const methods = useShippingMethods().filter(([id]) => id !== order.shipping_method?.id);
   const { values, field } = useDraft(
     {
-      items: order.lines.filter(line => !line.gift).map(({ sku_id, quantity }) => ({ sku_id, quantity })),
+      items: itemsOf(order),
       coupon_codes: order.promotions?.flatMap(one => one.coupon_code ?? []).join(', '),
       address: order.address,
     },
@@ -38,7 +60,9 @@ export function EditOrder({ order, onClose }) {
   return html`
     <${ActionDialog}
       title=${t('Edit order')}
-      note=${t('It is priced again by the current rules. You confirm a new total before it is saved.')}
+      note=${t(
+        'The order keeps its prices and discounts, and what you add has today’s price. You confirm a new total before it is saved.',
+      )}
       verb=${after ? t('Save for {amount}', { amount: money(after) }) : t('Save')}
       ready=${values.items.length > 0}
       busy=${busy}
@@ -54,14 +78,47 @@ export function EditOrder({ order, onClose }) {
           options=${methods}
         />
       </div>
+      <${Check} ...${field('reprice', t('Price the whole order by today’s rules'))} />
       <details class="more">
         <summary>${t('Delivery address')}</summary>
         <${AddressFields} field=${field} />
       </details>
       ${after && html`
-        <div class="banner" role="status">
-          <${Icon} name="info" />
-          <p>${t('The total changes from {before} to {after}.', { before: money(before), after: money(after) })}</p>
+        <div role="status">
+          <${Banner} text=${t('The total changes from {before} to {after}.', { before: money(before), after: money(after) })} />
+        </div>
+      `}
+    <//>
+  `;
+}
+
+/** @param {{ order: Order, onClose: () => void }} props */
+export function AddItems({ order, onClose }) {
+  const { busy, problem, run } = useWrite(onClose);
+  const { values, field } = useDraft({ items: [] }, problem);
+  const [sent, setSent] = useState('');
+  const latest = sent === JSON.stringify(values) ? problem : null;
+  const total = latest?.code === 'PRICE_CHANGED' && latest.body.details.grand_total;
+  const add = async () => {
+    setSent(JSON.stringify(values));
+    const expected_total = total || { ...order.totals.grand_total, amount: 0 };
+    const added = await send('POST', `/orders/${order.order_no}/lines:add`, { ...values, expected_total });
+    go(`/orders/${added.order_no}`);
+  };
+  return html`
+    <${ActionDialog}
+      title=${t('Add items')}
+      note=${t('They become a linked order at today’s prices, which the buyer pays separately. This order stays as it is.')}
+      verb=${total ? t('Add for {amount}', { amount: money(total) }) : t('Add items')}
+      ready=${values.items.length > 0}
+      busy=${busy}
+      problem=${!total && latest}
+      onRun=${() => run(add, t('Items added'))}
+      onClose=${onClose}>
+      <${Quantities} ...${field('items', t('Add a product'))} shortages=${latest?.body?.details?.shortages} />
+      ${total && html`
+        <div role="status">
+          <${Banner} text=${t('The buyer pays {amount} more, including tax and any further shipping.', { amount: money(total) })} />
         </div>
       `}
     <//>

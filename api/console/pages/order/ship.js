@@ -15,6 +15,7 @@ import { LocationField } from '../../components/locations.js';
 import { ActionDialog, Dialog } from '../../components/overlay.js';
 import { checkAddresses, parcelFields, shipWhole, usualCarrier } from '../../components/shipping.js';
 import { Banner, Loading, Reason } from '../../components/state.js';
+import { AdditionNotices } from './additions.js';
 
 /** @typedef {import('../../types').PendingOrder} Pending */
 /** @typedef {{ onClose: () => void, onDone: () => void }} Callbacks */
@@ -101,6 +102,7 @@ function ParcelForm({ order, parcels, carrier, onClose, onDone }) {
       ready=${lines.length > 0 && !!values.carrier}
       ...${{ busy, problem, onClose }}
       onRun=${() => run(() => checkAddresses([order]).then(write), t('Shipped'))}>
+      <${AdditionNotices} order=${order} />
       ${order.note && html`<${Banner} tone="warn" text=${t('Note from the buyer')} detail=${order.note} />`}
       <${LocationField}
         ...${field('location_id', t('Ship from'))}
