@@ -308,7 +308,7 @@ async fn a_guest_gets_the_link_to_pay_for_added_items_at_once() {
 
     let more = post(&format!("/api/v2/orders/{first}/lines:add"), json!({"items": items(&[(&shop.sku, 1)])}));
     let added = text(&shop.bench.write(more).await.expect(201)["order_no"]);
-    let mail = shop.mail(&added, "order.reminder").await.to_string();
+    let mail = shop.mail(&added, "order.payment_link").await.to_string();
     assert!(
         mail.contains(&format!("https://shop.example/o/{added}")) && mail.contains("Bestellung bezahlen"),
         "{mail}"

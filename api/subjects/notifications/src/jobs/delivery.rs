@@ -75,11 +75,11 @@ pub(super) fn deliveries(
 }
 
 /// A guest's inbox is read by the customer who verifies the address, also later. A reminder would be
-/// there before its time.
+/// there before its time, and a link to pay is only an e-mail.
 fn has_inbox(view: &ReadView, message: &Notification) -> ApiResult<bool> {
     let Some(account) = message.customer_id else { return Ok(true) };
     let registration = view.content::<Customer>(account.0)?.and_then(|customer| customer.registration);
-    Ok(registration.is_some() && message.scene != Scene::OrderReminder)
+    Ok(registration.is_some() && !matches!(message.scene, Scene::OrderReminder | Scene::PaymentLink))
 }
 
 fn is_reachable(view: &ReadView, message: &Notification) -> ApiResult<bool> {

@@ -137,8 +137,9 @@ fn of_order(
     let time_to_pay_ms = order.expire_ms - order.created_ms();
     if event.is_placement() && waits_still && order.adds_to().is_some() {
         // The buyer has seen no checkout, and needs the link to pay at once.
-        all.push(occasion(Scene::OrderReminder));
-    } else if event.is_placement() && waits_still && time_to_pay_ms >= REMINDED_FROM_MS {
+        all.push(occasion(Scene::PaymentLink));
+    }
+    if event.is_placement() && waits_still && time_to_pay_ms >= REMINDED_FROM_MS {
         all.push(later(Scene::OrderReminder, order.expire_ms - (time_to_pay_ms / 3).min(REMINDER_LEAD_MS_MAX)));
     }
     let mut has_parcel = false;
