@@ -81,7 +81,7 @@ function PasswordChoice({ token }) {
   const [profile, setProfile] = useState(/** @type {UnprovenProfile | undefined} */ (undefined));
   const [isKept, setKept] = useState(false);
   const choose = async () => {
-    const body = { token, password: form.values.password, keeps_profile: isKept || undefined };
+    const body = { token, password: form.values.password, keeps_profile: profile && isKept };
     begin(await send('POST', '/auth/customer/password-reset/confirm', body));
     location.replace('#orders');
     await loadCart().catch(ignore(403));

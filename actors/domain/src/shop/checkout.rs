@@ -70,6 +70,9 @@ pub struct CheckoutSettings {
     /// Whether visitors cannot order while the shop has shipping methods and all are paused.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub paused_shipping_blocked: bool,
+    /// Whether a reset of the password removes an unverified profile by default, also after a payment.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub unproven_profiles_removed: bool,
     /// The countries to which visitors can order. Empty for all.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub countries: Vec<String>,
@@ -100,6 +103,7 @@ impl Default for CheckoutSettings {
             coupons_per_order_max: None,
             free_skus_blocked: false,
             paused_shipping_blocked: false,
+            unproven_profiles_removed: false,
             countries: Vec::new(),
             consent: None,
         }
@@ -151,6 +155,7 @@ impl DocumentBody for CheckoutSettings {
             ("coupons_per_order_max", AUDIT_LEVEL),
             ("free_skus_blocked", AUDIT_LEVEL),
             ("paused_shipping_blocked", AUDIT_LEVEL),
+            ("unproven_profiles_removed", TERMS_LEVEL),
             ("countries", AUDIT_LEVEL),
             ("consent", AUDIT_LEVEL),
         ],

@@ -188,6 +188,7 @@ pub static PROTECTED: &[ProtectedSettings] = &[
         ("coupons_per_order_max", Number(1)),
         ("free_skus_blocked", Flag(true)),
         ("paused_shipping_blocked", Flag(true)),
+        ("unproven_profiles_removed", Flag(true)),
     ]),
     ProtectedSettings::of::<TradeSettings>(&[("full_discounts", Flag(true)), ("release_claimed_coupons", Flag(true))]),
     ProtectedSettings::of::<StockSettings>(&[

@@ -31,6 +31,7 @@ export default {
   'No orders while all shipping is paused': '配送方式全部暂停时不接单',
   'Items priced at 0 are only gifts': '零价商品仅作赠品',
   'Unpaid orders use up no codes': '未付款订单不消耗优惠码',
+  'Password resets remove unconfirmed details': '重置密码时清除未确认的资料',
   'Back-in-stock requests need a confirmation': '到货提醒需确认邮箱',
   'Only warehouse staff add stock': '仅库存人员可录入库存',
   'WeChat’s usual limit of ¥200 a payout': '微信提现默认单笔 200 元',

@@ -38,6 +38,8 @@ export default {
   'At least 30, from the last step of their orders. Cover your warranty. Guests with open business stay.':
     '至少 30 天，从订单最后一次变动算起，应不短于保修期。有未了结事项的游客会保留。',
   'The time for keeping guests had passed.': '已超过游客信息的保留期限。',
+  'Unless the buyer recognises them. A stranger may have saved a delivery address. The storefront always asks; this is for other front ends.':
+    '买家确认属于本人的除外，以防他人预留收货地址。自带店面总会询问，此项用于其他前端。',
   'Never erase': '不删除',
   'Same e-mail address': '使用相同邮箱',
   'Anybody can order with an address, so this may be another person.': '任何人都可以用一个邮箱下单，因此不一定是同一个人。',

@@ -204,6 +204,7 @@ export const otherFields = () => ({
   page: t('Page that a message opens'),
   parameters: t('Fields of the template'),
   paused_shipping_blocked: t('No orders while all shipping is paused'),
+  unproven_profiles_removed: t('Password resets remove unconfirmed details'),
   free_skus_blocked: t('Items priced at 0 are only given as gifts'),
   free_over_minor: t('Free from'),
   from: t('From'),

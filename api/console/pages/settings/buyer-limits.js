@@ -104,6 +104,13 @@ export const BuyerLimits = ({ field }) => html`
         help=${t('Has no effect while free orders are allowed under Pricing.')}
       />
       <${Check} look="switch" ...${field('paused_shipping_blocked', t('No orders while all shipping is paused'))} />
+      <${Check}
+        look="switch"
+        ...${field('unproven_profiles_removed', t('Password resets remove unconfirmed details'))}
+        help=${t(
+          'Unless the buyer recognises them. A stranger may have saved a delivery address. The storefront always asks; this is for other front ends.',
+        )}
+      />
     </div>
   <//>
 `;

@@ -521,9 +521,15 @@ async fn a_guest_gets_the_links_of_the_own_orders() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_reset_keeps_an_unproven_profile_only_if_the_owner_of_the_mailbox_recognises_it() {
     let (bench, mut inboxes, tea) = mailing_shop().await;
-    for (email, has_paid, is_kept) in
-        [("eve@example.com", false, false), ("eve@example.org", true, false), (ADA, true, true)]
-    {
+    for (email, is_protected, has_paid, answer, is_kept) in [
+        ("eve@a.example.com", false, false, None, false),
+        ("eve@b.example.com", false, true, None, true),
+        ("eve@c.example.com", false, true, Some(false), false),
+        ("eve@d.example.com", true, true, None, false),
+        ("eve@e.example.com", true, true, Some(true), true),
+    ] {
+        let setting = change("/api/v2/config/checkout", json!({"unproven_profiles_removed": is_protected}));
+        bench.write(setting.header("if-match", "*")).await.expect(200);
         let (first, _) = Shopper::customer(&bench, email).await;
         first.send(post("/api/v2/me/addresses", json!({"address": address()}))).await.expect(201);
         first.send(change("/api/v2/me/profile", json!({"phone": "13800000000"}))).await.expect(200);
@@ -536,8 +542,8 @@ async fn a_reset_keeps_an_unproven_profile_only_if_the_owner_of_the_mailbox_reco
         let checked = bench.send(auth(&format!("{RESET}/check"), json!({"token": link}))).await.expect(200);
         assert_eq!(checked["unproven_profile"]["addresses"][0]["line1"], address()["line1"]);
 
-        let keeping = json!({"token": link, "password": NEW_PASSWORD, "keeps_profile": true});
-        let request = if is_kept { auth(&format!("{RESET}/confirm"), keeping) } else { choose(RESET, &link) };
+        let answered = json!({"token": link, "password": NEW_PASSWORD, "keeps_profile": answer});
+        let request = if answer.is_some() { auth(&format!("{RESET}/confirm"), answered) } else { choose(RESET, &link) };
         let owner = bench.send(request).await.expect(200);
         let (profile, token) = (&owner["customer"], text(&owner["access_token"]));
         let expected = if is_kept { json!(["Ada", "13800000000"]) } else { json!(["eve", ""]) };

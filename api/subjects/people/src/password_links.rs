@@ -1,7 +1,7 @@
 //! `/auth/password-reset` and `/auth/customer/password-reset`: staff and customers choose a password
 //! with the link of a reset or of an invitation.
 
-use agora_actors::{Consistency, ReadView};
+use agora_actors::{Consistency, OrderFilter, ReadView};
 use agora_api_base::{
     access::{
         identity::read,
@@ -9,7 +9,7 @@ use agora_api_base::{
     },
     documents::json_text,
     endpoint::{Call, Endpoint, written_document},
-    request::{body::parse, check::Check},
+    request::{body::parse, check::Check, fields::present},
     response::{
         problem::{ApiResult, Code, Success},
         reply::Reply,
@@ -23,6 +23,7 @@ use agora_domain::{
     document::{DocumentBody, DocumentOperation, DocumentRequest},
     messages::{Addressee, MessageRecipient, Scene},
     people::{Staff, StaffAction},
+    shop::CheckoutSettings,
     typed::with_ascii_domain,
 };
 use serde::Deserialize;
@@ -39,6 +40,8 @@ use crate::{
 
 /// Maximum number of attempts to set a password while the account changes in other ways.
 const ATTEMPTS_MAX: usize = 3;
+/// Maximum number of an account's newest orders among which a paid one is sought.
+const ORDERS_MAX: usize = 100;
 
 pub fn endpoints() -> Vec<Endpoint> {
     let request = |endpoint: Endpoint| {
@@ -100,8 +103,8 @@ struct PasswordResetRequest {
 struct PasswordByLink {
     token: String,
     password: String,
-    #[serde(default)]
-    keeps_profile: bool,
+    #[serde(default, deserialize_with = "present")]
+    keeps_profile: Option<bool>,
 }
 
 trait ResettablePerson: DescribedPerson + LinkHolder {
@@ -118,7 +121,7 @@ trait ResettablePerson: DescribedPerson + LinkHolder {
         view: &ReadView,
         document: &Document,
         password_hash: String,
-        keeps_profile: bool,
+        keeps_profile: Option<bool>,
     ) -> ApiResult<Vec<DocumentRequest>>;
 
     /// Returns the data that the link removes, unless its reader recognises them.
@@ -153,7 +156,7 @@ impl ResettablePerson for Staff {
         _: &ReadView,
         document: &Document,
         password_hash: String,
-        _: bool,
+        _: Option<bool>,
     ) -> ApiResult<Vec<DocumentRequest>> {
         Ok(vec![action_on::<Self>(document, &StaffAction::SetPassword { password_hash })])
     }
@@ -185,8 +188,9 @@ impl ResettablePerson for Customer {
         view: &ReadView,
         document: &Document,
         password_hash: String,
-        keeps_profile: bool,
+        keeps_profile: Option<bool>,
     ) -> ApiResult<Vec<DocumentRequest>> {
+        let keeps_profile = keeps_profile.map_or_else(|| keeps_unasked(view, self), Ok)?;
         let is_taken_over = may_be_a_strangers(self) && !keeps_profile;
         let action = if is_taken_over {
             CustomerAction::TakeOver { password_hash }
@@ -230,6 +234,18 @@ impl ResettablePerson for Customer {
 /// A payment proves nothing about the mailbox: a stranger can pay once to plant a delivery address.
 fn may_be_a_strangers(customer: &Customer) -> bool {
     !customer.is_known_to_shop() && !customer.needs_password()
+}
+
+/// Decides for a front end that does not ask. Many real customers have never verified their address.
+fn keeps_unasked(view: &ReadView, customer: &Customer) -> ApiResult<bool> {
+    let settings = view.content::<CheckoutSettings>(CheckoutSettings::KIND.only_id())?;
+    if settings.is_some_and(|settings| settings.unproven_profiles_removed) {
+        return Ok(false);
+    }
+
+    let (orders, _) =
+        view.orders(OrderFilter { account: Some(customer.account_id), status: None }, None, true, ORDERS_MAX)?;
+    Ok(orders.items.iter().any(|order| order.received_minor().unwrap_or(0) > 0))
 }
 
 async fn send_link<P: ResettablePerson>(mut call: Call) -> ApiResult<Reply> {

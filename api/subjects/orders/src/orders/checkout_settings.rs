@@ -87,6 +87,7 @@ pub fn schemas() -> Value {
         ("cash_on_delivery_listed_only", boolean()),
         ("free_skus_blocked", boolean()),
         ("paused_shipping_blocked", boolean()),
+        ("unproven_profiles_removed", boolean()),
         ("consent", one_of(ConsentMode::NAMES)),
         ("countries", json!({"type": "array", "items": country, "maxItems": CODES_MAX})),
     ];
@@ -140,6 +141,8 @@ struct CheckoutPatch {
     #[serde(default, deserialize_with = "nullable")]
     paused_shipping_blocked: Option<Option<bool>>,
     #[serde(default, deserialize_with = "nullable")]
+    unproven_profiles_removed: Option<Option<bool>>,
+    #[serde(default, deserialize_with = "nullable")]
     countries: Option<Option<Vec<String>>>,
     #[serde(default, deserialize_with = "nullable")]
     consent: Option<Option<ConsentMode>>,
@@ -189,6 +192,7 @@ impl CheckoutPatch {
         changes.set("cash_on_delivery_listed_only", self.cash_on_delivery_listed_only);
         changes.set("free_skus_blocked", self.free_skus_blocked);
         changes.set("paused_shipping_blocked", self.paused_shipping_blocked);
+        changes.set("unproven_profiles_removed", self.unproven_profiles_removed);
         changes.set("consent", self.consent);
         changes
             .set("cash_on_delivery_max", self.cash_on_delivery_max.map(|given| Some(cash_limits(&mut check, given?))));
