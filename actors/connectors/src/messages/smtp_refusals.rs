@@ -27,8 +27,11 @@ pub enum SmtpStep {
 
 /// `response` begins with its status.
 pub fn classify(step: SmtpStep, response: &str) -> SendFailure {
-    // A buyer chooses the address that the response quotes.
-    let words: Vec<&str> = response.split(' ').filter(|word| !word.contains('@')).collect();
+    // A buyer chooses the address and the domain that the response quotes.
+    let is_name = |word: &str| {
+        word.contains('@') || (word.trim_end_matches('.').contains('.') && word.contains(char::is_alphabetic))
+    };
+    let words: Vec<&str> = response.split(' ').filter(|word| !is_name(word)).collect();
     let text = words.join(" ").to_lowercase();
     let mentions = |known: &[&str]| known.iter().any(|word| text.contains(word));
     let enhanced = words.get(1).copied().unwrap_or_default();
@@ -36,12 +39,13 @@ pub fn classify(step: SmtpStep, response: &str) -> SendFailure {
 
     let is_closed = CLOSED_MAILBOX.contains(&enhanced);
     let has_recipients_status = UNKNOWN_RECIPIENT.contains(&enhanced) || (is_closed && is_at_recipient);
+    let is_mailbox_full = is_at_recipient && (enhanced == "4.2.2" || response.starts_with("552"));
     let blames_account = step == SmtpStep::Data
         || response.starts_with("421")
         || response.starts_with("530")
         || is_closed
         || ACCOUNT_STATUSES.contains(&enhanced)
-        || mentions(&ACCOUNT_WORDS);
+        || (mentions(&ACCOUNT_WORDS) && !is_mailbox_full);
     let has_recipients_words = is_at_recipient && response.starts_with('5') && mentions(&RECIPIENT_WORDS);
 
     if (has_recipients_status && !mentions(&["sender"])) || (has_recipients_words && !blames_account) {

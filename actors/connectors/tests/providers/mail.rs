@@ -137,6 +137,8 @@ async fn a_refusal_of_the_account_is_an_outage_and_an_unclear_one_is_repeated() 
         ("RCPT", "554 5.7.1 <shop@example.com>: Sender address rejected: Access denied", "Outage"),
         ("RCPT", "454 4.7.1 <ada@example.com>: Relay access denied", "Outage"),
         ("RCPT", "550 sorry, too many emails (#5.7.1)", "Outage"),
+        ("RCPT", "452 4.2.2 Mailbox over quota", "Temporary"),
+        ("RCPT", "450 4.4.3 Cannot resolve relay.example", "Temporary"),
         ("RCPT", "550 No", "Temporary"),
         ("RCPT", "450 4.1.2 <sender@example.com>: Recipient address rejected: Domain not found", "Temporary"),
         (".", "554 5.7.1 Spam", "Temporary"),

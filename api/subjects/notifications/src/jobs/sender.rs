@@ -62,24 +62,26 @@ const NO_CHANNEL: &str = "messages wait, because their medium has no active chan
 
 pub(super) fn start(api: &ApiState) {
     let unpaid = Arc::new(AnnouncedOrders::default());
-    let start_lane = |number, name, calls_max| {
+    let mailed_ms = Arc::new(AtomicI64::new(0));
+    let start_lane = |number, name, calls_max, accepted_ms| {
         let config =
             LaneConfig { number, name, calls_max, timeout: TURN_TIMEOUT + SEND_TIMEOUT + Duration::from_secs(5) };
-        let sender = MessageSender { api: api.clone(), unpaid: Arc::clone(&unpaid), accepted_ms: AtomicI64::new(0) };
+        let sender = MessageSender { api: api.clone(), unpaid: Arc::clone(&unpaid), accepted_ms };
         api.shop.start_lane(config, sender);
     };
-    start_lane(Notification::ACCOUNT_LANE, "account_email", ACCOUNT_CALLS_MAX);
+    start_lane(Notification::ACCOUNT_LANE, "account_email", ACCOUNT_CALLS_MAX, Arc::clone(&mailed_ms));
     for (medium, name) in LANES {
         let Some(number) = medium.lane() else { continue };
-        start_lane(number, name, if is_robot(medium) { 1 } else { CALLS_MAX });
+        let accepted_ms = if medium == Medium::Email { Arc::clone(&mailed_ms) } else { Arc::default() };
+        start_lane(number, name, if is_robot(medium) { 1 } else { CALLS_MAX }, accepted_ms);
     }
 }
 
 struct MessageSender {
     api: ApiState,
     unpaid: Arc<AnnouncedOrders>,
-    /// Time of the last message that the service has accepted from this lane.
-    accepted_ms: AtomicI64,
+    /// Time of the last message that the service has accepted. Both lanes of e-mail share it.
+    accepted_ms: Arc<AtomicI64>,
 }
 
 /// A message that is ready, and the requests that record it besides its own result.
@@ -232,6 +234,12 @@ impl MessageSender {
                 let all = [document.id].into_iter().chain(ready.combined).map(|id| sent.on(id));
                 Ok(CallResult::Answered(Command::Documents(all.chain(ready.used_consent).collect())))
             }
+            // The service has accepted others while this one waited, so it has no outage.
+            Err(SendFailure::Final(reason))
+                if message.calls.count > 0 && self.has_accepted_since(document.updated_ms) =>
+            {
+                Ok(CallResult::Answered(refused_for_good(reason)))
+            }
             Err(SendFailure::Final(reason)) => Ok(refusal(reason.clone(), Some(refused_for_good(reason)))),
             Err(SendFailure::Temporary(reason)) => {
                 let counted = self.counts_failure(&message).then(|| failure(document.id, reason.clone(), now_ms));
@@ -249,10 +257,13 @@ impl MessageSender {
         }
     }
 
+    fn has_accepted_since(&self, time_ms: i64) -> bool {
+        self.accepted_ms.load(Ordering::Relaxed) > time_ms
+    }
+
     /// A message becomes a dead letter only if the service accepts others. Otherwise it waits until it is late.
     fn counts_failure(&self, message: &Notification) -> bool {
-        let accepted_ms = self.accepted_ms.load(Ordering::Relaxed);
-        let accepts_others = message.calls.next_at.is_some_and(|at| accepted_ms > at.ms());
+        let accepts_others = message.calls.next_at.is_some_and(|at| self.has_accepted_since(at.ms()));
         !is_last_attempt(message) || accepts_others
     }
 }
