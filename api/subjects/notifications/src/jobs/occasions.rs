@@ -251,7 +251,8 @@ fn of_case(
         let detail = Some(case.history.len().to_string());
         messages.push(Notification { customer_id: Some(case.customer_id), detail, ..about(Scene::AftersaleUpdated) });
     }
-    if version == 1 {
+    let is_appeal = event_type == "aftersale.case.requested";
+    if version == 1 || is_appeal {
         messages.push(about(Scene::AftersaleRequested));
     }
     Ok(messages.into_iter().map(|message| Occasion { message, yields_to: None }).collect())
