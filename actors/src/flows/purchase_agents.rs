@@ -49,9 +49,7 @@ pub(super) fn placed_part(
     };
     let settings = &rules.commission;
     let chain = view.agents_from(buyer.above.or(seller), settings.levels.len())?;
-    // An agent who buys through a member of the own team is among those above the seller.
-    let earners = chain.iter().map(|(id, is_earning, tier)| (*is_earning && buyer.own != Some(*id), tier.as_deref()));
-    let rates = settings.rates(earners);
+    let rates = settings.rates(chain.iter().map(|(_, is_earning, tier)| (*is_earning, tier.as_deref())));
     let level = |(agent, rate_bps)| LevelAgent { agent, rate_bps, commission: new_id(checkout) };
     let levels: Vec<LevelAgent> = chain.iter().map(|(id, ..)| *id).zip(rates).map(level).collect();
     let credit = credit(checkout, quote);

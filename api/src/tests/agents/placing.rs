@@ -221,13 +221,20 @@ async fn an_invite_code_counts_for_one_order_of_a_guest_and_binds_a_customer_onc
 }
 
 #[tokio::test]
-async fn an_agent_who_buys_through_the_own_team_earns_nothing_with_it() {
+async fn an_agent_who_buys_through_the_own_team_earns_only_after_a_review() {
     let (bench, sku) = tea_shop().await;
     let top = signed_in_agent(&bench, "ada", json!({})).await;
     let below = signed_in_agent(&bench, "bob", json!({"parent_id": top.id})).await;
 
     let placed = check_out(&bench, Some(&top.token), &sku, json!({"invite_code": below.invite_code})).await;
-    assert_eq!(agents_of(&bench, &placed).await, json!([[1, below.id, 1_000], [2, top.id, 0]]));
+    assert_eq!(agents_of(&bench, &placed).await, json!([[1, below.id, 1_000], [2, top.id, 500]]));
+
+    let credit = json!({"amount": money(10_000), "reason": "top up"});
+    bench.write(post(&format!("/api/v2/wallets/{}/adjust", top.account), credit)).await.expect(200);
+    bench.write(post(&format!("{}/pay", path_of(&placed)), json!({"provider": "balance"}))).await.expect(200);
+    let earned =
+        bench.send(get(&format!("/api/v2/commissions?order_no={}", text(&placed["order_no"])))).await.expect(200);
+    assert_eq!(json!([earned["data"][0]["flagged"], earned["data"][1]["flagged"]]), json!([false, true]));
 }
 
 #[tokio::test]
