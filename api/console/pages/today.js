@@ -23,7 +23,6 @@ import {
   SalesFigures,
   term,
 } from './today/figures.js';
-import { Protections } from './today/protections.js';
 import { Tasks } from './today/tasks.js';
 
 const BEST_SELLERS = 5;
@@ -138,16 +137,25 @@ function Beginning() {
   const isUnused = isNew && setup?.set_up_at === null;
   const isEmpty = useResource(isUnused && '/products', { limit: 1 }).data?.data.length === 0 && isUnused;
   const hasList = !!setup && (isNew || !!setup.set_up_at || !!route.value.query.checklist);
-  const [code, setCode] = useState(/** @type {{ default: any } | null} */ (null));
+  const hasOffer = !!setup?.protections.some((/** @type {import('../types').Protection} */ one) => one.is_offered);
+  const protections = useLater(hasOffer || !!route.value.query.checklist, () => import('./today/protections.js'));
+  const checklist = useLater(hasList, () => import('./today/checklist.js'));
   useEffect(() => {
     if (isEmpty && !sessionStorage.getItem('agora.welcomed')) location.replace('#/welcome');
-    else if (hasList)
-      Promise.all([import('./today/checklist.js'), loadWords(lang.value, 'all')]).then(([loaded]) => setCode(loaded));
-  }, [isEmpty, hasList]);
+  }, [isEmpty]);
   return html`
-    <${Protections} isEmpty=${isEmpty} />
-    ${hasList && code && html`<${code.default} isNew=${isNew} />`}
+    ${protections && html`<${protections.Protections} isEmpty=${isEmpty} />`}
+    ${checklist && html`<${checklist.default} isNew=${isNew} />`}
   `;
+}
+
+/** Returns a module that most visits do not need, once it is loaded. @param {boolean} isNeeded @param {() => Promise<any>} load */
+function useLater(isNeeded, load) {
+  const [code, setCode] = useState(/** @type {any} */ (null));
+  useEffect(() => {
+    if (isNeeded) Promise.all([load(), loadWords(lang.value, 'all')]).then(([loaded]) => setCode(loaded));
+  }, [isNeeded]);
+  return isNeeded && code;
 }
 
 /** The latest orders. New ones appear immediately, since nobody works in this list. */

@@ -46,6 +46,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get(PATH, Access::Shop, "getSetup", read)
             .needs(Permission::SettingsRead)
             .about("Returns whether the shop is set up, and which protections are on.")
+            .packed()
             .gives("Setup"),
         Endpoint::write(Method::POST, PATH, "setUpShop", set_up)
             .needs(Permission::SettingsWrite)

@@ -1,7 +1,7 @@
 // The protections that the shop has neither taken nor declined: all until it is set up, then those of later releases.
 
 import { refresh, send, useResource } from '../../lib/api.js';
-import { lang, loadWords, t } from '../../lib/i18n.js';
+import { t } from '../../lib/i18n.js';
 import { go, route } from '../../lib/router.js';
 import { may } from '../../lib/session.js';
 import { html, useState } from '../../lib/ui.js';
@@ -56,7 +56,7 @@ export function Protections({ isEmpty }) {
   if (setup?.set_up_at) return offered.length > 0 && html`<${NewDefaults} offered=${offered} />`;
   if (!setup || !(offered.length || route.value.query.checklist)) return null;
   const open = async () => {
-    const [{ SetupDialog }] = await Promise.all([import('./setup.js'), loadWords(lang.value, 'all')]);
+    const { SetupDialog } = await import('./setup.js');
     setDialog(html`<${SetupDialog} of=${setup} onClose=${() => setDialog(null)} />`);
   };
   const names = labels();
