@@ -7,6 +7,7 @@
 
 use std::{
     cell::Cell,
+    hash::{BuildHasher, RandomState},
     net::IpAddr,
     num::NonZero,
     sync::{Arc, LazyLock, OnceLock},
@@ -23,7 +24,7 @@ use rustix::{
 };
 use tokio::{
     runtime::{Builder, Handle, Runtime},
-    sync::{Notify, OwnedSemaphorePermit, Semaphore},
+    sync::{Mutex, Notify, OwnedSemaphorePermit, Semaphore},
     time::{sleep, timeout},
 };
 
@@ -35,7 +36,9 @@ use crate::{
     state::ApiState,
 };
 
-/// Maximum number of turns of one queue at the same time.
+/// Maximum number of networks in the slow queue.
+const SLOW_PLACES: usize = 64;
+/// Maximum number of turns of a queue for visitors at the same time.
 const TURNS_MAX: usize = 2;
 /// Maximum time that work waits for its turn.
 const PATIENCE: Duration = Duration::from_secs(3);
@@ -60,8 +63,13 @@ thread_local! {
 }
 
 struct WorkQueues {
+    /// For staff and programs, so that they and visitors never wait for each other.
+    trusted: Arc<Semaphore>,
     ordinary: Arc<Semaphore>,
     slow: Arc<Semaphore>,
+    /// A network has one place in the slow queue, however many requests it sends. Its hash selects the place.
+    slow_places: [Mutex<()>; SLOW_PLACES],
+    hasher: RandomState,
     paced: Semaphore,
 }
 
@@ -70,8 +78,11 @@ impl Part for WorkQueues {
         let cores = available_parallelism().map_or(1, NonZero::get);
         let slow_turns = (cores / 2).clamp(1, TURNS_MAX);
         Self {
+            trusted: Arc::new(Semaphore::new(cores)),
             ordinary: Arc::new(Semaphore::new(TURNS_MAX)),
             slow: Arc::new(Semaphore::new(slow_turns)),
+            slow_places: std::array::from_fn(|_| Mutex::default()),
+            hasher: RandomState::new(),
             paced: Semaphore::new(1),
         }
     }
@@ -86,12 +97,13 @@ pub struct WorkTurn {
 }
 
 impl WorkTurn {
-    /// Waits for a turn. Staff and programs have no `network`, and are not charged.
+    /// Waits for a turn. Staff and programs have no `network`, and are neither charged nor rejected.
     ///
     /// # Errors
     /// 503 if the work of others takes too long.
     pub async fn wait(api: &ApiState, network: Option<IpAddr>) -> ApiResult<Self> {
-        timeout(PATIENCE, Self::take(api, network)).await.map_err(|_| busy())?
+        let turn = Self::take(api, network);
+        if network.is_none() { turn.await } else { timeout(PATIENCE, turn).await.map_err(|_| busy())? }
     }
 
     async fn take(api: &ApiState, network: Option<IpAddr>) -> ApiResult<Self> {
@@ -102,7 +114,8 @@ impl WorkTurn {
 
         let queues = api.part::<WorkQueues>();
         if api.limits.has_work_left(network) {
-            let permit = Arc::clone(&queues.ordinary).acquire_owned().await.map_err(Problem::storage)?;
+            let queue = if network.is_none() { &queues.trusted } else { &queues.ordinary };
+            let permit = Arc::clone(queue).acquire_owned().await.map_err(Problem::storage)?;
             // Requests that were sent together are charged while the later ones wait.
             if api.limits.has_work_left(network) {
                 return Ok(turn(Some((permit, Handle::current()))));
@@ -111,6 +124,7 @@ impl WorkTurn {
 
         // The thread of the tables would inherit the low priority if the work started it.
         api.tables.reach_in(ViewExtent::Catalogue, 0, Duration::ZERO).await;
+        let _place = queues.slow_places[queues.hasher.hash_one(network) as usize % SLOW_PLACES].lock().await;
         let permit = Arc::clone(&queues.slow).acquire_owned().await.map_err(Problem::storage)?;
         let threads = SLOW_THREADS.as_ref().map_or_else(Handle::current, |slow| slow.handle().clone());
         Ok(turn(Some((permit, threads))))

@@ -4,7 +4,7 @@ use std::{thread, time::Duration};
 
 use agora_api_base::long_work::{WorkTurn, in_turns};
 use futures_util::{
-    FutureExt,
+    FutureExt, StreamExt,
     future::{join_all, select_all},
     stream,
 };
@@ -39,6 +39,7 @@ async fn a_network_beyond_its_share_is_still_served_and_takes_no_turn_of_others(
     let response = bench.send(query.clone().from(GREEDY)).await.expect(200);
     assert_eq!(response, json!({"data": {"storefrontShop": {"currency": "CNY"}}}));
 
+    bench.send(post("/api/v2/graphql", json!({"query": "{ __typename }"})).from(OTHER)).await.expect(200);
     bench.send(query.from(OTHER)).await.problem(503, "OVERLOADED");
     for turn in held {
         assert!(!turn.run(is_slow_thread).await.unwrap());
@@ -96,8 +97,8 @@ async fn large_bodies_of_a_network_beyond_its_share_wait_for_each_other() {
     use_up_share(&bench);
 
     for (address, spaces, served) in [(GREEDY, 1_000_000, 2), (GREEDY, 16_000, 4), (OTHER, 1_000_000, 4)] {
-        let body = format!("{{\"query\": 1}}{}", " ".repeat(spaces));
-        let request = post("/api/v2/graphql", json!({})).bytes(body).without("authorization").from(address);
+        let body = format!("{{\"email\": 1}}{}", " ".repeat(spaces));
+        let request = post("/api/v2/auth/login", json!({})).bytes(body).without("authorization").from(address);
         let responses = join_all((0..4).map(|_| bench.send(request.clone()))).await;
         let count = |status| responses.iter().filter(|response| response.status == status).count();
         assert_eq!((count(400), count(503)), (served, 4 - served), "{address}, {spaces} spaces");
@@ -107,15 +108,18 @@ async fn large_bodies_of_a_network_beyond_its_share_wait_for_each_other() {
 #[tokio::test(flavor = "multi_thread")]
 async fn uploads_that_stall_reject_no_order() {
     let bench = Bench::without_jobs().await;
-    let upload = || {
-        let request = Request::post("/api/v2/auth/login").header("content-type", "application/json");
-        let silence = Body::from_stream(stream::pending::<std::io::Result<Bytes>>());
-        bench.router.clone().oneshot(request.extension(PeerAddress(GREEDY.parse().unwrap())).body(silence).unwrap())
+    let upload = |path: &str, body: Body| {
+        let request = Request::post(path).header("content-type", "application/json");
+        bench.router.clone().oneshot(request.extension(PeerAddress(GREEDY.parse().unwrap())).body(body).unwrap())
     };
-    let (refused, _, _stalled) = select_all((0..65).map(|_| Box::pin(upload()))).await;
+    let chunk = |text: String| stream::iter([std::io::Result::Ok(text)]);
+    let endless = || Body::from_stream(chunk(" ".repeat(20_000)).chain(stream::pending()));
+    let (refused, _, _stalled) = select_all((0..65).map(|_| Box::pin(upload("/api/v2/auth/login", endless())))).await;
     assert_eq!(refused.unwrap().status(), 503);
 
     bench.write(post("/api/v2/carts", json!({})).without("authorization").from(OTHER)).await.expect(201);
+    let without_length = Body::from_stream(chunk(json!({"query": "{ __typename }"}).to_string()));
+    assert_eq!(upload("/api/v2/graphql", without_length).await.unwrap().status(), 200);
     let large = format!("{{\"name\": \"Tea\"}}{}", " ".repeat(100_000));
     bench.write(post("/api/v2/categories", json!({})).bytes(large)).await.expect(201);
 }

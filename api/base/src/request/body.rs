@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use bytes::Bytes;
+use bytes::{Bytes, BytesMut};
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use serde::{Deserialize, de::IgnoredAny};
 use serde_json::{Map, Value, json};
@@ -68,21 +68,45 @@ pub async fn receive(
     budget: &BodyBudget,
 ) -> ApiResult<Bytes> {
     let too_large = || Problem::new(Code::PayloadTooLarge, format!("the body must have at most {bytes_max} bytes"));
-    // Without a declared length the body may grow up to the limit, so the whole limit is reserved.
-    let expected = match length {
-        Some(length) => usize::try_from(length).ok().filter(|length| *length <= bytes_max).ok_or_else(too_large)?,
-        None => bytes_max,
+    let expected =
+        usize::try_from(length.unwrap_or(0)).ok().filter(|length| *length <= bytes_max).ok_or_else(too_large)?;
+    let receiving = async {
+        let mut body = Limited::new(body, bytes_max);
+        let mut permit = budget.take(expected)?;
+        let mut whole = Bytes::new();
+        while let Some(frame) = body.frame().await {
+            let part = match frame {
+                Ok(frame) => frame.into_data().unwrap_or_default(),
+                Err(error) if error.is::<LengthLimitError>() => return Err(too_large()),
+                Err(error) => return Err(malformed(format!("the body is incomplete: {error}"))),
+            };
+            whole = joined(whole, part);
+            // Without a declared length the body may grow up to the limit, so the whole limit is reserved.
+            if whole.len() > PERMIT_BYTES && permit.num_permits() == 0 {
+                permit = budget.take(bytes_max)?;
+            }
+        }
+        Ok(whole)
     };
-    let _permit = budget.take(expected)?;
-    match tokio::time::timeout(timeout, Limited::new(body, bytes_max).collect()).await {
+
+    match tokio::time::timeout(timeout, receiving).await {
         Err(_) => Err(Problem::new(
             Code::RequestTimeout,
             format!("the body did not arrive within {} ms: the request had no effect", timeout.as_millis()),
         )),
-        Ok(Err(error)) if error.is::<LengthLimitError>() => Err(too_large()),
-        Ok(Err(error)) => Err(malformed(format!("the body is incomplete: {error}"))),
-        Ok(Ok(whole)) => Ok(whole.to_bytes()),
+        Ok(received) => received,
     }
+}
+
+/// Appends in place. A body that arrives in one part is not copied.
+fn joined(first: Bytes, second: Bytes) -> Bytes {
+    if first.is_empty() {
+        return second;
+    }
+
+    let mut both = BytesMut::from(first);
+    both.extend_from_slice(&second);
+    both.freeze()
 }
 
 /// The error for a compressed body.

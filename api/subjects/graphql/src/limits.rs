@@ -114,7 +114,9 @@ impl<'a> GraphExpansion<'a> {
             }
             selection.node.directives().iter().try_for_each(|directive| check_condition(&directive.node))?;
             match &selection.node {
-                Selection::Field(field) if field.node.response_key().node.len() > NAME_CHARS_MAX => {
+                Selection::Field(field)
+                    if field.node.response_key().node.len().max(field.node.name.node.len()) > NAME_CHARS_MAX =>
+                {
                     return Err(too_many("characters in a name", NAME_CHARS_MAX, "use a shorter alias"));
                 }
                 Selection::Field(field) => {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
     endpoint::{Call, Endpoint},
+    long_work::WorkTurn,
     request::{body, headers::Reading, parameters, query::Query},
     response::{
         descriptions::described,
@@ -88,7 +89,9 @@ async fn sdl(rest: RestApi) -> ApiResult<Reply> {
 }
 
 async fn post(mut call: Call, rest: RestApi) -> ApiResult<Reply> {
-    let request = body::parse(&call.body().await?)?;
+    let bytes = call.body().await?;
+    let turn = WorkTurn::wait(&call.api, call.network).await?;
+    let request = turn.run(move || body::parse::<GraphRequest>(&bytes)).await??;
     answer(&Arc::new(call), rest, request).await
 }
 

@@ -185,7 +185,7 @@ impl GraphSocket {
     async fn start(&mut self, id: String, request: GraphRequest) -> ApiResult<()> {
         let call = &self.call;
         let prepared = match call.api.limits.count(call.principal(), &call.headers, &call.extensions) {
-            Ok(_) => prepare(self.graph, call, request).await?,
+            Ok(_) => prepare(self.graph, call, request).await.unwrap_or_else(|busy| Err(vec![error_of(call, &busy)])),
             Err(problem) => Err(vec![error_of(call, &problem)]),
         };
         let errors = match prepared {
