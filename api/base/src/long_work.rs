@@ -106,7 +106,7 @@ impl WorkTurn {
         if network.is_none() { turn.await } else { timeout(PATIENCE, turn).await.map_err(|_| busy())? }
     }
 
-    async fn take(api: &ApiState, network: Option<IpAddr>) -> ApiResult<Self> {
+    pub(crate) async fn take(api: &ApiState, network: Option<IpAddr>) -> ApiResult<Self> {
         let turn = |place| Self { api: api.clone(), network, place };
         if HAS_TURN.get() {
             return Ok(turn(None));

@@ -123,3 +123,27 @@ async fn uploads_that_stall_reject_no_order() {
     let large = format!("{{\"name\": \"Tea\"}}{}", " ".repeat(100_000));
     bench.write(post("/api/v2/categories", json!({})).bytes(large)).await.expect(201);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_a_large_cart_waits_for_a_turn() {
+    let bench = Bench::without_jobs().await;
+    let cart = bench.write(post("/api/v2/carts", json!({})).without("authorization")).await.expect(201);
+    let add = async |number: usize| {
+        let variants = json!([{"code": format!("TEA-{number}"), "price": money(100), "on_hand": 5}]);
+        let product = json!({"title": format!("Tea {number}"), "status": "ACTIVE", "variants": variants});
+        let product = bench.write(post("/api/v2/products", product)).await.expect(201);
+        let path = format!("/api/v2/carts/{}/lines/{}", text(&cart["id"]), text(&product["variants"][0]["sku_id"]));
+        let line = ask(Method::PUT, &path).json(&json!({"quantity": 1})).from(OTHER).without("authorization");
+        bench.write(line.header("authorization", &format!("Bearer {}", text(&cart["token"])))).await.expect(200)
+    };
+
+    let held = [turn(&bench, OTHER).await, turn(&bench, OTHER).await];
+    for number in 0..10 {
+        add(number).await;
+    }
+    let mut eleventh = Box::pin(add(10));
+    assert!(tokio::time::timeout(Duration::from_secs(1), &mut eleventh).await.is_err());
+
+    drop(held);
+    assert_eq!(eleventh.await["lines"].as_array().unwrap().len(), 11);
+}

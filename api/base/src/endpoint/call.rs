@@ -26,7 +26,7 @@ use crate::{
         code_masks::CodeMasks,
         revocation,
     },
-    long_work::pace,
+    long_work::{WorkTurn, pace},
     request::{
         body::{self, BodyBudget},
         cursor::{Cursor, now_s},
@@ -41,6 +41,8 @@ use crate::{
 
 /// Estimate of the processor time for parsing and checking one byte of JSON, in nanoseconds.
 const BYTE_NS: u64 = 40;
+/// Maximum number of lines that are priced for a buyer without a turn.
+const QUICK_LINES_MAX: usize = 10;
 
 /// An extension of a request that may be handled twice. It receives a copy of the body.
 #[derive(Default)]
@@ -252,6 +254,25 @@ impl Call {
             batch_annotations: Vec::new(),
             ..*self
         }
+    }
+
+    /// Runs `price`, whose work is the lines of a basket times the shop's rules. A buyer's large basket
+    /// takes a [turn](WorkTurn). A long queue does not reject it, because it may follow a write.
+    ///
+    /// # Errors
+    /// Those of `price`.
+    pub async fn price_basket<T: Send + 'static>(
+        &self,
+        lines: usize,
+        price: impl FnOnce(&Self) -> ApiResult<T> + Send + 'static,
+    ) -> ApiResult<T> {
+        if self.network.is_none() || lines <= QUICK_LINES_MAX {
+            return price(self);
+        }
+
+        let call = Box::new(self.for_reading());
+        let turn = Box::pin(WorkTurn::take(&self.api, self.network)).await?;
+        Box::pin(turn.run(move || price(&call))).await?
     }
 
     /// Gives a request a path parameter, for the handler of another endpoint.

@@ -69,7 +69,7 @@ async fn quote(mut call: Call) -> ApiResult<Reply> {
     let purchase = requested_purchase(&mut call).await?;
     let view = call.view(Reading::One).await?;
     let options = QuoteOptions { now_ms: now_ms(), simulation: None, for_visitor: call.caller.is_buyer() };
-    quote_reply(&call.api.shop, &view, &purchase, &options)
+    call.price_basket(purchase.items.len(), move |call| quote_reply(&call.api.shop, &view, &purchase, &options)).await
 }
 
 /// # Errors
@@ -83,9 +83,12 @@ pub fn quote_reply(shop: &Shop, view: &ReadView, purchase: &Purchase, options: &
 async fn quote_shipping(mut call: Call) -> ApiResult<Reply> {
     let purchase = requested_purchase(&mut call).await?;
     let view = call.view(Reading::One).await?;
-    let options = shipping_options(&call.api.shop, &view, &purchase, call.caller.is_buyer())?;
-    let options = options.map_err(|rejection| Box::new(Problem::from(&rejection)))?;
-    Ok(Reply::json(Success::Ok, &json!({"data": options})).read(view.index(), view.staleness()))
+    let reply = call.price_basket(purchase.items.len(), move |call| {
+        let options = shipping_options(&call.api.shop, &view, &purchase, call.caller.is_buyer())?;
+        let options = options.map_err(|rejection| Box::new(Problem::from(&rejection)))?;
+        Ok(Reply::json(Success::Ok, &json!({"data": options})).read(view.index(), view.staleness()))
+    });
+    reply.await
 }
 
 async fn requested_purchase(call: &mut Call) -> ApiResult<Purchase> {

@@ -203,10 +203,9 @@ async fn open_cart_of(call: &Call, account: AccountId, invite_code: Option<&str>
         let action = CartAction::Choose(vec![CartChoice::InviteCode(invite_code.map(str::to_owned))]);
         let operation = DocumentOperation::Perform(json_text(&(action, call.api.shop.wall_ms())));
         let written = write_unkeyed::<Cart>(call, Some(stored.id), None, operation).await?;
-        return show_written(call, &view, &written, Success::Created).map(Some);
+        return show_written(call, view, &written, Success::Created).await.map(Some);
     }
-    let reply = show_cart(call, &view, stored, Success::Created)?;
-    Ok(Some(reply.read(view.index(), view.staleness())))
+    show_read(call, view, stored, Success::Created).await.map(Some)
 }
 
 async fn create(call: &Call, account: Option<AccountId>, invite_code: Option<&str>) -> ApiResult<Reply> {
@@ -216,14 +215,14 @@ async fn create(call: &Call, account: Option<AccountId>, invite_code: Option<&st
     count_size(call, &cart)?;
     let operation = DocumentOperation::Create(json_text(&cart));
     let view = call.api.shop.read_local()?;
-    show_written(call, &view, &write_unkeyed::<Cart>(call, None, None, operation).await?, Success::Created)
+    show_written(call, view, &write_unkeyed::<Cart>(call, None, None, operation).await?, Success::Created).await
 }
 
 async fn read(call: Call) -> ApiResult<Reply> {
     call.count_write()?;
     let view = call.view(Reading::One).await?;
-    let reply = show_cart(&call, &view, StoredCart::in_view(&call, &view)?, Success::Ok)?;
-    Ok(reply.read(view.index(), view.staleness()))
+    let stored = StoredCart::in_view(&call, &view)?;
+    show_read(&call, view, stored, Success::Ok).await
 }
 
 async fn patch(mut call: Call) -> ApiResult<Reply> {
@@ -252,7 +251,7 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
         choices.retain(|choice| *choice != CartChoice::InviteCode(None) || cart.invite_code.is_some());
     }
     count_size(&call, &cart)?;
-    perform(&call, &view, id, &CartAction::Choose(requested), &CartAction::Choose(choices)).await
+    perform(&call, view, id, &CartAction::Choose(requested), &CartAction::Choose(choices)).await
 }
 
 fn remove_repeats(codes: &mut Vec<String>) {
@@ -279,7 +278,7 @@ async fn set_line(call: &Call, quantity: u32) -> ApiResult<Reply> {
     }
     count_size(call, &cart)?;
     let action = |price| CartAction::SetLine { sku_id, quantity, price };
-    perform(call, &view, id, &action(None), &action(price)).await
+    perform(call, view, id, &action(None), &action(price)).await
 }
 
 /// A checkout is not counted, so a buyer who has reached the limit can still order.
@@ -294,7 +293,7 @@ fn count_size(call: &Call, cart: &Cart) -> ApiResult<()> {
 /// another time and may find another price.
 async fn perform(
     call: &Call,
-    view: &ReadView,
+    view: ReadView,
     id: Uid,
     requested: &CartAction,
     action: &CartAction,
@@ -304,7 +303,7 @@ async fn perform(
         Command::Document(DocumentRequest { kind: Cart::KIND.number, id: Some(id), if_version: None, operation })
     };
     let written = call.write_under(call.key(&command(requested, 0))?, command(action, call.api.shop.wall_ms())).await?;
-    show_written(call, view, &written, Success::Ok)
+    show_written(call, view, &written, Success::Ok).await
 }
 
 async fn merge(mut call: Call) -> ApiResult<Reply> {
@@ -314,11 +313,18 @@ async fn merge(mut call: Call) -> ApiResult<Reply> {
     let from = call.api.tokens.carts.open(&given.cart_token).filter(|from| *from != into).ok_or_else(invalid)?;
     count_size(&call, &cart)?;
     let written = call.write(Command::Buyer(BuyerRequest::MergeCarts { from, into })).await?;
-    show_written(&call, &view, &written, Success::Ok)
+    show_written(&call, view, &written, Success::Ok).await
+}
+
+async fn show_read(call: &Call, view: ReadView, stored: StoredCart, success: Success) -> ApiResult<Reply> {
+    let lines = stored.cart.lines.len();
+    let show = move |call: &Call| Ok(show_cart(call, &view, stored, success)?.read(view.index(), view.staleness()));
+    call.price_basket(lines, show).await
 }
 
 /// `view` is from before the write: waiting for a later one could fail a request that has succeeded.
-fn show_written(call: &Call, view: &ReadView, written: &Written, success: Success) -> ApiResult<Reply> {
-    let reply = show_cart(call, view, StoredCart::new(written_document(written)?)?, success)?;
+async fn show_written(call: &Call, view: ReadView, written: &Written, success: Success) -> ApiResult<Reply> {
+    let stored = StoredCart::new(written_document(written)?)?;
+    let reply = call.price_basket(stored.cart.lines.len(), move |call| show_cart(call, &view, stored, success)).await?;
     Ok(reply.written(written.index, written.replayed))
 }
