@@ -151,7 +151,11 @@ async fn new_requests(client: &Client, level: u32, account: &str) -> Vec<(Call, 
     let annotation = json!({"metadata": {"channel": "phone"}});
     let (rates, applications) =
         (json!({"levels": [{"level": 1, "rate_bps": 800}]}), json!({"applications_open": true}));
+    let files = json!({"files": [{"name": "verify.txt", "text": "proof"}]});
+    let set_off = json!({"debts_set_off": true});
     let others = [
+        (9, Call::keyed(Method::PUT, "/config/root-files").header("if-match", "*").json(&files), 200),
+        (9, Call::keyed(Method::PATCH, "/config/agents").header("if-match", "*").json(&set_off), 200),
         (8, Call::post("/orders/batch", json!({"orders": [order("SO-2")]})), 200),
         (8, Call::keyed(Method::PATCH, &format!("/orders/{paid}/annotation")).json(&annotation), 200),
         (8, Call::keyed(Method::PUT, "/config/commission").header("if-match", "*").json(&rates), 200),
