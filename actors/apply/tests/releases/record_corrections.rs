@@ -5,7 +5,7 @@ use std::sync::Arc;
 use agora_domain::{
     OrderStatus, Uid,
     order::{LineShare, Part, PaymentMethod, PaymentReceipt, Reduction, RefundShares, Share, TermsDate, TermsDates},
-    pricing::MissedBalance,
+    pricing::{FeePart, MissedBalance},
     shop::Rounding,
 };
 
@@ -39,8 +39,9 @@ pub fn record(shop: &mut Recorder) {
     // These need feature level 9.
     let date = TermsDate { index: 7, time_ms: 7_000 };
     let dates = TermsDates { order: date, lines: vec![date], promotions: vec![(Uid(9), date)], shipping: date };
+    let fee = Part::FeeParts(vec![FeePart { tax_rate_ppm: 70_000, tax_minor: 14, payable_minor: 214 }]);
     let addition =
-        place(shop, 89, vec![bill(Rounding::HalfEven, None), Part::KeptTerms(Arc::new(dates)), Part::AddsTo(id)]);
+        place(shop, 89, vec![bill(Rounding::HalfEven, None), fee, Part::KeptTerms(Arc::new(dates)), Part::AddsTo(id)]);
     step(shop, addition, Confirmed, &[Part::Reconfirmed]);
     step(shop, id, Paid, &[Part::Addition(addition)]);
 }
