@@ -1,13 +1,14 @@
-// The command palette (Ctrl K): finds pages, orders, products, customers, actions and topics of the manual.
+// The results of the command palette (Ctrl K): pages, orders, products, customers, actions and topics of the manual.
 
 import { get } from '../lib/api.js';
-import { lang, loadWords, t } from '../lib/i18n.js';
+import { lang, t } from '../lib/i18n.js';
 import { useShopLink } from '../lib/opening.js';
 import { shortNumber } from '../lib/orders.js';
 import { helpTopic, placeHref } from '../lib/places.js';
 import { href } from '../lib/router.js';
 import { may } from '../lib/session.js';
-import { html, useEffect, useLayoutEffect, useRef, useState } from '../lib/ui.js';
+import { html, useEffect, useLayoutEffect, useState } from '../lib/ui.js';
+import { sections } from '../pages/settings/sections.js';
 import { Icon } from './basic.js';
 
 /** Icon and address of a result, by its kind. */
@@ -47,26 +48,14 @@ async function findAgents(q, signal) {
   return agents.map(({ id, name }) => ({ kind: 'agent', id, title: name, note: t('Agent') }));
 }
 
-/** @param {{ places: import('../lib/places.js').Place[], onClose: () => void }} props */
-export function Palette({ places, onClose }) {
-  const [text, setText] = useState('');
+/** @param {{ places: import('../lib/places.js').Place[], text: string, input: HTMLInputElement, onClose: () => void }} props */
+export default function PaletteResults({ places, text, input, onClose }) {
   const [found, setFound] = useState(/** @type {any[]} */ ([]));
   const [busy, setBusy] = useState(false);
   const [at, setAt] = useState(0);
-  const [settings, setSettings] = useState(/** @type {string[][]} */ ([]));
-  // A first visit loads neither the list of settings nor its texts.
-  useEffect(() => {
-    if (!may('settings:read')) return;
-    Promise.all([import('../pages/settings/sections.js'), loadWords(lang.value, 'all')]).then(([{ sections }]) =>
-      setSettings(sections()),
-    );
-  }, []);
+  const settings = may('settings:read') ? sections() : [];
   const [topics, setTopics] = useState(/** @type {import('../lib/manual.js').Topic[]} */ ([]));
   useEffect(() => void import('../lib/manual.js').then(({ readTopics }) => readTopics(lang.value)).then(setTopics, () => {}), []);
-  const dialog = useRef(/** @type {HTMLDialogElement | null} */ (null));
-  useLayoutEffect(() => {
-    dialog.current?.showModal();
-  }, []);
   useEffect(() => {
     setAt(0);
     const wanted = text.trim();
@@ -161,67 +150,49 @@ export function Palette({ places, onClose }) {
     } else return;
     event.preventDefault();
   };
-  useEffect(() => dialog.current?.querySelector('[aria-selected="true"]')?.scrollIntoView({ block: 'nearest' }), [at]);
+  useLayoutEffect(() => {
+    input.setAttribute('aria-activedescendant', `palette-${at}`);
+    input.addEventListener('keydown', key);
+    return () => input.removeEventListener('keydown', key);
+  });
+  useEffect(() => void document.getElementById(`palette-${at}`)?.scrollIntoView({ block: 'nearest' }), [at]);
 
   let n = -1;
   return html`
-    <dialog
-      ref=${dialog}
-      class="dialog palette"
-      aria-label=${t('Search or jump to')}
-      onClose=${onClose}
-      onClick=${(/** @type {any} */ event) => event.target === dialog.current && onClose()}>
-      <div class="joined">
-        <${Icon} name="search" />
-        <input
-          role="combobox"
-          aria-expanded="true"
-          aria-controls="palette-list"
-          aria-activedescendant=${`palette-${at}`}
-          autofocus
-          autocomplete="off"
-          spellcheck=${false}
-          placeholder=${t('Order number, product, customer, page or action')}
-          value=${text}
-          onInput=${(/** @type {any} */ event) => setText(event.target.value)}
-          onKeyDown=${key}
-        />
-      </div>
-      <div id="palette-list" role="listbox" class="found">
-        ${groups.map(([title, rows]) => html`
-          <div class="head">${title}</div>
-          ${
-            /** @type {any[]} */ (rows).map(row => {
-              n += 1;
-              return html`
-                <a
-                  id=${`palette-${n}`}
-                  role="option"
-                  tabindex="-1"
-                  class="item"
-                  aria-selected=${n === at}
-                  href=${row.to}
-                  onClick=${() => choose(row)}>
-                  <${Icon} name=${row.icon} size="s" />
-                  <span class="cut">${row.label}</span>
-                  ${row.note && html`<span class="faint small cut">${row.note}</span>`}
-                  ${row.keys && html`
-                    <span class="end">
-                      ${row.keys.split(' ').map((/** @type {string} */ one) => html`
-                        <kbd>${one}</kbd>${' '}
-                      `)}
-                    </span>
-                  `}
-                </a>
-              `;
-            })
-          }
-        `)}
-        ${!all.length && !busy && html`<p class="none">${t('No results for “{text}”', { text })}</p>`}
-      </div>
-      <footer class="tiny faint">
-        <kbd>↑</kbd> <kbd>↓</kbd> ${t('select')} <kbd>Enter</kbd> ${t('open')} <kbd>Esc</kbd> ${t('close')}
-      </footer>
-    </dialog>
+    <div id="palette-list" role="listbox" class="found">
+      ${groups.map(([title, rows]) => html`
+        <div class="head">${title}</div>
+        ${
+          /** @type {any[]} */ (rows).map(row => {
+            n += 1;
+            return html`
+              <a
+                id=${`palette-${n}`}
+                role="option"
+                tabindex="-1"
+                class="item"
+                aria-selected=${n === at}
+                href=${row.to}
+                onClick=${() => choose(row)}>
+                <${Icon} name=${row.icon} size="s" />
+                <span class="cut">${row.label}</span>
+                ${row.note && html`<span class="faint small cut">${row.note}</span>`}
+                ${row.keys && html`
+                  <span class="end">
+                    ${row.keys.split(' ').map((/** @type {string} */ one) => html`
+                      <kbd>${one}</kbd>${' '}
+                    `)}
+                  </span>
+                `}
+              </a>
+            `;
+          })
+        }
+      `)}
+      ${!all.length && !busy && html`<p class="none">${t('No results for “{text}”', { text })}</p>`}
+    </div>
+    <footer class="tiny faint">
+      <kbd>↑</kbd> <kbd>↓</kbd> ${t('select')} <kbd>Enter</kbd> ${t('open')} <kbd>Esc</kbd> ${t('close')}
+    </footer>
   `;
 }

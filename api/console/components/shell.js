@@ -8,11 +8,10 @@ import { helpTopic, menu, placeHref, placeOf, places } from '../lib/places.js';
 import { go, href, restrictLinks, route } from '../lib/router.js';
 import { may, session, signOut } from '../lib/session.js';
 import { isTechnical, toggleTechnical, wantsTechnical } from '../lib/technical.js';
-import { html, signal, useEffect, useState } from '../lib/ui.js';
+import { html, signal, useEffect, useLayoutEffect, useRef, useState } from '../lib/ui.js';
 import { Icon } from './basic.js';
 import { Index } from './log-entry.js';
-import { Dialog, Item, Menu } from './overlay.js';
-import { Palette } from './palette.js';
+import { Item, Menu } from './overlay.js';
 import { Loading } from './state.js';
 import { Toasts, undoLatest } from './toast.js';
 
@@ -168,7 +167,7 @@ export function Shell({ children }) {
         </button>
       </nav>
       ${over.value === 'palette' && html`<${Palette} places=${open} onClose=${() => (over.value = '')} />`}
-      ${over.value === 'keys' && html`<${Keys} />`}
+      ${over.value === 'keys' && html`<${LoadedShortcuts} />`}
       <${Toasts} />
     </div>
   `;
@@ -179,6 +178,53 @@ function useLoaded(load) {
   const [code, setCode] = useState(/** @type {{ default: any } | null} */ (null));
   useEffect(() => void Promise.all([load(), loadWords(lang.value, 'all')]).then(([loaded]) => setCode(loaded)), []);
   return code?.default;
+}
+
+/** The field is there before the code of its results, so that no typed letter is lost. @param {{ places: Place[], onClose: () => void }} props */
+function Palette(props) {
+  const { onClose } = props;
+  const Results = useLoaded(() => import('./palette.js'));
+  const [text, setText] = useState('');
+  const dialog = useRef(/** @type {HTMLDialogElement | null} */ (null));
+  const input = useRef(null);
+  useLayoutEffect(() => void dialog.current?.showModal(), []);
+
+  return html`
+    <dialog
+      ref=${dialog}
+      class="dialog palette"
+      aria-label=${t('Search or jump to')}
+      onClose=${onClose}
+      onClick=${(/** @type {any} */ event) => event.target === dialog.current && onClose()}>
+      <div class="joined">
+        <${Icon} name="search" />
+        <input
+          ref=${input}
+          role="combobox"
+          aria-expanded="true"
+          aria-controls="palette-list"
+          autofocus
+          autocomplete="off"
+          spellcheck=${false}
+          placeholder=${t('Order number, product, customer, page or action')}
+          value=${text}
+          onInput=${(/** @type {any} */ event) => setText(event.target.value)}
+        />
+      </div>
+      ${Results ? html`
+        <${Results} ...${props} text=${text} input=${input.current} />
+      ` : html`
+        <div id="palette-list">
+          <${Loading} />
+        </div>
+      `}
+    </dialog>
+  `;
+}
+
+function LoadedShortcuts() {
+  const Shortcuts = useLoaded(() => import('./shortcuts.js'));
+  return Shortcuts && html`<${Shortcuts} onClose=${() => (over.value = '')} />`;
 }
 
 function LoadedManual() {
@@ -302,63 +348,3 @@ function Person() {
     <//>
   `;
 }
-
-const Keys = () => html`
-  <${Dialog} title=${t('Keyboard shortcuts')} onClose=${() => (over.value = '')}>
-    <div class="grid-2">
-      ${[
-        [
-          t('Anywhere'),
-          [
-            ['Ctrl K', t('Search or jump to')],
-            ['?', t('Show this list')],
-            ['Esc', t('Close menu or dialog')],
-            ['Ctrl S', t('Save')],
-          ],
-        ],
-        [
-          t('In a list'),
-          [
-            ['/', t('Search')],
-            ['j  k', t('Next or previous row')],
-            ['Enter', t('Open')],
-            ['x', t('Select')],
-          ],
-        ],
-        [
-          t('Go to'),
-          places()
-            .filter(place => place.keys)
-            .map(place => [place.keys, t(place.label)]),
-        ],
-        [
-          t('After-sales'),
-          [
-            ['a', t('Approve')],
-            ['r', t('Reject')],
-            ['z', t('Undo')],
-          ],
-        ],
-      ].map(([title, rows]) => html`
-        <div>
-          <h3 class="small">${title}</h3>
-          <dl class="keys">
-            ${
-              /** @type {string[][]} */ (rows).map(([keys, label]) => html`
-                <dt>
-                  ${keys
-                    .split(' ')
-                    .filter(Boolean)
-                    .map(key => html`
-                      <kbd>${key}</kbd>${' '}
-                    `)}
-                </dt>
-                <dd>${label}</dd>
-              `)
-            }
-          </dl>
-        </div>
-      `)}
-    </div>
-  <//>
-`;

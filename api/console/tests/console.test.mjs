@@ -449,7 +449,7 @@ test('the menu shows the places of one entry, the palette finds settings, and te
   assert.equal(await links.filter({ hasText: 'Maintenance' }).count(), 0);
 
   await page.keyboard.press('Control+k');
-  await page.getByRole('combobox').fill('vat');
+  await dialog().getByRole('combobox').fill('vat');
   await page.getByRole('option', { name: /^Tax/ }).click();
   await page.getByLabel('Prices include tax').waitFor();
 });
