@@ -41,6 +41,7 @@ mod purchase;
 mod purchase_agents;
 mod purchase_checks;
 mod purchase_manual;
+mod purchase_requests;
 mod queues;
 mod quotas;
 mod receipts;
@@ -158,7 +159,7 @@ async fn flow(checkout: &Checkout<'_>, command: &Command, round: Round) -> FlowR
         }
         Command::PlaceOrder(order) => purchase::place_order(checkout, order, round).await,
         Command::PlaceOrders(orders) => purchase::place_orders(checkout, orders, round).await,
-        Command::Purchase(request) => Box::pin(purchase::request(checkout, request)).await,
+        Command::Purchase(request) => Box::pin(purchase_requests::request(checkout, request)).await,
         Command::CancelOrder { order, reason } => {
             Box::pin(order_steps::move_order(checkout, *order, OrderCommand::Cancel { reason: reason.clone() })).await
         }

@@ -17,8 +17,8 @@ use serde_json::json;
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::{
-        approvals, order_additions,
-        order_steps::{OrderStep, add_step, levels_for, move_order},
+        approvals,
+        order_steps::{OrderStep, add_step, levels_for, move_order, pass_to_additions},
         receipts::record,
     },
     quote::Supply,
@@ -82,7 +82,7 @@ async fn change_address(checkout: &Checkout<'_>, id: OrderId, address: Box<Addre
     }
     let command = OrderCommand::ChangeAddress { address, keeps_price, is_by_buyer };
     let step = Box::pin(add_step(checkout, id, command, &mut decided)).await?;
-    Box::pin(order_additions::follow(checkout, &step, &mut decided)).await?;
+    Box::pin(pass_to_additions(checkout, &step, &mut decided)).await?;
     Ok(decided)
 }
 

@@ -15,11 +15,7 @@ use agora_domain::{
 
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
-    flows::{
-        documents::write_also,
-        order_steps::{OrderStep, add_step},
-        purchase::place,
-    },
+    flows::{documents::write_also, order_steps::add_step, purchase::place},
     quote::Supply,
     read::ReadView,
     refusals,
@@ -57,31 +53,6 @@ pub(super) async fn add(checkout: &Checkout<'_>, present: &ShopRules, addition: 
         Box::pin(write_also(checkout, id.0, &OrderBilling::new(id, billing.details).put(0), &mut decided)).await?;
     }
     Ok(decided)
-}
-
-/// Passes a new address of an order on to its additions, and its cancellation to the unpaid ones.
-pub(super) async fn follow(checkout: &Checkout<'_>, step: &OrderStep, decided: &mut Decided) -> FlowResult<()> {
-    let OrderStep { before, after, .. } = step;
-    let is_cancelled = after.status().is_cancelled() && !before.status().is_cancelled();
-    let moved_to = after.address().filter(|new| Some(*new) != before.address());
-    let additions: Vec<_> = after.additions().collect();
-    for id in additions {
-        let Some(addition) = ReadView::of(checkout.rows.as_ref())?.order(id)? else { continue };
-        let command = match moved_to {
-            Some(new) if addition.address() == before.address() => {
-                let is_by_buyer = checkout.requester.actor.is_buyer();
-                OrderCommand::ChangeAddress { address: Box::new(new.clone()), keeps_price: true, is_by_buyer }
-            }
-            _ if is_cancelled && addition.is_editable() => OrderCommand::Cancel { reason: String::new() },
-            _ => continue,
-        };
-
-        // An addition that has left must not block the first order.
-        if Order::decide(Some(&addition), &command).is_ok() {
-            Box::pin(add_step(checkout, id, command, decided)).await?;
-        }
-    }
-    Ok(())
 }
 
 /// Whether two orders together would get more of a promotion than one with all their goods.

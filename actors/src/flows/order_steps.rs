@@ -19,7 +19,6 @@ use crate::{
     flows::{
         document_grants::failed,
         documents::create,
-        order_additions,
         order_effects::{StepEffects, end_attempts},
         order_revival::lock_if_expired,
         shipping_reports::{concerns_wechat, report_step},
@@ -79,7 +78,7 @@ pub(super) async fn move_order(checkout: &Checkout<'_>, id: OrderId, command: Or
     let cancellation = command.cancellation_reason().map(str::to_owned);
     let step = add_step(checkout, id, command, &mut decided).await?;
     if step.after.additions().next().is_some() {
-        Box::pin(order_additions::follow(checkout, &step, &mut decided)).await?;
+        Box::pin(pass_to_additions(checkout, &step, &mut decided)).await?;
     }
     if let Some(reason) = cancellation.filter(|_| decided.changes.is_empty())
         && checkout.journal.feature_level() >= AUDIT_LEVEL
@@ -87,6 +86,35 @@ pub(super) async fn move_order(checkout: &Checkout<'_>, id: OrderId, command: Or
         Box::pin(add_step(checkout, id, OrderCommand::EndRevival { reason }, &mut decided)).await?;
     }
     Ok(decided)
+}
+
+/// Passes a new address of an order on to its additions, and its cancellation to the unpaid ones.
+pub(super) async fn pass_to_additions(
+    checkout: &Checkout<'_>,
+    step: &OrderStep,
+    decided: &mut Decided,
+) -> FlowResult<()> {
+    let OrderStep { before, after, .. } = step;
+    let is_cancelled = after.status().is_cancelled() && !before.status().is_cancelled();
+    let moved_to = after.address().filter(|new| Some(*new) != before.address());
+    let additions: Vec<_> = after.additions().collect();
+    for id in additions {
+        let Some(addition) = ReadView::of(checkout.rows.as_ref())?.order(id)? else { continue };
+        let command = match moved_to {
+            Some(new) if addition.address() == before.address() => {
+                let is_by_buyer = checkout.requester.actor.is_buyer();
+                OrderCommand::ChangeAddress { address: Box::new(new.clone()), keeps_price: true, is_by_buyer }
+            }
+            _ if is_cancelled && addition.is_editable() => OrderCommand::Cancel { reason: String::new() },
+            _ => continue,
+        };
+
+        // An addition that has left must not block the first order.
+        if Order::decide(Some(&addition), &command).is_ok() {
+            Box::pin(add_step(checkout, id, command, decided)).await?;
+        }
+    }
+    Ok(())
 }
 
 /// Adds a step and its effects to a transaction, and waits for the order only if that holds no

@@ -14,7 +14,7 @@ use agora_domain::{
     document::AUDIT_LEVEL,
     order::{Holdings, Line, Part, PaymentMethod},
     pricing::PromotionTerms,
-    purchase::{NamedAgent, Purchase, PurchaseRequest},
+    purchase::{NamedAgent, Purchase},
     shop::{HeldSupply, SHORT_HOLD_MS},
     sku::LocatedUnits,
     stock::units_of,
@@ -27,8 +27,6 @@ use crate::{
         annotations,
         document_grants::failed,
         holdings::{Holder, secure},
-        order_additions,
-        order_edits::{EditTerms, edit},
         orders,
         purchase_agents::{has_agent, placed_part},
         purchase_checks::checked_quote,
@@ -81,40 +79,6 @@ pub(super) async fn place_orders(checkout: &Checkout<'_>, batch: &[PlaceOrder], 
     Ok(decided)
 }
 
-pub(super) async fn request(checkout: &Checkout<'_>, request: &PurchaseRequest) -> FlowResult<Decided> {
-    let rules = checkout.lock_rules().await?;
-    let mut decided = match request {
-        PurchaseRequest::Place(purchase) => place_one(checkout, &rules, purchase, None, None).await?,
-        PurchaseRequest::PlaceReserved { reservation, purchase } => {
-            let reservation = reservations::named(checkout, *reservation).await?;
-            place_one(checkout, &rules, purchase, Some(reservation), None).await?
-        }
-        PurchaseRequest::PlaceMany(purchases) => place_many(checkout, &rules, purchases, &[], &[]).await?,
-        PurchaseRequest::PlaceAnnotated { purchases, annotations } => {
-            place_many(checkout, &rules, purchases, annotations, &[]).await?
-        }
-        PurchaseRequest::PlaceWithAgent { purchase, agent, reservation } => {
-            let reservation = match reservation {
-                Some(id) => Some(reservations::named(checkout, *id).await?),
-                None => None,
-            };
-            place_one(checkout, &rules, purchase, reservation, Some(*agent)).await?
-        }
-        PurchaseRequest::PlaceManyWithAgents { purchases, sellers, annotations } => {
-            place_many(checkout, &rules, purchases, annotations, sellers).await?
-        }
-        PurchaseRequest::PlaceManual { purchase, terms, seller } => {
-            let purchase = Purchase { manual: Some(Arc::clone(terms)), ..Purchase::clone(purchase) };
-            place_one(checkout, &rules, &purchase, None, seller.map(NamedAgent::Seller)).await?
-        }
-        PurchaseRequest::Edit(changes) => Box::pin(edit(checkout, &rules, changes, EditTerms::Agreed)).await?,
-        PurchaseRequest::Add(addition) => Box::pin(order_additions::add(checkout, &rules, addition)).await?,
-        PurchaseRequest::Reprice(changes) => Box::pin(edit(checkout, &rules, changes, EditTerms::Current)).await?,
-    };
-    decided.grants.rules = Some(rules.into());
-    Ok(decided)
-}
-
 fn needs_rules(checkout: &Checkout<'_>, rules: &ShopRules, order: &PlaceOrder) -> bool {
     let is_affected = !rules.pricing.have_no_effect_at(checkout.now_ms)
         || checkout.requester.actor.is_buyer()
@@ -134,7 +98,7 @@ fn needs_allocation(checkout: &Checkout<'_>, sku: SkuId) -> bool {
         .map_or(true, |sku| sku.is_some_and(|sku| sku.has_several_locations()))
 }
 
-async fn place_one(
+pub(super) async fn place_one(
     checkout: &Checkout<'_>,
     rules: &ShopRules,
     purchase: &Purchase,
@@ -148,7 +112,7 @@ async fn place_one(
     Ok(decided)
 }
 
-async fn place_many(
+pub(super) async fn place_many(
     checkout: &Checkout<'_>,
     rules: &ShopRules,
     purchases: &[Purchase],

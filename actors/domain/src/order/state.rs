@@ -8,6 +8,7 @@ use super::{
     parts::{Holdings, Line, Part, ShippingDetails},
     payment::PaymentMethod,
     status::{Cause, OrderStatus},
+    terms_dates::{TermsDate, TermsDates},
 };
 use crate::{
     address::Address,
@@ -152,6 +153,27 @@ impl Order {
             Part::Bill(_) => Some(None),
             _ => None,
         })?
+    }
+
+    pub fn terms_dates(&self) -> TermsDates {
+        let billed = self.parts.iter().rfind(|(_, part)| matches!(part, Part::Bill(_)));
+        let number = billed.map_or(1, |(step, _)| *step as usize);
+        for part in self.parts_of(number) {
+            if let Part::KeptTerms(dates) = part {
+                return TermsDates::clone(dates);
+            }
+        }
+
+        // No order is priced by a rule that changes in its own entry.
+        let step = &self.steps[number - 1];
+        let date = TermsDate { index: step.index.saturating_sub(1), time_ms: step.at_ms };
+        let promotions = self.bill().into_iter().flat_map(|bill| &bill.promotions);
+        TermsDates {
+            order: date,
+            lines: self.purchased().map(|_| date).collect(),
+            promotions: promotions.map(|applied| (applied.id, date)).collect(),
+            shipping: date,
+        }
     }
 
     /// Returns SKU and quantity of each line that is no gift.

@@ -4,7 +4,6 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{parts::Part, state::Order};
 use crate::id::Uid;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,28 +29,5 @@ impl TermsDates {
     pub fn all(&self) -> impl Iterator<Item = TermsDate> {
         let of_promotions = self.promotions.iter().map(|(_, date)| *date);
         self.lines.iter().copied().chain(of_promotions).chain([self.order, self.shipping])
-    }
-}
-
-impl Order {
-    pub fn terms_dates(&self) -> TermsDates {
-        let billed = self.parts.iter().rfind(|(_, part)| matches!(part, Part::Bill(_)));
-        let number = billed.map_or(1, |(step, _)| *step as usize);
-        for part in self.parts_of(number) {
-            if let Part::KeptTerms(dates) = part {
-                return TermsDates::clone(dates);
-            }
-        }
-
-        // No order is priced by a rule that changes in its own entry.
-        let step = &self.steps[number - 1];
-        let date = TermsDate { index: step.index.saturating_sub(1), time_ms: step.at_ms };
-        let promotions = self.bill().into_iter().flat_map(|bill| &bill.promotions);
-        TermsDates {
-            order: date,
-            lines: self.purchased().map(|_| date).collect(),
-            promotions: promotions.map(|applied| (applied.id, date)).collect(),
-            shipping: date,
-        }
     }
 }

@@ -1,12 +1,16 @@
 //! Everything besides the rules that a price depends on. The caller reads it from the shop.
 
-use std::sync::Arc;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
-use super::{calculation::AgreedBasket, manual::ManualTerms, rules::coupon::Coupon};
+use super::{bill::BillLine, manual::ManualTerms, rules::coupon::Coupon};
 use crate::{
     catalogue::Handling,
     id::{AccountId, SkuId, Uid},
     money::{Currency, Money},
+    order::TermsDate,
     quota::QuotaKey,
 };
 
@@ -125,6 +129,37 @@ impl Basket {
             agreed: None,
         }
     }
+}
+
+/// The terms that replace the present rules in the calculation of an edit.
+#[derive(Debug)]
+pub struct AgreedBasket {
+    /// One for each line of the basket.
+    pub(super) lines: Vec<AgreedLine>,
+    /// The offers whose time and audience are not checked again.
+    pub(super) admitted: BTreeSet<Uid>,
+    /// The promotion of each coupon that the order has, by the coupon's code.
+    pub(super) coupons: BTreeMap<String, Uid>,
+    pub(super) gifts: Vec<BillLine>,
+    pub(super) shipping: AgreedShipping,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct AgreedShipping {
+    /// Applies unless the goods reach the threshold of free shipping.
+    pub fee_minor: Option<i64>,
+    pub tax_rate_ppm: Option<u32>,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct AgreedLine {
+    pub article: Article,
+    pub billed: BillLine,
+    /// The unit price of the buyer's tier, if the difference is credited.
+    pub agent_minor: Option<i64>,
+    /// The offers that may cover it.
+    pub offers: BTreeSet<Uid>,
+    pub date: TermsDate,
 }
 
 /// The counters that other orders change. They are read only for rules that would otherwise apply.

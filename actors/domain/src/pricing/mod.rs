@@ -20,11 +20,11 @@ mod unit_prices;
 
 pub(crate) use self::calculation::{allocate, mean_rate_ppm, round, share_of_units};
 pub use self::{
-    basket::{Article, ArticleFacts, Availability, Basket, Buyer, EnteredCoupon, TierUse},
+    basket::{AgreedBasket, Article, ArticleFacts, Availability, Basket, Buyer, EnteredCoupon, TierUse},
     bill::{
         AppliedPromotion, Bill, BillLine, BillPresale, BillSettings, BillShipping, FeePart, GiftCondition, LineDiscount,
     },
-    calculation::{AgreedBasket, Agreement, PlacedGoods, price, spread},
+    calculation::{Agreement, PlacedGoods, price, spread},
     conflicts::{CatalogueTree, PromotionConflict, conflicts},
     manual::{MANUAL_CODE, ManualDiscount, ManualTerms},
     priced::{CouponUse, Priced, RejectedRule},

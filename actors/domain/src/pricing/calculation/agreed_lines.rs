@@ -3,8 +3,6 @@
 //! Added units join a line of their SKU if they have the same terms, and are otherwise a line of their
 //! own. A lower quantity removes the latest units first, so it undoes an earlier addition.
 
-use std::collections::BTreeSet;
-
 use super::{
     agreed_offers::{AgreedOffer, offers_for_added},
     agreement::EditPricing,
@@ -14,22 +12,10 @@ use super::{
 use crate::{
     catalogue::{PriceCandidate, PriceQuery},
     document::CodedRefusal,
-    id::Uid,
     money::Money,
-    order::{LINES_MAX, TermsDate},
-    pricing::{Article, BillLine, STANDARD_TAX_CLASS, TierUse, WHOLE_PPM},
+    order::LINES_MAX,
+    pricing::{Article, BillLine, STANDARD_TAX_CLASS, TierUse, WHOLE_PPM, basket::AgreedLine},
 };
-
-#[derive(Clone, Debug)]
-pub(super) struct AgreedLine {
-    pub article: Article,
-    pub billed: BillLine,
-    /// The unit price of the buyer's tier, if the difference is credited.
-    pub agent_minor: Option<i64>,
-    /// The offers that may cover it.
-    pub offers: BTreeSet<Uid>,
-    pub date: TermsDate,
-}
 
 impl AgreedLine {
     fn has_terms_of(&self, other: &Self) -> bool {
@@ -41,10 +27,6 @@ impl AgreedLine {
         self.billed.quantity += units;
         self.billed.total_minor = self.billed.unit_price_minor.saturating_mul(self.billed.quantity.into());
     }
-}
-
-pub(super) fn undiscounted(line: &BillLine) -> BillLine {
-    BillLine { discounts: Vec::new(), tax_minor: 0, payable_minor: 0, ..line.clone() }
 }
 
 /// Returns a line without units.

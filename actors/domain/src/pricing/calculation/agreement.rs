@@ -4,14 +4,9 @@
 //! today. The conditions of those offers still hold, so an order can lose a discount by falling below
 //! its threshold. `agreed_lines` and `agreed_offers` prepare the input of the ordinary calculation.
 
-use std::{
-    cmp::Ordering,
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::{cmp::Ordering, collections::BTreeMap, sync::Arc};
 
 use super::{
-    agreed_lines::{AgreedLine, undiscounted},
     price_with,
     shipping::{PricedPlace, fee, size},
 };
@@ -21,6 +16,7 @@ use crate::{
     pricing::{
         AppliedPromotion, Article, Availability, Basket, BillLine, Priced, PricingRules, RejectionReason, RuleSet,
         TierUse,
+        basket::{AgreedBasket, AgreedShipping},
     },
     rejection::Rejection,
 };
@@ -34,26 +30,6 @@ pub struct Agreement {
     /// The price lists, offers and shipping fees at the index of each of the `dates`.
     pub rules: BTreeMap<u64, PricingRules>,
     pub today: TermsDate,
-}
-
-/// The terms that replace the present rules in the calculation of an edit.
-#[derive(Debug)]
-pub struct AgreedBasket {
-    /// One for each line of the basket.
-    pub(super) lines: Vec<AgreedLine>,
-    /// The offers whose time and audience are not checked again.
-    pub(super) admitted: BTreeSet<Uid>,
-    /// The promotion of each coupon that the order has, by the coupon's code.
-    pub(super) coupons: BTreeMap<String, Uid>,
-    pub(super) gifts: Vec<BillLine>,
-    pub(super) shipping: AgreedShipping,
-}
-
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct AgreedShipping {
-    /// Applies unless the goods reach the threshold of free shipping.
-    pub fee_minor: Option<i64>,
-    pub tax_rate_ppm: Option<u32>,
 }
 
 pub(super) struct EditPricing<'a> {
@@ -209,4 +185,8 @@ impl EditPricing<'_> {
             tax_rate_ppm: Some(self.tax_rate_ppm(&template.tax_class, shipping.tax_rate_ppm)),
         })
     }
+}
+
+fn undiscounted(line: &BillLine) -> BillLine {
+    BillLine { discounts: Vec::new(), tax_minor: 0, payable_minor: 0, ..line.clone() }
 }

@@ -19,7 +19,7 @@ mod shipping;
 mod tax;
 mod worksheet;
 
-pub use self::agreement::{AgreedBasket, Agreement};
+pub use self::agreement::Agreement;
 pub use self::arithmetic::spread;
 pub(crate) use self::arithmetic::{allocate, round, share_of_units};
 pub use self::other_place::PlacedGoods;
