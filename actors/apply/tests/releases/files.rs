@@ -8,10 +8,11 @@ use std::{
 /// The release in development. Its recording may change until it is released.
 pub const CURRENT: &str = "0.9";
 
-/// The folders of all releases.
+/// The folders of all releases, sorted by name.
 pub fn releases(folder: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
-    let releases: Vec<PathBuf> = entries.filter(|path| path.is_dir()).collect();
+    let mut releases: Vec<PathBuf> = entries.filter(|path| path.is_dir()).collect();
+    releases.sort();
     assert!(releases.iter().any(|release| release.ends_with(CURRENT)), "{CURRENT} is not recorded");
     releases
 }

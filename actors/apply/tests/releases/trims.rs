@@ -85,8 +85,8 @@ fn every_range_reads_the_same_after_trims_and_digest_and_chain_hold() {
 
 /// The digest covers the catalogue with the hash of the segment, and all kept rows.
 #[test]
-fn the_archive_of_release_0_7_is_golden() {
-    let mut shop = shops().nth(6).unwrap();
+fn the_archive_of_release_0_5_is_golden() {
+    let mut shop = shops().nth(4).unwrap();
     trim(&mut shop, &[u64::MAX]);
     assert_eq!(format!("{:032x}", shop.machine.state().digest), "7e5c826a4c999a76c27ba9077733e86f");
 }
