@@ -11,6 +11,7 @@ mod facts;
 mod inbox;
 mod jobs;
 mod log;
+mod missed;
 mod recipients;
 mod resend;
 mod restock;

@@ -27,8 +27,8 @@ use serde_json::{Value, json};
 use crate::{
     demands::is_needless,
     facts::facts,
+    missed::is_missed,
     recipients::{address_of, language_of},
-    resend::is_missed,
     templates::{self, RenderedMessage},
 };
 

@@ -26,7 +26,7 @@ use agora_domain::{
     calls::CallAttempts,
     document::{DocumentBody, DocumentId, DocumentRequest},
     id::PrefixedId,
-    messages::{Audience, Notification, NotificationChannel, NotificationStatus, Scene},
+    messages::{Notification, NotificationChannel, NotificationStatus, Scene},
     people::Permission,
     time::Timestamp,
 };
@@ -37,13 +37,9 @@ use serde_json::{Value, json};
 use crate::{
     demands::{NOT_DUE, can_demand, is_needless},
     log::{ALL, shown},
+    missed::{READ_MAX, code_of_copy, is_missed, prohibition},
     recipients::channel_of,
 };
-
-/// The result of a message that has waited in vain.
-pub const LATE: &str = "it could not be sent within 24 hours";
-/// Maximum number of messages that are read of one list.
-const READ_MAX: usize = 200;
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -74,60 +70,6 @@ pub fn schemas() -> Value {
 struct FailedNotifications {
     since: String,
     before: Option<String>,
-}
-
-fn code_of_copy(original: Uid) -> String {
-    format!("resend:{original}")
-}
-
-/// Returns the reason why the messages of a scene are never sent again.
-fn prohibition(scene: Scene) -> Option<&'static str> {
-    match scene.audience() {
-        Audience::Mailbox if !matches!(scene, Scene::OrderLink | Scene::PaymentLink) => {
-            Some("the link of this message opens an account: request a new one")
-        }
-        Audience::Phone => Some("the code of this message opens an account: request a new one"),
-        Audience::Mailbox | Audience::Buyer | Audience::Staff => None,
-    }
-}
-
-/// Whether a message has failed, still applies, and has no copy.
-pub fn is_missed(api: &ApiState, view: &ReadView, id: Uid, message: &Notification) -> ApiResult<bool> {
-    let has_failed = match message.status {
-        NotificationStatus::Failed | NotificationStatus::DeadLetter => true,
-        // The request of a dropped `stock.back` waits again by itself.
-        NotificationStatus::Dropped => message.result.as_deref() == Some(LATE) && message.scene != Scene::StockBack,
-        NotificationStatus::Pending | NotificationStatus::Sent => false,
-    };
-    if !has_failed || message.scene == Scene::OpsAlert || prohibition(message.scene).is_some() {
-        return Ok(false);
-    }
-
-    Ok(view.document_by_code::<Notification>(&code_of_copy(id))?.is_none()
-        && !is_needless(view, message, api.shop.wall_ms())?
-        && !is_outdated(view, id, message)?)
-}
-
-/// Whether it confirms an order that is cancelled, or a later message replaces it.
-fn is_outdated(view: &ReadView, id: Uid, message: &Notification) -> ApiResult<bool> {
-    let Some(order) = message.order_id else { return Ok(false) };
-    let is_confirmation = matches!(message.scene, Scene::OrderConfirmed | Scene::OrderPaid | Scene::OrderNew);
-    if is_confirmation && view.order(order)?.is_none_or(|order| order.status().is_cancelled()) {
-        return Ok(true);
-    }
-
-    for later in view.document_ids::<Notification>(Notification::of_order(order), Some(id.into()), false).take(READ_MAX)
-    {
-        let Some(later) = view.content::<Notification>(later?.uid())? else { continue };
-        // The copies of release 0.8 have no code.
-        let is_copy = later.resend_of.is_some_and(|original| original.uid() == id);
-        let is_newer_status = message.scene == Scene::AftersaleUpdated
-            && (later.scene, later.medium, &later.about_id) == (message.scene, message.medium, &message.about_id);
-        if is_copy || is_newer_status {
-            return Ok(true);
-        }
-    }
-    Ok(false)
 }
 
 /// Returns the request that creates a copy, or `None` if no active channel carries the message.

@@ -33,8 +33,8 @@ use crate::{
     channels::{self, SEND_TIMEOUT, TURN_TIMEOUT},
     demands::{NOT_DUE, is_needless},
     facts::facts,
+    missed::LATE,
     recipients::{address_of, channel_of, is_robot, language_of},
-    resend::LATE,
     restock, templates,
 };
 
