@@ -105,6 +105,17 @@ async fn large_bodies_of_a_network_beyond_its_share_wait_for_each_other() {
     }
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_short_body_with_thousands_of_values_counts_as_large() {
+    let bench = Bench::without_jobs().await;
+    use_up_share(&bench);
+
+    let request = post("/api/v2/graphql", json!({"query": vec![1; 8_000]})).without("authorization").from(GREEDY);
+    let responses = join_all((0..110).map(|_| bench.send(request.clone()))).await;
+    assert!(responses.iter().any(|response| response.status == 400));
+    assert!(responses.iter().any(|response| response.status == 503));
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn uploads_that_stall_reject_no_order() {
     let bench = Bench::without_jobs().await;

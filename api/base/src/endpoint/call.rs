@@ -41,6 +41,8 @@ use crate::{
 
 /// Estimate of the processor time for parsing and checking one byte of JSON, in nanoseconds.
 const BYTE_NS: u64 = 40;
+/// A short body with more JSON values counts as large. An order of 100 lines has about 300.
+const QUICK_VALUES_MAX: usize = 500;
 /// Maximum number of lines that are priced for a buyer without a turn.
 const QUICK_LINES_MAX: usize = 10;
 
@@ -215,7 +217,8 @@ impl Call {
     /// # Errors
     /// 503 if too many large bodies are waiting.
     pub async fn pace_parsing(&self, bytes: &[u8], budget: &BodyBudget) -> ApiResult<()> {
-        if self.network.is_none() || bytes.len() <= body::PERMIT_BYTES {
+        let has_few_values = || bytes.split(|byte| matches!(byte, b',' | b'[' | b'{')).nth(QUICK_VALUES_MAX).is_none();
+        if self.network.is_none() || bytes.len() <= body::PERMIT_BYTES && has_few_values() {
             return Ok(());
         }
 

@@ -15,7 +15,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::{
-    FULFILMENT_LEVEL, Order, SkuId,
+    FULFILMENT_LEVEL, Order, OrderId, SkuId,
     aftersales::{CaseLine, ExchangeLine, ExchangePrices, ReturnWindow, exchange_line},
 };
 use serde::Serialize;
@@ -90,14 +90,19 @@ pub async fn respond(call: Call) -> ApiResult<Reply> {
     let id = call.order_in_path()?;
     let view = call.view(Reading::One).await?;
     call.require_level(FULFILMENT_LEVEL)?;
-    let (orders, rules) = (own_orders(&call, &view, id)?, call.api.shop.rules()?);
+    call.price_basket(CHOICES_MAX, move |call| show_returnable(call, &view, id)).await
+}
+
+fn show_returnable(call: &Call, view: &ReadView, id: OrderId) -> ApiResult<Reply> {
+    let orders = own_orders(call, view, id)?;
+    let rules = call.api.shop.rules()?;
     let (order, mut lines) = (&orders[0], Vec::new());
     let prices = view.exchange_prices(&orders, &rules, call.api.shop.wall_ms())?;
     for (progress, line_id) in order.line_progress().into_iter().zip(1..) {
         let unit = CaseLine::of(&orders, line_id, 1).map_err(|refusal| Problem::from(&refusal))?;
         let (gift, shipped, unshipped) = (unit.is_gift(&orders), progress.free(true), progress.free(false));
         let exchanges = if shipped > 0 && order.can_exchange(line_id) {
-            choices(&view, &rules, &orders, &unit, &prices)?
+            choices(view, &rules, &orders, &unit, &prices)?
         } else {
             Vec::new()
         };

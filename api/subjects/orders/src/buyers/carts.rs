@@ -268,13 +268,17 @@ async fn put_line(mut call: Call) -> ApiResult<Reply> {
 
 async fn set_line(call: &Call, quantity: u32) -> ApiResult<Reply> {
     let sku_id = call.id::<SkuId>("sku_id")?;
-    let (StoredCart { id, mut cart, .. }, view) = StoredCart::latest(call).await?;
+    let (StoredCart { id, mut cart, .. }, mut view) = StoredCart::latest(call).await?;
     let sku = find_sku(&view, sku_id)?;
-    let terms = &sku.terms;
+    let list_price = sku.terms.price;
     let mut price = None;
     if quantity > 0 && is_for_sale(call, &view, &sku)? {
-        cart.set_line(CartLine { sku_id, quantity, seen_price: terms.price.into() });
-        price = Some(CartQuote::new(call, &view, &cart)?.unit_price(sku_id).unwrap_or(terms.price).into());
+        cart.set_line(CartLine { sku_id, quantity, seen_price: list_price.into() });
+        let pricing = call.price_basket(cart.lines.len(), move |call| {
+            let quoted = CartQuote::new(call, &view, &cart)?.unit_price(sku_id);
+            Ok((Some(quoted.unwrap_or(list_price).into()), view, cart))
+        });
+        (price, view, cart) = pricing.await?;
     }
     count_size(call, &cart)?;
     let action = |price| CartAction::SetLine { sku_id, quantity, price };
