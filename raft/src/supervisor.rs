@@ -324,7 +324,7 @@ fn log_changes(core: &Core, logged: &mut Logged) {
             }
             ReachChange::Recovered(node) => tracing::info!(node, "a member can be reached again"),
             ReachChange::QuorumLost => {
-                tracing::error!("a majority of the voters cannot be reached; rejecting requests until it is back");
+                tracing::error!(target: "agora_raft::supervisor::majority", "a majority of the voters cannot be reached; rejecting requests until it is back");
             }
             ReachChange::QuorumRecovered => tracing::info!("a majority of the voters can be reached again"),
         }

@@ -43,8 +43,10 @@ use crate::config::{Config, LogFormat};
 /// Maximum time that the end of the process waits for the collector and the error tracker.
 const EXPORT_TIMEOUT: Duration = Duration::from_secs(2);
 /// Targets of the errors that openraft logs for messages of peers after its shutdown. Peers send
-/// them until they notice, so every orderly stop has some.
-const LATE_MESSAGES: [&str; 2] = ["openraft::raft::raft_inner", "openraft::raft::stream_append"];
+/// them until they notice, so every orderly stop has some. The last target reports a lost majority:
+/// when all nodes stop, the leader is still archiving after the others have gone.
+const LATE_MESSAGES: [&str; 3] =
+    ["openraft::raft::raft_inner", "openraft::raft::stream_append", "agora_raft::supervisor::majority"];
 
 static IS_STOPPING: AtomicBool = AtomicBool::new(false);
 static FILTER: OnceLock<Handle<EnvFilter, Registry>> = OnceLock::new();
