@@ -341,6 +341,7 @@ async fn a_query_beyond_a_limit_is_refused_with_advice() {
 }
 
 /// fxa #6876: aliases and fragments multiplied the work. graphene-django #1478: repeated fields and directives.
+/// graph-node #5404: aliases had no limit. graphql-php #1673: thousands of directives on one field.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_short_document_that_multiplies_its_work_is_refused_before_the_validation() {
     let bench = Bench::without_jobs().await;
@@ -359,6 +360,11 @@ async fn a_short_document_that_multiplies_its_work_is_refused_before_the_validat
         let response = bench.send(query(&document).without("authorization")).await.expect(200);
         assert!(text(&response["errors"][0]["message"]).contains(advice), "{document:.200}: {response}");
     }
+    let directives = query(&format!("{{ __typename {} }}", "@a".repeat(5_000))).without("authorization");
+    assert_eq!(bench.send(directives).await.expect(200)["data"]["__typename"], "Query");
+
+    // graphql-cop #43: fragments that overlap are no abuse.
+    data(&bench, "{ __typename ...f ...f } fragment f on Query { __typename }").await;
     data(&bench, "{ __type(name: \"Query\") { fields { name args { name type { name ofType { name } } } } } }").await;
 }
 

@@ -135,6 +135,22 @@ async fn uploads_that_stall_reject_no_order() {
     bench.write(post("/api/v2/categories", json!({})).bytes(large)).await.expect(201);
 }
 
+/// woocommerce #62473, prestashop #34415 and #38320: crawlers that combined filters made the shop unavailable.
+#[tokio::test(flavor = "multi_thread")]
+async fn searches_that_wait_delay_neither_other_visitors_nor_a_cart() {
+    let bench = Bench::without_jobs().await;
+    let search = get("/api/v2/storefront/products?q=tea&filter=Size:L&available=1").without("authorization");
+    bench.send(search.clone().from(OTHER)).await.expect(200);
+    use_up_share(&bench);
+    let _held = turn(&bench, GREEDY).await;
+
+    let mut crawler = Box::pin(join_all((0..20).map(|_| bench.send(search.clone().from(GREEDY)))));
+    assert!(crawler.as_mut().now_or_never().is_none());
+    bench.send(search.clone().from(OTHER)).await.expect(200);
+    bench.write(post("/api/v2/carts", json!({})).without("authorization").from(GREEDY)).await.expect(201);
+}
+
+/// magento2 #26231, bagisto #4680: each line made a cart slower.
 #[tokio::test(flavor = "multi_thread")]
 async fn only_a_large_cart_waits_for_a_turn() {
     let bench = Bench::without_jobs().await;
