@@ -2,8 +2,8 @@
 //! that serve orders.
 //!
 //! The work waits for a turn, and its processor time is charged to the buyer's network. A network that
-//! has used its share waits in a second queue, whose threads have a low priority. It is not rejected,
-//! because all buyers behind a front end's server have one address.
+//! has used its share waits in a second queue, whose threads have a low priority. It is rejected only
+//! after a long wait, because all buyers behind a front end's server have one address.
 
 use std::{
     cell::Cell,

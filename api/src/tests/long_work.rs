@@ -173,4 +173,9 @@ async fn only_a_large_cart_waits_for_a_turn() {
 
     drop(held);
     assert_eq!(eleventh.await["lines"].as_array().unwrap().len(), 11);
+
+    let _held = [turn(&bench, OTHER).await, turn(&bench, OTHER).await];
+    let read = get(&format!("/api/v2/carts/{}", text(&cart["id"]))).from(OTHER).without("authorization");
+    let read = read.header("authorization", &format!("Bearer {}", text(&cart["token"])));
+    bench.send(read).await.problem(503, "OVERLOADED");
 }

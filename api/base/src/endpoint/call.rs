@@ -260,13 +260,34 @@ impl Call {
     }
 
     /// Runs `price`, whose work is the lines of a basket times the shop's rules. A buyer's large basket
-    /// takes a [turn](WorkTurn). A long queue does not reject it, because it may follow a write.
+    /// takes a [turn](WorkTurn).
     ///
     /// # Errors
-    /// Those of `price`.
+    /// Those of `price`, and 503 if the work of others takes too long.
     pub async fn price_basket<T: Send + 'static>(
         &self,
         lines: usize,
+        price: impl FnOnce(&Self) -> ApiResult<T> + Send + 'static,
+    ) -> ApiResult<T> {
+        self.price_in_turn(lines, false, price).await
+    }
+
+    /// Like [`Self::price_basket`], for the response to a write that is done. A long queue does not reject it.
+    ///
+    /// # Errors
+    /// Those of `price`.
+    pub async fn price_written<T: Send + 'static>(
+        &self,
+        lines: usize,
+        price: impl FnOnce(&Self) -> ApiResult<T> + Send + 'static,
+    ) -> ApiResult<T> {
+        self.price_in_turn(lines, true, price).await
+    }
+
+    async fn price_in_turn<T: Send + 'static>(
+        &self,
+        lines: usize,
+        is_written: bool,
         price: impl FnOnce(&Self) -> ApiResult<T> + Send + 'static,
     ) -> ApiResult<T> {
         if self.network.is_none() || lines <= QUICK_LINES_MAX {
@@ -274,7 +295,11 @@ impl Call {
         }
 
         let call = Box::new(self.for_reading());
-        let turn = Box::pin(WorkTurn::take(&self.api, self.network)).await?;
+        let turn = if is_written {
+            Box::pin(WorkTurn::take(&self.api, self.network)).await?
+        } else {
+            Box::pin(WorkTurn::wait(&self.api, self.network)).await?
+        };
         Box::pin(turn.run(move || price(&call))).await?
     }
 

@@ -329,6 +329,7 @@ async fn show_read(call: &Call, view: ReadView, stored: StoredCart, success: Suc
 /// `view` is from before the write: waiting for a later one could fail a request that has succeeded.
 async fn show_written(call: &Call, view: ReadView, written: &Written, success: Success) -> ApiResult<Reply> {
     let stored = StoredCart::new(written_document(written)?)?;
-    let reply = call.price_basket(stored.cart.lines.len(), move |call| show_cart(call, &view, stored, success)).await?;
+    let reply =
+        call.price_written(stored.cart.lines.len(), move |call| show_cart(call, &view, stored, success)).await?;
     Ok(reply.written(written.index, written.replayed))
 }

@@ -35,12 +35,18 @@ const RECENT_MS: i64 = 7 * 24 * 60 * 60 * 1_000;
 const CLOCK_LEAD_MS: i64 = 60_000;
 /// Maximum number of carts that one request reads.
 const READS_MAX: usize = 500;
+/// Number of lines after which a request prices only small carts, because visitors choose the size.
+const LINES_MAX: usize = 5_000;
+const SMALL_CART_LINES: usize = 10;
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/carts/refused", Access::Shop, "listRefusedCarts", read)
             .needs(Permission::OrdersRead)
-            .about("Lists the open carts that the shop's limits refuse, among the latest 500 carts of seven days.")
+            .about(
+                "Lists the open carts that the shop's limits refuse, among the latest 500 carts of seven days. \
+                 After 5,000 lines, it skips carts with more than ten.",
+            )
             .gives("RefusedCarts"),
     ]
 }
@@ -82,11 +88,14 @@ fn refused_carts(api: &ApiState, view: &ReadView) -> ApiResult<Vec<Value>> {
     }
 
     let mut refused = Vec::new();
+    let mut lines_left = LINES_MAX;
     for document in view.carts_changed_between(now_ms - RECENT_MS, now_ms + CLOCK_LEAD_MS, READS_MAX)? {
         let cart: Cart = document.read()?;
-        if cart.status != CartStatus::Open {
+        if cart.status != CartStatus::Open || cart.lines.len() > lines_left.max(SMALL_CART_LINES) {
             continue;
         }
+        lines_left = lines_left.saturating_sub(cart.lines.len());
+
         let Ok(quote) = api.shop.quote(view, &purchase_of(&cart), &options)? else { continue };
         let reasons = reasons_against(&quote, &rules, &methods);
         if reasons.is_empty() {
