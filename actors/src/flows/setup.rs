@@ -1,7 +1,9 @@
 //! Sets up a shop, or gives it the defaults of a later release. All settings change in one transaction.
 
 use agora_domain::{
-    document::{CodedRefusal, DocumentBody, DocumentKind, DocumentOperation, DocumentRequest, TERMS_LEVEL},
+    document::{
+        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, DocumentOperation, DocumentRequest, TERMS_LEVEL,
+    },
     pricing::{CheckedRule, TaxSettings, TradeSettings},
     shop::{CheckoutSettings, GeneralSettings, ManualPayment, OpeningSettings, PROTECTED, ShopLanguage, ShopSetup},
     time::Timestamp,
@@ -20,11 +22,12 @@ fn request(kind: DocumentKind, operation: DocumentOperation) -> DocumentRequest 
 
 pub(super) async fn set_up(checkout: &Checkout<'_>, setup: &ShopSetup) -> FlowResult<Decided> {
     let lock = checkout.change_rules().await?;
-    let level = checkout.journal.feature_level();
     let (general, others) = {
         let rows = ReadView::of(checkout.rows.as_ref())?;
         let before: GeneralSettings = rows.content(GeneralSettings::KIND.only_id())?.unwrap_or_default();
         let earlier = before.set_up_at.and(before.currency);
+        // A script that repeats the setup must not take the defaults of releases that it does not know.
+        let level = if before.set_up_at.is_some() { AUDIT_LEVEL } else { checkout.journal.feature_level() };
         let trade: TradeSettings = rows.content(TradeSettings::KIND.only_id())?.unwrap_or_default();
         let chosen = before.language.filter(|language| *language != ShopLanguage::of_country(&trade.country));
         let general = GeneralSettings {
@@ -35,7 +38,7 @@ pub(super) async fn set_up(checkout: &Checkout<'_>, setup: &ShopSetup) -> FlowRe
             further_languages: before.further_languages.or_else(|| Some(vec![ShopLanguage::English])),
             public_url: setup.public_url.clone().or(before.public_url),
             set_up_at: before.set_up_at.or(Some(Timestamp::clamped(checkout.now_ms))),
-            defaults_level: (level >= TERMS_LEVEL).then_some(level),
+            defaults_level: (level >= TERMS_LEVEL).then_some(level).or(before.defaults_level),
             ..before
         };
         let mut others = Vec::new();

@@ -196,6 +196,19 @@ async fn an_older_shop_that_takes_the_offered_defaults_equals_a_new_one() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_repeated_setup_takes_none_of_the_offered_defaults() {
+    let bench = upgraded_shop(germany(), json!({"public_checkout": true})).await;
+    let later = offered(&bench).await;
+    bench.write(post(SETUP, germany())).await.expect(200);
+    assert_eq!(offered(&bench).await, later);
+
+    bench.write(post(DEFAULTS, json!({"take": []}))).await.expect(200);
+    bench.write(post(SETUP, germany())).await.expect(200);
+    assert!(offered(&bench).await.is_empty());
+    assert_eq!(off(&bench).await, later);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn taking_the_offered_defaults_keeps_what_the_merchant_has_chosen() {
     let chosen = json!({"line_quantity_max": null, "bank_transfer_overtime": "2d", "payment_methods": ["mock"]});
     let bench = upgraded_shop(germany(), chosen.clone()).await;
