@@ -1,13 +1,18 @@
 //! Records a payment without a provider. In a shop that is set up, cash or a transfer claims its
 //! reference, so that it pays a second order only if staff say so.
 
-use agora_domain::{Money, OrderCommand, OrderId, Uid, claim::ORDER_RECEIPTS, order::PaymentRequest};
+use agora_domain::{
+    Money, OrderCommand, OrderId, Uid,
+    claim::ORDER_RECEIPTS,
+    order::{PaymentMethod, PaymentRequest},
+};
 
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::{
         documents::take_name,
         order_steps::{levels_for, move_order, pay},
+        rule_checks::refuse,
     },
     read::ReadView,
 };
@@ -20,6 +25,14 @@ pub(super) async fn record(
     amount: Option<Money>,
     is_shared: bool,
 ) -> FlowResult<Decided> {
+    let is_all_in_cash = amount.is_none() && payment.method == PaymentMethod::CashOnDelivery;
+    if is_all_in_cash
+        && checkout.applied_rules()?.checkout.early_cash_needs_amount
+        && let Some(order) = ReadView::of(checkout.rows.as_ref())?.order(id)?
+    {
+        order.check_all_collected().map_err(|refusal| refuse(checkout, refusal))?;
+    }
+
     let name = payment.claim_name();
     let mut decided = if let Some(amount) = amount {
         let levels = levels_for(checkout, id)?;

@@ -42,6 +42,9 @@ pub struct CheckoutSettings {
     /// Whether another currency without a maximum is refused. Otherwise it has the shop's number.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub cash_on_delivery_listed_only: bool,
+    /// Whether cash that is confirmed between the first and the last parcel must state its amount.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub early_cash_needs_amount: bool,
     /// Maximum total that a visitor pays by transfer, for orders in the shop's currency.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bank_transfer_max_minor: Option<i64>,
@@ -94,6 +97,7 @@ impl Default for CheckoutSettings {
             public_checkout: true,
             cash_on_delivery_max: BTreeMap::new(),
             cash_on_delivery_listed_only: false,
+            early_cash_needs_amount: false,
             bank_transfer_max_minor: None,
             unpaid_share_max_bps: None,
             unpaid_allowance_units: None,
@@ -146,6 +150,7 @@ impl DocumentBody for CheckoutSettings {
             ("payment_methods=stripe", PAYMENTS_LEVEL),
             ("cash_on_delivery_max", AUDIT_LEVEL),
             ("cash_on_delivery_listed_only", AUDIT_LEVEL),
+            ("early_cash_needs_amount", TERMS_LEVEL),
             ("bank_transfer_max_minor", AUDIT_LEVEL),
             ("unpaid_share_max_bps", AUDIT_LEVEL),
             ("unpaid_allowance_units", TERMS_LEVEL),

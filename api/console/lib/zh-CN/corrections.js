@@ -49,4 +49,7 @@ export default {
   'The buyer may keep {gifts} for free': '买家可免费保留{gifts}',
   'To withhold its value instead, refund by item without it.': '如需扣除赠品价值，请按商品退款且不选赠品。',
   'Gifts kept for free': '免费保留的赠品',
+  'Cash before the last parcel needs its amount': '未发完货时确认代收款须填写金额',
+  'Some items have not been shipped. What you confirm for them now, the carrier will not collect.':
+    '部分商品尚未发货。现在为它们确认的金额，快递将不再代收。',
 };

@@ -17,6 +17,7 @@ import { useIsOwnReceipt } from '../../components/approval.js';
 import { paymentMethods } from '../../components/choices.js';
 import { Amount, Check, Select, Text } from '../../components/fields.js';
 import { Dialog } from '../../components/overlay.js';
+import { Banner } from '../../components/state.js';
 import { NewCaseDialog } from './new-case.js';
 import { hasPayLink, PayLink } from './pay-link.js';
 import { amountDue } from './payment.js';
@@ -50,6 +51,7 @@ function payments(order, methods = []) {
   const isDue = due && order.status !== 'DEPOSIT_PAID';
   const isInParts = !order.payments?.length && !!due?.amount;
   const provider = MANUAL.find(one => one === order.payment_provider);
+  const collectsLater = provider === 'cash_on_delivery' && isToShip(order);
   return [
     {
       path: 'confirm-payment',
@@ -62,10 +64,16 @@ function payments(order, methods = []) {
       verbOf: ({ amount: entered = due }) =>
         entered.amount >= 0 ? t('Confirm {amount}', { amount: money(entered) }) : undefined,
       done: t('Payment received'),
-      initial: { ...expected, provider: provider ?? MANUAL[0], amount: isInParts ? due : undefined },
+      initial: { ...expected, provider: provider ?? MANUAL[0], amount: isInParts ? (order.due_for_shipped ?? due) : undefined },
       // The same amount with the same reference is the same money, which the server does not count again.
       unchanged: t('This payment is already recorded. For a further one, enter another reference.'),
       form: field => html`
+        ${collectsLater && html`
+          <${Banner}
+            tone="warn"
+            text=${t('Some items have not been shipped. What you confirm for them now, the carrier will not collect.')}
+          />
+        `}
         ${isInParts && html`
           <${Amount}
             ...${field('amount', t('Amount received'))}

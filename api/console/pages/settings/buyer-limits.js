@@ -64,6 +64,7 @@ export function CashCurrencies({ values, field, set }) {
       ...${field('cash_on_delivery_listed_only', t('Refuse currencies without a limit'))}
       help=${t('Otherwise the same number applies to them, whatever it is worth.')}
     />
+    <${Check} look="switch" ...${field('early_cash_needs_amount', t('Cash before the last parcel needs its amount'))} />
   `;
 }
 

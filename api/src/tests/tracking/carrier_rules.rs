@@ -157,3 +157,23 @@ async fn a_response_counts_the_labels_of_sf_express_that_the_shops_have_replaced
         assert_eq!((got.status, got.header("x-replaced-labels")), (200, replaced), "{query}");
     }
 }
+
+#[tokio::test]
+async fn the_cash_of_the_first_parcel_does_not_pay_the_second() {
+    let (depot, _) = Depot::with_sf().await;
+    let protection = ask(Method::PATCH, "/api/v2/config/checkout").json(&json!({"early_cash_needs_amount": true}));
+    depot.bench.write(protection.header("if-match", "*")).await.expect(200);
+    let order_no = depot.order().await;
+    let confirm = |body: Value| depot.bench.write(post(&format!("/api/v2/orders/{order_no}/confirm-payment"), body));
+    depot.ship(&order_no, "manual", None).await;
+
+    let refused = confirm(json!({"provider": "cash_on_delivery"})).await.problem(409, "PRICE_CHANGED");
+    assert_eq!(refused["details"]["due_for_shipped"], money(1_050));
+    let partly = confirm(json!({"provider": "cash_on_delivery", "amount": money(1_050)})).await.expect(200);
+    assert_eq!(partly["due_for_shipped"], money(0));
+
+    depot.settled(&depot.ship(&order_no, "sf", None).await).await;
+    assert_eq!(depot.fake.parcels().orders[0]["serviceList"][0]["value"], "10.50");
+    let paid = confirm(json!({"provider": "cash_on_delivery", "reference": "second"})).await.expect(200);
+    assert_eq!(paid.get("amount_due"), None);
+}

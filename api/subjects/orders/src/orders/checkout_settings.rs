@@ -85,6 +85,7 @@ pub fn schemas() -> Value {
     let others = [
         ("cash_on_delivery_max", by_currency),
         ("cash_on_delivery_listed_only", boolean()),
+        ("early_cash_needs_amount", boolean()),
         ("free_skus_blocked", boolean()),
         ("paused_shipping_blocked", boolean()),
         ("unproven_profiles_removed", boolean()),
@@ -122,6 +123,8 @@ struct CheckoutPatch {
     cash_on_delivery_max: Option<Option<BTreeMap<String, Option<Whole>>>>,
     #[serde(default, deserialize_with = "nullable")]
     cash_on_delivery_listed_only: Option<Option<bool>>,
+    #[serde(default, deserialize_with = "nullable")]
+    early_cash_needs_amount: Option<Option<bool>>,
     #[serde(default, deserialize_with = "nullable")]
     bank_transfer_max_minor: Option<Option<Whole>>,
     #[serde(default, deserialize_with = "nullable")]
@@ -190,6 +193,7 @@ impl CheckoutPatch {
             changes.set(name, given.map(|limit| check.whole(format_args!("/{name}"), limit?, min, max)));
         }
         changes.set("cash_on_delivery_listed_only", self.cash_on_delivery_listed_only);
+        changes.set("early_cash_needs_amount", self.early_cash_needs_amount);
         changes.set("free_skus_blocked", self.free_skus_blocked);
         changes.set("paused_shipping_blocked", self.paused_shipping_blocked);
         changes.set("unproven_profiles_removed", self.unproven_profiles_removed);

@@ -21,6 +21,8 @@ pub struct OrderProgressView {
     pub(super) address: Option<Address>,
     #[serde(skip_serializing_if = "Option::is_none")]
     amount_due: Option<MoneyView>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    due_for_shipped: Option<MoneyView>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     open_payment_ids: Vec<DocumentId<Payment>>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -128,6 +130,7 @@ impl From<&Order> for OrderProgressView {
         Self {
             address: order.address().cloned(),
             amount_due: order.amount_due().map(MoneyView::from),
+            due_for_shipped: order.due_for_shipped().map(MoneyView::from),
             open_payment_ids: order.open_attempts().iter().map(|attempt| attempt.payment.into()).collect(),
             payment_in_transit: order.transit_until_ms().is_some(),
             test: order.is_test(),

@@ -65,6 +65,7 @@ pub fn schemas() -> Value {
             ("carrier?", string()),
             ("address?", of("Address")),
             ("amount_due?", of("Money")),
+            ("due_for_shipped?", of("Money")),
             ("open_payment_ids?", array(id("pay_"))),
             ("payment_in_transit?", boolean()),
             ("test?", boolean()),
