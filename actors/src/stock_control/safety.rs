@@ -37,8 +37,13 @@ async fn calculate_all(worker: &StockWorker, list: ListKey) -> WorkResult {
         after = Some(document.id);
         let policy: SafetyPolicy = document.read()?;
         let sales = daily_sales(worker, policy.sku_id, policy.window_days.unwrap_or_default() as usize).await?;
-        let (levels, inputs) = sales.iter().filter_map(|(at, sales)| policy.calculate(*at, sales)).unzip();
-        if policy.computed.is_none() || inputs != policy.inputs {
+        let Some(sku) = worker.view()?.sku(policy.sku_id)? else { continue };
+        let (levels, inputs): (Vec<_>, Vec<_>) = sales
+            .iter()
+            .filter_map(|(at, sales)| policy.calculate(*at, sales))
+            .map(|(level, inputs)| (policy.limited(level, sku.locations().at(level.location_id).unreserved()), inputs))
+            .unzip();
+        if policy.computed.is_none() || inputs != policy.inputs || levels != policy.locations {
             worker.perform::<SafetyPolicy>(&document, &(levels, inputs)).await?;
         }
     }

@@ -53,6 +53,13 @@ impl SafetyPolicy {
         };
         Some((SafetyLevel { location_id, quantity }, inputs))
     }
+
+    /// Limits a calculated level to half of the location's unreserved units, unless the policy has its
+    /// own maximum. After one very large order, the formula asks for more than all of them.
+    pub fn limited(&self, level: SafetyLevel, unreserved: u64) -> SafetyLevel {
+        let half = u32::try_from(unreserved / 2).unwrap_or(u32::MAX);
+        SafetyLevel { quantity: level.quantity.min(self.quantity_max.unwrap_or(half)), ..level }
+    }
 }
 
 fn decimal(thousandths: u128) -> Option<Number> {

@@ -74,4 +74,5 @@ export default {
   'Buyers can’t order these units.': '这部分库存不对买家销售。',
   'The chance that the stock lasts until the next delivery.': '下次到货前不缺货的概率。',
   'Days of sales to use': '参考销量的天数',
+  'Half of the unreserved stock': '未占用库存的一半',
 };

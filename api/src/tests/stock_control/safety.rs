@@ -51,3 +51,17 @@ async fn an_invalid_policy_changes_nothing() {
     let unknown = Watched { sku: "sku_00000000000000000000000099".into(), ..shop };
     unknown.put_policy("*", json!({"mode": "MANUAL"})).await.problem(404, "NOT_FOUND");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn one_large_order_leaves_half_of_the_rest_for_sale() {
+    let shop = Watched::with(25).await;
+    shop.sell(14).await;
+    shop.order(2).await.expect(201);
+    for (quantity_max, withheld, available) in [(None, 4, 5), (Some(50), 18, 0)] {
+        let policy =
+            json!({"mode": "DYNAMIC", "service_level": 0.95, "lead_time_days": 4, "quantity_max": quantity_max});
+        shop.put_policy("*", policy).await.expect(200);
+        shop.until(&shop.policy_path(), |policy| policy["computed"] == withheld).await;
+        assert_eq!(shop.bench.stock(&shop.sku).await, (11, 2, available));
+    }
+}
