@@ -18,8 +18,8 @@ use agora_domain::{
     id::PrefixedId,
     payments::ProviderAccount,
     pricing::{
-        CouponBatch, FlashSale, PricingRules, Promotion, RuleSet, ShippingMethod, ShippingTemplate, TaxSettings,
-        TradeSettings, UnitPrices,
+        Coupon, CouponBatch, FlashSale, PricingRules, Promotion, RuleSet, ShippingMethod, ShippingTemplate,
+        TaxSettings, TradeSettings, UnitPrices,
     },
     shop::{CheckoutSettings, GeneralSettings, OfferedLanguages, OpeningSettings, Rounding},
     sku::LocationId,
@@ -80,6 +80,12 @@ pub struct ShopRules {
 }
 
 impl ShopRules {
+    /// Returns a stored coupon with the extension of its batch.
+    pub fn extended(&self, coupon: Coupon) -> Coupon {
+        let batch = self.pricing.set().batches.get(&coupon.batch_id.uid());
+        coupon.extended_by(batch.map(Arc::as_ref))
+    }
+
     /// The first call reads all price lists, which takes long.
     pub fn unit_prices(&self) -> &UnitPrices {
         self.unit_prices.get_or_init(|| UnitPrices::new(&self.pricing))

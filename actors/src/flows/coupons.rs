@@ -122,7 +122,8 @@ async fn claim(checkout: &Checkout<'_>, code: &str, customer: AccountId, is_by_s
 
 async fn revoke(checkout: &Checkout<'_>, id: Uid, reason: &str) -> FlowResult<Decided> {
     // An action does not know the time.
-    let coupon = ReadView::of(checkout.rows.as_ref())?.content::<Coupon>(id)?;
+    let rules = checkout.applied_rules()?;
+    let coupon = ReadView::of(checkout.rows.as_ref())?.content::<Coupon>(id)?.map(|coupon| rules.extended(coupon));
     if let Some(coupon) = coupon.filter(|coupon| coupon.status_at(checkout.now_ms) == CouponStatus::Expired) {
         return Err(refuse(checkout, Coupon::unavailable(&coupon.code, RejectionReason::Ended)));
     }

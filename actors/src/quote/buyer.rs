@@ -96,7 +96,7 @@ pub(super) fn coupons(supply: &Supply<'_>, purchase: &Purchase) -> Result<Vec<En
         let code = Coupon::normal_code(typed);
         let mut found = Vec::new();
         for id in coupon_ids(supply, &code, purchase.account)? {
-            found.extend(supply.coupon(id)?.map(|coupon| (id, coupon)));
+            found.extend(supply.coupon(id)?.map(|coupon| (id, supply.rules.extended(coupon))));
         }
         Ok(EnteredCoupon { code, found })
     };

@@ -44,7 +44,7 @@ function Form(form) {
         ${rule.id && html`<${Issued} batch=${rule} locked=${locked} />`}
       </div>
       <fieldset class="stack bare" disabled=${locked}>
-        <${Card} title=${t('Can be used')} foot=${rule.id && t('Changes apply only to coupons that are issued later.')}>
+        <${Card} title=${t('Can be used')}>
           <div class="stack">
             <${ScheduleFields} field=${field} />
             <${Check}
@@ -53,6 +53,13 @@ function Form(form) {
               onInput=${(/** @type {boolean} */ on) => set({ valid_for: on ? '7d' : null })}
             />
             ${values.valid_for && html`<${Period} ...${field('valid_for', t('Valid for'))} />`}
+            ${rule.id && html`
+              <${Moment}
+                end
+                ...${field('extended_until', t('Extend issued coupons until'))}
+                help=${t('Also those that have expired. The batch and its promotion must run at least as long.')}
+              />
+            `}
           </div>
         <//>
         <${Card} title=${t('Can be claimed')}>

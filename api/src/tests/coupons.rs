@@ -236,3 +236,25 @@ async fn the_audit_trail_shows_the_number_and_the_worth_of_new_coupons() {
         assert_eq!(latest().await, expected(1));
     }
 }
+
+#[tokio::test]
+async fn a_batch_extends_its_expired_coupons() {
+    let bench = Bench::start().await;
+    let sku = bench.sku("TEA", 1000, 5).await;
+    let customer = bench.account(0).await;
+    let (path, _) = batch(&bench, "PAST", json!({"print": 3, "ends_at": "2020-01-01"})).await;
+    let [used, leaked, unused]: [String; 3] = codes(&bench, "status_in=EXPIRED").await.try_into().unwrap();
+    let buy =
+        |code: &str| post("/api/v2/orders", merge([order(&customer, &[(&sku, 1)]), json!({"coupon_codes": [code]})]));
+
+    bench.write(patch(&path, 1, json!({"extended_until": "2099-01-01"}))).await.problem(400, "VALIDATION_FAILED");
+    bench.write(patch(&path, 1, json!({"ends_at": "2099-01-01", "extended_until": "2099-01-01"}))).await.expect(200);
+    bench.write(buy(&used)).await.expect(201);
+    bench.write(revoke(&leaked)).await.expect(200);
+    assert_eq!(codes(&bench, "status_in=AVAILABLE").await, [unused.as_str()]);
+    let file = bench.send(get("/api/v2/exports/coupons")).await;
+    assert!(String::from_utf8_lossy(&file.body).contains(&unused));
+
+    bench.write(patch(&path, 2, json!({"extended_until": null}))).await.expect(200);
+    bench.write(buy(&unused)).await.problem(409, "COUPON_INVALID");
+}

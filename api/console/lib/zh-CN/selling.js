@@ -293,7 +293,9 @@ export default {
   'Publish one code for everyone, issue coupons to customers, or print individual codes.':
     '可以公布通用券码、向顾客定向发券，或批量生成独立券码。',
   'Individual codes': '一券一码',
-  'Changes apply only to coupons that are issued later.': '修改仅对之后发放的优惠券生效。',
+  'Extend issued coupons until': '已发放的优惠券延期至',
+  'Also those that have expired. The batch and its promotion must run at least as long.':
+    '包括已过期的。批次及其促销活动不得早于此时结束。',
 
   // Promotions
   Discount: '优惠',

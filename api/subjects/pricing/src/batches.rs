@@ -52,7 +52,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .gives("CouponBatch"),
         routes::patch(&FORM, ONE, "changeCouponBatch")
             .needs(Permission::PromotionsWrite)
-            .about("Changes a coupon batch, if `If-Match` names its version. Existing coupons keep their terms.")
+            .about("Changes a coupon batch, if `If-Match` names its version. `extended_until` extends its coupons.")
             .takes("CouponBatchPatch")
             .gives("CouponBatch"),
         documents::delete::<CouponBatch>(ONE, "deleteCouponBatch")
@@ -93,6 +93,7 @@ fn fields() -> Vec<FormField> {
         optional("ends_at", FieldType::End),
         optional("valid_for", FieldType::Duration),
         flag("return_on_refund"),
+        optional("extended_until", FieldType::End),
     ]
 }
 

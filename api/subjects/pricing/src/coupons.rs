@@ -129,7 +129,7 @@ struct CouponRevocationBody {
 
 /// Shows a coupon with its current status. The reason of a revocation is for staff only.
 fn show(call: &Call, document: &Document) -> ApiResult<Value> {
-    let mut coupon: Coupon = document.read()?;
+    let mut coupon = call.api.shop.rules()?.extended(document.read()?);
     coupon.status = coupon.status_at(now_ms());
     coupon.revoke_reason.take_if(|_| call.caller.account.is_some());
     Ok(json!(DocumentView::with(coupon, document, document.index)))

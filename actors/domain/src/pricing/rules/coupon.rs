@@ -178,6 +178,14 @@ impl Coupon {
         rest.is_some_and(|rest| rest.is_empty() || (rest.starts_with('-') && rest.len() == 1 + RANDOM_CHARS))
     }
 
+    /// Returns the coupon with the end that its batch gives it now. This is not stored, so that one write
+    /// extends any number of coupons.
+    #[must_use]
+    pub fn extended_by(self, batch: Option<&CouponBatch>) -> Self {
+        let Some(until) = batch.and_then(|batch| batch.extended_until) else { return self };
+        Self { ends_at: self.ends_at.map(|end| end.max(until)), ..self }
+    }
+
     /// Returns the status that readers see. No timer expires a coupon.
     pub fn status_at(&self, now_ms: i64) -> CouponStatus {
         let has_ended = self.ends_at.is_some_and(|end| now_ms >= end.ms());

@@ -10,6 +10,7 @@ use super::{
 use crate::{
     document::{
         DocumentBody, DocumentId, DocumentKind, DocumentList, DocumentReference, ListKey, NoAction, SELLING_LEVEL,
+        TERMS_LEVEL,
     },
     id::{AccountId, PrefixedId, Uid},
     people::{AuditTopic, Permission},
@@ -53,6 +54,9 @@ pub struct CouponBatch {
     /// Whether a coupon becomes available again when its order is refunded in full.
     #[serde(default)]
     pub return_on_refund: bool,
+    /// Coupons that would expire earlier, or have expired, are valid until this time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub extended_until: Option<Timestamp>,
 }
 
 impl CouponBatch {
@@ -110,6 +114,8 @@ impl CheckedRule for CouponBatch {
             "must be before ends_at",
         );
         check.range("/valid_for", self.valid_for, VALID_FOR_MIN, VALID_FOR_MAX);
+        let outlasts_batch = self.extended_until.zip(self.ends_at).is_some_and(|(until, end)| until > end);
+        check.require(!outlasts_batch, "/extended_until", "must not be after ends_at");
         check.0
     }
 }
@@ -124,7 +130,7 @@ impl DocumentBody for CouponBatch {
         read_permission: Permission::PromotionsRead,
         audit_topic: AuditTopic::Prices,
         level: SELLING_LEVEL,
-        additions: &[],
+        additions: &[("extended_until", TERMS_LEVEL)],
     };
     type Action = NoAction;
 

@@ -37,13 +37,14 @@ pub async fn export(call: Call) -> ApiResult<Reply> {
         None => ListKey::ALL,
     };
     let (masks, now_ms) = (call.code_masks()?, now_ms());
+    let rules = call.api.shop.rules()?;
     download(&call, rows, "coupons", format, move |rows, output| {
         let mut file = TableWriter::begin(output, format, "Coupons", COLUMNS)?;
         let is_unused =
             |coupon: &Coupon| coupon.customer_id.is_none() && coupon.status_at(now_ms) == CouponStatus::Available;
         for id in rows.document_ids::<Coupon>(key, None, false) {
             let coupon = rows.content::<Coupon>(id.map_err(io::Error::other)?.uid()).map_err(io::Error::other)?;
-            let Some(coupon) = coupon.filter(is_unused) else { continue };
+            let Some(coupon) = coupon.map(|coupon| rules.extended(coupon)).filter(is_unused) else { continue };
             match masks.as_ref().map_or(Ok(None), |masks| masks.of_coupon(&coupon))? {
                 Some(mask) => file.row(&[mask.as_str(), HIDDEN])?,
                 None => file.row(&[coupon.code.as_str(), ""])?,
