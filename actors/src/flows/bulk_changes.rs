@@ -54,7 +54,12 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &DocumentRequest) 
         };
         match result {
             ProductResult::Unchanged => results.unchanged += 1,
-            ProductResult::Failed(failure) => results.add_failure(failure),
+            ProductResult::Failed(failure) => {
+                let part = failure.part(id, results.failed, checkout.now_ms);
+                let part_id = checkout.ids.next(checkout.now_ms, checkout.reign);
+                Box::pin(documents::create(checkout, part_id, &part, &mut decided)).await?;
+                results.add_failure(failure);
+            }
             ProductResult::Changed(mut one, own_sales) => {
                 results.changed += 1;
                 sales.extend(own_sales);

@@ -47,7 +47,7 @@ export default function Products() {
           ${may('catalog:write') && add()}
         `
       }>
-      <${BulkProgress} />
+      <${BulkProgress} menu=${BulkMenu} />
       <${DataTable}
         id="products"
         label=${t('Products')}

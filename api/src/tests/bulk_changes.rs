@@ -234,3 +234,30 @@ async fn a_cancelled_change_makes_no_further_step() {
     assert_eq!(bench.send(get(BULK)).await.expect(200)["data"][0]["status"], "CANCELLED");
     assert_eq!(price_of(&bench, "TEA-0"), 1_000);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn all_failures_are_listed_and_can_be_changed_alone() {
+    let bench = Bench::start().await;
+    product(&bench, "TEA", &[1_000]).await;
+    // Long titles fill the results with few products.
+    for at in 0..80 {
+        let variants = json!([{"code": format!("PIN-{at}"), "price": money(100)}]);
+        bench
+            .write(post(PRODUCTS, json!({"title": format!("{at} {}", "针".repeat(150)), "variants": variants})))
+            .await
+            .expect(201);
+    }
+    let cheaper = post(BULK, json!({"filter": {}, "change": {"price": {"by_minor": -100}}}));
+    let bulk = ended(&bench, &bench.write(cheaper).await.expect(202)).await;
+    assert!(bulk["results"]["failures"].as_array().unwrap().len() < 80);
+
+    let listed = bench.send(get(&format!("{BULK}/{}/failures?limit=200", text(&bulk["id"])))).await.expect(200);
+    assert_eq!(listed["data"][0], bulk["results"]["failures"][0]);
+    assert_eq!(listed["data"][79]["code"], "PRICE_OUT_OF_RANGE");
+
+    let mut again = json!({"failed_in": bulk["id"], "change": {"price": {"by_minor": -10}}});
+    assert_eq!(run(&bench, again.clone()).await["changed"], 80);
+    assert_eq!(["TEA-0", "PIN-79"].map(|code| price_of(&bench, code)), [900, 90]);
+    again["filter"] = json!({});
+    bench.write(post(BULK, again)).await.problem(400, "VALIDATION_FAILED");
+}

@@ -20,7 +20,7 @@ pub const BULK_PRODUCTS_MAX: usize = 50_000;
 const PART_IDS: usize = 2_000;
 /// Time after which the parts are removed.
 const PARTS_LIFETIME_MS: i64 = 30 * DAY_MS;
-/// Size of the failures as JSON from which further ones are only counted.
+/// Size of the failures as JSON from which further ones are only in their parts.
 const FAILURES_BYTES_MAX: usize = 36 * 1_024;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -47,6 +47,16 @@ impl BulkFailure {
         let details: Value = serde_json::from_str(&refusal.details).unwrap_or_default();
         let code = details["reason"].as_str().map_or(refusal.code, str::to_owned);
         Self { product_id: product.into(), title, code, message: refusal.detail }
+    }
+
+    /// Returns the part that keeps the failure at a position. Its owner is the id of the bulk change.
+    pub fn part(&self, bulk: Uid, position: usize, now_ms: i64) -> ImportPart {
+        ImportPart {
+            owner: bulk.to_string(),
+            number: position as u64,
+            data: json!(self).to_string(),
+            expires_at: Timestamp::clamped(now_ms.saturating_add(PARTS_LIFETIME_MS)),
+        }
     }
 }
 

@@ -117,4 +117,5 @@ export default {
   'Deleted: {what}. Repeat it for the rest.': '已删除：{what}。请再次操作以删除其余图片。',
   'The image is in use again, or an import is running.': '这张图片已重新被使用，或有导入正在进行。',
   'An import is running and may need images. Wait for its end.': '有导入正在进行，可能会用到图片。请等待导入结束。',
+  'Change only these': '只修改这些商品',
 };

@@ -151,7 +151,7 @@ function kinds({ categories, taxClasses }) {
   ];
 }
 
-/** @param {{ selection: object, count: number, onStarted: () => void }} props `selection` has the `product_ids` or the `filter`. */
+/** @param {{ selection: object, count: number, label?: string, onStarted: () => void }} props `selection` is a part of the body. */
 export function BulkMenu(props) {
   const [chosen, choose] = useState(-1);
   const tree = useList('/categories/tree').data?.data ?? [];
@@ -164,7 +164,7 @@ export function BulkMenu(props) {
       size="s"
       label=${
         html`
-          ${t('Change selected')}
+          ${props.label ?? t('Change selected')}
           <${Icon} name="chevron-down" size="s" />
         `
       }>

@@ -1,6 +1,6 @@
 // The bulk changes that are running or have just ended. The server makes them, so the page may be closed.
 
-import { useRefreshEvery, useResource } from '../../lib/api.js';
+import { get, useRefreshEvery, useResource } from '../../lib/api.js';
 import { clock } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
 import { href } from '../../lib/router.js';
@@ -8,7 +8,9 @@ import { may } from '../../lib/session.js';
 import { html, useState } from '../../lib/ui.js';
 import { Button, usePost } from '../../components/actions.js';
 import { Icon, Time, Tool } from '../../components/basic.js';
+import { useWrite } from '../../components/edit.js';
 import { Card, Meter } from '../../components/page.js';
+import { Reason } from '../../components/state.js';
 
 /** @typedef {import('../../types').BulkChange} BulkChange */
 
@@ -17,7 +19,8 @@ const SHOWN_MAX = 10;
 const SHOWN_MS = 86_400_000;
 const CLOSED = 'agora.closed-bulk-changes';
 
-export function BulkProgress() {
+/** @param {{ menu: Function }} props `menu` offers the changes for a selection. */
+export function BulkProgress({ menu }) {
   /** @type {BulkChange[]} */
   const all = useResource('/bulk-changes', { limit: SHOWN_MAX }).data?.data ?? [];
   const [closed, setClosed] = useState(localStorage.getItem(CLOSED) ?? '');
@@ -35,11 +38,11 @@ export function BulkProgress() {
     clock() - Date.parse(one.updated_at) < SHOWN_MS && (one === all[0] || one.results.failed > 0 || !!one.error);
   return all
     .filter(one => one.status === 'RUNNING' || (isNews(one) && !closed.includes(one.id)))
-    .map(one => html`<${Progress} key=${one.id} of=${one} onClose=${() => close(one)} />`);
+    .map(one => html`<${Progress} key=${one.id} of=${one} menu=${menu} onClose=${() => close(one)} />`);
 }
 
-/** @param {{ of: BulkChange, onClose: () => void }} props */
-function Progress({ of: { id, status, total, results, error, created_at }, onClose }) {
+/** @param {{ of: BulkChange, menu: Function, onClose: () => void }} props */
+function Progress({ of: { id, status, total, results, error, created_at }, menu, onClose }) {
   const { busy, post, failure } = usePost();
   const done = results.changed + results.unchanged + results.failed;
   const n = results.changed;
@@ -79,14 +82,47 @@ function Progress({ of: { id, status, total, results, error, created_at }, onClo
         ${isRunning && html`<${Meter} part=${done / total} />`}
         ${error && html`<p class="small bad">${error}</p>`}
         ${results.failed > 0 && html`
-          <${Failures}
-            of=${results}
-            text=${t('{n} product couldn’t be changed|{n} products couldn’t be changed', { n: results.failed })}
-          />
+          <${FailurePages} id=${id} results=${results}>
+            ${!isRunning && may('catalog:write') && html`
+              <${menu} label=${t('Change only these')} selection=${{ failed_in: id }} count=${results.failed} onStarted=${onClose} />
+            `}
+          <//>
         `}
         ${failure}
       </div>
     <//>
+  `;
+}
+
+/** Begins with the failures that a change contains. @param {{ id: string, results: BulkChange['results'], children: any }} props */
+function FailurePages({ id, results, children }) {
+  const [read, setRead] = useState({ failures: /** @type {typeof results.failures} */ ([]), cursor: undefined });
+  const { busy, problem, run } = useWrite(() => {});
+  const failures = read.failures.length > results.failures.length ? read.failures : results.failures;
+  const readMore = async () => {
+    let { cursor } = read;
+    const all = cursor ? [...read.failures] : [];
+    do {
+      const { body } = await get(`/bulk-changes/${id}/failures`, { limit: 200, cursor });
+      all.push(...body.data);
+      cursor = body.next_cursor ?? undefined;
+    } while (cursor && all.length < 2 * failures.length);
+    setRead({ failures: all, cursor });
+  };
+  return html`
+    <${Failures}
+      of=${{ ...results, failures }}
+      text=${t('{n} product couldn’t be changed|{n} products couldn’t be changed', { n: results.failed })}
+    />
+    <${Reason} of=${problem} />
+    <div class="line">
+      ${failures.length < results.failed && html`
+        <${Button} icon="chevron-down" size="s" busy=${busy} onClick=${() => run(readMore)}>
+          ${t('Show more')}
+        <//>
+      `}
+      ${children}
+    </div>
   `;
 }
 

@@ -12,7 +12,10 @@ use agora_api_base::{
         json_text, path_id, show_written,
     },
     endpoint::{Call, Endpoint, written_document},
-    request::body::{Nothing, parse_or_empty},
+    request::{
+        body::{Nothing, parse_or_empty},
+        headers::Reading,
+    },
     response::{
         money::MoneyView,
         page,
@@ -23,7 +26,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::{
-    AUDIT_LEVEL, Command, Sku, Uid,
+    AUDIT_LEVEL, Command, Document, Sku, Uid,
     catalogue::{
         BULK_PRODUCTS_MAX, BulkAction, BulkChange, BulkFailure, BulkResults, ImportPart, Product, ProductEdit,
         ProductFields, RequestedSku, VariantSale,
@@ -70,8 +73,18 @@ pub fn endpoints() -> Vec<Endpoint> {
             .gives("BulkChangePage"),
         documents::read::<BulkChange>("/api/v2/bulk-changes/{bulk_change_id}", "getBulkChange")
             .needs(Permission::CatalogRead)
-            .about("Returns the progress of a bulk change, and the products that have failed.")
+            .about("Returns the progress of a bulk change, and the first products that have failed.")
             .gives("BulkChange"),
+        Endpoint::get(
+            "/api/v2/bulk-changes/{bulk_change_id}/failures",
+            Access::Shop,
+            "listBulkFailures",
+            list_failures,
+        )
+        .needs(Permission::CatalogRead)
+        .about("Lists all products that have failed in a bulk change. They are kept for 30 days.")
+        .reads(&["limit", "cursor"])
+        .gives("BulkFailurePage"),
         Endpoint::write(Method::POST, "/api/v2/bulk-changes/{bulk_change_id}/cancel", "cancelBulkChange", cancel)
             .needs(Permission::CatalogWrite)
             .about("Stops a bulk change, unless it has ended. Products that were changed stay so.")
@@ -95,6 +108,7 @@ pub fn schemas() -> Value {
         "BulkChangePage": page::schema("BulkChange"),
         "BulkResults": object([("changed", count()), ("unchanged", count()), ("failed", count()), ("failures", list("BulkFailure"))]),
         "BulkFailure": object([("product_id", id("prd_")), ("title", string()), ("code", string()), ("message", string())]),
+        "BulkFailurePage": page::schema("BulkFailure"),
         "BulkPreview": object([("total", count()), ("results", of("BulkResults")), ("on_sale", count()), ("examples", list("BulkExample"))]),
         "BulkExample": object([
             ("product_id", id("prd_")),
@@ -115,7 +129,13 @@ pub fn schemas() -> Value {
 
 /// Returns the change and its products.
 async fn select(call: &Call, body: ApiResult<BulkBody>) -> ApiResult<(ProductEdit, Vec<Uid>)> {
-    let BulkBody { product_ids, filter, change } = body?;
+    let BulkBody { product_ids, filter, failed_in, change } = body?;
+    if let Some(bulk) = failed_in {
+        let rows = read(&call.api, Consistency::Linearizable, None).await?;
+        let products = call.api.shop.run_blocking(move || failed_products(&rows, bulk));
+        return Ok((change, products.await.map_err(Problem::storage)??));
+    }
+
     let Some(filter) = filter else { return Ok((change, product_ids.into_iter().map(PrefixedId::uid).collect())) };
     let filter = ProductFilter {
         statuses: filter.status_in,
@@ -147,6 +167,31 @@ async fn select(call: &Call, body: ApiResult<BulkBody>) -> ApiResult<(ProductEdi
         return Err(Problem::invalid(FieldError::body("/filter", "TOO_MANY", detail)));
     }
     Ok((change, page.ids.into_iter().map(Uid).collect()))
+}
+
+fn failure_in(part: &Document) -> ApiResult<BulkFailure> {
+    let ImportPart { data, .. } = part.read()?;
+    serde_json::from_str(&data).map_err(Problem::storage)
+}
+
+fn failed_products(rows: &ReadView, id: DocumentId<BulkChange>) -> ApiResult<Vec<Uid>> {
+    let bulk: BulkChange = documents::find(rows, id)?.read()?;
+    let mut products = Vec::new();
+    for part in rows.document_ids::<ImportPart>(ImportPart::of(id.uid()), None, false) {
+        products.push(failure_in(&documents::find(rows, part?)?)?.product_id.uid());
+    }
+
+    if products.len() < bulk.results.failed {
+        let detail = format!("the failures of {id} are no longer kept: select the products in another way");
+        return Err(Problem::invalid(FieldError::body("/failed_in", "INVALID", detail)));
+    }
+    Ok(products)
+}
+
+async fn list_failures(call: Call) -> ApiResult<Reply> {
+    let id = path_id::<BulkChange>(&call)?;
+    documents::find(&call.view(Reading::One).await?, id)?;
+    documents::page::<ImportPart, _>(&call, ImportPart::of(id.uid()), |_, part| failure_in(part).map(Some)).await
 }
 
 fn body_of(call: &Call, write: &RuleWrite) -> ApiResult<BulkBody> {

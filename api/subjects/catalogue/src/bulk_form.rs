@@ -12,7 +12,8 @@ use agora_api_base::{
 };
 use agora_domain::{
     catalogue::{
-        Category, PRICE_CODE_CHARS_MAX, PRODUCT_CATEGORIES_MAX, PriceFormula, Product, ProductEdit, ProductStatus,
+        BulkChange, Category, PRICE_CODE_CHARS_MAX, PRODUCT_CATEGORIES_MAX, PriceFormula, Product, ProductEdit,
+        ProductStatus,
     },
     document::DocumentId,
     money::AMOUNT_MINOR_MAX,
@@ -31,6 +32,7 @@ const EDITED_TAGS_MAX: usize = 10;
 pub struct BulkBody {
     pub product_ids: Vec<DocumentId<Product>>,
     pub filter: Option<BulkFilter>,
+    pub failed_in: Option<DocumentId<BulkChange>>,
     pub change: ProductEdit,
 }
 
@@ -51,9 +53,11 @@ pub fn fields() -> Vec<FormField> {
     ];
     vec![
         several("product_ids", FieldType::document::<Product>())
-            .about("The selected products, unless there is a `filter`."),
+            .about("The selected products, unless there is a `filter` or `failed_in`."),
         optional("filter", FieldType::Object(filter))
             .about("Selects what `GET /products` lists now. `{}` selects all."),
+        optional("failed_in", FieldType::document::<BulkChange>())
+            .about("Selects the products that have failed in a bulk change of the last 30 days."),
         required("change", FieldType::Object(edit_fields())).about("What happens to each product."),
     ]
 }
@@ -103,6 +107,10 @@ pub fn read(reader: &mut RuleReader<'_>, given: &Value, rules: &RuleSet) -> ApiR
     let mut seen = BTreeSet::new();
     body.product_ids.retain(|id| seen.insert(id.to_string()));
     match (&body.filter, body.product_ids.is_empty()) {
+        (None, true) if body.failed_in.is_some() => {}
+        _ if body.failed_in.is_some() => {
+            reader.wrong("/failed_in", "INVALID", format_args!("must not be sent together with another selection"))
+        }
         (None, true) => {
             reader.wrong("/product_ids", "REQUIRED", format_args!("must have at least one product, or send a filter"))
         }
