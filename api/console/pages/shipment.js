@@ -92,10 +92,19 @@ export default function ShipmentPage({ id }) {
 
 /** @param {{ of: Shipment }} props */
 function Tracking({ of: parcel }) {
-  const { service, status, last_error, next_call_at, lacks_callbacks } = parcel.tracking;
+  const { service, status, last_error, next_call_at, lacks_callbacks, replaced_waybill } = parcel.tracking;
   const { busy, post, failure } = usePost();
   const isOpen = status !== 'DELIVERED';
   return html`
+    ${status === 'EXCEPTION' && !parcel.tracking_no && html`
+      <${Banner}
+        tone="warn"
+        text=${t(
+          'When this parcel leaves, correct its tracking number. If it never will, open a return on its order, and set the parcel to “Returned to sender”.',
+        )}
+      />
+    `}
+    ${replaced_waybill && html`<${ReplacedWaybill} ...${replaced_waybill} />`}
     ${lacks_callbacks && html`
       <${Banner}
         tone="warn"
@@ -137,6 +146,16 @@ function Tracking({ of: parcel }) {
   `;
 }
 
+/** @param {import('../types').ReplacedWaybill} waybill */
+function ReplacedWaybill({ tracking_no: no, status, last_error }) {
+  const text = {
+    CANCELLING: t('The replaced waybill {no} is being cancelled.', { no }),
+    CANCELLED: t('The replaced waybill {no} is cancelled. Destroy its label.', { no }),
+    FAILED: t('The shop couldn’t cancel the replaced waybill {no}. Cancel it at SF Express.', { no }),
+  }[status];
+  return html`<${Banner} tone=${status === 'FAILED' ? 'bad' : undefined} text=${text} detail=${last_error} />`;
+}
+
 /** @param {Shipment} parcel @returns {import('../components/actions.js').Action[]} */
 const actions = ({ carrier, tracking_no, tracking }) => [
   {
@@ -160,13 +179,27 @@ const actions = ({ carrier, tracking_no, tracking }) => [
   },
   {
     path: 'correct',
-    when: tracking.status !== 'DELIVERED',
+    when: true,
     icon: 'pencil',
     label: t('Correct tracking number'),
-    note: t('Tracking starts again with the new number.'),
+    note:
+      tracking.service === 'sf'
+        ? t('Tracking starts again with the new number. An unused waybill of SF Express is cancelled.')
+        : t('Tracking starts again with the new number.'),
     verb: t('Save'),
     initial: { carrier, tracking_no },
     required: ['carrier', 'tracking_no'],
     form: parcelFields,
+  },
+  {
+    path: 'void',
+    when: true,
+    danger: true,
+    icon: 'undo-2',
+    label: t('Entered by mistake'),
+    note: t('Frees the tracking number and cancels an unused waybill. The items stay deducted, and the order waits for them.'),
+    verb: t('Save'),
+    initial: { description: t('This parcel has not left yet.') },
+    form: field => html`<${Text} autofocus ...${field('description', t('Description'))} help=${t('The buyer sees this.')} />`,
   },
 ];

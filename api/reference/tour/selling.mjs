@@ -92,6 +92,7 @@ export async function orders(tour) {
   await placePaid(tour);
   await tour.create('createShipment', 'shipment_id', { order_no: ids.order_no, ...parcel(), lines: firstLine });
   await tour.call('createShipments', { shipments: [{ order_no: ids.order_no, ...parcel() }] });
+  await tour.call('voidTracking', { description: 'Your parcel leaves tomorrow.' });
   await tour.call('correctShipment', parcel());
   await tour.call('addTrackingEvent', { status: 'IN_TRANSIT', description: 'Left the sorting centre', place: 'Chengdu' });
   for (const name of ['printLabels', 'printPackingSlips']) await tour.call(name, undefined, { query: { ids: ids.shipment_id } });

@@ -20,6 +20,7 @@ const CHECK_WORD: &str = "FakeCheckWord1234";
 /// The only monthly card that is bound to the application.
 const MONTHLY_CARD: &str = "7550000000";
 const PRINT_SERVICE: &str = "COM_RECE_CLOUD_PRINT_WAYBILLS";
+const UPDATE_SERVICE: &str = "EXP_RECE_UPDATE_ORDER";
 const FILE_TOKEN: &str = "AUTH_fake";
 
 /// The method that was chosen when the application was created at SF Express.
@@ -42,6 +43,10 @@ pub struct Parcels {
     pub subscriptions: BTreeMap<String, Value>,
     /// The orders that SF Express has accepted, oldest first.
     pub orders: Vec<Value>,
+    /// The waybills that SF Express has cancelled.
+    pub cancelled: Vec<String>,
+    /// Whether the application lacks the service that cancels orders.
+    pub may_not_cancel: bool,
     /// Number of further requests that are executed, and then answered with 502.
     pub responses_to_lose: u32,
     pub signature: SfSignature,
@@ -184,7 +189,10 @@ impl Parcels {
             return json!({"apiResultCode": "A1006", "apiErrorMsg": "wrong signature", "apiResultData": ""});
         }
         let result = match form.get("serviceCode") {
-            PRINT_SERVICE if self.may_not_print => {
+            service
+                if (service == PRINT_SERVICE && self.may_not_print)
+                    || (service == UPDATE_SERVICE && self.may_not_cancel) =>
+            {
                 return json!({"apiResultCode": "A1004", "apiErrorMsg": "no permission", "apiResultData": ""});
             }
             // This service has other names for its result and its message.
@@ -236,6 +244,11 @@ impl Parcels {
                 Ok(waybill(self.orders.len(), self.omits_routing_code))
             }
             ("EXP_RECE_SEARCH_ORDER_RESP", Some(index)) => Ok(waybill(index + 1, self.omits_routing_code)),
+            (UPDATE_SERVICE, Some(index)) if self.cancelled.contains(&waybill_no(index + 1)) => Err("8253"),
+            (UPDATE_SERVICE, Some(index)) if data["dealType"] == 2 => {
+                self.cancelled.push(waybill_no(index + 1));
+                Ok(json!({"orderId": data["orderId"], "resStatus": 2}))
+            }
             ("EXP_RECE_SEARCH_ROUTES", _) => {
                 let number = text(&data["trackingNumber"][0]);
                 let scans = self.scans.get(number).filter(|_| text(&data["checkPhoneNo"]).len() == 4);

@@ -22,6 +22,11 @@ pub trait CarrierClient: Send + Sync {
         Box::pin(async { Err(ProviderError::Refused("this service issues no waybills".into())) })
     }
 
+    /// Cancels the waybill that was ordered for a shipment.
+    fn cancel_waybill<'a>(&'a self, _shipment_id: &'a str, _now_ms: i64) -> ProviderCall<'a, ()> {
+        Box::pin(async { Err(ProviderError::Refused("this service issues no waybills".into())) })
+    }
+
     /// Returns the carrier's own labels of up to [`CARRIER_LABELS_MAX`] waybills as one PDF, or `None`
     /// if the account may not print them.
     fn labels<'a>(&'a self, _waybills: &'a [TrackingNo], _now_ms: i64) -> ProviderCall<'a, Option<Vec<u8>>> {

@@ -27,6 +27,7 @@ use crate::{
 pub const SF_URL: &str = "https://bspgw.sf-express.com";
 const STANDARD_EXPRESS: u16 = 2;
 const DUPLICATE_ORDER: &str = "8016";
+const CANCELLED_ALREADY: [&str; 2] = ["8037", "8253"];
 const SYSTEM_ERROR: &str = "S0003";
 const PRINT_SERVICE: &str = "COM_RECE_CLOUD_PRINT_WAYBILLS";
 const LABELS_BYTES_MAX: usize = 16 << 20;
@@ -144,6 +145,18 @@ impl CarrierClient for SfExpress {
                 tracking_no: number.ok_or_else(refusal)?,
                 routing_code: text(&issued["routeLabelInfo"][0]["routeLabelData"]["destRouteLabel"]).to_owned(),
             })
+        })
+    }
+
+    fn cancel_waybill<'a>(&'a self, shipment_id: &'a str, now_ms: i64) -> ProviderCall<'a, ()> {
+        Box::pin(async move {
+            // The type 2 cancels, and the status 2 is a success.
+            match self.call("EXP_RECE_UPDATE_ORDER", json!({"orderId": shipment_id, "dealType": 2}), now_ms).await? {
+                Ok(result) if result["resStatus"] == 2 || result["resStatus"] == "2" => Ok(()),
+                Ok(_) => Err(ProviderError::Refused("the order does not match its waybill".into())),
+                Err(refusal) if CANCELLED_ALREADY.contains(&refusal.code.as_str()) => Ok(()),
+                Err(refusal) => Err(ProviderError::Refused(refusal.to_string())),
+            }
         })
     }
 

@@ -53,6 +53,11 @@ pub struct CarrierCode(String);
 pub struct BadCarrier;
 
 impl CarrierCode {
+    /// Returns the code of a parcel that no carrier has.
+    pub(super) fn manual() -> Self {
+        Self("manual".to_owned())
+    }
+
     pub fn as_str(&self) -> &str {
         &self.0
     }

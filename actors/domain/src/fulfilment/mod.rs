@@ -16,5 +16,5 @@ pub use shipment_request::{NewShipment, ShipmentRequest};
 pub use shipping_report::{
     Handover, ManifestParcel, ShippingManifest, ShippingReport, ShippingReportAction, ShippingResult,
 };
-pub use tracking::{CarrierCall, CarrierResult, Tracking, TrackingReport};
+pub use tracking::{CarrierCall, CarrierResult, ReplacedWaybill, Tracking, TrackingReport};
 pub use tracking_event::{TrackingEvent, TrackingStatus};

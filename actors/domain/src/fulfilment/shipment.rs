@@ -40,6 +40,11 @@ pub struct Shipment {
 pub enum ShipmentAction {
     /// Starts again with another number. The events so far were those of somebody else's parcel.
     Correct(Tracking),
+    /// A correction that also cancels an unused waybill, from feature level 9.
+    Replace {
+        tracking: Tracking,
+        now_ms: i64,
+    },
     Track {
         id: DocumentId<Shipment>,
         report: TrackingReport,
@@ -94,9 +99,14 @@ impl DocumentBody for Shipment {
                 Ok((self, "corrected"))
             }
             ShipmentAction::Correct(tracking) => Ok((Self { tracking, ..self }, "corrected")),
+            ShipmentAction::Replace { tracking, now_ms } => {
+                let next = self.tracking.replaced_by(tracking, now_ms);
+                self.perform(ShipmentAction::Correct(next))
+            }
             ShipmentAction::Track { id, report, now_ms } => {
+                let undelivered = if matches!(report, TrackingReport::Voided { .. }) { "corrected" } else { "tracked" };
                 self.tracking.record(report, id.uid(), now_ms);
-                let verb = if self.was_delivered() && !was_delivered { "delivered" } else { "tracked" };
+                let verb = if self.was_delivered() && !was_delivered { "delivered" } else { undelivered };
                 Ok((self, verb))
             }
         }

@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     calls::CallAttempts,
-    document::{AUDIT_LEVEL, Due, FULFILMENT_LEVEL},
+    document::{AUDIT_LEVEL, Due, FULFILMENT_LEVEL, TERMS_LEVEL},
     id::Uid,
     time::Timestamp,
 };
@@ -50,6 +50,17 @@ pub struct Tracking {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub lacks_callbacks: bool,
     pub calls: CallAttempts,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replaced_waybill: Option<Box<ReplacedWaybill>>,
+}
+
+/// A waybill of SF Express that the parcel no longer uses. Its cancellation precedes all other calls.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ReplacedWaybill {
+    pub tracking_no: TrackingNo,
+    /// Idle once it is cancelled.
+    pub calls: CallAttempts,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,6 +86,15 @@ pub enum TrackingReport {
         carrier: CarrierCode,
         tracking_no: Option<TrackingNo>,
         result: CarrierResult,
+    },
+    /// The result of the call that cancels the replaced waybill.
+    Cancellation {
+        error: Option<String>,
+        is_final: bool,
+    },
+    /// The parcel was entered by mistake, and has not left.
+    Voided {
+        description: String,
     },
 }
 
@@ -104,6 +124,7 @@ impl TrackingReport {
     pub fn required_level(&self) -> u32 {
         match self {
             Self::Entered { .. } | Self::CallNow(_) => FULFILMENT_LEVEL,
+            Self::Cancellation { .. } | Self::Voided { .. } => TERMS_LEVEL,
             Self::FromService { result, .. } => match result {
                 CarrierResult::Waybill { .. }
                 | CarrierResult::Subscribed
@@ -137,7 +158,30 @@ impl Tracking {
             is_subscribed: false,
             lacks_callbacks: false,
             calls: service.map(|_| CallAttempts::at(now_ms)).unwrap_or_default(),
+            replaced_waybill: None,
         }
+    }
+
+    /// Returns `next` with the waybill that it makes useless. One that the carrier has scanned is on a
+    /// real parcel, and stays valid.
+    #[must_use]
+    pub(super) fn replaced_by(&self, next: Self, now_ms: i64) -> Self {
+        let is_scanned =
+            self.events.iter().any(|event| !event.code.is_empty() && event.status != TrackingStatus::Created);
+        let unused = self.waybill().filter(|number| !is_scanned && next.tracking_no.as_ref() != Some(*number));
+        let replaced =
+            unused.map(|number| ReplacedWaybill { tracking_no: number.clone(), calls: CallAttempts::at(now_ms) });
+
+        let is_restored = |earlier: &ReplacedWaybill| {
+            !earlier.calls.is_idle() && next.tracking_no.as_ref() == Some(&earlier.tracking_no)
+        };
+        let earlier = self.replaced_waybill.clone().filter(|earlier| !is_restored(earlier));
+        Self { replaced_waybill: replaced.map(Box::new).or(earlier), ..next }
+    }
+
+    /// Returns the attempts to cancel the replaced waybill, unless they have ended.
+    pub fn cancellation(&self) -> Option<&CallAttempts> {
+        self.replaced_waybill.as_ref().map(|waybill| &waybill.calls).filter(|calls| calls.next_at.is_some())
     }
 
     /// Returns the name that the shipment claims.
@@ -179,7 +223,10 @@ impl Tracking {
     }
 
     pub fn due(&self) -> Option<Due> {
-        self.calls.due(self.service?.lane())
+        match self.cancellation() {
+            Some(calls) => calls.due(CarrierService::Sf.lane()),
+            None => self.calls.due(self.service?.lane()),
+        }
     }
 
     pub fn next_call(&self) -> CarrierCall<'_> {
@@ -212,6 +259,25 @@ impl Tracking {
                 if carrier == self.carrier && tracking_no == self.tracking_no {
                     self.record_result(result, id, now_ms);
                 }
+            }
+            TrackingReport::Cancellation { error, is_final } => {
+                let Some(waybill) = &mut self.replaced_waybill else { return };
+                waybill.calls = match error {
+                    None => CallAttempts::default(),
+                    Some(error) if is_final => CallAttempts::dead(&error),
+                    Some(error) => waybill.calls.failed(&error, now_ms, id),
+                };
+            }
+            TrackingReport::Voided { description } => {
+                *self = self.replaced_by(Self::new(CarrierCode::manual(), None, &[], now_ms), now_ms);
+                // This status keeps the order open, and makes the parcel a task.
+                self.add(vec![TrackingEvent::new(
+                    Timestamp::clamped(now_ms),
+                    TrackingStatus::Exception,
+                    "",
+                    &description,
+                    "",
+                )]);
             }
         }
     }

@@ -106,6 +106,8 @@ fn tracking_reports() -> impl Iterator<Item = TrackingReport> {
         TrackingReport::Entered { at: Some(at), status: Delivered, description: note(), place: "杭州".into() },
         TrackingReport::CallNow(CarrierService::Sf),
         TrackingReport::CallNow(CarrierService::Kuaidi100),
+        TrackingReport::Cancellation { error: Some("busy".into()), is_final: false },
+        TrackingReport::Voided { description: "Not sent yet".into() },
     ])
 }
 

@@ -25,7 +25,7 @@ import { otherFields, tellingFields } from './fields.js';
 
 /** Fields that are nobody's decision and tell people nothing, such as log indexes and the schedule of calls to a provider. */
 const INTERNAL = new Set(
-  `action addresses_added as_of_index calls day_ms changed_by generation is_accepted is_subscribed keep keeps_number lacks_callbacks last_movement_id lineage movement_count next_at next_call_at
+  `action addresses_added as_of_index calls day_ms changed_by generation is_accepted is_subscribed keep keeps_number lacks_callbacks replaced_waybill last_movement_id lineage movement_count next_at next_call_at
   no_change order_version payer pinned read_index refreshed_at return_url routing_code sign_in_epoch since_index stock_index
   suggested_action took_ms unsettled void_successes`.split(/\s+/),
 );

@@ -41,7 +41,8 @@ function useTroubledParcels() {
   const query = { status_in: 'EXCEPTION,RETURNING,RETURNED,LOST' };
   /** @type {import('../../types').Parcel[]} */
   const parcels = useResource('/shipments', query).data?.data ?? [];
-  const n = parcels.filter(one => now.value - Date.parse(one.updated_at) < TROUBLE_MS).length;
+  const hasNotLeft = (/** @type {(typeof parcels)[0]} */ one) => one.tracking.status === 'EXCEPTION' && !one.tracking_no;
+  const n = parcels.filter(one => hasNotLeft(one) || now.value - Date.parse(one.updated_at) < TROUBLE_MS).length;
   return {
     count: n || undefined,
     label: t('recent delivery problem|recent delivery problems', { n }),

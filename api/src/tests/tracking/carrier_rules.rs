@@ -177,3 +177,68 @@ async fn the_cash_of_the_first_parcel_does_not_pay_the_second() {
     let paid = confirm(json!({"provider": "cash_on_delivery", "reference": "second"})).await.expect(200);
     assert_eq!(paid.get("amount_due"), None);
 }
+
+/// Report: Jaal-Yantra-Textiles/v2#2083 (a bad waybill must be cancelled without restocking its goods).
+#[tokio::test]
+async fn a_replaced_waybill_is_cancelled_unless_it_travels() {
+    let (depot, _) = Depot::with_sf().await;
+    depot.connect("kuaidi100").await;
+    let replace = async |id: &str, number: &str| {
+        depot.post(id, "correct", json!({"carrier": "zto", "tracking_no": number})).await.expect(200);
+        depot.settled(id).await;
+        depot.until(id, |_| true).await["replaced_waybill"].clone()
+    };
+
+    let unused = depot.waybill().await;
+    depot.fake.parcels().responses_to_lose = 1;
+    assert_eq!(replace(&unused, "770001").await["status"], "CANCELLED");
+
+    let scanned = depot.waybill().await;
+    depot.fake.scan("SF7000000000002", "50");
+    depot.post(&scanned, "tracking", json!({})).await.expect(200);
+    depot.until(&scanned, |tracking| tracking["status"] == "PICKED_UP").await;
+    assert_eq!(replace(&scanned, "770002").await, Value::Null);
+
+    depot.fake.parcels().may_not_cancel = true;
+    let refused = replace(&depot.waybill().await, "770003").await;
+    assert_eq!(refused["status"], "FAILED");
+    assert!(text(&refused["last_error"]).contains("add EXP_RECE_UPDATE_ORDER"), "{refused}");
+    assert_eq!(depot.fake.parcels().cancelled, ["SF7000000000001"]);
+}
+
+/// Reports: nopSolutions/nopCommerce#5850 (a wrong delivery), OpenMage/magento-lts#5646 (sending it again).
+#[tokio::test]
+async fn a_parcel_that_has_not_left_frees_its_number_and_can_leave_later() {
+    let depot = Depot::start().await;
+    let wrong = depot.ship(&depot.order().await, "dhl", Some("N1")).await;
+    depot.post(&wrong, "events", json!({"status": "DELIVERED"})).await.expect(200);
+
+    let voided = depot.post(&wrong, "void", json!({"description": "It leaves tomorrow"})).await.expect(200);
+    assert!(voided["tracking_no"].is_null() && voided["delivered_at"].is_null(), "{voided}");
+    assert_eq!(depot.read("shipments?status_in=EXCEPTION").await.expect(200)["data"][0]["id"], wrong);
+    depot.ship(&depot.order().await, "dhl", Some("N1")).await;
+
+    let sent = depot.post(&wrong, "correct", json!({"carrier": "dhl", "tracking_no": "N2"})).await.expect(200);
+    assert_eq!(sent["tracking"]["status"], "CREATED");
+    assert_eq!(depot.bench.stock(&depot.sku).await, (98, 2, 96));
+}
+
+/// Report: magento/magento2#31319 (only the whole order can be cancelled).
+#[tokio::test]
+async fn a_parcel_that_never_leaves_costs_no_waybill_stock_or_cash() {
+    let (depot, _) = Depot::with_sf().await;
+    let order_no = depot.order().await;
+    let id = depot.ship(&order_no, "sf", None).await;
+    depot.settled(&id).await;
+    depot.post(&id, "void", json!({})).await.expect(200);
+    depot.until(&id, |tracking| tracking["replaced_waybill"]["status"] == "CANCELLED").await;
+
+    let lines = json!([{"line_id": 1, "quantity": 1}]);
+    let case = json!({"order_no": order_no, "type": "RETURN_REFUND", "lines": lines, "reason": "Not sent"});
+    let case = text(&depot.bench.write(post("/api/v2/aftersales", case)).await.expect(201)["id"]);
+    for (step, body) in [("approve", json!({})), ("receive", json!({})), ("inspect", json!({"disposition": "GOOD"}))] {
+        depot.bench.write(post(&format!("/api/v2/aftersales/{case}/{step}"), body)).await.expect(200);
+    }
+    assert_eq!(depot.bench.stock(&depot.sku).await, (100, 1, 99));
+    assert_eq!(depot.read(&format!("orders/{order_no}")).await.expect(200)["amount_due"], money(1_050));
+}

@@ -89,10 +89,13 @@ fn stored_fields(kind: &str, components: &Value) -> Vec<(&'static str, Value)> {
         ],
         "shipment" => {
             let shared = ["carrier", "tracking_no", "status", "events", "service", "lacks_callbacks?"];
+            let calls = &components["PaymentAttempt"]["properties"]["calls"];
+            let waybill = object([("tracking_no", about(string(), "Its number.")), ("calls", calls.clone())]);
             let own = [
                 ("routing_code", about(string(), "The carrier's code for sorting the parcel; may be empty or `-`.")),
                 ("is_subscribed", about(boolean(), "Whether the service has agreed to send callbacks.")),
-                ("calls", components["PaymentAttempt"]["properties"]["calls"].clone()),
+                ("calls", calls.clone()),
+                ("replaced_waybill?", about(waybill, "An unused waybill, and the attempts to cancel it.")),
             ];
             vec![("tracking", object(fields_of(&components["Tracking"], &shared).into_iter().chain(own)))]
         }

@@ -210,7 +210,7 @@ async fn wait_for_waybills(call: &Call, ids: &[DocumentId<Shipment>]) -> ApiResu
     drop(call.view(Reading::One).await?);
     let is_pending = |id| -> ApiResult<bool> {
         let Shipment { tracking, .. } = documents::find(&shop.read_local()?, id)?.read()?;
-        Ok(tracking.tracking_no.is_none() && tracking.due().is_some())
+        Ok(tracking.tracking_no.is_none() && tracking.calls.next_at.is_some())
     };
     for id in ids {
         let mut watch = shop.watch_document(id.uid());

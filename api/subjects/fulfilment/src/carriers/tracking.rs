@@ -1,11 +1,15 @@
-//! `/shipments/{shipment_id}/tracking` and `/events`.
+//! `/shipments/{shipment_id}/tracking`, `/events` and `/void`.
 
 use agora_actors::{Consistency, Written};
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
     documents::{self, path_id},
     endpoint::{Call, Endpoint, written_document},
-    request::{body::parse, check::Check, headers::Reading},
+    request::{
+        body::{parse, parse_or_empty},
+        check::Check,
+        headers::Reading,
+    },
     response::{
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
@@ -47,11 +51,17 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Adds a tracking event by hand. The delivery of its last parcel delivers the order.")
             .takes("NewTrackingEvent")
             .gives("Tracking"),
+        Endpoint::write(Method::POST, "/api/v2/shipments/{shipment_id}/void", "voidTracking", void)
+            .needs(Permission::ShipmentsWrite)
+            .about("Records that a parcel has not left: frees its number, cancels its waybill, keeps its order open.")
+            .may_take("ShipmentVoiding")
+            .gives("Tracking"),
     ]
 }
 
 pub fn schemas() -> Value {
     json!({
+        "ShipmentVoiding": body([("description?", text(TrackingEvent::DESCRIPTION_CHARS_MAX))]),
         "NewTrackingEvent": body([
             ("status", of("TrackingStatus")),
             ("at?", time()),
@@ -139,6 +149,23 @@ async fn add_event(mut call: Call) -> ApiResult<Reply> {
     let id = path_id::<Shipment>(&call)?;
     let given = parse::<NewTrackingEvent>(&call.body().await?)?;
     let report = given.check(earliest_event_ms(&call, id).await?, call.api.shop.wall_ms())?;
+    show_written(&call, &call.write(track(id.uid(), report)).await?)
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct ShipmentVoiding {
+    description: Option<String>,
+}
+
+async fn void(mut call: Call) -> ApiResult<Reply> {
+    let id = path_id::<Shipment>(&call)?;
+    let given: ShipmentVoiding = parse_or_empty(&call.body().await?)?;
+    let mut check = Check::default();
+    let description = given.description.unwrap_or_default();
+    let description = check.long_text(format_args!("/description"), description, TrackingEvent::DESCRIPTION_CHARS_MAX);
+
+    let report = TrackingReport::Voided { description: check.done(description)? };
     show_written(&call, &call.write(track(id.uid(), report)).await?)
 }
 

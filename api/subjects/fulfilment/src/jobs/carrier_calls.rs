@@ -15,7 +15,7 @@ use agora_connectors::{CarrierClient, ProviderError, TrackedParcel, WaybillReque
 use agora_domain::{
     Command, Document,
     document::{AUDIT_LEVEL, DocumentId, ListKey},
-    fulfilment::{CarrierAccount, CarrierCall, CarrierResult, CarrierService, Shipment},
+    fulfilment::{CarrierAccount, CarrierCall, CarrierResult, CarrierService, Shipment, TrackingReport},
 };
 use agora_files::papers::ParcelPapers;
 use futures_util::future::BoxFuture;
@@ -72,6 +72,10 @@ impl Connector for CarrierConnector {
                 is_outage: problem.code == Code::ProviderUnavailable,
                 message: problem.detail.into_owned(),
             })?;
+            if self.service == CarrierService::Sf && parcel.tracking.cancellation().is_some() {
+                return cancel_waybill(client.as_deref(), document, now_ms).await;
+            }
+
             let result = match client {
                 None => CarrierResult::Disconnected,
                 Some(client) => match call(&*client, document.id.into(), &parcel, now_ms).await {
@@ -98,8 +102,35 @@ impl Connector for CarrierConnector {
 
     fn failed(&self, document: &Document, failure: CallFailure, now_ms: i64) -> Option<Command> {
         let Shipment { tracking, .. } = document.read().ok()?;
+        if let Some(calls) = tracking.cancellation().filter(|_| self.service == CarrierService::Sf) {
+            let counts = !failure.is_outage || calls.counts_outage(now_ms);
+            let report = TrackingReport::Cancellation { error: Some(failure.message), is_final: false };
+            return counts.then(|| track(document.id, report));
+        }
+
         let counts = !failure.is_outage || tracking.calls.counts_outage(now_ms);
         counts.then(|| track(document.id, tracking.report(CarrierResult::CallFailed(failure.message))))
+    }
+}
+
+async fn cancel_waybill(
+    client: Option<&dyn CarrierClient>,
+    document: &Document,
+    now_ms: i64,
+) -> Result<CallResult, CallFailure> {
+    let ended = |error| track(document.id, TrackingReport::Cancellation { error, is_final: true });
+    let Some(client) = client else {
+        return Ok(CallResult::Skipped(ended(Some("SF Express is no longer connected".to_owned()))));
+    };
+
+    let id = DocumentId::<Shipment>::from(document.id).to_string();
+    match client.cancel_waybill(&id, now_ms).await {
+        Ok(()) => Ok(CallResult::Answered(ended(None))),
+        // An application that lacks this service still issues waybills, so that is no outage.
+        Err(ProviderError::Refused(reason) | ProviderError::Keys(reason)) => {
+            Ok(CallResult::Skipped(ended(Some(reason))))
+        }
+        Err(error) => Err(CallFailure { message: error.to_string(), is_outage: true }),
     }
 }
 

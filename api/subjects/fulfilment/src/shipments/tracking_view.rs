@@ -7,7 +7,9 @@ use agora_api_base::{
 use agora_domain::{
     Uid,
     document::DocumentId,
-    fulfilment::{CarrierCode, CarrierService, Shipment, Tracking, TrackingEvent, TrackingNo, TrackingStatus},
+    fulfilment::{
+        CarrierCode, CarrierService, ReplacedWaybill, Shipment, Tracking, TrackingEvent, TrackingNo, TrackingStatus,
+    },
     time::Timestamp,
 };
 use serde::Serialize;
@@ -26,6 +28,12 @@ pub fn schemas() -> Value {
             ("next_call_at", or_null(time())),
             ("last_error", or_null(string())),
             ("lacks_callbacks?", boolean()),
+            ("replaced_waybill?", of("ReplacedWaybill")),
+        ]),
+        "ReplacedWaybill": object([
+            ("tracking_no", string()),
+            ("status", one_of(&["CANCELLING", "CANCELLED", "FAILED"])),
+            ("last_error", or_null(string())),
         ]),
         "TrackingEvent": object([
             ("at", time()),
@@ -52,6 +60,17 @@ pub struct TrackingView {
     last_error: Option<String>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     lacks_callbacks: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    replaced_waybill: Option<Value>,
+}
+
+fn waybill_view(ReplacedWaybill { tracking_no, calls }: &ReplacedWaybill) -> Value {
+    let status = match calls.next_at {
+        Some(_) => "CANCELLING",
+        None if calls.is_dead() => "FAILED",
+        None => "CANCELLED",
+    };
+    json!({"tracking_no": tracking_no, "status": status, "last_error": calls.last_error})
 }
 
 impl TrackingView {
@@ -67,6 +86,11 @@ impl TrackingView {
             next_call_at: tracking.calls.next_at,
             last_error: tracking.calls.last_error.filter(|_| caller.account.is_none()),
             lacks_callbacks: tracking.lacks_callbacks && caller.account.is_none(),
+            replaced_waybill: tracking
+                .replaced_waybill
+                .as_deref()
+                .filter(|_| caller.account.is_none())
+                .map(waybill_view),
         }
     }
 }
