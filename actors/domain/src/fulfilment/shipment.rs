@@ -10,7 +10,9 @@ use super::{
 };
 use crate::{
     calls::DEAD_LETTERS,
-    document::{CodedRefusal, DocumentBody, DocumentId, DocumentKind, Due, FULFILMENT_LEVEL, ListKey, RefusalCode},
+    document::{
+        CodedRefusal, DocumentBody, DocumentId, DocumentKind, Due, FULFILMENT_LEVEL, ListKey, RefusalCode, TERMS_LEVEL,
+    },
     id::{AccountId, OrderId, PrefixedId, Uid, as_text},
     order::LineUnits,
     people::{AuditTopic, Permission},
@@ -20,6 +22,7 @@ use crate::{
 const BY_ORDER: u8 = 1;
 const BY_STATUS: u8 = 2;
 const BY_NUMBER: u8 = 3;
+const BY_OUTER: u8 = 4;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -34,12 +37,18 @@ pub struct Shipment {
     pub note: String,
     pub created_by: String,
     pub tracking: Tracking,
+    /// The shipment in whose parcel the goods of an addition travel. That one claims the number and calls
+    /// the carrier, and this one has a copy of its tracking.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub packed_with: Option<DocumentId<Shipment>>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum ShipmentAction {
     /// Starts again with another number. The events so far were those of somebody else's parcel.
     Correct(Tracking),
+    /// Takes over the tracking of [`Shipment::packed_with`].
+    Follow(Tracking),
     /// A correction that also cancels an unused waybill, from feature level 9.
     Replace {
         tracking: Tracking,
@@ -55,6 +64,11 @@ pub enum ShipmentAction {
 impl Shipment {
     pub fn of_order(order: OrderId) -> ListKey {
         ListKey { list: BY_ORDER, value: order.0.0 }
+    }
+
+    /// Returns the list of the shipments that are packed with another one.
+    pub fn inside(outer: Uid) -> ListKey {
+        ListKey { list: BY_OUTER, value: outer.0 }
     }
 
     pub fn with_status(status: TrackingStatus) -> ListKey {
@@ -88,7 +102,7 @@ impl DocumentBody for Shipment {
         read_permission: Permission::OrdersRead,
         audit_topic: AuditTopic::Orders,
         level: FULFILMENT_LEVEL,
-        additions: &[],
+        additions: &[("packed_with", TERMS_LEVEL)],
     };
     type Action = ShipmentAction;
 
@@ -98,28 +112,38 @@ impl DocumentBody for Shipment {
             ShipmentAction::Correct(tracking) if tracking.claim_name() == self.tracking.claim_name() => {
                 Ok((self, "corrected"))
             }
-            ShipmentAction::Correct(tracking) => Ok((Self { tracking, ..self }, "corrected")),
+            ShipmentAction::Correct(tracking) => Ok((Self { tracking, packed_with: None, ..self }, "corrected")),
+            ShipmentAction::Follow(tracking) => {
+                let verb = if tracking.delivered_at().is_some() && !was_delivered { "delivered" } else { "tracked" };
+                Ok((Self { tracking, ..self }, verb))
+            }
             ShipmentAction::Replace { tracking, now_ms } => {
                 let next = self.tracking.replaced_by(tracking, now_ms);
                 self.perform(ShipmentAction::Correct(next))
             }
-            ShipmentAction::Track { id, report, now_ms } => {
-                let undelivered = if matches!(report, TrackingReport::Voided { .. }) { "corrected" } else { "tracked" };
+            ShipmentAction::Track { id, report: report @ TrackingReport::Voided { .. }, now_ms } => {
                 self.tracking.record(report, id.uid(), now_ms);
-                let verb = if self.was_delivered() && !was_delivered { "delivered" } else { undelivered };
+                Ok((Self { packed_with: None, ..self }, "corrected"))
+            }
+            ShipmentAction::Track { id, report, now_ms } => {
+                self.tracking.record(report, id.uid(), now_ms);
+                let verb = if self.was_delivered() && !was_delivered { "delivered" } else { "tracked" };
                 Ok((self, verb))
             }
         }
     }
 
     fn due(&self) -> Option<Due> {
-        self.tracking.due()
+        self.tracking.due().filter(|_| self.packed_with.is_none())
     }
 
     fn list_keys(&self) -> Vec<ListKey> {
         let mut keys = vec![ListKey::ALL, Self::of_order(self.order_id), Self::with_status(self.tracking.status)];
         keys.extend(self.tracking.tracking_no.as_ref().map(Self::with_number));
-        keys.extend(self.tracking.calls.is_dead().then_some(DEAD_LETTERS));
+        match self.packed_with {
+            Some(outer) => keys.push(Self::inside(outer.uid())),
+            None => keys.extend(self.tracking.calls.is_dead().then_some(DEAD_LETTERS)),
+        }
         keys
     }
 }
