@@ -142,6 +142,10 @@ fn judged(document: &Document, parcel: &ParcelPapers, result: CarrierResult) -> 
         CarrierResult::Refused(_) if is_waybill && waybill_request(document.id.into(), parcel).is_err() => {
             CallResult::Skipped(command)
         }
+        // Mistyped numbers must not make waybills wait as in an outage.
+        CarrierResult::Refused(_) if !is_waybill && parcel.tracking.service == Some(CarrierService::Sf) => {
+            CallResult::Skipped(command)
+        }
         // Refused queries are not repeated, because tracking services limit those of a number.
         CarrierResult::Refused(reason) => CallResult::Refused(CallRefusal {
             reason,
