@@ -57,12 +57,13 @@ impl Order {
 
     /// Returns the end of the time in which a transfer revives this expired order.
     pub fn transfer_until_ms(&self) -> Option<i64> {
-        let is_revivable = self.has_chosen_transfer() && self.before_expiry().is_some();
+        let is_revivable = self.may_get_transfer() && self.before_expiry().is_some();
         is_revivable.then(|| self.expire_ms.saturating_add(LATE_TRANSFER_MS_MAX))
     }
 
-    fn has_chosen_transfer(&self) -> bool {
-        self.has_part(&Part::PaymentMethod(PaymentMethod::BankTransfer))
+    /// The buyer of a manual order may have the bank details from staff, and never open its link.
+    fn may_get_transfer(&self) -> bool {
+        self.has_part(&Part::PaymentMethod(PaymentMethod::BankTransfer)) || self.manual_terms().is_some()
     }
 
     pub(super) fn has_part(&self, wanted: &Part) -> bool {
@@ -79,7 +80,7 @@ pub(super) fn await_transit(order: &Order, payment: Uid) -> OrderDecision {
 /// An order for which nobody has begun to pay needs no step, because no money can arrive.
 pub(super) fn end_revival(order: &Order, reason: &str) -> OrderDecision {
     let has_attempts = order.parts.iter().any(|(_, part)| matches!(part, Part::AttemptOpened(_)));
-    if (has_attempts || order.has_chosen_transfer()) && order.before_expiry().is_some() {
+    if (has_attempts || order.may_get_transfer()) && order.before_expiry().is_some() {
         return Ok(amend(order, reason, vec![Part::RevivalEnded]));
     }
     NO_CHANGE

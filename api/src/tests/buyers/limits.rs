@@ -641,6 +641,7 @@ async fn the_proposed_defaults_sell_a_small_stock_by_transfer_and_wait_a_week() 
     assert_eq!(refused_carts(&bench).await, json!([]));
 }
 
+/// A limit that the buyer was not shown: Automattic/woocommerce-payments#5883 and #7485.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cart_names_the_largest_quantity_that_a_transfer_can_buy() {
     let bench = transfer_shop().await;

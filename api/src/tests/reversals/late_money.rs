@@ -16,6 +16,7 @@ impl Sale<'_> {
     }
 }
 
+/// mollie/magento2#220
 #[tokio::test]
 async fn an_order_waits_for_its_direct_debit_and_expires_when_that_fails() {
     let shop = hasty_shop().await;
@@ -40,6 +41,7 @@ async fn an_order_waits_for_its_direct_debit_and_expires_when_that_fails() {
     assert_eq!(shop.stock(&failed.sku).await, (1, 0, 1));
 }
 
+/// woocommerce/woocommerce#20928
 #[tokio::test]
 async fn a_late_payment_revives_only_an_order_that_the_shop_would_still_accept() {
     let shop = hasty_shop().await;
@@ -70,6 +72,7 @@ async fn a_late_payment_revives_only_an_order_that_the_shop_would_still_accept()
     assert_eq!(other_books(&shop).await, json!({"sales_revenue": -5_000}));
 }
 
+/// pretix/pretix#827, mollie/magento2#432
 #[tokio::test]
 async fn a_transfer_that_arrives_after_the_expiry_revives_its_order() {
     let shop = hasty_shop().await;
@@ -123,4 +126,23 @@ async fn an_expired_order_says_how_long_it_accepts_a_transfer() {
 
     let cancelled = sale.step("cancel", json!({})).await.expect(200);
     assert_eq!(cancelled["deadlines"]["transfer_until"], Value::Null);
+}
+
+/// The buyer transfers the money without opening the link: mollie/magento2#481.
+#[tokio::test(start_paused = true)]
+async fn a_late_transfer_revives_a_manual_order_unless_it_was_cancelled() {
+    let shop = Bench::with_paused_clock().await;
+    shop.offer_all_methods().await;
+    let tea = shop.sku("TEA", 5_000, 2).await;
+    let manual = json!({"order": order(&shop.account(0).await, &[(&tea, 1)]), "time_to_pay": "1m"});
+    let place = async || shop.write(post("/api/v2/orders/manual", manual.clone())).await.expect(201);
+    let paths = [place().await, place().await].map(|order| format!("/api/v2/orders/{}", text(&order["order_no"])));
+    tokio::time::sleep(std::time::Duration::from_secs(70)).await;
+    shop.until(&paths[1], |order| order["status"] == "CANCELLED").await;
+
+    shop.write(post(&format!("{}/cancel", paths[1]), json!({}))).await.expect(200);
+    for (path, status) in paths.iter().zip([200, 409]) {
+        shop.write(post(&format!("{path}/confirm-payment"), json!({"provider": "bank_transfer"}))).await.expect(status);
+    }
+    assert_eq!(shop.books().await, json!({"bank": 5_000, "sales_revenue": -5_000}));
 }
