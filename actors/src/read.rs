@@ -35,6 +35,7 @@ mod archive;
 mod at_sale;
 mod audit;
 mod books;
+mod buyer_at_sale;
 mod carts;
 mod case_review;
 mod charges;

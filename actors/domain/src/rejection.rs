@@ -64,7 +64,7 @@ pub enum Rejection {
     #[error("insufficient balance: requested {requested}, available {available}")]
     InsufficientBalance { requested: Money, available: Money },
     /// The order's status does not allow the transition.
-    #[error("the order is {} and cannot become {}", .from.as_str(), .to.as_str())]
+    #[error("the order is {} and cannot become {}{}", .from.as_str(), .to.as_str(), edit_advice(*.from, *.to))]
     InvalidTransition { order: OrderId, from: OrderStatus, to: OrderStatus },
     /// The SKU has changed since the client read it.
     #[error("expected version {expected}, current version {}: read the SKU again", .current.version)]
@@ -84,6 +84,15 @@ pub enum Rejection {
     /// A refusal that contains its own error code.
     #[error(transparent)]
     Coded(#[from] CodedRefusal),
+}
+
+/// Only an edit leads back to `CREATED`.
+fn edit_advice(from: OrderStatus, to: OrderStatus) -> &'static str {
+    match (from, to) {
+        (OrderStatus::Paid, OrderStatus::Created) => ": use lines:add, or refund units",
+        (OrderStatus::Confirmed, OrderStatus::Created) => ": use lines:add or lines:remove",
+        _ => "",
+    }
 }
 
 impl Rejection {

@@ -168,7 +168,7 @@ impl ReadView {
     ) -> Result<Aftersale, CaseError> {
         self.return_window(orders, &rules.checkout, context.now_ms)?.check(request.ignore_window)?;
         let mut case = Aftersale::new(id, request, orders)?;
-        let prices = self.exchange_prices(orders, rules, context.now_ms)?;
+        let mut known_prices = None;
         for (line, wanted) in case.lines.iter_mut().zip(&request.lines).filter(|_| request.kind == CaseType::Exchange) {
             let new = wanted.exchange_sku.unwrap_or(line.sku_id);
             if context.by == BUYER && !self.exchange_choices(line.sku_id, rules)?.contains(&new) {
@@ -180,7 +180,9 @@ impl ReadView {
             }
             let (old, new) = (self.named_sku(line.sku_id)?, self.named_sku(new)?);
             let then_minor = self.price_then_minor(orders, line.line_id)?;
+            let prices = known_prices.take().map_or_else(|| self.exchange_prices(orders, rules, context.now_ms), Ok)?;
             line.exchange = Some(exchange_line(orders, line, (&old, then_minor), &new, &prices)?);
+            known_prices = Some(prices);
         }
         case.price(id, RefundTerms { amount: request.amount, shipping: None }, orders)?;
         if self.state().feature_level < AUDIT_LEVEL {
@@ -246,11 +248,26 @@ impl ReadView {
         now_ms: i64,
     ) -> StorageResult<ExchangePrices> {
         let first = &orders[orders.len() - 1];
-        let has_credit = first.agents().is_some_and(|agents| agents.credit.is_some());
+        let has_credit = first.has_credit();
         let level = self.customer_level(rules, first.account)?;
         let tier = self.agent_tier(rules, first.account)?.filter(|_| !has_credit);
-        let at_sale = self.rules_at_sale(first, rules.pricing.set())?;
-        Ok(ExchangePrices::new(orders, (level, tier), (offers, now_ms), at_sale))
+        let mut at_sale = self.rules_at_sale(first, rules.pricing.set())?;
+        let mut buyer_then = (None, None);
+
+        // Another variant has a flash sale of its own, and its sale price can be in another list.
+        let dates = first.terms_dates();
+        let mut lines = (1_u32..).zip(&dates.lines);
+        if let Some((_, date)) = lines.find(|(id, _)| first.buyer_price_minor(*id) != first.list_price_minor(*id)) {
+            let present = rules.pricing.set();
+            let lists = self.all_as_of(date.index, &present.price_lists)?;
+            at_sale.price_lists = lists.into_iter().chain(at_sale.price_lists).collect();
+            if !at_sale.flash_sales.is_empty() {
+                at_sale.flash_sales.extend(self.all_as_of(date.index, &present.flash_sales)?);
+            }
+            let buyer = self.buyer_as_of(rules, first.account, date.index)?;
+            buyer_then = (buyer.level, buyer.agent_tier.filter(|_| !has_credit));
+        }
+        Ok(ExchangePrices::new(orders, (level, tier), (offers, now_ms), at_sale, buyer_then))
     }
 
     /// Returns the price at which the buyer has got the SKU of a line. A free exchange keeps the earlier one.

@@ -173,14 +173,11 @@ impl ReadView {
         }))
     }
 
-    /// Returns `None` for an order without a credit. A list that was deleted since is missing.
+    /// Returns `None` for an order without a credit.
     fn tier_at_sale<'a>(&self, order: &'a Order, rules: &RuleSet) -> Result<Option<TierAtSale<'a>>> {
         let Some(credit) = order.agents().and_then(|agents| agents.credit.as_ref()) else { return Ok(None) };
         let date = order.terms_dates().order;
-        // The present tier stands in for one that only the archive of the feed knows.
-        let present =
-            BTreeMap::from_iter(self.content::<Agent>(credit.agent)?.map(|agent| (credit.agent, Arc::new(agent))));
-        let tier = self.all_as_of(date.index, &present)?.get(&credit.agent).and_then(|agent| agent.tier.clone());
+        let tier = self.known_as_of::<Agent>(credit.agent, date.index)?.and_then(|agent| agent.tier);
         let lists = self.all_as_of(date.index, &rules.price_lists)?.into_values().collect();
         Ok(Some(TierAtSale { order, tier, lists, at_ms: date.time_ms }))
     }

@@ -12,7 +12,8 @@ use agora_apply::{
     schema,
 };
 use agora_domain::{
-    Order, Uid,
+    Order, SkuId, Uid,
+    catalogue::{Category, Product},
     document::DocumentBody,
     id::PrefixedId,
     order::TermsDate,
@@ -20,12 +21,12 @@ use agora_domain::{
 };
 use agora_storage::{Keyspace, Result};
 
-use super::ReadView;
+use super::{ReadView, SCAN_MAX};
 use crate::{quote::Supply, rules::ShopRules};
 
 impl ReadView {
     /// Returns the promotions, price lists and shipping fees of an order's bill as they were then, and no
-    /// other rules. A bill names a list only by its code, so one that was deleted or got another is missing.
+    /// other rules. A bill names a list only by its code, so one that got another is missing.
     pub(crate) fn rules_at_sale(&self, order: &Order, present: &RuleSet) -> Result<RuleSet> {
         let mut then = RuleSet::new(present.currency, present.rounding);
         let Some(bill) = order.bill() else { return Ok(then) };
@@ -65,11 +66,35 @@ impl ReadView {
 
         let dates = order.terms_dates();
         let mut rules = BTreeMap::new();
+        let mut buyers = BTreeMap::new();
         for index in dates.all().map(|date| date.index).collect::<BTreeSet<_>>() {
             rules.insert(index, PricingRules::new(self.offers_as_of(index, &known)?));
+            buyers.insert(index, self.buyer_as_of(present, order.account, index)?);
         }
-        let goods = Supply::of_view(self, present, |supply| supply.sold_articles(order.purchased()))?;
-        Ok(Agreement { order, goods, dates, rules, today: TermsDate { index: self.index(), time_ms: now_ms } })
+
+        let mut goods = Supply::of_view(self, present, |supply| supply.sold_articles(order.purchased()))?;
+        for ((article, _), date) in goods.iter_mut().zip(&dates.lines) {
+            let facts = Arc::make_mut(&mut article.facts);
+            facts.categories = self.categories_as_of(article.sku, date.index)?;
+            for (sku, categories) in &mut facts.components {
+                *categories = self.categories_as_of(*sku, date.index)?;
+            }
+        }
+        Ok(Agreement { order, goods, dates, rules, buyers, today: TermsDate { index: self.index(), time_ms: now_ms } })
+    }
+
+    /// Returns the categories that the product of a SKU had after an entry, and all above them.
+    fn categories_as_of(&self, sku: SkuId, index: u64) -> Result<Vec<Uid>> {
+        let product = self.product_of(sku)?.map_or(Ok(None), |id| self.known_as_of::<Product>(id.uid(), index))?;
+        let mut all = Vec::new();
+        for category in product.into_iter().flat_map(|product| product.category_ids) {
+            let mut next = Some(category.uid());
+            while let Some(id) = next.filter(|id| !all.contains(id)) {
+                all.push(id);
+                next = self.known_as_of::<Category>(id, index)?.and_then(|one| one.parent_id).map(PrefixedId::uid);
+            }
+        }
+        Ok(all)
     }
 
     /// Returns some rules with their price lists, promotions and flash sales as they were after an entry.
@@ -91,6 +116,12 @@ impl ReadView {
             return Ok(None);
         }
         Ok(Some(self.content_as_of::<T>(id, index)?.unwrap_or_default()))
+    }
+
+    /// Returns a document as it was after an entry. The present one stands in for a version that only the
+    /// archive of the feed has.
+    pub(super) fn known_as_of<T: DocumentBody>(&self, id: Uid, index: u64) -> Result<Option<T>> {
+        if self.has_earlier_version(id, index)? { self.content_as_of(id, index) } else { self.content(id) }
     }
 
     pub(super) fn all_as_of<T: DocumentBody>(
@@ -118,10 +149,14 @@ impl ReadView {
     /// Release 0.8 has archived flash sales and the settings of cases without keeping them.
     fn has_earlier_version(&self, id: Uid, index: u64) -> Result<bool> {
         let list = AuditList::Object(id);
-        let (from, to) = (list.key(index + 1, 0), list.key(u64::MAX, 0));
-        let mut later = self.view.scan(Keyspace::Index, Bound::Included(&from), Bound::Included(&to), false);
-        let Some((_, before)) = later.next().transpose()? else { return Ok(false) };
-        let Before::WrittenAt(written) = schema::decode::<Before>(&before)? else { return Ok(true) };
+        let from = list.key(index + 1, 0);
+        let to = list.key(u64::MAX, 0);
+        let later = self.view.scan(Keyspace::Index, Bound::Included(&from), Bound::Included(&to), false).take(SCAN_MAX);
+        let mut later = later.map(|row| -> Result<Before> { schema::decode(&row?.1) });
+        // The list of a customer also has the changes of the wallet.
+        let next = later.find(|before| !matches!(before, Ok(Before::Balance(_))));
+        let Some(before) = next.transpose()? else { return Ok(false) };
+        let Before::WrittenAt(written) = before else { return Ok(true) };
         Ok(written > self.archived_through()? || kept::content(&self.view, id, written)?.is_some())
     }
 }

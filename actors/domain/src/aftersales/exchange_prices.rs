@@ -22,6 +22,8 @@ pub struct ExchangePrices {
     today: SpecialPrices,
     now_ms: i64,
     at_sale: SpecialPrices,
+    level_then: Option<String>,
+    tier_then: Option<String>,
 }
 
 struct SpecialPrices {
@@ -41,12 +43,14 @@ impl SpecialPrices {
 }
 
 impl ExchangePrices {
-    /// `at_sale` has the rules in the bill of the first order. `tier` is the one that opens price lists.
+    /// `at_sale` has the promotions of the first order, and the lists and flash sales of its time.
+    /// `tier` is the one that opens price lists.
     pub fn new(
         orders: &[Arc<Order>],
         (level, tier): (Option<String>, Option<String>),
         (today, now_ms): (RuleSet, i64),
-        mut at_sale: RuleSet,
+        at_sale: RuleSet,
+        (level_then, tier_then): (Option<String>, Option<String>),
     ) -> Self {
         // A replacement uses no quota, so it cannot begin to have a limited price.
         let is_restock = orders[0].restock_of().is_some();
@@ -59,17 +63,9 @@ impl ExchangePrices {
         };
         let open = today.promotions.values().filter(is_open).cloned().collect();
 
-        // Another variant has a flash sale of its own, and its sale price can be in another list.
         let mut agreed: Vec<_> = at_sale.promotions.values().cloned().collect();
-        if !at_sale.flash_sales.is_empty() {
-            let active = today.flash_sales.values().filter(|sale| sale.status == RuleStatus::Active);
-            agreed.extend(active.map(|sale| Arc::new(sale.as_promotion())));
-        }
-        for (id, list) in
-            today.price_lists.iter().filter(|(id, _)| id.time_ms() <= orders[orders.len() - 1].created_ms())
-        {
-            at_sale.price_lists.entry(*id).or_insert_with(|| Arc::clone(list));
-        }
+        let active = at_sale.flash_sales.values().filter(|sale| sale.status == RuleStatus::Active);
+        agreed.extend(active.map(|sale| Arc::new(sale.as_promotion())));
         Self {
             orders: orders.to_vec(),
             level,
@@ -77,6 +73,8 @@ impl ExchangePrices {
             today: SpecialPrices { lists: today, offers: open },
             now_ms,
             at_sale: SpecialPrices { lists: at_sale, offers: agreed },
+            level_then,
+            tier_then,
         }
     }
 
@@ -96,7 +94,12 @@ impl ExchangePrices {
 
         let [old_minor, new_minor] = [old, new].map(|sku| self.today.lowest_minor(None, &self.query(sku)));
         let cost_the_same = old_minor.zip(new_minor).map_or(old.1 == new.1, |(old, new)| old == new);
-        let lowest_minor = new_minor.into_iter().chain(self.sale_minor(line_id, new)).min();
+        let sale_minor = self.sale_minor(line_id, new);
+        let lowest_minor = new_minor.into_iter().chain(sale_minor).min();
+        // Waiting for the end of a sale does not extend it to another SKU.
+        if cost_the_same && sale_minor > self.sale_minor(line_id, old) {
+            return lowest_minor.max(Some(then_minor));
+        }
         if cost_the_same {
             // A low price that an earlier exchange has refunded does not pass to another SKU after its end.
             return Some(lowest_minor.map_or(then_minor, |minor| minor.min(sold_minor).max(then_minor)));
@@ -113,9 +116,14 @@ impl ExchangePrices {
         if first.buyer_price_minor(line_id) == line.list_price_minor {
             return None;
         }
-        let at_ms = first.terms_dates().lines.get(at)?.time_ms;
-        self.at_sale
-            .lowest_minor(line.price_list.as_ref(), &PriceQuery { quantity: line.quantity, at_ms, ..self.query(new) })
+        let query = PriceQuery {
+            quantity: line.quantity,
+            customer_level: self.level_then.as_deref(),
+            agent_tier: self.tier_then.as_deref(),
+            at_ms: first.terms_dates().lines.get(at)?.time_ms,
+            ..self.query(new)
+        };
+        self.at_sale.lowest_minor(line.price_list.as_ref(), &query)
     }
 
     fn query(&self, (sku, own_price): (SkuId, Money)) -> PriceQuery<'_> {

@@ -232,7 +232,54 @@ async fn until_the_upgrade_is_finished_an_edit_acts_as_in_the_last_release() {
     let order = shop.place(&[(&tea, 1)], json!({})).await;
     shop.sale(&[(&tea, 1, 700)]).await;
     assert_eq!(total(&shop.edit(&order, &[(&tea, 2)]).await), 1_400);
+    shop.step(&order, "lines:edit", json!({"items": items(&[(&tea, 2)]), "reprice": true})).await;
 
     shop.step(&order, "pay", json!({"provider": "cash_on_delivery"})).await;
     shop.try_step(&order, "lines:edit", json!({"items": items(&[(&tea, 1)])})).await.problem(409, "INVALID_TRANSITION");
+}
+
+#[tokio::test]
+async fn a_later_level_opens_an_old_promotion_only_for_added_units() {
+    for is_earned in [true, false] {
+        let shop = Merchant::start().await;
+        let tea = shop.sku("TEA", 1_000).await;
+        shop.amend("/api/v2/config/levels", json!({"levels": [{"code": "GOLD", "name": "Gold", "min_growth": 20}]}))
+            .await;
+        shop.promotion(json!({"type": "PERCENT", "off_bps": 5_000, "customer_levels": ["GOLD"]})).await;
+        let order = shop.place(&[(&tea, 1)], json!({})).await;
+
+        if is_earned {
+            shop.step(&shop.buy(&[(&tea, 2)], json!({})).await, "ship", json!({})).await;
+        } else {
+            let customer = format!("/api/v2/customers/{}", shop.buyer);
+            shop.change(Method::PATCH, &customer, json!({"level": "GOLD"})).await.expect(200);
+        }
+        for (units, expected) in [(1, 1_000), (2, 1_500), (2, 1_500)] {
+            assert_eq!(total(&shop.edit(&order, &[(&tea, units)]).await), expected, "earned: {is_earned}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_later_category_opens_an_old_promotion_only_for_added_units() {
+    let shop = Merchant::start().await;
+    let tea = shop.product("TEA", 1_000, 100, "standard").await;
+    let category = shop.bench.write(post("/api/v2/categories", json!({"name": "Sale"}))).await.expect(201);
+    let in_sale = json!({"category_ids": [category["id"]]});
+    shop.promotion(json!({"type": "PERCENT", "off_bps": 5_000, "scope": in_sale})).await;
+    let order = shop.place(&[(&tea, 1)], json!({})).await;
+
+    shop.amend(&shop.path_in("products").await, in_sale).await;
+    assert_eq!(total(&shop.edit(&order, &[(&tea, 2)]).await), 1_500);
+}
+
+#[tokio::test]
+async fn added_units_do_not_get_a_discount_that_was_lowered() {
+    let shop = Merchant::start().await;
+    let tea = shop.sku("TEA", 1_000).await;
+    let offer = shop.promotion(json!({"type": "PERCENT", "off_bps": 5_000})).await;
+    let order = shop.place(&[(&tea, 1)], json!({})).await;
+
+    shop.amend(&offer, json!({"off_bps": 500})).await;
+    assert_eq!(total(&shop.edit(&order, &[(&tea, 2)]).await), 1_500);
 }

@@ -82,3 +82,22 @@ async fn a_detour_through_a_later_sale_earns_nothing() {
         assert_eq!(exchange(&shop, order, sku).await, 1_190);
     }
 }
+
+#[tokio::test]
+async fn an_ended_sale_still_covers_the_skus_that_it_had_at_the_purchase_and_no_others() {
+    let (shop, small, large) = two_sizes().await;
+    let blue = shop.sku("BLUE", 3_000).await;
+    let other = shop.sale(&[(&large, 1, 2_000)]).await;
+    shop.amend(&other, json!({"code": "OTHER"})).await;
+    let own = shop.sale(&[(&small, 1, 2_000)]).await;
+    let mut first = shipped(&shop, &small).await;
+    let mut second = shipped(&shop, &small).await;
+
+    // A price that is entered later, and has ended by now.
+    let later = json!({"prices": [{"sku_id": blue, "price_minor": 500}]});
+    shop.change(Method::PUT, &format!("{other}/prices"), later).await.expect(200);
+    for list in [own, other] {
+        shop.pause(&list).await;
+    }
+    assert_eq!([exchange(&shop, &mut first, &large).await, exchange(&shop, &mut second, &blue).await], [0, 1_190]);
+}

@@ -103,8 +103,16 @@ impl EditPricing<'_> {
         let list = sold.and_then(|line| line.price_list.as_ref());
         let list_minor = order.list_price_minor(line_id(at));
         let own_price = Money::new(list_minor, article.own_price.currency);
+        let buyer = self.buyer_at(date);
+        let customer_level = buyer.level.as_deref();
         let price_then = |quantity: u32, agent_tier: Option<&str>| -> Option<PriceCandidate> {
-            let query = PriceQuery { own_price, agent_tier, at_ms: date.time_ms, ..self.query(article, quantity) };
+            let query = PriceQuery {
+                own_price,
+                customer_level,
+                agent_tier,
+                at_ms: date.time_ms,
+                ..self.query(article, quantity)
+            };
             self.agreement.rules_at(date).set().lowest_price_with(list, &query)
         };
         let other_price = |tier: Option<&str>| {
@@ -113,7 +121,6 @@ impl EditPricing<'_> {
         };
 
         // The calculation applies a manual price again, and needs the ordinary one to know what it waives.
-        let buyer = &self.basket.buyer;
         let is_manual = self.basket.manual.iter().flat_map(|terms| &terms.unit_prices).any(|own| own.0 == article.sku);
         let listed =
             if is_manual { price_then(quantity, buyer.tier_for_lists()) } else { other_price(buyer.tier_for_lists()) };
@@ -126,7 +133,7 @@ impl EditPricing<'_> {
         };
         let list_minor = if own_price.currency == self.basket.currency { list_minor } else { unit.0 };
         AgreedLine {
-            article: article.clone(),
+            article: self.agreement.goods.get(at).map_or(article, |(sold, _)| sold).clone(),
             billed: empty_line(article, list_minor, unit, tax_rate_ppm),
             agent_minor: order.agent_price(line_id(at)).map(of_tier),
             offers: self.offers_for_kept(offers, article, at),

@@ -1,7 +1,7 @@
 //! The promotions and flash sales of an edited order, and the lines that each of them may cover.
 //!
 //! An offer counts once in an order. So while one that the order has is still running, added units
-//! join it on the terms that the order has.
+//! join it on the terms that the order has, unless the shop has lowered it since.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -73,10 +73,28 @@ impl EditPricing<'_> {
     fn own_offer(&self, id: Uid, date: TermsDate, is_closed: bool) -> Option<AgreedOffer> {
         let applied = self.agreement.applied(id)?;
         let offer = self.with_present_limits(find(self.agreement.rules_at(date), id)?);
+        let is_offered = |present: &ActiveOffer| {
+            self.runs_at(present, self.agreement.today) && !self.was_lowered(&offer.promotion, &present.promotion)
+        };
         let is_running = !is_closed
-            && find(self.present, id).is_some_and(|present| self.runs_at(present, self.agreement.today))
+            && find(self.present, id).is_some_and(is_offered)
             && applied.coupon_code.as_ref().is_none_or(|code| self.is_valid_today(code));
         Some(AgreedOffer { offer, date, counted: Some(applied.line_ids.clone()), is_running })
+    }
+
+    /// Whether a discount that can grow with the units is smaller by now.
+    fn was_lowered(&self, then: &Promotion, now: &Promotion) -> bool {
+        let costs_more = |(article, _): &(Article, u32)| {
+            let price = |rule: &Promotion| rule.member_price_minor(article.sku).unwrap_or(i64::MAX);
+            price(now) > price(then)
+        };
+        let has_lower_amount = then.each == Some(true) && now.off_minor < then.off_minor;
+        let has_lower_tier = then
+            .tiers
+            .iter()
+            .zip(&now.tiers)
+            .any(|(old, new)| new.off_bps < old.off_bps || new.off_minor < old.off_minor);
+        now.off_bps < then.off_bps || has_lower_tier || has_lower_amount || self.basket.lines.iter().any(costs_more)
     }
 
     /// Budgets and total uses are shared with other orders, so they are no terms of this one.
@@ -93,7 +111,7 @@ impl EditPricing<'_> {
     }
 
     fn runs_at(&self, offer: &ActiveOffer, date: TermsDate) -> bool {
-        check_terms(&offer.promotion, self.basket, date.time_ms).is_ok()
+        check_terms(&offer.promotion, self.basket.currency, &self.buyer_at(date), date.time_ms).is_ok()
     }
 
     fn is_valid_today(&self, code: &str) -> bool {
@@ -109,13 +127,15 @@ impl EditPricing<'_> {
     /// Returns the offers for units that the order keeps of its line at a position.
     pub fn offers_for_kept(&self, offers: &[AgreedOffer], article: &Article, at: usize) -> BTreeSet<Uid> {
         let date = self.agreement.dates.lines[at];
+        let sold = self.agreement.goods.get(at).map_or(article, |(sold, _)| sold);
         let was_offered = |one: &AgreedOffer| {
             let then = find(self.agreement.rules_at(date), one.offer.id).filter(|then| !then.is_flash_sale);
             then.is_some_and(|then| then.promotion == one.offer.promotion && self.runs_at(then, date))
         };
         let is_open = |one: &&AgreedOffer| match &one.counted {
-            Some(ids) => ids.contains(&line_id(at)) || (one.is_running && one.covers(article) && was_offered(one)),
-            None => one.covers(article) && (one.is_new_coupon() || was_offered(one)),
+            Some(ids) => ids.contains(&line_id(at)) || (one.is_running && one.covers(sold) && was_offered(one)),
+            None if one.is_new_coupon() => one.covers(article),
+            None => one.covers(sold) && was_offered(one),
         };
         offers.iter().filter(is_open).map(|one| one.offer.id).collect()
     }

@@ -14,8 +14,8 @@ use crate::{
     id::{PrefixedId, SkuId, Uid},
     order::{Order, TermsDate, TermsDates},
     pricing::{
-        AppliedPromotion, Article, Availability, Basket, BillLine, Priced, PricingRules, RejectionReason, RuleSet,
-        TierUse,
+        AppliedPromotion, Article, Availability, Basket, BillLine, Buyer, Priced, PricingRules, RejectionReason,
+        RuleSet, TierUse,
         basket::{AgreedBasket, AgreedShipping},
     },
     rejection::Rejection,
@@ -24,11 +24,13 @@ use crate::{
 /// An order with the rules under which it was agreed.
 pub struct Agreement {
     pub order: Order,
-    /// The purchased lines of the order.
+    /// The purchased lines of the order, each in the categories of its own time.
     pub goods: Vec<(Article, u32)>,
     pub dates: TermsDates,
     /// The price lists, offers and shipping fees at the index of each of the `dates`.
     pub rules: BTreeMap<u64, PricingRules>,
+    /// The buyer's level and tier at each of these indexes.
+    pub buyers: BTreeMap<u64, Buyer>,
     pub today: TermsDate,
 }
 
@@ -59,8 +61,7 @@ impl Agreement {
     ) -> Result<(Priced, TermsDates), Rejection> {
         // An agent gets either the prices of the tier or the credit, and never both.
         if basket.buyer.tier_use != TierUse::Restock {
-            let has_credit = self.order.agents().is_some_and(|agents| agents.credit.is_some());
-            basket.buyer.tier_use = if has_credit { TierUse::Credit } else { TierUse::Prices };
+            basket.buyer.tier_use = if self.order.has_credit() { TierUse::Credit } else { TierUse::Prices };
         }
         let rules = PricingRules::new(self.rules_for(present.set(), &basket));
         let edit = EditPricing { agreement: self, present, rules: &rules, basket: &basket };
@@ -114,6 +115,11 @@ impl Agreement {
 }
 
 impl EditPricing<'_> {
+    pub fn buyer_at(&self, date: TermsDate) -> Buyer {
+        let present = &self.basket.buyer;
+        Buyer { tier_use: present.tier_use, ..self.agreement.buyers.get(&date.index).unwrap_or(present).clone() }
+    }
+
     /// The offers in `closed` cover only the units that have them already.
     fn price(&self, closed: &[Uid], availability: &dyn Availability) -> Result<(Priced, TermsDates), Rejection> {
         let Agreement { order, dates, today, .. } = self.agreement;

@@ -4,8 +4,9 @@ use super::worksheet::{Worksheet, line_id};
 use crate::{
     catalogue::is_for_customer,
     id::{AccountId, SkuId},
+    money::Currency,
     pricing::{
-        basket::{Article, Basket, TierUse},
+        basket::{Article, Buyer, TierUse},
         priced::RejectedRule,
         reason::RejectionReason,
         rule_set::ActiveOffer,
@@ -74,7 +75,7 @@ impl<'a> Worksheet<'a> {
     pub fn eligible_lines(&self, offer: &ActiveOffer) -> Result<Vec<usize>, Obstacle<'a>> {
         let promotion = &*offer.promotion;
         if self.basket.agreed.as_ref().is_none_or(|agreed| !agreed.admitted.contains(&offer.id)) {
-            check_terms(promotion, self.basket, self.basket.now_ms)?;
+            check_terms(promotion, self.basket.currency, &self.basket.buyer, self.basket.now_ms)?;
         }
         let lines = self.open_lines(offer)?;
         let (min_quantity, min_minor) = match promotion.tiers.first() {
@@ -180,13 +181,14 @@ impl<'a> Worksheet<'a> {
 
 pub fn check_terms(
     promotion: &Promotion,
-    Basket { currency, buyer, .. }: &Basket,
+    currency: Currency,
+    buyer: &Buyer,
     now_ms: i64,
 ) -> Result<(), RejectionReason> {
     promotion.window().check(now_ms)?;
     // A deposit whose balance can no longer be paid would be lost at once.
     RuleWindow(None, promotion.balance_ends_at).check(now_ms)?;
-    if promotion.currency != *currency && promotion.has_amounts() {
+    if promotion.currency != currency && promotion.has_amounts() {
         return Err(RejectionReason::WrongCurrency);
     }
     let (level, tier) = (buyer.level.as_deref(), buyer.agent_tier.as_deref());

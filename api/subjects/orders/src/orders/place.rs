@@ -23,7 +23,7 @@ use agora_api_base::{
 use agora_domain::{
     Answer, Command, ItemAnswer, Order,
     command::BATCH_ORDERS_MAX,
-    document::{DocumentBody, DocumentId},
+    document::{DocumentBody, DocumentId, TERMS_LEVEL},
     id::PrefixedId,
     people::Permission,
     purchase::{NamedAgent, OrderAddition, OrderEdit, PurchaseRequest},
@@ -237,7 +237,11 @@ async fn edit(mut call: Call) -> ApiResult<Reply> {
     if let Some(to) = &edit.destination {
         check_destination(&call, order, to, edit.coupon_codes.as_deref()).await?;
     }
-    let written = call.write_under(key, command(edit)).await?;
+    // Until the upgrade is finished, every edit prices the order again.
+    let is_upgrading = given.reprice == Some(true)
+        && identity::read(&call.api, Consistency::Linearizable, None).await?.state().feature_level < TERMS_LEVEL;
+    let command = if is_upgrading { Command::Purchase(PurchaseRequest::Edit(Box::new(edit))) } else { command(edit) };
+    let written = call.write_under(key, command).await?;
     show_written(&call, Success::Ok, &written)
 }
 
