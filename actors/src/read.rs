@@ -26,6 +26,7 @@ use serde::de::DeserializeOwned;
 
 use crate::ids::claim_id;
 
+mod additions;
 mod aftersales;
 mod agent_credit;
 mod agent_debts;

@@ -27,6 +27,7 @@ mod order_actions;
 mod order_additions;
 mod order_edits;
 mod order_effects;
+mod order_links;
 mod order_payments;
 mod order_replacements;
 mod order_revival;
@@ -108,6 +109,9 @@ impl Checkout<'_> {
             if let (Some(details), &Outcome::Order(order)) = (billing, &decided.outcome) {
                 let request = OrderBilling::new(order, details.clone()).put(0);
                 Box::pin(documents::write_also(self, order.0, &request, &mut decided)).await?;
+            }
+            if order_links::changed_in(&decided).next().is_some() {
+                Box::pin(order_links::follow(self, &mut decided)).await?;
             }
             if agents::order_changes::concern_agents(&decided) {
                 Box::pin(agents::order_changes::book(self, &mut decided)).await?;

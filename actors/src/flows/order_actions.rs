@@ -18,7 +18,7 @@ use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::{
         approvals,
-        order_steps::{OrderStep, add_step, levels_for, move_order, pass_to_additions},
+        order_steps::{OrderStep, add_step, levels_for, move_order},
         receipts::record,
     },
     quote::Supply,
@@ -81,8 +81,7 @@ async fn change_address(checkout: &Checkout<'_>, id: OrderId, address: Box<Addre
         keeps_price &= check_unbilled_parcel(checkout, &order, &address)?;
     }
     let command = OrderCommand::ChangeAddress { address, keeps_price, is_by_buyer };
-    let step = Box::pin(add_step(checkout, id, command, &mut decided)).await?;
-    Box::pin(pass_to_additions(checkout, &step, &mut decided)).await?;
+    Box::pin(add_step(checkout, id, command, &mut decided)).await?;
     Ok(decided)
 }
 
@@ -105,16 +104,13 @@ fn check_unbilled_parcel(checkout: &Checkout<'_>, order: &Order, address: &Addre
 
 fn costs_the_same(checkout: &Checkout<'_>, order: &Order, address: &Address) -> FlowResult<bool> {
     let (view, shop_rules) = (ReadView::of(checkout.rows.as_ref())?, checkout.applied_rules()?);
-    let is_gift = |at: usize| order.bill().is_some_and(|bill| bill.lines[at].gift);
-    let purchased = order.lines.iter().enumerate().filter(|(at, _)| !is_gift(*at));
     // A replacement travels on the shipping fee of the first order, and earns no free shipping itself.
     // Staff may send it anywhere, because that cost is the shop's own.
     let exchange = order.replaces().filter(|_| checkout.requester.actor.is_buyer());
     let originals = exchange.map_or(Ok(Vec::new()), |exchange| view.order_with_originals(exchange.order))?;
     let (bill, kept_minor) =
         originals.last().map_or((order.bill(), order.unshipped_minor()), |first| (first.bill(), 0));
-    let items = purchased.map(|(_, line)| (line.sku, line.quantity));
-    let lines = Supply::of_view(&view, &shop_rules, |supply| supply.sold_articles(items))?;
+    let lines = Supply::of_view(&view, &shop_rules, |supply| supply.sold_articles(order.purchased()))?;
     let rules = shop_rules.pricing.set();
     let (is_replacement, is_discount_fixed) = (exchange.is_some(), shop_rules.is_set_up);
     let goods = PlacedGoods {

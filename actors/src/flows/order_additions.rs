@@ -6,16 +6,18 @@ use std::sync::Arc;
 
 use agora_domain::{
     Change, Entity, Kind, Order, OrderCommand, OrderEvent, OrderStatus, Rejection, SkuId,
+    document::{CodedRefusal, RefusalCode},
     invoices::OrderBilling,
     order::{Part, PaymentMethod},
-    pricing::{ManualTerms, PricingRules, Promotion, PromotionType},
+    pricing::{Article, ManualTerms, PricingRules, Promotion, PromotionType},
     purchase::{Destination, NamedAgent, OrderAddition, Purchase},
     transaction::Outcome,
 };
+use serde_json::json;
 
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
-    flows::{documents::write_also, order_steps::add_step, purchase::place},
+    flows::{documents::write_also, order_steps::add_step, purchase::place, unpaid::payment_case},
     quote::Supply,
     read::ReadView,
     refusals,
@@ -41,6 +43,7 @@ pub(super) async fn add(checkout: &Checkout<'_>, present: &ShopRules, addition: 
     decided.outcome = Outcome::Order(id);
     for change in &mut decided.changes {
         if let Change::Order(_, OrderEvent::PlacedWithParts { parts, .. }) = change {
+            check_cash(checkout, present, &first, Part::bill_in(parts).map_or(0, |bill| bill.grand_total().minor))?;
             parts.push(Part::AddsTo(first.id));
         }
     }
@@ -53,6 +56,19 @@ pub(super) async fn add(checkout: &Checkout<'_>, present: &ShopRules, addition: 
         Box::pin(write_also(checkout, id.0, &OrderBilling::new(id, billing.details).put(0), &mut decided)).await?;
     }
     Ok(decided)
+}
+
+/// The maximum for cash on delivery limits an order together with its additions.
+fn check_cash(checkout: &Checkout<'_>, rules: &ShopRules, first: &Order, added_minor: i64) -> FlowResult<()> {
+    if first.status() != OrderStatus::Confirmed {
+        return Ok(());
+    }
+
+    let view = ReadView::of(checkout.rows.as_ref())?;
+    let mut case = payment_case(rules, first, false);
+    case.total.minor = first.payable().minor + view.added_cash_minor(first)? + added_minor;
+    let checked = rules.checkout.check_method(PaymentMethod::CashOnDelivery, &case);
+    checked.map_err(|refusal| Halt::Refuse(refusal.into(), view.index()))
 }
 
 /// Whether two orders together would get more of a promotion than one with all their goods.
@@ -98,10 +114,19 @@ fn with_shared_parcel(
     let packed = Supply::of_view(view, present, |supply| supply.sold_articles(packed.into_iter()))?;
     let added = Supply::of_view(view, present, |supply| supply.sold_articles(items.iter().copied()))?;
 
+    let needs_parcel = |goods: &[(Article, u32)]| goods.iter().any(|(article, _)| article.needs_shipping());
+    if needs_parcel(&added) && !needs_parcel(&packed) {
+        let detail = "the order has no parcel, and these items need shipping: place a new order";
+        let details = json!({"order_no": first.id.number(), "status": first.status().as_str()});
+        let refusal = CodedRefusal::new(RefusalCode::InvalidTransition, detail, &details);
+        return Err(Halt::Refuse(refusal.into(), view.index()));
+    }
+
+    let packed_minor = orders.iter().map(Order::unshipped_minor).sum();
     let mut rules = present.clone();
     let mut set = present.pricing.set().clone();
     let agreed = view.rules_at_sale(first, &set)?;
-    let template = first.bill().and_then(|bill| agreed.template_for_addition(bill, &packed, &added));
+    let template = first.bill().and_then(|bill| agreed.template_for_addition(bill, &packed, packed_minor, &added));
     set.shipping_templates.extend(agreed.shipping_templates.into_keys().zip(template.map(Arc::new)));
     set.shipping_methods.extend(agreed.shipping_methods);
     let given = orders.iter().filter_map(Order::bill).flat_map(|bill| &bill.promotions);

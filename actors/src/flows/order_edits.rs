@@ -167,10 +167,12 @@ fn keep_policies(policies: &mut SkuPolicies, order: &Order, items: &[(SkuId, u32
 
 /// A confirmed order can grow as far as the present settings or those of its own time allow.
 fn check_cash_on_delivery(view: &ReadView, rules: &ShopRules, order: &Order, quote: &Quote) -> FlowResult<()> {
-    let case = quote.payment_case(rules);
+    let mut case = quote.payment_case(rules);
     if order.status() != OrderStatus::Confirmed || case.total.minor <= order.total.minor {
         return Ok(());
     }
+    case.total.minor += view.added_cash_minor(order)?;
+
     let check = |settings: &CheckoutSettings| settings.check_method(PaymentMethod::CashOnDelivery, &case);
     if view.earlier_settings::<CheckoutSettings>(order)?.is_some_and(|settings| check(&settings).is_ok()) {
         return Ok(());

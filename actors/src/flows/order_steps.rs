@@ -64,7 +64,16 @@ pub(super) async fn ship(checkout: &Checkout<'_>, order: OrderId, details: Shipp
     let settings = agreed_settings(checkout, order)?;
     let closes_plain = settings.finish_overtime.is_some();
     let overtimes = (checkout.journal.feature_level() >= SELLING_LEVEL).then(|| settings.overtimes());
-    move_order(checkout, order, OrderCommand::Ship { details, overtimes, closes_plain }).await
+    let command = OrderCommand::Ship { details, overtimes, closes_plain };
+    let mut decided = Decided::nothing(Outcome::Order(order), 0);
+    let first = add_step(checkout, order, command.clone(), &mut decided).await?.before;
+
+    for addition in use_additions(checkout, &first, &mut decided).await? {
+        if addition.packed_at(&first, &checkout.applied_rules()?.policies).is_some() {
+            Box::pin(add_step(checkout, addition.id, command.clone(), &mut decided)).await?;
+        }
+    }
+    Ok(decided)
 }
 
 /// Decides one step of an order, together with all its effects.
@@ -76,10 +85,7 @@ pub(super) async fn move_order(checkout: &Checkout<'_>, id: OrderId, command: Or
         Box::pin(lock_if_expired(checkout, id, &mut decided)).await?;
     }
     let cancellation = command.cancellation_reason().map(str::to_owned);
-    let step = add_step(checkout, id, command, &mut decided).await?;
-    if step.after.additions().next().is_some() {
-        Box::pin(pass_to_additions(checkout, &step, &mut decided)).await?;
-    }
+    add_step(checkout, id, command, &mut decided).await?;
     if let Some(reason) = cancellation.filter(|_| decided.changes.is_empty())
         && checkout.journal.feature_level() >= AUDIT_LEVEL
     {
@@ -88,33 +94,18 @@ pub(super) async fn move_order(checkout: &Checkout<'_>, id: OrderId, command: Or
     Ok(decided)
 }
 
-/// Passes a new address of an order on to its additions, and its cancellation to the unpaid ones.
-pub(super) async fn pass_to_additions(
+/// Returns the additions of an order, and keeps other requests from changing them.
+pub(super) async fn use_additions(
     checkout: &Checkout<'_>,
-    step: &OrderStep,
+    first: &Order,
     decided: &mut Decided,
-) -> FlowResult<()> {
-    let OrderStep { before, after, .. } = step;
-    let is_cancelled = after.status().is_cancelled() && !before.status().is_cancelled();
-    let moved_to = after.address().filter(|new| Some(*new) != before.address());
-    let additions: Vec<_> = after.additions().collect();
-    for id in additions {
-        let Some(addition) = ReadView::of(checkout.rows.as_ref())?.order(id)? else { continue };
-        let command = match moved_to {
-            Some(new) if addition.address() == before.address() => {
-                let is_by_buyer = checkout.requester.actor.is_buyer();
-                OrderCommand::ChangeAddress { address: Box::new(new.clone()), keeps_price: true, is_by_buyer }
-            }
-            _ if is_cancelled && addition.is_editable() => OrderCommand::Cancel { reason: String::new() },
-            _ => continue,
-        };
-
-        // An addition that has left must not block the first order.
-        if Order::decide(Some(&addition), &command).is_ok() {
-            Box::pin(add_step(checkout, id, command, decided)).await?;
-        }
+) -> FlowResult<Vec<Arc<Order>>> {
+    let ids: Vec<OrderId> = first.additions().collect();
+    let mut additions = Vec::new();
+    for id in ids {
+        additions.push(Box::pin(add_step(checkout, id, OrderCommand::Use, decided)).await?.after);
     }
-    Ok(())
+    Ok(additions)
 }
 
 /// Adds a step and its effects to a transaction, and waits for the order only if that holds no

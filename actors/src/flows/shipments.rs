@@ -1,15 +1,18 @@
 //! Flows of shipments. The order's step moves the stock; the shipment's document and the claim of
 //! its tracking number change in the same transaction.
+//!
+//! A paid addition leaves in the parcel of its first order, with a shipment that follows that parcel's.
 
 use std::sync::Arc;
 
 use agora_domain::{
-    OrderCommand, Uid,
+    Order, OrderCommand, Uid,
     document::{DocumentBody, DocumentOperation},
     fulfilment::{
         CarrierAccount, CarrierCode, CarrierResult, CarrierService, NewShipment, Shipment, ShipmentAction,
         ShipmentRequest, Tracking, TrackingNo, TrackingReport,
     },
+    id::PrefixedId,
     order::ParcelRequest,
     transaction::Outcome,
 };
@@ -18,8 +21,8 @@ use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::{
         document_grants::failed,
-        documents::{begin_with, create, json_of, release_name, take_name},
-        order_steps::{add_step, agreed_settings},
+        documents::{begin_with, create, json_of, perform_on, read, release_name, take_name},
+        order_steps::{add_step, agreed_settings, use_additions},
         shipping_reports::revise,
     },
     read::ReadView,
@@ -36,7 +39,13 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &ShipmentRequest) 
             let tracking = start_tracking(checkout, carrier, Some(tracking_no))?;
             change(checkout, *shipment, ShipmentAction::Correct(tracking)).await
         }
-        ShipmentRequest::Track { shipment, report } => track(checkout, *shipment, report.clone()).await,
+        ShipmentRequest::Track { shipment, report } => {
+            let stored = ReadView::of(checkout.rows.as_ref())?.content::<Shipment>(*shipment)?;
+            let outer = stored.and_then(|stored| stored.packed_with).map_or(*shipment, PrefixedId::uid);
+            let mut decided = track(checkout, outer, report.clone()).await?;
+            decided.outcome = Outcome::Document(*shipment);
+            Ok(decided)
+        }
     }
 }
 
@@ -47,6 +56,29 @@ pub(super) async fn add(
     case: Option<Uid>,
     decided: &mut Decided,
 ) -> FlowResult<Uid> {
+    let (id, shipment, first) = send(checkout, new, case, decided).await?;
+    change_number(checkout, id, None, shipment.tracking.claim_name(), decided).await?;
+    create(checkout, id, &shipment, decided).await?;
+
+    let location = Some(shipment.location_id);
+    for addition in use_additions(checkout, &first, decided).await? {
+        if addition.packed_at(&first, &checkout.applied_rules()?.policies) == location {
+            let whole = NewShipment { order: addition.id, lines: Vec::new(), location, ..new.clone() };
+            let (inner_id, inner, _) = Box::pin(send(checkout, &whole, None, decided)).await?;
+            let inner = Shipment { packed_with: Some(id.into()), ..inner };
+            Box::pin(create(checkout, inner_id, &inner, decided)).await?;
+        }
+    }
+    Ok(id)
+}
+
+/// Adds the order's step. Returns the id and the content of its shipment, and the order before the step.
+async fn send(
+    checkout: &Checkout<'_>,
+    new: &NewShipment,
+    case: Option<Uid>,
+    decided: &mut Decided,
+) -> FlowResult<(Uid, Shipment, Arc<Order>)> {
     let (id, rules) = (checkout.ids.next(checkout.now_ms, checkout.reign), checkout.applied_rules()?);
     let request = ParcelRequest {
         shipment: id,
@@ -56,7 +88,8 @@ pub(super) async fn add(
         overtimes: agreed_settings(checkout, new.order)?.overtimes(),
         policies: Arc::clone(&rules.policies),
     };
-    let order = add_step(checkout, new.order, OrderCommand::SendParcel(Box::new(request)), decided).await?.after;
+    let step = add_step(checkout, new.order, OrderCommand::SendParcel(Box::new(request)), decided).await?;
+    let order = step.after;
     let parcel = order.parcels().last().ok_or_else(|| failed(format!("{} has not recorded its parcel", order.id)))?;
     let shipment = Shipment {
         order_id: order.id,
@@ -66,10 +99,9 @@ pub(super) async fn add(
         note: new.note.clone(),
         created_by: new.by.clone(),
         tracking: start_tracking(checkout, &new.carrier, new.tracking_no.as_ref())?,
+        packed_with: None,
     };
-    change_number(checkout, id, None, shipment.tracking.claim_name(), decided).await?;
-    create(checkout, id, &shipment, decided).await?;
-    Ok(id)
+    Ok((id, shipment, step.before))
 }
 
 fn start_tracking(checkout: &Checkout<'_>, carrier: &CarrierCode, number: Option<&TrackingNo>) -> FlowResult<Tracking> {
@@ -99,16 +131,43 @@ async fn track(checkout: &Checkout<'_>, id: Uid, mut report: TrackingReport) -> 
 async fn change(checkout: &Checkout<'_>, id: Uid, action: ShipmentAction) -> FlowResult<Decided> {
     let operation = DocumentOperation::Perform(json_of(&action)?);
     let (before, mut decided) = begin_with::<Shipment>(checkout, id, None, operation).await?;
-    let (number, was_delivered) = (before.tracking.claim_name(), before.was_delivered());
-    let (after, _) = before.perform(action).map_err(|refusal| failed(refusal.detail))?;
-    if number != after.tracking.claim_name() {
-        Box::pin(revise(checkout, after.order_id, &mut decided)).await?;
-    }
-    change_number(checkout, id, number, after.tracking.claim_name(), &mut decided).await?;
-    if after.was_delivered() && !was_delivered {
-        add_step(checkout, after.order_id, OrderCommand::DeliverParcel { shipment: id }, &mut decided).await?;
+    let after = add_effects(checkout, id, before, action, &mut decided).await?;
+
+    // The waybill is the outer shipment's alone.
+    let follow = ShipmentAction::Follow(Tracking { routing_code: String::new(), ..after.tracking });
+    let packed = ReadView::of(checkout.rows.as_ref())?.shipments_inside(id)?;
+    for inner_id in packed {
+        let (inner, version) = read::<Shipment>(checkout, inner_id).await?;
+        if inner.packed_with.is_some() {
+            Box::pin(perform_on::<Shipment>(checkout, inner_id, version, &follow, &mut decided)).await?;
+            Box::pin(add_effects(checkout, inner_id, inner, follow.clone(), &mut decided)).await?;
+        }
     }
     Ok(decided)
+}
+
+/// Adds what an action means for the number and the order of a shipment. Returns its new content.
+async fn add_effects(
+    checkout: &Checkout<'_>,
+    id: Uid,
+    before: Shipment,
+    action: ShipmentAction,
+    decided: &mut Decided,
+) -> FlowResult<Shipment> {
+    let (after, _) = before.clone().perform(action).map_err(|refusal| failed(refusal.detail))?;
+    if before.tracking.claim_name() != after.tracking.claim_name() {
+        Box::pin(revise(checkout, after.order_id, decided)).await?;
+    }
+    change_number(checkout, id, claim_of(&before), claim_of(&after), decided).await?;
+
+    if after.was_delivered() && !before.was_delivered() {
+        add_step(checkout, after.order_id, OrderCommand::DeliverParcel { shipment: id }, decided).await?;
+    }
+    Ok(after)
+}
+
+fn claim_of(shipment: &Shipment) -> Option<String> {
+    shipment.tracking.claim_name().filter(|_| shipment.packed_with.is_none())
 }
 
 async fn change_number(

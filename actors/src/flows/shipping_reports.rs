@@ -5,8 +5,7 @@
 //! earlier ones. A shop that reports no shipments reads no row here.
 
 use agora_domain::{
-    Change, Order, OrderId, OrderStatus, Uid,
-    document::DocumentBody,
+    Order, OrderId, OrderStatus, Uid,
     fulfilment::{ShippingReport, ShippingReportAction},
     id::PrefixedId,
     order::PaymentMethod,
@@ -16,7 +15,7 @@ use agora_storage::Result;
 
 use crate::{
     checkout::{Checkout, Decided, FlowResult},
-    flows::documents::{create, perform},
+    flows::documents::{all_written, create, perform},
     read::ReadView,
     rules::ShopRules,
 };
@@ -35,7 +34,7 @@ pub(super) fn concerns_wechat(before: &Order, after: &Order) -> bool {
 /// Revises the reports of an order, and creates those that its payments lack.
 pub(super) async fn report_step(checkout: &Checkout<'_>, order: &Order, decided: &mut Decided) -> FlowResult<()> {
     let rules = checkout.applied_rules()?;
-    if !rules.reports_shipments() || has_report(decided) {
+    if !rules.reports_shipments() || has_report(decided, order.id)? {
         return Ok(());
     }
     let reported: Vec<Uid> = if order.was_shipped() {
@@ -69,10 +68,8 @@ pub(super) async fn revise(checkout: &Checkout<'_>, order: OrderId, decided: &mu
 }
 
 /// A transaction can have several steps of an order, but can change a document only once.
-fn has_report(decided: &Decided) -> bool {
-    let is_report =
-        |change: &Change| matches!(change, Change::Document(_, event) if event.kind() == ShippingReport::KIND.number);
-    decided.changes.iter().any(is_report)
+fn has_report(decided: &Decided, order: OrderId) -> FlowResult<bool> {
+    Ok(all_written::<ShippingReport>(decided)?.iter().any(|(_, report)| report.order_id == order))
 }
 
 /// Returns the id of each report with that of its payment.

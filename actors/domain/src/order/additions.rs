@@ -4,13 +4,14 @@
 //! payment, its invoice and its commissions, and is not affected if the addition is never paid.
 
 use super::{
+    command::{OrderCommand, StaffOrderAction},
     decide_case::check_not_replacement,
     decision::{OrderDecision, amend, not_allowed},
     parts::Part,
     state::Order,
     status::OrderStatus,
 };
-use crate::{document::CodedRefusal, id::OrderId};
+use crate::{document::CodedRefusal, id::OrderId, sku::LocationId, stock::SkuPolicies};
 
 /// Maximum number of additions to one order, including cancelled ones.
 const ADDITIONS_MAX: usize = 10;
@@ -24,6 +25,62 @@ impl Order {
     /// Returns the orders that add goods to this one, oldest first.
     pub fn additions(&self) -> impl Iterator<Item = OrderId> {
         self.parts.iter().filter_map(|(_, part)| if let Part::Addition(id) = part { Some(*id) } else { None })
+    }
+
+    /// Returns the location from which this addition leaves, whole, in the next parcel of `first`.
+    /// One with cash on delivery needs a label of its own.
+    pub fn packed_at(&self, first: &Self, policies: &SkuPolicies) -> Option<LocationId> {
+        let is_ready = self.status() == OrderStatus::Paid
+            && self.requested_refund().is_none()
+            && self.cases().iter().all(|hold| !hold.is_open)
+            && self.holdings().awaited().next().is_none();
+        if !is_ready || self.address() != first.address() {
+            return None;
+        }
+
+        let parcels = self.proposed_parcels(policies);
+        let [(location, _)] = parcels.as_slice() else { return None };
+        first.proposed_parcels(policies).iter().any(|(from, _)| from == location).then_some(*location)
+    }
+
+    /// Whether the additions of this order must wait for staff. After a cancellation they would travel
+    /// without the fee for a parcel.
+    pub fn stops_additions(&self) -> bool {
+        let has_left_disputed = self.status().is_shipped() && self.blocking_reversal().is_some();
+        self.status() == OrderStatus::OnHold || self.status().is_cancelled() || has_left_disputed
+    }
+
+    /// Returns the command by which this addition follows a change of its first order, except a shipment.
+    pub fn command_to_follow(&self, before: &Self, after: &Self, is_by_buyer: bool) -> Option<OrderCommand> {
+        let moved_to = after.address().filter(|new| Some(*new) != before.address());
+        let is_cancelled = after.status().is_cancelled() && !before.status().is_cancelled();
+        let was_held = before.status() == OrderStatus::OnHold;
+        let is_released = was_held && after.status() != OrderStatus::OnHold && !after.status().is_cancelled();
+        // Staff who release a disputed order and ship it have accepted the risk.
+        let is_sent = after.status().is_shipped() && !before.status().is_shipped();
+        let is_stopped = after.stops_additions() && !before.stops_additions() && !is_sent;
+        let has_shared_hold = self.has_hold_of(before);
+        let is_unpaid = self.is_editable() || (has_shared_hold && self.received_minor().is_none());
+
+        match moved_to {
+            Some(new) if self.address() == before.address() => {
+                Some(OrderCommand::ChangeAddress { address: Box::new(new.clone()), keeps_price: true, is_by_buyer })
+            }
+            _ if is_cancelled && is_unpaid => Some(OrderCommand::Cancel { reason: String::new() }),
+            _ if is_stopped => Some(OrderCommand::Staff(StaffOrderAction::Hold(None))),
+            _ if is_released && has_shared_hold => Some(OrderCommand::Staff(StaffOrderAction::Release)),
+            _ => None,
+        }
+    }
+
+    /// Whether this addition is on hold only because of `first`. Such a hold is in the log entry of a step
+    /// of that order, or of the addition's payment.
+    fn has_hold_of(&self, first: &Self) -> bool {
+        let last_free = self.steps.iter().rposition(|step| step.status != OrderStatus::OnHold).unwrap_or(0);
+        let Some(hold) = self.steps.get(last_free + 1) else { return false };
+
+        let is_passed_on = first.steps.iter().chain([&self.steps[last_free]]).any(|step| step.index == hold.index);
+        is_passed_on && self.reversals().is_empty()
     }
 }
 

@@ -18,19 +18,30 @@ export const AdditionNotices = ({ order }) =>
 /** @param {{ order: Order, no: string }} props */
 function Linked({ order, no }) {
   const { data: other } = useResource(`/orders/${no}`);
-  const areReady = other && [order, other].every(one => isToShip(one) && one.payment_status === 'PAID');
-  const haveOneAddress = JSON.stringify(order.address) === JSON.stringify(other?.address);
-  const advice = haveOneAddress
-    ? t('Pack both together, and ship each with the same tracking number.')
-    : t('Their addresses differ.');
+  const areReady = other && [order, other].every(isToShip);
+  const differ = areReady && JSON.stringify(order.address) !== JSON.stringify(other.address);
+  const isHeld = order.adds_to && order.status === 'ON_HOLD';
+  const advice = isHeld
+    ? t('Check the first order before you release this one. Its shipping fee may not cover a parcel of its own.')
+    : differ && t('Their addresses differ.');
   return html`
     <${Banner}
       text=${order.adds_to ? t('These items were added to another order.') : t('Items were added to this order.')}
-      detail=${areReady && advice}>
+      detail=${advice}>
       <a class="nowrap" href=${href(`/orders/${no}`)}>
         <${OrderNo} of=${no} />
       </a>
       ${other && html`<${OrderBadge} order=${other} />`}
     <//>
   `;
+}
+
+/**
+ * The items of paid additions that a parcel from a location contains.
+ * @param {{ added: import('../../types').PendingOrder['added'], location: string }} props
+ */
+export function AddedItems({ added = [], location }) {
+  const items = added.filter(one => one.location_id === location).map(one => `${one.quantity} × ${one.name}`);
+  if (!items.length) return null;
+  return html`<${Banner} tone="warn" text=${t('Also pack these added items')} detail=${items.join(' · ')} />`;
 }

@@ -15,7 +15,7 @@ import { LocationField } from '../../components/locations.js';
 import { ActionDialog, Dialog } from '../../components/overlay.js';
 import { checkAddresses, parcelFields, shipWhole, usualCarrier } from '../../components/shipping.js';
 import { Banner, Loading, Reason } from '../../components/state.js';
-import { AdditionNotices } from './additions.js';
+import { AddedItems, AdditionNotices } from './additions.js';
 
 /** @typedef {import('../../types').PendingOrder} Pending */
 /** @typedef {{ onClose: () => void, onDone: () => void }} Callbacks */
@@ -63,7 +63,7 @@ function unitsByLine(parcels) {
 }
 
 /** @param {Pending & Callbacks} props */
-function ParcelForm({ order, parcels, carrier, onClose, onDone }) {
+function ParcelForm({ order, parcels, added, carrier, onClose, onDone }) {
   const { busy, problem, run } = useWrite(onDone);
   // A second parcel from the same location has the units that were sold without stock.
   const reservedAt = (/** @type {string} */ id) => unitsByLine(parcels.filter(one => one.location_id === id).slice(0, 1));
@@ -103,6 +103,7 @@ function ParcelForm({ order, parcels, carrier, onClose, onDone }) {
       ...${{ busy, problem, onClose }}
       onRun=${() => run(() => checkAddresses([order]).then(write), t('Shipped'))}>
       <${AdditionNotices} order=${order} />
+      <${AddedItems} added=${added} location=${values.location_id} />
       ${order.note && html`<${Banner} tone="warn" text=${t('Note from the buyer')} detail=${order.note} />`}
       <${LocationField}
         ...${field('location_id', t('Ship from'))}

@@ -19,6 +19,7 @@ import {
   usualCarrier,
 } from '../../components/shipping.js';
 import { Banner } from '../../components/state.js';
+import { AddedItems } from '../order/additions.js';
 
 /** Maximum number of parcels in one request, and in one PDF. */
 const BATCH_MAX = 100;
@@ -48,8 +49,10 @@ function toNextField(event) {
 /** @param {{ pending: import('../order/ship.js').Pending[], onClose: () => void }} props */
 export function BatchDialog({ pending, onClose }) {
   const locations = useLocations();
-  const proposed = pending.flatMap(({ order, parcels, carrier: own }) =>
-    parcels.map(parcel => ({ order, parcel, own, number: '', fault: '' })),
+  const packed = new Set(pending.flatMap(one => one.added ?? []).map(item => item.order_no));
+  const separate = pending.filter(one => !packed.has(one.order.order_no));
+  const proposed = separate.flatMap(({ order, parcels, added, carrier: own }) =>
+    parcels.map(parcel => ({ order, parcel, added, own, number: '', fault: '' })),
   );
   const [rows, setRows] = useState(proposed.slice(0, BATCH_MAX));
   const [shipped, setShipped] = useState(/** @type {{ id?: string }[]} */ ([]));
@@ -129,7 +132,7 @@ export function BatchDialog({ pending, onClose }) {
         </div>
       `}
       <ul class="batch" onKeyDown=${toNextField}>
-        ${rows.map(({ order, parcel, own, number, fault }, at) => html`
+        ${rows.map(({ order, parcel, added, own, number, fault }, at) => html`
           <li>
             <div class="small">
               <div class="line" data-wrap>
@@ -143,6 +146,7 @@ export function BatchDialog({ pending, onClose }) {
                 ${locations.length > 1 && html`<span class="tag">${locationName(locations, parcel.location_id)}</span>`}
               </div>
               <p class="dim">${contentsOf(order, parcel.lines)}</p>
+              <${AddedItems} added=${added} location=${parcel.location_id} />
               ${order.note && html`<p class="warn">${`${t('Note from the buyer')}${colon()}${order.note}`}</p>`}
             </div>
             <${TrackingField}

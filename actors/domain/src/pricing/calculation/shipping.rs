@@ -127,13 +127,13 @@ impl RuleSet {
         &self,
         bill: &Bill,
         packed: &[(Article, u32)],
+        packed_minor: i64,
         added: &[(Article, u32)],
     ) -> Option<ShippingTemplate> {
         let template = self.template_of(bill.shipping.as_ref()?.method)?;
         let zone = template.zone(&bill.country, bill.region.as_deref())?;
         let before_minor = fee(zone, size(packed.iter(), template.by));
         let after_minor = fee(zone, size(packed.iter().chain(added), template.by));
-        let counted_minor = bill.items_minor() - bill.discount_minor();
         let is_capped = self
             .promotions
             .values()
@@ -142,7 +142,7 @@ impl RuleSet {
             regions: vec!["*".to_owned()],
             first_fee_minor: if bill.shipping_minor() == 0 && !is_capped { 0 } else { after_minor - before_minor },
             step: None,
-            free_over_minor: zone.free_over_minor.map(|needed| needed - counted_minor),
+            free_over_minor: zone.free_over_minor.map(|needed| needed - packed_minor),
             ..*zone
         };
         Some(ShippingTemplate { zones: vec![flat], ..template.clone() })

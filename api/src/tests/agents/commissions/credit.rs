@@ -172,3 +172,22 @@ async fn a_raised_price_adds_no_credit_to_the_units_that_an_edit_adds() {
     trade.step(&number, "pay", json!({"provider": "balance"})).await;
     assert_eq!(trade.state(&number).await, "PENDING 6000 0");
 }
+
+#[tokio::test(start_paused = true)]
+async fn an_addition_earns_its_own_reward_and_loses_it_with_its_return() {
+    let seller = Trade::start().await;
+    let own = OwnTrade::start().await;
+    let bought = text(&own.trade.create("orders", order(&own.account, &[(&own.trade.tea, 2)])).await["order_no"]);
+    for (trade, first, unit_minor) in [(&seller, seller.place(json!({})).await, 500), (&own.trade, bought, 2_000)] {
+        trade.step(&first, "pay", json!({"provider": "balance"})).await;
+        let more = json!({"items": items(&[(&trade.tea, 1)])});
+        let added = text(&trade.create(&format!("orders/{first}/lines:add"), more).await["order_no"]);
+        trade.step(&added, "pay", json!({"provider": "balance"})).await;
+        trade.step(&first, "ship", json!({})).await;
+        assert_eq!(trade.state(&added).await, format!("PENDING {unit_minor} 0"));
+
+        let refund = trade.take_back(&trade.open_case(&added, "RETURN_REFUND", one_unit()).await).await;
+        assert_eq!(refund["amount"], money(5_000));
+        assert_eq!(booked(&trade.bench, "commission_expense").await, 2 * unit_minor);
+    }
+}

@@ -24,7 +24,7 @@ use serde_json::Value;
 use tokio::task::spawn_blocking;
 
 use super::{
-    papers::{PackedParcel, add_return_address, papers_for},
+    papers::{PackedParcel, add_return_address, added_lines, papers_for},
     printing::{self, SLIPS_FILE, language_of, pdf},
 };
 
@@ -63,12 +63,18 @@ struct Packing {
     shop: Shop,
     view: ReadView,
     orders: Vec<(Order, Vec<LocatedLines>)>,
+    /// The first order of each addition that leaves with it.
+    packed_with: BTreeMap<OrderId, OrderId>,
     /// The options of each SKU that was read; `None` if it needs no shipping.
     options: BTreeMap<SkuId, Option<String>>,
 }
 
 impl Packing {
+    /// Adds an order, followed by the additions that leave with it.
     fn add(&mut self, id: OrderId, location: Option<LocationId>) -> ApiResult<()> {
+        if self.orders.iter().any(|(known, _)| known.id == id) {
+            return Ok(());
+        }
         let order = self.view.order(id)?.ok_or_else(|| Problem::not_found(OrderId::KIND, id.number()))?;
         let (rules, mut parcels) = (self.shop.rules()?, Vec::new());
         for (from, all) in order.proposed_parcels(&rules.policies) {
@@ -80,7 +86,14 @@ impl Packing {
                 parcels.push((from, lines));
             }
         }
+        let additions = self.view.additions_to_pack(&order, &rules.policies)?;
         self.orders.push((order, parcels));
+
+        for (_, addition) in additions {
+            self.orders.retain(|(known, _)| known.id != addition.id);
+            self.packed_with.insert(addition.id, id);
+            self.add(addition.id, location)?;
+        }
         Ok(())
     }
 
@@ -98,18 +111,26 @@ impl Packing {
     }
 
     fn slips(self) -> ApiResult<Vec<ParcelPapers>> {
-        let (rules, time_ms, mut slips) = (self.shop.rules()?, self.shop.wall_ms(), Vec::new());
+        let rules = self.shop.rules()?;
+        let time_ms = self.shop.wall_ms();
+        let mut slips: Vec<((OrderId, LocationId), ParcelPapers)> = Vec::new();
         for (order, parcels) in self.orders {
             let carrier = rules.carrier_of(&order).unwrap_or_else(|| "manual".parse().expect("it names a carrier"));
             for ((location_id, lines), position) in parcels.into_iter().zip(1 + order.parcels().count()..) {
+                let outer = self.packed_with.get(&order.id).map(|first| (*first, location_id));
+                if let Some((_, slip)) = slips.iter_mut().find(|(parcel, _)| Some(*parcel) == outer) {
+                    slip.lines.extend(added_lines(&self.view, &order, &lines)?);
+                    continue;
+                }
+
                 let tracking = Tracking::new(carrier.clone(), None, &[], time_ms);
                 let parcel = PackedParcel { location_id, lines, position, time_ms, tracking };
                 let mut slip = papers_for(&self.shop, &self.view, &order, parcel)?;
                 add_return_address(&mut slip.sender, &self.view, &rules)?;
-                slips.push(slip);
+                slips.push(((order.id, location_id), slip));
             }
         }
-        Ok(slips)
+        Ok(slips.into_iter().map(|(_, slip)| slip).collect())
     }
 
     /// A bundle is picked as its components.
@@ -167,12 +188,16 @@ async fn collect<T: Send + 'static>(call: &Call, view: ReadView, finish: fn(Pack
         return Err(Problem::invalid(FieldError::parameter("order_nos", "INVALID", message)));
     }
     let location = query.location()?;
-    let mut packing = Packing { shop: call.api.shop.clone(), view, orders: Vec::new(), options: BTreeMap::new() };
+    let mut packing = Packing {
+        shop: call.api.shop.clone(),
+        view,
+        orders: Vec::new(),
+        packed_with: BTreeMap::new(),
+        options: BTreeMap::new(),
+    };
     let read = move || {
-        for (at, id) in ids.iter().enumerate() {
-            if !ids[..at].contains(id) {
-                packing.add(*id, location)?;
-            }
+        for id in ids {
+            packing.add(id, location)?;
         }
         if packing.orders.iter().all(|(_, parcels)| parcels.is_empty()) {
             let detail = "none of the orders waits for a parcel: select paid or confirmed ones that are not on hold";

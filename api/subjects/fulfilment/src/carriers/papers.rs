@@ -30,7 +30,26 @@ pub fn papers_of(shop: &Shop, view: &ReadView, document: &Document) -> ApiResult
     let position = 1 + order.parcels().take_while(|parcel| parcel.shipment != document.id).count();
     let Shipment { location_id, lines, tracking, .. } = shipment;
     let parcel = PackedParcel { location_id, lines, position, time_ms: document.created_ms, tracking };
-    papers_for(shop, view, &order, parcel)
+    let mut papers = papers_for(shop, view, &order, parcel)?;
+
+    for id in view.shipments_inside(document.id)? {
+        let Some(inner) = view.content::<Shipment>(id)? else { continue };
+        let Some(addition) = view.order(inner.order_id)? else { continue };
+        papers.lines.extend(added_lines(view, &addition, &inner.lines)?);
+    }
+    Ok(papers)
+}
+
+/// Returns the lines of an addition for the papers of its first order. Each names the addition.
+pub(super) fn added_lines(view: &ReadView, addition: &Order, lines: &[LineUnits]) -> ApiResult<Vec<PackedLine>> {
+    let number = view.short_number(addition.id)?;
+    let packed = lines.iter().filter_map(|units| packed_line(addition, *units));
+    Ok(packed.map(|line| PackedLine { name: format!("{} (+ {number})", line.name), ..line }).collect())
+}
+
+fn packed_line(order: &Order, units: LineUnits) -> Option<PackedLine> {
+    let line = order.lines.get(units.line_id.checked_sub(1)? as usize)?;
+    Some(PackedLine { code: line.code.clone(), name: line.name.clone(), quantity: units.quantity })
 }
 
 /// A parcel that was shipped, or is about to be.
@@ -54,10 +73,6 @@ pub(super) fn papers_for(shop: &Shop, view: &ReadView, order: &Order, parcel: Pa
         _ => String::new(),
     };
     let sender = Address { name: settings.name.unwrap_or_default(), ..location.map(address_of).unwrap_or_default() };
-    let packed = |units: &LineUnits| {
-        let line = order.lines.get(units.line_id.checked_sub(1)? as usize)?;
-        Some(PackedLine { code: line.code.clone(), name: line.name.clone(), quantity: units.quantity })
-    };
     Ok(ParcelPapers {
         order_no,
         short_no: view.short_number(order.id)?,
@@ -66,7 +81,7 @@ pub(super) fn papers_for(shop: &Shop, view: &ReadView, order: &Order, parcel: Pa
         origin,
         sender,
         recipient: order.address().cloned().unwrap_or_default(),
-        lines: parcel.lines.iter().filter_map(packed).collect(),
+        lines: parcel.lines.iter().filter_map(|units| packed_line(order, *units)).collect(),
         cash_on_delivery: cash_to_collect(order, position),
         note: order.note.clone(),
         tracking: parcel.tracking,

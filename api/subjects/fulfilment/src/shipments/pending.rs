@@ -14,12 +14,14 @@ use agora_api_base::{
         page::{self, PageView},
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{about, list, location_id, object, of, string, time, whole},
+        schema::{about, count, id, list, location_id, object, of, string, time, whole},
         time::Time,
     },
 };
 use agora_api_orders::orders::OrderView;
-use agora_domain::{Order, OrderId, OrderStatus, Uid, fulfilment::CarrierCode, order::LineUnits, sku::LocationId};
+use agora_domain::{
+    Order, OrderId, OrderStatus, Uid, fulfilment::CarrierCode, order::LineUnits, sku::LocationId, stock::SkuPolicies,
+};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -40,7 +42,15 @@ pub fn schemas() -> Value {
             ("order", of("Order")),
             ("waiting_since", time()),
             ("parcels", list("ProposedParcel")),
+            ("added?", list("AddedItem")),
             ("carrier?", about(string(), "The present carrier of the order's shipping method.")),
+        ]),
+        "AddedItem": object([
+            ("order_no", id("")),
+            ("location_id", location_id()),
+            ("sku_code", string()),
+            ("name", string()),
+            ("quantity", count()),
         ]),
         "PendingOrderPage": page::schema("PendingOrder"),
         "ProposedParcel": object([("location_id", location_id()), ("lines", list("LineUnits"))]),
@@ -52,6 +62,8 @@ struct PendingOrderView<'a> {
     order: OrderView<'a>,
     waiting_since: Time,
     parcels: Vec<ProposedParcelView>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    added: Vec<AddedItemView>,
     #[serde(skip_serializing_if = "Option::is_none")]
     carrier: Option<CarrierCode>,
 }
@@ -60,6 +72,32 @@ struct PendingOrderView<'a> {
 struct ProposedParcelView {
     location_id: LocationId,
     lines: Vec<LineUnits>,
+}
+
+#[derive(Serialize)]
+struct AddedItemView {
+    order_no: String,
+    location_id: LocationId,
+    sku_code: String,
+    name: String,
+    quantity: u32,
+}
+
+fn added_items(rows: &ReadView, first: &Order, policies: &SkuPolicies) -> ApiResult<Vec<AddedItemView>> {
+    let mut items = Vec::new();
+    for (location_id, addition) in rows.additions_to_pack(first, policies)? {
+        for units in addition.proposed_parcels(policies).into_iter().flat_map(|(_, lines)| lines) {
+            let line = &addition.lines[units.line_id as usize - 1];
+            items.push(AddedItemView {
+                order_no: addition.id.number(),
+                location_id,
+                sku_code: line.code.clone(),
+                name: line.name.clone(),
+                quantity: units.quantity,
+            });
+        }
+    }
+    Ok(items)
 }
 
 pub async fn all(call: Call) -> ApiResult<Reply> {
@@ -101,6 +139,7 @@ async fn respond(call: &Call, hours: u16) -> ApiResult<Reply> {
                     .into_iter()
                     .map(|(location_id, lines)| ProposedParcelView { location_id, lines })
                     .collect(),
+                added: added_items(&rows, order, &rules.policies)?,
                 carrier: rules.carrier_of(order),
             });
         }

@@ -38,6 +38,7 @@ pub fn schemas() -> Value {
             ("carrier_name", string()),
             ("tracking_no", or_null(string())),
             ("tracking", of("Tracking")),
+            ("packed_with?", id("shp_")),
             ("location_id?", location_id()),
             ("note?", string()),
             ("created_by?", string()),
@@ -63,6 +64,8 @@ pub struct ParcelView {
     carrier_name: String,
     tracking_no: Option<TrackingNo>,
     tracking: TrackingView,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    packed_with: Option<DocumentId<Shipment>>,
     #[serde(flatten)]
     packing: Option<PackingView>,
     version: u64,
@@ -81,7 +84,7 @@ struct PackingView {
 
 impl ParcelView {
     pub fn new(call: &Call, shipment: Shipment, document: &Document, log_index: u64) -> Self {
-        let Shipment { order_id, customer_id, location_id, lines, note, created_by, tracking } = shipment;
+        let Shipment { order_id, customer_id, location_id, lines, note, created_by, tracking, packed_with } = shipment;
         Self {
             id: document.id.into(),
             order_id: Text(order_id),
@@ -94,6 +97,7 @@ impl ParcelView {
             carrier_name: tracking.carrier.name(call.language == Language::Chinese).to_owned(),
             tracking_no: tracking.tracking_no.clone(),
             tracking: TrackingView::new(document.id, tracking, call.caller),
+            packed_with,
             packing: call.caller.account.is_none().then_some(PackingView { location_id, note, created_by }),
             version: document.version,
             log_index,
