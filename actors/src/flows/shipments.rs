@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use agora_domain::{
     Order, OrderCommand, Uid,
-    document::{DocumentBody, DocumentOperation},
+    document::{DocumentBody, DocumentOperation, TERMS_LEVEL},
     fulfilment::{
         CarrierAccount, CarrierCode, CarrierResult, CarrierService, NewShipment, Shipment, ShipmentAction,
         ShipmentRequest, Tracking, TrackingNo, TrackingReport,
@@ -37,7 +37,16 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &ShipmentRequest) 
         }
         ShipmentRequest::Correct { shipment, carrier, tracking_no } => {
             let tracking = start_tracking(checkout, carrier, Some(tracking_no))?;
-            change(checkout, *shipment, ShipmentAction::Correct(tracking)).await
+            let action = if checkout.journal.feature_level() >= TERMS_LEVEL {
+                ShipmentAction::Replace { tracking, now_ms: checkout.now_ms }
+            } else {
+                ShipmentAction::Correct(tracking)
+            };
+            change(checkout, *shipment, action).await
+        }
+        // An addition that was left behind does not void the parcel that has left.
+        ShipmentRequest::Track { shipment, report: report @ TrackingReport::Voided { .. } } => {
+            track(checkout, *shipment, report.clone()).await
         }
         ShipmentRequest::Track { shipment, report } => {
             let stored = ReadView::of(checkout.rows.as_ref())?.content::<Shipment>(*shipment)?;
@@ -134,7 +143,8 @@ async fn change(checkout: &Checkout<'_>, id: Uid, action: ShipmentAction) -> Flo
     let after = add_effects(checkout, id, before, action, &mut decided).await?;
 
     // The waybill is the outer shipment's alone.
-    let follow = ShipmentAction::Follow(Tracking { routing_code: String::new(), ..after.tracking });
+    let follow =
+        ShipmentAction::Follow(Tracking { routing_code: String::new(), replaced_waybill: None, ..after.tracking });
     let packed = ReadView::of(checkout.rows.as_ref())?.shipments_inside(id)?;
     for inner_id in packed {
         let (inner, version) = read::<Shipment>(checkout, inner_id).await?;
@@ -155,7 +165,7 @@ async fn add_effects(
     decided: &mut Decided,
 ) -> FlowResult<Shipment> {
     let (after, _) = before.clone().perform(action).map_err(|refusal| failed(refusal.detail))?;
-    if before.tracking.claim_name() != after.tracking.claim_name() {
+    if after.tracking.tracking_no.is_some() && before.tracking.claim_name() != after.tracking.claim_name() {
         Box::pin(revise(checkout, after.order_id, decided)).await?;
     }
     change_number(checkout, id, claim_of(&before), claim_of(&after), decided).await?;
@@ -177,10 +187,14 @@ async fn change_number(
     after: Option<String>,
     decided: &mut Decided,
 ) -> FlowResult<()> {
-    let Some(after) = after.filter(|after| Some(after) != before.as_ref()) else { return Ok(()) };
+    if before == after {
+        return Ok(());
+    }
+
     let realm = Shipment::KIND.code_realm();
     if let Some(before) = before {
         release_name(checkout, &realm, &before, id, decided).await?;
     }
+    let Some(after) = after else { return Ok(()) };
     take_name(checkout, &realm, &after, id, |owner| Shipment::number_taken(owner).into(), decided).await
 }

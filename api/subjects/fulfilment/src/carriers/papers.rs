@@ -9,13 +9,13 @@ use agora_api_base::{
     shared::settings::settings_in,
 };
 use agora_domain::{
-    Document, Money, Order,
+    Document, Order,
     address::Address,
     content::ShopLook,
     document::DocumentBody,
     fulfilment::{Shipment, Tracking},
     invoices::InvoiceSettings,
-    order::{LineUnits, PaymentMethod},
+    order::LineUnits,
     sku::LocationId,
     stock::{Location, LocationPlace},
 };
@@ -82,7 +82,7 @@ pub(super) fn papers_for(shop: &Shop, view: &ReadView, order: &Order, parcel: Pa
         sender,
         recipient: order.address().cloned().unwrap_or_default(),
         lines: parcel.lines.iter().filter_map(|units| packed_line(order, *units)).collect(),
-        cash_on_delivery: cash_to_collect(order, position),
+        cash_on_delivery: order.cash_to_collect(position),
         note: order.note.clone(),
         tracking: parcel.tracking,
     })
@@ -108,34 +108,6 @@ pub(super) fn add_return_address(sender: &mut Address, view: &ReadView, rules: &
     }
     *sender = Address { name: std::mem::take(&mut sender.name), ..address };
     Ok(())
-}
-
-/// Returns the cash on delivery for the parcel at a position, from 1. Each parcel collects for its own
-/// goods, so that refusing one does not make another free. The first also collects the shipping fee.
-fn cash_to_collect(order: &Order, position: usize) -> Option<Money> {
-    order.amount_due().filter(|_| order.payment_method() == Some(PaymentMethod::CashOnDelivery))?;
-    let mut parcels = order.parts.iter().filter_map(|(step, part)| Some((*step, part.as_parcel()?)));
-    let (step, parcel) = parcels.nth(position - 1)?;
-    // A label that is printed again must ask for the same amount.
-    let then = order.clone().at_version(step.into());
-    let (due, mut units): (_, Vec<u32>) =
-        (then.amount_due()?, then.line_progress().iter().map(|line| line.unshipped).collect());
-    let waiting = price_of(order, &units);
-    for sent in &parcel.lines {
-        units[sent.line_id as usize - 1] += sent.quantity;
-    }
-    let own = if position == 1 { i128::MAX } else { price_of(order, &units) - waiting };
-    let minor = i64::try_from(own.min(i128::from(due.minor) - waiting)).ok()?;
-    (minor > 0).then(|| Money::new(minor, due.currency))
-}
-
-/// Returns the price of some units of each line, in minor units.
-fn price_of(order: &Order, units: &[u32]) -> i128 {
-    let prices = order.lines.iter().enumerate().map(|(at, line)| {
-        let payable = order.bill().map_or(line.total.minor, |bill| bill.lines[at].payable_minor);
-        i128::from(payable) * i128::from(units[at]) / i128::from(line.quantity)
-    });
-    prices.sum()
 }
 
 /// The free text may be a whole address, or only the street.
