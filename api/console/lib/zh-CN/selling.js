@@ -243,7 +243,9 @@ export default {
   'The buyer pays {amount} more, including tax and any further shipping.': '买家需补付 {amount}，含税费和增加的运费。',
   'These items were added to another order.': '这些商品是另一笔订单的追加商品。',
   'Items were added to this order.': '本订单有追加商品。',
-  'Pack both together, and ship each with the same tracking number.': '请合并打包，并用同一运单号分别发货。',
+  'Also pack these added items': '请一并装入这些追加商品',
+  'Check the first order before you release this one. Its shipping fee may not cover a parcel of its own.':
+    '解除挂起前请先查看原订单。本订单的运费可能不足以单独寄送。',
   'Their addresses differ.': '两笔订单的收货地址不同。',
   'Save for {amount}': '按 {amount} 保存',
   'The total changes from {before} to {after}.': '总额将从 {before} 变为 {after}。',
