@@ -83,6 +83,15 @@ struct ListedCarrier {
 }
 
 impl WechatAppClient {
+    /// WeChat takes a part of an order only as parcels of carriers.
+    pub fn takes_report(manifest: &ShippingManifest) -> bool {
+        manifest.is_complete || !manifest.parcels.is_empty()
+    }
+
+    pub fn takes_presale(paid_ms: i64, ships_ms: i64) -> bool {
+        ships_ms - paid_ms > PRESALE_MS_MIN
+    }
+
     /// Brings WeChat's record of a payment up to date. Repeating the call has no further effect.
     ///
     /// # Errors
@@ -93,8 +102,7 @@ impl WechatAppClient {
         manifest: &ShippingManifest,
         now_ms: i64,
     ) -> Result<(), SendFailure> {
-        // WeChat takes a part of an order only as parcels of carriers.
-        if manifest.parcels.is_empty() && !manifest.is_complete {
+        if !Self::takes_report(manifest) {
             return Ok(());
         }
         let query = json!({"transaction_id": transaction_id});
@@ -144,7 +152,7 @@ impl WechatAppClient {
         ships_ms: i64,
         now_ms: i64,
     ) -> Result<(), SendFailure> {
-        if ships_ms - paid_ms <= PRESALE_MS_MIN {
+        if !Self::takes_presale(paid_ms, ships_ms) {
             return Ok(());
         }
         // The query has a code for a payment that WeChat does not know yet.

@@ -57,7 +57,9 @@ impl Connector for ShippingReporter {
     fn run<'a>(&'a self, document: &'a Document, now_ms: i64) -> BoxFuture<'a, Result<CallResult, CallFailure>> {
         Box::pin(async move {
             let report: ShippingReport = document.read().map_err(single_failure)?;
-            let result = self.call(&report, now_ms).await?;
+            let Some(result) = self.call(&report, now_ms).await? else {
+                return Ok(CallResult::Skipped(record(document, &report, ShippingResult::Current, now_ms)));
+            };
             let command = record(document, &report, result.clone(), now_ms);
             let ShippingResult::Refused(reason) = result else { return Ok(CallResult::Answered(command)) };
             Ok(CallResult::Refused(CallRefusal { reason, party: document.id, command: Some(command), can_wait: true }))
@@ -72,7 +74,8 @@ impl Connector for ShippingReporter {
 }
 
 impl ShippingReporter {
-    async fn call(&self, report: &ShippingReport, now_ms: i64) -> Result<ShippingResult, CallFailure> {
+    /// Returns `None` if no request was needed.
+    async fn call(&self, report: &ShippingReport, now_ms: i64) -> Result<Option<ShippingResult>, CallFailure> {
         let read = || -> ApiResult<_> {
             let apps = wechat_apps(&self.api, &self.api.shop.read_local()?)?;
             Ok((apps.into_iter().find(|app| app.app_id == report.app_id), self.shipped(report)?))
@@ -81,11 +84,11 @@ impl ShippingReporter {
         let trade = shipped.ok_or_else(|| single_failure("the order has no captured payment"))?;
         let Some(app) = app else {
             let reason = format!("the shop has no secret of {}: add the app to the settings of sign-in", report.app_id);
-            return Ok(ShippingResult::Refused(reason));
+            return Ok(Some(ShippingResult::Refused(reason)));
         };
         match trade.report(&app.client, now_ms).await {
-            Ok(()) => Ok(ShippingResult::Current),
-            Err(SendFailure::Final(reason)) => Ok(ShippingResult::Refused(reason)),
+            Ok(()) => Ok(trade.needs_request().then_some(ShippingResult::Current)),
+            Err(SendFailure::Final(reason)) => Ok(Some(ShippingResult::Refused(reason))),
             Err(SendFailure::Temporary(message)) => Err(CallFailure { message, is_outage: false }),
             Err(SendFailure::Outage(message)) => Err(CallFailure { message, is_outage: true }),
         }
@@ -112,11 +115,22 @@ struct ReportedTrade {
 }
 
 impl ReportedTrade {
+    fn presale_ships_ms(&self) -> Option<i64> {
+        let awaits_goods = !self.order.was_shipped() && !self.order.status().is_cancelled();
+        let presale = self.order.presale().filter(|_| awaits_goods)?;
+        Some(presale.balance_until_ms.saturating_add(PRESALE_HANDLING_MS))
+    }
+
+    fn needs_request(&self) -> bool {
+        match self.presale_ships_ms() {
+            Some(ships_ms) => WechatAppClient::takes_presale(self.paid_ms, ships_ms),
+            None => WechatAppClient::takes_report(&self.manifest),
+        }
+    }
+
     async fn report(&self, client: &WechatAppClient, now_ms: i64) -> Result<(), SendFailure> {
         let Self { transaction_id, paid_ms, order, manifest } = self;
-        let awaits_goods = !order.was_shipped() && !order.status().is_cancelled();
-        if let Some(presale) = order.presale().filter(|_| awaits_goods) {
-            let ships_ms = presale.balance_until_ms.saturating_add(PRESALE_HANDLING_MS);
+        if let Some(ships_ms) = self.presale_ships_ms() {
             return client.declare_presale(transaction_id, *paid_ms, ships_ms, now_ms).await;
         }
 

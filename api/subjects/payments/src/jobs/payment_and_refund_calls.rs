@@ -224,11 +224,16 @@ fn judged(document: &Document, command: Command) -> CallResult {
             report: RefundReport::Failed { reason } | RefundReport::Refused { reason },
             ..
         }) => reason.clone(),
+        Command::Refund(_) if sends_nothing(document) => return CallResult::Skipped(command),
         _ => return CallResult::Answered(command),
     };
 
     let party = document.read::<Payment>().map_or(document.id, |payment| payment.order_id.0);
     CallResult::Refused(CallRefusal { reason, party, command: Some(command), can_wait: false })
+}
+
+fn sends_nothing(refund: &Document) -> bool {
+    refund.read::<Refund>().is_ok_and(|refund| refund.next_call().is_some_and(|(_, payout)| payout.sent().minor == 0))
 }
 
 fn single_failure(error: impl Display) -> CallFailure {
