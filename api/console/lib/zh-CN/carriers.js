@@ -38,8 +38,7 @@ export default {
   'Paste the value without spaces': '请粘贴原值，不要包含空格',
   'The replaced waybill {no} is being cancelled.': '正在取消被替换的运单 {no}。',
   'The replaced waybill {no} is cancelled. Destroy its label.': '被替换的运单 {no} 已取消，请销毁其面单。',
-  'The shop couldn’t cancel the replaced waybill {no}. Cancel it at SF Express.':
-    '未能取消被替换的运单 {no}，请联系顺丰取消。',
+  'The shop couldn’t cancel the replaced waybill {no}. Cancel it at SF Express.': '未能取消被替换的运单 {no}，请联系顺丰取消。',
   'Entered by mistake': '误操作发货',
   'Frees the tracking number and cancels an unused waybill. The items stay deducted, and the order waits for them.':
     '释放运单号，并取消未使用的电子运单。库存保持已扣减，订单继续等待这些商品。',

@@ -115,7 +115,7 @@ impl CheckedRule for CouponBatch {
         );
         check.range("/valid_for", self.valid_for, VALID_FOR_MIN, VALID_FOR_MAX);
         let outlasts_batch = self.extended_until.zip(self.ends_at).is_some_and(|(until, end)| until > end);
-        check.require(!outlasts_batch, "/extended_until", "must not be after ends_at");
+        check.require(!outlasts_batch, "/extended_until", "must be before or at ends_at");
         check.0
     }
 }
