@@ -242,3 +242,19 @@ async fn a_parcel_that_never_leaves_costs_no_waybill_stock_or_cash() {
     assert_eq!(depot.bench.stock(&depot.sku).await, (100, 1, 99));
     assert_eq!(depot.read(&format!("orders/{order_no}")).await.expect(200)["amount_due"], money(1_050));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_correction_during_an_upgrade_writes_only_what_the_last_release_reads() {
+    let depot = Depot::on(Bench::at_level(agora_domain::AUDIT_LEVEL).await, FakeCarriers::start()).await;
+    let id = depot.ship(&depot.order().await, "sf", None).await;
+    let result = CarrierResult::Waybill { tracking_no: "SF1".parse().unwrap(), routing_code: "571".into() };
+    let report = TrackingReport::FromService { carrier: "sf".parse().unwrap(), tracking_no: None, result };
+    let api = &depot.bench.state;
+    let issue = write_once(api, track(DocumentId::<Shipment>::parse_prefixed(&id).unwrap().uid(), report));
+    api.shop.submit(issue, Instant::now() + Duration::from_secs(60)).await.unwrap();
+    depot.until(&id, |tracking| tracking["tracking_no"] == "SF1").await;
+
+    depot.post(&id, "void", json!({})).await.problem(503, "UPGRADING");
+    let parcel = depot.post(&id, "correct", json!({"carrier": "dhl", "tracking_no": "N1"})).await.expect(200);
+    assert_eq!(parcel["tracking"].get("replaced_waybill"), None);
+}
