@@ -6,12 +6,12 @@
 
 use agora_domain::{
     OrderCommand, OrderId, Uid,
-    document::{CodedRefusal, DocumentBody, RefusalCode},
+    document::{CodedRefusal, DocumentBody, RefusalCode, TERMS_LEVEL},
     id::PrefixedId,
     order::{PaymentMethod, ReversalMark},
     payments::{
         Payment, PaymentAction, PaymentBooks, Payout, PayoutCheck, Refund, RefundAction, RefundDestination, Reversal,
-        ReversalBooking, ReversalReport, ReversalRequest, SignOff,
+        ReversalBooking, ReversalReport, ReversalRequest, ReversalStatus, SignOff,
     },
     time::Timestamp,
     transaction::Outcome,
@@ -81,6 +81,7 @@ pub(super) async fn add_report(
         reversals: &reversals,
         payouts: &payouts,
         approval_above_minor,
+        reverses_unshipped: reverses_unshipped(checkout),
     };
     let Some(mut booking) = books.book(report, checkout.now_ms).map_err(|why| refuse(checkout, why))? else {
         return Ok(books.find(report).map(|(id, _)| *id));
@@ -151,7 +152,9 @@ async fn refund_order(checkout: &Checkout<'_>, booking: &mut ReversalBooking, de
         return Ok(());
     }
     let id = checkout.ids.next(checkout.now_ms, checkout.reign);
-    let command = OrderCommand::Reverse { refund: id, payment: reversal.payment_id.uid(), amount_minor };
+    let records_unsold = reversal.status == ReversalStatus::Lost && reverses_unshipped(checkout);
+    let command =
+        OrderCommand::Reverse { refund: id, payment: reversal.payment_id.uid(), amount_minor, records_unsold };
     let step = Box::pin(add_step(checkout, reversal.order_id, command, decided)).await?;
     let planned = step.after.refunds().find(|refund| refund.id == id && refund.amount_minor() == amount_minor);
     let planned = planned.ok_or_else(|| failed(format!("{} has not taken {amount_minor}", reversal.order_id)))?;
@@ -159,7 +162,14 @@ async fn refund_order(checkout: &Checkout<'_>, booking: &mut ReversalBooking, de
     Box::pin(order_payments::pay_out(checkout, reversal.order_id, id, 0, reversal.provider, decided)).await?;
     booking.reversal.refund_id = Some(id.into());
     booking.reversal.refund_nos.extend(refund.payouts.iter().map(|payout| payout.refund_no.clone()));
+    if let Some(unsold) = step.after.unsold_by(id) {
+        booking.reverse_sale(&step.after, unsold, &mut decided.legs);
+    }
     create(checkout, id, &refund, decided).await
+}
+
+fn reverses_unshipped(checkout: &Checkout<'_>) -> bool {
+    checkout.journal.feature_level() >= TERMS_LEVEL
 }
 
 async fn change_payouts(

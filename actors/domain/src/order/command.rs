@@ -186,6 +186,8 @@ pub enum OrderCommand {
         refund: Uid,
         payment: Uid,
         amount_minor: i64,
+        /// Whether it is a chargeback that records its part for unshipped goods.
+        records_unsold: bool,
     },
     /// Takes back the refund of a lost dispute whose money has returned.
     UndoRefund {

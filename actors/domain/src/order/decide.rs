@@ -87,7 +87,9 @@ pub(super) fn decide(order: &Order, command: &OrderCommand, refund_id: Option<Ui
         OrderCommand::Refund { request, policies, approval_above_minor } => {
             refund(order, request, policies, *approval_above_minor)
         }
-        OrderCommand::Reverse { refund, payment, amount_minor } => reverse(order, *refund, *payment, *amount_minor),
+        OrderCommand::Reverse { refund, payment, amount_minor, records_unsold } => {
+            reverse(order, *refund, *payment, *amount_minor, *records_unsold)
+        }
         OrderCommand::UndoRefund { refund, lost_minor, new_ids, approval_above_minor } => {
             undo(order, *refund, *lost_minor, *new_ids, *approval_above_minor)
         }

@@ -6,12 +6,13 @@ use std::sync::Arc;
 use serde_json::json;
 
 use super::{
+    decide_reduction::advanced,
     decide_refund::record,
     decision::{NO_CHANGE, OrderDecision, amend, transition},
     event::OrderEvent,
     parts::Part,
     payment::{OrderPayout, OrderRefund, ReversalMark},
-    refund_shares::RefundScope,
+    refund_shares::{LineShare, RefundScope, RefundShares, Share},
     state::Order,
     status::{Cause, OrderStatus},
 };
@@ -19,6 +20,7 @@ use crate::{
     document::{CodedRefusal, RefusalCode},
     id::Uid,
     money::Money,
+    pricing::share_of_units,
 };
 
 impl Order {
@@ -92,6 +94,35 @@ impl Order {
         recorded.is_some_and(|(step, _)| self.was_shipped_by(*step))
     }
 
+    /// Returns the part of the order's newest refund, a chargeback, that is for unshipped goods. After the first
+    /// parcel, these count only if it has ended the order, because they can otherwise still follow.
+    fn unshipped_shares(&self, chargeback: &OrderRefund) -> Option<RefundShares> {
+        if !self.was_shipped() {
+            return self.is_paid().then(|| chargeback.shares.clone());
+        }
+
+        let progress = self.line_progress();
+        let mut lines = Vec::new();
+        for line in &chargeback.shares.lines {
+            let units = progress[line.line_id as usize - 1];
+            if units.unshipped > 0 && self.status().is_cancelled() {
+                let part = |minor: i64| share_of_units(minor, units.unshipped, units.unshipped + units.kept);
+                let share =
+                    Share { amount_minor: part(line.share.amount_minor), tax_minor: part(line.share.tax_minor) };
+                lines.push(LineShare { share, ..*line });
+            }
+        }
+        (!lines.is_empty()).then(|| RefundShares { lines, ..RefundShares::default() })
+    }
+
+    /// Returns the part of the sale that a chargeback has reversed. None did before feature level 9.
+    pub fn unsold_by(&self, chargeback: Uid) -> Option<&RefundShares> {
+        self.parts.windows(2).find_map(|pair| match pair {
+            [(_, Part::Refund(refund)), (_, Part::Unsold(shares))] if refund.id == chargeback => Some(shares.as_ref()),
+            _ => None,
+        })
+    }
+
     fn plan_reversal(&self, id: Uid, payment: Uid, amount_minor: i64) -> Option<OrderRefund> {
         let left = self.receipts_left().into_iter().find(|left| left.payment == Some(payment))?;
         let minor = amount_minor.min(left.amount.minor).min(self.refundable_minor());
@@ -119,9 +150,15 @@ pub fn disputed(reversal: Uid) -> CodedRefusal {
     CodedRefusal::new(RefusalCode::PaymentDisputed, detail, &json!({"reversal_id": format!("rev_{reversal}")}))
 }
 
-pub(super) fn reverse(order: &Order, refund: Uid, payment: Uid, amount_minor: i64) -> OrderDecision {
-    let planned = order.plan_reversal(refund, payment, amount_minor);
-    planned.map_or(NO_CHANGE, |refund| record(order, (refund, None), Cause::Request, ""))
+pub(super) fn reverse(order: &Order, id: Uid, payment: Uid, amount_minor: i64, records_unsold: bool) -> OrderDecision {
+    let Some(refund) = order.plan_reversal(id, payment, amount_minor) else { return NO_CHANGE };
+    let mut events = record(order, (refund.clone(), None), Cause::Request, "")?;
+
+    let unsold = if records_unsold { advanced(order, &events)?.unshipped_shares(&refund) } else { None };
+    if let Some(OrderEvent::Stepped { parts, .. }) = events.first_mut() {
+        parts.extend(unsold.map(Arc::new).map(Part::Unsold));
+    }
+    Ok(events)
 }
 
 /// A surplus payment is no part of the order, so its reversal does not hold it.

@@ -259,6 +259,8 @@ pub enum Part {
     AddsTo(OrderId),
     /// An order that [`Self::AddsTo`] this one.
     Addition(OrderId),
+    /// Follows the refund of a lost dispute, with its part for unshipped goods. That part is no sale any more.
+    Unsold(Arc<RefundShares>),
 }
 
 impl Part {

@@ -49,7 +49,8 @@ impl Order {
     }
 
     /// Returns what the order charges for after its reductions and refunds, whatever it has received, or
-    /// `None` if the sale is undone. A chargeback after the shipment takes the money, but undoes no sale.
+    /// `None` if the sale is undone. A chargeback after the shipment takes the money, but undoes only
+    /// the sale of the units that will never follow.
     pub(crate) fn kept_shares(&self, chargebacks: &[Uid]) -> Option<RefundShares> {
         let leaves_sale = |id: Uid| chargebacks.contains(&id) && self.was_shipped_before(id);
         if self.status().is_cancelled() && !self.refunds().any(|refund| leaves_sale(refund.id)) {
@@ -60,6 +61,14 @@ impl Order {
         let returns = self.refunds().filter(|refund| !leaves_sale(refund.id));
         for shares in self.kept_deposit().into_iter().chain(returns.map(|refund| &refund.shares)) {
             deduct(&mut kept, shares);
+        }
+
+        let mut after_parcels = self.refunds().filter(|refund| leaves_sale(refund.id));
+        if let Some(unsold) = after_parcels.find_map(|refund| self.unsold_by(refund.id)) {
+            deduct(&mut kept, unsold);
+            for (line, units) in kept.lines.iter_mut().zip(self.line_progress()) {
+                line.quantity -= units.unshipped;
+            }
         }
         Some(kept)
     }

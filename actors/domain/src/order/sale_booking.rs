@@ -5,7 +5,7 @@
 use super::{
     parts::Part,
     refund_calculation::charged_shares,
-    refund_shares::{RefundShares, Share},
+    refund_shares::{LineShare, RefundShares, Share},
     state::Order,
     status::OrderStatus,
 };
@@ -15,26 +15,31 @@ use crate::pricing::{WHOLE_PPM, round};
 pub struct SaleBooking {
     /// What the order charges for, if the step completes its payment.
     pub sold: Option<RefundShares>,
-    /// Negative if a won dispute restores tax.
+    /// Negative if a won dispute restores the sale or its tax.
     pub returned: Option<RefundShares>,
     /// The income from gifts that the buyer keeps. It includes the `withheld_minor` of both shares.
     pub withheld: Share,
 }
 
 impl SaleBooking {
-    /// `is_chargeback` is whether the step adds the refund of a lost dispute. That leaves the sale in
-    /// the books, with its tax if goods were shipped.
+    /// `is_chargeback` is whether the step adds the refund of a lost dispute. That reverses the sale of
+    /// unshipped goods or, before feature level 9, only their tax.
     pub fn of_step(before: &Order, after: &Order, is_chargeback: bool) -> Self {
+        let part = after.parts_of(before.steps.len() + 1).next();
+        let unsold = part.and_then(Part::as_refund).and_then(|refund| after.unsold_by(refund.id));
         if is_chargeback && before.was_shipped() {
-            return Self::default();
+            return Self { returned: unsold.cloned(), ..Self::default() };
         }
+
+        let keeps_revenue = is_chargeback && unsold.is_none();
         let sold = (after.is_paid() && !before.is_paid()).then(|| charged_shares(after));
-        let returned = match after.parts_of(before.steps.len() + 1).next() {
+        let returned = match part {
             Some(Part::RefundUndone(refund)) => {
-                (!before.was_shipped_before(refund.id)).then(|| only_tax(&refund.shares, -1))
+                let tax = (!before.was_shipped_before(refund.id)).then(|| only_tax(&refund.shares));
+                before.unsold_by(refund.id).or(tax.as_ref()).map(negated)
             }
             _ if !before.is_paid() => None,
-            Some(Part::Refund(refund)) if is_chargeback => Some(only_tax(&refund.shares, 1)),
+            Some(Part::Refund(refund)) if keeps_revenue => Some(only_tax(&refund.shares)),
             Some(Part::Refund(refund)) => Some(refund.shares.clone()),
             Some(Part::KeptDeposit(shares)) => Some(shares.as_ref().clone()),
             _ => (after.status().is_cancelled() && !before.status().is_cancelled()).then(|| charged_shares(after)),
@@ -42,18 +47,24 @@ impl SaleBooking {
         let withheld_in = |shares: Option<&RefundShares>| shares.map_or(0, |shares| shares.withheld_minor);
         let tax_minor = after.withheld_tax_minor() - before.withheld_tax_minor();
         let amount_minor =
-            if is_chargeback { tax_minor } else { withheld_in(returned.as_ref()) - withheld_in(sold.as_ref()) };
+            if keeps_revenue { tax_minor } else { withheld_in(returned.as_ref()) - withheld_in(sold.as_ref()) };
         Self { sold, returned, withheld: Share { amount_minor, tax_minor } }
     }
 }
 
-fn only_tax(shares: &RefundShares, sign: i64) -> RefundShares {
-    let tax = |share: Share| Share { amount_minor: sign * share.tax_minor, tax_minor: sign * share.tax_minor };
-    let mut taxes = RefundShares { lines: shares.lines.clone(), shipping: tax(shares.shipping), withheld_minor: 0 };
-    for line in &mut taxes.lines {
-        (line.quantity, line.share) = (0, tax(line.share));
-    }
-    taxes
+fn only_tax(shares: &RefundShares) -> RefundShares {
+    money_of(shares, |share| Share { amount_minor: share.tax_minor, ..share })
+}
+
+fn negated(shares: &RefundShares) -> RefundShares {
+    let money = money_of(shares, |share| Share { amount_minor: -share.amount_minor, tax_minor: -share.tax_minor });
+    RefundShares { withheld_minor: -shares.withheld_minor, ..money }
+}
+
+/// Returns shares without units, each changed in the same way.
+fn money_of(shares: &RefundShares, change: fn(Share) -> Share) -> RefundShares {
+    let lines = shares.lines.iter().map(|line| LineShare { quantity: 0, share: change(line.share), ..*line });
+    RefundShares { lines: lines.collect(), shipping: change(shares.shipping), withheld_minor: 0 }
 }
 
 impl Order {

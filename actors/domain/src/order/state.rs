@@ -246,6 +246,7 @@ impl Order {
             | Part::RefundRejected(_)
             | Part::Refund(_)
             | Part::RefundUndone(_)
+            | Part::Unsold(_)
             | Part::PaidOut(_)
             | Part::Parcel(_)
             | Part::ParcelDelivered(_)

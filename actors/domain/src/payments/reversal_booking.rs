@@ -21,8 +21,8 @@ use crate::{
     id::{PrefixedId, Uid},
     ledger::{self, LedgerAccount, Leg},
     lengths::TEXT_CHARS_MAX,
-    money::Money,
-    order::{Order, OrderRefund, Part},
+    money::{Currency, Money},
+    order::{Order, OrderRefund, Part, RefundShares},
     time::Timestamp,
 };
 
@@ -36,6 +36,8 @@ pub struct PaymentBooks<'a> {
     pub payouts: &'a [(Uid, Payout)],
     /// The sum of the order's refunds above which a won dispute pays nothing by itself.
     pub approval_above_minor: Option<i64>,
+    /// Whether a lost dispute reverses the sale of unshipped goods, which it does from feature level 9.
+    pub reverses_unshipped: bool,
 }
 
 /// The effects of a report that contains news.
@@ -268,8 +270,9 @@ impl PaymentBooks<'_> {
         } else {
             (booking.to_order_minor, booking.rounding_minor) = self.order_refund(amount_minor);
             excess_minor -= booking.to_order_minor - booking.rounding_minor;
-            // A lost dispute leaves the sale in the books, and so its rounding.
-            let is_lost = booking.reversal.status == ReversalStatus::Lost;
+            // A sale that stays in the books keeps its rounding.
+            let keeps_sale = self.order.was_shipped() || !self.reverses_unshipped;
+            let is_lost = booking.reversal.status == ReversalStatus::Lost && keeps_sale;
             let account = if is_lost { LedgerAccount::Chargebacks } else { LedgerAccount::RoundingDifferences };
             booking.post(account, -booking.rounding_minor, self.payment);
             earlier_minor = self.payment.excess_minor;
@@ -309,7 +312,9 @@ impl PaymentBooks<'_> {
         }
         booking.lost_minor = lost_minor;
         (booking.undone, booking.undone_minor) = (Some(refund.id), refund.amount_minor());
-        if !self.order.was_shipped_before(refund.id) {
+        if let Some(unsold) = self.order.unsold_by(refund.id) {
+            booking.legs.extend(unsold_legs(unsold, self.payment.currency).map(Leg::reversed));
+        } else if !self.order.was_shipped_before(refund.id) {
             let tax = Money::new(refund.shares.tax_minor(), self.payment.currency);
             booking.legs.extend(ledger::transfer(LedgerAccount::Chargebacks, LedgerAccount::TaxPayable, tax));
         }
@@ -388,7 +393,28 @@ impl PaymentBooks<'_> {
     }
 }
 
+/// Returns the legs that turn a part of a chargeback from an expense into a reversed sale.
+fn unsold_legs(shares: &RefundShares, currency: Currency) -> [Leg; 4] {
+    let fee_minor = shares.shipping.amount_minor - shares.shipping.tax_minor;
+    let debit = |account, minor| Leg { account, amount: Money::new(minor, currency) };
+    [
+        debit(LedgerAccount::SalesRevenue, shares.amount_minor() - shares.tax_minor() - fee_minor),
+        debit(LedgerAccount::ShippingIncome, fee_minor),
+        debit(LedgerAccount::TaxPayable, shares.tax_minor()),
+        debit(LedgerAccount::Chargebacks, -shares.amount_minor()),
+    ]
+}
+
 impl ReversalBooking {
+    /// Keeps the `unsold` part of a chargeback out of the expense. `of_refund` are the legs of the whole.
+    pub fn reverse_sale(&mut self, order: &Order, unsold: &RefundShares, of_refund: &mut Vec<Leg>) {
+        if order.was_shipped() {
+            self.legs.extend(unsold_legs(unsold, order.total.currency));
+        } else {
+            self.legs.append(of_refund);
+        }
+    }
+
     /// Debits an account and credits that of the provider.
     fn post(&mut self, account: LedgerAccount, minor: i64, payment: &Payment) {
         let provider = LedgerAccount::ProviderClearing(payment.provider);
@@ -409,8 +435,8 @@ impl ReversalBooking {
         self.to_order_minor - self.undone_minor + first_successes.map(|(_, payout)| payout.amount.minor).sum::<i64>()
     }
 
-    /// Returns one posting from its own legs and those of the refunds. A lost dispute is an expense
-    /// and leaves the sale in the books, with its tax if goods were shipped.
+    /// Returns one posting from its own legs and those of the refunds. Apart from [`Self::reverse_sale`],
+    /// a lost dispute is an expense and leaves the sale in the books, with its tax if goods were shipped.
     pub fn posting(&self, of_refunds: &[Leg], was_shipped: bool) -> Vec<Leg> {
         let mut sums = BTreeMap::new();
         let of_refunds = of_refunds.iter().map(|leg| {

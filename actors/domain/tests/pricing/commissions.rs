@@ -122,7 +122,7 @@ fn a_lost_dispute_takes_the_commission_and_a_won_one_restores_it() {
         let (mut sale, refund) = (tea(1, &json!({}), &[PaymentMethod::Stripe]), Uid(50));
         let details = ShippingDetails::default();
         sale.run(&OrderCommand::Ship { details, overtimes: None, closes_plain: false }).unwrap();
-        sale.run(&OrderCommand::Reverse { refund, payment: Uid(3), amount_minor }).unwrap();
+        sale.run(&OrderCommand::Reverse { refund, payment: Uid(3), amount_minor, records_unsold: false }).unwrap();
         assert_eq!(amounts(&sale), [(1_000, left_minor)]);
         let new_ids = [Uid(51), Uid(52)];
         sale.run(&OrderCommand::UndoRefund { refund, lost_minor: 0, new_ids, approval_above_minor: None }).unwrap();

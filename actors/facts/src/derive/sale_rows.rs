@@ -55,7 +55,12 @@ impl BookedStep {
             return None;
         }
 
-        let moves_only_tax = is_chargeback || matches!(part, Some(Part::RefundUndone(_)));
+        let moves_only_tax = match part {
+            Some(Part::Refund(refund) | Part::RefundUndone(refund)) => {
+                chargebacks.contains(&refund.id) && after.unsold_by(refund.id).is_none()
+            }
+            _ => false,
+        };
         let mut rated = BTreeMap::<_, (i64, i64)>::new();
         for (sign, order) in [(-1, before), (1, after)].into_iter().filter(|(_, order)| order.is_paid()) {
             for charge in order.rated_charges(chargebacks) {

@@ -69,8 +69,9 @@ impl InvoiceCheck {
         }
 
         let booked = booked(&order, &chargebacks);
-        // The ledger keeps the revenue of a dispute before the shipment, beside an equal expense.
-        let is_booked = order.is_paid() && chargebacks.iter().all(|id| order.was_shipped_before(*id));
+        // Before feature level 9, the ledger kept the revenue of unshipped goods beside an equal expense.
+        let keeps_revenue = |id: &Uid| !order.was_shipped_before(*id) && order.unsold_by(*id).is_none();
+        let is_booked = order.is_paid() && !chargebacks.iter().any(keeps_revenue);
         let sold_minor = if is_booked { booked.amount_minor } else { charged_minor };
         if invoiced.amount_minor != sold_minor {
             result.add(finding(BooksRule::InvoiceTotal, invoiced.amount_minor, sold_minor));

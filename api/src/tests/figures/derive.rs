@@ -244,18 +244,18 @@ async fn a_kept_gift_lowers_the_returns() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_lost_dispute_takes_only_the_tax_of_unshipped_goods() {
-    for (is_shipped, tax) in [(false, 250), (true, 500)] {
+async fn a_lost_dispute_is_a_return_only_of_unshipped_goods() {
+    for (is_shipped, returns, tax) in [(false, 1_000, 250), (true, 0, 500)] {
         let books = Books::open().await;
         let order_no = books.place(2, json!({})).await;
         let path = format!("payments/{}/reversals", books.attempt(&order_no, "CAPTURED").await);
         if is_shipped {
             books.step(&order_no, "ship", json!({})).await.expect(200);
         }
-        for (status, tax) in [("LOST", tax), ("WON", 500)] {
+        for (status, returns, tax) in [("LOST", returns, tax), ("WON", 0, 500)] {
             let report = json!({"provider_ref": "dispute", "status": status, "amount": money(1_250)});
             books.post(&path, report).await.expect(200);
-            assert_eq!(books.amounts().await, [2_000, 0, 0, 0, tax]);
+            assert_eq!(books.amounts().await, [2_000, 0, returns, 0, tax]);
         }
     }
 }

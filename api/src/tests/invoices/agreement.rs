@@ -12,13 +12,18 @@ impl Seller {
         shop
     }
 
-    /// Returns the number of a shipped order, and the path at which its provider reports disputes.
-    async fn ship_disputable(&self) -> (String, String) {
+    /// Returns the number of a paid order, and the path at which its provider reports disputes.
+    async fn pay_disputable(&self) -> (String, String) {
         let no = self.place(json!({})).await;
         let payment = post("/api/v2/payments?wait=30s", json!({"order_no": no, "provider": "mock"}));
         let path =
             format!("/api/v2/payments/{}/reversals", text(&self.bench.write(payment).await.expect(201)["pay_no"]));
         self.bench.until(&format!("/api/v2/orders/{no}"), |order| order["status"] == "PAID").await;
+        (no, path)
+    }
+
+    async fn ship_disputable(&self) -> (String, String) {
+        let (no, path) = self.pay_disputable().await;
         self.step(&no, "ship", json!({})).await;
         (no, path)
     }
@@ -62,6 +67,42 @@ async fn a_lost_dispute_over_shipped_goods_leaves_the_invoice_valid() {
         assert_eq!(shop.issue(&no).await.expect(200)["id"], invoice["id"]);
         shop.assert_all_agree(&shop.papers(&no, 1).await).await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lost_dispute_between_two_parcels_credits_the_units_that_never_leave() {
+    let shop = Seller::invoicing("MANUAL").await;
+    let (no, path) = shop.pay_disputable().await;
+    shop.issue(&no).await.expect(200);
+    let parcel = json!({"order_no": no, "carrier": "manual", "lines": [{"line_id": 1, "quantity": 1}]});
+    shop.bench.write(post("/api/v2/shipments", parcel)).await.expect(201);
+
+    shop.bench.write(post(&path, json!({"provider_ref": "dispute", "status": "LOST"}))).await.expect(200);
+    let papers = shop.papers(&no, 2).await;
+    assert_eq!(by_rate(&papers[1]), json!([[70_000, 70, 1_070], [190_000, 380, 2_380]]));
+    assert_eq!(shop.bench.books().await["chargebacks"], 1_070 + 452);
+    shop.assert_all_agree(&papers).await;
+
+    shop.bench.write(post(&path, json!({"provider_ref": "dispute", "status": "WON"}))).await.expect(200);
+    assert!(shop.bench.books().await["chargebacks"].is_null());
+    shop.assert_all_agree(&shop.papers(&no, 5).await).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_dispute_that_was_lost_before_the_upgrade_keeps_its_postings_until_it_is_won() {
+    let shop = Seller::on(Bench::at_level(agora_domain::AUDIT_LEVEL).await).await;
+    shop.bench.offer_all_methods().await;
+    let (_, path) = shop.pay_disputable().await;
+    let report = |status: &str| post(&path, json!({"provider_ref": "dp", "status": status, "amount": money(2_000)}));
+    let paid = shop.bench.books().await;
+
+    shop.bench.write(report("LOST")).await.expect(200);
+    assert_eq!(shop.bench.books().await["sales_revenue"], paid["sales_revenue"]);
+    shop.bench.state.shop.cluster().finish_upgrade().await.unwrap();
+    assert_eq!(books::check(&shop.bench).await["status"], "MATCHED");
+
+    shop.bench.write(report("WON")).await.expect(200);
+    assert_eq!(shop.bench.books().await, paid);
 }
 
 /// Credit notes that round otherwise than their invoice: PrestaShop/PrestaShop#23821 and #16879,

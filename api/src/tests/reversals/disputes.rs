@@ -40,7 +40,8 @@ async fn a_lost_dispute_is_a_chargeback_in_every_order_of_its_events() {
         }
         assert_eq!(sale.state().await, if is_shipped { "REFUNDED 5000" } else { "CANCELLED 5000" });
         assert_eq!(sale.refund_reaches("SUCCEEDED").await["cause"], "CHARGEBACK");
-        assert_eq!(other_books(&shop).await, json!({"sales_revenue": -5_000, "chargebacks": 5_000}), "{arrival:?}");
+        let lost = if is_shipped { json!({"sales_revenue": -5_000, "chargebacks": 5_000}) } else { json!({}) };
+        assert_eq!(other_books(&shop).await, lost, "{arrival:?}");
         sale.refund(json!({"amount": money(1)})).await.problem(409, "REFUND_EXCEEDS_CAPTURED");
 
         sale.deliver(&shop.fake.dispute(&sale.pay_no, "won")).await;
@@ -50,7 +51,7 @@ async fn a_lost_dispute_is_a_chargeback_in_every_order_of_its_events() {
         if !is_shipped {
             // The buyer has neither goods nor money, so the shop owes the refund.
             sale.refund_reaches("FAILED").await;
-            (books["chargebacks"], books["refund_clearing"]) = (json!(5_000), json!(-5_000));
+            books = json!({"refund_clearing": -5_000});
         }
         assert_eq!(other_books(&shop).await, books);
     }
@@ -90,10 +91,9 @@ async fn an_inquiry_moves_no_money_allows_a_refund_and_is_queried_daily() {
 
 #[tokio::test]
 async fn a_dispute_that_ends_without_a_decision_follows_its_money() {
-    for (status, booked, books) in [
-        ("prevented", "LOST", json!({"sales_revenue": -5_000, "chargebacks": 5_000})),
-        ("charge_refunded", "WON", json!({"sales_revenue": -5_000})),
-    ] {
+    for (status, booked, books) in
+        [("prevented", "LOST", json!({})), ("charge_refunded", "WON", json!({"sales_revenue": -5_000}))]
+    {
         let shop = ProviderBench::start(Brand::Stripe).await;
         let sale = Sale::paid(&shop, Brand::Stripe).await;
         for status in ["needs_response", status] {
@@ -120,7 +120,7 @@ async fn only_the_mock_is_reversed_by_a_request() {
     reverse(&mock, "a", "LOST", money(1_000)).await.problem(409, "INVALID_TRANSITION");
     assert_eq!(reverse(&mock, "b", "LOST", Value::Null).await.expect(200)["excess_minor"], 1_000);
     let books = shop.books().await;
-    assert!(books["chargebacks"] == 5_000 && books["provider_clearing:mock"] == -1_000, "{books}");
+    assert!(books["chargebacks"] == 1_000 && books["provider_clearing:mock"] == -1_000, "{books}");
     assert_eq!(mock.state().await, "CANCELLED 5000");
 }
 
@@ -141,8 +141,9 @@ async fn a_part_of_a_lost_dispute_can_return_later() {
     }
 }
 
+// Automattic/woocommerce-payments#526: reports kept the sale, tax and shipping of a disputed order.
 #[tokio::test]
-async fn a_chargeback_reverses_the_tax_only_of_goods_that_never_left() {
+async fn a_chargeback_reverses_the_sale_only_of_goods_that_never_left() {
     for is_shipped in [false, true] {
         let shop = ProviderBench::start(Brand::Stripe).await;
         let tax = json!({"classes": [{"code": "standard", "rates": [{"country": "CN", "rate_ppm": 250_000}]}]});
@@ -155,7 +156,7 @@ async fn a_chargeback_reverses_the_tax_only_of_goods_that_never_left() {
         let expected = if is_shipped {
             json!({"sales_revenue": -4_000, "tax_payable": -1_000, "chargebacks": 5_000})
         } else {
-            json!({"sales_revenue": -4_000, "chargebacks": 4_000})
+            json!({})
         };
         assert_eq!(other_books(&shop).await, expected);
     }
@@ -188,5 +189,5 @@ async fn a_disputed_deposit_holds_the_order_that_its_balance_completes() {
         sale.deliver(&shop.fake.dispute(&sale.pay_no, "lost")).await;
     }
     assert_eq!([completed.state().await, abandoned.state().await], ["ON_HOLD 1000", "CANCELLED 1000"]);
-    assert_eq!(other_books(&shop).await, json!({"sales_revenue": -5_000, "chargebacks": 1_000}));
+    assert_eq!(other_books(&shop).await, json!({"sales_revenue": -4_000}));
 }

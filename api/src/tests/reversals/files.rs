@@ -121,7 +121,7 @@ async fn a_lost_dispute_returns_the_part_that_was_refunded_before() {
         assert_eq!(compare(&shop, "stripe", "date", "today").await.1["status"], "MATCHED");
         let dispute = sale.listed("reversals").await.remove(0);
         assert!(dispute["status"] == "LOST" && dispute["won_minor"] == 2_000, "{dispute}");
-        assert_eq!(other_books(&shop).await, json!({"sales_revenue": -3_000, "chargebacks": 3_000}));
+        assert_eq!(other_books(&shop).await, json!({}));
     }
 }
 

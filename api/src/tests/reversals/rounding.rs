@@ -48,18 +48,17 @@ async fn a_refund_of_all_that_stripe_has_left_cancels_a_rounded_order() {
 }
 
 #[tokio::test]
-async fn a_lost_dispute_ends_a_rounded_order_and_costs_what_was_collected() {
+async fn a_lost_dispute_ends_a_rounded_order_and_reverses_its_rounding() {
     let shop = ProviderBench::start(Brand::Stripe).await;
     let sale = Sale::in_dinar(&shop).await;
     sale.deliver(&shop.fake.dispute(&sale.pay_no, "lost")).await;
     assert_eq!(sale.state().await, "CANCELLED 4038");
-    let lost = json!({"sales_revenue": -4_038, "rounding_differences": 8, "chargebacks": 4_030});
-    assert_eq!(other_books(&shop).await, lost);
+    assert_eq!(other_books(&shop).await, json!({}));
     sale.deliver(&shop.fake.dispute(&sale.pay_no, "won")).await;
     let owed = sale.refund_reaches("FAILED").await;
     shop.write(post(&format!("/api/v2/refunds/{}/retry", text(&owed["id"])), json!({}))).await.expect(200);
     sale.refund_reaches("SUCCEEDED").await;
-    assert_eq!(other_books(&shop).await, lost);
+    assert_eq!(other_books(&shop).await, json!({}));
 }
 
 #[tokio::test]

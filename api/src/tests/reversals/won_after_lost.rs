@@ -88,5 +88,5 @@ async fn the_buyer_of_a_cancelled_order_gets_each_returned_part_once() {
     assert_eq!(sale.refund_reaches("SUCCEEDED").await["amount"], money(2_000));
     sale.report_dispute("WON", 5_000).await;
     sale.retry_failed_refund().await;
-    assert_eq!(shop.books().await, json!({"sales_revenue": -5_000, "chargebacks": 5_000}));
+    assert_eq!(shop.books().await, json!({}));
 }

@@ -107,12 +107,16 @@ impl<'a> Books<'a> {
                 if before.is_none() {
                     let is_lost =
                         matches!(request, Some(Op::Books(BooksOp::Reverse { status: ReversalStatus::Lost, .. })));
-                    sale.refund(&refund.shares, is_lost, matches!(request, Some(Op::Books(BooksOp::Remove { .. }))));
+                    sale.refund(
+                        &refund.shares,
+                        is_lost.then_some(id),
+                        matches!(request, Some(Op::Books(BooksOp::Remove { .. }))),
+                    );
                 }
                 if refund.status == RefundStatus::Rejected {
                     let is_won =
                         matches!(request, Some(Op::Books(BooksOp::Reverse { status: ReversalStatus::Won, .. })));
-                    sale.undo_chargeback(refund.amount);
+                    sale.undo_chargeback(id, refund.amount);
                     return require(is_won && data["cause"] == "CHARGEBACK", || format!("{id} was undone"));
                 }
                 // Without a request, it is the provider's answer to a call of the shop.

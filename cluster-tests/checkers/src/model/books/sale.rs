@@ -33,8 +33,8 @@ pub(super) struct Sale<'a> {
     /// References of its cash.
     pub(super) receipts: BTreeSet<&'a str>,
     refunded: i64,
-    /// The part of `refunded` that lost disputes have taken.
-    charged_back: i64,
+    /// The parts of `refunded` that lost disputes have taken after the shipment, each with its refund.
+    charged_back: Vec<(&'a str, i64)>,
     /// The part of the removed units' value that had been paid.
     overpaid: i64,
 }
@@ -71,10 +71,10 @@ impl<'a> Sale<'a> {
         if self.due() > 0 { self.received } else { 0 }
     }
 
-    /// A lost dispute is an expense, and leaves the sale in the books.
+    /// A lost dispute over shipped goods is an expense, and leaves the sale in the books.
     pub(super) fn revenue(&self) -> i64 {
         let kept = if self.is_paid() && !self.is_undone() { self.received - self.refunded } else { 0 };
-        kept + self.charged_back
+        kept + self.charged_back.iter().map(|(_, amount)| amount).sum::<i64>()
     }
 
     /// Makes a correction, or returns the reason why it is forbidden.
@@ -113,19 +113,19 @@ impl<'a> Sale<'a> {
     }
 
     /// Books a new refund. If it is that of a removal, its units were removed already.
-    pub(super) fn refund(&mut self, shares: &[Share], is_lost_dispute: bool, is_of_removal: bool) {
+    pub(super) fn refund(&mut self, shares: &[Share], chargeback: Option<&'a str>, is_of_removal: bool) {
         for share in shares {
             self.refunded += share.amount;
-            self.charged_back += if is_lost_dispute { share.amount } else { 0 };
+            self.charged_back.extend(chargeback.filter(|_| self.is_shipped).map(|id| (id, share.amount)));
             if let Some(line) = self.lines.get_mut(share.line - 1).filter(|_| !self.is_shipped && !is_of_removal) {
                 line.units -= share.quantity;
             }
         }
     }
 
-    pub(super) fn undo_chargeback(&mut self, amount: i64) {
+    pub(super) fn undo_chargeback(&mut self, refund: &str, amount: i64) {
         self.refunded -= amount;
-        self.charged_back -= amount;
+        self.charged_back.retain(|(id, _)| *id != refund);
     }
 
     pub(super) fn move_stock(&mut self, sku: &str, moved: StockMove) {
