@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use agora_domain::invoices::Invoice;
+
 use super::*;
 
 impl Seller {
@@ -269,4 +271,29 @@ async fn a_dispute_that_was_credited_before_the_upgrade_is_listed_and_invoiced_a
     rules::check_fields(&result["open_invoices"]["orders"][0], json!({"rule": "INVOICE_MISSING", "found": 2_972}));
     assert_eq!(shop.issue(&no).await.expect(200)["gross_minor"], 4_972);
     shop.assert_all_agree(&shop.papers(&no, 4).await).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_invoice_that_a_refund_overtakes_gets_its_credit_note() {
+    let shop = Seller::invoicing("MANUAL").await;
+    let overtaken = shop.buy(json!({})).await;
+    let twin = shop.buy(json!({})).await;
+    shop.issue(&twin).await.expect(200);
+    for no in [&overtaken, &twin] {
+        shop.refund(no, json!({"amount": money(99)})).await;
+    }
+    shop.papers(&twin, 2).await;
+
+    // The job has passed both refunds. The twin's invoice is the one that a request has decided before them.
+    let id = |no: &str| OrderId::parse_number_or_id(no).unwrap();
+    let view = shop.bench.state.shop.read_local().unwrap();
+    let first = view.document_ids::<Invoice>(Invoice::of_order(id(&twin)), None, false).next().unwrap().unwrap();
+    let decided: Invoice = view.document(first).unwrap().unwrap().read().unwrap();
+    let late = Invoice { order_id: id(&overtaken), number: "LATE-1".to_owned(), ..decided };
+
+    let operation = DocumentOperation::Create(json!(late).to_string());
+    let request = DocumentRequest { kind: Invoice::KIND.number, id: None, if_version: None, operation };
+    let write = agora_api_base::documents::own_writes::write_once(&shop.bench.state, Command::Documents(vec![request]));
+    shop.bench.state.shop.submit(write, tokio::time::Instant::now() + Duration::from_secs(30)).await.unwrap();
+    assert_eq!(shop.papers(&overtaken, 2).await[1]["gross_minor"], 99);
 }

@@ -12,7 +12,7 @@ use agora_api_base::{
     state::ApiState,
 };
 use agora_domain::{
-    Change, Command, OrderId,
+    Change, Command, DocumentEvent, OrderId,
     document::{DocumentBody, DocumentRequest},
     feed_cursor::FeedCursor,
     invoices::{Invoice, InvoiceCounter, InvoiceSettings, InvoiceTrigger},
@@ -51,7 +51,7 @@ async fn run(api: &ApiState) -> ApiResult<()> {
         let after = reader.after();
         let items = reader.next(&api.shop, EVENTS_PER_READ).await.map_err(Problem::storage)?.1;
         let orders = Vec::from_iter(items.iter().filter_map(order_of).collect::<BTreeSet<_>>());
-        skipped += items.iter().filter_map(order_of).count();
+        skipped += items.iter().filter(|item| matches!(item.fact.change, Change::Order(..))).count();
         // The next leader must not read earlier events with later settings.
         let must_store = skipped >= SKIPPED_MAX || items.iter().any(changes_settings);
         if (must_store || !orders.is_empty()) && settle(api, &orders, after, reader.after(), must_store).await? {
@@ -63,8 +63,16 @@ async fn run(api: &ApiState) -> ApiResult<()> {
     }
 }
 
+/// An invoice names its order too: one that staff request can be committed after a refund that it has not seen.
 fn order_of(item: &FeedItem) -> Option<OrderId> {
-    if let Change::Order(id, _) = &item.fact.change { Some(*id) } else { None }
+    match &item.fact.change {
+        Change::Order(id, _) => Some(*id),
+        Change::Document(_, event) if event.kind() == Invoice::KIND.number => {
+            let DocumentEvent::Written { body, .. } = event.as_ref() else { return None };
+            Invoice::parse(body).ok().map(|paper| paper.order_id)
+        }
+        _ => None,
+    }
 }
 
 fn changes_settings(item: &FeedItem) -> bool {
