@@ -137,6 +137,7 @@ function actions(refund, debt) {
       verb: t('Confirm {amount}', { amount: money(payout ? toSend(payout) : refund.amount) }),
       done: t('Refunded'),
       initial: { refund_no: payout?.refund_no, provider },
+      body: values => (payout?.debt_minor ? { ...values, amount: toSend(payout) } : values),
       form: field => html`
         <${Select}
           ...${field('provider', t('Payment method'))}

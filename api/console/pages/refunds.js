@@ -1,5 +1,6 @@
 // All refunds. They are started on the page of their order.
 
+import { money } from '../lib/format.js';
 import { comma, t } from '../lib/i18n.js';
 import { refundStatuses } from '../lib/payments.js';
 import { html } from '../lib/ui.js';
@@ -12,8 +13,14 @@ import { DataTable } from '../components/table.js';
 
 /** @typedef {import('../types').Refund} Refund */
 
+/** Names the ways of a refund, and what is left to pay if that is less than its amount. @param {Refund} refund */
+function methods({ payouts, amount, to_pay }) {
+  const names = [...new Set(payouts.map(one => methodName(one.provider)))].join(comma());
+  const isLowered = to_pay && to_pay.amount !== amount.amount;
+  return isLowered ? `${t('Pay only {amount}', { amount: money(to_pay) })} · ${names}` : names;
+}
+
 export default function Refunds() {
-  const methods = (/** @type {Refund} */ { payouts }) => [...new Set(payouts.map(one => methodName(one.provider)))].join(comma());
   const columns = moneyColumns(refundStatuses(), [
     { id: 'method', label: t('Refund to'), tight: true, phone: 'sub', cell: methods },
     { id: 'reason', label: t('Reason'), cut: true, width: '45%', cell: refundReason },

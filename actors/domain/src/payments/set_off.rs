@@ -14,6 +14,7 @@ use super::{
 };
 use crate::{
     document::{CodedRefusal, RefusalCode},
+    json_text::money_object,
     ledger::{self, LedgerAccount, Leg},
     money::Money,
 };
@@ -27,6 +28,31 @@ pub enum PayoutCheck {
 }
 
 impl Refund {
+    /// Returns what the buyer has yet to get after all set-offs; `None` if no payout is open.
+    pub fn to_pay(&self) -> Option<Money> {
+        let open = self.payouts.iter().filter(|payout| self.status.is_granted() && !payout.has_succeeded());
+        let minor = open.map(|payout| payout.to_pay().minor).reduce(i64::saturating_add)?;
+        Some(Money::new(minor, self.amount.currency))
+    }
+
+    /// Checks the amount that was paid by hand. A client that knows no debts would pay the whole, so a
+    /// payout with one needs the amount.
+    ///
+    /// # Errors
+    /// The amount is missing or wrong.
+    pub fn check_paid_by_hand(&self, refund_no: Option<&str>, paid: Option<Money>) -> Result<(), CodedRefusal> {
+        let is_meant = |payout: &&Payout| refund_no.map_or(payout.awaits_staff(), |number| number == payout.refund_no);
+        let open = Vec::from_iter(self.payouts.iter().filter(is_meant).filter(|payout| !payout.has_succeeded()));
+        let [payout] = open[..] else { return Ok(()) };
+
+        let due = payout.to_pay();
+        if paid.map_or(payout.debt_minor == 0, |paid| paid == due) {
+            return Ok(());
+        }
+        let detail = format!("the buyer gets {due} of {}: pay that, and send it as amount", payout.amount);
+        Err(CodedRefusal::new(RefusalCode::PriceChanged, detail, &json!({"to_pay": money_object::value(due)})))
+    }
+
     /// Returns the payout of the next call, unless its provider may have received it already.
     pub fn unsent_payout(&self) -> Option<&Payout> {
         let (call, payout) = self.next_call()?;
@@ -52,6 +78,11 @@ impl Refund {
 }
 
 impl Payout {
+    /// Returns the amount that staff pay by hand.
+    pub fn to_pay(&self) -> Money {
+        Money::new(self.amount.minor - self.set_off_minor, self.amount.currency)
+    }
+
     /// Returns `None` if an unsent payout can be sent as it is.
     pub fn check(&self, payment: &Payment, is_disputed: bool) -> Option<PayoutCheck> {
         if is_disputed {

@@ -20,6 +20,7 @@ export default {
   Rejected: '已驳回',
   'Waits for dispute': '等待争议结果',
   'To pay out': '待打款',
+  'Pay only {amount}': '仅需打款 {amount}',
   'To pay by hand': '待手动打款',
   'With the provider': '渠道处理中',
   'Held by the provider': '退款异常',

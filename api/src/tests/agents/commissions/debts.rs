@@ -152,7 +152,15 @@ async fn an_earlier_debt_is_set_off_when_the_refund_of_a_transfer_is_approved() 
     assert_eq!(trade.act(&format!("{refund}/approve"), json!({})).await["payouts"][0]["debt_minor"], 500);
     assert_eq!(balance(&trade.bench, &trade.agent).await, [0, 0]);
     assert_eq!(booked(&trade.bench, "refund_clearing").await, -2_500);
-    trade.act(&format!("{refund}/confirm"), json!({"reference": "Statement 8"})).await;
+    assert_eq!(trade.read("refunds?to_pay=1").await["data"][0]["to_pay"], money(2_500));
+    let file = trade.bench.send(get("/api/v2/exports/refunds?to_pay=1")).await.body;
+    assert!(String::from_utf8_lossy(&file).trim_end().ends_with(",25.00"), "{file:?}");
+
+    let confirm = |body: Value| trade.bench.write(post(&format!("/api/v2/{refund}/confirm"), body));
+    for unaware in [json!({}), json!({"amount": money(3_000)})] {
+        assert_eq!(confirm(unaware).await.problem(409, "PRICE_CHANGED")["details"]["to_pay"], money(2_500));
+    }
+    assert!(confirm(json!({"amount": money(2_500)})).await.expect(200)["to_pay"].is_null());
     assert_eq!(booked(&trade.bench, "bank").await, 6_000 - 1_000 - 2_500);
 }
 
@@ -174,4 +182,24 @@ async fn a_debt_takes_from_the_wallet_only_what_was_withdrawn_to_it() {
     trade.act(&format!("commissions/{}/void", text(&trade.commission(&second).await["id"])), json!({})).await;
     assert_eq!(own.wallet_minor(), 100_000);
     assert_eq!(balance(&trade.bench, &trade.agent).await, [0, 500]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_lost_dispute_leaves_a_debt_that_the_next_refund_pays_and_a_win_returns() {
+    let own = OwnTrade::start().await;
+    let trade = &own.trade;
+    trade.set_off_debts().await;
+    pay_out_by(&trade.bench, "mock").await;
+    let (sold, payment) = trade.paid_by_mock().await;
+    complete(&trade.bench, &sold).await;
+    trade.pay_out(&sold, "mock").await;
+    let reversals = format!("payments/{payment}/reversals");
+
+    trade.act(&reversals, json!({"provider_ref": "dispute", "status": "LOST"})).await;
+    assert_eq!(balance(&trade.bench, &trade.agent).await, [0, 1_000]);
+    assert_eq!(trade.refund_one(&own.bought(1).await).await["payouts"][0]["debt_minor"], 1_000);
+
+    trade.act(&reversals, json!({"provider_ref": "dispute", "status": "WON"})).await;
+    assert_eq!(balance(&trade.bench, &trade.agent).await, [1_000, 0]);
+    assert_eq!(own.wallet_minor(), 99_000);
 }

@@ -10,6 +10,7 @@ use agora_api_base::{
     shared::{items::ITEMS_MAX, order_lines::LineUnitsBody},
 };
 use agora_domain::{
+    Money,
     command::{CODE_CHARS_MAX, TEXT_CHARS_MAX},
     order::RefundScope,
     payments::{ManualPayout, NewRefund, RefundDestination},
@@ -40,6 +41,7 @@ pub fn schemas() -> Value {
             ("refund_no?", label(CODE_CHARS_MAX)),
             ("provider?", of("PaymentMethod")),
             ("reference?", text(TEXT_CHARS_MAX)),
+            ("amount?", money(0)),
         ]),
     })
 }
@@ -110,18 +112,22 @@ impl RefundRejection {
 /// `POST /refunds/{id}/confirm`
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct PayoutConfirmation {
+pub struct PayoutConfirmation<'a> {
     refund_no: Option<String>,
     provider: Option<String>,
     reference: Option<String>,
+    #[serde(borrow)]
+    amount: Option<Object<Amount<'a>>>,
 }
 
-impl PayoutConfirmation {
-    pub fn into_payout(self) -> ApiResult<ManualPayout> {
+impl PayoutConfirmation<'_> {
+    /// Returns the payout, and the amount that was paid.
+    pub fn into_payout(self) -> ApiResult<(ManualPayout, Option<Money>)> {
         let mut check = Check::default();
         let refund_no = self.refund_no.and_then(|text| check.label(format_args!("/refund_no"), &text, CODE_CHARS_MAX));
         let method = self.provider.and_then(|text| check.payment_method(format_args!("/provider"), &text));
         let reference = check.text(format_args!("/reference"), self.reference);
-        Ok(ManualPayout { refund_no, method, reference: check.done(reference)? })
+        let paid = self.amount.and_then(|Object(given)| check.money(format_args!("/amount"), &given, false));
+        Ok((ManualPayout { refund_no, method, reference: check.done(reference)? }, paid))
     }
 }

@@ -34,6 +34,7 @@ const COLUMNS: &[TableColumn] = &[
     TableColumn::code("provider_refs"),
     TableColumn::text("reason"),
     TableColumn::code("short_no"),
+    TableColumn::number("to_pay"),
 ];
 
 /// Returns a cell with one value for each payout.
@@ -59,6 +60,7 @@ pub async fn export(call: Call) -> ApiResult<Reply> {
             let paid_ms = refund.payouts.iter().filter_map(|payout| Some(payout.succeeded_at?.ms())).max();
             let paid_ms = paid_ms.filter(|_| refund.status == RefundStatus::Succeeded);
             let reason = masks.as_ref().map_or(Ok(None), |masks| masks.of_text(&refund.reason))?;
+            let to_pay = refund.to_pay().map(|due| due.major().to_string());
             file.row(&[
                 id.to_string(),
                 zone.local_text(document.created_ms),
@@ -76,6 +78,7 @@ pub async fn export(call: Call) -> ApiResult<Reply> {
                 of_payouts(&refund, |payout| payout.provider_ref.clone().unwrap_or_default()),
                 reason.unwrap_or(refund.reason),
                 numbering.number_of(refund.order_id),
+                to_pay.unwrap_or_default(),
             ])?;
         }
         file.finish()

@@ -17,7 +17,7 @@ use agora_api_base::{
         parameters,
     },
     response::{
-        problem::{ApiResult, Success},
+        problem::{ApiResult, Problem, Success},
         reply::Reply,
         schema::{about, merge, of},
     },
@@ -144,8 +144,14 @@ async fn retry(mut call: Call) -> ApiResult<Reply> {
 
 async fn confirm(mut call: Call) -> ApiResult<Reply> {
     let refund = refund_id(&call)?;
-    let payout = Box::new(parse_or_empty::<PayoutConfirmation>(&call.body().await?)?.into_payout()?);
-    step(&call, RefundRequest::Confirm { refund, payout }).await
+    let (payout, paid) = parse_or_empty::<PayoutConfirmation<'_>>(&call.body().await?)?.into_payout()?;
+
+    // A debt is set off when the refund is granted, so it cannot change before the write.
+    let stored = identity::read(&call.api, Consistency::Linearizable, None).await?.content::<Refund>(refund)?;
+    let checked = stored.map_or(Ok(()), |stored| stored.check_paid_by_hand(payout.refund_no.as_deref(), paid));
+    checked.map_err(|refusal| Box::new(Problem::from(&refusal)))?;
+
+    step(&call, RefundRequest::Confirm { refund, payout: Box::new(payout) }).await
 }
 
 fn refund_id(call: &Call) -> ApiResult<Uid> {

@@ -5,6 +5,7 @@ use agora_api_base::{
     documents::{self, DocumentView},
     endpoint::Call,
     response::{
+        money::MoneyView,
         page,
         problem::ApiResult,
         schema::{boolean, count, id, integer, list, object, of, one_of, or_null, string, time},
@@ -44,6 +45,7 @@ pub fn schemas() -> Value {
         ("needs_check?", boolean()),
         ("own_receipt?", boolean()),
         ("unsent?", boolean()),
+        ("to_pay?", money()),
         ("aftersale_id?", id("afs_")),
         ("gifts_kept?", list("LineUnits")),
         ("allowed_actions?", json!({"type": "array", "items": one_of(&["approve", "reject", "retry", "confirm"])})),
@@ -92,6 +94,8 @@ pub struct RefundView {
     own_receipt: bool,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     unsent: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    to_pay: Option<MoneyView>,
 }
 
 impl RefundView {
@@ -120,6 +124,7 @@ impl RefundView {
         let (order_no, unsent) = (refund.order_id.number(), refund.is_unsent());
         Ok(Self {
             short_no: call.api.shop.short_no(refund.order_id),
+            to_pay: refund.to_pay().map(MoneyView::from),
             document: DocumentView::with(refund, document, log_index),
             order_no,
             allowed_actions,
