@@ -49,6 +49,8 @@ pub enum QuotaKey {
     Granted(Uid, Uid),
     /// Money that a person has waived in manual orders.
     Waived(Uid, Uid),
+    /// Money that a member of staff has refunded alone.
+    Refunded(Uid, Uid),
     /// Unpaid orders of a customer, or of the guests in a network.
     UnpaidOrders(Uid),
     /// Units of a SKU that visitors' unpaid orders hold for long.
@@ -83,6 +85,7 @@ impl QuotaKey {
             Self::Credited(person, day) => (30, person, day),
             Self::Granted(person, day) => (31, person, day),
             Self::Waived(person, day) => (33, person, day),
+            Self::Refunded(person, day) => (34, person, day),
             Self::Awaited(sku) => (9, sku.0, none),
             Self::PendingGrowth(account) => (10, account.0, none),
             Self::UnpaidOrders(counter) => (20, counter, none),

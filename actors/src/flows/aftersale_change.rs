@@ -110,7 +110,9 @@ impl<'a> CaseChange<'a> {
         let coupons_minor = self.coupons_minor()?;
         let is_above = refund_creation::approval_limit(self.checkout, self.case.order_id, RefundDestination::Original)?
             .is_some_and(|limit| sum.saturating_add(coupons_minor) > limit);
-        let needs_approval = is_above && (self.case.amount.minor > 0 || coupons_minor > 0);
+        let exceeds_day =
+            !is_above && !approvals::take_refund(self.checkout, self.id, self.case.amount, decided).await?;
+        let needs_approval = exceeds_day || (is_above && (self.case.amount.minor > 0 || coupons_minor > 0));
         if needs_approval {
             paybacks = paybacks
                 .into_iter()

@@ -87,6 +87,17 @@ pub(super) async fn take(
     change_quota(checkout, quota.id(), QuotaCommand::Use { by, amount, limit }, decided).await
 }
 
+/// Takes a refund from the requester's daily allowance. Returns false if it needs approval instead.
+pub(super) async fn take_refund(
+    checkout: &Checkout<'_>,
+    by: Uid,
+    amount: Money,
+    decided: &mut Decided,
+) -> FlowResult<bool> {
+    let Some(allowance) = rules(checkout)?.refund_use(amount, checkout.now_ms) else { return Ok(true) };
+    Ok(take(checkout, by, allowance, decided).await?.is_ok())
+}
+
 /// Changes a wallet, or requests approval if the credit exceeds the requester's allowance.
 pub(super) async fn adjust_wallet(
     checkout: &Checkout<'_>,

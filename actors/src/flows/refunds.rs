@@ -5,7 +5,7 @@
 //! document, lets the order decide, and begins again if the document has changed in between.
 
 use agora_domain::{
-    OrderCommand, Uid,
+    Money, OrderCommand, Uid,
     aftersales::{Aftersale, SYSTEM},
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId},
     id::PrefixedId,
@@ -73,12 +73,19 @@ async fn limit_of(
     decided: &mut Decided,
 ) -> FlowResult<Option<i64>> {
     let stored = ReadView::of(checkout.rows.as_ref())?.order(request.order)?;
-    if stored.is_some_and(|order| !order.holdings().coupons.is_empty()) {
+    let rules = approvals::rules(checkout)?;
+    let has_coupons = stored.is_some_and(|order| !order.holdings().coupons.is_empty());
+    if has_coupons || rules.daily_refund_limit().is_some() {
         // Without the grant, two refunds at once would each leave the last units to the other.
         let order = Box::pin(add_step(checkout, request.order, OrderCommand::Use, decided)).await?.before;
-        if let Ok(planned) = order.plan_refund(&request.for_order(id), &checkout.applied_rules()?.policies) {
-            let (view, rules) = (ReadView::of(checkout.rows.as_ref())?, approvals::rules(checkout)?);
-            return Ok(view.limit_after_coupons(&rules, &order, &planned, request.to)?);
+        let planned = order.plan_refund(&request.for_order(id), &checkout.applied_rules()?.policies);
+        if let Ok(planned) = planned {
+            let limit =
+                ReadView::of(checkout.rows.as_ref())?.limit_after_coupons(&rules, &order, &planned, request.to)?;
+            let amount = Money::new(planned.amount_minor(), order.total.currency);
+            let exceeds_day = !order.needs_approval(&planned, limit)
+                && !approvals::take_refund(checkout, id, amount, decided).await?;
+            return Ok(if exceeds_day { Some(0) } else { limit });
         }
     }
     approval_limit(checkout, request.order, request.to)

@@ -67,3 +67,33 @@ async fn an_order_at_a_price_that_was_far_too_low_is_a_task_until_it_is_shipped(
     bench.write(post(&format!("/api/v2/orders/{number}/ship"), json!({}))).await.expect(200);
     assert!(tasks().await["underpriced"].is_null());
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn refunds_beyond_the_daily_limit_of_staff_wait_for_approval() {
+    let bench = Bench::start().await;
+    let sku = bench.sku("POT", 40_000, 10).await;
+    change(&bench, "config/refunds", json!({"refunds_daily_limit_minor": 70_000})).await;
+    let manager = bench.signed_in_as("MANAGER").await;
+    let owner = bench.signed_in_as("OWNER").await;
+
+    for (token, status) in
+        [(&manager, "SUCCEEDED"), (&manager, "REQUESTED"), (&owner, "SUCCEEDED"), (&owner, "SUCCEEDED")]
+    {
+        let body = json!({"order_no": paid_order(&bench, &sku).await, "all": true});
+        for path in ["/api/v2/refunds?dry_run=true", "/api/v2/refunds"] {
+            assert_eq!(bench.write(with(post(path, body.clone()), token)).await.expect(201)["status"], status);
+        }
+    }
+
+    let number = paid_order(&bench, &sku).await;
+    bench.write(post(&format!("/api/v2/orders/{number}/ship"), json!({}))).await.expect(200);
+    let lines = json!([{"line_id": 1, "quantity": 1}]);
+    let case = json!({"order_no": number, "type": "RETURN_REFUND", "reason": "Dent", "lines": lines});
+    let id = text(&bench.write(post("/api/v2/aftersales", case)).await.expect(201)["id"]);
+    let step = |name: &str, body: Value| post(&format!("/api/v2/aftersales/{id}/{name}"), body);
+    for (name, body) in [("approve", json!({})), ("receive", json!({})), ("inspect", json!({"disposition": "GOOD"}))] {
+        bench.write(step(name, body)).await.expect(200);
+    }
+    let case = bench.write(with(step("refund", json!({})), &manager)).await.expect(200);
+    assert_eq!(case["refunds"][0]["status"], "REQUESTED");
+}

@@ -91,6 +91,19 @@ impl ApprovalRules {
         (amount.minor > 0).then(|| self.daily_use(QuotaKey::Credited, amount, limit, now_ms))
     }
 
+    /// Returns the sum that the requester refunds alone in a day. Programs have no such limit, because they
+    /// act for all buyers.
+    pub fn daily_refund_limit(&self) -> Option<i64> {
+        let is_limited = matches!(self.requester.actor, Actor::Staff(_)) && !self.is_owner();
+        self.settings.refunds_daily_limit_minor.filter(|_| is_limited)
+    }
+
+    /// Returns what a refund without approval takes from the requester's daily allowance.
+    pub fn refund_use(&self, amount: Money, now_ms: i64) -> Option<QuotaUse> {
+        let limit = self.daily_refund_limit()?;
+        (amount.minor > 0).then(|| self.daily_use(QuotaKey::Refunded, amount, limit, now_ms))
+    }
+
     /// Returns what an amount takes from a daily allowance of the requester. The limit is part of the
     /// key, so that uses in flight never have different limits.
     pub fn daily_use(&self, key: fn(Uid, Uid) -> QuotaKey, amount: Money, limit_minor: i64, now_ms: i64) -> QuotaUse {

@@ -33,6 +33,9 @@ pub struct RefundSettings {
     /// Maximum sum that one person or key, other than an owner, waives in manual orders in a day of UTC.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub waived_daily_limit_minor: Option<i64>,
+    /// Maximum sum that one member of staff, other than an owner, refunds in a day of UTC without approval.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub refunds_daily_limit_minor: Option<i64>,
 }
 
 impl RefundSettings {
@@ -66,6 +69,7 @@ impl DocumentBody for RefundSettings {
             ("wallet_approval_above_minor", AUDIT_LEVEL),
             ("four_eyes", AUDIT_LEVEL),
             ("waived_daily_limit_minor", TERMS_LEVEL),
+            ("refunds_daily_limit_minor", TERMS_LEVEL),
         ],
     };
     type Action = NoAction;

@@ -44,11 +44,12 @@ pub struct ShopSetup {
 }
 
 /// The limits whose defaults depend on the currency, in hundredths of a yuan, a euro or a dollar.
-const DEFAULT_LIMITS: [(&str, i64); 6] = [
+const DEFAULT_LIMITS: [(&str, i64); 7] = [
     ("cash_on_delivery_max_minor", 200_000),
     ("bank_transfer_max_minor", 2_000_000),
     ("approval_above_minor", 50_000),
     ("waived_daily_limit_minor", 200_000),
+    ("refunds_daily_limit_minor", 500_000),
     ("support_limit_minor", 50_000),
     ("support_daily_limit_minor", 200_000),
 ];
@@ -199,6 +200,7 @@ pub static PROTECTED: &[ProtectedSettings] = &[
         ("four_eyes", Flag(true)),
         ("approval_above_minor", Since(TERMS_LEVEL, &Number(50_000))),
         ("waived_daily_limit_minor", Number(200_000)),
+        ("refunds_daily_limit_minor", Number(500_000)),
         ("test_money_blocked", Flag(true)),
         ("wechat_payouts_limited", Flag(true)),
     ]),

@@ -1,6 +1,7 @@
 // Setting up the shop, and credits that need approval.
 
 export default {
+  'For each member of staff. Owners have no limit.': '按每位员工计算，店主不受限制。',
   'For each person and each key. Owners have no limit.': '按每位员工和每个密钥计算，店主不受限制。',
   'This exceeds what you can take off in one day. Take off less, or ask an owner.': '已超出您当天的优惠额度。请减少优惠，或请店主处理。',
   'Needs a second person': '待他人复核',

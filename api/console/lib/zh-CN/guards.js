@@ -89,6 +89,7 @@ export default {
   'Commissions wait for the return period': '退货期结束后才解冻佣金',
   'Agents’ debts are set off': '自动抵扣代理欠款',
   'Agents confirm new accounts': '新收款账户须由代理确认',
+  'Refunds without approval, per day': '每日免审批退款额度',
   'Daily limit on discounts in manual orders': '手工订单每日优惠上限',
   'Limit on agents’ unpaid restocks': '限制代理未付款的进货',
   'Large refunds and discounts need approval': '大额退款和优惠须审批',

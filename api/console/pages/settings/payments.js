@@ -30,6 +30,7 @@ export default function PaymentSettings() {
       'approval_above_minor',
       'wallet_approval_above_minor',
       'waived_daily_limit_minor',
+      'refunds_daily_limit_minor',
       'four_eyes',
       'test_money_blocked',
       'wechat_payouts_limited',
@@ -75,6 +76,10 @@ export default function PaymentSettings() {
                   help=${t(
                     'If the refunds of an order add up to more, a second person has to approve them. Leave it empty if you work alone.',
                   )}
+                />
+                <${Minor}
+                  ...${field('refunds_daily_limit_minor', t('Refunds without approval, per day'))}
+                  help=${t('For each member of staff. Owners have no limit.')}
                 />
                 <${Minor}
                   ...${field('wallet_approval_above_minor', t('Wallet credits without approval, per day'))}

@@ -38,6 +38,7 @@ pub fn schemas() -> Value {
             (limit, maybe_whole(0, AMOUNT_MINOR_MAX)),
             ("wallet_approval_above_minor?", maybe_whole(0, AMOUNT_MINOR_MAX)),
             ("waived_daily_limit_minor?", maybe_whole(0, AMOUNT_MINOR_MAX)),
+            ("refunds_daily_limit_minor?", maybe_whole(0, AMOUNT_MINOR_MAX)),
             ("four_eyes?", boolean()),
             ("test_money_blocked?", boolean()),
             ("wechat_payouts_limited?", boolean()),
@@ -62,6 +63,8 @@ struct RefundSettingsPatch {
     wallet_approval_above_minor: Option<Option<Whole>>,
     #[serde(default, deserialize_with = "nullable")]
     waived_daily_limit_minor: Option<Option<Whole>>,
+    #[serde(default, deserialize_with = "nullable")]
+    refunds_daily_limit_minor: Option<Option<Whole>>,
     #[serde(default, deserialize_with = "present")]
     four_eyes: Option<bool>,
 }
@@ -73,6 +76,7 @@ impl RefundSettingsPatch {
             ("approval_above_minor", self.approval_above_minor),
             ("wallet_approval_above_minor", self.wallet_approval_above_minor),
             ("waived_daily_limit_minor", self.waived_daily_limit_minor),
+            ("refunds_daily_limit_minor", self.refunds_daily_limit_minor),
         ] {
             changes.set(name, given.map(|minor| check.whole(format_args!("/{name}"), minor?, 0, AMOUNT_MINOR_MAX)));
         }
