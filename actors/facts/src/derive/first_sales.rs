@@ -15,7 +15,12 @@ use agora_domain::{
 };
 use agora_storage::Result;
 
-use super::{later_changes::LaterChanges, order_keys::sale_step, past_rows::is_sold, recent::RecentMap};
+use super::{
+    later_changes::LaterChanges,
+    order_keys::{continued_order, sale_step},
+    past_rows::is_sold,
+    recent::RecentMap,
+};
 
 /// An account that places more orders than these before it pays one never counts as new.
 const UNPAID_ORDERS_MAX: usize = 1_000;
@@ -40,6 +45,7 @@ struct OwnSale {
 pub(super) struct FirstSales {
     /// Has only results that no later entry can change.
     own: RecentMap<AccountId, Option<OwnSale>>,
+    buyers: RecentMap<AccountId, AccountId>,
     changed_past_orders: LaterChanges<AccountId>,
     changed_by_email: LaterChanges<String>,
     changed_guests: LaterChanges<String>,
@@ -68,7 +74,32 @@ impl FirstSales {
             return Ok(Some(FirstSale::Past(id)));
         }
         let Some(own) = own else { return Ok(None) };
-        Ok((!self.is_known_guest(account, own, index, time_ms, rows)?).then_some(FirstSale::Own(OrderId(own.order))))
+        let is_known =
+            self.buyer(account, index, rows)? != account || self.is_known_guest(account, own, index, time_ms, rows)?;
+        Ok((!is_known).then_some(FirstSale::Own(OrderId(own.order))))
+    }
+
+    /// Returns the account for which the sales of another count after the entry `index`: the guest or the
+    /// registered customer who had its address at its first sale and has bought earlier, or else itself.
+    pub(super) fn buyer(&mut self, account: AccountId, index: u64, rows: &ReadView) -> Result<AccountId> {
+        let Some(own) = self.own(account, rows)?.filter(|sale| sale.index <= index) else { return Ok(account) };
+        if let Some(known) = self.buyers.get(&account) {
+            return Ok(*known);
+        }
+
+        let email_then = |id: AccountId| -> Result<Option<String>> {
+            Ok(rows.content_as_of::<Customer>(id.0, own.index)?.and_then(|customer| customer.email))
+        };
+        let mut first = (own, account);
+        for other in rows.related_accounts(account)? {
+            let Some(sale) = self.own(other, rows)? else { continue };
+            // Without the history, the present addresses count.
+            if rows.has_lost(0..=own.index)? || email_then(other)? == email_then(account)? {
+                first = first.min((sale, other));
+            }
+        }
+        self.buyers.insert(account, first.1);
+        Ok(first.1)
     }
 
     fn own(&mut self, account: AccountId, rows: &ReadView) -> Result<Option<OwnSale>> {
@@ -88,7 +119,7 @@ impl FirstSales {
                     first = first.filter(|first| order.steps.first().is_some_and(|step| first.index <= step.index));
                     break 'pages;
                 }
-                let step = sale_step(order).filter(|_| order.replaces().is_none());
+                let step = sale_step(order).filter(|_| continued_order(order).is_none());
                 let sale = step.map(|step| OwnSale { index: step.index, order: order.id.0, time_ms: step.at_ms });
                 first = first.into_iter().chain(sale).min();
             }

@@ -1,7 +1,8 @@
 //! Turns the events of a log entry into rows. The manual defines the figures (`api/docs/figures.md`).
 //!
 //! Invariant: the rows of an entry depend only on the log up to that entry. The view can be any later
-//! one, and every cache can be empty.
+//! one, and every cache can be empty. The exception is the link between a guest and a customer with one
+//! address, which a view no longer has after an erasure or after staff have parted the addresses.
 
 mod carts;
 mod documents;

@@ -47,12 +47,12 @@ impl CartCheckouts {
         Ok(if is_from_cart { SalesChannel::Cart } else { SalesChannel::Api })
     }
 
-    /// A replacement has the channel and the agent of its original order.
+    /// A replacement or an addition has the channel and the agent of its original order.
     pub(super) fn keys(&mut self, order: &Order, rows: &ReadView) -> Result<OrderKeys> {
         let mut original: Option<Order> = None;
         for _ in 0..REPLACEMENTS_MAX {
-            let Some(replaces) = original.as_ref().unwrap_or(order).replaces() else { break };
-            original = rows.order(replaces.order)?;
+            let Some(earlier) = continued_order(original.as_ref().unwrap_or(order)) else { break };
+            original = rows.order(earlier)?;
         }
         let original = original.as_ref().unwrap_or(order);
         let method = order.receipts().last().map(|(_, receipt)| receipt.method);
@@ -68,6 +68,11 @@ impl CartCheckouts {
             is_test: order.is_test(),
         })
     }
+}
+
+/// Returns the order that a replacement or an addition belongs to. Reports count only that one.
+pub(super) fn continued_order(order: &Order) -> Option<OrderId> {
+    order.replaces().map(|exchange| exchange.order).or_else(|| order.adds_to())
 }
 
 fn checked_out_order(item: &FeedItem) -> Option<OrderId> {

@@ -8,7 +8,7 @@ use agora_storage::{Error, Result};
 
 use super::{
     first_sales::FirstSales,
-    order_keys::{CartCheckouts, batches_of, first_parcel},
+    order_keys::{CartCheckouts, batches_of, continued_order, first_parcel},
     sale_rows::{BookedStep, minutes_between, step_row},
 };
 use crate::row::{FactKind, FactRow, FactSums};
@@ -64,7 +64,7 @@ impl OrderRows<'_> {
             let is_first = self.first_sales.is_first(&after, self.index, self.time_ms, self.rows)?;
             self.add_sales(&after, &booking, is_first, out)?;
         }
-        if after.replaces().is_none() { self.add_stages(&before, &after, out) } else { Ok(()) }
+        if continued_order(&after).is_none() { self.add_stages(&before, &after, out) } else { Ok(()) }
     }
 
     /// Returns the sales and returns that an order had before this entry, at their own times.
@@ -84,7 +84,7 @@ impl OrderRows<'_> {
     fn add_placement(&mut self, event: &OrderEvent, out: &mut Vec<FactRow>) -> Result<()> {
         let (mut placed, at) = (None, At { index: self.index, time_ms: self.time_ms });
         Order::evolve(&mut placed, event, at).map_err(|error| Error::corrupt(error.to_string()))?;
-        if let Some(order) = placed.filter(|order| order.replaces().is_none()) {
+        if let Some(order) = placed.filter(|order| continued_order(order).is_none()) {
             let mut row = self.row(FactKind::Placed, &order)?;
             (row.since_ms, row.sums.amount) = (Some(self.time_ms), order.total.minor);
             out.push(row);
@@ -99,6 +99,7 @@ impl OrderRows<'_> {
         let mut base = self.row(FactKind::Sale, sold.as_ref().unwrap_or(order))?;
         base.time_ms = order.steps.last().map_or(self.time_ms, |step| step.at_ms);
         (base.sums, base.order_keys.is_returning) = (FactSums::default(), !is_first);
+        base.account = Some(self.first_sales.buyer(order.account, self.index, self.rows)?);
         base.line_keys.coupon_batches = batches_of(order, self.rows)?;
         booking.add_rows(order, &base, out);
         Ok(())

@@ -9,7 +9,7 @@ use agora_domain::{
     time::MINUTE_MS,
 };
 
-use super::order_keys::sorted;
+use super::order_keys::{continued_order, sorted};
 use crate::row::{FactKind, FactRow, FactSums};
 
 pub(super) fn step_row(kind: FactKind, index: u64, time_ms: i64) -> FactRow {
@@ -96,7 +96,7 @@ impl BookedStep {
             }
             rows.push(row);
         }
-        out.extend(finish(rows, sold.is_some() && order.replaces().is_none()));
+        out.extend(finish(rows, sold.is_some() && continued_order(order).is_none()));
     }
 }
 

@@ -91,6 +91,20 @@ impl Books {
         order_no
     }
 
+    /// Returns the guest's account.
+    async fn buy_as_guest(&self, email: &str) -> String {
+        let cart = self.bench.write(post("/api/v2/carts", json!({})).without("authorization")).await.expect(201);
+        let (path, token) = (format!("/api/v2/carts/{}", text(&cart["id"])), text(&cart["token"]));
+        let line = ask(Method::PUT, &format!("{path}/lines/{}", self.tea)).json(&json!({"quantity": 1}));
+        self.bench.write(with(line, &token)).await.expect(200);
+        let body = json!({"email": email, "payment_provider": "mock"});
+        let placed = self.bench.write(with(post(&format!("{path}/checkout"), body), &token)).await.expect(201);
+        let order_no = text(&placed["order_no"]);
+        self.post("payments", json!({"order_no": order_no, "provider": "mock"})).await.expect(201);
+        let path = format!("/api/v2/orders/{order_no}");
+        text(&self.bench.until(&path, |order| order["status"] == "PAID").await["user_id"])
+    }
+
     async fn refund(&self, order_no: &str, fields: Value) -> Got {
         self.post("refunds", merge([json!({"order_no": order_no}), fields])).await
     }
@@ -451,18 +465,6 @@ async fn only_the_earliest_sale_of_a_buyer_is_new() {
 #[tokio::test(start_paused = true)]
 async fn a_guest_with_the_address_of_an_earlier_past_order_is_returning() {
     let books = Books::open().await;
-    let buy_as_guest = async |email: &str| {
-        let cart = books.bench.write(post("/api/v2/carts", json!({})).without("authorization")).await.expect(201);
-        let (path, token) = (format!("/api/v2/carts/{}", text(&cart["id"])), text(&cart["token"]));
-        let line = ask(Method::PUT, &format!("{path}/lines/{}", books.tea)).json(&json!({"quantity": 1}));
-        books.bench.write(with(line, &token)).await.expect(200);
-        let body = json!({"email": email, "payment_provider": "mock"});
-        let placed = books.bench.write(with(post(&format!("{path}/checkout"), body), &token)).await.expect(201);
-        let order_no = text(&placed["order_no"]);
-        books.post("payments", json!({"order_no": order_no, "provider": "mock"})).await.expect(201);
-        let path = format!("/api/v2/orders/{order_no}");
-        text(&books.bench.until(&path, |order| order["status"] == "PAID").await["user_id"])
-    };
     // Returns the numbers of the guests' first sales and later sales.
     let counted = async || {
         let rows = books.rows().await;
@@ -473,9 +475,9 @@ async fn a_guest_with_the_address_of_an_earlier_past_order_is_returning() {
     };
     books.import(1, json!({"email": "Cy@example.com"})).await;
     books.import(2, json!({"email": "di@example.com", "payment_status": "UNPAID"})).await;
-    buy_as_guest("cy@example.com").await;
+    books.buy_as_guest("cy@example.com").await;
     assert_eq!(counted().await, [0, 1]);
-    let di = buy_as_guest("di@example.com").await;
+    let di = books.buy_as_guest("di@example.com").await;
     assert_eq!(counted().await, [1, 1]);
 
     let later_import = books.import(3, json!({"email": "di@example.com"})).await;
@@ -485,6 +487,38 @@ async fn a_guest_with_the_address_of_an_earlier_past_order_is_returning() {
     books.import(4, json!({"email": "di@example.com"})).await;
     books.post(&format!("customers/{di}/email"), json!({"email": "ed@example.com"})).await.expect(200);
     assert_eq!(counted().await, [1, 1]);
+}
+
+#[tokio::test]
+async fn a_guest_and_a_customer_with_one_address_are_one_buyer_whichever_buys_first() {
+    let books = Books::open().await;
+    let guest = books.buy_as_guest("cy@example.com").await;
+    let mut customer = String::new();
+    for email in ["cy@example.com", "di@example.com"] {
+        let new = post("/api/v2/auth/register", json!({"email": email, "password": "a long password", "name": "Bo"}));
+        customer = text(&books.bench.send(new.without("authorization")).await.expect(201)["customer"]["id"]);
+        books.attempt(&books.place(1, json!({"user_id": customer})).await, "CAPTURED").await;
+    }
+    books.buy_as_guest("di@example.com").await;
+
+    let rows = books.rows().await;
+    for buyer in [guest, customer] {
+        let own = sales(&rows, |row| row.account.is_some_and(|account| account.to_string() == buyer));
+        assert_eq!([own.count, own.new_customers], [2, 1]);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_addition_adds_units_to_the_channel_of_its_order_and_is_no_further_order() {
+    let books = Books::open().await;
+    let first = books.buy(1, json!({})).await;
+    let added = books.step(&first, "lines:add", json!({"items": items(&[(&books.tea, 2)])})).await.json();
+    books.step(&text(&added["order_no"]), "pay", json!({"provider": "balance"})).await.expect(200);
+
+    let rows = books.rows().await;
+    let sums = sales(&rows, |row| row.order_keys.channel == SalesChannel::Api);
+    assert_eq!([sums.count, sums.units, sums.net_sales()], [1, 3, 3_000]);
+    assert_eq!(counts(&rows, [FactKind::Placed, FactKind::Paid]), [1, 1]);
 }
 
 struct Dice(u64);
