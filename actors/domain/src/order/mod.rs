@@ -23,6 +23,7 @@ mod added_steps;
 mod additions;
 mod agents;
 mod balance;
+mod cash_on_delivery;
 mod command;
 mod commissions;
 mod decide;

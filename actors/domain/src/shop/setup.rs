@@ -16,6 +16,7 @@ use super::{
 use crate::{
     aftersales::AftersaleSettings,
     agents::AgentSettings,
+    buyers::SignInSettings,
     document::{DocumentBody, DocumentKind, TERMS_LEVEL},
     money::{AMOUNT_MINOR_MAX, Currency},
     payment_method::PaymentMethod,
@@ -186,6 +187,7 @@ pub static PROTECTED: &[ProtectedSettings] = &[
         ("bank_transfer_max_minor", Times(10, "cash_on_delivery_max_minor")),
         ("bank_transfer_overtime", Since(TERMS_LEVEL, &Text("7d"))),
         ("cash_on_delivery_listed_only", Flag(true)),
+        ("early_cash_needs_amount", Flag(true)),
         ("coupons_per_order_max", Number(1)),
         ("free_skus_blocked", Flag(true)),
         ("paused_shipping_blocked", Flag(true)),
@@ -216,6 +218,7 @@ pub static PROTECTED: &[ProtectedSettings] = &[
         ("support_daily_limit_minor", Times(4, "support_limit_minor")),
         ("private_photos", Flag(true)),
     ]),
+    ProtectedSettings::of::<SignInSettings>(&[("sms_codes_reserved", Flag(true))]),
 ];
 
 /// Returns the names of the protections that exist at a feature level.

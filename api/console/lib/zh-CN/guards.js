@@ -92,7 +92,7 @@ export default {
   'Refunds without approval, per day': '每日免审批退款额度',
   'Daily limit on discounts in manual orders': '手工订单每日优惠上限',
   'Limit on agents’ unpaid restocks': '限制代理未付款的进货',
-  'Large refunds and discounts need approval': '大额退款和优惠须审批',
+  'Large refunds and discounts, and all in other currencies, need approval': '大额及外币的退款和优惠须审批',
   'Leave this page without saving your changes?': '离开此页？未保存的修改会丢失。',
   Discard: '放弃',
   'Unsaved changes': '未保存的修改',
