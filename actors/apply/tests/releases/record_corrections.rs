@@ -4,7 +4,10 @@ use std::sync::Arc;
 
 use agora_domain::{
     OrderStatus, Uid,
-    order::{LineShare, Part, PaymentMethod, PaymentReceipt, Reduction, RefundShares, Share, TermsDate, TermsDates},
+    order::{
+        LineShare, OrderPayout, OrderRefund, Part, PaymentMethod, PaymentReceipt, Reduction, RefundShares, Share,
+        TermsDate, TermsDates,
+    },
     pricing::{FeePart, MissedBalance},
     shop::Rounding,
 };
@@ -44,4 +47,8 @@ pub fn record(shop: &mut Recorder) {
         place(shop, 89, vec![bill(Rounding::HalfEven, None), fee, Part::KeptTerms(Arc::new(dates)), Part::AddsTo(id)]);
     step(shop, addition, Confirmed, &[Part::Reconfirmed]);
     step(shop, id, Paid, &[Part::Addition(addition)]);
+
+    let payout = OrderPayout { receipt: 1, payment: None, method: PaymentMethod::BankTransfer, amount: cny(7) };
+    let refund = OrderRefund { id: Uid(88), shares: shares(0, 7, 0), payouts: vec![payout], units: Vec::new() };
+    step(shop, id, Paid, &[Part::Refund(Arc::new(refund)), Part::Unsold(Arc::new(shares(0, 7, 0)))]);
 }
