@@ -18,7 +18,8 @@ pub(super) fn check_order(view: &ReadView, order: &Order, tally: &mut BooksTally
         // Test money earns a commission only in a shop that pays out no real money.
         let is_void = commission.as_ref().map_or(order.is_test(), |commission| commission.voided);
         let due = commission.as_ref().map_or(level.amount, |commission| commission.amount_of(&level));
-        let (found, expected) = (commission.map(|one| one.amount), (!is_void).then_some(due));
+        let found = commission.map(|one| one.amount);
+        let expected = (!is_void).then_some(due);
         tally.compare(CommissionAmount, (&DocumentId::<Commission>::from(level.id), order.id), found, expected);
     }
     Ok(())

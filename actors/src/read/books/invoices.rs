@@ -1,6 +1,7 @@
 //! Compares the invoices and credit notes of each order with what it has booked in the ledger.
 //!
-//! Documents are issued a moment after their step, so an order counts as far as the invoicer has followed it.
+//! Documents are issued a moment after their step, so an order counts as far as the invoicer has followed it,
+//! or should have.
 
 use agora_domain::{
     Order, Uid,
@@ -11,11 +12,15 @@ use agora_domain::{
     invoices::{Invoice, InvoiceCounter, InvoiceSettings},
     ledger::LedgerAccount,
     order::Share,
+    time::MINUTE_MS,
 };
 use agora_storage::Result;
 
 use super::ledger::credit_sale;
 use crate::read::ReadView;
+
+/// Age from which a step must have its documents, in milliseconds.
+const ISSUE_DELAY_MS_MAX: i64 = 10 * MINUTE_MS;
 
 pub(super) struct InvoiceCheck {
     settings: InvoiceSettings,
@@ -42,7 +47,9 @@ impl InvoiceCheck {
 
     pub(super) fn check_order(&self, view: &ReadView, present: &Order, result: &mut BooksResult) -> Result<()> {
         let (invoiced, invoiced_version) = sum_papers(view, present)?;
-        let followed_version = present.steps.partition_point(|step| step.index <= self.followed) as u64;
+        let overdue_ms = view.state().log_time_ms - ISSUE_DELAY_MS_MAX;
+        let followed_version =
+            present.steps.partition_point(|step| step.index <= self.followed || step.at_ms < overdue_ms) as u64;
         let order = present.clone().at_version(followed_version.max(invoiced_version));
         let chargebacks = view.chargebacks(&order)?;
         let charged_minor = gross_minor(&order, &chargebacks);

@@ -24,6 +24,7 @@ export default {
   'Ledger against a wallet': '总账与钱包',
   'Ledger against an agent’s money': '总账与代理资金',
   'Invoices and credit notes against the sale': '账单及其冲销与销售额',
+  'Not compared': '未核对',
   'Invoiced tax against the ledger': '账单税额与总账',
   'Reports against the account {name}': '报表与科目 {name}',
   'Unpaid and missing invoices': '未收款和未开具的账单',

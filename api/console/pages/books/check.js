@@ -29,7 +29,12 @@ export default function BooksCheckPage({ id }) {
   useRefreshEvery(check?.status === 'RUNNING' && POLL_MS);
   if (!check) return html`<${UnloadedPage} back=${back} error=${error} />`;
   const { result } = check;
-  const record = [[t('When'), time(check.created_at)], [t('Started by'), starter(check)], result && logEntry(result.as_of_index)];
+  const record = [
+    [t('When'), time(check.created_at)],
+    [t('Started by'), starter(check)],
+    result && !result.reports_compared && [t('Reports'), t('Not compared')],
+    result && logEntry(result.as_of_index),
+  ];
   return html`
     <${Page}
       width="narrow"

@@ -297,3 +297,16 @@ async fn an_invoice_that_a_refund_overtakes_gets_its_credit_note() {
     shop.bench.state.shop.submit(write, tokio::time::Instant::now() + Duration::from_secs(30)).await.unwrap();
     assert_eq!(shop.papers(&overtaken, 2).await[1]["gross_minor"], 99);
 }
+
+#[tokio::test(start_paused = true)]
+async fn the_check_names_the_orders_that_wait_for_a_stopped_invoicer() {
+    let shop = Seller::on(Bench::with_paused_clock().await).await;
+    shop.bench.write(settings(json!({}))).await.expect(200);
+    shop.papers(&shop.buy(json!({})).await, 1).await;
+    shop.pretend_restore().await;
+    shop.buy(json!({})).await;
+    assert!(books::check(&shop.bench).await["result"]["open_invoices"].is_null());
+
+    provider_bench::pass_minutes(11).await;
+    assert_eq!(books::check(&shop.bench).await["result"]["open_invoices"]["orders"][0]["rule"], "INVOICE_MISSING");
+}

@@ -132,8 +132,10 @@ async fn check(api: &ApiState, view: ReadView) -> agora_storage::Result<BooksRes
 /// Returns the shop's own sales up to a log index, or `None` if this node's facts are not ready.
 async fn reported_sales(api: &ApiState, as_of: u64) -> Option<BTreeMap<Currency, FactSums>> {
     let store = fact_store(api).clone();
-    // A node without a directory, as in the simulation, starts no thread for a check.
-    if store.progress().is_none() && api.config.reports_dir.is_none() {
+    // A node without a directory, as in the simulation, starts no thread for a check. In a shop that is
+    // not set up, a running store would turn on the alerts about drops.
+    let may_start = api.config.reports_dir.is_some() && api.shop.read_local().ok()?.is_set_up().ok()?;
+    if store.progress().is_none() && !may_start {
         return None;
     }
     let progress = store.reach(as_of, PATIENCE).await;
@@ -152,6 +154,9 @@ async fn reported_sales(api: &ApiState, as_of: u64) -> Option<BTreeMap<Currency,
             }
             ControlFlow::Continue(())
         });
+        if let Err(error) = &scanned {
+            tracing::warn!(?error, "cannot read the reports; checking the books without them");
+        }
         scanned.ok().map(|()| sums)
     });
     summing.await.ok()?
