@@ -1,7 +1,7 @@
 //! `/reports`: live sales, and the numbers of things that wait for somebody.
 //!
-//! Every number of tasks can be checked: it counts exactly the orders or SKUs that a list with the matching
-//! filters returns.
+//! A number of tasks counts the orders or SKUs that a list with the matching filters returns. Underpriced
+//! orders have no such list, so the response names them.
 
 use std::sync::Arc;
 
@@ -24,6 +24,7 @@ use agora_api_base::{
         time::{ShopZone, Time},
     },
     shared::settings::settings_in,
+    state::ApiState,
 };
 use agora_domain::{
     Currency, OrderStatus,
@@ -45,7 +46,8 @@ use tokio::time::Instant;
 
 use crate::{
     busy_figures::BusyFigures,
-    reading::FactReading,
+    facts::fact_store,
+    reading::{FactReading, is_too_many_rows},
     sales::{
         live::{BestSellerView, FunnelView, SalesFiguresView, SpanSales, TestSalesView},
         today::{self, SalesTodayView},
@@ -287,12 +289,47 @@ fn refunds_to_pay(rows: &ReadView) -> ApiResult<Option<u64>> {
     Ok((count > 0).then_some(count))
 }
 
+/// The tasks that no list counts. Every page of the console polls them, so a large shop keeps them for a while.
+struct SearchedTasks {
+    agents_owing: usize,
+    underpriced: Vec<UnderpricedLine>,
+}
+
+impl Part for BusyFigures<SearchedTasks> {
+    fn new(_: &ApiConfig) -> Self {
+        Self::empty()
+    }
+}
+
+impl SearchedTasks {
+    /// Cost of reading one row, in summed orders. The tasks are kept a second for each 200 rows.
+    const ROW_COST: u64 = 250;
+    /// Number of rows from which they are kept no longer.
+    const ROWS_MAX: u64 = 2_000;
+
+    fn read(api: &ApiState, rows: &ReadView, min_index: u64, to_ship: u64) -> ApiResult<Arc<Self>> {
+        let busy = api.part::<BusyFigures<Self>>();
+        let period = ("tasks", None, api.shop.rules()?.pricing.set().currency);
+        if let Some((kept, _)) = busy.get(period, min_index, Instant::now()) {
+            return Ok(kept);
+        }
+
+        let mut debts = rows.agent_debts(None)?;
+        debts.dedup_by_key(|debt| debt.agent_id);
+        let found = Self { agents_owing: debts.len(), underpriced: rows.underpriced_orders(api.shop.wall_ms())? };
+
+        let agents = waiting::<Agent>(rows, ListKey::ALL, true)?.unwrap_or(0);
+        let cost = (to_ship + agents).min(Self::ROWS_MAX) * Self::ROW_COST;
+        Ok(busy.keep(period, (found, rows.index()), cost).0)
+    }
+}
+
 async fn tasks(call: Call) -> ApiResult<Reply> {
     let rows = call.view(Reading::Many).await?;
     let (has_orders, has_stock) = (call.may(Permission::OrdersRead), call.may(Permission::StockRead));
     let read = move |tables: &ShopTables| {
         let count = |status| has_orders.then(|| tables.orders.count_of(status));
-        let to_ship = has_orders.then(|| tables.orders.count_to_ship());
+        let to_ship = tables.orders.count_to_ship();
         let rare = [OrderStatus::OnHold, OrderStatus::Refunding].map(|status| count(status).filter(|count| *count > 0));
         let unpaid: Option<u64> = [OrderStatus::Created, OrderStatus::Paying].into_iter().map(count).sum();
         let uncollected = Some(tables.orders.count_uncollected()).filter(|count| has_orders && *count > 0);
@@ -301,14 +338,12 @@ async fn tasks(call: Call) -> ApiResult<Reply> {
     let ((to_ship, [unpaid, uncollected], [on_hold, to_refund], low_stock), as_of_index) =
         call.tables(rows.index(), read).await?;
     let has_agents = call.may(Permission::AgentsRead);
-    let wall_ms = call.api.shop.wall_ms();
-    let search = move || -> ApiResult<_> {
-        let mut debts = if has_agents { rows.agent_debts(None)? } else { Vec::new() };
-        debts.dedup_by_key(|debt| debt.agent_id);
-        let underpriced = if has_orders { rows.underpriced_orders(wall_ms)? } else { Vec::new() };
-        Ok((rows, debts.len(), underpriced))
-    };
-    let (rows, agents_owing, underpriced) = call.api.shop.run_blocking(search).await.map_err(Problem::storage)??;
+    let min_index = headers::freshness(&call.headers, Reading::Many)?.min_index.unwrap_or(0);
+    let api = call.api.clone();
+    let search = move || SearchedTasks::read(&api, &rows, min_index, to_ship).map(|found| (rows, found));
+    let (rows, found) = call.api.shop.run_blocking(search).await.map_err(Problem::storage)??;
+    let underpriced: &[UnderpricedLine] = if has_orders { &found.underpriced } else { &[] };
+    let to_ship = has_orders.then_some(to_ship);
 
     let mut since_ms = Vec::new();
     for status in OrderStatus::TO_SHIP {
@@ -328,7 +363,7 @@ async fn tasks(call: Call) -> ApiResult<Reply> {
         to_ship,
         to_ship_since,
         underpriced: Some(underpriced.len()).filter(|count| *count > 0),
-        underpriced_orders: underpriced.into_iter().take(UNDERPRICED_LISTED_MAX).map(Into::into).collect(),
+        underpriced_orders: underpriced.iter().take(UNDERPRICED_LISTED_MAX).cloned().map(Into::into).collect(),
         disk_space: disk_warning(&call.api),
         in_maintenance: call.api.shop.is_in_maintenance().then_some(true),
         is_copy: call.api.config.backups.is_copy.then_some(true),
@@ -346,7 +381,7 @@ async fn tasks(call: Call) -> ApiResult<Reply> {
         refunds_to_pay: if has_payments { refunds_to_pay(&rows)? } else { None },
         credits_to_approve: waiting::<WalletCredit>(&rows, CreditStatus::Requested.list(), has_customers)?,
         agents_to_approve: waiting::<Agent>(&rows, Agent::with_status(AgentStatus::Applied), has_agents)?,
-        agents_owing: (agents_owing > 0).then_some(agents_owing),
+        agents_owing: (has_agents && found.agents_owing > 0).then_some(found.agents_owing),
         commissions_to_review: waiting::<Commission>(&rows, Commission::TO_REVIEW, has_agents)?,
         withdrawals_to_approve: waiting::<Withdrawal>(&rows, WithdrawalStatus::Requested.list(), has_agents)?,
         withdrawals_to_pay: waiting::<Withdrawal>(&rows, WithdrawalStatus::Approved.list(), has_agents)?,
@@ -492,7 +527,11 @@ async fn live(call: Call) -> ApiResult<Reply> {
         Ok(busy.keep(period, (sales, reading.as_of), orders.unsigned_abs()))
     };
     // The first page of the console must open while the facts are being built.
-    let (today, sales) = today::read(&call, rows, sum).await.ok().unzip();
+    let is_built = fact_store(&call.api).progress().is_some_and(|progress| progress.is_built);
+    let (today, sales) = match today::read(&call, rows, sum).await {
+        Err(problem) if is_built && !is_too_many_rows(&problem) => return Err(problem),
+        read => read.ok().unzip(),
+    };
     let (sales, as_of_index) = sales.unwrap_or(unknown);
 
     let named = Arc::clone(&sales);
