@@ -203,3 +203,30 @@ async fn a_lost_dispute_leaves_a_debt_that_the_next_refund_pays_and_a_win_return
     assert_eq!(balance(&trade.bench, &trade.agent).await, [1_000, 0]);
     assert_eq!(own.wallet_minor(), 99_000);
 }
+
+// getdokan/dokan#905: a refund left the balance unchanged. AffiliateWP/AffiliateWP#1829: so did a partial one.
+#[tokio::test(start_paused = true)]
+async fn an_agent_is_erased_only_when_a_set_off_has_paid_the_debt() {
+    let own = OwnTrade::start().await;
+    let trade = &own.trade;
+    trade.set_off_debts().await;
+    let bought = own.bought(1).await;
+    trade.pay_out(&bought, "bank_transfer").await;
+    let sold = trade.completed().await;
+    trade.pay_out(&sold, "bank_transfer").await;
+    trade.refund_one(&sold).await;
+    let leave = ask(Method::PATCH, &format!("/api/v2/agents/{}", trade.agent)).json(&json!({"status": "INACTIVE"}));
+    trade.bench.write(leave.header("if-match", "*")).await.expect(200);
+
+    let erase = async || {
+        let all = json!({"amount": money(-own.wallet_minor()), "reason": "Paid out"});
+        trade.act(&format!("wallets/{}/adjust", own.account), all).await;
+        trade.bench.write(post(&format!("/api/v2/customers/{}/erase", own.account), json!({}))).await
+    };
+    assert_eq!(erase().await.problem(409, "IN_USE")["details"]["reason"], "AGENT");
+
+    let refund = format!("refunds/{}", text(&trade.refund_one(&bought).await["id"]));
+    let erasure = format!("/api/v2/erasures/{}", text(&erase().await.expect(202)["id"]));
+    trade.bench.until(&erasure, |erasure| erasure["status"] != "RUNNING").await;
+    assert_eq!(trade.read(&refund).await["payouts"][0]["debt_minor"], 2_500);
+}
