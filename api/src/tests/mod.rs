@@ -479,6 +479,10 @@ impl Bench {
 }
 
 fn matches_path(template: &str, path: &str) -> bool {
+    // Every request is compared with all templates, and most differ in their first word.
+    if template.bytes().zip(path.bytes()).take_while(|(own, _)| *own != b'{').any(|(own, given)| own != given) {
+        return false;
+    }
     let mut parts = path.split('/');
     let same = template.split('/').all(|part| parts.next().is_some_and(|given| part.starts_with('{') || part == given));
     same && parts.next().is_none() && !(template.ends_with('}') && path.ends_with("/batch"))

@@ -1,6 +1,6 @@
 //! Agents, with their teams, commissions, money and stock.
 
-mod commissions;
+pub(super) mod commissions;
 mod messages;
 mod placing;
 mod sales;

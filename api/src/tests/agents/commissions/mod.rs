@@ -137,7 +137,7 @@ fn due_row(commission: &Value) -> (i64, u128) {
 }
 
 /// Sends the request that the timer sends at the release time, which is days away.
-async fn process_due(bench: &Bench, commission: &Value) {
+pub async fn process_due(bench: &Bench, commission: &Value) {
     let (at_ms, id) = due_row(commission);
     send_as_timer(bench, Some(Uid(id)), DocumentOperation::ProcessDue { at_ms }).await;
 }
@@ -167,7 +167,7 @@ async fn withdraw(bench: &Bench, agent: &str, minor: i64) -> String {
 }
 
 /// Returns the secret of a new key, which can approve what the shop's key has requested.
-async fn reviewer(bench: &Bench, permission: &str) -> String {
+pub async fn reviewer(bench: &Bench, permission: &str) -> String {
     let key = post("/api/v2/api-keys", json!({"name": "finance", "permissions": [permission]}));
     text(&bench.write(key).await.expect(201)["secret"])
 }

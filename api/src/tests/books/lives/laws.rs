@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use agora_domain::{OrderStatus, Uid, invoices::Invoice};
+use agora_domain::{OrderStatus, SkuId, Uid, invoices::Invoice};
 use agora_facts::{FactDeriver, FactSeries, FactSums};
 
 use super::*;
@@ -15,7 +15,9 @@ type RateSums = BTreeMap<u32, [i64; 2]>;
 pub(super) struct ReportedSales {
     deriver: FactDeriver,
     index: u64,
-    all: FactSums,
+    pub(super) all: FactSums,
+    pub(super) net_by_sku: BTreeMap<SkuId, i64>,
+    counts: BTreeMap<Uid, i64>,
     by_order: BTreeMap<Uid, RateSums>,
 }
 
@@ -29,6 +31,11 @@ impl ReportedSales {
 
         for row in rows.iter().filter(|row| row.kind.series() == FactSeries::Sales) {
             self.all.add(&row.sums);
+            *self.counts.entry(row.order.unwrap()).or_default() += row.sums.count;
+            if !row.line_keys.is_shipping {
+                *self.net_by_sku.entry(row.sku.expect("a sale has a SKU")).or_default() += row.sums.net_sales();
+            }
+
             let rates = self.by_order.entry(row.order.unwrap()).or_default();
             let [net, tax] = rates.entry(row.line_keys.tax_ppm.unwrap()).or_default();
             *net += row.sums.net_sales() + row.sums.shipping;
@@ -51,16 +58,24 @@ impl ReportedSales {
                 *tax -= paper.kind.sign() * rate.tax_minor;
             }
         }
-        // A dispute before the shipment is credited, and stays revenue beside an equal expense.
-        let keeps_revenue = view.chargebacks(order).unwrap().iter().any(|id| !order.was_shipped_before(*id));
-        let agrees = |[net, tax]: &[i64; 2]| *tax == 0 && (*net == 0 || keeps_revenue);
-        assert!(left.values().all(agrees), "{}: reported less invoiced is {left:?}", order.id);
+        assert!(left.values().all(|sums| *sums == [0, 0]), "{}: reported less invoiced is {left:?}", order.id);
+
+        let units_of = |paper: &Invoice| paper.kind.sign() * paper.lines.iter().map(|line| line.quantity).sum::<i64>();
+        let invoiced: i64 = papers.iter().map(units_of).sum();
+        let kept: i64 = order.line_progress().iter().map(|line| i64::from(line.kept)).sum();
+        assert!(order.status().holds_stock() || invoiced <= kept, "{invoiced} units are invoiced, and {kept} kept");
     }
 }
 
 impl RandomShop {
-    pub(super) async fn check_laws(&self, buyer: AccountId, reported: &mut ReportedSales) {
+    /// woocommerce/woocommerce#61924: an order that ended unpaid was reported as a refund.
+    pub(super) fn check_laws(&self, life: &Life, reported: &mut ReportedSales) {
         let view = self.rows();
+        let is_unchanged = view.feed(reported.index, 1).unwrap().is_empty()
+            && view.postings(reported.index..=view.index()).next().is_none();
+        if is_unchanged {
+            return;
+        }
         assert_eq!(view.check_books().unwrap().differences, []);
 
         reported.follow(&view);
@@ -68,40 +83,14 @@ impl RandomShop {
         let booked = accounts.map(|account| view.ledger_credit_minor(account, Currency::CNY).unwrap());
         assert_eq!([reported.all.net_sales(), reported.all.shipping, reported.all.tax].map(i128::from), booked);
 
-        let orders = self.orders(buyer);
+        let orders = self.orders(life.buyer);
         for order in &orders {
             reported.assert_invoiced(&view, order);
             let has_units = order.line_progress().iter().any(|line| line.unshipped > 0);
             assert!(has_units || !OrderStatus::TO_SHIP.contains(&order.status()), "{} is stuck", order.id);
         }
-        drop(view);
-        self.check_rewards(&orders).await;
-    }
-
-    /// An agent has a reward only for money and goods that stay, and only once they can no longer return.
-    async fn check_rewards(&self, orders: &[Order]) {
-        let ms = |time: &Value| serde_json::from_value::<Timestamp>(time.clone()).ok().map(Timestamp::ms);
-        let mut credit_minor = 0;
-        let mut commission_minor = 0;
-        for order in orders.iter().filter(|order| order.is_paid()) {
-            let no = order.id.number();
-            for commission in self.read(&format!("commissions?order_no={no}")).await["data"].as_array().unwrap() {
-                let sum = if commission["level"] == 0 { &mut credit_minor } else { &mut commission_minor };
-                *sum += commission["amount"]["amount"].as_i64().unwrap();
-                // The timer postpones a release for what happens later.
-                let is_just_completed = order.step_to(OrderStatus::Completed) == order.steps.last();
-                if commission["status"] == "FROZEN" && is_just_completed {
-                    let returnable = self.read(&format!("orders/{no}/returnable")).await;
-                    assert!(ms(&commission["release_at"]) >= ms(&returnable["until"]), "{commission} {returnable}");
-                }
-            }
-        }
-        assert!(commission_minor * 10 <= spent_minor(orders), "a commission of {commission_minor} is above 10 %");
-
-        let lines = orders.iter().flat_map(|order| order.lines.iter().zip(order.line_progress()));
-        let lamps = lines.filter(|(line, _)| line.sku.to_string() == self.lamps[0]);
-        let kept: i64 = lamps.map(|(_, units)| i64::from(units.free(true) + units.free(false))).sum();
-        let has_open_case = orders.iter().flat_map(Order::cases).any(|hold| hold.is_open);
-        assert!(has_open_case || credit_minor <= kept * LAMP_CREDIT_MINOR, "{credit_minor} credited for {kept} lamps");
+        let counted: i64 = orders.iter().filter_map(|order| reported.counts.get(&order.id.0)).sum();
+        assert_eq!(counted, i64::from(orders[0].is_paid()), "a purchase counts as one order");
+        self.check_rewards(life, &orders);
     }
 }

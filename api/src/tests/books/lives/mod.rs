@@ -1,24 +1,45 @@
 //! Random lives of orders across subjects, in shops whose rules change in between.
 //!
 //! `steps` has the actions, and what a buyer may gain by one and its reversal. `laws` has what holds after
-//! each of them. With `AGORA_LONG=1` there are 100,000 steps, and `AGORA_SEED` repeats one shop.
+//! each of them. With `AGORA_LONG=1` there are 100,000 steps, in 2,000 shops. `AGORA_SEED=100..200` runs
+//! some shops, and `AGORA_SEED=7` one, with all its requests in the output.
 
 mod laws;
+mod reports;
+mod rewards;
 mod steps;
 
-use std::{cell::Cell, collections::BTreeSet};
+use std::{cell::Cell, collections::BTreeSet, ops::Range, panic::catch_unwind};
 
 use agora_actors::OrderFilter;
 use agora_api_base::response::schema::merge;
 use agora_domain::{AccountId, Order, id::PrefixedId};
 
 use super::*;
+use crate::tests::agents::commissions::reviewer;
 
 /// Each shop has one life for each. Only the mock has disputes.
 const PAYMENT_METHODS: [&str; 5] = ["balance", "mock", "cash_on_delivery", "bank_transfer", "mock"];
 const STEPS_PER_LIFE: u64 = 10;
 /// The difference between the lamp's price and its price for agents. No other SKU has one.
 const LAMP_CREDIT_MINOR: i64 = 4_000;
+
+/// One in this number of shops ends with a reading of its reports, which needs a thread.
+const SHOPS_PER_READING: u64 = 10;
+
+static SEEDS: LazyLock<Range<u64>> = LazyLock::new(|| {
+    let is_long = std::env::var("AGORA_LONG").is_ok_and(|value| value == "1");
+    let shops = if is_long { 100_000 / (PAYMENT_METHODS.len() as u64 * STEPS_PER_LIFE) } else { 7 };
+    let Ok(given) = std::env::var("AGORA_SEED") else { return 0..shops };
+
+    let mut bounds = given.split("..").map(|bound| bound.parse::<u64>().unwrap());
+    let first = bounds.next().unwrap();
+    first..bounds.next().unwrap_or(first + 1)
+});
+
+fn is_one_shop() -> bool {
+    SEEDS.end - SEEDS.start == 1
+}
 
 /// Two variants of one product, which buyers exchange for each other.
 type SkuPair = [String; 2];
@@ -28,15 +49,30 @@ struct RandomShop {
     dice: Cell<u64>,
     /// They have the reduced rate, and their prices change.
     teas: SkuPair,
-    /// They cost 30.00 and 35.00, and are both on sale for 20.00.
+    /// They cost 30.00 and 35.00, or both 20.00 while their sale runs.
     shirts: SkuPair,
     /// Both cost 100.00, and the first has a price for agents.
     lamps: SkuPair,
+    /// The second category of these three products.
+    category: String,
     agent: String,
+    /// The only channel for withdrawals, and the key that approves them.
+    channel: &'static str,
+    reviewer: String,
+    /// The present time for returns, and for confirming a receipt.
+    days: Cell<i64>,
     shipping_method: String,
     /// Paths of the rules that change.
     shipping_template: String,
-    promotions: Vec<String>,
+    offers: Vec<String>,
+}
+
+/// One purchase.
+struct Life {
+    buyer: AccountId,
+    agent: String,
+    buyer_is_agent: bool,
+    agreed_days: i64,
 }
 
 impl RandomShop {
@@ -55,9 +91,15 @@ impl RandomShop {
             json!({"enabled": true, "issue_when": issue_when, "seller_name": "Tee", "seller_address": "Weg 1"});
         put("config/invoices", seller).await;
         put("config/commission", commission_rates(1_000)).await;
-        change(&bench, Method::PATCH, "/api/v2/config/aftersales", json!({"return_window": "14d"})).await;
-        change(&bench, Method::PATCH, "/api/v2/config/agents", json!({"release_after_returns": true})).await;
+        grant_days(&bench, 20).await;
+        // Only with the last one does the mock's money earn, so that disputes cause debts.
+        let channel = ["bank_transfer", "wallet", "mock"][(seed + seed / 3) as usize % 3];
+        let agents =
+            json!({"release_after_returns": true, "debts_set_off": true, "withdrawals": {"channels": [channel]}});
+        change(&bench, Method::PATCH, "/api/v2/config/agents", agents).await;
 
+        let (_, first_category) = create("categories", json!({"name": "Home"})).await;
+        let (_, category) = create("categories", json!({"name": "Gifts"})).await;
         let pair = async |title: &str, class: &str, prices: [i64; 2]| -> SkuPair {
             let variants = prices.iter().zip(["S", "L"]).map(|(minor, size)| {
                 json!({"code": format!("{title}-{size}"), "options": [size], "price": money(*minor), "on_hand": 9_999})
@@ -65,6 +107,7 @@ impl RandomShop {
             let variants = Vec::from_iter(variants);
             let product = json!({
                 "title": title, "status": "ACTIVE", "tax_class": class, "options": ["Size"], "variants": variants,
+                "category_ids": [first_category, category],
             });
             let product = bench.write(post("/api/v2/products", product)).await.expect(201);
             [0_usize, 1].map(|at| text(&product["variants"][at]["sku_id"]))
@@ -73,6 +116,7 @@ impl RandomShop {
         let shirts = pair("SHIRT", "standard", [3_000, 3_500]).await;
         let lamps = pair("LAMP", "standard", [10_000, 10_000]).await;
 
+        let mut offers = Vec::new();
         for (list, skus, minor) in [
             (json!({"code": "SALE", "name": "Sale"}), &shirts[..], 2_000),
             (
@@ -82,7 +126,8 @@ impl RandomShop {
             ),
         ] {
             let prices = Vec::from_iter(skus.iter().map(|sku| json!({"sku_id": sku, "price_minor": minor})));
-            let (_, id) = create("price-lists", list).await;
+            let (path, id) = create("price-lists", list).await;
+            offers.push(path);
             put(&format!("price-lists/{id}/prices"), json!({"prices": prices})).await;
         }
 
@@ -90,7 +135,7 @@ impl RandomShop {
         let (gift, _) =
             create("promotions", json!({"code": "CUP", "type": "GIFT", "gifts": gifts, "min_quantity": 4})).await;
         let (percent, _) = create("promotions", rules::promotion(json!({"off_bps": 700}))).await;
-        let (_, id) = create("promotions", rules::promotion(json!({"code": "CODE", "needs_coupon": true}))).await;
+        let (coupon, id) = create("promotions", rules::promotion(json!({"code": "CODE", "needs_coupon": true}))).await;
         create(
             "coupons/batches",
             json!({"code": "CODE", "promotion_id": id, "public": true, "return_on_refund": true}),
@@ -101,17 +146,22 @@ impl RandomShop {
         let (shipping_template, id) = create("shipping-templates", template).await;
         let (_, shipping_method) = create("shipping-methods", json!({"code": "POST", "template_id": id})).await;
         let agent = new_agent(&bench, &bench.account(0).await).await;
-        let promotions = vec![gift, percent];
+        let reviewer = reviewer(&bench, "withdrawals:approve").await;
+        offers.extend([gift, percent, coupon]);
         Self {
             bench,
             dice: Cell::new(seed),
             teas,
             shirts,
             lamps,
+            category,
             agent,
+            channel,
+            reviewer,
+            days: Cell::new(20),
             shipping_method,
             shipping_template,
-            promotions,
+            offers,
         }
     }
 
@@ -141,15 +191,25 @@ impl RandomShop {
     async fn attempt(&self, path: &str, body: Value) -> Option<Value> {
         let got = self.bench.write(post(&format!("/api/v2/{path}"), body.clone())).await;
         let answer = got.json();
-        println!("{path} {body}: {} {}", got.status, answer["detail"].as_str().unwrap_or_default());
+        if is_one_shop() {
+            println!("{path} {body}: {} {}", got.status, answer["detail"].as_str().unwrap_or_default());
+        }
         assert!(got.status < 300 || matches!(got.status, 402 | 409 | 422), "{answer}");
         (got.status < 300).then_some(answer)
     }
 }
 
 async fn change(bench: &Bench, method: Method, path: &str, body: Value) {
-    println!("{path} {body}");
+    if is_one_shop() {
+        println!("{path} {body}");
+    }
     bench.write(ask(method, path).json(&body).header("if-match", "*")).await.expect(200);
+}
+
+async fn grant_days(bench: &Bench, days: i64) {
+    let span = format!("{days}d");
+    change(bench, Method::PATCH, "/api/v2/config/aftersales", json!({"return_window": span})).await;
+    change(bench, Method::PATCH, "/api/v2/config/checkout", json!({"confirm_overtime": span})).await;
 }
 
 async fn new_agent(bench: &Bench, account: &str) -> String {
@@ -176,34 +236,43 @@ fn spent_minor(orders: &[Order]) -> i64 {
 
 /// Returns the actions that the shop has granted.
 async fn live(seed: u64) -> BTreeSet<steps::Action> {
-    println!("AGORA_SEED={seed}");
     let shop = RandomShop::open(seed).await;
     let mut reported = laws::ReportedSales::default();
     let mut granted = BTreeSet::<steps::Action>::new();
     for method in PAYMENT_METHODS {
-        let buyer = shop.place(method).await;
+        let life = shop.place(method).await;
         for _ in 0..STEPS_PER_LIFE {
-            let action = Box::pin(shop.step(buyer, &granted)).await;
+            let action = Box::pin(shop.step(&life, &granted)).await;
             granted.extend(action);
             // The mock provider reports, and invoices are issued.
-            sleep(Duration::from_millis(300)).await;
-            shop.check_laws(buyer, &mut reported).await;
+            sleep(Duration::from_millis(if method == "mock" { 300 } else { 150 })).await;
+            shop.check_laws(&life, &mut reported);
         }
+    }
+    if seed.is_multiple_of(SHOPS_PER_READING) {
+        shop.check_reports(&reported).await;
     }
     granted
 }
 
 #[test]
 fn the_books_agree_and_nobody_is_ahead_after_every_step() {
-    let is_long = std::env::var("AGORA_LONG").is_ok_and(|value| value == "1");
-    let shops = if is_long { 100_000 / (PAYMENT_METHODS.len() as u64 * STEPS_PER_LIFE) } else { 4 };
-    let only: Option<u64> = std::env::var("AGORA_SEED").ok().map(|seed| seed.parse().unwrap());
-
     let mut granted = BTreeSet::new();
-    for seed in only.map_or(0..shops, |seed| seed..seed + 1) {
-        // The jobs of a shop end with its runtime.
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build().unwrap();
-        granted.extend(runtime.block_on(Box::pin(live(seed))));
+    let mut failed = Vec::new();
+    for seed in SEEDS.clone() {
+        let lived = catch_unwind(|| {
+            // The jobs of a shop end with its runtime.
+            let runtime =
+                tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build().unwrap();
+            runtime.block_on(Box::pin(live(seed)))
+        });
+        if lived.is_err() {
+            println!("AGORA_SEED={seed} has failed");
+            failed.push(seed);
+        }
+        granted.extend(lived.unwrap_or_default());
     }
-    assert!(only.is_some() || granted == steps::all_actions(), "only these were ever granted: {granted:?}");
+
+    assert!(failed.is_empty(), "these seeds have failed: {failed:?}");
+    assert!(is_one_shop() || granted == steps::all_actions(), "only these were ever granted: {granted:?}");
 }

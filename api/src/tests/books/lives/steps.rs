@@ -9,6 +9,8 @@ use super::*;
 pub(super) enum Action {
     Pay,
     Edit,
+    EditConfirmed,
+    Move,
     Add,
     Remove,
     Ship,
@@ -18,14 +20,18 @@ pub(super) enum Action {
     Exchange,
     Return,
     Complete,
+    Withdraw,
     End,
 }
 
 const UNPAID: &[Action] = &[Pay, Pay, Edit];
-const CONFIRMED: &[Action] = &[Edit, Remove, Remove, Ship, Ship, Add];
-const PAID: &[Action] = &[Ship, Ship, Ship, Ship, Ship, Ship, Add, Refund, RefundAllUnits, Dispute];
+const CONFIRMED: &[Action] = &[EditConfirmed, Remove, Remove, Ship, Ship, Add];
+const PAID: &[Action] = &[Ship, Ship, Ship, Ship, Ship, Ship, Add, Move, Refund, RefundAllUnits, Dispute];
 const UNCOLLECTED: &[Action] = &[Pay, Pay, Pay, Return, End];
-const SHIPPED: &[Action] = &[Exchange, Exchange, Exchange, Return, Refund, Refund, Dispute, Dispute, Complete, Ship];
+const SHIPPED: &[Action] =
+    &[Exchange, Exchange, Exchange, Return, Refund, Refund, Dispute, Dispute, Complete, Withdraw];
+const COMPLETED: &[Action] = &[Withdraw, Exchange, Return, Return, Refund, Dispute];
+const PARTLY_SHIPPED: &[Action] = &[Ship, Ship, Dispute, Dispute, Refund, RefundAllUnits, Return, Exchange];
 const ENDED: &[Action] = &[Dispute, Refund, Return, End];
 
 pub(super) fn all_actions() -> BTreeSet<Action> {
@@ -39,6 +45,8 @@ fn likely_actions(order: &Order) -> &'static [Action] {
         (_, false, false) => CONFIRMED,
         (_, false, true) => PAID,
         (_, true, false) => UNCOLLECTED,
+        (status, ..) if status.holds_stock() => PARTLY_SHIPPED,
+        (OrderStatus::Completed, ..) => COMPLETED,
         (_, true, true) => SHIPPED,
     }
 }
@@ -47,11 +55,24 @@ fn of_order(order: &Order, fields: Value) -> Value {
     merge([json!({"order_no": order.id.number()}), fields])
 }
 
+fn address() -> Value {
+    json!({"country": "CN", "name": "Ada", "line1": "Lake Road 1"})
+}
+
+fn time_of(value: &Value) -> Option<i64> {
+    serde_json::from_value::<Timestamp>(value.clone()).ok().map(Timestamp::ms)
+}
+
+fn is_first(order: &Order) -> bool {
+    order.replaces().is_none() && order.adds_to().is_none()
+}
+
 impl RandomShop {
     /// Places the order of a new buyer, who is an agent or was referred by one.
-    pub(super) async fn place(&self, method: &str) -> AccountId {
+    pub(super) async fn place(&self, method: &str) -> Life {
         let buyer = self.bench.account(10_000_000).await;
-        let agent = if self.below(2) == 0 { new_agent(&self.bench, &buyer).await } else { self.agent.clone() };
+        let buyer_is_agent = self.below(2) == 0;
+        let agent = if buyer_is_agent { new_agent(&self.bench, &buyer).await } else { self.agent.clone() };
         let mut lines = Vec::from_iter(
             [&self.teas, &self.shirts, &self.lamps]
                 .map(|pair| json!({"sku_id": pair[self.below(3) / 2], "quantity": 1 + self.below(2)})),
@@ -62,20 +83,29 @@ impl RandomShop {
 
         let order = json!({
             "user_id": buyer, "agent_id": agent, "items": lines, "shipping_method_id": self.shipping_method,
-            "payment_provider": method,
-            "coupon_codes": self.pick(&[json!([]), json!(["CODE"])]),
-            "address": {"country": "CN", "name": "Ada", "line1": "Lake Road 1"},
+            "payment_provider": method, "address": address(),
         });
-        self.attempt("orders", order).await.unwrap();
-        AccountId::parse_prefixed(&buyer).unwrap()
+        let has_plain_lamp = lines.iter().any(|line| line["sku_id"] == self.lamps[1]);
+        let special = match self.below(4) {
+            0 | 1 => self.attempt("orders", merge([order.clone(), json!({"coupon_codes": ["CODE"]})])).await,
+            2 if has_plain_lamp => {
+                let raised = json!([{"sku_id": self.lamps[1], "price_minor": 15_000}]);
+                self.attempt("orders/manual", json!({"order": order, "unit_prices": raised})).await
+            }
+            _ => None,
+        };
+        if special.is_none() {
+            self.attempt("orders", order).await.unwrap();
+        }
+        Life { buyer: AccountId::parse_prefixed(&buyer).unwrap(), agent, buyer_is_agent, agreed_days: self.days.get() }
     }
 
     /// Returns the action, if it was granted. It prefers those that the shop has not `granted` yet.
-    pub(super) async fn step(&self, buyer: AccountId, granted: &BTreeSet<Action>) -> Option<Action> {
+    pub(super) async fn step(&self, life: &Life, granted: &BTreeSet<Action>) -> Option<Action> {
         if self.below(2) == 0 {
             self.change_rule().await;
         }
-        let orders = self.orders(buyer);
+        let orders = self.orders(life.buyer);
         let order = &orders[self.below(2) * self.below(orders.len())];
         let line_id = 1 + self.below(order.lines.len());
         let unit = json!({"lines": [{"line_id": line_id, "quantity": 1}]});
@@ -84,16 +114,18 @@ impl RandomShop {
         let candidates = [(); 4].map(|()| self.pick(likely_actions(order)));
         let is_new = |action: &Action| !granted.contains(action) && (*action != Dispute || order.is_test());
         let action = candidates.into_iter().find(is_new).unwrap_or(candidates[0]);
+        let index = self.rows().index();
         let answer = match action {
             Pay => self.pay(order).await,
-            Edit => self.edit_and_undo(order).await,
+            Edit | EditConfirmed => self.edit_and_undo(order).await,
+            Move => self.move_and_undo(order).await,
             Add => self.act(order, "lines:add", json!({"items": items(&[(&self.teas[0], 1)])})).await,
             Remove => self.act(order, "lines:remove", unit).await,
             Ship if order.status() == OrderStatus::OnHold => self.act(order, "release", json!({})).await,
             Ship if self.below(4) == 0 => {
                 self.attempt("shipments", of_order(order, merge([unit, json!({"carrier": "manual"})]))).await
             }
-            Ship => self.act(order, "ship", json!({})).await,
+            Ship => self.ship(life, order).await,
             Refund => {
                 let scope = self.pick(&[unit.clone(), unit, json!({"amount": amount}), json!({"shipping": true})]);
                 self.attempt("refunds", of_order(order, scope)).await
@@ -117,18 +149,30 @@ impl RandomShop {
                 let case = self.send_back(order, "RETURN_REFUND", unit).await?;
                 self.attempt(&format!("aftersales/{}/refund", text(&case["id"])), json!({})).await
             }
-            Complete => self.act(order, "confirm-receipt", json!({})).await,
+            Complete => self.complete(life, order).await,
+            Withdraw => {
+                self.complete(life, &orders[0]).await;
+                Box::pin(self.withdraw(life, &orders[0])).await
+            }
             End => self.act(order, if order.was_shipped() { "close" } else { "cancel" }, json!({})).await,
         };
+        if matches!(action, Refund | RefundAllUnits | Return) {
+            Box::pin(self.settle_refunds(life, index)).await;
+        }
         answer.map(|_| action)
     }
 
     async fn change_rule(&self) {
-        let (method, path, body) = match self.below(6) {
+        let (method, path, body) = match self.below(9) {
             0 => (Method::PUT, "/api/v2/config/tax".to_owned(), tax_rates(self.pick(&[160_000, 190_000, 210_000]))),
             1 => (Method::PUT, "/api/v2/config/commission".to_owned(), commission_rates(self.pick(&[500, 1_000]))),
             2 => (Method::PATCH, self.shipping_template.clone(), fee(self.pick(&[390, 524, 777]))),
-            3 => (Method::PATCH, self.pick(&self.promotions), json!({"status": self.pick(&["ACTIVE", "PAUSED"])})),
+            3..=5 => (Method::PATCH, self.pick(&self.offers), json!({"status": self.pick(&["ACTIVE", "PAUSED"])})),
+            6 => {
+                self.days.set(self.pick(&[14, 20]));
+                grant_days(&self.bench, self.days.get()).await;
+                return;
+            }
             _ => {
                 let price = money(self.pick(&[999, 1_299, 2_337]));
                 (Method::PATCH, format!("/api/v2/skus/{}", self.pick(&self.teas)), json!({"price": price}))
@@ -154,6 +198,44 @@ impl RandomShop {
         }
     }
 
+    async fn ship(&self, life: &Life, order: &Order) -> Option<Value> {
+        let shipped = self.act(order, "ship", json!({})).await?;
+        if let Some(confirm_ms) = time_of(&shipped["deadlines"]["confirm_at"]).filter(|_| is_first(order)) {
+            assert_eq!((confirm_ms - order.created_ms()) / DAY_MS, life.agreed_days, "the order has lost its deadline");
+        }
+        Some(shipped)
+    }
+
+    async fn complete(&self, life: &Life, order: &Order) -> Option<Value> {
+        if order.step_to(OrderStatus::Completed).is_some() {
+            return None;
+        }
+        let completed = self.act(order, "confirm-receipt", json!({})).await?;
+        let until_ms = time_of(&self.read(&format!("orders/{}/returnable", order.id.number())).await["until"])?;
+        let days = (until_ms - order.created_ms()) / DAY_MS;
+        assert!(!is_first(order) || days >= life.agreed_days, "the order has only {days} days for returns");
+
+        for commission in self.commissions(order).iter().filter(|commission| commission.amount.minor > 0) {
+            let release_ms = commission.release_at.map(Timestamp::ms);
+            assert!(release_ms >= Some(until_ms), "a commission is released while its goods can return");
+        }
+        Some(completed)
+    }
+
+    /// Sends the order to a region that has become dearer since it was placed, and back.
+    async fn move_and_undo(&self, order: &Order) -> Option<Value> {
+        if !is_first(order) || order.status() != OrderStatus::Paid {
+            return None;
+        }
+        let zones = json!([{"regions": ["CN-XJ"], "first_fee_minor": 2_000}, fee(524)["zones"][0]]);
+        change(&self.bench, Method::PATCH, &self.shipping_template, json!({"zones": zones})).await;
+        let far = merge([address(), json!({"region": "CN-XJ"})]);
+        self.act(order, "address", json!({"address": far})).await.expect("the order keeps its shipping fees");
+
+        change(&self.bench, Method::PATCH, &self.shipping_template, fee(524)).await;
+        self.act(order, "address", json!({"address": address()})).await
+    }
+
     /// Adds a unit and removes it again, whatever the rules have become.
     async fn edit_and_undo(&self, order: &Order) -> Option<Value> {
         let purchased = order.bill()?.lines.iter().filter(|line| !line.gift);
@@ -162,10 +244,16 @@ impl RandomShop {
         let mut more = agreed.clone();
         let at = self.below(more.len());
         more[at]["quantity"] = json!(order.lines[at].quantity + 1);
+        let other = self.pick(&self.shirts);
+        if more.iter().all(|line| line["sku_id"] != other) {
+            more.push(json!({"sku_id": other, "quantity": 1}));
+        }
 
-        self.act(order, "lines:edit", json!({"items": more})).await?;
+        let edited = self.act(order, "lines:edit", json!({"items": more})).await;
+        assert!(edited.is_some() || !is_first(order) || !order.is_editable(), "a later rule forbids an edit");
+        edited?;
         self.change_rule().await;
-        let undone = self.act(order, "lines:edit", json!({"items": agreed})).await?;
+        let undone = self.act(order, "lines:edit", json!({"items": agreed})).await.expect("an edit can be undone");
         assert_eq!(undone["totals"]["grand_total"], money(order.total.minor), "the order has lost its terms");
         Some(undone)
     }
@@ -180,7 +268,9 @@ impl RandomShop {
         let price_minor = self.rows().price_then_minor(&history, line_id as u32).unwrap();
 
         let case = self.exchange(order, line_id, other).await?;
-        if pair != &self.teas {
+        let is_from_sale = pair == &self.shirts
+            && history.last()?.bill()?.lines.iter().any(|line| line.price_list.as_deref() == Some("SALE"));
+        if is_from_sale || pair == &self.lamps {
             assert_eq!(spent(), before_minor, "an exchange at the same price has moved money");
         }
 
@@ -188,8 +278,9 @@ impl RandomShop {
         self.change_rule().await;
         if self.below(2) == 0 && self.exchange(&replacement, 1, &own).await.is_some() {
             // A return and a new order would give the buyer a lower price too.
-            let is_cheaper_now =
-                self.read(&format!("skus/{own}")).await["price"]["amount"].as_i64() < Some(price_minor);
+            let quote = post("/api/v2/quotes", json!({"items": items(&[(&own, 1)])}));
+            let quoted = self.bench.write(quote).await.expect(200);
+            let is_cheaper_now = quoted["lines"][0]["unit_price"]["amount"].as_i64().unwrap() < price_minor;
             let gain_minor = before_minor - spent();
             assert!(gain_minor <= 0 || is_cheaper_now, "two exchanges have earned the buyer {gain_minor}");
         }

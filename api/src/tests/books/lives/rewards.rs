@@ -1,0 +1,92 @@
+//! Agents withdraw what they have earned, and keep it only for money and goods that stay.
+
+use agora_domain::{
+    agents::{Agent, AgentBalance, Commission},
+    document::DocumentId,
+    payments::Refund,
+};
+
+use super::*;
+use crate::tests::agents::commissions::process_due;
+
+impl RandomShop {
+    fn balance(&self, life: &Life) -> AgentBalance {
+        let agent = DocumentId::<Agent>::parse_prefixed(&life.agent).unwrap();
+        self.rows().agent_balance(agent.uid(), Currency::CNY).unwrap()
+    }
+
+    pub(super) fn commissions(&self, order: &Order) -> Vec<Commission> {
+        let view = self.rows();
+        order.commissions().iter().filter_map(|level| view.content::<Commission>(level.id).unwrap()).collect()
+    }
+
+    /// Releases an order's commissions as their timer would, and pays the balance out. The goods can still return.
+    pub(super) async fn withdraw(&self, life: &Life, order: &Order) -> Option<Value> {
+        let listed = self.read(&format!("commissions?order_no={}", order.id.number())).await;
+        for frozen in listed["data"].as_array()?.iter().filter(|commission| commission["status"] == "FROZEN") {
+            process_due(&self.bench, frozen).await;
+        }
+
+        let minor = self.balance(life).available_minor;
+        if minor == 0 {
+            return None;
+        }
+        let request = json!({
+            "agent_id": life.agent, "amount": money(minor), "channel": self.channel, "account": "6222020200112233445",
+        });
+        let path = format!("withdrawals/{}", text(&self.attempt("withdrawals", request).await?["id"]));
+        let approve = sign_in::with(post(&format!("/api/v2/{path}/approve"), json!({})), &self.reviewer);
+        let approved = self.bench.write(approve).await.expect(200);
+        if approved["status"] == "PAID" {
+            return Some(approved);
+        }
+        self.attempt(&format!("{path}/mark-paid"), json!({"reference": "Statement"})).await
+    }
+
+    /// Checks the refunds after a log index against the buyer's debt, and pays those that wait for staff.
+    pub(super) async fn settle_refunds(&self, life: &Life, after: u64) {
+        let orders = self.orders(life.buyer);
+        let parts = orders.iter().flat_map(Order::parts_with_steps).filter(|(step, _)| step.index > after);
+        let is_in_debt = life.buyer_is_agent && self.balance(life).owed_minor > 0;
+
+        for granted in parts.filter_map(|(_, part)| part.as_refund()) {
+            let refund = self.rows().content::<Refund>(granted.id).unwrap().unwrap();
+            let confirm = format!("refunds/{}/confirm", DocumentId::<Refund>::from(granted.id));
+            for payout in &refund.payouts {
+                assert!(!is_in_debt || payout.sent().minor == 0, "an agent in debt gets {}", payout.sent());
+                if !payout.awaits_staff() || self.below(3) == 0 {
+                    continue;
+                }
+
+                let mut paid = json!({"refund_no": payout.refund_no});
+                if payout.debt_minor > 0 {
+                    assert!(self.attempt(&confirm, paid.clone()).await.is_none(), "a program has paid the debt out");
+                    paid["amount"] = money(payout.to_pay().minor);
+                }
+                self.attempt(&confirm, paid).await.expect("a payout by hand is confirmed");
+            }
+        }
+    }
+
+    /// Reports: multivendorx/dc-woocommerce-multi-vendor#976 (a wrong commission after a partial refund),
+    /// antiwork/gumroad#6445 (one that was taken back in full still counted).
+    pub(super) fn check_rewards(&self, life: &Life, orders: &[Order]) {
+        let mut credit_minor = 0;
+        let mut commission_minor = 0;
+        for commission in orders.iter().flat_map(|order| self.commissions(order)) {
+            let sum = if commission.level == 0 { &mut credit_minor } else { &mut commission_minor };
+            *sum += commission.amount.minor;
+        }
+        assert!(commission_minor * 10 <= spent_minor(orders), "a commission of {commission_minor} is above 10 %");
+
+        let lines = orders.iter().flat_map(|order| order.lines.iter().zip(order.line_progress()));
+        let lamps = lines.filter(|(line, _)| line.sku.to_string() == self.lamps[0]);
+        let kept: i64 = lamps.map(|(_, units)| i64::from(units.free(true) + units.free(false))).sum();
+        let has_open_case = orders.iter().flat_map(Order::cases).any(|hold| hold.is_open);
+        assert!(has_open_case || credit_minor <= kept * LAMP_CREDIT_MINOR, "{credit_minor} credited for {kept} lamps");
+
+        // No agent spends a withdrawal.
+        let owed_minor = self.balance(life).owed_minor;
+        assert!(self.channel != "wallet" || owed_minor == 0, "an agent owes {owed_minor}, and has it in the wallet");
+    }
+}
