@@ -230,3 +230,15 @@ async fn an_agent_is_erased_only_when_a_set_off_has_paid_the_debt() {
     trade.bench.until(&erasure, |erasure| erasure["status"] != "RUNNING").await;
     assert_eq!(trade.read(&refund).await["payouts"][0]["debt_minor"], 2_500);
 }
+
+// productdevbook/tezgah#144: after a change of the rate, a refund reversed another share than was earned.
+#[tokio::test(start_paused = true)]
+async fn a_debt_has_the_rate_at_which_the_commission_was_earned() {
+    let trade = Trade::start().await;
+    let sold = trade.completed().await;
+    trade.pay_out(&sold, "bank_transfer").await;
+    configure(&trade.bench, Method::PUT, "commission", json!({"levels": [{"level": 1, "rate_bps": 1_500}]})).await;
+
+    trade.refund_one(&sold).await;
+    assert_eq!(balance(&trade.bench, &trade.agent).await, [0, 500]);
+}
