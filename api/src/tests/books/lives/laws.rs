@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use agora_domain::{OrderStatus, SkuId, Uid, invoices::Invoice};
+use agora_domain::{OrderStatus, SkuId, Uid, invoices::Invoice, order::Part};
 use agora_facts::{FactDeriver, FactSeries, FactSums};
 
 use super::*;
@@ -76,7 +76,8 @@ impl RandomShop {
         if is_unchanged {
             return;
         }
-        assert_eq!(view.check_books().unwrap().differences, []);
+        let checked = view.check_books().unwrap();
+        assert_eq!(checked.differences, []);
 
         reported.follow(&view);
         let accounts = [LedgerAccount::SalesRevenue, LedgerAccount::ShippingIncome, LedgerAccount::TaxPayable];
@@ -86,6 +87,15 @@ impl RandomShop {
         let orders = self.orders(life.buyer);
         for order in &orders {
             reported.assert_invoiced(&view, order);
+            let is_invoiced = view.document_ids::<Invoice>(Invoice::of_order(order.id), None, false).next().is_some();
+            if is_invoiced && !order.is_paid() && order.payable().minor > 0 && !order.status().is_cancelled() {
+                assert!(json!(checked).to_string().contains(&order.id.to_string()), "an unpaid invoice is not listed");
+            }
+
+            let fee_rates = order.rated_charges(&[]).iter().filter(|charge| charge.line.is_none()).count();
+            let has_parts = order.parts.iter().any(|(_, part)| matches!(part, Part::FeeParts(_)));
+            assert!(fee_rates < 2 || has_parts, "the fee is divided without the parts that were taxed");
+
             let has_units = order.line_progress().iter().any(|line| line.unshipped > 0);
             assert!(has_units || !OrderStatus::TO_SHIP.contains(&order.status()), "{} is stuck", order.id);
         }

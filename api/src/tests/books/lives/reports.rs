@@ -47,5 +47,15 @@ impl RandomShop {
         if self.rows().state().log_time_ms < (last_s + week["step_s"].as_i64().unwrap()) * 1_000 {
             assert_eq!(minor(&week["figures"]["revenue"]), reported.all.total_sales(), "the live revenue");
         }
+
+        // By the paused clock, a check hardly waits for the facts.
+        for _ in 0..20 {
+            let result = check(&self.bench).await["result"].take();
+            assert_eq!(result["difference_count"], 0, "{result}");
+            if result["reports_compared"] == true {
+                return;
+            }
+        }
+        panic!("no check has compared the reports");
     }
 }

@@ -43,6 +43,20 @@ impl RandomShop {
         self.attempt(&format!("{path}/mark-paid"), json!({"reference": "Statement"})).await
     }
 
+    pub(super) async fn refund_case(&self, life: &Life, case: &Value) -> Option<Value> {
+        let path = format!("aftersales/{}", text(&case["id"]));
+        let warning = self.read(&path).await["commission_unrecoverable"].take();
+        let owed_minor = self.balance(life).owed_minor;
+
+        let refunded = self.attempt(&format!("{path}/refund"), json!({})).await;
+        let more_minor = self.balance(life).owed_minor - owed_minor;
+        assert!(
+            more_minor <= warning["amount"].as_i64().unwrap_or(0),
+            "{more_minor} is lost, and the case said {warning}"
+        );
+        refunded
+    }
+
     /// Checks the refunds after a log index against the buyer's debt, and pays those that wait for staff.
     pub(super) async fn settle_refunds(&self, life: &Life, after: u64) {
         let orders = self.orders(life.buyer);
@@ -85,8 +99,10 @@ impl RandomShop {
         let has_open_case = orders.iter().flat_map(Order::cases).any(|hold| hold.is_open);
         assert!(has_open_case || credit_minor <= kept * LAMP_CREDIT_MINOR, "{credit_minor} credited for {kept} lamps");
 
+        let AgentBalance { agent_id, owed_minor, .. } = self.balance(life);
+        let is_listed = self.rows().agent_debts(None).unwrap().iter().any(|debt| debt.agent_id == agent_id);
+        assert_eq!(is_listed, owed_minor > 0, "a debt is a task");
         // No agent spends a withdrawal.
-        let owed_minor = self.balance(life).owed_minor;
         assert!(self.channel != "wallet" || owed_minor == 0, "an agent owes {owed_minor}, and has it in the wallet");
     }
 }

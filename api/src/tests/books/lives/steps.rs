@@ -1,6 +1,9 @@
 //! The actions of a life. Those with a reversal assert that the buyer gains nothing by both.
 
-use agora_domain::{OrderStatus, order::PaymentMethod};
+use agora_domain::{
+    OrderStatus,
+    order::{Part, PaymentMethod},
+};
 
 use self::Action::*;
 use super::*;
@@ -67,6 +70,11 @@ fn is_first(order: &Order) -> bool {
     order.replaces().is_none() && order.adds_to().is_none()
 }
 
+/// An order takes ten edits and addresses, and an action with its reversal needs two.
+fn has_revisions_left(order: &Order) -> bool {
+    order.parts.iter().filter(|(_, part)| matches!(part, Part::Replaced { .. } | Part::Address(_))).count() < 8
+}
+
 impl RandomShop {
     /// Places the order of a new buyer, who is an agent or was referred by one.
     pub(super) async fn place(&self, method: &str) -> Life {
@@ -117,6 +125,7 @@ impl RandomShop {
         let index = self.rows().index();
         let answer = match action {
             Pay => self.pay(order).await,
+            Edit | EditConfirmed | Move if !has_revisions_left(order) => None,
             Edit | EditConfirmed => self.edit_and_undo(order).await,
             Move => self.move_and_undo(order).await,
             Add => self.act(order, "lines:add", json!({"items": items(&[(&self.teas[0], 1)])})).await,
@@ -145,10 +154,7 @@ impl RandomShop {
                 self.attempt(&format!("payments/{}/reversals", text(&payments["data"][0]["pay_no"])), report).await
             }
             Exchange => Box::pin(self.exchange_and_undo(order, line_id)).await,
-            Return => {
-                let case = self.send_back(order, "RETURN_REFUND", unit).await?;
-                self.attempt(&format!("aftersales/{}/refund", text(&case["id"])), json!({})).await
-            }
+            Return => self.refund_case(life, &self.send_back(order, "RETURN_REFUND", unit).await?).await,
             Complete => self.complete(life, order).await,
             Withdraw => {
                 self.complete(life, &orders[0]).await;
