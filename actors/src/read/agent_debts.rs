@@ -9,7 +9,6 @@ use agora_domain::{
     buyers::Customer,
     document::DocumentBody,
     id::PrefixedId,
-    payments::RefundStatus,
     pricing::RuleSet,
 };
 use agora_storage::Result;
@@ -57,8 +56,9 @@ impl ReadView {
         orders: &[Arc<Order>],
         rules: &RuleSet,
     ) -> Result<Option<PaidOutCommission>> {
-        let is_open = case.is_unsettled() || case.refunds.iter().any(|refund| refund.status == RefundStatus::Requested);
-        let Some(first) = orders.last().filter(|first| is_open && first.agents().is_some()) else { return Ok(None) };
+        let Some(first) = orders.last().filter(|first| case.may_take_back() && first.agents().is_some()) else {
+            return Ok(None);
+        };
         let settings: AgentSettings = self.content(AgentSettings::KIND.only_id())?.unwrap_or_default();
         let refund = case.first_refund(id, orders);
 

@@ -219,6 +219,11 @@ pub struct Aftersale {
 }
 
 impl Aftersale {
+    /// Whether the case can still lower a commission: it is undecided, or its refund waits for approval.
+    pub fn may_take_back(&self) -> bool {
+        self.is_unsettled() || self.refunds.iter().any(|refund| refund.status == RefundStatus::Requested)
+    }
+
     pub fn of_order(order: OrderId) -> ListKey {
         ListKey { list: BY_ORDER, value: order.0.0 }
     }

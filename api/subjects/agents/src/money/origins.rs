@@ -23,7 +23,6 @@ use agora_domain::{
     buyers::Customer,
     document::DocumentBody,
     id::PrefixedId,
-    payments::RefundStatus,
     people::Actor,
 };
 use serde::Serialize;
@@ -76,8 +75,6 @@ impl OriginsView {
 }
 
 fn open_cases(view: &ReadView, agent: Uid) -> ApiResult<Vec<OpenCaseView>> {
-    let is_open =
-        |case: &Aftersale| case.is_unsettled() || case.refunds.iter().any(|one| one.status == RefundStatus::Requested);
     let statuses =
         CaseStatus::ALL.into_iter().filter(|status| status.is_unsettled() || *status == CaseStatus::Refunding);
     let ids = statuses
@@ -86,7 +83,7 @@ fn open_cases(view: &ReadView, agent: Uid) -> ApiResult<Vec<OpenCaseView>> {
     let mut cases = Vec::new();
     for id in ids {
         let id = id?;
-        let Some(case) = view.content::<Aftersale>(id.uid())?.filter(is_open) else { continue };
+        let Some(case) = view.content::<Aftersale>(id.uid())?.filter(Aftersale::may_take_back) else { continue };
         let levels =
             view.order_with_originals(case.order_id)?.pop().map(|first| first.commissions()).unwrap_or_default();
         let Some(level) = levels.into_iter().find(|level| level.agent == agent) else { continue };
