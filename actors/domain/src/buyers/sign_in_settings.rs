@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction, TERMS_LEVEL},
     people::{AuditTopic, Permission},
 };
 
@@ -32,6 +32,9 @@ pub struct SignInSettings {
     pub sms_per_number_per_day: u32,
     pub sms_per_network_per_hour: u32,
     pub sms_per_day: u32,
+    /// Whether strangers get only a part of a number's codes, see [`super::SmsChallenge::share_of`].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub sms_codes_reserved: bool,
     pub wechat_apps: Vec<WechatApp>,
     /// By app id. They are apart from the list, so that a patch can replace it and keep them.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -50,6 +53,7 @@ impl Default for SignInSettings {
             sms_per_number_per_day: 10,
             sms_per_network_per_hour: 30,
             sms_per_day: 1_000,
+            sms_codes_reserved: false,
             wechat_apps: Vec::new(),
             encrypted_keys: BTreeMap::new(),
         }
@@ -66,7 +70,7 @@ impl DocumentBody for SignInSettings {
         read_permission: Permission::SettingsRead,
         audit_topic: AuditTopic::Settings,
         level: AUDIT_LEVEL,
-        additions: &[],
+        additions: &[("sms_codes_reserved", TERMS_LEVEL)],
     };
     const SECRETS: &'static [&'static str] = &["encrypted_keys"];
     const ENCRYPTED: &'static [&'static str] = &["/encrypted_keys"];

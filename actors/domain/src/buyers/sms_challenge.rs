@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::{
-    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, Due, ListKey, RefusalCode},
+    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, Due, ListKey, RefusalCode, TERMS_LEVEL},
     people::{AuditTopic, Permission},
     time::{DAY_MS, Timestamp},
 };
@@ -15,6 +15,8 @@ use crate::{
 const TRIES_MAX: u8 = 5;
 /// Further tries for the client that has requested the code, so that strangers cannot use up all.
 const RESERVED_TRIES: u8 = 2;
+/// One in this many of a number's codes is reserved for browsers that have signed in with it.
+const RESERVED_ONE_IN: u32 = 5;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -27,6 +29,9 @@ pub struct SmsChallenge {
     earlier: Vec<Timestamp>,
     tries: u8,
     is_used: bool,
+    /// Keyed hashes of the networks that have requested the day's codes, newest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    networks: Vec<u32>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,7 +56,28 @@ impl SmsChallenge {
 
     pub fn new(number_hash: String, nonce: String, now_ms: i64, previous: Option<&Self>) -> Self {
         let earlier = previous.map(|previous| previous.recent(now_ms)).unwrap_or_default();
-        Self { number_hash, nonce, sent_at: Timestamp::clamped(now_ms), earlier, tries: 0, is_used: false }
+        Self {
+            number_hash,
+            nonce,
+            sent_at: Timestamp::clamped(now_ms),
+            earlier,
+            tries: 0,
+            is_used: false,
+            networks: Vec::new(),
+        }
+    }
+
+    /// Returns a new challenge with the network of its requester, and those of the earlier codes.
+    #[must_use]
+    pub fn requested_from(self, network: u32, previous: Option<&Self>) -> Self {
+        let earlier = previous.into_iter().flat_map(|one| one.networks.iter().copied()).take(self.earlier.len());
+        Self { networks: [network].into_iter().chain(earlier).collect(), ..self }
+    }
+
+    /// Returns the number's daily limit for a browser that has never signed in with it. Beyond half of
+    /// the codes, each network gets only one, so a stranger leaves some for the owner's new device.
+    pub fn share_of(&self, network: u32, per_day: u32) -> u32 {
+        if self.networks.contains(&network) { per_day.div_ceil(2) } else { per_day - per_day / RESERVED_ONE_IN }
     }
 
     /// Whether its code can still be tried.
@@ -83,9 +109,9 @@ impl DocumentBody for SmsChallenge {
         read_permission: Permission::CustomersRead,
         audit_topic: AuditTopic::Customers,
         level: AUDIT_LEVEL,
-        additions: &[],
+        additions: &[("networks", TERMS_LEVEL)],
     };
-    const SECRETS: &'static [&'static str] = &["number_hash", "nonce", "earlier"];
+    const SECRETS: &'static [&'static str] = &["number_hash", "nonce", "earlier", "networks"];
     const IS_REMOVED_WHEN_DUE: bool = true;
     type Action = SmsChallengeAction;
 

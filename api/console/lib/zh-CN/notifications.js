@@ -12,6 +12,8 @@ export default {
   'Codes per day in total': '全店每日验证码上限',
   'Codes per network and hour': '每个网络每小时上限',
   'Codes per number and day': '每个号码每日上限',
+  'Some SMS codes are kept for the number’s owner': '为号码本人保留部分短信验证码',
+  'Otherwise a stranger can request all codes of a number.': '否则他人可以用完某个号码当天的验证码。',
   'Tries of the code': '验证码尝试次数',
   'Codes sent': '已发送验证码',
   'Code used': '验证码已使用',

@@ -6,7 +6,7 @@ import { href } from '../../lib/router.js';
 import { may } from '../../lib/session.js';
 import { html } from '../../lib/ui.js';
 import { Badge } from '../../components/basic.js';
-import { Select, Text } from '../../components/fields.js';
+import { Check, Select, Text } from '../../components/fields.js';
 import { Count, Rows } from '../../components/inputs.js';
 import { Card } from '../../components/page.js';
 import { Banner } from '../../components/state.js';
@@ -85,6 +85,11 @@ function Sms({ values, field, saved, working }) {
           `)}
         <${CountriesField} ...${field('sms_countries', t('Countries of mobile numbers'))} help=${help} />
         <${Count} ...${field('sms_per_number_per_day', t('Codes per number and day'))} />
+        <${Check}
+          look="switch"
+          ...${field('sms_codes_reserved', t('Some SMS codes are kept for the number’s owner'))}
+          help=${t('Otherwise a stranger can request all codes of a number.')}
+        />
         <${Count} ...${field('sms_per_network_per_hour', t('Codes per network and hour'))} />
         <${Count}
           ...${field('sms_per_day', t('Codes per day in total'))}

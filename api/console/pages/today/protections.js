@@ -44,6 +44,7 @@ const labels = () => ({
   unpaid_restocks_max_bps: t('Limit on agents’ unpaid restocks'),
   support_daily_limit_minor: t('Daily limit for support'),
   private_photos: t('Buyers’ photos are private'),
+  sms_codes_reserved: t('Some SMS codes are kept for the number’s owner'),
 });
 
 /** @param {{ isEmpty: boolean }} props An empty shop is set up on its first screen. */

@@ -337,6 +337,36 @@ async fn the_last_codes_of_a_day_are_for_customers_and_staff_are_alerted() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_stranger_leaves_codes_for_another_network_and_for_the_owners_browser() {
+    let shop = WechatShop::start().await;
+    shop.configure(json!({"sms_per_number_per_day": 5, "sms_codes_reserved": true})).await.expect(200);
+    let browser_of = async |phone: &str| {
+        let got = shop.bench.send(sms_login(phone, &shop.code(phone).await)).await;
+        let mut cookies = got.headers.get_all("set-cookie").iter().map(|value| value.to_str().unwrap());
+        let cookie = cookies.find(|cookie| cookie.starts_with("agora_sms_browser=")).unwrap();
+        cookie.split(';').next().unwrap().to_owned()
+    };
+    let owner = browser_of(ADA).await;
+    let stranger = browser_of(BOB).await;
+
+    shop.clock.leap(&shop.bench, 61_000).await;
+    for (peer, cookie, status) in [
+        ("203.0.113.1", &stranger, 202),
+        ("203.0.113.1", &stranger, 202),
+        ("203.0.113.1", &stranger, 429),
+        ("198.51.100.1", &stranger, 202),
+        ("192.0.2.9", &stranger, 429),
+        ("203.0.113.1", &owner, 202),
+        ("203.0.113.1", &owner, 429),
+    ] {
+        shop.bench.send(code_request(ADA).from(peer).header("cookie", cookie)).await.expect(status);
+        if status == 202 {
+            shop.clock.leap(&shop.bench, 61_000).await;
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_customer_with_a_password_needs_it_to_link_and_to_unlink() {
     let shop = WechatShop::start().await;
     let ada = shop.bench.send(registration("ada@example.com")).await.expect(201);

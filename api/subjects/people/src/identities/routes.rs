@@ -25,7 +25,7 @@ use serde_json::{Value, json};
 
 use super::{
     owners::enter,
-    sms::{prove_phone, send_code, sms_countries},
+    sms::{known_browser_cookie, prove_phone, send_code, sms_countries},
     wechat::{WechatCode, authorize, prove_user, sign_page},
 };
 use crate::session_steps::begin;
@@ -171,7 +171,8 @@ async fn sign_in_by_sms(mut call: Call) -> ApiResult<Reply> {
     let SmsSignIn { phone, code, challenge, name, invite_code } = parse(&call.body().await?)?;
     let name = checked_name(&call, name)?;
     let proven = prove_phone(&call, &phone, &code, challenge.as_deref()).await?;
-    sign_in(&mut call, &[proven], name, invite_code).await
+    let cookie = known_browser_cookie(&call, &proven.subject);
+    Ok(sign_in(&mut call, &[proven], name, invite_code).await?.cookie(cookie))
 }
 
 async fn sign_in_by_wechat(mut call: Call) -> ApiResult<Reply> {

@@ -11,7 +11,7 @@ use agora_api_base::{
     },
     response::{
         problem::ApiResult,
-        schema::{body, label, list_of, object, of, one_of, whole},
+        schema::{body, boolean, label, list_of, object, of, one_of, whole},
     },
     shared::wechat_apps::{encrypt_app_secret, sign_in_settings},
 };
@@ -64,6 +64,7 @@ pub fn schemas() -> Value {
             ("sms_per_number_per_day", whole(1, PER_NUMBER_MAX)),
             ("sms_per_network_per_hour", whole(1, QUOTA_MAX)),
             ("sms_per_day", whole(1, QUOTA_MAX)),
+            ("sms_codes_reserved?", boolean()),
             ("wechat_apps", list_of(of("WechatApp"), 0, SignInSettings::APPS_MAX)),
         ])),
         "SignInSettingsPatch": body([
@@ -71,6 +72,7 @@ pub fn schemas() -> Value {
             ("sms_per_number_per_day?", whole(1, PER_NUMBER_MAX)),
             ("sms_per_network_per_hour?", whole(1, QUOTA_MAX)),
             ("sms_per_day?", whole(1, QUOTA_MAX)),
+            ("sms_codes_reserved?", boolean()),
             ("wechat_apps?", list_of(new_app, 0, SignInSettings::APPS_MAX)),
         ]),
     })
@@ -87,6 +89,8 @@ struct SignInSettingsPatch {
     sms_per_network_per_hour: Option<Whole>,
     #[serde(default, deserialize_with = "present")]
     sms_per_day: Option<Whole>,
+    #[serde(default, deserialize_with = "present")]
+    sms_codes_reserved: Option<bool>,
     #[serde(default, deserialize_with = "present")]
     wechat_apps: Option<Vec<Object<WechatAppBody>>>,
 }
@@ -112,6 +116,7 @@ fn changes(call: &Call, given: SignInSettingsPatch) -> ApiResult<FieldChanges> {
     ] {
         changes.set(name, quota.map(|quota| check.whole(format_args!("/{name}"), quota, 1, max)));
     }
+    changes.set("sms_codes_reserved", given.sms_codes_reserved);
     if let Some(countries) = given.sms_countries {
         check_length(&mut check, "/sms_countries", countries.len(), COUNTRIES_MAX);
         for (row, code) in countries.iter().enumerate().take(COUNTRIES_MAX) {

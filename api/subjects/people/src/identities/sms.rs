@@ -12,7 +12,7 @@ use agora_api_base::{
     documents::{json_text, write_unkeyed},
     endpoint::Call,
     keyring::RingKey,
-    request::check::Check,
+    request::{check::Check, cursor::now_s},
     response::{
         problem::{ApiResult, Code, Details, Problem},
         time::ShopZone,
@@ -32,6 +32,12 @@ use agora_domain::{
 use serde_json::json;
 
 use super::owners::has_account;
+use crate::session_steps::{cookie_value, named_cookie};
+
+/// Name and path of the cookie of a browser that has signed in with a number.
+const BROWSER_COOKIE: (&str, &str) = ("agora_sms_browser", "/api/v2/auth/sms-code");
+/// Lifetime of that cookie, in seconds. It is needed only after the session has ended.
+const KNOWN_FOR_S: u64 = 365 * 24 * 60 * 60;
 
 /// Returns the countries of the settings, or none while the shop cannot send a code.
 pub fn sms_countries(api: &ApiState, view: &ReadView) -> ApiResult<Vec<String>> {
@@ -80,13 +86,42 @@ fn too_many(scope: &str, detail: &'static str, wait_ms: i64) -> Box<Problem> {
     problem.after(Duration::from_millis(wait_ms.unsigned_abs()))
 }
 
+fn number_mark(call: &Call, phone: &str) -> u128 {
+    call.api.tokens.account_mark(phone, SmsChallenge::KIND.name)
+}
+
+/// Returns the cookie with which a browser gets the reserved codes of a number that it has proved.
+pub fn known_browser_cookie(call: &Call, phone: &str) -> String {
+    let token = call.api.tokens.browser_text(number_mark(call, phone), 0, now_s() + KNOWN_FOR_S);
+    named_cookie(call, BROWSER_COOKIE, &token, KNOWN_FOR_S.cast_signed())
+}
+
+fn is_known_browser(call: &Call, phone: &str) -> bool {
+    let token = cookie_value(call, BROWSER_COOKIE.0);
+    token.and_then(|token| call.api.tokens.browser(token, number_mark(call, phone), now_s())).is_some()
+}
+
+/// The hash differs for each number, so it links no two people.
+fn network_hash(call: &Call, phone: &str) -> u32 {
+    let network = call.network.map(|network| network.to_string()).unwrap_or_default();
+    Uid::hash_of(&call.api.tokens.mark(&format!("sms network:{phone} {network}"), 0)).0 as u32
+}
+
 /// Stores a new challenge, its message and the day's count in one transaction. Returns its token.
 pub async fn send_code(call: &Call, typed: &str) -> ApiResult<String> {
     let (api, view) = (&call.api, read(&call.api, Consistency::Linearizable, None).await?);
     let (phone, settings) = (checked_number(api, &view, typed)?, sign_in_settings(&view)?);
     let (now_ms, previous) = (api.shop.wall_ms(), challenge_of(api, &view, &phone)?);
     let of_number = |wait_ms| too_many("number", "this number has just been sent a code: use it, or wait", wait_ms);
-    let wait_ms = previous.as_ref().map_or(0, |(_, one)| one.wait_ms(now_ms, settings.sms_per_number_per_day));
+
+    let latest = previous.as_ref().map(|(_, challenge)| challenge);
+    let network = network_hash(call, &phone);
+    let gets_only_share = settings.sms_codes_reserved && !is_known_browser(call, &phone);
+    let per_day = match latest {
+        Some(latest) if gets_only_share => latest.share_of(network, settings.sms_per_number_per_day),
+        _ => settings.sms_per_number_per_day,
+    };
+    let wait_ms = latest.map_or(0, |latest| latest.wait_ms(now_ms, per_day));
     if wait_ms > 0 {
         return Err(of_number(wait_ms));
     }
@@ -103,7 +138,11 @@ pub async fn send_code(call: &Call, typed: &str) -> ApiResult<String> {
     drop(view);
 
     let (nonce, hash) = (Uid(api.new_trace()).to_string(), number_hash(api, &phone));
-    let challenge = json_text(&SmsChallenge::new(hash, nonce.clone(), now_ms, previous.as_ref().map(|(_, one)| one)));
+    let mut challenge = SmsChallenge::new(hash, nonce.clone(), now_ms, latest);
+    if settings.sms_codes_reserved {
+        challenge = challenge.requested_from(network, latest);
+    }
+    let challenge = json_text(&challenge);
     let (id, if_version) = previous.map(|(document, _)| (document.id, document.version)).unzip();
     let operation = if id.is_some() { DocumentOperation::Put(challenge) } else { DocumentOperation::Create(challenge) };
     let message = Notification {
