@@ -11,6 +11,7 @@ use agora_domain::{
     document::{DocumentBody, DocumentId, DocumentKind, DocumentList, ListKey},
     id::PrefixedId,
     people::Credential,
+    shop::ShopLanguage,
 };
 use agora_storage::{Error, Result};
 
@@ -76,6 +77,38 @@ impl ReadView {
             return Ok(order.address().map(|address| address.name.clone()).unwrap_or_default());
         }
         Ok(self.customer_name(order.account)?.unwrap_or_default())
+    }
+
+    /// Returns the name under which staff see an order: [`Self::buyer_name`], but never an empty one.
+    ///
+    /// # Errors
+    /// Those of [`Self::content`].
+    pub fn listed_buyer_name(&self, order: &Order) -> Result<Option<String>> {
+        let name = self.buyer_name(order)?;
+        if !name.is_empty() {
+            return Ok(Some(name));
+        }
+
+        // Staff have chosen the account of a manual order. Only they or an erasure rename a guest.
+        let buyer = self.content::<Customer>(order.account.0)?;
+        let is_unnamed =
+            order.manual_terms().is_none() && buyer.is_some_and(|one| one.is_guest() && one.name.is_none());
+        if is_unnamed { Ok(Some(Customer::GUEST_NAME.to_owned())) } else { self.customer_name(order.account) }
+    }
+
+    /// Returns the language of an order's messages and invoices; `None` for the shop's own. Each checkout
+    /// sets that of a guest, so an order keeps the one of its time, unless that version was archived.
+    ///
+    /// # Errors
+    /// Those of [`Self::content`].
+    pub fn buyer_language(&self, order: &Order) -> Result<Option<ShopLanguage>> {
+        let Some(present) = self.content::<Customer>(order.account.0)? else { return Ok(None) };
+        if !present.is_guest() {
+            return Ok(present.language);
+        }
+
+        let at_checkout = self.known_as_of::<Customer>(order.account.0, order.steps[0].index)?;
+        Ok(at_checkout.unwrap_or(present).language)
     }
 
     /// Returns whether a key or a session gives the same access as when its client was admitted.

@@ -257,6 +257,8 @@ pub enum CustomerAction {
 impl Customer {
     /// Replaces the name of a person whose data is erased.
     pub const ERASED_NAME: &str = "(erased)";
+    /// The name of a guest who has given none.
+    pub const GUEST_NAME: &str = "Guest";
 
     /// The list of the active imported customers who have neither a password nor an invitation.
     pub const UNINVITED: ListKey = ListKey { list: BY_INVITATION, value: 0 };

@@ -71,3 +71,47 @@ async fn the_time_for_guests_and_confirmed_requests_wait_for_the_upgrade() {
         bench.send(request.key(key)).await.problem(503, "UPGRADING");
     }
 }
+
+/// woocommerce-qtranslate-x #3 and NBrightBuy #64: messages lacked the language in which the order was placed.
+#[tokio::test(flavor = "multi_thread")]
+async fn each_order_of_one_address_keeps_its_guests_name_and_language() {
+    let bench = Bench::with(crate::tests::mailbox::Mailbox::config()).await;
+    let tea = bench.sku("TEA", 1_000, 10).await;
+    bench.write(post("/api/v2/notification-channels", json!({"service": "PREVIEW", "name": "Mail"}))).await.expect(201);
+    let methods = change("/api/v2/config/checkout", json!({"payment_methods": ["bank_transfer"]}));
+    bench.write(methods.header("if-match", "*")).await.expect(200);
+    let languages = json!({"language": "en", "further_languages": ["de", "fr"]});
+    bench.write(change("/api/v2/settings", languages).header("if-match", "*")).await.expect(200);
+    let seller = json!({"enabled": true, "seller_name": "Tea Ltd", "seller_address": "Weg 1"});
+    bench.write(ask(Method::PUT, "/api/v2/config/invoices").json(&seller).header("if-match", "*")).await.expect(200);
+
+    let mut of_bob = address();
+    of_bob["name"] = json!("Bob");
+    let mut orders = Vec::new();
+    for (to, name, language) in
+        [(address(), "Ada", "en"), (of_bob, "Bob", "de"), (json!({"country": "CN"}), "Guest", "fr")]
+    {
+        let guest = Shopper::guest(&bench).await;
+        guest.put(&tea, 1).await;
+        let checkout =
+            guest.checkout(json!({"email": "ada@example.com", "payment_provider": "bank_transfer", "address": to}));
+        let order = guest.send(checkout.header("accept-language", language)).await.expect(201);
+        orders.push((text(&order["order_no"]), name, language));
+    }
+
+    for (number, name, language) in orders {
+        let payment = post(&format!("/api/v2/orders/{number}/confirm-payment"), json!({"provider": "bank_transfer"}));
+        bench.write(payment).await.expect(200);
+        let shown = bench.send(get(&format!("/api/v2/orders/{number}?expand=customer"))).await.expect(200);
+        assert_eq!(shown["customer"]["name"], name);
+
+        for list in ["invoices?", "notifications?scene=order.paid&"] {
+            let page =
+                bench.until(&format!("/api/v2/{list}order_no={number}"), |page| page["data"][0].is_object()).await;
+            assert_eq!(page["data"][0]["language"], language, "{list}");
+        }
+    }
+
+    bench.archive_feed().await.fail();
+    bench.send(get("/api/v2/notifications?scene=order.paid")).await.expect(200);
+}

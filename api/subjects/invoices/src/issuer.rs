@@ -17,7 +17,6 @@ use agora_api_base::{
 };
 use agora_domain::{
     Document, Order, OrderId, Uid,
-    buyers::Customer,
     document::{
         BODY_BYTES_MAX, CodedRefusal, DocumentBody, DocumentOperation, DocumentRequest, TERMS_LEVEL,
         state::version_before,
@@ -161,7 +160,7 @@ impl<'a> InvoiceIssuer<'a> {
             self.vault.renew(&mut paper.buyer.vat_id);
         }
         let (known, mut counter) = (papers.len(), self.counter.clone());
-        let language = self.view.content::<Customer>(order.account.0)?.and_then(|customer| customer.language);
+        let language = self.view.buyer_language(order)?;
         let day_of = |at_ms: i64| self.zone.written(at_ms, DAY_PATTERN);
         let chargebacks = self.chargebacks(order)?;
         let mut invoicing = OrderInvoicing {

@@ -57,7 +57,12 @@ pub fn language_of(api: &ApiState, view: &ReadView, message: &Notification) -> A
         return Ok(language);
     }
     let rules = api.shop.rules()?;
-    let chosen = customer_of(view, message)?.and_then(|customer| customer.language);
+    let customer = customer_of(view, message)?;
+    let guests_order = message.order_id.filter(|_| customer.as_ref().is_some_and(Customer::is_guest));
+    let chosen = match guests_order.map_or(Ok(None), |id| view.order(id))? {
+        Some(order) => view.buyer_language(&order)?,
+        None => customer.and_then(|customer| customer.language),
+    };
     Ok(chosen.and_then(|language| rules.languages.named(language.tag())).unwrap_or(rules.languages.own))
 }
 

@@ -184,7 +184,7 @@ fn position_after(rows: &ReadView, ranked: &[Candidate], id: OrderId) -> ApiResu
 }
 
 fn describe(call: &Call, rows: &ReadView, order: &Order) -> ApiResult<DiscountedOrderView> {
-    let customer_name = if call.may(Permission::CustomersRead) { rows.customer_name(order.account)? } else { None };
+    let customer_name = if call.may(Permission::CustomersRead) { rows.listed_buyer_name(order)? } else { None };
     let lines = order.bill().into_iter().flat_map(|bill| &bill.lines);
     let mut price_lists = Vec::new();
     for code in lines.filter_map(|line| line.price_list.as_deref()).collect::<BTreeSet<_>>() {

@@ -136,8 +136,10 @@ impl LossAmountsView {
 }
 
 fn describe(call: &Call, rows: &ReadView, loss: &PurchaseLoss) -> ApiResult<PurchaseLossView> {
-    let customer_name = if call.may(Permission::CustomersRead) { rows.customer_name(loss.account)? } else { None };
-    let worth = rows.order(loss.order)?.map(|order| rows.sale_worth(&order)).transpose()?;
+    let order = rows.order(loss.order)?;
+    let named = order.as_ref().filter(|_| call.may(Permission::CustomersRead));
+    let customer_name = named.map_or(Ok(None), |order| rows.listed_buyer_name(order))?;
+    let worth = order.map(|order| rows.sale_worth(&order)).transpose()?;
     Ok(PurchaseLossView {
         order_no: loss.order.number(),
         customer_id: Text(loss.account),

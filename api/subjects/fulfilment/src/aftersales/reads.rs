@@ -120,14 +120,14 @@ fn show(call: &Call, view: &ReadView, mut case: Aftersale, document: &Document) 
         paid_out = view.paid_out_commission(document.id, &case, &orders, call.api.shop.rules()?.pricing.set())?;
     }
 
-    let customer = case.customer_id;
+    let order_id = case.order_id;
     let expected_by = case.expected_by(&view.aftersale_settings()?);
     let mut shown = CaseView::new(call, view, &approval_rules(call, view)?, case, document, document.index)?;
     shown.expected_by = expected_by;
     shown.commission_paid_out = paid_out.map(|commission| commission.amount.into());
     shown.commission_unrecoverable = paid_out.map(|commission| commission.unrecoverable.into());
     if call.may(Permission::CustomersRead) {
-        shown.customer_name = view.customer_name(customer)?;
+        shown.customer_name = view.order(order_id)?.map_or(Ok(None), |order| view.listed_buyer_name(&order))?;
     }
     Ok(shown)
 }

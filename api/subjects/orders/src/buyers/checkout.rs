@@ -31,7 +31,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     AccountId, Answer, Command,
-    buyers::{BuyerRequest, Cart},
+    buyers::{BuyerRequest, Cart, Customer},
     command::{CODE_CHARS_MAX, TEXT_CHARS_MAX},
     document::DocumentBody,
     people::Permission,
@@ -238,7 +238,7 @@ async fn guest_account(call: &Call, view: &ReadView, email: &str, to: Option<&De
     call.api.limits.count_new_account(call.network)?;
     let name = match to {
         Some(Destination::Address(address)) if !address.name.is_empty() => address.name.clone(),
-        _ => "Guest".to_owned(),
+        _ => Customer::GUEST_NAME.to_owned(),
     };
     let request = BuyerRequest::Register { email: email.to_owned(), name, phone: String::new(), password_hash: None };
     match call.write_once(Command::Buyer(request)).await {

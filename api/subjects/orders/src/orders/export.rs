@@ -243,8 +243,7 @@ pub async fn export_orders(call: Call) -> ApiResult<Reply> {
             let matches = |order: &_| query.matches(&OrderEntry::from(order));
             let (page, last) = rows.find_orders(ids, newest_first, PAGE, matches).map_err(io::Error::other)?;
             for order in &page.items {
-                let customer =
-                    if has_names { rows.customer_name(order.account).map_err(io::Error::other)? } else { None };
+                let customer = if has_names { rows.listed_buyer_name(order).map_err(io::Error::other)? } else { None };
                 let shared = has_details.then(|| last_cells(rows, caller, masks.as_ref(), &zone, order)).transpose()?;
                 let note = masks.as_ref().map_or(Ok(None), |masks| masks.of_text(&order.note))?;
                 for (at, line) in order.lines.iter().enumerate() {

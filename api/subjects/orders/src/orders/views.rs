@@ -279,8 +279,7 @@ impl<'a> OrderView<'a> {
     /// # Errors
     /// Storage errors.
     pub fn add_customer(&mut self, order: &Order, rows: &ReadView) -> ApiResult<()> {
-        self.customer =
-            rows.customer_name(order.account)?.map(|name| OrderCustomerView { id: Text(order.account), name });
+        self.customer = rows.listed_buyer_name(order)?.map(|name| OrderCustomerView { id: Text(order.account), name });
         Ok(())
     }
 }

@@ -162,7 +162,7 @@ impl ReceiptSelection {
             order_no: order.id.number(),
             short_no: view.short_number(order.id)?,
             customer_id: order.account.to_string(),
-            customer_name: if self.has_names { view.customer_name(order.account)? } else { None },
+            customer_name: if self.has_names { view.listed_buyer_name(&order)? } else { None },
             provider: paid.method,
             money: paid.amount,
             amount: paid.amount.into(),

@@ -140,9 +140,9 @@ fn buyer(reading: &FactReading, caller: Caller, order: Uid, is_past: bool) -> Ap
         let Some(order) = rows.content::<PastOrder>(order)? else { return Ok(None) };
         (order.customer_id, order.name, Some(order.email))
     } else {
-        let Some(account) = rows.order(OrderId(order))?.map(|order| order.account) else { return Ok(None) };
-        let email = rows.content::<Customer>(account.0)?.and_then(|customer| customer.email);
-        (Some(account), rows.customer_name(account)?.unwrap_or_default(), email)
+        let Some(order) = rows.order(OrderId(order))? else { return Ok(None) };
+        let email = rows.content::<Customer>(order.account.0)?.and_then(|customer| customer.email);
+        (Some(order.account), rows.listed_buyer_name(&order)?.unwrap_or_default(), email)
     };
     let name = if reads_customers { name } else { String::new() };
     let email = email.filter(|email| reads_customers && !email.is_empty()).map(|email| caller.shown_email(email));
