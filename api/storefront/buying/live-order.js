@@ -46,7 +46,16 @@ async function read(known) {
   return { ...order, refunds, parcels: parcels.toReversed(), cases, returnable };
 }
 
+/** A change of the buyer's address revokes a token. The other one, or the customer's session, may still work. */
 export async function load() {
+  for (const candidate of new Set([token, ...tokens.filter(Boolean), undefined])) {
+    token = candidate;
+    const order = await loadWithToken();
+    if (order) return order;
+  }
+}
+
+async function loadWithToken() {
   if (!token || paysOnly()) await resume();
   // The customer's own session allows more than a link to pay.
   if (paysOnly() && customer.value && (await get(path).catch(ignore(403, 404)))) token = undefined;

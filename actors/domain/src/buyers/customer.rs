@@ -19,6 +19,7 @@ use crate::{
     agents::Agent,
     document::{
         AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, RefusalCode, SELLING_LEVEL,
+        TERMS_LEVEL,
     },
     id::{AccountId, PrefixedId, Uid, as_text},
     lengths::NAME_CHARS_MAX,
@@ -142,6 +143,9 @@ pub struct Customer {
     /// The latest comes first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub former_guests: Vec<FormerGuest>,
+    /// The log index of the latest change of address, which has revoked the tokens of the orders until then.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub revoked_index: Option<u64>,
     /// When the latest invitation was or will be sent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub invited_at: Option<Timestamp>,
@@ -190,6 +194,8 @@ pub enum CustomerAction {
     /// Replaces the address by the requested one, and ends all sessions.
     ChangeEmail {
         kept: Option<FormerGuest>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        revoked_index: Option<u64>,
     },
     /// A change of the address by staff or a program. The reader of the new mailbox can take the account,
     /// so it counts as a reset of the password. The password is removed, because its owner has not proved
@@ -199,6 +205,8 @@ pub enum CustomerAction {
         kept: Option<FormerGuest>,
         /// `None` for a program.
         by_staff: Option<PasswordReset>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        revoked_index: Option<u64>,
     },
     Invite {
         at: Timestamp,
@@ -297,6 +305,7 @@ impl Customer {
             email_verified: false,
             new_email: None,
             former_guests: Vec::new(),
+            revoked_index: None,
             invited_at: None,
             imported: None,
             accepts_marketing: None,
@@ -442,8 +451,9 @@ impl Customer {
     /// Returns the guest as part of a customer who has moved to this address. Its messages go there, and
     /// it has no code, so no address leads to it and no checkout uses it again.
     #[must_use]
-    pub fn adopted(self, email: &str) -> Self {
-        Self { email: Some(email_key(email)), code: None, ..self.signed_out() }
+    pub fn adopted(self, email: &str, revoked_index: Option<u64>) -> Self {
+        let revoked_index = revoked_index.or(self.revoked_index);
+        Self { email: Some(email_key(email)), code: None, revoked_index, ..self.signed_out() }
     }
 
     pub fn is_adopted(&self) -> bool {
@@ -559,6 +569,9 @@ impl DocumentBody for Customer {
             ("set_email", AUDIT_LEVEL),
             ("erase", AUDIT_LEVEL),
             ("erased_at", AUDIT_LEVEL),
+            ("revoked_index", TERMS_LEVEL),
+            ("change_email/revoked_index", TERMS_LEVEL),
+            ("set_email/revoked_index", TERMS_LEVEL),
         ],
     };
     const SECRETS: &'static [&'static str] = &[
@@ -571,6 +584,7 @@ impl DocumentBody for Customer {
         "reset_by_program",
         "new_email",
         "former_guests",
+        "revoked_index",
     ];
     type Action = CustomerAction;
 
@@ -585,6 +599,7 @@ impl DocumentBody for Customer {
                     agent_id: self.agent_id,
                     referrer_id: self.referrer_id,
                     sign_in_epoch: self.sign_in_epoch,
+                    revoked_index: self.revoked_index,
                     erased_at: self.erased_at.or(Some(at)),
                     ..Self::of_account(self.account_id)
                 };
@@ -628,8 +643,9 @@ impl DocumentBody for Customer {
             }
             CustomerAction::VerifyEmail => self.email_verified = true,
             CustomerAction::RequestEmail { email } => self.new_email = Some(email),
-            CustomerAction::ChangeEmail { kept } => {
+            CustomerAction::ChangeEmail { kept, revoked_index } => {
                 if let Some(email) = self.new_email.take() {
+                    self.revoked_index = revoked_index.or(self.revoked_index);
                     self.keep_guest(kept);
                     let code = Some(Registration::Registered.code(&email));
                     self = Self { email: Some(email), code, email_verified: true, ..self.signed_out() };
@@ -639,7 +655,8 @@ impl DocumentBody for Customer {
                 let detail = "this guest has the address of a registered customer: change that customer's";
                 return Err(CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({})));
             }
-            CustomerAction::SetEmail { email, kept, by_staff } => {
+            CustomerAction::SetEmail { email, kept, by_staff, revoked_index } => {
+                self.revoked_index = revoked_index.or(self.revoked_index);
                 let registration = self.registration.unwrap_or(Registration::Registered);
                 self.keep_guest(kept);
                 (self.registration, self.code) = (Some(registration), Some(registration.code(&email)));
@@ -737,7 +754,7 @@ mod tests {
         let mut customer = Customer::with_email(AccountId(Uid(1)), "ada@example.com", "", Some("own".into()));
         for kept in [Some(guest(2, 1)), Some(guest(3, 2)), Some(guest(4, 3)), Some(guest(4, 4)), None] {
             customer.new_email = Some("ada@example.org".into());
-            customer = customer.perform(CustomerAction::ChangeEmail { kept }).unwrap().0;
+            customer = customer.perform(CustomerAction::ChangeEmail { kept, revoked_index: None }).unwrap().0;
         }
         assert_eq!(customer.former_guests, [guest(4, 4), guest(3, 2), guest(2, 1)]);
     }

@@ -122,7 +122,8 @@ pub struct Caller {
     /// Whether reports show the client only a part of the sales, see `Call::report_scope`.
     pub has_report_scope: bool,
     pub credential: Credential,
-    /// Tells the keys of the configuration apart, so that a socket ends with its key. 0 for others.
+    /// Tells the keys of the configuration apart, and the tokens of one order, so that a socket ends
+    /// with its key. 0 for others.
     pub key_mark: u32,
 }
 

@@ -7,7 +7,7 @@ use agora_actors::{OrderFilter, ReadView};
 use agora_domain::{
     AccountId, OrderId, Uid,
     buyers::{Customer, CustomerStatus, FORMER_GUESTS_MAX, FormerGuest, Registration},
-    document::{DocumentOperation, DocumentRequest, to_json},
+    document::{DocumentOperation, DocumentRequest, TERMS_LEVEL, to_json},
     time::Timestamp,
 };
 
@@ -64,12 +64,16 @@ fn present_guest(view: &ReadView, customer: &Customer) -> ApiResult<Option<Accou
 pub struct GuestMove {
     /// The guest of the address that the customer leaves.
     pub kept: Option<FormerGuest>,
+    /// [`Customer::revoked_index`]; `None` if the tokens of the orders stay valid.
+    pub revoked_index: Option<u64>,
     /// They belong into the transaction of the change.
     pub requests: Vec<DocumentRequest>,
 }
 
 impl GuestMove {
     pub fn of(view: &ReadView, customer: &Customer, new_email: &str) -> ApiResult<Self> {
+        let revokes_tokens = customer.email.is_some() && view.state().feature_level >= TERMS_LEVEL;
+        let revoked_index = revokes_tokens.then(|| view.index());
         let mut kept = kept_guest(view, customer)?;
         let accounts: BTreeSet<_> = kept.iter().chain(&customer.former_guests).map(|guest| guest.account_id).collect();
 
@@ -90,10 +94,12 @@ impl GuestMove {
                 kind: document.kind,
                 id: Some(document.id),
                 if_version: Some(document.version),
-                operation: DocumentOperation::Put(to_json(&guest.adopted(new_email)).map_err(Problem::storage)?),
+                operation: DocumentOperation::Put(
+                    to_json(&guest.adopted(new_email, revoked_index)).map_err(Problem::storage)?,
+                ),
             });
         }
-        Ok(Self { kept, requests })
+        Ok(Self { kept, revoked_index, requests })
     }
 }
 

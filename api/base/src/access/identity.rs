@@ -21,6 +21,7 @@ use crate::{
     access::{
         auth::{Access, Bearer, Caller, Principal, check_key, unauthenticated, unknown_key},
         guest_accounts::GuestAccounts,
+        order_tokens::admit_holder,
         permissions::{AccessRules, OpenTo},
         person::{Person, person_of},
         tokens::pay_token_is_valid,
@@ -113,8 +114,8 @@ async fn of_token(api: &ApiState, token: &str) -> ApiResult<Caller> {
     if let Some(cart) = api.tokens.carts.open(token) {
         return Ok(Caller::buyer(Principal::GuestCart(cart)));
     }
-    if let Some(order) = api.tokens.orders.open(token) {
-        return Ok(Caller::buyer(Principal::GuestOrder(OrderId(order))));
+    if let Some((order, index)) = api.tokens.orders.parts(token) {
+        return admit_holder(&api.shop.read_local()?, OrderId(order), index);
     }
     let (id, secret) = key_parts(token).ok_or_else(unknown_key)?;
     let local = read(api, Consistency::Local, None).await?;

@@ -16,6 +16,7 @@ use agora_domain::{
 };
 
 use crate::{
+    access::order_tokens::order_token,
     keyring::RingKey,
     request::seal::{number, open, seal},
     response::problem::{ApiResult, Code, Problem},
@@ -124,7 +125,10 @@ fn token(api: &ApiState, person: Uid, holder: &impl LinkHolder, purpose: LinkPur
 pub fn link(api: &ApiState, view: &ReadView, message: &Notification) -> ApiResult<Option<String>> {
     Ok(match (message.staff_id, message.customer_id) {
         (Some(id), _) => view.content::<Staff>(id.uid())?.and_then(|staff| staff_link(api, id.uid(), &staff, message)),
-        (None, Some(id)) => view.content::<Customer>(id.0)?.and_then(|customer| customer_link(api, &customer, message)),
+        (None, Some(id)) => {
+            let of_order = message.order_id.map(|order| order_token(api, view, order)).transpose()?;
+            view.content::<Customer>(id.0)?.and_then(|customer| customer_link(api, &customer, message, of_order))
+        }
         (None, None) => None,
     })
 }
@@ -143,7 +147,12 @@ fn staff_link(api: &ApiState, id: Uid, staff: &Staff, message: &Notification) ->
     Some(format!("/console/#/password?token={}", token(api, id, staff, LinkPurpose::Password, for_ms)?))
 }
 
-fn customer_link(api: &ApiState, customer: &Customer, message: &Notification) -> Option<String> {
+fn customer_link(
+    api: &ApiState,
+    customer: &Customer,
+    message: &Notification,
+    order_token: Option<String>,
+) -> Option<String> {
     let scene = message.scene;
     let rightful = if scene == Scene::ChangeEmail { &customer.new_email } else { &customer.email };
     let page = |name: &str, purpose: LinkPurpose, for_ms: i64| {
@@ -168,7 +177,7 @@ fn customer_link(api: &ApiState, customer: &Customer, message: &Notification) ->
         // Only the shop sends a link to pay.
         let order = message.order_id?;
         let has_token = (customer.is_guest() && !customer.is_adopted()) || scene == Scene::PaymentLink;
-        let token = if has_token { format!("#{}", api.tokens.orders.token(order.0)) } else { String::new() };
+        let token = if has_token { format!("#{}", order_token?) } else { String::new() };
         Some(format!("/o/{}{token}", order.number()))
     }
 }

@@ -8,6 +8,7 @@ pub mod identity;
 pub mod limits;
 pub mod mail_links;
 pub mod managers;
+pub mod order_tokens;
 pub mod own_account;
 pub mod permissions;
 pub mod person;

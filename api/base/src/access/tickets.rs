@@ -17,6 +17,7 @@ use crate::{
     access::{
         auth::{Caller, Principal, unauthenticated, unknown_key},
         identity::{customer_caller, program_caller, read, staff_caller},
+        order_tokens::order_caller,
         person::{person_of, session_ended},
     },
     config::ApiConfig,
@@ -121,7 +122,7 @@ fn caller_of(api: &ApiState, view: &ReadView, kind: u8, id: Uid) -> ApiResult<Ca
         API_KEY => program_caller(id, &view.content::<ApiKey>(id)?.ok_or_else(unknown_key)?),
         STAFF_SESSION => Ok(staff_caller(id, &person_of(view, id)?)),
         CUSTOMER_SESSION => customer_caller(view, id, &person_of(view, id)?),
-        GUEST_ORDER => Ok(Caller::buyer(Principal::GuestOrder(OrderId(id)))),
+        GUEST_ORDER => order_caller(view, OrderId(id)),
         _ => Err(unknown_key()),
     }
 }

@@ -61,15 +61,30 @@ pub struct GuestKey {
 
 impl GuestKey {
     pub fn token(&self, id: Uid) -> String {
-        format!("{}{}", self.prefix, seal(self.keyring.keys().in_use().derived(self.key), id.0.to_be_bytes().into()))
+        self.token_after(id, None)
+    }
+
+    /// Returns a token that replaces those which were revoked at a log index.
+    pub(super) fn token_after(&self, id: Uid, revoked_index: Option<u64>) -> String {
+        let mut bytes = id.0.to_be_bytes().to_vec();
+        bytes.extend(revoked_index.into_iter().flat_map(u64::to_be_bytes));
+        format!("{}{}", self.prefix, seal(self.keyring.keys().in_use().derived(self.key), bytes))
     }
 
     /// Returns the id in a token, or `None` for any other text.
     pub fn open(&self, text: &str) -> Option<Uid> {
+        self.parts(text).map(|(id, _)| id)
+    }
+
+    /// Returns the arguments of [`Self::token_after`].
+    pub(super) fn parts(&self, text: &str) -> Option<(Uid, Option<u64>)> {
         let sealed = text.strip_prefix(self.prefix)?;
         self.keyring.verify(|key| {
-            let id = Uid(u128::from_be_bytes(open(key.derived(self.key), sealed)?.try_into().ok()?));
-            key.covers(id.time_ms()).then_some(id)
+            let bytes = open(key.derived(self.key), sealed)?;
+            let (id, rest) = bytes.split_first_chunk::<16>()?;
+            let id = Uid(u128::from_be_bytes(*id));
+            let revoked_index = <[u8; 8]>::try_from(rest).ok().map(u64::from_be_bytes);
+            key.covers(id.time_ms()).then_some((id, revoked_index))
         })
     }
 }
@@ -139,6 +154,7 @@ pub struct TokenKeys {
     staff: SessionKeys,
     customers: SessionKeys,
     pub carts: GuestKey,
+    /// Only a new order has a plain token, see [`super::order_tokens`].
     pub orders: GuestKey,
     /// Tokens that only read and pay an order, see [`pay_token_is_valid`].
     pub payers: GuestKey,

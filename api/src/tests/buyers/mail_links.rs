@@ -1,5 +1,6 @@
 //! Promise: a link by e-mail works once, for the reader of its mailbox, and gives a stranger nothing.
 
+use agora_api_base::access::tickets;
 use agora_api_people::privacy::OldGuests;
 use agora_domain::{
     messages::{Notification, Scene},
@@ -320,12 +321,16 @@ async fn guest_orders_leave_the_old_mailbox_with_their_customer() {
     guest_order(&bench, &tea).await;
     bench.send(auth("order-link", json!({"email": ADA}))).await.expect(202);
     let old_link = inboxes.token(ADA, "#guest=").await;
+    let listed = bench.send(confirm("order-link", &old_link)).await.expect(200);
+    let with_old_token = with(get(&format!("/api/v2/orders/{order}")), &text(&listed["data"][1]["order_token"]));
+    bench.send(with_old_token.clone()).await.expect(200);
 
     let (ada, _) = verified_ada(&bench, &mut inboxes).await;
     ada.send(move_to(NEW)).await.expect(202);
     ada.send(confirm("customer/email", &inboxes.token(NEW, "#change=").await)).await.expect(200);
     assert!(inboxes.sent(&bench, "scene=auth.email_changed").await.text.contains(NEW));
     bench.send(confirm("order-link", &old_link)).await.problem(410, "LINK_EXPIRED");
+    bench.send(with_old_token).await.expect(401);
 
     bench.write(post(&format!("/api/v2/orders/{order}/ship"), json!({}))).await.expect(200);
     let mail = inboxes.sent(&bench, "scene=order.shipped").await;
@@ -334,6 +339,58 @@ async fn guest_orders_leave_the_old_mailbox_with_their_customer() {
     let own = guest_order(&bench, &tea).await;
     let (next_owner, _) = verified_ada(&bench, &mut inboxes).await;
     assert_eq!(orders_of(&bench, &next_owner.token).await, json!([own]));
+}
+
+/// Returns the order of a new guest with this address.
+async fn order_of(bench: &Bench, sku: &str, email: &str) -> Value {
+    let guest = Shopper::guest(bench).await;
+    guest.put(sku, 1).await;
+    guest.check_out(json!({"email": email, "payment_provider": "mock"})).await.expect(201)
+}
+
+fn read_order(order: &Value, token: &str) -> Ask {
+    with(get(&format!("/api/v2/orders/{}", text(&order["order_no"]))), token)
+}
+
+fn correct_guest(order: &Value, email: &str) -> Ask {
+    post(&format!("/api/v2/customers/{}/email", text(&order["user_id"])), json!({"email": email}))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_mistyped_address_loses_its_token_and_the_right_one_gets_a_link() {
+    let (bench, mut inboxes, tea) = mailing_shop().await;
+    let order = order_of(&bench, &tea, "add@example.com").await;
+    let mut token = text(&order["order_token"]);
+
+    for email in [NEW, ADA] {
+        let ticket = bench.send(with(post("/api/v2/ws/ticket", json!({})), &token)).await.json();
+        let socket = tickets::redeem(&bench.state, &text(&ticket["ticket"])).await.unwrap();
+        let is_open = || tickets::recheck(&bench.state, &bench.state.shop.read_local().unwrap(), socket).is_ok();
+        assert!(is_open());
+
+        bench.write(correct_guest(&order, email)).await.expect(200);
+        bench.send(read_order(&order, &token)).await.expect(401);
+        assert!(!is_open());
+
+        token = format!("ot_{}", inboxes.token(email, "#ot_").await);
+        bench.send(read_order(&order, &token)).await.expect(200);
+    }
+
+    let later = order_of(&bench, &tea, ADA).await;
+    assert_eq!(later["user_id"], order["user_id"]);
+    bench.send(read_order(&later, &text(&later["order_token"]))).await.expect(200);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_corrected_guest_keeps_the_token_without_mail_and_any_address_changes_during_an_upgrade() {
+    let (bench, tea) = open_shop().await;
+    let order = order_of(&bench, &tea, ADA).await;
+    bench.write(correct_guest(&order, NEW)).await.expect(200);
+    bench.send(read_order(&order, &text(&order["order_token"]))).await.expect(200);
+
+    let upgrading = Bench::at_level(agora_domain::AUDIT_LEVEL).await;
+    let (_, account) = Shopper::customer(&upgrading, ADA).await;
+    upgrading.write(post(&format!("/api/v2/customers/{account}/email"), json!({"email": NEW}))).await.expect(200);
 }
 
 /// craftcms/commerce #2203: staff could not direct the mails of a guest order to the right address.

@@ -2,7 +2,7 @@
 
 use agora_actors::ReadView;
 use agora_api_base::{
-    access::{mail_links, sms_codes::code_in},
+    access::{mail_links, order_tokens::order_token, sms_codes::code_in},
     response::problem::ApiResult,
     state::ApiState,
 };
@@ -59,7 +59,7 @@ pub fn facts(
         facts.link = Some(match &customer {
             None => console(&format!("/orders/{number}")),
             Some(_) if signs_in => format!("/o/{number}?lang={}", language.code()),
-            Some(_) => format!("/o/{number}?lang={}#{}", language.code(), api.tokens.orders.token(order.id.0)),
+            Some(_) => format!("/o/{number}?lang={}#{}", language.code(), order_token(api, view, order.id)?),
         });
         facts.has_invoice = mentions_invoice(view, message.scene, order)?;
         facts.order = Some(summary(order, &view.order_numbering()?));

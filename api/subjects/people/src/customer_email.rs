@@ -26,6 +26,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::{
+    buyers::link_to_orders,
     customer_actions::ensure_customer,
     customers::show_changed,
     mails::{Mails, action_on, busy_account},
@@ -77,10 +78,16 @@ async fn change(mut call: Call) -> ApiResult<Reply> {
     let (by, at) = (call.principal().public_name(), Timestamp::clamped(call.api.shop.wall_ms()));
     let by_staff = matches!(call.principal(), Principal::Staff(_)).then_some(PasswordReset { by, at });
     let guests = GuestMove::of(&view, &customer, &email)?;
-    let action = CustomerAction::SetEmail { email: email.clone(), kept: guests.kept, by_staff };
+    let mails = Mails::available(&call.api, &view)?;
+    // Without e-mail, a guest could get no other token.
+    let revoked_index = guests.revoked_index.filter(|_| mails.is_some() || !customer.is_guest());
+    let action = CustomerAction::SetEmail { email: email.clone(), kept: guests.kept, by_staff, revoked_index };
     let mut requests = vec![action_on::<Customer>(&document, &action)];
     requests.extend(guests.requests);
-    if let Some(mails) = Mails::available(&call.api, &view)?.filter(|_| !customer.is_guest()) {
+    if let Some(mails) = mails.as_ref().filter(|_| customer.is_guest()) {
+        let link = link_to_orders(mails, &view, &customer, "")?;
+        requests.extend(link.map(|link| Notification { address: Some(email), ..link }.create()));
+    } else if let Some(mails) = mails {
         requests.push(mails.to(Scene::Invitation, Addressee::Customer(id), &email).create());
         // An address that nobody has used may be mistyped, and its owner must not learn the new one.
         if customer.password_hash.is_some() || customer.email_verified {

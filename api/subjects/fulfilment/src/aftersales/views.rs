@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use agora_actors::ReadView;
 use agora_api_base::{
-    access::auth::Principal,
+    access::{auth::Principal, order_tokens::order_token},
     documents::{self, DocumentView},
     endpoint::Call,
     response::{
@@ -165,7 +165,7 @@ impl CaseView {
             commission_paid_out: None,
             commission_unrecoverable: None,
             replacement_order_no: case.replacement_order_id.map(OrderId::number),
-            replacement_order_token: of_guest.map(|order| call.api.tokens.orders.token(order.0)),
+            replacement_order_token: of_guest.map(|order| order_token(&call.api, view, order)).transpose()?,
             allowed_actions,
             obstacles,
             document: DocumentView::with(visible(call, case), document, log_index),

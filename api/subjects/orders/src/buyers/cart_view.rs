@@ -2,7 +2,7 @@
 
 use agora_actors::{ReadView, ShopRules};
 use agora_api_base::{
-    access::auth::Principal,
+    access::{auth::Principal, order_tokens::order_token},
     endpoint::Call,
     response::{
         money::MoneyView,
@@ -187,7 +187,7 @@ pub fn show_cart(call: &Call, view: &ReadView, stored: StoredCart, success: Succ
         token: (is_guest && success == Success::Created && gets_guest_tokens(call, view)?)
             .then(|| call.api.tokens.carts.token(id)),
         user_id: cart.account().map(Text),
-        order_token: order.map(|order| call.api.tokens.orders.token(order.0)),
+        order_token: order.map(|order| order_token(&call.api, view, order)).transpose()?,
         lines,
         quote: priced.quote.as_ref().map(|quote| QuoteView::of(quote, view.index())),
         has_goods_to_ship: shipped != ShippedGoods::Nothing,

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use agora_actors::QuoteOptions;
 use agora_api_base::{
-    access::{auth::Access, tokens::pay_token_is_valid},
+    access::{auth::Access, order_tokens::order_token, tokens::pay_token_is_valid},
     endpoint::{Call, Endpoint, odd_answer},
     request::{
         body::parse,
@@ -216,13 +216,13 @@ async fn payment_link(call: Call) -> ApiResult<Reply> {
     let order = view.order(id)?.ok_or_else(|| Problem::not_found(OrderId::KIND, id.number()))?;
     let until_ms =
         order.pay_until_ms().ok_or_else(|| Problem::new(Code::InvalidTransition, "the order waits for no payment"))?;
-    let key = if approval_rules(&call, &view)?.needs_second_person() {
-        (order.manual_terms().is_some() && pay_token_is_valid(id)).then_some(&call.api.tokens.payers)
+    let token = if approval_rules(&call, &view)?.needs_second_person() {
+        (order.manual_terms().is_some() && pay_token_is_valid(id)).then(|| call.api.tokens.payers.token(id.0))
     } else {
-        Some(&call.api.tokens.orders)
+        Some(order_token(&call.api, &view, id)?)
     };
     let may_copy = !has_hidden_code(&call, &codes_of(&order))?;
     let start = settings_in(&view, &call.api.shop)?.public_url.unwrap_or_default();
-    let url = key.filter(|_| may_copy).map(|key| format!("{start}/o/{}#{}", id.number(), key.token(id.0)));
+    let url = token.filter(|_| may_copy).map(|token| format!("{start}/o/{}#{token}", id.number()));
     Ok(Reply::json(Success::Ok, &json!({"url": url, "pay_by": Time(until_ms)})).read(view.index(), view.staleness()))
 }

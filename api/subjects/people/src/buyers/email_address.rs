@@ -168,7 +168,8 @@ async fn change(mut call: Call) -> ApiResult<Reply> {
     let new_email = customer.new_email.as_deref().unwrap_or_default();
     check_not_disabled(&view, new_email)?;
     let guests = GuestMove::of(&view, &customer, new_email)?;
-    let mut requests = vec![action_on::<Customer>(&document, &CustomerAction::ChangeEmail { kept: guests.kept })];
+    let action = CustomerAction::ChangeEmail { kept: guests.kept, revoked_index: guests.revoked_index };
+    let mut requests = vec![action_on::<Customer>(&document, &action)];
     requests.extend(guests.requests);
     if let Some(mails) = Mails::available(&call.api, &view)?.filter(|_| customer.email.is_some()) {
         let notice = mails.to_customer(Scene::EmailChanged, &customer);

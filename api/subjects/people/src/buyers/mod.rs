@@ -11,6 +11,8 @@ mod registration;
 use agora_api_base::{endpoint::Endpoint, response::schema};
 use serde_json::Value;
 
+pub use self::order_links::link_to_orders;
+
 pub fn endpoints() -> Vec<Endpoint> {
     [
         registration::endpoints(),

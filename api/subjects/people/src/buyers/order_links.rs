@@ -6,6 +6,7 @@ use agora_api_base::{
     access::{
         identity::read,
         mail_links::{ALL_ORDERS, LinkPurpose, holder_of},
+        order_tokens::order_token,
     },
     endpoint::{Call, Endpoint},
     request::{
@@ -100,6 +101,20 @@ fn find(view: &ReadView, account: AccountId, number: &str) -> ApiResult<Vec<Orde
     Ok(orders.iter().map(|order| order.id).collect())
 }
 
+/// Returns the e-mail with a link to the order with a number or, for an empty one, to all orders.
+pub fn link_to_orders(
+    mails: &Mails,
+    view: &ReadView,
+    customer: &Customer,
+    number: &str,
+) -> ApiResult<Option<Notification>> {
+    let orders = find(view, customer.account_id, number)?;
+    let Some(order) = orders.first().filter(|_| customer.status == CustomerStatus::Active) else { return Ok(None) };
+
+    let detail = (customer.is_guest() && orders.len() > 1).then(|| ALL_ORDERS.to_owned());
+    Ok(Some(Notification { order_id: Some(*order), detail, ..mails.to_customer(Scene::OrderLink, customer) }))
+}
+
 async fn send_link(mut call: Call) -> ApiResult<Reply> {
     call.count_write()?;
     let given = parse::<OrderLinkRequest>(&call.body().await?)?;
@@ -111,11 +126,9 @@ async fn send_link(mut call: Call) -> ApiResult<Reply> {
     for registration in [Registration::Guest, Registration::Registered] {
         let Some(document) = view.document_by_code::<Customer>(&registration.code(&email))? else { continue };
         let customer: Customer = document.read()?;
-        let orders = find(&view, customer.account_id, &number)?;
-        let Some(order) = orders.first().filter(|_| customer.status == CustomerStatus::Active) else { continue };
-        let detail = (customer.is_guest() && orders.len() > 1).then(|| ALL_ORDERS.to_owned());
-        let subject = if detail.is_some() { customer.account_id.to_string() } else { order.to_string() };
-        let mail = Notification { order_id: Some(*order), detail, ..mails.to_customer(Scene::OrderLink, &customer) };
+        let Some(mail) = link_to_orders(&mails, &view, &customer, &number)? else { continue };
+        let only_order = mail.order_id.filter(|_| mail.detail.is_none());
+        let subject = only_order.map_or_else(|| customer.account_id.to_string(), |order| order.to_string());
         mails.send_later(mails.limited(&view, mail, &subject)?);
         break;
     }
@@ -146,10 +159,10 @@ async fn list(mut call: Call) -> ApiResult<Reply> {
     let MailLink { token } = parse(&call.body().await?)?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let (_, guest) = holder_of::<Customer>(&call.api, &view, LinkPurpose::GuestOrders, &token)?;
-    let show = |order: &Order| {
+    let show = |order: &Order| -> ApiResult<Value> {
         let mut shown = json!({
             "order_no": order.id.number(),
-            "order_token": call.api.tokens.orders.token(order.id.0),
+            "order_token": order_token(&call.api, &view, order.id)?,
             "titles": order.lines.iter().map(|line| &line.name).collect::<Vec<_>>(),
             "grand_total": MoneyView::from(order.total),
             "created_at": Time(order.id.0.time_ms()),
@@ -157,8 +170,8 @@ async fn list(mut call: Call) -> ApiResult<Reply> {
         if let Some(short_no) = call.api.shop.short_no(order.id) {
             shown["short_no"] = short_no.into();
         }
-        shown
+        Ok(shown)
     };
-    let data: Vec<Value> = newest_orders(&view, guest.account_id, ORDERS_MAX)?.iter().map(show).collect();
+    let data = newest_orders(&view, guest.account_id, ORDERS_MAX)?.iter().map(show).collect::<ApiResult<Vec<_>>>()?;
     Ok(Reply::json(Success::Ok, &json!({"data": data})).read(view.index(), view.staleness()))
 }
