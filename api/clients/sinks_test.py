@@ -3,6 +3,7 @@
 import asyncio
 import base64
 import binascii
+import ctypes
 import http.client
 import itertools
 import json
@@ -68,10 +69,19 @@ def until(what, check):
 
 
 def serve_kafka():
-    """Serves three brokers, in a process that can be paused."""
-    producer = kafka.Producer({"test.mock.num.brokers": 3, "log_level": 3})
-    brokers = producer.list_topics(TOPIC, timeout=10).brokers.values()
-    print(json.dumps([f"{broker.host}:{broker.port}" for broker in brokers]), flush=True)
+    """Serves three brokers, in a process that can be paused. They deny the first write."""
+    library = ctypes.CDLL(kafka.cimpl.__file__)
+    library.rd_kafka_new.restype = library.rd_kafka_mock_cluster_new.restype = ctypes.c_void_p
+    library.rd_kafka_mock_cluster_bootstraps.restype = ctypes.c_char_p
+    client = ctypes.c_void_p(library.rd_kafka_new(0, None, None, 0))
+    cluster = ctypes.c_void_p(library.rd_kafka_mock_cluster_new(client, 3))
+    servers = library.rd_kafka_mock_cluster_bootstraps(cluster).decode()
+    kafka.Producer({"bootstrap.servers": servers, "log_level": 3}).list_topics(TOPIC, timeout=10)
+
+    produce_key = 0
+    denial = kafka.KafkaError.TOPIC_AUTHORIZATION_FAILED
+    library.rd_kafka_mock_push_request_errors(cluster, produce_key, ctypes.c_size_t(1), denial)
+    print(json.dumps(servers.split(",")), flush=True)
     signal.pause()
 
 
@@ -325,6 +335,7 @@ def check(agora, work):
 
     to_nats = {"nats": {"servers": [f"127.0.0.1:{stream.port}"], "auth": "PASSWORD", "username": "shop"}}
     to_kafka = {"kafka": {"servers": topic.servers[:1], "topic": TOPIC, "tls": False}}
+    assert "allow Describe and Write" in error_of(create(to_kafka, status="PAUSED"))
     sinks = [create(to_nats, secret=PASSWORD), create(to_kafka)]
     until("the advice to create a stream", lambda: "create one" in error_of(sinks[0]))
     assert "rejects the sign-in" in error_of(create(to_nats, secret="wrong", status="PAUSED"))

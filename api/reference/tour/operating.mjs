@@ -13,7 +13,8 @@ export async function services(tour) {
   const tracker = { provider: 'kuaidi100', ...account, keys: { customer: 'XXXXXXXXXXXXXXXX', key: 'xxxxxxxxxxxx' } };
   await tour.create('createCarrierAccount', 'carrier_account_id', tracker);
   await tour.call('changeCarrierAccount', { name: 'Tracking of all parcels' });
-  for (const name of ['checkProviderAccount', 'checkCarrierAccount']) tour.describe(name, { response: { accepted: true } });
+  tour.describe('checkProviderAccount', { response: { accepted: true, unproven: ['CALLBACKS'] } });
+  tour.describe('checkCarrierAccount', { response: { accepted: true, unproven: ['WAYBILLS'] } });
 
   Object.assign(ids, { provider: 'stripe', account: stripe.callback_url.split('/').at(-1), carrier: 'kuaidi100' });
   const callback = { file: 'signed-event.json', type: 'application/json', text: '{"received":true}' };

@@ -36,6 +36,8 @@ const LEADERS_MAX: usize = 100;
 /// Maximum time for which a leader waits for its replicas. It is below the timeout of the request.
 const REPLICATION_MS: i32 = 10_000;
 const ALL_REPLICAS: i16 = -1;
+/// A partition that no topic has.
+const NO_PARTITION: usize = i32::MAX as usize;
 
 type KafkaConnection = Messenger<BufStream<Box<dyn BrokerStream>>>;
 
@@ -161,16 +163,21 @@ fn explain(topic: &str, error: ProtocolError) -> OutletError {
 }
 
 impl KafkaBroker {
+    /// Sends one batch, and returns the broker's refusal, if any.
+    async fn produce(&self, leader: usize, request: ProduceRequest) -> BrokerResult<Option<ProtocolError>> {
+        let response = timeout(REQUEST_TIMEOUT, self.leaders[leader].request(request)).await.map_err(silent)?;
+        let response = response.map_err(silent)?;
+        let result = response.responses.first().and_then(|topic| topic.partition_responses.first());
+        Ok(result.map_or(Some(ProtocolError::UnknownServerError), |result| result.error))
+    }
+
     /// Halves a batch that is too large, and shortens a message that is too large alone.
     async fn send_in_order(&self, partition: usize, mut all: Vec<&mut BrokerMessage>, now_ms: i64) -> BrokerResult<()> {
         let (mut sent, mut batch_max) = (0, all.len());
         while sent < all.len() {
             let end = all.len().min(sent + batch_max);
-            let request = self.leaders[partition].request(self.request(partition, &all[sent..end], now_ms));
-            let response = timeout(REQUEST_TIMEOUT, request).await.map_err(silent)?;
-            let response = response.map_err(silent)?;
-            let result = response.responses.first().and_then(|topic| topic.partition_responses.first());
-            match result.map_or(Some(ProtocolError::UnknownServerError), |result| result.error) {
+            let request = self.request(partition, &all[sent..end], now_ms);
+            match self.produce(partition, request).await? {
                 None => {
                     all[sent..end].iter_mut().for_each(|message| message.is_sent = true);
                     (sent, batch_max) = (end, all.len().min(batch_max * 2));
@@ -220,9 +227,17 @@ impl KafkaBroker {
 }
 
 impl Broker for KafkaBroker {
-    /// Connecting has found the topic and reached its leaders.
+    /// Connecting has found the topic and reached its leaders. A broker tests the right to write before
+    /// it looks for the partition (`KafkaApis.handleProduceRequest`), so this batch stores nothing.
     fn check<'a>(&'a self, _: &'a [String]) -> BoxFuture<'a, BrokerResult<()>> {
-        async { Ok(()) }.boxed()
+        let request = self.request(NO_PARTITION, &[], 0);
+        async move {
+            match self.produce(0, request).await? {
+                Some(error @ ProtocolError::TopicAuthorizationFailed) => Err(explain(&self.topic, error)),
+                _ => Ok(()),
+            }
+        }
+        .boxed()
     }
 
     fn send<'a>(&'a self, messages: &'a mut [BrokerMessage], now_ms: i64) -> BoxFuture<'a, BrokerResult<()>> {

@@ -2,7 +2,7 @@
 
 import { send } from '../../lib/api.js';
 import { time } from '../../lib/format.js';
-import { t } from '../../lib/i18n.js';
+import { lang, t } from '../../lib/i18n.js';
 import { may } from '../../lib/session.js';
 import { html, useState } from '../../lib/ui.js';
 import { Badge, Tool } from '../../components/basic.js';
@@ -15,6 +15,19 @@ import { EditAccount } from './provider-account.js';
 
 /** @typedef {import('../../types').ProviderAccount} Account */
 
+/** @param {string[]} codes */
+function unprovenText(codes) {
+  /** @type {Record<string, string>} */
+  const names = {
+    CALLBACKS: t('that its notifications reach the shop'),
+    PRODUCTS: t('that your contract includes each way to pay'),
+    PAYOUTS: t('that it pays out to agents'),
+    WAYBILLS: t('that it issues waybills and labels'),
+  };
+  const list = new Intl.ListFormat(lang.value).format(codes.map(code => names[code]));
+  return t('Not tested: {list}. Try it with a real order.', { list });
+}
+
 /**
  * The children are shown while an account is active.
  * @param {{ service: import('./provider-account.js').Service, all: Account[], children?: any }} props
@@ -24,10 +37,14 @@ export function ProviderCard({ service, all, children }) {
   const accounts = all.filter(one => one.provider === provider);
   const [editing, edit] = useState(/** @type {{ old?: Account } | null} */ (null));
   const checking = useWrite(() => {});
+  const [unproven, setUnproven] = useState(/** @type {string[]} */ ([]));
   const isActive = accounts.some(one => one.status === 'ACTIVE');
   const mayWrite = may('providers:write');
-  const check = (/** @type {Account} */ { id }) =>
-    checking.run(() => send('POST', `${path}/${id}/check`, {}, { retries: 0 }), t('{name} accepts the keys', { name }));
+  const check = (/** @type {Account} */ { id }) => {
+    setUnproven([]);
+    const test = () => send('POST', `${path}/${id}/check`, {}, { retries: 0 }).then(result => setUnproven(result.unproven ?? []));
+    return checking.run(test, t('{name} accepts the keys', { name }));
+  };
   return html`
     <${Card} title=${name} end=${mayWrite && !isActive && html`<${AddButton} onClick=${() => edit({})}>${t('Connect')}<//>`}>
       <div class="stack">
@@ -55,6 +72,7 @@ export function ProviderCard({ service, all, children }) {
             detail=${checking.problem.body?.detail}
           />
         `}
+        ${unproven.length > 0 && html`<${Banner} text=${unprovenText(unproven)} />`}
         ${isActive && children}
       </div>
     <//>

@@ -107,7 +107,8 @@ async fn keys_are_checked_and_never_returned() {
         let path = depot.connect(service).await;
         depot.add_account(service, FakeCarriers::keys(service)).await.expect(409);
         let check = || depot.bench.send(post(&format!("{path}/check"), json!({})));
-        check().await.expect(200);
+        let unproven = if service == "sf" { "WAYBILLS" } else { "CALLBACKS" };
+        assert_eq!(check().await.expect(200)["unproven"], json!([unproven]));
         depot.bench.write(patch(&path, 1, json!({"keys": {secret: "FakeWrong"}}))).await.expect(200);
         check().await.problem(502, "PROVIDER_ERROR");
     }

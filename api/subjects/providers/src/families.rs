@@ -12,6 +12,9 @@ use agora_domain::{
     payments::ProviderAccount,
 };
 
+/// The services that a check may leave untested, because only a real payment or parcel uses them.
+pub const UNPROVEN: [&str; 4] = ["CALLBACKS", "PRODUCTS", "PAYOUTS", "WAYBILLS"];
+
 pub trait ServiceFamily: ExternalService {
     type Client: Clone + Send + Sync + 'static;
 
@@ -28,6 +31,9 @@ pub trait ServiceFamily: ExternalService {
     fn connect(self, keys: &ProviderKeys, urls: &ServiceUrls, notify_url: String) -> Option<Self::Client>;
 
     fn check_keys(client: &Self::Client, now_ms: i64) -> ProviderCall<'_, ()>;
+
+    /// Returns those of [`UNPROVEN`] that can fail although the keys are accepted.
+    fn unproven(self) -> &'static [&'static str];
 
     fn keys_expire_ms(_client: &Self::Client) -> Option<i64> {
         None
@@ -65,6 +71,14 @@ impl ServiceFamily for PaymentMethod {
 
     fn check_keys(client: &Self::Client, now_ms: i64) -> ProviderCall<'_, ()> {
         client.check_keys(now_ms)
+    }
+
+    fn unproven(self) -> &'static [&'static str] {
+        match self {
+            Self::Wechat => &["CALLBACKS", "PRODUCTS", "PAYOUTS"],
+            Self::Alipay => &["CALLBACKS", "PRODUCTS"],
+            _ => &["CALLBACKS"],
+        }
     }
 
     fn keys_expire_ms(client: &Self::Client) -> Option<i64> {
@@ -106,5 +120,12 @@ impl ServiceFamily for CarrierService {
 
     fn check_keys(client: &Self::Client, now_ms: i64) -> ProviderCall<'_, ()> {
         client.check_keys(now_ms)
+    }
+
+    fn unproven(self) -> &'static [&'static str] {
+        match self {
+            Self::Sf => &["WAYBILLS"],
+            Self::Kuaidi100 => &["CALLBACKS"],
+        }
     }
 }

@@ -40,7 +40,7 @@ use tokio::time::timeout;
 
 use crate::{
     bodies::{KEY_BYTES_MAX, NewProviderAccount, ProviderAccountPatch},
-    families::ServiceFamily,
+    families::{ServiceFamily, UNPROVEN},
     options,
     registry::{ProviderRegistry, active_account, callback_url, find_account},
 };
@@ -136,7 +136,10 @@ pub fn schemas() -> Value {
             ("keys?", map(or_null(text(KEY_BYTES_MAX)))),
             ("options?", of("AccountOptionsPatch")),
         ]),
-        "ProviderAccountCheck": object([("accepted", boolean())]),
+        "ProviderAccountCheck": object([
+            ("accepted", boolean()),
+            ("unproven", json!({"type": "array", "items": one_of(&UNPROVEN)})),
+        ]),
     });
     let schemas = merge([
         shared,
@@ -299,7 +302,7 @@ async fn check<S: ServiceFamily>(call: Call) -> ApiResult<Reply> {
     let (document, account) = find_account::<S>(&call.view(Reading::One).await?, path_id(&call)?)?;
     let client = call.api.part::<ProviderRegistry>().client(&document, &account)?;
     match timeout(CHECK_TIMEOUT, S::check_keys(&client, call.api.shop.wall_ms())).await {
-        Ok(Ok(())) => Ok(Reply::json(Success::Ok, &json!({"accepted": true}))),
+        Ok(Ok(())) => Ok(Reply::json(Success::Ok, &json!({"accepted": true, "unproven": account.provider.unproven()}))),
         Ok(Err(error @ ProviderError::Unavailable(_))) => {
             Err(Problem::new(Code::ProviderUnavailable, error.to_string()))
         }
