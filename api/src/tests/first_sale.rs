@@ -201,3 +201,30 @@ async fn the_checklist_follows_the_shop_in_both_directions() {
     bench.write(change(&path, json!({"status": "PAUSED"}))).await.expect(200);
     assert_eq!(open_steps(&bench, true).await, ["SHIPPING", "OPEN"]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_checklist_wants_a_reader_of_alerts_and_a_way_besides_mail() {
+    let bench = Bench::with(mailbox::Mailbox::config()).await;
+    let open = async || {
+        let mut steps = open_steps(&bench, false).await;
+        steps.retain(|code| code.contains("ALERT"));
+        steps
+    };
+    let server = mailbox::Mailbox::start();
+    let mail = format!("/api/v2/notification-channels/{}", text(&server.connect(&bench).await["id"]));
+    bench.write(change(&mail, json!({"scenes": ["ops.alert"], "staff_recipients": []}))).await.expect(200);
+    assert_eq!(open().await, ["ALERT_RECIPIENT", "SECOND_ALERT_CHANNEL"]);
+
+    bench.write(change(&mail, json!({"staff_recipients": ["ada@example.com"]}))).await.expect(200);
+    assert_eq!(open().await, ["SECOND_ALERT_CHANNEL"]);
+
+    let services = agora_fake_providers::FakeMessageServices::start();
+    let chat =
+        json!({"service": "SLACK", "name": "Chat", "scenes": ["ops.alert"], "settings": services.settings("SLACK")});
+    let chat = bench.write(post("/api/v2/notification-channels", chat)).await.expect(201);
+    assert_eq!(open().await, [""; 0]);
+
+    let path = format!("/api/v2/notification-channels/{}", text(&chat["id"]));
+    bench.write(change(&path, json!({"status": "DISABLED"}))).await.expect(200);
+    assert_eq!(open().await, ["SECOND_ALERT_CHANNEL"]);
+}

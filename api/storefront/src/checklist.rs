@@ -18,13 +18,14 @@ use agora_api_base::{
 use agora_api_providers::registry::is_connected;
 use agora_domain::{
     content::{LegalRole, ShopLook},
-    document::DocumentBody,
+    document::{DocumentBody, DocumentId, ListKey},
     id::PrefixedId,
     invoices::InvoiceSettings,
-    messages::{Medium, NotificationChannel},
+    messages::{Medium, NotificationChannel, Scene},
     order::PaymentMethod,
     people::Permission,
     pricing::{RuleSet, RuleStatus, STANDARD_TAX_CLASS, country_of_region},
+    shop::AlertRouting,
 };
 use agora_views::ViewExtent;
 use serde_json::{Value, json};
@@ -36,7 +37,7 @@ use crate::{
 };
 
 /// In the order in which a merchant takes them.
-const STEPS: [&str; 15] = [
+const STEPS: [&str; 17] = [
     "SETUP",
     "PRODUCT",
     "PAYMENT",
@@ -48,6 +49,8 @@ const STEPS: [&str; 15] = [
     "CONTACT",
     "MAIL_CHANNEL",
     "PUBLIC_URL",
+    "ALERT_RECIPIENT",
+    "SECOND_ALERT_CHANNEL",
     "SELLER",
     "SENDER_ADDRESS",
     "RETURN_ADDRESS",
@@ -116,6 +119,7 @@ fn checklist(api: &ApiState, rows: &StoreRows) -> ApiResult<Value> {
         || !sender.address.trim().is_empty()
         || look.contact.address.is_some()
         || invoices.seller_address.is_some();
+    let alert_ways = alert_ways(api, rows)?;
     let steps = [
         ("SETUP", false, rules.is_set_up),
         ("PRODUCT", true, !products.is_empty()),
@@ -129,6 +133,9 @@ fn checklist(api: &ApiState, rows: &StoreRows) -> ApiResult<Value> {
         // Only the active channel has the name of its medium as its code.
         ("MAIL_CHANNEL", false, view.document_by_code::<NotificationChannel>(Medium::Email.as_str())?.is_some()),
         ("PUBLIC_URL", false, rows.settings.public_url.is_some()),
+        ("ALERT_RECIPIENT", false, !alert_ways.is_empty()),
+        // An outage of the mail server cannot be reported by e-mail.
+        ("SECOND_ALERT_CHANNEL", false, alert_ways.iter().any(|way| *way != Medium::Email.as_str())),
         ("SELLER", false, invoices.seller_name.is_some() && invoices.seller_address.is_some()),
         ("SENDER_ADDRESS", false, has_sender),
         ("RETURN_ADDRESS", false, !view.return_address(rules)?.is_empty()),
@@ -139,6 +146,30 @@ fn checklist(api: &ApiState, rows: &StoreRows) -> ApiResult<Value> {
     let steps =
         steps.map(|(code, is_required, is_done)| json!({"code": code, "is_required": is_required, "is_done": is_done}));
     Ok(json!({"is_ready": is_ready, "steps": steps.collect::<Value>(), "missing_pages": missing_pages}))
+}
+
+/// Returns the names of the media through which an alert reaches somebody.
+fn alert_ways(api: &ApiState, rows: &StoreRows) -> ApiResult<Vec<&'static str>> {
+    let view = rows.view();
+    let lineage = api.lineage().unwrap_or_default();
+    let routing: AlertRouting = view.content(AlertRouting::KIND.only_id())?.unwrap_or_default();
+    let pages = routing.pagerduty.is_some() && routing.lineage == NotificationChannel::lineage_text(lineage);
+    let mut ways = Vec::from_iter(pages.then_some("PAGERDUTY"));
+
+    for document in view.documents::<NotificationChannel>(ListKey::ALL, None, NotificationChannel::CHANNELS_MAX)?.items
+    {
+        let channel: NotificationChannel = document.read()?;
+        let id = DocumentId::<NotificationChannel>::from(document.id).to_string();
+        let is_chat = matches!(channel.medium, Medium::Dingtalk | Medium::Wecom | Medium::Slack);
+        let has_readers = is_chat || !channel.staff_recipients.is_empty();
+        let is_routed =
+            routing.routes.iter().any(|route| route.channel_id == id && (has_readers || route.recipient.is_some()));
+        let reaches_somebody = is_routed || (has_readers && channel.carries(Scene::OpsAlert));
+        if reaches_somebody && channel.may_send(lineage) {
+            ways.push(channel.medium.as_str());
+        }
+    }
+    Ok(ways)
 }
 
 /// Returns some products that a guest can order in the shop's currency.

@@ -41,6 +41,12 @@ const stepTexts = list => ({
   CONTACT: ['/shop', t('Say how buyers reach you'), t('An e-mail address or a telephone number.'), { open: 'footer' }],
   MAIL_CHANNEL: ['/notifications/channels', t('Set up e-mail'), t('Until then, buyers get no confirmations.')],
   PUBLIC_URL: ['/settings', t('Enter the shop’s public address'), t('Links in e-mails and other messages begin with it.')],
+  ALERT_RECIPIENT: ['/notifications/channels', t('Choose who gets alerts'), t('Until then, problems show only in the console.')],
+  SECOND_ALERT_CHANNEL: [
+    '/notifications/channels',
+    t('Add a second way for alerts'),
+    t('A group chat or SMS tells you when e-mail fails.'),
+  ],
   SELLER: ['/settings/invoices', t('Enter your details for invoices'), t('The name and address of your business.')],
   SENDER_ADDRESS: ['/settings/locations', t('Enter the address you ship from'), t('It is printed on slips and labels.')],
   RETURN_ADDRESS: ['/settings/aftersales', t('Enter your address for returns'), t('Buyers see it when you approve a return.')],
