@@ -55,3 +55,20 @@ async fn one_request_gets_the_last_identity_provider() {
         json!({"name": "Office", "issuer": "https://localhost:21699", "client_id": "a", "client_secret": "0"});
     check("/api/v2/identity-providers", 10, provider).await;
 }
+
+/// The leader would store its refusal, and repeat it under the same key.
+#[tokio::test]
+async fn during_an_upgrade_the_receiving_node_counts() {
+    const PATH: &str = "/api/v2/sinks";
+    let bench = Bench::at_level(agora_domain::AUDIT_LEVEL).await;
+    let sink = json!({"name": "NATS", "status": "PAUSED", "nats": {"servers": ["localhost:21699"]}});
+    let create = |at: usize| bench.send(post(PATH, sink.clone()).key(&format!("request-for-a-place-{at}")));
+    for at in 0..20 {
+        create(at).await.expect(201);
+    }
+    create(20).await.problem(409, "LIMIT_EXCEEDED");
+
+    let retried = text(&create(0).await.expect(201)["id"]);
+    bench.write(ask(Method::DELETE, &format!("{PATH}/{retried}")).header("if-match", "*")).await.expect(200);
+    create(20).await.expect(201);
+}

@@ -1,5 +1,5 @@
 //! The commands that this node's configuration refuses: the mock provider in production, and too
-//! many orders for one SKU.
+//! many orders for one SKU. During an upgrade, also a document beyond the maximum count of its kind.
 //!
 //! Nodes may differ in their configuration, so a refusal is not stored and its key stays unused.
 
@@ -9,7 +9,7 @@ use agora_domain::{
     Command, SkuId,
     agents::AgentSettings,
     buyers::BuyerRequest,
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    document::{CodedRefusal, DocumentBody, DocumentOperation, DocumentRequest, DocumentRules, ListKey, TERMS_LEVEL},
     order::{OrderAction, PaymentMethod},
     payments::PaymentCommand,
     purchase::{Purchase, PurchaseRequest},
@@ -30,7 +30,27 @@ pub(super) fn check(api: &ApiState, mut command: &Command) -> ApiResult<()> {
     if api.config.is_production && uses_mock(command) {
         return Err(mock_refusal());
     }
+    if let Command::Document(request) = command {
+        check_room(api, request)?;
+    }
     if api.limits.has_optional_limits() { api.limits.count_skus(ordered_skus(command)) } else { Ok(()) }
+}
+
+/// A leader of release 0.8 leaves the count to the node that receives the request. Endpoints count
+/// the lists of one order or mailbox themselves.
+fn check_room(api: &ApiState, request: &DocumentRequest) -> ApiResult<()> {
+    let is_new = matches!(request.operation, DocumentOperation::Create(_));
+    if !is_new || api.shop.cluster().journal().feature_level() >= TERMS_LEVEL {
+        return Ok(());
+    }
+    let Some(rules) = DocumentRules::find(request.kind) else { return Ok(()) };
+    let Some(limit) = rules.limit.filter(|limit| limit.list == ListKey::ALL.list) else { return Ok(()) };
+
+    let stored = api.shop.read_local()?.page_of_kind(&rules.kind, None, limit.count_max)?;
+    if stored.items.len() < limit.count_max {
+        return Ok(());
+    }
+    Err(Box::new(Problem::from(&CodedRefusal::limit(limit.what, limit.count_max))))
 }
 
 pub fn mock_refusal() -> Box<Problem> {
