@@ -51,7 +51,7 @@ export default {
   'Content of the file': '文件内容',
   'WeChat and search engines give you a file to prove that the domain is yours. Copy its name and its content here. It works even while the shop is closed.':
     '微信和搜索引擎会提供一个文件，用来证明域名归您所有。请把文件名和内容复制到这里。店铺未开业时同样有效。',
-  'Add only files from your own accounts: whoever made a file can claim the domain at that service.':
+  'Add only files from your own accounts: the creator of a file can claim the domain at that service.':
     '请只添加您自己账号的文件：生成文件的人可以在该平台认领此域名。',
   'Copy the file’s name, which ends in .txt, .html or .xml': '请复制以 .txt、.html 或 .xml 结尾的文件名',
   'For Microsoft Entra, add the optional claims email and xms_edov to the ID token.':

@@ -24,7 +24,7 @@ const Form = ({ values, field }) => html`
       </p>
       <${Rows}
         ...${field('files', t('Verification files'))}
-        help=${t('Add only files from your own accounts: whoever made a file can claim the domain at that service.')}
+        help=${t('Add only files from your own accounts: the creator of a file can claim the domain at that service.')}
         add=${values.files.length < FILES_MAX && t('Add a file')}
         blank=${{ name: '', text: '' }}>
         ${(/** @type {number} */ at) => html`
