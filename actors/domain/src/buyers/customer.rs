@@ -36,6 +36,7 @@ pub const FORMER_GUESTS_MAX: usize = 2;
 const REMEMBERED_GUESTS_MAX: usize = 20;
 
 const BY_MAILBOX: u8 = 1;
+const BY_BLOCKED_MAILBOX: u8 = 2;
 const BY_INVITATION: u8 = 8;
 const BY_REFERRER: u8 = 16;
 
@@ -444,6 +445,11 @@ impl Customer {
         ListKey { list: BY_MAILBOX, value: Self::mailbox_id(email).0 }
     }
 
+    /// Returns the list of the disabled accounts among [`Self::tagged_like`].
+    pub fn disabled_like(email: &str) -> ListKey {
+        ListKey { list: BY_BLOCKED_MAILBOX, ..Self::tagged_like(email) }
+    }
+
     pub fn is_guest(&self) -> bool {
         self.registration == Some(Registration::Guest)
     }
@@ -721,7 +727,8 @@ impl DocumentBody for Customer {
     fn list_keys(&self) -> Vec<ListKey> {
         let tagged = self.email.as_deref().filter(|email| Self::mailbox(email) != *email);
         let keys = [ListKey::ALL].into_iter().chain(self.referrer_id.map(Self::referred_by));
-        keys.chain(tagged.map(Self::tagged_like)).chain(self.invitation_key()).collect()
+        let blocked = tagged.filter(|_| self.status == CustomerStatus::Disabled).map(Self::disabled_like);
+        keys.chain(tagged.map(Self::tagged_like)).chain(blocked).chain(self.invitation_key()).collect()
     }
 
     fn code(&self) -> Option<&str> {

@@ -5,7 +5,6 @@ use agora_domain::{
     AccountId, Document, Uid,
     buyers::{Cart, Customer, CustomerStatus, Registration},
     document::DocumentBody,
-    id::PrefixedId,
 };
 
 use crate::{
@@ -14,10 +13,6 @@ use crate::{
     endpoint::Call,
     response::problem::{ApiResult, Code, Problem},
 };
-
-/// Maximum number of a mailbox's newest accounts with a tag among which a disabled one is sought. No
-/// visitor can add more after that one is disabled.
-const TAGGED_ACCOUNTS_MAX: usize = 200;
 
 pub struct StoredCart {
     pub id: Uid,
@@ -65,9 +60,7 @@ pub fn check_not_disabled(view: &ReadView, email: &str) -> ApiResult<()> {
     if view.is_set_up()? {
         spellings.push(Customer::mailbox(email));
         spellings.dedup();
-        for id in view.document_ids::<Customer>(Customer::tagged_like(email), None, true).take(TAGGED_ACCOUNTS_MAX) {
-            accounts.extend(view.content::<Customer>(id?.uid())?);
-        }
+        accounts.extend(view.latest::<Customer>(Customer::disabled_like(email))?.map(|(_, account)| account));
     }
     for spelling in &spellings {
         for registration in [Registration::Guest, Registration::Registered] {
