@@ -242,6 +242,11 @@ async fn aliyun_gets_values_that_fit_and_its_tests_report_what_the_carrier_did()
     let time = last_value();
     assert!(time.starts_with("2026-11-20 ") && time.ends_with(":30"), "{time}");
 
+    let draft = template("order.bank_details", "Please transfer the money to this account: {{bank_details}}");
+    let body = json!({"channel_id": channel["id"], "recipient": phone, "template": draft});
+    let refused = bench.send(post("/api/v2/notification-templates/test-send", body)).await.expect(502);
+    assert!(text(&refused["detail"]).contains("PARAM_LENGTH_LIMIT"), "{refused}");
+
     fake.deliveries().carrier_error = Some("UNDELIV");
     let check = post(&format!("{}/check", path_of(&channel)), json!({"template_id": "SMS_1"}));
     assert!(text(&bench.send(check).await.expect(502)["detail"]).ends_with("UNDELIV"));

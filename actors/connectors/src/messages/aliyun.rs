@@ -67,7 +67,11 @@ impl AliyunSms {
 
     pub async fn send(&self, message: &OutgoingMessage, now_ms: i64) -> Result<String, SendFailure> {
         let phone = message.phone()?;
-        let values: BTreeMap<_, _> = message.parameters.iter().map(|(name, value)| (name, fitted(value))).collect();
+        let values: BTreeMap<_, _> = message
+            .parameters
+            .iter()
+            .map(|(name, value)| (name, fitted(value, message.exact_parameters.contains(name))))
+            .collect();
         let values = json!(values).to_string();
         let parameters = [
             ("PhoneNumbers", phone.trim_start_matches('+')),
@@ -179,11 +183,12 @@ impl AliyunReply {
     }
 }
 
-/// Aliyun refuses the whole message if a value is empty or too long.
-fn fitted(value: &str) -> String {
+/// Aliyun refuses the whole message if a value is empty or too long. For an exact value, that is
+/// better than delivering a part.
+fn fitted(value: &str, is_exact: bool) -> String {
     match value.chars().count() {
         0 => "-".to_owned(),
-        1..=VALUE_CHARS_MAX => value.to_owned(),
+        count if is_exact || count <= VALUE_CHARS_MAX => value.to_owned(),
         _ => value.chars().take(VALUE_CHARS_MAX - 1).chain(['…']).collect(),
     }
 }

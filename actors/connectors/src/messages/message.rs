@@ -22,6 +22,8 @@ pub struct OutgoingMessage {
     /// The template at Aliyun or WeChat, which send no free text.
     pub template_id: Option<String>,
     pub parameters: BTreeMap<String, String>,
+    /// The names of the parameters that would be wrong if they were shortened.
+    pub exact_parameters: Vec<String>,
 }
 
 impl OutgoingMessage {

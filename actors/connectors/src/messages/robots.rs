@@ -46,7 +46,8 @@ pub struct ChatRobot {
 
 impl ChatRobot {
     pub fn read(brand: RobotBrand, reader: &mut KeyReader<'_>, network: &MessageNetwork) -> Option<Self> {
-        let (url, secret) = (network.read_url(reader, "url"), reader.word("secret"));
+        let url = network.read_url(reader, "url");
+        let secret = reader.word("secret");
         Some(Self { brand, url: url?, secret, client: network.target_client(), sent_ms: Mutex::default() })
     }
 

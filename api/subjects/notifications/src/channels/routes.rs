@@ -360,6 +360,7 @@ fn test_message(
         unsubscribe_url: None,
         template_id: given.template_id,
         parameters: given.parameters,
+        exact_parameters: Vec::new(),
     };
     check.done(Some(message))
 }

@@ -9,7 +9,7 @@ use agora_api_base::{
 };
 use agora_connectors::OutgoingMessage;
 use agora_domain::{
-    messages::{Medium, NotificationTemplate, Scene},
+    messages::{Medium, NotificationTemplate, Scene, TemplateText},
     shop::ShopLanguage,
 };
 
@@ -24,6 +24,8 @@ use super::{
 
 /// Maximum length of a subject with its values, in characters.
 const SUBJECT_CHARS_MAX: usize = 250;
+/// The variables with which a reader pays or finds something.
+const EXACT_VARIABLES: [&str; 6] = ["amount", "bank_details", "link", "order_no", "reference", "tracking_no"];
 
 /// The content of a message. It can contain a token, so it is never stored.
 #[derive(Clone, Debug, Default)]
@@ -36,11 +38,12 @@ pub struct RenderedMessage {
     pub html: Option<String>,
     pub provider_template_id: Option<String>,
     pub parameters: BTreeMap<String, String>,
+    pub exact_parameters: Vec<String>,
 }
 
 impl RenderedMessage {
     pub fn to(self, recipient: String, id: String) -> OutgoingMessage {
-        let Self { sender_name, subject, text, html, provider_template_id, parameters } = self;
+        let Self { sender_name, subject, text, html, provider_template_id, parameters, exact_parameters } = self;
         OutgoingMessage {
             recipient,
             id,
@@ -51,6 +54,7 @@ impl RenderedMessage {
             unsubscribe_url: None,
             template_id: provider_template_id,
             parameters,
+            exact_parameters,
         }
     }
 }
@@ -124,6 +128,7 @@ pub(super) fn render_template(
         let value = one_line(&wording.filled(text));
         (field.clone(), if template.medium == Medium::Wechat { wechat::fitted(field, &value) } else { value })
     });
+    let exact = template.parameters.iter().filter(|(_, text)| has_exact_variable(text));
     RenderedMessage {
         sender_name: one_line(&shop.name),
         subject,
@@ -131,5 +136,10 @@ pub(super) fn render_template(
         html,
         provider_template_id: template.provider_template_id.clone(),
         parameters: parameters.collect(),
+        exact_parameters: exact.map(|(field, _)| field.clone()).collect(),
     }
+}
+
+fn has_exact_variable(text: &str) -> bool {
+    TemplateText::parse(text).is_some_and(|text| text.variables.iter().any(|(name, _)| EXACT_VARIABLES.contains(name)))
 }
