@@ -190,3 +190,26 @@ async fn an_agent_is_asked_to_confirm_a_new_account_and_staff_are_notified_after
     shop.step(&format!("/api/v2/withdrawals/{}", text(&made["id"])), "confirm-account", json!({})).await;
     assert_one_has(&shop.mails("withdrawal.requested", "SENT", 1).await, &["5.00"]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_mail_about_a_refund_omits_what_has_paid_the_agents_debt() {
+    let shop = Newsroom::start().await;
+    let bench = &shop.bench;
+    let protect = ask(Method::PATCH, "/api/v2/config/agents").json(&json!({"debts_set_off": true}));
+    bench.write(protect.header("if-match", "*")).await.expect(200);
+    bench.offer_all_methods().await;
+    let tea = bench.sku("TEA", 10_000, 10).await;
+    let refund_all = |number: &str| post("/api/v2/refunds", json!({"order_no": number, "all": true}));
+
+    let sold = completed_order(bench, &shop.agent.id, &[(&tea, 1)]).await;
+    bench.until(&shop.agent.path("/balance"), |balance| balance["available"] == money(1_000)).await;
+    shop.credit(-1_000).await;
+    bench.write(refund_all(&sold)).await.expect(201);
+
+    let account = text(&bench.send(get(&shop.agent.path(""))).await.expect(200)["customer_id"]);
+    let own = text(&bench.place(&account, &[(&tea, 1)]).await.expect(201)["order_no"]);
+    shop.step(&format!("/api/v2/orders/{own}"), "confirm-payment", json!({"provider": "bank_transfer"})).await;
+    let refund = text(&bench.write(refund_all(&own)).await.expect(201)["id"]);
+    shop.step(&format!("/api/v2/refunds/{refund}"), "confirm", json!({"reference": "8", "amount": money(9_000)})).await;
+    assert_one_has(&shop.mails("refund.succeeded", "SENT", 1).await, &["90.00"]);
+}

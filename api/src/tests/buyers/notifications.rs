@@ -325,6 +325,17 @@ async fn added_items_with_cash_on_delivery_are_confirmed_with_the_new_total() {
     assert!(shop.whole(&sent[0]).await.to_string().contains("70.00"));
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn an_edit_of_an_unpaid_transfer_sends_its_new_amount() {
+    let shop = Announcing::start().await;
+    let order_no = shop.buy_as_guest("bank_transfer", "en").await;
+    shop.mail(&order_no, "order.bank_details").await;
+
+    shop.step(&order_no, "lines:edit", json!({"items": items(&[(&shop.sku, 7)])})).await;
+    let sent = shop.sent(&format!("order_no={order_no}&scene=order.bank_details"), 2).await;
+    assert!(text(&shop.whole(&sent[0]).await["content"]["text"]).contains("70.00"));
+}
+
 /// woocommerce-abandoned-cart #462: reminders of cancelled orders.
 #[tokio::test(start_paused = true)]
 async fn only_an_order_that_still_waits_is_reminded_and_an_idle_shop_writes_no_position() {

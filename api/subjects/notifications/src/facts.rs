@@ -258,7 +258,10 @@ fn with_refund(refund: Refund, order: Option<&Order>, facts: Variables) -> Varia
         RefundCause::Cancellation => order.is_some_and(|order| !order.status().is_cancelled()),
         RefundCause::Surplus | RefundCause::External | RefundCause::Chargeback => false,
     };
-    Variables { amount: Some(refund.amount), note: if is_for_buyer { refund.reason } else { String::new() }, ..facts }
+    // An agent gets a message of its own about the part that has paid a debt.
+    let debt_minor: i64 = refund.payouts.iter().map(|payout| payout.debt_minor).sum();
+    let amount = Money::new(refund.amount.minor - debt_minor, refund.amount.currency);
+    Variables { amount: Some(amount), note: if is_for_buyer { refund.reason } else { String::new() }, ..facts }
 }
 
 /// Returns `None` for a carrier that has only the name that staff have entered.

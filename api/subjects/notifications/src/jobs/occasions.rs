@@ -16,7 +16,10 @@ use agora_domain::{
     time::Timestamp,
 };
 
-use crate::agents::{self, credits::CreditPeriods};
+use crate::{
+    agents::{self, credits::CreditPeriods},
+    demands::awaits_transfer,
+};
 
 const REFUND_SUCCEEDED: &str = "payment.refund.succeeded";
 const MINUTE_MS: i64 = 60_000;
@@ -133,6 +136,11 @@ fn of_order(
     if matches!(event.parts(), [Part::Reconfirmed]) {
         all.push(occasion(Scene::OrderConfirmed));
     }
+    let has_new_total =
+        order.parts_of(step).any(|part| matches!(part, Part::Replaced { total, .. } if *total != order.total));
+    if has_new_total && chose_transfer_before && awaits_transfer(&order) {
+        all.push(occasion(Scene::OrderBankDetails));
+    }
     all.extend(payment.map(occasion));
     let time_to_pay_ms = order.expire_ms - order.created_ms();
     if event.is_placement() && waits_still && order.adds_to().is_some() {
@@ -185,7 +193,9 @@ fn of_document(
         REFUND_SUCCEEDED => {
             let refund: Refund = parse_body(id, body)?;
             let (customer_id, order_id) = (Some(refund.customer_id), Some(refund.order_id));
-            (refund.cause != RefundCause::Chargeback).then(|| Notification {
+            let debt_minor: i64 = refund.payouts.iter().map(|payout| payout.debt_minor).sum();
+            let pays_only_debt = debt_minor > 0 && debt_minor == refund.amount.minor;
+            (refund.cause != RefundCause::Chargeback && !pays_only_debt).then(|| Notification {
                 customer_id,
                 order_id,
                 ..about(Scene::RefundSucceeded)
