@@ -13,6 +13,8 @@ const CLOSED_MAILBOX: [&str; 2] = ["5.2.1", "5.2.2"];
 const ACCOUNT_STATUSES: [&str; 4] = ["5.1.7", "5.1.8", "5.2.0", "5.4.5"];
 const ACCOUNT_WORDS: [&str; 8] =
     ["sender", "sending", "client host", "relay", "authenticat", "quota", "rate limit", "too many"];
+/// The words that blame the account even at `RCPT`, where a quota or a delay may be the recipient's.
+const ACCESS_WORDS: [&str; 6] = ["sender address", "sending", "too many emails", "client host", "relay", "authenticat"];
 /// The words with which servers without enhanced statuses blame the recipient.
 const RECIPIENT_WORDS: [&str; 6] =
     ["mailbox unavailable", "invalid mailbox", "no such", "not found", "user unknown", "unknown user"];
@@ -39,14 +41,15 @@ pub fn classify(step: SmtpStep, response: &str) -> SendFailure {
 
     let is_closed = CLOSED_MAILBOX.contains(&enhanced);
     let has_recipients_status = UNKNOWN_RECIPIENT.contains(&enhanced) || (is_closed && is_at_recipient);
-    let is_mailbox_full = is_at_recipient && (enhanced == "4.2.2" || response.starts_with("552"));
+    let has_accounts_words = if is_at_recipient { mentions(&ACCESS_WORDS) } else { mentions(&ACCOUNT_WORDS) };
     let blames_account = step == SmtpStep::Data
         || response.starts_with("421")
         || response.starts_with("530")
         || is_closed
         || ACCOUNT_STATUSES.contains(&enhanced)
-        || (mentions(&ACCOUNT_WORDS) && !is_mailbox_full);
-    let has_recipients_words = is_at_recipient && response.starts_with('5') && mentions(&RECIPIENT_WORDS);
+        || has_accounts_words;
+    let has_recipients_words =
+        is_at_recipient && response.starts_with('5') && mentions(&RECIPIENT_WORDS) && !mentions(&ACCOUNT_WORDS);
 
     if (has_recipients_status && !mentions(&["sender"])) || (has_recipients_words && !blames_account) {
         SendFailure::Final(format!("the mail server did not accept the recipient: {response}"))

@@ -121,6 +121,18 @@ async fn unknown_mailboxes_delay_nobody_and_fail_once_another_mail_is_accepted()
     shop.until("FAILED", 3).await;
 }
 
+#[tokio::test]
+async fn the_links_of_invented_accounts_are_not_repeated() {
+    let shop = MailingShop::refused_with("RCPT", UNKNOWN).await;
+    let url = change("/api/v2/settings", json!({"public_url": "https://shop.example"}));
+    shop.bench.write(url.header("if-match", "*")).await.expect(200);
+
+    for name in ["a", "b", "c"] {
+        shop.bench.send(registration(&format!("{name}@example.com"))).await.expect(201);
+    }
+    shop.until("FAILED", 3).await;
+}
+
 /// zammad #1239: nothing listed the lost mails, or sent them again.
 #[tokio::test]
 async fn all_failed_mails_that_still_apply_are_resent_once() {

@@ -55,6 +55,9 @@ const ACCOUNT_CALLS_MAX: usize = 2;
 const COMBINED_MAX: usize = 20;
 /// Maximum size of combined alerts, in bytes. It fits into the shortest message of all robots.
 const COMBINED_BYTES_MAX: usize = 1_800;
+/// Age up to which a message with a final refusal is repeated while its service refuses all, in
+/// milliseconds. Providers suspend a sender that keeps trying unknown recipients.
+const FINAL_WAIT_MS: i64 = 2 * 60 * 60 * 1_000;
 /// The failures that are not recorded. The lane tries their messages again after a pause.
 const UNCOUNTED: [&str; 2] = [NO_ROBOT, NO_CHANNEL];
 const NO_ROBOT: &str = "messages wait, because their robot accepts none: the log of messages has its error";
@@ -219,7 +222,7 @@ impl MessageSender {
 
         let party =
             if is_robot(message.medium) { document.id } else { Uid::hash_of(ready.outgoing.recipient.as_bytes()) };
-        let refusal = |reason, command| CallResult::Refused(CallRefusal { reason, party, command, can_wait: true });
+        let refusal = |reason, command, can_wait| CallResult::Refused(CallRefusal { reason, party, command, can_wait });
         let result = channels::send(&self.api, &ready.channel, &ready.outgoing).await;
         match result.map_err(|failure| without_secrets(failure, &ready)) {
             Ok(receipt) => {
@@ -240,10 +243,15 @@ impl MessageSender {
             {
                 Ok(CallResult::Answered(refused_for_good(reason)))
             }
-            Err(SendFailure::Final(reason)) => Ok(refusal(reason.clone(), Some(refused_for_good(reason)))),
+            Err(SendFailure::Final(reason)) => {
+                // Anybody can cause a message about access for an invented address, and request it again.
+                let can_wait =
+                    !message.scene.audience().is_about_access() && now_ms - message.send_at.ms() < FINAL_WAIT_MS;
+                Ok(refusal(reason.clone(), Some(refused_for_good(reason)), can_wait))
+            }
             Err(SendFailure::Temporary(reason)) => {
                 let counted = self.counts_failure(&message).then(|| failure(document.id, reason.clone(), now_ms));
-                Ok(refusal(reason, counted))
+                Ok(refusal(reason, counted, true))
             }
             // The robots of a medium share a breaker, but not their outages.
             Err(SendFailure::Outage(reason)) if is_robot(message.medium) => {
