@@ -462,6 +462,12 @@ impl Customer {
         Self { email: Some(email_key(email)), code: None, revoked_index, ..self.signed_out() }
     }
 
+    /// Returns an adopted guest as the guest of its new address.
+    #[must_use]
+    pub fn settled(self) -> Self {
+        Self { code: self.email.as_deref().map(|email| Registration::Guest.code(email)), ..self }
+    }
+
     pub fn is_adopted(&self) -> bool {
         self.is_guest() && self.email.is_some() && self.code.is_none()
     }

@@ -77,6 +77,13 @@ impl GuestMove {
         let mut kept = kept_guest(view, customer)?;
         let accounts: BTreeSet<_> = kept.iter().chain(&customer.former_guests).map(|guest| guest.account_id).collect();
 
+        // A session reaches only a few former guests. The next one becomes the guest of the new address.
+        let is_confirmed = customer.new_email.as_deref() == Some(new_email);
+        let is_vacant = view.document_by_code::<Customer>(&Registration::Guest.code(new_email))?.is_none();
+        let newest = kept.as_ref().map(|guest| guest.account_id);
+        let older = customer.former_guests.iter().map(|guest| guest.account_id).filter(|id| Some(*id) != newest);
+        let settling = newest.into_iter().chain(older).nth(FORMER_GUESTS_MAX).filter(|_| is_confirmed && is_vacant);
+
         let mut requests = Vec::new();
         for account in accounts {
             let Some(document) = view.document::<Customer>(account.0.into())? else { continue };
@@ -90,13 +97,13 @@ impl GuestMove {
                 continue;
             }
 
+            let adopted = guest.adopted(new_email, revoked_index);
+            let moved = if settling == Some(account) { adopted.settled() } else { adopted };
             requests.push(DocumentRequest {
                 kind: document.kind,
                 id: Some(document.id),
                 if_version: Some(document.version),
-                operation: DocumentOperation::Put(
-                    to_json(&guest.adopted(new_email, revoked_index)).map_err(Problem::storage)?,
-                ),
+                operation: DocumentOperation::Put(to_json(&moved).map_err(Problem::storage)?),
             });
         }
         Ok(Self { kept, revoked_index, requests })

@@ -393,6 +393,31 @@ async fn a_corrected_guest_keeps_the_token_without_mail_and_any_address_changes_
     upgrading.write(post(&format!("/api/v2/customers/{account}/email"), json!({"email": NEW}))).await.expect(200);
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_customer_keeps_the_guest_orders_of_every_address_and_no_new_one_reads_a_typed_name() {
+    let (bench, mut inboxes, tea) = mailing_shop().await;
+    let template = json!({
+        "scene": "auth.change_email", "medium": "EMAIL", "language": "zh-CN", "subject": "Confirm", "body": "Hello\nFrom {{name}}",
+    });
+    bench.write(post("/api/v2/notification-templates", template)).await.expect(201);
+    let (mut ada, _) = verified_ada(&bench, &mut inboxes).await;
+
+    for pair in [ADA, "b@example.com", "c@example.com", "d@example.com", "e@example.com"].windows(2) {
+        order_of(&bench, &tea, pair[0]).await;
+        ada.send(move_to(pair[1])).await.expect(202);
+        let link = inboxes.token(pair[1], "#change=").await;
+        ada.token = text(&ada.send(confirm("customer/email", &link)).await.expect(200)["access_token"]);
+    }
+    assert_eq!(orders_of(&bench, &ada.token).await.as_array().unwrap().len(), 4);
+
+    ada.send(move_to(NEW)).await.expect(202);
+    let mut mail = inboxes.server.next_mail().await;
+    while mail.recipient != NEW {
+        mail = inboxes.server.next_mail().await;
+    }
+    assert!(mail.text.contains("Hello") && !mail.text.contains("From"), "{mail:?}");
+}
+
 /// craftcms/commerce #2203: staff could not direct the mails of a guest order to the right address.
 #[tokio::test(flavor = "multi_thread")]
 async fn guest_orders_follow_each_address_that_staff_give_their_customer() {

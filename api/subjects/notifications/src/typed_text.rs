@@ -20,7 +20,8 @@ pub fn is_committed(order: &Order) -> bool {
 
 pub fn may_quote(message: &Notification, recipient: &Customer, order: Option<&Order>) -> bool {
     let reaches_author = match message.medium {
-        Medium::Email => recipient.is_known_to_shop(),
+        // The link for a change goes to an address that nobody has proved yet.
+        Medium::Email => recipient.is_known_to_shop() && message.scene != Scene::ChangeEmail,
         Medium::Sms => recipient.registration.is_none(),
         Medium::Wechat | Medium::Inbox | Medium::Dingtalk | Medium::Wecom | Medium::Slack => true,
     };
