@@ -255,6 +255,7 @@ export default {
   'Books match for {date}': '{date}账目一致',
   '{n} message didn’t arrive|{n} messages didn’t arrive': '{n} 条消息未送达',
   'Nobody gets the e-mails for staff': '发给员工的邮件还没有收件人',
+  'Announce returns': '开启售后提醒',
   'message waiting to be sent|messages waiting to be sent': '条消息等待发送',
   'failing webhook|failing webhooks': '推送失败的 Webhook',
   'stopped provider call|stopped provider calls': '已停止的渠道调用',

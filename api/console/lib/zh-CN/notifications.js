@@ -139,7 +139,6 @@ export default {
   'Show them': '查看',
   'Send alerts to me': '把提醒发给我',
   'The messages to staff will go to {address}.': '发给员工的消息将发送到 {address}。',
-  'Announce returns': '开启售后提醒',
   'Staff will also hear of each request for a return, an exchange or a refund.': '每次有退货、换货或退款申请时，也会通知员工。',
   'OAuth token endpoint': 'OAuth 令牌终结点',
   'For Microsoft 365, instead of a password. Copy it from your app in Entra.':

@@ -8,11 +8,11 @@ import { useMissedMessages } from '../../lib/stuck-messages.js';
 import { html } from '../../lib/ui.js';
 import { Icon } from '../../components/basic.js';
 
-/** Whether a mail server has alerts for staff, and no channel has a reader for them. */
-function useLacksReader() {
-  /** @type {import('../../types').NotificationChannel[]} */
-  const channels = useResource(may('notifications:read') && '/notification-channels').data?.data ?? [];
-  const alerting = channels.filter(one => one.status === 'ACTIVE' && one.scenes.includes('ops.alert'));
+/** @typedef {import('../../types').NotificationChannel} Channel */
+
+/** Whether a mail server has alerts for staff, and no channel has a reader for them. @param {Channel[]} active */
+function lacksReader(active) {
+  const alerting = active.filter(one => one.scenes.includes('ops.alert'));
   const hasReader = alerting.some(one => one.staff_recipients.length > 0 || !['EMAIL', 'SMS'].includes(one.medium));
   return !hasReader && alerting.some(one => one.service === 'SMTP');
 }
@@ -30,10 +30,15 @@ const task = (to, text) => html`
 
 export function MessageTasks() {
   const missed = useMissedMessages();
-  const lacksReader = useLacksReader();
+  /** @type {Channel[]} */
+  const channels = useResource(may('notifications:read') && '/notification-channels').data?.data ?? [];
+  const active = channels.filter(one => one.status === 'ACTIVE');
+  const scenes = active.flatMap(one => one.scenes);
+  const omitsCases = scenes.includes('order.new') && !scenes.includes('aftersale.requested');
   const count = t('{n} message didn’t arrive|{n} messages didn’t arrive', { n: missed.length });
   return html`
     ${missed.length > 0 && task(href('/notifications', { status: missed[0].status }), count)}
-    ${lacksReader && task(href('/notifications/channels'), t('Nobody gets the e-mails for staff'))}
+    ${lacksReader(active) && task(href('/notifications/channels'), t('Nobody gets the e-mails for staff'))}
+    ${omitsCases && task(href('/notifications/channels'), t('Announce returns'))}
   `;
 }
