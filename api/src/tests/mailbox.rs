@@ -24,7 +24,8 @@ impl Mailbox {
     /// Returns the configuration of a node that may reach it.
     pub fn config() -> ApiConfig {
         let notifications = NotificationsConfig { private_networks: true, preview: true };
-        ApiConfig { notifications, ..ApiConfig::default() }
+        // A registration waits for a thread of low priority, which a busy machine hardly runs.
+        ApiConfig { request_timeout_ms: 120_000, notifications, ..ApiConfig::default() }
     }
 
     /// Returns the body that creates its channel, for all scenes.

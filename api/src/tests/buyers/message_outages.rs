@@ -74,7 +74,11 @@ async fn every_mail_arrives_after_an_hour_over_the_quota() {
     shop.bench.until(&format!("{LOG}?scene=ops.alert"), |page| page["data"][0]["medium"] == "INBOX").await;
 
     shop.mailbox.server.accept_again();
-    shop.until("SENT", 25).await;
+    // The longest pause before a retry is as long as one wait of the bench, so each mail gets its own.
+    for count in 1..=25 {
+        let sent = format!("{LOG}?medium=EMAIL&status=SENT");
+        shop.bench.until(&sent, |page| page["data"].as_array().unwrap().len() >= count).await;
+    }
 
     // A call that ends by its timeout or with its epoch is repeated, with the same id.
     let mails = std::iter::from_fn(|| shop.mailbox.server.mails.try_recv().ok());

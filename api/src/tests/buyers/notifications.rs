@@ -25,8 +25,8 @@ const LOG: &str = "/api/v2/notifications";
 const STAFF_ADDRESS: &str = "team@example.com";
 
 fn previewing() -> ApiConfig {
-    let mut config = ApiConfig::default();
-    config.notifications.preview = true;
+    let mut config = Mailbox::config();
+    config.notifications.private_networks = false;
     config
 }
 
