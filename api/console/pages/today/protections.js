@@ -22,6 +22,7 @@ const labels = () => ({
   line_quantity_max: t('Limit on units per order'),
   bank_transfer_max_minor: t('Largest order by transfer'),
   bank_transfer_overtime: t('Seven days to pay by transfer'),
+  early_cash_needs_amount: t('Cash before the last parcel needs its amount'),
   cash_on_delivery_listed_only: t('Cash on delivery limited by currency'),
   coupons_per_order_max: t('One coupon per order'),
   free_skus_blocked: t('Items priced at 0 are only gifts'),
