@@ -201,6 +201,7 @@ export const otherFields = () => ({
   flash_sale_id: t('Flash sale'),
   format_name: t('Format'),
   four_eyes: t('Staff can’t approve their own requests'),
+  refunds_daily_limit_minor: t('Refunds without approval, per day'),
   waived_daily_limit_minor: t('Daily limit on discounts in manual orders'),
   page: t('Page that a message opens'),
   parameters: t('Fields of the template'),
