@@ -183,7 +183,8 @@ fn put_root_files(files: Value) -> Ask {
     ask(Method::PUT, "/api/v2/config/root-files").json(&json!({"files": files})).header("if-match", "*")
 }
 
-/// eggjs/egg#2316, WildDogTeam/wilddog-doc2#29: there was no place for WeChat's file.
+/// eggjs/egg#2316, WildDogTeam/wilddog-doc2#29, fex-team/yog2#194: there was no place for WeChat's file.
+/// chaitin/PandaWiki#324: nor for Baidu's, which ends in `.html`.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_closed_shop_serves_the_files_that_verify_its_domain_as_plain_text() {
     let bench = Bench::start().await;

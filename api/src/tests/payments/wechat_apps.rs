@@ -168,6 +168,7 @@ async fn shipments_of_a_mini_program_reach_wechat_or_the_dead_letters() {
     assert_eq!(revisions(), before);
 }
 
+/// easywechat #1002: the signed scheme came from the request. codcodog/Blog #37: one signature served all pages.
 #[tokio::test(flavor = "multi_thread")]
 async fn pages_of_the_shop_are_signed_as_in_wechats_example() {
     let wechat = FakeOrderShipping::start();
@@ -181,7 +182,8 @@ async fn pages_of_the_shop_are_signed_as_in_wechats_example() {
         shop.write(ask(Method::PATCH, path).json(&body).header("if-match", "*")).await.expect(200);
     }
     let sign = |path: &str| post("/api/v2/auth/wechat/js-config", json!({"path": path})).without("authorization");
-    let config = shop.send(sign("/agent?lang=en")).await.expect(200);
+    shop.send(sign("/agent")).await.expect(200);
+    let config = shop.send(sign("/agent?lang=en").header("x-forwarded-proto", "http")).await.expect(200);
     check_invalid(&shop.send(sign(".other.example/")).await, "/path");
 
     let client = wechat_apps(&shop.state, &shop.state.shop.read_local().unwrap()).unwrap().remove(0).client;
@@ -194,6 +196,7 @@ async fn pages_of_the_shop_are_signed_as_in_wechats_example() {
     assert_eq!(wechat.books().issued_tickets, 1);
 }
 
+/// wechatpay-java #330: a web page could not open the confirmation of a transfer.
 #[tokio::test(flavor = "multi_thread")]
 async fn only_the_agents_portal_may_load_wechats_script() {
     let bench = Bench::start().await;
