@@ -11,6 +11,7 @@ import { Empty } from '../components/state.js';
 /** @param {string} reason */
 function limitLink(reason) {
   const [text, path] = {
+    HELD_UNPAID: [t('Unpaid orders hold the stock'), '/settings/checkout'],
     UNPAID_STOCK: [t('More units than unpaid orders may hold'), '/settings/checkout'],
     LINE_QUANTITY: [t('More units of one item than an order may have'), '/settings/checkout'],
     TOTAL_ABOVE: [t('Above the largest order by transfer or on delivery'), '/settings/payments'],

@@ -109,4 +109,5 @@ export default {
   'Check the marked field|Check the {n} marked fields': '请检查标出的 {n} 处',
   Promotions: '促销活动',
   Payments: '收款',
+  'Unpaid orders hold the stock': '库存被未付款订单占用',
 };

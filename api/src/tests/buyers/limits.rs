@@ -638,7 +638,7 @@ async fn the_proposed_defaults_sell_a_small_stock_by_transfer_and_wait_a_week() 
     let expires: jiff::Timestamp = text(&order["expire_time"]).parse().unwrap();
     assert!(expires.as_second() - jiff::Timestamp::now().as_second() > 167 * 3_600, "{order}");
     guest_orders(&bench, ("bob@example.com", "198.51.100.1"), (&barrow, 2), TRANSFER).await.expect(201);
-    assert_eq!(refused_carts(&bench).await, json!([]));
+    assert_eq!(refused_carts(&bench).await[0]["reasons"], json!(["HELD_UNPAID"]), "the first cart");
 }
 
 /// A limit that the buyer was not shown: Automattic/woocommerce-payments#5883 and #7485.

@@ -24,6 +24,7 @@ use agora_domain::{
     document::{DocumentBody, DocumentId},
     order::PaymentMethod,
     people::Permission,
+    quota::QuotaKey,
 };
 use serde_json::{Value, json};
 
@@ -97,7 +98,8 @@ fn refused_carts(api: &ApiState, view: &ReadView) -> ApiResult<Vec<Value>> {
         lines_left = lines_left.saturating_sub(cart.lines.len());
 
         let Ok(quote) = api.shop.quote(view, &purchase_of(&cart), &options)? else { continue };
-        let reasons = reasons_against(&quote, &rules, &methods);
+        let mut reasons = reasons_against(&quote, &rules, &methods);
+        reasons.extend(is_held_unpaid(view, &quote)?.then(|| "HELD_UNPAID".to_owned()));
         if reasons.is_empty() {
             continue;
         }
@@ -111,6 +113,16 @@ fn refused_carts(api: &ApiState, view: &ReadView) -> ApiResult<Vec<Value>> {
         }));
     }
     Ok(refused)
+}
+
+/// Whether the cart lacks goods, but only those that unpaid orders of visitors hold.
+fn is_held_unpaid(view: &ReadView, quote: &Quote) -> ApiResult<bool> {
+    for shortage in &quote.shortages {
+        if shortage.available + view.quota_used(QuotaKey::UnpaidUnits(shortage.sku))? < shortage.requested {
+            return Ok(false);
+        }
+    }
+    Ok(!quote.shortages.is_empty())
 }
 
 /// Returns nothing if the cart can be ordered, or if its goods are missing anyway.
