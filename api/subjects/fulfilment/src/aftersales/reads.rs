@@ -115,7 +115,7 @@ fn show(call: &Call, view: &ReadView, mut case: Aftersale, document: &Document) 
     }
 
     let mut paid_out = None;
-    if call.caller.account.is_none() {
+    if call.caller.account.is_none() && case.may_take_back() {
         let orders = view.order_with_originals(case.order_id)?;
         paid_out = view.paid_out_commission(document.id, &case, &orders, call.api.shop.rules()?.pricing.set())?;
     }
