@@ -87,6 +87,7 @@ fn stored_contents_are_read_and_written_unchanged() {
         ]),
         check::<CheckoutSettings>(&[
             r#"{"payment_methods":["balance","cash_on_delivery","bank_transfer","mock"],"cash_on_delivery_max_minor":200000,"bank_details":"","flash_order_overtime":"5m","bank_transfer_overtime":"3d","confirm_overtime":"10d","finish_overtime":null,"public_checkout":true}"#,
+            r#"{"payment_methods":["balance","cash_on_delivery","bank_transfer","mock"],"cash_on_delivery_max_minor":200000,"bank_details":"","flash_order_overtime":"5m","bank_transfer_overtime":"3d","confirm_overtime":"10d","finish_overtime":null,"public_checkout":true,"early_cash_needs_amount":true}"#,
             r#"{"payment_methods":["mock"],"cash_on_delivery_max_minor":200000,"bank_details":"","flash_order_overtime":"5m","bank_transfer_overtime":"3d","confirm_overtime":"10d","finish_overtime":null,"public_checkout":true,"cash_on_delivery_max":{"USD":30000},"cash_on_delivery_listed_only":true,"bank_transfer_max_minor":2000000,"unpaid_share_max_bps":5000,"unpaid_orders_per_network_max":10,"abandoned_holds_max":3,"line_quantity_max":100,"coupons_per_order_max":1,"free_skus_blocked":true,"paused_shipping_blocked":true,"countries":["CN","HK"],"consent":"CHECKBOX"}"#,
             r#"{"payment_methods":["mock"],"cash_on_delivery_max_minor":200000,"bank_details":"","flash_order_overtime":"5m","bank_transfer_overtime":"3d","confirm_overtime":"10d","finish_overtime":null,"public_checkout":true,"cash_on_delivery_max":{"USD":30000},"cash_on_delivery_listed_only":true,"bank_transfer_max_minor":2000000,"unpaid_share_max_bps":5000,"unpaid_orders_per_network_max":10,"abandoned_holds_max":3,"line_quantity_max":100,"coupons_per_order_max":1,"free_skus_blocked":true,"unproven_profiles_removed":true,"countries":["CN","HK"],"consent":"CHECKBOX"}"#,
             r#"{"payment_methods":["mock"],"cash_on_delivery_max_minor":200000,"bank_details":"","flash_order_overtime":"5m","bank_transfer_overtime":"7d","confirm_overtime":"10d","finish_overtime":null,"public_checkout":true,"unpaid_allowance_units":20}"#,
@@ -218,6 +219,7 @@ fn stored_contents_are_read_and_written_unchanged() {
         ]),
         check::<RefundSettings>(&[
             r#"{"approval_above_minor":50000}"#,
+            r#"{"approval_above_minor":50000,"refunds_daily_limit_minor":200000}"#,
             r#"{"approval_above_minor":50000,"waived_daily_limit_minor":200000}"#,
             r#"{"approval_above_minor":50000,"test_money_blocked":true}"#,
             r#"{"approval_above_minor":50000,"wechat_payouts_limited":true}"#,
