@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use agora_domain::{
     AccountCommand, Change, Entity, Kind, Money, Order, OrderCommand, OrderStatus, Rejection, SkuId,
-    document::TERMS_LEVEL,
+    document::{CodedRefusal, RefusalCode, TERMS_LEVEL},
     order::{Part, PaymentMethod},
     purchase::{Destination, OrderEdit, Purchase},
     quota::QuotaKey,
@@ -13,6 +13,7 @@ use agora_domain::{
     stock::{SkuPolicies, units_of},
     transaction::Outcome,
 };
+use serde_json::json;
 
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt, granted},
@@ -66,6 +67,7 @@ pub(super) async fn edit(
         let purchase = edited(&order, edit);
         let quote = checked_quote(checkout, &view, &rules, &purchase, &own, admitted, order.restock_of().is_some())?;
         check_cash_on_delivery(&view, &rules, &order, &quote)?;
+        check_place_of_additions(&view, &order, &quote)?;
         let manual = manual_part(checkout, &rules, &purchase, &quote, Some(&order))?;
         (order, quote, manual)
     };
@@ -178,4 +180,20 @@ fn check_cash_on_delivery(view: &ReadView, rules: &ShopRules, order: &Order, quo
         return Ok(());
     }
     check(&rules.checkout).map_err(|refusal| Halt::Refuse(refusal.into(), view.index()))
+}
+
+/// Additions follow the address, but would keep the tax and the fee of the old place.
+fn check_place_of_additions(view: &ReadView, order: &Order, quote: &Quote) -> FlowResult<()> {
+    let new = &quote.priced.bill;
+    for id in order.additions() {
+        let Some(addition) = view.order(id)?.filter(|one| one.status().holds_stock()) else { continue };
+        let stays = order.address().is_some_and(|old| old.country == new.country && old.region == new.region);
+        let is_priced_there = addition.bill().is_none_or(|old| old.country == new.country && old.region == new.region);
+        if !stays && !is_priced_there {
+            let detail = "an addition is priced for another place: cancel it, and add its items with this edit";
+            let refusal = CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({"order_no": id.number()}));
+            return Err(Halt::Refuse(refusal.into(), view.index()));
+        }
+    }
+    Ok(())
 }

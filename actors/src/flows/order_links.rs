@@ -32,7 +32,8 @@ pub(super) async fn follow(checkout: &Checkout<'_>, decided: &mut Decided) -> Fl
         let becomes_ready = !was_ready && OrderStatus::TO_SHIP.contains(&after.status());
         let Some(first) = after.adds_to().filter(|_| becomes_ready) else { continue };
         let first = Box::pin(add_step(checkout, first, OrderCommand::Use, decided)).await?.after;
-        if first.stops_additions() {
+        let has_missed_parcel = first.status().is_shipped();
+        if first.stops_additions() || has_missed_parcel {
             add_if_allowed(checkout, &after, OrderCommand::Staff(StaffOrderAction::Hold(None)), decided).await?;
         }
     }
@@ -46,7 +47,9 @@ async fn add_if_allowed(
     command: OrderCommand,
     decided: &mut Decided,
 ) -> FlowResult<()> {
-    if Order::decide(Some(addition), &command).is_ok() {
+    let is_waiting = addition.status().holds_stock() && !addition.was_shipped();
+    let must_move = is_waiting && matches!(command, OrderCommand::ChangeAddress { .. });
+    if must_move || Order::decide(Some(addition), &command).is_ok() {
         Box::pin(add_step(checkout, addition.id, command, decided)).await?;
     }
     Ok(())

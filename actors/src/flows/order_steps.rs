@@ -64,16 +64,7 @@ pub(super) async fn ship(checkout: &Checkout<'_>, order: OrderId, details: Shipp
     let settings = agreed_settings(checkout, order)?;
     let closes_plain = settings.finish_overtime.is_some();
     let overtimes = (checkout.journal.feature_level() >= SELLING_LEVEL).then(|| settings.overtimes());
-    let command = OrderCommand::Ship { details, overtimes, closes_plain };
-    let mut decided = Decided::nothing(Outcome::Order(order), 0);
-    let first = add_step(checkout, order, command.clone(), &mut decided).await?.before;
-
-    for addition in use_additions(checkout, &first, &mut decided).await? {
-        if addition.packed_at(&first, &checkout.applied_rules()?.policies).is_some() {
-            Box::pin(add_step(checkout, addition.id, command.clone(), &mut decided)).await?;
-        }
-    }
-    Ok(decided)
+    move_order(checkout, order, OrderCommand::Ship { details, overtimes, closes_plain }).await
 }
 
 /// Decides one step of an order, together with all its effects.

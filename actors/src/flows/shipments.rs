@@ -1,13 +1,14 @@
 //! Flows of shipments. The order's step moves the stock; the shipment's document and the claim of
 //! its tracking number change in the same transaction.
 //!
-//! A paid addition leaves in the parcel of its first order, with a shipment that follows that parcel's.
+//! An addition that is packed with its first order gets a shipment that follows that parcel's. The request
+//! names it, because it may have been paid after the parcel was sealed.
 
 use std::sync::Arc;
 
 use agora_domain::{
-    Order, OrderCommand, Uid,
-    document::{DocumentBody, DocumentOperation, TERMS_LEVEL},
+    Order, OrderCommand, OrderId, Uid,
+    document::{CodedRefusal, DocumentBody, DocumentOperation, RefusalCode, TERMS_LEVEL},
     fulfilment::{
         CarrierAccount, CarrierCode, CarrierResult, CarrierService, NewShipment, Shipment, ShipmentAction,
         ShipmentRequest, Tracking, TrackingNo, TrackingReport,
@@ -16,6 +17,7 @@ use agora_domain::{
     order::ParcelRequest,
     transaction::Outcome,
 };
+use serde_json::json;
 
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
@@ -30,11 +32,8 @@ use crate::{
 
 pub(super) async fn request(checkout: &Checkout<'_>, request: &ShipmentRequest) -> FlowResult<Decided> {
     match request {
-        ShipmentRequest::Create(new) => {
-            let mut decided = Decided::nothing(Outcome::None, 0);
-            decided.outcome = Outcome::Document(add(checkout, new, None, &mut decided).await?);
-            Ok(decided)
-        }
+        ShipmentRequest::Create(new) => ship(checkout, new, &[]).await,
+        ShipmentRequest::CreateWith { shipment, additions } => ship(checkout, shipment, additions).await,
         ShipmentRequest::Correct { shipment, carrier, tracking_no } => {
             let tracking = start_tracking(checkout, carrier, Some(tracking_no))?;
             let action = if checkout.journal.feature_level() >= TERMS_LEVEL {
@@ -65,27 +64,39 @@ pub(super) async fn add(
     case: Option<Uid>,
     decided: &mut Decided,
 ) -> FlowResult<Uid> {
-    let (id, shipment, first) = send(checkout, new, case, decided).await?;
-    change_number(checkout, id, None, shipment.tracking.claim_name(), decided).await?;
-    create(checkout, id, &shipment, decided).await?;
-
-    let location = Some(shipment.location_id);
-    for addition in use_additions(checkout, &first, decided).await? {
-        if addition.packed_at(&first, &checkout.applied_rules()?.policies) == location {
-            let whole = NewShipment { order: addition.id, lines: Vec::new(), location, ..new.clone() };
-            let (inner_id, inner, _) = Box::pin(send(checkout, &whole, None, decided)).await?;
-            let inner = Shipment { packed_with: Some(id.into()), ..inner };
-            Box::pin(create(checkout, inner_id, &inner, decided)).await?;
-        }
-    }
+    let (id, ..) = send(checkout, new, case, None, decided).await?;
     Ok(id)
 }
 
-/// Adds the order's step. Returns the id and the content of its shipment, and the order before the step.
+async fn ship(checkout: &Checkout<'_>, new: &NewShipment, named: &[OrderId]) -> FlowResult<Decided> {
+    let mut decided = Decided::nothing(Outcome::None, 0);
+    let (id, shipment, first) = send(checkout, new, None, None, &mut decided).await?;
+    decided.outcome = Outcome::Document(id);
+
+    let location = Some(shipment.location_id);
+    let rules = checkout.applied_rules()?;
+    let mut packed = use_additions(checkout, &first, &mut decided).await?;
+    packed.retain(|one| named.contains(&one.id) && one.packed_at(&first, &rules.policies) == location);
+    if let Some(other) = named.iter().find(|id| packed.iter().all(|one| one.id != **id)) {
+        let detail =
+            format!("order {} is no paid addition that can join this parcel: take its items out", other.number());
+        let refusal = CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({"order_no": other.number()}));
+        return Err(Halt::Refuse(refusal.into(), 0));
+    }
+
+    for addition in packed {
+        let whole = NewShipment { order: addition.id, lines: Vec::new(), location, ..new.clone() };
+        Box::pin(send(checkout, &whole, None, Some(id), &mut decided)).await?;
+    }
+    Ok(decided)
+}
+
+/// Returns the id and the content of the new shipment, and its order before the step.
 async fn send(
     checkout: &Checkout<'_>,
     new: &NewShipment,
     case: Option<Uid>,
+    outer: Option<Uid>,
     decided: &mut Decided,
 ) -> FlowResult<(Uid, Shipment, Arc<Order>)> {
     let (id, rules) = (checkout.ids.next(checkout.now_ms, checkout.reign), checkout.applied_rules()?);
@@ -108,8 +119,10 @@ async fn send(
         note: new.note.clone(),
         created_by: new.by.clone(),
         tracking: start_tracking(checkout, &new.carrier, new.tracking_no.as_ref())?,
-        packed_with: None,
+        packed_with: outer.map(Into::into),
     };
+    change_number(checkout, id, None, claim_of(&shipment), decided).await?;
+    create(checkout, id, &shipment, decided).await?;
     Ok((id, shipment, step.before))
 }
 

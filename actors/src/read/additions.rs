@@ -8,7 +8,7 @@ use agora_storage::Result;
 use super::ReadView;
 
 impl ReadView {
-    /// Returns the additions that leave with an order, each with its location.
+    /// Returns the additions that can leave with an order, each with its location.
     ///
     /// # Errors
     /// Storage errors.

@@ -8,7 +8,7 @@ use super::{
     tracking::TrackingReport,
 };
 use crate::{
-    document::FULFILMENT_LEVEL,
+    document::{FULFILMENT_LEVEL, TERMS_LEVEL},
     id::{OrderId, Uid},
     order::LineUnits,
     sku::LocationId,
@@ -19,6 +19,7 @@ pub enum ShipmentRequest {
     Create(NewShipment),
     Correct { shipment: Uid, carrier: CarrierCode, tracking_no: TrackingNo },
     Track { shipment: Uid, report: TrackingReport },
+    CreateWith { shipment: NewShipment, additions: Vec<OrderId> },
 }
 
 impl ShipmentRequest {
@@ -26,6 +27,7 @@ impl ShipmentRequest {
         match self {
             Self::Create(_) | Self::Correct { .. } => FULFILMENT_LEVEL,
             Self::Track { report, .. } => report.required_level(),
+            Self::CreateWith { .. } => TERMS_LEVEL,
         }
     }
 }

@@ -27,7 +27,7 @@ impl Order {
         self.parts.iter().filter_map(|(_, part)| if let Part::Addition(id) = part { Some(*id) } else { None })
     }
 
-    /// Returns the location from which this addition leaves, whole, in the next parcel of `first`.
+    /// Returns the location from which this addition can leave, whole, in a parcel of `first`.
     /// One with cash on delivery needs a label of its own.
     pub fn packed_at(&self, first: &Self, policies: &SkuPolicies) -> Option<LocationId> {
         let is_ready = self.status() == OrderStatus::Paid

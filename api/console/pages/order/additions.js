@@ -21,9 +21,11 @@ function Linked({ order, no }) {
   const areReady = other && [order, other].every(isToShip);
   const differ = areReady && JSON.stringify(order.address) !== JSON.stringify(other.address);
   const isHeld = order.adds_to && order.status === 'ON_HOLD';
-  const advice = isHeld
-    ? t('Check the first order before you release this one. Its shipping fee may not cover a parcel of its own.')
-    : differ && t('Their addresses differ.');
+  const isLeftBehind = order.adds_to && isToShip(order) && other && other.fulfilment_status !== 'UNFULFILLED';
+  const advice =
+    (isHeld && t('Check the first order before you release this one. Its shipping fee may not cover a parcel of its own.')) ||
+    (isLeftBehind && t('The first order has left. Check whether these items were in its parcel.')) ||
+    (differ && t('Their addresses differ.'));
   return html`
     <${Banner}
       text=${order.adds_to ? t('These items were added to another order.') : t('Items were added to this order.')}
@@ -45,3 +47,10 @@ export function AddedItems({ added = [], location }) {
   if (!items.length) return null;
   return html`<${Banner} tone="warn" text=${t('Also pack these added items')} detail=${items.join(' · ')} />`;
 }
+
+/**
+ * Returns the numbers of the additions that `AddedItems` shows, for the request that ships them.
+ * @param {import('../../types').PendingOrder['added']} added @param {string} location
+ */
+export const additionsAt = (added, location) =>
+  added && [...new Set(added.filter(one => one.location_id === location).map(one => one.order_no))];

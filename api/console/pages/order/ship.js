@@ -15,7 +15,7 @@ import { LocationField } from '../../components/locations.js';
 import { ActionDialog, Dialog } from '../../components/overlay.js';
 import { checkAddresses, parcelFields, shipWhole, usualCarrier } from '../../components/shipping.js';
 import { Banner, Loading, Reason } from '../../components/state.js';
-import { AddedItems, AdditionNotices } from './additions.js';
+import { AddedItems, AdditionNotices, additionsAt } from './additions.js';
 
 /** @typedef {import('../../types').PendingOrder} Pending */
 /** @typedef {{ onClose: () => void, onDone: () => void }} Callbacks */
@@ -79,6 +79,7 @@ function ParcelForm({ order, parcels, added, carrier, onClose, onDone }) {
   const body = {
     order_no: order.order_no,
     lines,
+    additions: additionsAt(added, values.location_id),
     location_id: values.location_id,
     carrier: values.carrier,
     tracking_no: values.tracking_no.trim() || undefined,

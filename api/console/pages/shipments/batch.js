@@ -19,7 +19,7 @@ import {
   usualCarrier,
 } from '../../components/shipping.js';
 import { Banner } from '../../components/state.js';
-import { AddedItems } from '../order/additions.js';
+import { AddedItems, additionsAt } from '../order/additions.js';
 
 /** Maximum number of parcels in one request, and in one PDF. */
 const BATCH_MAX = 100;
@@ -52,7 +52,11 @@ export function BatchDialog({ pending, onClose }) {
   const packed = new Set(pending.flatMap(one => one.added ?? []).map(item => item.order_no));
   const separate = pending.filter(one => !packed.has(one.order.order_no));
   const proposed = separate.flatMap(({ order, parcels, added, carrier: own }) =>
-    parcels.map(parcel => ({ order, parcel, added, own, number: '', fault: '' })),
+    parcels.map(parcel => {
+      // A second parcel from the same location has the backorders.
+      const isFirst = parcel === parcels.find(one => one.location_id === parcel.location_id);
+      return { order, parcel, added: isFirst ? added : undefined, own, number: '', fault: '' };
+    }),
   );
   const [rows, setRows] = useState(proposed.slice(0, BATCH_MAX));
   const [shipped, setShipped] = useState(/** @type {{ id?: string }[]} */ ([]));
@@ -66,9 +70,10 @@ export function BatchDialog({ pending, onClose }) {
     try {
       await checkAddresses(rows.map(row => row.order));
       const results = await shipAll(
-        rows.map(({ order, parcel, own, number }) => ({
+        rows.map(({ order, parcel, added, own, number }) => ({
           order_no: order.order_no,
           ...parcel,
+          additions: additionsAt(added, parcel.location_id),
           carrier: carrierFor(own),
           tracking_no: number.trim() || undefined,
         })),

@@ -27,10 +27,16 @@ impl Merchant {
     }
 
     /// Returns the path of the new shipment.
-    async fn send_parcel(&self, order: &Value) -> String {
-        let parcel = json!({"order_no": order["order_no"], "carrier": "dhl", "tracking_no": "JD1", "note": "Ring Ada"});
-        self.bench.write(post("/api/v2/shipments", parcel)).await.expect(201);
+    async fn send_parcel(&self, order: &Value, additions: &[&Value]) -> String {
+        self.try_parcel(order, additions).await.expect(201);
         self.parcel_of(order).await
+    }
+
+    async fn try_parcel(&self, order: &Value, additions: &[&Value]) -> Got {
+        let mut parcel =
+            json!({"order_no": order["order_no"], "carrier": "dhl", "tracking_no": "JD1", "note": "Ring Ada"});
+        parcel["additions"] = additions.iter().map(|one| one["order_no"].clone()).collect();
+        self.bench.write(post("/api/v2/shipments", parcel)).await
     }
 
     async fn parcel_of(&self, order: &Value) -> String {
@@ -66,8 +72,7 @@ async fn a_buyer_pays_only_for_the_added_items_and_the_larger_parcel() {
 
     shop.step(&added, "pay", json!({"provider": "balance"})).await;
     assert_eq!(shop.bench.books().await, json!({"sales_revenue": -2_600, "shipping_income": -700}));
-    shop.step(&first, "ship", json!({"carrier": "manual", "tracking_no": "ONE-PARCEL"})).await;
-    assert!(shop.read(&path_of(&added)).await.to_string().contains("ONE-PARCEL"));
+    shop.send_parcel(&first, &[&added]).await;
     assert_eq!(shop.bench.stock(&tea).await, (97, 0, 97));
 }
 
@@ -131,7 +136,9 @@ async fn a_paid_addition_is_picked_packed_and_tracked_with_the_first_order() {
     let both = format!("{},{number}", text(&forgotten["order_no"]));
     shop.assert_one_page_with_cup(&format!("{pending}/packing-slips?order_nos={both}")).await;
 
-    let outer = shop.send_parcel(&first).await;
+    let after_sealing = shop.add_paid(&first, &cup).await;
+    shop.try_parcel(&first, &[&unpaid]).await.problem(409, "INVALID_TRANSITION");
+    let outer = shop.send_parcel(&first, &[&packed, &forgotten]).await;
     assert_eq!(shop.statuses(&orders).await, "SHIPPED SHIPPED SHIPPED CREATED");
     assert_eq!(shop.bench.stock(&tea).await, (98, 1, 97));
     shop.assert_one_page_with_cup(&format!("{outer}/packing-slip")).await;
@@ -143,6 +150,9 @@ async fn a_paid_addition_is_picked_packed_and_tracked_with_the_first_order() {
     let delivery = post(&format!("{}/events", shop.parcel_of(&packed).await), json!({"status": "DELIVERED"}));
     assert_eq!(shop.bench.write(delivery).await.expect(200)["tracking_no"], "JD3");
     assert_eq!(shop.statuses(&orders).await, "DELIVERED DELIVERED SHIPPED CREATED");
+
+    shop.step(&unpaid, "pay", json!({"provider": "balance"})).await;
+    assert_eq!(shop.statuses(&[&after_sealing, &unpaid]).await, "PAID ON_HOLD");
 }
 
 #[tokio::test]
@@ -160,8 +170,7 @@ async fn a_hold_reaches_the_additions_and_its_release_leaves_their_own_holds() {
     assert_eq!(shop.statuses(&additions).await, "ON_HOLD ON_HOLD ON_HOLD");
 
     shop.step(&first, "release", json!({})).await;
-    shop.step(&first, "ship", json!({})).await;
-    assert_eq!(shop.statuses(&additions).await, "SHIPPED SHIPPED ON_HOLD");
+    assert_eq!(shop.statuses(&additions).await, "PAID PAID ON_HOLD");
 }
 
 #[tokio::test]
@@ -176,8 +185,10 @@ async fn additions_with_cash_on_delivery_share_its_maximum_and_the_address_of_an
         shop.try_step(&first, step, more).await.problem(409, "PAYMENT_METHOD_UNAVAILABLE");
     }
 
-    shop.step(&first, "lines:edit", json!({"items": items(&[(&lamp, 1)]), "address": address_in("FR")})).await;
-    assert_eq!(shop.read(&path_of(&added)).await["address"]["country"], "FR");
+    let moved_to = |country| json!({"items": items(&[(&lamp, 1)]), "address": address_in(country)});
+    shop.try_step(&first, "lines:edit", moved_to("FR")).await.problem(409, "INVALID_TRANSITION");
+    shop.step(&first, "lines:edit", moved_to("CN")).await;
+    assert_eq!(shop.read(&path_of(&added)).await["address"]["line1"], "Street 1");
 }
 
 #[tokio::test]
@@ -204,8 +215,9 @@ async fn the_goods_of_the_parcel_count_for_the_agreed_free_shipping_without_the_
     shop.amend(&shop.path_in("shipping-templates").await, by_units(900)).await;
     shop.bench.archive_feed().await.fail();
 
-    assert_eq!([total(&shop.add_paid(&first, &tea).await), total(&shop.add_paid(&first, &tea).await)], [1_100, 1_000]);
-    shop.send_parcel(&first).await;
+    let added = [shop.add_paid(&first, &tea).await, shop.add_paid(&first, &tea).await];
+    assert_eq!(added.each_ref().map(total), [1_100, 1_000]);
+    shop.send_parcel(&first, &added.each_ref()).await;
     assert_eq!(shop.bench.stock(&tea).await, (97, 0, 97));
 }
 
@@ -216,7 +228,7 @@ async fn an_erasure_removes_what_an_addition_has_copied() {
     let shop = Merchant { buyer: shop.bench.account(2_000).await, ..shop };
     let first = shop.buy(&[(&tea, 1)], json!({"address": address_in("DE"), "billing": {"company": "Teehaus"}})).await;
     let added = shop.add_paid(&first, &tea).await;
-    shop.send_parcel(&first).await;
+    shop.send_parcel(&first, &[&added]).await;
     for order in [&first, &added] {
         shop.step(order, "confirm-receipt", json!({})).await;
     }

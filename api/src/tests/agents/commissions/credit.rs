@@ -183,7 +183,7 @@ async fn an_addition_earns_its_own_reward_and_loses_it_with_its_return() {
         let more = json!({"items": items(&[(&trade.tea, 1)])});
         let added = text(&trade.create(&format!("orders/{first}/lines:add"), more).await["order_no"]);
         trade.step(&added, "pay", json!({"provider": "balance"})).await;
-        trade.step(&first, "ship", json!({})).await;
+        trade.create("shipments", json!({"order_no": first, "carrier": "manual", "additions": [added]})).await;
         assert_eq!(trade.state(&added).await, format!("PENDING {unit_minor} 0"));
 
         let refund = trade.take_back(&trade.open_case(&added, "RETURN_REFUND", one_unit()).await).await;

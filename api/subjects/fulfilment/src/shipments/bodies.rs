@@ -30,6 +30,7 @@ pub fn schemas() -> Value {
         "NewShipment": body([
             ("order_no", order_no()),
             ("lines?", up_to(ITEMS_MAX, line)),
+            ("additions?", json!({"type": "array", "items": order_no(), "maxItems": ITEMS_MAX})),
             ("location_id?", location_id()),
             ("carrier", string()),
             ("tracking_no?", string()),
@@ -46,6 +47,7 @@ pub fn schemas() -> Value {
 pub struct ParcelBody {
     order_no: String,
     lines: Option<Vec<Object<LineUnitsBody>>>,
+    additions: Option<Vec<String>>,
     location_id: Option<String>,
     carrier: String,
     tracking_no: Option<String>,
@@ -64,16 +66,27 @@ impl ParcelBody {
         let location = self.location_id.and_then(|text| check.location(format_args!("{at}/location_id"), &text));
         let carrier = check.parsed(format_args!("{at}/carrier"), &self.carrier);
         let tracking_no = self.tracking_no.and_then(|text| check.parsed(format_args!("{at}/tracking_no"), &text));
+
+        let named = self.additions.unwrap_or_default();
+        if named.len() > ITEMS_MAX {
+            check.wrong(
+                format_args!("{at}/additions"),
+                "WRONG_LENGTH",
+                format_args!("must have at most {ITEMS_MAX} numbers"),
+            );
+            return None;
+        }
+        let mut additions = Vec::new();
+        for (row, number) in named.iter().enumerate() {
+            additions.extend(check.order_no(format_args!("{at}/additions/{row}"), number));
+        }
+
         let (note, by) = (check.text(format_args!("{at}/note"), self.note)?, by.to_owned());
-        Some(ShipmentRequest::Create(NewShipment {
-            order: order?,
-            lines,
-            location,
-            carrier: carrier?,
-            tracking_no,
-            note,
-            by,
-        }))
+        let shipment = NewShipment { order: order?, lines, location, carrier: carrier?, tracking_no, note, by };
+        if additions.is_empty() {
+            return Some(ShipmentRequest::Create(shipment));
+        }
+        Some(ShipmentRequest::CreateWith { shipment, additions })
     }
 }
 
