@@ -32,6 +32,12 @@ async function orderByTransfer() {
   return { order_no, path: `/orders/${order_no}` };
 }
 
+/** @param {number} count */
+async function choosePhotos(count) {
+  const photo = { name: 'tin.png', mimeType: 'image/png', buffer: await page.locator('h1').screenshot() };
+  await page.getByLabel('Photos from the buyer').setInputFiles(Array(count).fill(photo));
+}
+
 async function openConsole(path, options = {}) {
   await visit({ bypassCSP: true, ...options });
   await signIn();
@@ -171,7 +177,7 @@ test('a transfer is confirmed on its own page, and a case with a photo leaves th
   await fromMenu('Return or exchange');
   await dialog().getByRole('spinbutton').fill('1');
   await fill('Reason', 'Dented');
-  await page.getByLabel('Photos from the buyer').setInputFiles(new URL('../docs/images/storefront.jpg', root).pathname);
+  await choosePhotos(1);
   await assertAccessible('a new case');
   await press('Open case', dialog());
   await said('Case opened');

@@ -58,7 +58,7 @@ test('an owner sets limits, and a buyer reads why an order is not possible', asy
   assert.ok(await button('Go to checkout').isDisabled());
   await setQuantity(6);
   await page.goto(`${home}/checkout`);
-  await see('We can’t hold this many units without payment');
+  await see(/We can hold at most 5 × “<i>Tea .*” without payment/);
   assert.equal(await page.getByRole('radio', { name: /Cash on delivery|Bank transfer/ }).count(), 0);
 });
 
