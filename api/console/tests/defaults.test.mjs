@@ -190,3 +190,36 @@ test('a transfer is confirmed on its own page, and a case with a photo leaves th
   await dialog().waitFor({ state: 'detached' });
   assert.equal((await api('GET', path)).refunded.amount, 10_000);
 });
+
+test('staff exchange for another product, and appeal with a photo', async () => {
+  const { order_no, path } = await orderByTransfer();
+  const { sku } = await product(5, 12_000);
+  const [other] = (await api('GET', `/stock?sku_id_in=${sku}`)).data;
+  await api('POST', `${path}/confirm-payment`, { provider: 'bank_transfer' });
+  await api('POST', `${path}/ship`, {});
+
+  await openConsole(path, PHONE);
+  await fromMenu('Return or exchange');
+  await dialog().getByLabel('Type').selectOption('EXCHANGE');
+  await dialog().getByRole('spinbutton').fill('1');
+  await fill('Or another product', other.sku_code);
+  await dialog().getByRole('button', { name: other.sku_code }).click();
+  await dialog().getByText('¥20.00').waitFor();
+  assert.equal(await dialog().getByLabel('Exchange for').inputValue(), other.sku_id);
+  await fill('Reason', 'Too bitter');
+  await press('Open case', dialog());
+  await said('Case opened');
+  const [{ id, lines }] = (await api('GET', `/aftersales?order_no=${order_no}`)).data;
+  assert.equal(lines[0].exchange.sku_id, other.sku_id);
+
+  await api('POST', `/aftersales/${id}/reject`, { reason: 'The tin is open' });
+  await see('The tin is open');
+  await fromMenu('Appeal for the buyer');
+  await fill('Reason', 'It is sealed');
+  await choosePhotos(10);
+  await press('Appeal for the buyer', dialog());
+  await dialog().getByText('Choose at most 9 photos.').waitFor();
+  await choosePhotos(1);
+  await press('Appeal for the buyer', dialog());
+  await page.getByAltText('Photo 1 from the buyer').waitFor();
+});

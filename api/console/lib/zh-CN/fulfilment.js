@@ -139,6 +139,8 @@ export default {
   'Open case': '创建售后单',
   'All items are refunded, exchanged or in an open case.': '所有商品均已退款、已换货或正在售后中。',
   'Exchange for': '换成',
+  'Or another product': '或换成其他商品',
+  'Choose at most {n} photos.': '最多可选择 {n} 张照片。',
   'Accept it although the return period has ended': '已过退货期限，仍然受理',
   'Nothing can be shipped now. The items have been shipped, or wait for a refund or an after-sales decision.':
     '目前没有可发货的商品：已全部发出，或正在等待退款、售后处理。',

@@ -18,6 +18,7 @@ import { parcelFields, usualCarrier } from '../../components/shipping.js';
 import { useSkus } from '../../components/skus.js';
 import { isDecided } from './decisions.js';
 import { PayingDialog } from './paying.js';
+import { AppealDialog } from './photos.js';
 import { receiveAndRefund } from './receive-and-refund.js';
 import { obstacleTexts } from './words.js';
 
@@ -234,10 +235,6 @@ function settling(one, awaitsSurcharge) {
       ${message(field)}
     `,
   };
-  const reason = {
-    required: ['reason'],
-    form: (/** @type {Binder} */ field) => html`<${Text} autofocus ...${field('reason', t('Reason'))} help=${t('The buyer sees this.')} />`,
-  };
   return [
     {
       path: 'approve',
@@ -277,9 +274,15 @@ function settling(one, awaitsSurcharge) {
       label: t('Reject the return'),
       note: t('The items leave your stock again. Send them back to the buyer.'),
       done: t('Rejected'),
-      ...reason,
+      required: ['reason'],
+      form: field => html`<${Text} autofocus ...${field('reason', t('Reason'))} help=${t('The buyer sees this.')} />`,
     },
-    { path: 'appeal', icon: 'rotate-ccw', label: t('Appeal for the buyer'), done: t('Appealed'), ...reason },
+    {
+      path: 'appeal',
+      icon: 'rotate-ccw',
+      label: t('Appeal for the buyer'),
+      dialog: onClose => html`<${AppealDialog} ...${{ one, onClose }} />`,
+    },
     { path: 'cancel', danger: true, icon: 'circle-x', label: t('Withdraw for the buyer'), done: t('Withdrawn'), form: message },
     {
       path: 'close',

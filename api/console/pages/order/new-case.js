@@ -1,10 +1,9 @@
 // The dialog in which staff open an after-sales case for a buyer. Its figures are the server's dry run.
 
-import { send, sendFile, useResource } from '../../lib/api.js';
+import { send, useResource } from '../../lib/api.js';
 import { money } from '../../lib/format.js';
 import { caseKinds, caseRequest, kindsFor, linesFor, replacementOf, replacementOptions } from '../../lib/fulfilment.js';
 import { t } from '../../lib/i18n.js';
-import { productPicture } from '../../lib/photos.js';
 import { may } from '../../lib/session.js';
 import { html, useState } from '../../lib/ui.js';
 import { useQuote } from '../../components/bill.js';
@@ -14,8 +13,12 @@ import { useDraft } from '../../components/form.js';
 import { ItemLine } from '../../components/item-line.js';
 import { ActionDialog } from '../../components/overlay.js';
 import { Pairs } from '../../components/page.js';
+import { SkuFinder } from '../../components/skus.js';
 import { Banner, Loading } from '../../components/state.js';
+import { useCasePhotos } from '../aftersales/photos.js';
 import { moneyOfCase, pageOfCase } from '../aftersales/words.js';
+
+/** @typedef {import('../../types').StockLevel} StockLevel */
 
 /** @param {{ order: import('../../types').Order, onClose: () => void }} props */
 export function NewCaseDialog({ order, onClose }) {
@@ -24,17 +27,13 @@ export function NewCaseDialog({ order, onClose }) {
   const kinds = returnable ? kindsFor(returnable, order) : [];
   const amount = { currency: order.totals.grand_total.currency };
   const { values, field } = useDraft({ kind: kinds[0], units: {}, replacements: {}, amount, reason: '' }, problem);
+  const [found, setFound] = useState(/** @type {Record<number, StockLevel>} */ ({}));
   const request = returnable && caseRequest(returnable, values);
   const body = request && { ...request, ignore_window: values.ignore_window || undefined };
   const preview = /** @type {any} */ (useQuote('/aftersales?dry_run=true', body));
-  const [photos, setPhotos] = useState(/** @type {File[]} */ ([]));
+  const photos = useCasePhotos(order.order_no);
   const write = async () => {
-    const evidence = [];
-    for (const photo of photos) {
-      const stored = await sendFile('/aftersales/photos', { order_no: order.order_no }, await productPicture(photo));
-      evidence.push(stored.body.hash);
-    }
-
+    const evidence = await photos.upload();
     const { id } = await send('POST', '/aftersales', { ...body, evidence, reason: values.reason.trim() });
     location.hash = pageOfCase(id, order.order_no) ?? location.hash;
   };
@@ -61,29 +60,46 @@ export function NewCaseDialog({ order, onClose }) {
             />
           <//>
           ${values.kind === 'EXCHANGE' && values.units[line.line_id] > 0 && html`
-            <${Select}
+            <${Replacement}
               ...${field(`replacements/${line.line_id}`, t('Exchange for'))}
               value=${replacementOf(line, values.replacements)}
-              options=${replacementOptions(line)}
+              line=${line}
+              found=${found[line.line_id]}
+              onFind=${(/** @type {StockLevel} */ sku) => setFound({ ...found, [line.line_id]: sku })}
             />
           `}
         `)}
         ${values.kind === 'CLAIM' && html`<${Amount} ...${field('amount', t('Amount'))} help=${t('The buyer keeps the items.')} />`}
         <${Text} ...${field('reason', t('Reason'))} help=${t('The buyer sees this.')} />
-        <label class="field">
-          <span class="label">${t('Photos from the buyer')}</span>
-          <input
-            type="file"
-            accept="image/*"
-            multiple
-            onChange=${(/** @type {any} */ event) => setPhotos([...event.target.files])}
-          />
-        </label>
+        ${photos.field}
         ${returnable.obstacle === 'WINDOW_CLOSED' && may('refunds:write') && html`
           <${Check} ...${field('ignore_window', t('Accept it although the return period has ended'))} />
         `}
         ${preview.quote && html`<${Pairs} end of=${moneyOfCase(preview.quote)} />`}
       `}
     <//>
+  `;
+}
+
+/**
+ * A choice among the variants of a line's product, and a search for any other SKU.
+ * @param {import('../../components/form.js').Bound & { line: import('../../types').ReturnableLine, found?: StockLevel,
+ *   onFind: (sku: StockLevel) => void }} props
+ */
+function Replacement({ line, found, onFind, ...bound }) {
+  const options = replacementOptions(line);
+  if (found && !options.some(([id]) => id === found.sku_id)) options.push([found.sku_id, found.name]);
+
+  // A gift is replaced only by its own SKU.
+  const canSearch = !line.gift && may('stock:read');
+  /** @param {StockLevel} sku */
+  const pick = sku => {
+    onFind(sku);
+    bound.onInput(sku.sku_id);
+  };
+
+  return html`
+    <${Select} ...${bound} options=${options} />
+    ${canSearch && html`<${SkuFinder} label=${t('Or another product')} onPick=${pick} />`}
   `;
 }
