@@ -1,4 +1,4 @@
-//! The agents of the demo shop, with their buyers, commissions, withdrawals and stock.
+//! The agents of the demo shop, with their buyers, commissions, withdrawals, stock and a debt.
 //!
 //! They have customers of their own, so the other customers keep their prices and earn nobody a
 //! commission. The rates end as the defaults.
@@ -25,6 +25,8 @@ const AGENTS: [(&str, &str, Option<usize>); 4] = [
     ("John Doe", "RESELLER", Some(0)),
 ];
 const SHOWN_AGENT: usize = 1;
+/// The agent whose buyer returns goods after their commission was paid out.
+const OWING_AGENT: usize = 2;
 /// Name, and the position of the agent.
 const BUYERS: [(&str, usize); 3] = [("Zhou Ba", 1), ("吴九", 2), ("Hanako Suzuki", 1)];
 /// Code, name, and the tier's price of each of the goods, in minor units.
@@ -39,6 +41,8 @@ const UNFROZEN_ORDERS: [(usize, u32, &[&str]); 3] = [(0, 8, COMPLETED), (1, 6, C
 const LATER_ORDERS: [(usize, u32, &[&str]); 3] = [(0, 3, COMPLETED), (1, 2, &["pay"]), (2, 1, &["pay", "cancel"])];
 /// The paid and the waiting withdrawal, in minor units. The first unfrozen order earns more than both.
 const WITHDRAWALS_MINOR: [i64; 2] = [4_000, 2_500];
+/// The withdrawal of the owing agent, in minor units. It is most of what the second unfrozen order earns.
+const OWING_WITHDRAWAL_MINOR: i64 = 4_000;
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// A team whose last steps are yet to come, so that they cause messages.
@@ -83,6 +87,12 @@ pub async fn create(client: &Client, endpoints: &[Address], goods: &[&str]) -> a
             orders.push(id);
         }
     }
+
+    let mailbox = format!("agent{}", OWING_AGENT + 1);
+    let (_, owing) = sign_in_as(client, endpoints, &accounts[OWING_AGENT], &mailbox).await?;
+    await_release(client, &agents[OWING_AGENT], 1).await?;
+    create_debt(client, &owing, &orders[1]).await?;
+
     let (agent_id, account) = (agents.swap_remove(SHOWN_AGENT), &accounts[SHOWN_AGENT]);
     fill_wallet(client, account).await?;
     restock_and_deliver(client, &agent_id, goods).await?;
@@ -99,35 +109,51 @@ impl DemoTeam {
         let application = json!({"application": "I run a tea club with 80 members, and hold a tasting every month."});
         self.applicant.post("/api/v2/me/agent", "demo-application", &application).await?;
         take_steps(client, "demo-agent-receipt", &self.shipped_order, 0, &["confirm-receipt"]).await?;
-        self.await_release(client).await?;
-        let account = json!({"number": "0000000000000001", "name": AGENTS[SHOWN_AGENT].0, "bank": "Example Bank"});
-        for (at, minor) in WITHDRAWALS_MINOR.into_iter().enumerate() {
-            let amount = json!({"amount": minor, "currency": CURRENCY});
-            let body = json!({"amount": amount, "channel": "bank_transfer", "account": account});
-            let id = self.agent.post("/api/v2/withdrawals", &format!("demo-withdrawal-{at}"), &body).await?.id()?;
-            if at == 0 {
-                for (step, body) in
-                    [("approve", json!({})), ("mark-paid", json!({"reference": "Statement 12, line 3"}))]
-                {
-                    client
-                        .post(&format!("/api/v2/withdrawals/{id}/{step}"), &format!("demo-withdrawal-{step}"), &body)
-                        .await?;
-                }
-            }
-        }
+        await_release(client, &self.agent_id, 2).await?;
+
+        let [paid_minor, waiting_minor] = WITHDRAWALS_MINOR;
+        let paid = withdraw(&self.agent, "demo-withdrawal-0", SHOWN_AGENT, paid_minor).await?;
+        pay_out(client, "demo-withdrawal", &paid, "Statement 12, line 3").await?;
+        withdraw(&self.agent, "demo-withdrawal-1", SHOWN_AGENT, waiting_minor).await?;
         Ok(self.sign_in)
     }
+}
 
-    /// A timer releases commissions, and has almost always done so by now.
-    async fn await_release(&self, client: &Client) -> anyhow::Result<()> {
-        let (path, deadline) =
-            (format!("/api/v2/commissions?agent_id={}&status=AVAILABLE", self.agent_id), Instant::now() + DEADLINE);
-        while client.get(&path).await?.body["data"][1].is_null() {
-            anyhow::ensure!(Instant::now() < deadline, "the commissions were not released in time");
-            sleep(POLL_INTERVAL).await;
-        }
-        Ok(())
+/// Waits for `count` released commissions. A timer releases them, and has almost always done so by now.
+async fn await_release(client: &Client, agent_id: &str, count: usize) -> anyhow::Result<()> {
+    let path = format!("/api/v2/commissions?agent_id={agent_id}&status=AVAILABLE");
+    let deadline = Instant::now() + DEADLINE;
+    while client.get(&path).await?.body["data"][count - 1].is_null() {
+        anyhow::ensure!(Instant::now() < deadline, "the commissions were not released in time");
+        sleep(POLL_INTERVAL).await;
     }
+    Ok(())
+}
+
+/// Requests a withdrawal as the agent at `position`, and returns its id.
+async fn withdraw(agent: &Client, key: &str, position: usize, minor: i64) -> anyhow::Result<String> {
+    let account = json!({"number": format!("{position:016}"), "name": AGENTS[position].0, "bank": "Example Bank"});
+    let amount = json!({"amount": minor, "currency": CURRENCY});
+    let body = json!({"amount": amount, "channel": "bank_transfer", "account": account});
+    agent.post("/api/v2/withdrawals", key, &body).await?.id()
+}
+
+async fn pay_out(client: &Client, key: &str, id: &str, reference: &str) -> anyhow::Result<()> {
+    for (step, body) in [("approve", json!({})), ("mark-paid", json!({"reference": reference}))] {
+        client.post(&format!("/api/v2/withdrawals/{id}/{step}"), &format!("{key}-{step}"), &body).await?;
+    }
+    Ok(())
+}
+
+/// Pays out most of an order's commission, and then refunds most of the order.
+async fn create_debt(client: &Client, agent: &Client, order: &str) -> anyhow::Result<()> {
+    let withdrawal = withdraw(agent, "demo-debt", OWING_AGENT, OWING_WITHDRAWAL_MINOR).await?;
+    pay_out(client, "demo-debt", &withdrawal, "Statement 12, line 2").await?;
+
+    let lines = [json!({"line_id": 1, "quantity": 4})];
+    let refund = json!({"order_no": order, "lines": lines, "restock": true, "reason": "Returned unopened"});
+    client.post("/api/v2/refunds", "demo-debt-refund", &refund).await?;
+    Ok(())
 }
 
 async fn create_price_lists(client: &Client, goods: &[&str]) -> anyhow::Result<()> {

@@ -1,5 +1,5 @@
-//! Orders of the demo shop that are shipped in tracked parcels, their after-sales cases, and an
-//! order that is corrected before its shipment.
+//! Orders of the demo shop that are shipped in tracked parcels, their after-sales cases, and
+//! orders that are changed before their shipment.
 
 use agora_load::client::Client;
 use serde_json::{Value, json};
@@ -66,6 +66,18 @@ pub async fn correct_order(client: &Client, customers: &[String], goods: &[&str]
     let removal = json!({"lines": [{"line_id": 2, "quantity": 1}], "reason": "Damaged in the warehouse"});
     client.post(&format!("/api/v2/orders/{id}/lines:remove"), "demo-corrected-remove", &removal).await?;
     Ok(())
+}
+
+/// Adds an item to a paid order, and pays the difference. `goods` has the ids of at least two SKUs.
+pub async fn add_to_order(client: &Client, customers: &[String], goods: &[&str]) -> anyhow::Result<()> {
+    let items = |sku: &str| json!([{"sku_id": sku, "quantity": 1}]);
+    let order = json!({"user_id": customers[9], "items": items(goods[0]), "address": address(9)});
+    let id = client.post("/api/v2/orders", "demo-extended", &order).await?.id()?;
+    take_steps(client, "demo-extended", &id, 0, &["pay"]).await?;
+
+    let more = json!({"items": items(goods[1])});
+    let addition = client.post(&format!("/api/v2/orders/{id}/lines:add"), "demo-addition", &more).await?.id()?;
+    take_steps(client, "demo-addition", &addition, 0, &["pay"]).await
 }
 
 /// Ships a parcel, and adds the first `events` of its route.
