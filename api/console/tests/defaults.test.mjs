@@ -44,6 +44,7 @@ async function openConsole(path, options = {}) {
   await open(path);
 }
 
+// Actions that an admin lacked: tastyigniter/TastyIgniter#755, evershopcommerce/evershop#392.
 test('every step of an order, a payment and a case is named by its page', async () => {
   const { paths } = await api('GET', '/openapi.json');
   const pages = {

@@ -217,7 +217,7 @@ test(
     await page.getByLabel('Buyers pay by').selectOption('');
     await assertAccessible('/welcome');
     await press('Set up shop');
-    await page.getByText('0 of 13 done').waitFor();
+    await page.getByText('0 of 15 done').waitFor();
     assert.ok(await page.getByRole('button', { name: 'Open the shop' }).isDisabled());
     await assertAccessible('the checklist');
 
