@@ -31,7 +31,7 @@ function useSample({ scope, prices, currency }) {
   // A named product in another currency may have a price from a price list. If not, the quote says so.
   const sku_id =
     named.find(id => skus[id]?.price.currency === currency) ??
-    named[0] ??
+    named.find(id => skus[id]) ??
     products.find(one => one.price?.currency === currency)?.variants[0]?.sku_id;
   return sku_id ? [{ sku_id, quantity: 1 }] : [];
 }
