@@ -8,7 +8,7 @@ export function restock(tour) {
   tour.describe('confirmRestockRequests', { body: { token: 'the-token-of-the-link' }, status: 202, response: {} });
   tour.describe('withdrawRestockRequests', { body: { token }, status: 202, response: {} });
   const query = { token: 'exampleToken' };
-  tour.describe('unsubscribeFromRestockMails', { query, status: 202, response: {} });
+  tour.describe('unsubscribeFromRestockMails', { query, file: 'one-click.txt', status: 202, response: {} });
   tour.describe('openUnsubscribePage', { query, status: 200, response: { page: '/account#stop=exampleToken' } });
   const data = [{ sku_id, sku_code: 'OOL-100', name: 'Oolong, 100 g', waiting: 12, since: new Date().toISOString() }];
   tour.describe('listStockDemand', { status: 200, response: { data, is_exact: true, as_of_index: 420 } });
