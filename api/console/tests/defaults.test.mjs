@@ -147,6 +147,22 @@ test('one dialog ends a return, and the buyer reads that it is refunded although
   await see('Your order has been refunded.');
 });
 
+test('the return of an agent, who may have a debt, is not recorded as paid back in advance', async () => {
+  const { order_no, path } = await orderByTransfer();
+  const { user_id } = await api('POST', `${path}/confirm-payment`, { provider: 'bank_transfer' });
+  await api('POST', `${path}/ship`, {});
+  const lines = [{ line_id: 1, quantity: 1 }];
+  const { id } = await api('POST', '/aftersales', { order_no, type: 'RETURN_REFUND', lines, reason: 'Too small' });
+  await api('POST', `/aftersales/${id}/approve`, {});
+
+  await openConsole(`/aftersales?case=${id}`);
+  await press('Receive and refund');
+  const paidBack = page.getByLabel('I have paid the money back');
+  await paidBack.waitFor();
+  await api('POST', '/agents', { customer_id: user_id });
+  await paidBack.waitFor({ state: 'detached' });
+});
+
 test('an order switches to cash on delivery, and gets an external id', async () => {
   const { path } = await orderByTransfer();
   await openConsole(path);

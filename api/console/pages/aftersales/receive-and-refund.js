@@ -1,12 +1,12 @@
 // The usual end of a return in one dialog: the goods are back and fine, and the buyer gets the money.
 
-import { get, send, useResource } from '../../lib/api.js';
-import { money } from '../../lib/format.js';
+import { get, refresh, send, useResource } from '../../lib/api.js';
+import { home, money } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
 import { isRefundable } from '../../lib/orders.js';
 import { MANUAL } from '../../lib/payments.js';
 import { go } from '../../lib/router.js';
-import { may } from '../../lib/session.js';
+import { may, session } from '../../lib/session.js';
 import { html } from '../../lib/ui.js';
 import { useIsOwnReceipt } from '../../components/approval.js';
 import { FormDialog } from '../../components/dialog-form.js';
@@ -35,6 +35,11 @@ async function settle(shown, isPaidBack) {
   const path = `/aftersales/${shown.id}`;
   /** @type {Case} */
   let one = (await get(path)).body;
+  if (one.amount.amount !== shown.amount.amount) {
+    refresh();
+    throw new Error(t('The refund is now {amount}. Check it and try again.', { amount: money(one.amount) }));
+  }
+
   if (one.allowed_actions?.includes('receive')) one = await send('POST', `${path}/receive`, {});
   if (one.status === 'RECEIVED') one = await send('POST', `${path}/inspect`, { disposition: 'GOOD' });
   const isRefunded = ['REFUNDING', 'REFUNDED'].includes(one.status);
@@ -51,14 +56,25 @@ async function settle(shown, isPaidBack) {
   }
 }
 
+/** Returns whether the amount is certain to be paid as shown: without approval, and without a debt. @param {Case} one @param {Order} order */
+function useIsFinal(one, order) {
+  const { data: limits } = useResource(may('settings:read') && '/config/refunds');
+  const { data: buyer } = useResource(may('customers:read') && `/customers/${one.customer_id}`);
+  if (!limits || !buyer) return false;
+
+  const refunded = one.amount.amount + (order.refunded?.amount ?? 0);
+  const limit = limits.approval_above_minor;
+  const isBelowApproval = limit === null || (one.amount.currency === home.value && refunded <= limit);
+  const hasDailyLimit = typeof limits.refunds_daily_limit_minor === 'number' && session.value?.staff.role !== 'OWNER';
+  const mayHaveDebt = !!buyer.agent_id || !!order.restock_agent_id;
+  return isBelowApproval && !hasDailyLimit && !mayHaveDebt;
+}
+
 /** @param {{ one: Case, order: Order, onClose: () => void }} props */
 function ReceiveAndRefund({ one, order, onClose }) {
   const isOwnReceipt = useIsOwnReceipt(order);
   const isPaidByHand = order.receipts?.length === 1 && MANUAL.includes(order.receipts[0].provider) && !order.replaces;
-  const limit = useResource(may('settings:read') && '/config/refunds').data?.approval_above_minor;
-  const isBelowApproval = limit === null || one.amount.amount + (order.refunded?.amount ?? 0) <= limit;
-  // An agent's debt may lower the payout.
-  const isFinal = isBelowApproval && !order.agents?.length && !order.restock_agent_id;
+  const isFinal = useIsFinal(one, order);
   const mayRecord = isPaidByHand && isFinal && may('wallets:write') && !isOwnReceipt;
   return html`
     <${FormDialog}
