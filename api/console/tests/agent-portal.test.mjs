@@ -234,3 +234,22 @@ test('a restock at the price of the tier is delivered once and counted, and the 
   while (check.status === 'RUNNING') check = await api('GET', `/stock/checks/${check.id}`);
   assert.deepEqual([check.status, check.diffs], ['MATCHED', []]);
 });
+
+test('an invitation outlasts a shop that cannot write', async () => {
+  const agent = await api('POST', '/agents', { customer_id: (await newCustomer('Ada')).id });
+  const buyer = await newCustomer('Grace');
+  await visit(OPTIONS, '/account');
+  await enter(buyer.email);
+  await button('Sign out').waitFor();
+
+  const hasCode = route => route.request().postData()?.includes('invite_code');
+  await page.route('**/api/v2/**', route => (hasCode(route) ? route.fulfill({ status: 507, json: {} }) : route.continue()));
+  await page.goto(`${home}/cart?invite=${agent.invite_code}`);
+  await see('Your cart is empty');
+  expectFailures(/507/);
+
+  await page.unrouteAll({ behavior: 'wait' });
+  await page.goto(`${home}/cart`);
+  await see('Your cart is empty');
+  assert.equal((await api('GET', `/customers/${buyer.id}`)).referrer_id, agent.id);
+});

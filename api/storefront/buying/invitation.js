@@ -24,9 +24,12 @@ export async function acceptInvite() {
 /** Returns a cart with the code in it. Only a guest keeps the code for later carts. @param {any} cart @param {string} [token] */
 export async function withInvite(cart, token) {
   const invite_code = inviteCode();
-  if (!token) memory.invite.clear();
-  if (!invite_code || invite_code === cart.invite_code) return cart;
-  return (await send('PATCH', `/carts/${cart.id}`, { invite_code }, token).catch(dropInvite)) ?? cart;
+  if (!invite_code) return cart;
+
+  const hasCode = invite_code === cart.invite_code;
+  const invited = hasCode ? cart : await send('PATCH', `/carts/${cart.id}`, { invite_code }, token).catch(dropInvite);
+  if (invited && !token) memory.invite.clear();
+  return invited ?? cart;
 }
 
 export function InvitedBy() {
