@@ -125,8 +125,16 @@ function Order({ first, bank, transfers, cash, methods, regions, country, destin
   return html`
     <div class="status">
       ${header}
-      ${order.adds_to && html`<${Notice} text=${t('These items were added to your earlier order.')} />`}
-      ${order.additions && html`<${Notice} text=${t('The items that were added later are in an order of their own.')} />`}
+      ${order.adds_to && html`
+        <${Notice} text=${t('These items were added to your earlier order.')}>
+          <a href=${link(`/o/${order.adds_to}`)}>${t('Original order')}</a>
+        <//>
+      `}
+      ${order.additions?.map((/** @type {string} */ no) => html`
+        <${Notice} key=${no} text=${t('The items that were added later are in an order of their own.')}>
+          <a href=${link(`/o/${no}`)}>${t('View order')}</a>
+        <//>
+      `)}
       ${replaces && html`
         <${Notice}
           text=${

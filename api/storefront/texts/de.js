@@ -867,6 +867,7 @@ export default {
   'Our answer': 'Unsere Antwort',
   'Please ask the shop for its return address.': 'Bitte fragen Sie den Shop nach der Rücksendeadresse.',
   'Pay the difference of {amount}': 'Differenz von {amount} zahlen',
+  'View order': 'Bestellung ansehen',
   'View the replacement': 'Ersatzbestellung ansehen',
   'Ask us to reconsider': 'Um erneute Prüfung bitten',
   'Withdraw this request?': 'Diese Anfrage zurückziehen?',

@@ -850,6 +850,7 @@ export default {
   'Our answer': 'Nuestra respuesta',
   'Please ask the shop for its return address.': 'Pide a la tienda su dirección de devolución.',
   'Pay the difference of {amount}': 'Pagar la diferencia de {amount}',
+  'View order': 'Ver el pedido',
   'View the replacement': 'Ver el reemplazo',
   'Ask us to reconsider': 'Pedir una nueva revisión',
   'Withdraw this request?': '¿Retirar esta solicitud?',

@@ -862,6 +862,7 @@ export default {
   'Our answer': 'Notre réponse',
   'Please ask the shop for its return address.': 'Veuillez demander l’adresse de retour à la boutique.',
   'Pay the difference of {amount}': 'Régler la différence de {amount}',
+  'View order': 'Voir la commande',
   'View the replacement': 'Voir le remplacement',
   'Ask us to reconsider': 'Demander un réexamen',
   'Withdraw this request?': 'Retirer cette demande ?',

@@ -845,6 +845,7 @@ export default {
   'Our answer': 'ショップからの回答',
   'Please ask the shop for its return address.': '返送先はショップにお問い合わせください。',
   'Pay the difference of {amount}': '差額{amount}を支払う',
+  'View order': '注文を見る',
   'View the replacement': '交換品の注文を見る',
   'Ask us to reconsider': '再審査を依頼',
   'Withdraw this request?': 'この申請を取り下げますか？',

@@ -697,6 +697,7 @@ export default {
 
   'Please ask the shop for its return address.': '请联系商家获取退货地址。',
   'Pay the difference of {amount}': '补差价 {amount}',
+  'View order': '查看订单',
   'View the replacement': '查看换货订单',
   'Ask us to reconsider': '申诉',
   'Withdraw this request?': '撤销此申请？',
