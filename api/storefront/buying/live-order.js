@@ -34,14 +34,19 @@ async function read(known) {
   const order = await get(path, token, index);
   // The order's own list omits the refunds of surplus payments, which only orders that went to a provider can have.
   const mayHaveRefunds = order.refunds || order.payments?.length || stepTo(order, 'PAYING');
+  // A busy shop first shows the order without returns. A later read fails instead, so that it is repeated.
+  const withoutReturns = (/** @type {any} */ problem) => {
+    const isBusy = problem.status === 503 && problem.code !== 'UPGRADING';
+    if (isBusy && known) throw problem;
+    return ignore(403, 404, 503)(problem);
+  };
   const [refunds, parcels, cases, returnable] = await Promise.all([
     mayHaveRefunds ? ofOrder('/refunds') : [],
     order.shipments ? ofOrder('/shipments') : [],
     order.aftersales && !paysOnly() ? ofOrder('/aftersales').then(all => Promise.all(all.map(withDebt))) : [],
-    // Before an upgrade is finished, the order is shown without returns.
-    known?.version === order.version
+    known?.returnable && known.version === order.version
       ? known.returnable
-      : mayHaveCase(order) && !paysOnly() && get(`${path}/returnable`, token, index).catch(ignore(403, 404, 503)),
+      : mayHaveCase(order) && !paysOnly() && get(`${path}/returnable`, token, index).catch(withoutReturns),
   ]);
   return { ...order, refunds, parcels: parcels.toReversed(), cases, returnable };
 }
