@@ -88,6 +88,7 @@ export default {
   'Booked as': '入账为',
   'The payment is disputed. This refund waits for the result, so that the buyer is paid once.':
     '该付款存在争议。此退款将等待争议结果，以免重复退款。',
+  'Deducted from the payout': '从退款中扣除',
   'Already returned by the provider': '支付渠道已先行退回',
   'The provider had already returned {amount} to the buyer, so this refund sends only the rest.':
     '支付渠道此前已向买家退回 {amount}，本次退款只支付其余部分。',

@@ -466,7 +466,7 @@ export const otherFields = () => ({
   service: t('Tracking service'),
   service_factor: t('Service factor'),
   service_level: t('Service level'),
-  set_off_minor: t('Already returned by the provider'),
+  set_off_minor: t('Deducted from the payout'),
   defaults_level: t('Defaults reviewed up to level'),
   set_up_at: t('Set up on'),
   shipment_id: t('Shipment'),

@@ -49,6 +49,12 @@ const labels = () => ({
   sms_codes_reserved: t('Some SMS codes are kept for the number’s owner'),
 });
 
+/** The protections that need a step of the merchant. @returns {Record<string, string>} */
+const cautions = () => ({
+  wechat_payouts_limited: t('¥200 a transfer and ¥2,000 per agent and day, unless you have entered others.'),
+  debts_set_off: t('Against refunds of their own orders, and against withdrawals to their wallets. Say so in your terms for agents.'),
+});
+
 /** @param {{ isEmpty: boolean }} props An empty shop is set up on its first screen. */
 export function Protections({ isEmpty }) {
   /** @type {import('../../types').Setup | undefined} */
@@ -108,6 +114,7 @@ function NewDefaults({ offered }) {
             <${Check}
               key=${name}
               label=${labels()[name]}
+              help=${cautions()[name]}
               value=${!declined[name]}
               onInput=${(/** @type {boolean} */ isOn) => setDeclined({ ...declined, [name]: !isOn })}
             />
