@@ -80,21 +80,23 @@ impl FirstSales {
     }
 
     /// Returns the account for which the sales of another count after the entry `index`: the guest or the
-    /// registered customer who had its address at its first sale and has bought earlier, or else itself.
+    /// verified customer who had its address at its first sale and has bought earlier, or else itself.
     pub(super) fn buyer(&mut self, account: AccountId, index: u64, rows: &ReadView) -> Result<AccountId> {
         let Some(own) = self.own(account, rows)?.filter(|sale| sale.index <= index) else { return Ok(account) };
         if let Some(known) = self.buyers.get(&account) {
             return Ok(*known);
         }
 
-        let email_then = |id: AccountId| -> Result<Option<String>> {
-            Ok(rows.content_as_of::<Customer>(id.0, own.index)?.and_then(|customer| customer.email))
+        let customer_then = |id: AccountId| -> Result<Option<Customer>> {
+            if rows.has_lost(0..=own.index)? { rows.content(id.0) } else { rows.content_as_of(id.0, own.index) }
         };
         let mut first = (own, account);
         for other in rows.related_accounts(account)? {
             let Some(sale) = self.own(other, rows)? else { continue };
-            // Without the history, the present addresses count.
-            if rows.has_lost(0..=own.index)? || email_then(other)? == email_then(account)? {
+            let Some((earlier, later)) = customer_then(other)?.zip(customer_then(account)?) else { continue };
+            // Anybody can register an address, and must not get the sales of its guest.
+            let stands_for_address = earlier.is_guest() || earlier.email_verified;
+            if stands_for_address && earlier.email == later.email {
                 first = first.min((sale, other));
             }
         }

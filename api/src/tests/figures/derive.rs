@@ -4,8 +4,15 @@
 use std::time::Duration;
 
 use agora_api_base::{
+    documents::own_writes::write_once,
     request::cursor::now_ms,
     response::{schema::merge, time::Time},
+};
+use agora_domain::{
+    AccountId, Command,
+    buyers::{Customer, CustomerAction},
+    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    id::PrefixedId,
 };
 use agora_facts::{FactDeriver, FactKind, FactRow, FactSeries, FactSums, SalesChannel};
 use http::Method;
@@ -494,14 +501,22 @@ async fn a_guest_and_a_customer_with_one_address_are_one_buyer_whichever_buys_fi
     let books = Books::open().await;
     let guest = books.buy_as_guest("cy@example.com").await;
     let mut customer = String::new();
-    for email in ["cy@example.com", "di@example.com"] {
+    for email in ["cy@example.com", "unproven@example.com", "di@example.com"] {
         let new = post("/api/v2/auth/register", json!({"email": email, "password": "a long password", "name": "Bo"}));
         customer = text(&books.bench.send(new.without("authorization")).await.expect(201)["customer"]["id"]);
         books.attempt(&books.place(1, json!({"user_id": customer})).await, "CAPTURED").await;
     }
+
+    let id = Some(AccountId::parse_prefixed(&customer).unwrap().0);
+    let operation = DocumentOperation::Perform(json!(CustomerAction::VerifyEmail).to_string());
+    let verify = Command::Document(DocumentRequest { kind: Customer::KIND.number, id, if_version: None, operation });
+    let deadline = tokio::time::Instant::now() + Duration::from_secs(30);
+    books.bench.state.shop.submit(write_once(&books.bench.state, verify), deadline).await.unwrap();
     books.buy_as_guest("di@example.com").await;
+    books.buy_as_guest("unproven@example.com").await;
 
     let rows = books.rows().await;
+    assert_eq!(sales(&rows, |_| true).new_customers, 4);
     for buyer in [guest, customer] {
         let own = sales(&rows, |row| row.account.is_some_and(|account| account.to_string() == buyer));
         assert_eq!([own.count, own.new_customers], [2, 1]);
