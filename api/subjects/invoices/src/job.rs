@@ -50,7 +50,7 @@ async fn run(api: &ApiState) -> ApiResult<()> {
     loop {
         let after = reader.after();
         let items = reader.next(&api.shop, EVENTS_PER_READ).await.map_err(Problem::storage)?.1;
-        let orders = Vec::from_iter(items.iter().filter_map(order_of).collect::<BTreeSet<_>>());
+        let orders = orders_in(&items);
         skipped += items.iter().filter(|item| matches!(item.fact.change, Change::Order(..))).count();
         // The next leader must not read earlier events with later settings.
         let must_store = skipped >= SKIPPED_MAX || items.iter().any(changes_settings);
@@ -61,6 +61,16 @@ async fn run(api: &ApiState) -> ApiResult<()> {
             tokio::time::sleep(PAUSE).await;
         }
     }
+}
+
+/// Leaves out the job's own documents, whose transactions store its position.
+fn orders_in(items: &[FeedItem]) -> Vec<OrderId> {
+    let cursor = FeedCursor::id_of(Invoice::CONSUMER);
+    let stored = items.iter().filter(|item| matches!(item.fact.change, Change::Document(id, _) if id == cursor));
+    let own = BTreeSet::from_iter(stored.map(|item| (item.index, item.fact.trace)));
+
+    let others = items.iter().filter(|item| !own.contains(&(item.index, item.fact.trace)));
+    Vec::from_iter(others.filter_map(order_of).collect::<BTreeSet<_>>())
 }
 
 /// An invoice names its order too: one that staff request can be committed after a refund that it has not seen.
