@@ -112,17 +112,19 @@ fn tracking_reports() -> impl Iterator<Item = TrackingReport> {
 }
 
 fn shipments() -> impl Iterator<Item = ShipmentRequest> {
+    let shipment = NewShipment {
+        order: ORDER,
+        lines: vec![LineUnits { line_id: 1, quantity: 2 }],
+        location: Some(NORTH),
+        carrier: carrier(),
+        tracking_no: Some(tracking_no()),
+        note: note(),
+        by: clerk(),
+    };
     tracking_reports().map(|report| ShipmentRequest::Track { shipment: DOCUMENT, report }).chain([
         ShipmentRequest::Correct { shipment: DOCUMENT, carrier: carrier(), tracking_no: tracking_no() },
-        ShipmentRequest::Create(NewShipment {
-            order: ORDER,
-            lines: vec![LineUnits { line_id: 1, quantity: 2 }],
-            location: Some(NORTH),
-            carrier: carrier(),
-            tracking_no: Some(tracking_no()),
-            note: note(),
-            by: clerk(),
-        }),
+        ShipmentRequest::Create(shipment.clone()),
+        ShipmentRequest::CreateWith { shipment, additions: vec![ORDER] },
     ])
 }
 
