@@ -40,8 +40,10 @@ async fn calculate_all(worker: &StockWorker, list: ListKey) -> WorkResult {
         let Some(sku) = worker.view()?.sku(policy.sku_id)? else { continue };
         let (levels, inputs): (Vec<_>, Vec<_>) = sales
             .iter()
-            .filter_map(|(at, sales)| policy.calculate(*at, sales))
-            .map(|(level, inputs)| (policy.limited(level, sku.locations().at(level.location_id).unreserved()), inputs))
+            .filter_map(|(at, sales)| {
+                let (level, inputs) = policy.calculate(*at, sales)?;
+                Some((policy.limited(level, sales, sku.locations().at(*at).unreserved()), inputs))
+            })
             .unzip();
         if policy.computed.is_none() || inputs != policy.inputs || levels != policy.locations {
             worker.perform::<SafetyPolicy>(&document, &(levels, inputs)).await?;

@@ -54,11 +54,16 @@ impl SafetyPolicy {
         Some((SafetyLevel { location_id, quantity }, inputs))
     }
 
-    /// Limits a calculated level to half of the location's unreserved units, unless the policy has its
-    /// own maximum. After one very large order, the formula asks for more than all of them.
-    pub fn limited(&self, level: SafetyLevel, unreserved: u64) -> SafetyLevel {
+    /// Lets the best day of `sales` raise a level only to half of the location's unreserved units, unless
+    /// the policy has its own maximum. After one very large order, the formula asks for all of them.
+    pub fn limited(&self, level: SafetyLevel, sales: &[u64], unreserved: u64) -> SafetyLevel {
+        let mut usual_sales = sales.to_vec();
+        usual_sales.sort_unstable();
+        usual_sales.pop();
+        let usual = self.calculate(level.location_id, &usual_sales).map_or(0, |(usual, _)| usual.quantity);
+
         let half = u32::try_from(unreserved / 2).unwrap_or(u32::MAX);
-        SafetyLevel { quantity: level.quantity.min(self.quantity_max.unwrap_or(half)), ..level }
+        SafetyLevel { quantity: level.quantity.min(self.quantity_max.unwrap_or(usual.max(half))), ..level }
     }
 }
 
@@ -70,6 +75,18 @@ fn decimal(thousandths: u128) -> Option<Number> {
 mod tests {
     use super::*;
     use crate::id::{SkuId, Uid};
+
+    #[test]
+    fn low_stock_keeps_the_reserve_that_usual_days_need() {
+        let policy = SafetyPolicy {
+            service_level: "0.95".parse().ok(),
+            lead_time_days: Some(9),
+            ..SafetyPolicy::none(SkuId(Uid(1)))
+        };
+        let sales = [2, 4, 4, 900, 4, 5, 5, 7, 9];
+        let (level, _) = policy.calculate(LocationId::DEFAULT, &sales).unwrap();
+        assert_eq!([100, 11, 0].map(|unreserved| policy.limited(level, &sales, unreserved).quantity), [50, 11, 11]);
+    }
 
     #[test]
     fn safety_stock_grows_with_the_variation_of_sales_and_with_the_lead_time() {

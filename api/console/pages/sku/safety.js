@@ -54,10 +54,7 @@ export function Safety({ sku }) {
             [t('Alert threshold'), low_threshold === null ? t('As for the shop') : units(low_threshold)],
             service_level && [t('Service level'), percent(service_level)],
             lead_time_days && [t('Lead time in days'), number(lead_time_days)],
-            policy.mode === 'DYNAMIC' && [
-              t('Maximum per location'),
-              quantity_max === null ? t('Half of the unreserved stock') : units(quantity_max),
-            ],
+            quantity_max !== null && [t('Maximum per location'), units(quantity_max)],
           ]}
         />
         ${locations.map(location => html`
@@ -133,5 +130,9 @@ const DynamicFields = ({ field }) => html`
   />
   <${Count} ...${field('lead_time_days', t('Lead time in days'))} />
   <${Count} ...${field('window_days', t('Days of sales to use'))} placeholder="28" />
-  <${Count} ...${field('quantity_max', t('Maximum per location'))} placeholder=${t('Half of the unreserved stock')} />
+  <${Count}
+    ...${field('quantity_max', t('Maximum per location'))}
+    placeholder=${t('No limit')}
+    help=${t('Without one, a single day of large sales withholds at most half of the stock.')}
+  />
 `;
