@@ -27,7 +27,7 @@ impl ReadView {
                 unpacked[at] -= units.quantity;
             }
             let Some(Shipment { tracking, .. }) = self.content(parcel.shipment)? else { continue };
-            if tracking.tracking_no.is_none() && tracking.service.is_some() {
+            if tracking.is_void() || (tracking.tracking_no.is_none() && tracking.service.is_some()) {
                 awaits_waybill = true;
             } else {
                 let (carrier, tracking_no) = (Some(tracking.carrier), tracking.tracking_no);

@@ -149,7 +149,7 @@ function Tracking({ of: parcel }) {
 /** @param {import('../types').ReplacedWaybill} waybill */
 function ReplacedWaybill({ tracking_no: no, status, last_error }) {
   const text = {
-    CANCELLING: t('The replaced waybill {no} is being cancelled.', { no }),
+    CANCELLING: t('The replaced waybill {no} will be cancelled within 30 minutes, unless a parcel gets its number.', { no }),
     CANCELLED: t('The replaced waybill {no} is cancelled. Destroy its label.', { no }),
     FAILED: t('The shop couldn’t cancel the replaced waybill {no}. Cancel it at SF Express.', { no }),
   }[status];
@@ -197,7 +197,9 @@ const actions = ({ carrier, tracking_no, tracking }) => [
     danger: true,
     icon: 'undo-2',
     label: t('Entered by mistake'),
-    note: t('Frees the tracking number and cancels an unused waybill. The items stay deducted, and the order waits for them.'),
+    note: t(
+      'Frees the tracking number and cancels an unused waybill. The items stay deducted, and an open order waits for them.',
+    ),
     verb: t('Save'),
     initial: { description: t('This parcel has not left yet.') },
     form: field => html`<${Text} autofocus ...${field('description', t('Description'))} help=${t('The buyer sees this.')} />`,

@@ -29,6 +29,8 @@ const TRACKED_MS_MAX: i64 = 60 * 24 * HOUR_MS;
 const RESUBSCRIPTION_PAUSE_MS: i64 = 35 * 60_000;
 /// Age of an event by which a callback should have brought it, in milliseconds.
 const CALLBACK_DELAY_MS_MAX: i64 = 12 * HOUR_MS;
+/// Time in which staff can give a replaced waybill to another parcel, in milliseconds.
+const CANCELLATION_DELAY_MS: i64 = HOUR_MS / 2;
 const ROUTING_CODE_CHARS_MAX: usize = 40;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -54,7 +56,7 @@ pub struct Tracking {
     pub replaced_waybill: Option<Box<ReplacedWaybill>>,
 }
 
-/// A waybill of SF Express that the parcel no longer uses. Its cancellation precedes all other calls.
+/// A waybill of SF Express that the parcel no longer uses.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ReplacedWaybill {
@@ -92,6 +94,8 @@ pub enum TrackingReport {
         error: Option<String>,
         is_final: bool,
     },
+    /// A parcel has the replaced waybill again, so it stays valid.
+    WaybillReused,
     /// The parcel was entered by mistake, and has not left.
     Voided {
         description: String,
@@ -124,7 +128,7 @@ impl TrackingReport {
     pub fn required_level(&self) -> u32 {
         match self {
             Self::Entered { .. } | Self::CallNow(_) => FULFILMENT_LEVEL,
-            Self::Cancellation { .. } | Self::Voided { .. } => TERMS_LEVEL,
+            Self::Cancellation { .. } | Self::WaybillReused | Self::Voided { .. } => TERMS_LEVEL,
             Self::FromService { result, .. } => match result {
                 CarrierResult::Waybill { .. }
                 | CarrierResult::Subscribed
@@ -169,19 +173,23 @@ impl Tracking {
         let is_scanned =
             self.events.iter().any(|event| !event.code.is_empty() && event.status != TrackingStatus::Created);
         let unused = self.waybill().filter(|number| !is_scanned && next.tracking_no.as_ref() != Some(*number));
-        let replaced =
-            unused.map(|number| ReplacedWaybill { tracking_no: number.clone(), calls: CallAttempts::at(now_ms) });
-
-        let is_restored = |earlier: &ReplacedWaybill| {
-            !earlier.calls.is_idle() && next.tracking_no.as_ref() == Some(&earlier.tracking_no)
-        };
-        let earlier = self.replaced_waybill.clone().filter(|earlier| !is_restored(earlier));
-        Self { replaced_waybill: replaced.map(Box::new).or(earlier), ..next }
+        let replaced = unused.map(|number| ReplacedWaybill {
+            tracking_no: number.clone(),
+            calls: CallAttempts::at(now_ms + CANCELLATION_DELAY_MS),
+        });
+        Self { replaced_waybill: replaced.map(Box::new).or_else(|| self.replaced_waybill.clone()), ..next }
     }
 
-    /// Returns the attempts to cancel the replaced waybill, unless they have ended.
+    /// Whether the parcel was voided, and has neither left nor been given up since.
+    pub fn is_void(&self) -> bool {
+        self.tracking_no.is_none() && self.status == TrackingStatus::Exception
+    }
+
+    /// Returns the attempts to cancel the replaced waybill, if that is the next call.
     pub fn cancellation(&self) -> Option<&CallAttempts> {
-        self.replaced_waybill.as_ref().map(|waybill| &waybill.calls).filter(|calls| calls.next_at.is_some())
+        let calls = &self.replaced_waybill.as_ref()?.calls;
+        let at = calls.next_at?;
+        self.calls.next_at.is_none_or(|other| at <= other).then_some(calls)
     }
 
     /// Returns the name that the shipment claims.
@@ -250,6 +258,9 @@ impl Tracking {
                 self.add(Vec::from_iter(at.map(|at| TrackingEvent::new(at, status, "", &description, &place))));
             }
             TrackingReport::CallNow(service) => {
+                if let Some(waybill) = self.replaced_waybill.as_mut().filter(|waybill| !waybill.calls.is_idle()) {
+                    waybill.calls = CallAttempts::at(now_ms);
+                }
                 if CarrierService::choose(&[service], &self.carrier, self.tracking_no.is_some()).is_some() {
                     self.is_subscribed &= self.service == Some(service);
                     (self.service, self.calls) = (Some(service), CallAttempts::at(now_ms));
@@ -268,6 +279,7 @@ impl Tracking {
                     Some(error) => waybill.calls.failed(&error, now_ms, id),
                 };
             }
+            TrackingReport::WaybillReused => self.replaced_waybill = None,
             TrackingReport::Voided { description } => {
                 *self = self.replaced_by(Self::new(CarrierCode::manual(), None, &[], now_ms), now_ms);
                 // This status keeps the order open, and makes the parcel a task.

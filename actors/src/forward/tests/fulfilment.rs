@@ -107,6 +107,7 @@ fn tracking_reports() -> impl Iterator<Item = TrackingReport> {
         TrackingReport::CallNow(CarrierService::Sf),
         TrackingReport::CallNow(CarrierService::Kuaidi100),
         TrackingReport::Cancellation { error: Some("busy".into()), is_final: false },
+        TrackingReport::WaybillReused,
         TrackingReport::Voided { description: "Not sent yet".into() },
     ])
 }

@@ -36,12 +36,13 @@ export default {
   'Kuaidi100’s updates don’t reach the shop, so tracking is up to a day late. Check the shop’s public address, and ask Kuaidi100 to enable HTTPS callbacks.':
     '店铺没有收到快递100的推送，物流信息最多会延迟一天。请检查店铺的公网地址，并联系快递100开通 HTTPS 回调。',
   'Paste the value without spaces': '请粘贴原值，不要包含空格',
-  'The replaced waybill {no} is being cancelled.': '正在取消被替换的运单 {no}。',
+  'The replaced waybill {no} will be cancelled within 30 minutes, unless a parcel gets its number.':
+    '被替换的运单 {no} 将在 30 分钟内取消，除非有包裹改用此单号。',
   'The replaced waybill {no} is cancelled. Destroy its label.': '被替换的运单 {no} 已取消，请销毁其面单。',
   'The shop couldn’t cancel the replaced waybill {no}. Cancel it at SF Express.': '未能取消被替换的运单 {no}，请联系顺丰取消。',
   'Entered by mistake': '误操作发货',
-  'Frees the tracking number and cancels an unused waybill. The items stay deducted, and the order waits for them.':
-    '释放运单号，并取消未使用的电子运单。库存保持已扣减，订单继续等待这些商品。',
+  'Frees the tracking number and cancels an unused waybill. The items stay deducted, and an open order waits for them.':
+    '释放运单号，并取消未使用的电子运单。库存保持已扣减，未完成的订单继续等待这些商品。',
   'This parcel has not left yet.': '此包裹尚未寄出。',
   'When this parcel leaves, correct its tracking number. If it never will, open a return on its order, and set the parcel to “Returned to sender”.':
     '包裹寄出后，请更正运单号。如不再寄出，请在订单中发起退货，并把包裹状态改为已退回。',

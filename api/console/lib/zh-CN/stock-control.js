@@ -74,5 +74,6 @@ export default {
   'Buyers can’t order these units.': '这部分库存不对买家销售。',
   'The chance that the stock lasts until the next delivery.': '下次到货前不缺货的概率。',
   'Days of sales to use': '参考销量的天数',
-  'Without one, a single day of large sales withholds at most half of the stock.': '不设上限时，单日大量销售最多使一半库存被保留。',
+  'Without one, a single day of large sales withholds at most half of the stock.':
+    '不设上限时，单日大量销售最多使一半库存被保留。',
 };

@@ -186,11 +186,13 @@ async fn a_replaced_waybill_is_cancelled_unless_it_travels() {
     let replace = async |id: &str, number: &str| {
         depot.post(id, "correct", json!({"carrier": "zto", "tracking_no": number})).await.expect(200);
         depot.settled(id).await;
-        depot.until(id, |_| true).await["replaced_waybill"].clone()
+        depot.post(id, "tracking", json!({})).await.expect(200);
+        depot.settled(id).await;
+        depot.until(id, |tracking| tracking["replaced_waybill"]["status"] != "CANCELLING").await["replaced_waybill"]
+            .clone()
     };
 
     let unused = depot.waybill().await;
-    depot.fake.parcels().responses_to_lose = 1;
     assert_eq!(replace(&unused, "770001").await["status"], "CANCELLED");
 
     let scanned = depot.waybill().await;
@@ -203,6 +205,12 @@ async fn a_replaced_waybill_is_cancelled_unless_it_travels() {
     let refused = replace(&depot.waybill().await, "770003").await;
     assert_eq!(refused["status"], "FAILED");
     assert!(text(&refused["last_error"]).contains("add EXP_RECE_UPDATE_ORDER"), "{refused}");
+
+    depot.fake.parcels().may_not_cancel = false;
+    let swapped = depot.waybill().await;
+    depot.post(&swapped, "void", json!({})).await.expect(200);
+    depot.ship(&depot.order().await, "sf", Some("SF7000000000004")).await;
+    assert_eq!(replace(&swapped, "770004").await, Value::Null);
     assert_eq!(depot.fake.parcels().cancelled, ["SF7000000000001"]);
 }
 
@@ -231,6 +239,8 @@ async fn a_parcel_that_never_leaves_costs_no_waybill_stock_or_cash() {
     let id = depot.ship(&order_no, "sf", None).await;
     depot.settled(&id).await;
     depot.post(&id, "void", json!({})).await.expect(200);
+    depot.fake.parcels().responses_to_lose = 1;
+    depot.post(&id, "tracking", json!({})).await.expect(200);
     depot.until(&id, |tracking| tracking["replaced_waybill"]["status"] == "CANCELLED").await;
 
     let lines = json!([{"line_id": 1, "quantity": 1}]);

@@ -119,8 +119,10 @@ pub(super) async fn current(call: &Call, id: DocumentId<Shipment>) -> ApiResult<
 pub async fn call_now(call: &Call, id: DocumentId<Shipment>) -> ApiResult<Command> {
     let (tracking, service) = current(call, id).await?;
     let detail = "no connected service tracks this parcel: check its carrier and number, or add events by hand";
+    let canceller = tracking.replaced_waybill.is_some().then_some(CarrierService::Sf);
     // The lane of a service that was disconnected ends the tracking, which also clears a dead letter.
-    let service = service.or(tracking.service).ok_or_else(|| Problem::new(Code::InvalidTransition, detail))?;
+    let service =
+        service.or(tracking.service).or(canceller).ok_or_else(|| Problem::new(Code::InvalidTransition, detail))?;
     Ok(track(id.uid(), TrackingReport::CallNow(service)))
 }
 

@@ -3,7 +3,7 @@
 use std::{future::pending, time::Duration};
 
 use agora_actors::{
-    JobResult,
+    JobResult, ReadView,
     external::{CallFailure, CallRefusal, CallResult, Connector, LaneConfig},
 };
 use agora_api_base::{
@@ -66,13 +66,17 @@ impl Connector for CarrierConnector {
                 Ok((
                     self.api.part::<ProviderRegistry>().carrier(&view, self.service)?,
                     papers_of(&self.api.shop, &view, document)?,
+                    is_waybill_reused(&view, document)?,
                 ))
             };
-            let (client, parcel) = read().map_err(|problem| CallFailure {
+            let (client, parcel, is_reused) = read().map_err(|problem| CallFailure {
                 is_outage: problem.code == Code::ProviderUnavailable,
                 message: problem.detail.into_owned(),
             })?;
             if self.service == CarrierService::Sf && parcel.tracking.cancellation().is_some() {
+                if is_reused {
+                    return Ok(CallResult::Skipped(track(document.id, TrackingReport::WaybillReused)));
+                }
                 return cancel_waybill(client.as_deref(), document, now_ms).await;
             }
 
@@ -111,6 +115,14 @@ impl Connector for CarrierConnector {
         let counts = !failure.is_outage || tracking.calls.counts_outage(now_ms);
         counts.then(|| track(document.id, tracking.report(CarrierResult::CallFailed(failure.message))))
     }
+}
+
+/// Whether any parcel has the number of a shipment's replaced waybill, as after two labels were swapped.
+fn is_waybill_reused(view: &ReadView, document: &Document) -> ApiResult<bool> {
+    let Shipment { tracking, .. } = document.read()?;
+    let Some(waybill) = tracking.replaced_waybill else { return Ok(false) };
+    let first = view.document_ids::<Shipment>(Shipment::with_number(&waybill.tracking_no), None, false).next();
+    Ok(first.transpose()?.is_some())
 }
 
 async fn cancel_waybill(

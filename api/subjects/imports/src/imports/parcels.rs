@@ -9,7 +9,7 @@ use agora_actors::{ReadView, ShopRules};
 use agora_api_base::response::problem::ApiResult;
 use agora_domain::{
     Command, Order, OrderId, OrderStatus, Uid,
-    fulfilment::{CarrierCode, NewShipment, Shipment, ShipmentRequest, TrackingNo},
+    fulfilment::{CarrierCode, NewShipment, Shipment, ShipmentRequest, TrackingNo, TrackingStatus},
     order::Part,
 };
 use agora_files::ImportedParcel;
@@ -131,6 +131,7 @@ impl OrderParcels {
             noted.extend(note.strip_prefix(FURTHER).unwrap_or_default().split_whitespace().map(str::to_owned));
             match tracking.tracking_no {
                 Some(number) => numbers.push(number.to_string()),
+                None if tracking.status == TrackingStatus::Returned => {}
                 None => without_number.push_back((parcel.shipment, tracking.carrier)),
             }
         }
