@@ -30,6 +30,9 @@ use crate::{
     read::ReadView,
 };
 
+/// Maximum number of deliveries that an order records of one parcel.
+const DELIVERIES_MAX: usize = 3;
+
 pub(super) async fn request(checkout: &Checkout<'_>, request: &ShipmentRequest) -> FlowResult<Decided> {
     match request {
         ShipmentRequest::Create(new) => ship(checkout, new, &[]).await,
@@ -184,7 +187,9 @@ async fn add_effects(
     change_number(checkout, id, claim_of(&before), claim_of(&after), decided).await?;
 
     if after.was_delivered() && !before.was_delivered() {
-        add_step(checkout, after.order_id, OrderCommand::DeliverParcel { shipment: id }, decided).await?;
+        // An earlier delivery was that of a wrong number, and must not shorten the time for returns.
+        let command = OrderCommand::DeliverParcel { shipment: id, deliveries_max: DELIVERIES_MAX };
+        add_step(checkout, after.order_id, command, decided).await?;
     }
     Ok(after)
 }

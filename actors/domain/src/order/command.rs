@@ -226,6 +226,8 @@ pub enum OrderCommand {
     SendParcel(Box<ParcelRequest>),
     DeliverParcel {
         shipment: Uid,
+        /// Nothing changes if the parcel has this many deliveries.
+        deliveries_max: usize,
     },
     SetCase(CaseHold),
     /// Cancels the replacement of an exchange, which only its case may do.

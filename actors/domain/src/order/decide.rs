@@ -102,7 +102,7 @@ pub(super) fn decide(order: &Order, command: &OrderCommand, refund_id: Option<Ui
         OrderCommand::PayOut(paid) => pay_out(order, *paid),
         OrderCommand::Use => NO_CHANGE,
         OrderCommand::SendParcel(request) => send(order, request),
-        OrderCommand::DeliverParcel { shipment } => deliver(order, *shipment),
+        OrderCommand::DeliverParcel { shipment, deliveries_max } => deliver(order, *shipment, *deliveries_max),
         OrderCommand::SetCase(hold) => set_case(order, hold),
         OrderCommand::CancelReplacement { reason } => cancel(order, Cause::Request, reason, true, refund_id),
         OrderCommand::Receive { payment, amount, now_ms, levels } => {

@@ -81,8 +81,9 @@ fn location_of(order: &Order, units: &[(SkuId, u32)]) -> Result<LocationId, Code
     }
 }
 
-pub(super) fn deliver(order: &Order, shipment: Uid) -> OrderDecision {
-    if order.is_parcel_delivered(shipment) || order.parcels().all(|parcel| parcel.shipment != shipment) {
+pub(super) fn deliver(order: &Order, shipment: Uid, deliveries_max: usize) -> OrderDecision {
+    let deliveries = order.parts.iter().filter(|(_, part)| *part == Part::ParcelDelivered(shipment)).count();
+    if deliveries >= deliveries_max || order.parcels().all(|parcel| parcel.shipment != shipment) {
         return NO_CHANGE;
     }
     Ok(amend(order, "", vec![Part::ParcelDelivered(shipment)]))

@@ -92,7 +92,7 @@ fn command() -> impl Strategy<Value = OrderCommand> {
         Order::action(),
         correction(2),
         (id(), quantities(), location).prop_map(|(id, units, location)| parcel(id, units, location)),
-        id().prop_map(|id| OrderCommand::DeliverParcel { shipment: Uid(id) }),
+        id().prop_map(|id| OrderCommand::DeliverParcel { shipment: Uid(id), deliveries_max: 1 }),
         (id(), quantities(), any::<bool>())
             .prop_map(|(id, units, shipped)| OrderCommand::SetCase(hold(id, units, shipped))),
         (id(), quantities(), closed).prop_map(|(id, units, hold)| refund(id, units, hold)),

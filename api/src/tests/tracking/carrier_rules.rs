@@ -229,6 +229,14 @@ async fn a_parcel_that_has_not_left_frees_its_number_and_can_leave_later() {
     let sent = depot.post(&wrong, "correct", json!({"carrier": "dhl", "tracking_no": "N2"})).await.expect(200);
     assert_eq!(sent["tracking"]["status"], "CREATED");
     assert_eq!(depot.bench.stock(&depot.sku).await, (98, 2, 96));
+
+    let order = agora_domain::OrderId::parse_number_or_id(&text(&sent["order_no"])).unwrap();
+    let returns_begin_ms =
+        || depot.bench.state.shop.read_local().unwrap().order(order).unwrap().unwrap().last_delivery_ms();
+    let wrong_ms = returns_begin_ms();
+    tokio::time::sleep(Duration::from_millis(5)).await;
+    depot.post(&wrong, "events", json!({"status": "DELIVERED"})).await.expect(200);
+    assert!(returns_begin_ms() > wrong_ms);
 }
 
 /// Report: magento/magento2#31319 (only the whole order can be cancelled).
