@@ -26,7 +26,7 @@ const messages = [
   ],
   [/^must be (?:a valid IBAN|absent if an earlier account|a withdrawal of this)/, () => t('Check the IBAN or account number')],
   [/^must have no control characters/, () => t('Remove blanks at the ends, and special characters')],
-  [/^must have (?:at most|1 to) (\d+)\b(?:.*, has \d+| items$)/, ([, n]) => t('There can be at most {n}', { n })],
+  [/^must have (?:at most|1 to) (\d+)\b(?:.*, has \d+| (?:items|numbers)$)/, ([, n]) => t('There can be at most {n}', { n })],
   [/^must be a VAT id/, () => t('Enter the VAT ID with its country, such as DE123456789')],
   [/^must be a host and a port/, () => t('Enter a host and a port, such as broker.example.com:9092')],
   [
