@@ -279,8 +279,8 @@ export default {
   'Buyers see WeChat Pay, Alipay and Stripe only when you have connected an account.':
     '接入商户账号后，买家才能看到微信支付、支付宝和 Stripe。',
   'Require approval above': '超过此金额须审批',
-  'If the refunds of an order add up to more, a second person has to approve them. Leave it empty if you work alone.':
-    '同一订单累计退款超过此金额时，须由另一人审批。独自经营请留空。',
+  'If the refunds of an order add up to more, a second person has to approve them. An owner who works alone approves them.':
+    '同一订单累计退款超过此金额时，须由另一人审批。独自经营的店主可自行审批。',
   '{name} accepts the keys': '{name} 密钥验证通过',
   Connect: '接入',
   'Test connection': '测试连接',

@@ -6,7 +6,7 @@ import { t } from '../../lib/i18n.js';
 import { href } from '../../lib/router.js';
 import { checkStatuses } from '../../lib/stock-control.js';
 import { html } from '../../lib/ui.js';
-import { statusBadge } from '../../components/basic.js';
+import { OrderNo, statusBadge } from '../../components/basic.js';
 import { logEntry } from '../../components/log-entry.js';
 import { Card, Page, Pairs, UnloadedPage } from '../../components/page.js';
 import { Principal } from '../../components/payments.js';
@@ -108,7 +108,7 @@ const ruleName = ({ rule, subject }) =>
 function link(id) {
   const [prefix, no] = id?.split('_') ?? [];
   const place = {
-    ord: [t('Order'), `/orders/${no}`],
+    ord: [html`<${OrderNo} of=${no} />`, `/orders/${no}`],
     pay: [t('Payment'), `/payments/${no}`],
     ref: [t('Refund'), `/refunds/${id}`],
     sku: [t('SKU'), `/stock/${id}`],
@@ -118,7 +118,7 @@ function link(id) {
     pro: [t('Promotion'), `/promotions/${id}`],
     cpb: [t('Coupons'), `/coupons/batches/${id}`],
   }[prefix];
-  return place && html`<a href=${href(place[1])}>${place[0]}</a>`;
+  return place && html`<a href=${href(String(place[1]))}>${place[0]}</a>`;
 }
 
 /** @param {number | null} amount @param {string | null} currency */

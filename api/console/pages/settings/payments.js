@@ -74,7 +74,7 @@ export default function PaymentSettings() {
                 <${Minor}
                   ...${field('approval_above_minor', t('Require approval above'))}
                   help=${t(
-                    'If the refunds of an order add up to more, a second person has to approve them. Leave it empty if you work alone.',
+                    'If the refunds of an order add up to more, a second person has to approve them. An owner who works alone approves them.',
                   )}
                 />
                 <${Minor}
