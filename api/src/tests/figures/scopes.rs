@@ -100,7 +100,8 @@ const SCOPED: &str = "\
 /// The operations that show a client with a scope nothing about sales. Any other one must refuse it with
 /// `Call::check_whole_shop`.
 const WITHOUT_SALES: &str = "\
-    listBulkChanges getBulkChange listCarrierAccounts getCarrierAccount listCategories listCategoryTree getCategory \
+    listBulkChanges getBulkChange listBulkFailures \
+    listCarrierAccounts getCarrierAccount listCategories listCategoryTree getCategory \
     getAftersaleSettings getCheckoutSettings getCommissionSettings getInvoiceSettings getCustomerLevels getLook \
     listLookLinks listLookPresets previewLook getOpeningSettings getOrderNumbering getPrivacySettings getRefundSettings \
     getSignInSettings getStockSettings getTaxSettings getTradeSettings getVisitSettings exportPrices exportProducts \
