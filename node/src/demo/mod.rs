@@ -77,7 +77,8 @@ pub struct Demo {
 /// Creates the shop, or reads the ids that an earlier run stored in `dir`.
 pub async fn load(dir: &Path, endpoints: Vec<Address>, shop_key: &str) -> anyhow::Result<Demo> {
     let note = dir.join(NOTE);
-    let client = Client::new(endpoints.clone(), Some(shop_key), DEADLINE)?;
+    // A busy machine scales a picture slowly, and the next node would begin again.
+    let client = Client::new(endpoints.clone(), Some(shop_key), DEADLINE)?.patient();
     let mut demo: Demo = match fs::read_to_string(&note) {
         Ok(text) => serde_json::from_str(&text)
             .with_context(|| format!("cannot parse {}; delete it to create the demo shop again", note.display()))?,
@@ -153,7 +154,7 @@ async fn create_today(
     let selling = sales::sell(clients, customers, skus, ORDERS);
     let furnishing = async {
         // A client sends one request at a time.
-        let own = Client::new(endpoints.to_vec(), Some(shop_key), DEADLINE)?;
+        let own = Client::new(endpoints.to_vec(), Some(shop_key), DEADLINE)?.patient();
         goods::translate(&own, translations).await?;
         goods::set_costs(&own, skus).await?;
         look::create(&own, categories).await?;
