@@ -164,3 +164,28 @@ async fn all_failed_mails_that_still_apply_are_resent_once() {
     }
     shop.until("SENT", 3).await;
 }
+
+#[tokio::test]
+async fn a_robot_that_refuses_three_messages_has_an_outage_until_it_accepts_one() {
+    const ROBOT_REFUSES: &str = r#"agora_lane_refuses_all{dep="slack"} 1"#;
+    let (repair, repaired) = tokio::sync::watch::channel(false);
+    let robot = Router::new().fallback(move || std::future::ready(if *repaired.borrow() { "ok" } else { "no_team" }));
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let settings = json!({"url": format!("http://{}/hook", listener.local_addr().unwrap())});
+    tokio::spawn(async move { axum::serve(listener, robot).await });
+
+    let shop = MailingShop::refused_with("RCPT", UNKNOWN).await;
+    shop.mailbox.server.accept_again();
+    let channel = json!({"service": "SLACK", "name": "Team", "scenes": ["order.new"], "settings": settings});
+    shop.bench.write(post("/api/v2/notification-channels", channel)).await.expect(201);
+    for name in ["a", "b", "c"] {
+        shop.buy(name).await;
+    }
+    shop.until_metric(ROBOT_REFUSES).await;
+    shop.until_metric(r#"agora_breaker_state{dep="slack"} 0"#).await;
+
+    repair.send_replace(true);
+    let sent = format!("{LOG}?medium=SLACK&status=SENT");
+    shop.bench.until(&sent, |page| page["data"].as_array().unwrap().len() == 3).await;
+    assert!(!shop.bench.state.metrics_page().contains(ROBOT_REFUSES));
+}

@@ -58,6 +58,8 @@ const COMBINED_BYTES_MAX: usize = 1_800;
 /// Age up to which a message with a final refusal is repeated while its service refuses all, in
 /// milliseconds. Providers suspend a sender that keeps trying unknown recipients.
 const FINAL_WAIT_MS: i64 = 2 * 60 * 60 * 1_000;
+/// Period in which a robot accepts a limited number of messages, in milliseconds.
+const ROBOT_LIMIT_MS: i64 = 60 * 1_000;
 /// The failures that are not recorded. The lane tries their messages again after a pause.
 const UNCOUNTED: [&str; 2] = [NO_ROBOT, NO_CHANNEL];
 const NO_ROBOT: &str = "messages wait, because their robot accepts none: the log of messages has its error";
@@ -253,9 +255,15 @@ impl MessageSender {
                 let counted = self.counts_failure(&message).then(|| failure(document.id, reason.clone(), now_ms));
                 Ok(refusal(reason, counted, true))
             }
-            // The robots of a medium share a breaker, but not their outages.
+            // The robots of a medium share a breaker, but not their outages, so these never open it.
             Err(SendFailure::Outage(reason)) if is_robot(message.medium) => {
-                Err(own_failure(if is_last_attempt(&message) { NO_ROBOT.to_owned() } else { reason }))
+                let may_be_throttled = self.has_accepted_since(now_ms - ROBOT_LIMIT_MS);
+                if may_be_throttled {
+                    return Err(own_failure(if is_last_attempt(&message) { NO_ROBOT.to_owned() } else { reason }));
+                }
+
+                let counted = (!is_last_attempt(&message)).then(|| failure(document.id, reason.clone(), now_ms));
+                Ok(refusal(reason, counted, false))
             }
             // A lane records nothing during a known outage. Once is needed, so that staff hear of it.
             Err(SendFailure::Outage(reason)) if has_become_overdue(&message, now_ms) => {
