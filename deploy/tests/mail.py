@@ -1,24 +1,28 @@
 #!/usr/bin/env python3
-"""Tests that no e-mail is lost while Postfix refuses all, and that staff hear of it within a minute.
+"""Tests that staff hear within a minute when Postfix refuses all, and that each useful e-mail arrives afterwards.
 
 AGORA_NODE=target/debug/agora deploy/tests/mail.py [FIRST_PORT [SECONDS_OF_OUTAGE]]
 
 Needs root, and Debian's postfix. The instance is its own, listens on loopback and has no way to deliver.
 """
 
+import email
+import email.policy
 import json
 import os
+import re
 import socket
 import subprocess
 import sys
 import tempfile
 import threading
 import time
+from collections import Counter
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "cluster-tests/backups"))
-from nodes import PROCESSES, Node, agora, start, wait
+from nodes import PROCESSES, Node, agora, fetch, start, wait
 
 PORT = int(sys.argv[1]) if len(sys.argv) > 1 else 15300
 OUTAGE_SECONDS = int(sys.argv[2]) if len(sys.argv) > 2 else 0
@@ -30,6 +34,9 @@ rewrite unix - - n - - trivial-rewrite
 proxymap unix - - n - - proxymap
 postlog unix-dgram n - n - 1 postlogd
 """
+BUYER_SCENES = ["order.paid", "order.bank_details", "order.cancelled"]
+IBAN = "DE02120300000000202051"
+MEMBER = "member@buyers.example"
 chat: list[str] = []
 
 
@@ -83,9 +90,24 @@ class Postfix:
         self.run("postfix", "start")
         wait("Postfix", lambda: socket.create_connection(("127.0.0.1", SMTP_PORT))).close()
 
-    def recipients(self) -> list[str]:
-        lines = self.run("postcat", "-e", *(self.folder / "queue/incoming").iterdir()).splitlines()
-        return sorted(line.split()[1] for line in lines if line.startswith("recipient: "))
+    def mails(self) -> list[tuple[str, str]]:
+        """Returns the recipient and the text of each."""
+        found = []
+        for file in (self.folder / "queue/incoming").iterdir():
+            envelope = self.run("postcat", "-e", file).splitlines()
+            [recipient] = [line.split()[1] for line in envelope if line.startswith("recipient: ")]
+            mail = email.message_from_string(self.run("postcat", "-bh", file), policy=email.policy.default)
+            body = mail.get_body(("plain",))
+            assert body, mail
+            found.append((recipient, body.get_content()))
+        return found
+
+
+def configure(node: Node, path: str, **values: object) -> None:
+    key = f"Bearer {node.config['keys']['shop']}"
+    headers = {"Authorization": key, "Idempotency_Key": path, "If_Match": "*", "Content_Type": "application/json"}
+    status, reply = fetch(node.port, f"/api/v2{path}", json.dumps(values).encode(), "PATCH", **headers)
+    assert status == 200, reply
 
 
 def main(folder: Path) -> None:
@@ -97,57 +119,103 @@ def main(folder: Path) -> None:
     node.configure("notifications", private_networks="allow")
     start(node)
 
+    configure(node, "/settings", public_url="https://shop.example", language="en")
+    configure(node, "/config/checkout", payment_methods=["balance", "bank_transfer"], bank_details=IBAN)
     smtp = {"host": "127.0.0.1", "port": SMTP_PORT, "security": "NONE", "from_address": "shop@shop.example"}
     robot = {"url": f"http://127.0.0.1:{CHAT_PORT}/"}
-    for name, scene, settings in [("SMTP", "order.paid", smtp), ("SLACK", "ops.alert", robot)]:
-        node.api("/notification-channels", {"service": name, "name": name, "scenes": [scene], "settings": settings})
+    for name, scenes, settings in [("SMTP", BUYER_SCENES, smtp), ("SLACK", ["ops.alert"], robot)]:
+        node.api("/notification-channels", {"service": name, "name": name, "scenes": scenes, "settings": settings})
 
     price = {"amount": 100, "currency": "CNY"}
     sku = node.api("/skus", {"sku_code": "TEA", "name": "Tea", "price": price})["id"]
     node.api("/stock/receive", {"lines": [{"sku_id": sku, "quantity": 100}], "reason": "delivery"})
-    buyers: list[str] = []
+    items = [{"sku_id": sku, "quantity": 1}]
+    # The recipient and the scene of each mail that must arrive.
+    useful: list[tuple[str, str]] = []
 
     def buy(orders: int) -> None:
         for _ in range(orders):
-            buyers.append(f"buyer{len(buyers):02}@buyers.example")
-            customer = node.api("/customers", {"name": "Buyer", "email": buyers[-1]})["id"]
+            buyer = f"buyer{len(useful):02}@buyers.example"
+            customer = node.api("/customers", {"name": "Buyer", "email": buyer})["id"]
             node.api(f"/wallets/{customer}/adjust", {"amount": price, "reason": "opening balance"})
-            order = node.api("/orders", {"user_id": customer, "items": [{"sku_id": sku, "quantity": 1}]})
+            order = node.api("/orders", {"user_id": customer, "items": items})
             node.api(f"/orders/{order['order_no']}/pay", {"provider": "balance"})
+            useful.append((buyer, "order.paid"))
 
-    def count(status: str) -> int:
-        return len(node.api(f"/notifications?medium=EMAIL&scene=order.paid&limit=200&status={status}")["data"])
+    def order_by_transfer(buyer: str) -> str:
+        """Returns the order's number once its bank details wait."""
+        customer = node.api("/customers", {"name": "Buyer", "email": buyer})["id"]
+        order = node.api("/orders", {"user_id": customer, "items": items, "payment_provider": "bank_transfer"})
+        wait("the bank details", lambda: (buyer, "order.bank_details") in logged("PENDING"))
+        return str(order["order_no"])
 
-    def await_error(words: str) -> None:
-        wait(words, lambda: words in str(node.api("/lanes")) or count("FAILED"))
-        assert not count("FAILED"), node.api("/notifications?status=FAILED&limit=1")["data"][0]["result"]
+    def logged(status: str) -> list[tuple[str, str]]:
+        page = node.api(f"/notifications?medium=EMAIL&limit=200&status={status}")["data"]
+        return sorted((one["recipient"], one["scene"]) for one in page)
 
-    postfix.restart(smtpd_sender_restrictions="reject")
-    began = time.monotonic()
-    buy(1)
-    await_error("Sender address rejected")
-    wait("the alert", lambda: any("(MessagesFailing)" in text for text in chat))
-    alerted_s = time.monotonic() - began
-    print(f"one refused mail was reported after {alerted_s:.0f} s", flush=True)
-    assert alerted_s < 60
+    def await_useful() -> None:
+        wait("all useful mails", lambda: not logged("PENDING") and len(logged("SENT")) >= len(useful))
+        assert logged("SENT") == sorted(useful), logged("SENT")
 
-    postfix.restart(smtpd_data_restrictions="check_client_access static:{550 5.4.5 Daily quota exceeded}")
-    buy(24)
-    await_error("Daily quota exceeded")
-    time.sleep(OUTAGE_SECONDS)
-    assert sum("(MessagesFailing)" in text for text in chat) == 1, chat
+    def alerts() -> int:
+        return sum("(MessagesFailing)" in text for text in chat)
+
+    def time_alert(error: str, **rules: str) -> None:
+        postfix.restart(**rules)
+        earlier = alerts()
+        began = time.monotonic()
+        buy(1)
+        wait("the alert", lambda: alerts() > earlier)
+
+        alerted_s = time.monotonic() - began
+        print(f'"{error}" was reported after {alerted_s:.0f} s', flush=True)
+        assert alerted_s < 60
+        assert error in str(node.api("/lanes")) and not logged("FAILED")
+
     postfix.restart()
-    wait("all mails", lambda: count("SENT") == len(buyers))
+    buy(1)
+    node.api("/auth/register", {"email": MEMBER, "password": "a long password", "name": "Member"})
+    useful.append((MEMBER, "auth.verify_email"))
+    await_useful()
+
+    quota = "Daily quota exceeded"
+    time_alert(quota, smtpd_data_restrictions=f"check_client_access static:{{550 5.4.5 {quota}}}")
+    buy(24)
+    node.api("/auth/customer/password-reset", {"email": MEMBER})
+    useful.append((MEMBER, "auth.password_reset"))
+    order_by_transfer("waits@buyers.example")
+    useful.append(("waits@buyers.example", "order.bank_details"))
+    node.api(f"/orders/{order_by_transfer('cancels@buyers.example')}/cancel", {})
+    useful.append(("cancels@buyers.example", "order.cancelled"))
+
+    time.sleep(OUTAGE_SECONDS)
+    # The lane of the reset is announced as a further instance.
+    assert alerts() <= 2, chat
+    postfix.restart()
+    await_useful()
+    assert logged("DROPPED") == [("cancels@buyers.example", "order.bank_details")] and not logged("FAILED")
+
+    mails = postfix.mails()
+    assert [recipient for recipient, text in mails if IBAN in text] == ["waits@buyers.example"]
+    # A link lasts 30 minutes from its sending, however long its mail has waited.
+    [token] = re.findall(r"#password=(\S+)", "\n".join(text for recipient, text in mails if recipient == MEMBER))
+    node.api("/auth/customer/password-reset/confirm", {"token": token, "password": "another long password"})
+
+    wait("the end of the alert", lambda: any("(MessagesFailing)" in text and "Resolved" in text for text in chat))
+    time_alert("Sender address rejected", smtpd_sender_restrictions="reject")
+    postfix.restart()
+    await_useful()
 
     postfix.restart(mydestination="buyers.example")
     buy(2)
-    wait("the unknown mailboxes", lambda: count("FAILED") == 2)
+    wait("the unknown mailboxes", lambda: len(logged("FAILED")) == 2)
     postfix.restart()
     assert node.api("/notifications/resend-failed", {"since": "2020-01-01T00:00:00Z"})["resent"] == 2
-    wait("the copies", lambda: count("SENT") == len(buyers))
+    await_useful()
 
-    assert postfix.recipients() == buyers, postfix.recipients()
-    print(f"Postfix has each of {len(buyers)} mails once")
+    arrived = Counter(recipient for recipient, _ in postfix.mails())
+    assert arrived == Counter(recipient for recipient, _ in useful), arrived
+    print(f"Postfix has each of {len(useful)} useful mails once, and no other")
 
 
 if __name__ == "__main__":
