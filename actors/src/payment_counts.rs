@@ -1,7 +1,8 @@
-//! Counts the results of payments and refunds in the entries that this node applies.
+//! Counts the results of payments, refunds and payouts in the entries that this node applies.
 
 use agora_domain::{
     DocumentEvent,
+    agents::Withdrawal,
     document::DocumentBody,
     order::PaymentMethod,
     payments::{Payment, Refund},
@@ -16,12 +17,20 @@ const REFUND_RESULTS: [&str; 4] = ["requested", "rejected", "succeeded", "failed
 pub struct PaymentCounts {
     payments: [[u64; PAYMENT_RESULTS.len()]; PaymentMethod::ALL.len()],
     refunds: [u64; REFUND_RESULTS.len()],
+    /// Withdrawals that their provider has refused or failed to pay.
+    pub payouts_failed: u64,
 }
 
 /// The only field of a payment that the apply thread parses.
 #[derive(Deserialize)]
 struct ProviderField {
     provider: PaymentMethod,
+}
+
+/// The field of a failed withdrawal that is set if a person has marked it.
+#[derive(Deserialize)]
+struct ClosedByField {
+    closed_by: Option<String>,
 }
 
 impl PaymentCounts {
@@ -37,6 +46,11 @@ impl PaymentCounts {
             && let Some(result) = among(&REFUND_RESULTS)
         {
             self.refunds[result] += 1;
+        } else if *kind == Withdrawal::KIND.number
+            && among(&["failed"]).is_some()
+            && let Ok(ClosedByField { closed_by: None }) = serde_json::from_str(body)
+        {
+            self.payouts_failed += 1;
         }
     }
 

@@ -479,6 +479,15 @@ groups:
       summary: "A refund has failed"
       description: "Probable cause: The balance at the provider is too low, or the buyer's account is closed. Retry it in the console, or pay it by hand."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/RefundFailed'
+  - alert: PayoutFailed
+    expr: 'max without (instance) (increase(agora_payouts_failed_total[1h]) > 0 and on (instance) agora_raft_is_leader == 1)'
+    for: 0s
+    keep_firing_for: 20s
+    labels: {severity: P3}
+    annotations:
+      summary: "A payout to an agent has failed"
+      description: "Probable cause: The account at the provider may not transfer money, or the agent has not confirmed in time or has another name. Read the reason of the failed withdrawal in the console, and remove the cause. Retry it. Until then, the money is in the agent's balance."
+      runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/PayoutFailed'
   - alert: WebhookDead
     expr: 'max without (instance) (increase(agora_webhook_dead_total[1h]) > 0)'
     for: 0s

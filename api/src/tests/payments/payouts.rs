@@ -260,3 +260,15 @@ async fn open_withdrawals_share_wechats_daily_limit_whenever_they_are_approved()
     payee.shop.write(with(cancel, &payee.token)).await.expect(200);
     assert_eq!(payee.wechat_terms().await["left_today"], money(20_202));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn one_refused_transfer_counts_for_the_alert() {
+    let payee = Payee::start().await;
+    let shop = &payee.shop;
+    let has_counted = |count: u32| shop.state.metrics_page().contains(&format!("agora_payouts_failed_total {count}\n"));
+    assert!(has_counted(0));
+
+    shop.fake.refuse_next_transfer(403, "NO_AUTH");
+    let path = payee.withdraw().await;
+    shop.until(&path, |withdrawal| withdrawal["status"] == "FAILED" && has_counted(1)).await;
+}

@@ -41,5 +41,7 @@ pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     for (result, count) in counts.refunds() {
         page.sample(REFUNDS, &format!("result=\"{result}\""), count);
     }
+    let help = "Withdrawals that their provider has not paid, as applied on this node.";
+    page.counter("agora_payouts_failed_total", help, counts.payouts_failed);
     callbacks::CALLBACKS.write(api, page);
 }
