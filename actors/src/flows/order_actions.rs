@@ -9,7 +9,7 @@ use agora_domain::{
     document::{AUDIT_LEVEL, CodedRefusal, RefusalCode},
     fulfilment::Shipment,
     order::{OrderAction, OrderCorrection, Removal, StaffOrderAction},
-    pricing::{PlacedGoods, RuleSet},
+    pricing::{Bill, PlacedGoods, RuleSet},
     transaction::Outcome,
 };
 use serde_json::json;
@@ -18,7 +18,7 @@ use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::{
         approvals,
-        order_steps::{OrderStep, add_step, levels_for, move_order},
+        order_steps::{OrderStep, add_step, levels_for, move_order, use_additions},
         receipts::record,
     },
     quote::Supply,
@@ -73,9 +73,13 @@ async fn change_address(checkout: &Checkout<'_>, id: OrderId, address: Box<Addre
     let mut decided = Decided::nothing(Outcome::Order(id), 0);
     // The grant keeps an edit from changing the lines while their price is compared.
     let order = Box::pin(add_step(checkout, id, OrderCommand::Use, &mut decided)).await?.before;
-    let mut keeps_price = costs_the_same(checkout, &order, &address)?;
+    let mut additions = use_additions(checkout, &order, &mut decided).await?;
+    additions.retain(|addition| addition.moves_with(&order));
+
+    let mut keeps_price = costs_the_same(checkout, &order, &additions, &address)?;
     let is_by_buyer = checkout.requester.actor.is_buyer();
     if is_by_buyer {
+        check_not_moved_alone(checkout, &order, &address)?;
         let checked = checkout.applied_rules()?.for_visitors().check_country(&address);
         checked.map_err(|refusal| Halt::Refuse(refusal.into(), 0))?;
         keeps_price &= check_unbilled_parcel(checkout, &order, &address)?;
@@ -83,6 +87,19 @@ async fn change_address(checkout: &Checkout<'_>, id: OrderId, address: Box<Addre
     let command = OrderCommand::ChangeAddress { address, keeps_price, is_by_buyer };
     Box::pin(add_step(checkout, id, command, &mut decided)).await?;
     Ok(decided)
+}
+
+/// The fee of an addition pays for no parcel of its own.
+fn check_not_moved_alone(checkout: &Checkout<'_>, order: &Order, address: &Address) -> FlowResult<()> {
+    let Some(id) = order.adds_to().filter(|_| order.address() != Some(address)) else { return Ok(()) };
+    let view = ReadView::of(checkout.rows.as_ref())?;
+    if !view.order(id)?.is_some_and(|first| order.moves_with(&first)) {
+        return Ok(());
+    }
+
+    let detail = format!("these items are shipped with order {}: change the address of that order", id.number());
+    let details = json!({"order_no": order.id.number(), "status": order.status().as_str(), "adds_to": id.number()});
+    Err(Halt::Refuse(CodedRefusal::new(RefusalCode::InvalidTransition, detail, &details).into(), view.index()))
 }
 
 /// Rejects an address to which a parcel without a shipping method cannot go. Returns whether the
@@ -102,7 +119,13 @@ fn check_unbilled_parcel(checkout: &Checkout<'_>, order: &Order, address: &Addre
     }
 }
 
-fn costs_the_same(checkout: &Checkout<'_>, order: &Order, address: &Address) -> FlowResult<bool> {
+/// Compares the order alone, because its additions can still be cancelled, and the whole parcel.
+fn costs_the_same(
+    checkout: &Checkout<'_>,
+    order: &Order,
+    additions: &[Arc<Order>],
+    address: &Address,
+) -> FlowResult<bool> {
     let (view, shop_rules) = (ReadView::of(checkout.rows.as_ref())?, checkout.applied_rules()?);
     // A replacement travels on the shipping fee of the first order, and earns no free shipping itself.
     // Staff may send it anywhere, because that cost is the shop's own.
@@ -122,18 +145,37 @@ fn costs_the_same(checkout: &Checkout<'_>, order: &Order, address: &Address) -> 
         is_discount_fixed,
         now_ms: checkout.now_ms,
     };
-    let priced =
-        bill.map_or((rules.trade.country.as_str(), None), |bill| (bill.country.as_str(), bill.region.as_deref()));
+    let priced = bill.map_or((rules.trade.country.as_str(), None), priced_place);
     // Staff may have accepted the present address at the price of another place.
     let present = order.address().map(|old| (old.country.as_str(), old.region.as_deref()));
     let new = (address.country.as_str(), address.region.as_deref());
     // A threshold that was raised since must not hide that the first order was shipped for free.
     let at_sale = originals.last().map(|first| view.rules_at_sale(first, rules)).transpose()?;
     let agreed = with_agreed_fees(&view, order, rules, new)?;
+
+    let mut parcel_lines = lines.clone();
+    for addition in additions {
+        let added = Supply::of_view(&view, &shop_rules, |supply| supply.sold_articles(addition.purchased()))?;
+        // An addition may have been taxed for another place than the first order.
+        let without_fee = PlacedGoods { lines: &added, bill: None, ..goods };
+        let mut taxed_for = addition.bill().map(priced_place).into_iter().chain(present);
+        if !taxed_for.any(|old| without_fee.cost_the_same(old, new)) {
+            return Ok(false);
+        }
+        parcel_lines.extend(added);
+    }
+    let parcel_minor = kept_minor + additions.iter().map(|addition| addition.unshipped_minor()).sum::<i64>();
+    let parcel = PlacedGoods { rules: &agreed, lines: &parcel_lines, kept_minor: parcel_minor, ..goods };
+
     Ok([priced].into_iter().chain(present).any(|old| {
         PlacedGoods { rules: &agreed, ..goods }.cost_the_same(old, new)
+            && (additions.is_empty() || parcel.cost_the_same(old, new))
             && at_sale.as_ref().is_none_or(|rules| PlacedGoods { rules, ..goods }.cost_the_same(old, new))
     }))
+}
+
+fn priced_place(bill: &Bill) -> (&str, Option<&str>) {
+    (bill.country.as_str(), bill.region.as_deref())
 }
 
 /// Returns the present rules with the shipping fees of an order's own time, if these cover a place and

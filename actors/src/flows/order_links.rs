@@ -33,7 +33,9 @@ pub(super) async fn follow(checkout: &Checkout<'_>, decided: &mut Decided) -> Fl
         let Some(first) = after.adds_to().filter(|_| becomes_ready) else { continue };
         let first = Box::pin(add_step(checkout, first, OrderCommand::Use, decided)).await?.after;
         let has_missed_parcel = first.status().is_shipped();
-        if first.stops_additions() || has_missed_parcel {
+        // An addition does not follow a new address while it is expired.
+        let has_other_address = after.address() != first.address();
+        if first.stops_additions() || has_missed_parcel || has_other_address {
             add_if_allowed(checkout, &after, OrderCommand::Staff(StaffOrderAction::Hold(None)), decided).await?;
         }
     }

@@ -29,6 +29,16 @@ async function withDebt(one) {
   };
 }
 
+/** Whether an addition no longer follows its first order, as far as this browser may read that. @param {any} addition */
+async function travelsAlone(addition) {
+  const firstToken = guestOrders().find(one => one.no === addition.adds_to)?.token;
+  const first = (firstToken || customer.value) && (await get(`/orders/${addition.adds_to}`, firstToken, index).catch(() => null));
+  if (!first) return false;
+
+  const isWaiting = first.fulfilment_status === 'UNFULFILLED' && !['CANCELLED', 'REFUNDING', 'REFUNDED'].includes(first.status);
+  return !isWaiting || JSON.stringify(first.address) !== JSON.stringify(addition.address);
+}
+
 /** @param {any} [known] the previous result */
 async function read(known) {
   const order = await get(path, token, index);
@@ -40,15 +50,16 @@ async function read(known) {
     if (isBusy && known) throw problem;
     return ignore(403, 404, 503)(problem);
   };
-  const [refunds, parcels, cases, returnable] = await Promise.all([
+  const [refunds, parcels, cases, returnable, isAlone] = await Promise.all([
     mayHaveRefunds ? ofOrder('/refunds') : [],
     order.shipments ? ofOrder('/shipments') : [],
     order.aftersales && !paysOnly() ? ofOrder('/aftersales').then(all => Promise.all(all.map(withDebt))) : [],
     known?.returnable && known.version === order.version
       ? known.returnable
       : mayHaveCase(order) && !paysOnly() && get(`${path}/returnable`, token, index).catch(withoutReturns),
+    !order.adds_to || travelsAlone(order),
   ]);
-  return { ...order, refunds, parcels: parcels.toReversed(), cases, returnable };
+  return { ...order, refunds, parcels: parcels.toReversed(), cases, returnable, isAlone };
 }
 
 /** A change of the buyer's address revokes a token. The other one, or the customer's session, may still work. */

@@ -94,7 +94,7 @@ function Order({ first, bank, transfers, cash, methods, regions, country, destin
   const keepsFreeItem = returnable?.lines?.some(
     (/** @type {any} */ line) => !line.unit_value.amount && line.shipped + line.unshipped > 0,
   );
-  const canMove = isUnshipped && !isCancelled && order.status !== 'ON_HOLD' && !paysOnly();
+  const canMove = isUnshipped && !isCancelled && order.status !== 'ON_HOLD' && order.isAlone && !paysOnly();
   /** @param {object} address */
   const move = async address => {
     await send('POST', `${path}/address`, { address }, token).finally(reload);

@@ -43,6 +43,12 @@ impl Order {
         first.proposed_parcels(policies).iter().any(|(from, _)| from == location).then_some(*location)
     }
 
+    /// Whether this addition would follow `first` to a new address.
+    pub fn moves_with(&self, first: &Self) -> bool {
+        let is_waiting = |order: &Self| order.status().holds_stock() && !order.was_shipped();
+        is_waiting(self) && is_waiting(first) && self.address() == first.address()
+    }
+
     /// Whether the additions of this order must wait for staff. After a cancellation they would travel
     /// without the fee for a parcel.
     pub fn stops_additions(&self) -> bool {
@@ -60,15 +66,18 @@ impl Order {
         let is_sent = after.status().is_shipped() && !before.status().is_shipped();
         let is_stopped = after.stops_additions() && !before.stops_additions() && !is_sent;
         let has_shared_hold = self.has_hold_of(before);
+        let has_same_address = self.address() == before.address();
         let is_unpaid = self.is_editable() || (has_shared_hold && self.received_minor().is_none());
 
         match moved_to {
-            Some(new) if self.address() == before.address() => {
+            Some(new) if has_same_address => {
                 Some(OrderCommand::ChangeAddress { address: Box::new(new.clone()), keeps_price: true, is_by_buyer })
             }
             _ if is_cancelled && is_unpaid => Some(OrderCommand::Cancel { reason: String::new() }),
             _ if is_stopped => Some(OrderCommand::Staff(StaffOrderAction::Hold(None))),
-            _ if is_released && has_shared_hold => Some(OrderCommand::Staff(StaffOrderAction::Release)),
+            _ if is_released && has_shared_hold && has_same_address => {
+                Some(OrderCommand::Staff(StaffOrderAction::Release))
+            }
             _ => None,
         }
     }

@@ -1,6 +1,7 @@
 //! Items that staff add to a paid or confirmed order.
 
 use super::{
+    super::sign_in::with,
     edits::{address_in, by_units, total},
     *,
 };
@@ -10,6 +11,24 @@ fn path_of(order: &Value) -> String {
 }
 
 impl Merchant {
+    /// Returns a shop whose buyer is signed in, and the buyer's token.
+    async fn with_customer() -> (Self, String) {
+        let bench = Bench::start().await;
+        let ada = json!({"email": "ada@example.com", "password": "a long password", "name": "Ada"});
+        let session = bench.send(post("/api/v2/auth/register", ada).without("authorization")).await.expect(201);
+        let token = text(&session["access_token"]);
+        let buyer = text(&bench.send(with(post("/api/v2/carts", json!({})), &token)).await.expect(201)["user_id"]);
+
+        let credit = json!({"amount": money(100_000), "reason": "top up"});
+        bench.write(post(&format!("/api/v2/wallets/{buyer}/adjust"), credit)).await.expect(200);
+        (Self { bench, buyer }, token)
+    }
+
+    async fn move_as(&self, token: &str, order: &Value, country: &str) -> Got {
+        let request = post(&format!("{}/address", path_of(order)), json!({"address": address_in(country)}));
+        self.bench.write(with(request, token)).await
+    }
+
     async fn add(&self, first: &Value, sku: &str) -> Value {
         self.try_step(first, "lines:add", json!({"items": items(&[(sku, 1)])})).await.expect(201)
     }
@@ -260,4 +279,78 @@ async fn a_dispute_holds_the_paid_addition_and_its_loss_cancels_the_unpaid_one()
         assert_eq!(shop.statuses(&[&first, &paid, &unpaid]).await, expected);
     }
     assert_eq!(shop.bench.stock(&tea).await, (100, 1, 99));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_buyer_moves_an_addition_alone_only_after_the_first_order_has_left() {
+    let (shop, token) = Merchant::with_customer().await;
+    let tea = shop.sku("TEA", 1_000).await;
+    let first =
+        shop.buy(&[(&tea, 1)], merge([shop.shipping(by_units(500)).await, json!({"address": address_in("DE")})])).await;
+    let added = shop.add_paid(&first, &tea).await;
+
+    let refusal = shop.move_as(&token, &added, "FR").await.problem(409, "INVALID_TRANSITION");
+    assert_eq!(refusal["details"]["adds_to"], first["order_no"]);
+    shop.move_as(&token, &first, "FR").await.expect(200);
+    assert_eq!(shop.read(&path_of(&added)).await["address"]["country"], "FR");
+
+    shop.send_parcel(&first, &[]).await;
+    shop.move_as(&token, &added, "DE").await.expect(200);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_new_address_must_keep_the_fee_of_the_whole_parcel() {
+    let (shop, token) = Merchant::with_customer().await;
+    let tea = shop.sku("TEA", 1_000).await;
+    let mut tariff = by_units(500);
+    let elsewhere = tariff["zones"][0].take();
+    tariff["zones"] =
+        json!([merge([elsewhere.clone(), json!({"regions": ["FR"], "step_fee_minor": 2_000})]), elsewhere]);
+    let first =
+        shop.buy(&[(&tea, 1)], merge([shop.shipping(tariff).await, json!({"address": address_in("DE")})])).await;
+    let added = shop.add(&first, &tea).await;
+
+    shop.move_as(&token, &first, "FR").await.problem(409, "PRICE_CHANGED");
+    shop.step(&added, "cancel", json!({})).await;
+    shop.move_as(&token, &first, "FR").await.expect(200);
+}
+
+#[tokio::test]
+async fn a_new_address_must_keep_the_tax_of_the_additions() {
+    let shop = Merchant::start().await;
+    let class = |code, in_france| {
+        let rates = json!([{"country": "DE", "rate_ppm": 70_000}, {"country": "FR", "rate_ppm": in_france}]);
+        json!({"code": code, "rates": rates})
+    };
+    let tax = json!({"classes": [class("standard", 70_000), class("books", 55_000)]});
+    shop.change(Method::PUT, "/api/v2/config/tax", tax).await.expect(200);
+    let tea = shop.sku("TEA", 1_000).await;
+    let first = shop.buy(&[(&tea, 1)], json!({"address": address_in("DE")})).await;
+    let added = shop.add(&first, &shop.product("BOOK", 1_000, 1, "books").await).await;
+
+    shop.try_step(&first, "address", json!({"address": address_in("FR")})).await.problem(409, "PRICE_CHANGED");
+    shop.step(&first, "address", json!({"address": address_in("FR"), "keep_price": true})).await;
+    assert_eq!(shop.read(&path_of(&added)).await["address"]["country"], "FR");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_revived_addition_with_an_outdated_address_stays_on_hold() {
+    let bench = Bench::with_paused_clock().await;
+    let shop = Merchant { buyer: bench.account(1_000).await, bench };
+    shop.bench.offer_all_methods().await;
+    shop.change(Method::PATCH, "/api/v2/config/checkout", json!({"bank_transfer_overtime": "1m"})).await.expect(200);
+    let tea = shop.sku("TEA", 1_000).await;
+    let first = shop.buy(&[(&tea, 1)], json!({"address": address_in("DE")})).await;
+    let added = shop.add(&first, &tea).await;
+    tokio::time::sleep(std::time::Duration::from_secs(70)).await;
+    shop.bench.until(&path_of(&added), |order| order["status"] == "CANCELLED").await;
+
+    shop.step(&first, "address", json!({"address": address_in("FR")})).await;
+    shop.step(&added, "confirm-payment", json!({"provider": "bank_transfer"})).await;
+    assert_eq!(shop.statuses(&[&first, &added]).await, "PAID ON_HOLD");
+
+    for step in ["hold", "release"] {
+        shop.step(&first, step, json!({})).await;
+    }
+    assert_eq!(shop.statuses(&[&first, &added]).await, "PAID ON_HOLD");
 }
