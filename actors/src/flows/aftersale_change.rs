@@ -61,7 +61,7 @@ impl<'a> CaseChange<'a> {
         if orders.iter().any(|order| !order.reversals().is_empty()) {
             case.flag(CaseFlag::PaymentReversed);
         }
-        let context = ReadView::of(checkout.rows.as_ref())?.case_context(by, checkout.now_ms)?;
+        let context = ReadView::of(checkout.rows.as_ref())?.case_context(&orders, by, checkout.now_ms)?;
         Ok(Self { checkout, id, case, version: Some(version), orders, context })
     }
 

@@ -121,7 +121,7 @@ async fn open(checkout: &Checkout<'_>, request: &NewCase, by: &str, may_approve:
     let orders = hold_orders(checkout, request.order, &mut decided).await?;
     let (case, context) = {
         let (view, rules) = (ReadView::of(checkout.rows.as_ref())?, checkout.applied_rules()?);
-        let context = view.case_context(by, checkout.now_ms)?;
+        let context = view.case_context(&orders, by, checkout.now_ms)?;
         (view.new_case(id, request, &orders, &rules, &context).map_err(|error| halt(checkout, error))?, context)
     };
     let approval = approvals::rules(checkout)?;

@@ -41,10 +41,18 @@ impl ReadView {
         Ok(self.content(AftersaleSettings::KIND.only_id())?.unwrap_or_default())
     }
 
+    /// Returns the context of a case about `orders[0]`. Its buyer has at least the times to send goods back and
+    /// to appeal under which the purchase was placed.
+    ///
     /// # Errors
     /// Storage errors.
-    pub fn case_context(&self, by: &str, now_ms: i64) -> StorageResult<CaseContext> {
-        Ok(CaseContext { by: by.to_owned(), now_ms, settings: self.aftersale_settings()? })
+    pub fn case_context(&self, orders: &[Arc<Order>], by: &str, now_ms: i64) -> StorageResult<CaseContext> {
+        let mut settings = self.aftersale_settings()?;
+        if let Some(agreed) = self.earlier_settings::<AftersaleSettings>(&orders[orders.len() - 1])? {
+            settings.return_within.ms = settings.return_within.ms.max(agreed.return_within.ms);
+            settings.close_after.ms = settings.close_after.ms.max(agreed.close_after.ms);
+        }
+        Ok(CaseContext { by: by.to_owned(), now_ms, settings })
     }
 
     /// Returns the time for requests about `orders[0]`, by the settings under which its purchase was placed.
