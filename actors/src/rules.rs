@@ -67,6 +67,8 @@ pub struct ShopRules {
     pub checkout: CheckoutSettings,
     pub opening: OpeningSettings,
     pub levels: CustomerLevels,
+    /// Log index of the last change of the levels, so that a later order reads no history.
+    pub(crate) levels_index: u64,
     pub commission: CommissionSettings,
     pub stock: StockSettings,
     pub agents: AgentSettings,
@@ -217,12 +219,14 @@ impl RuleLoader<'_> {
         };
         let further = general.further_languages.as_deref();
         let languages = OfferedLanguages::new(general.language, further, &set.trade.country);
+        let levels = self.view.document_of_kind(CustomerLevels::KIND.number, CustomerLevels::KIND.only_id())?;
         Ok(ShopRules {
             pricing: PricingRules::new(set),
             policies: Arc::new(self.many(|rules| rules.policies.as_ref())?),
             checkout: self.only()?,
             opening: self.only()?,
             levels: self.only()?,
+            levels_index: levels.map_or(0, |stored| stored.index),
             commission: self.only()?,
             stock: self.only()?,
             agents: self.only()?,

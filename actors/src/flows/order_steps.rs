@@ -42,14 +42,22 @@ pub(super) async fn pay(checkout: &Checkout<'_>, order: OrderId, payment: Paymen
     move_order(checkout, order, OrderCommand::Pay { payment, now_ms: checkout.now_ms, levels }).await
 }
 
-/// Returns the levels by which the payment of an order earns growth points.
+/// Returns the levels by which the payment of an order earns growth points, with the rate of its placement.
 pub(super) fn levels_for(checkout: &Checkout<'_>, order: OrderId) -> FlowResult<CustomerLevels> {
     let rules = checkout.applied_rules()?;
+    if rules.levels.is_empty() {
+        return Ok(CustomerLevels::default());
+    }
+
     // A unit of another currency may be worth far less. The currency of an order never changes.
-    let is_in_shop_currency = |order: Order| order.total.currency == rules.pricing.set().currency;
-    let earns_growth =
-        !rules.levels.is_empty() && schema::load(checkout.rows.as_ref(), order.0.0)?.is_some_and(is_in_shop_currency);
-    Ok(if earns_growth { rules.levels.clone() } else { CustomerLevels::default() })
+    let is_in_shop_currency = |order: &Order| order.total.currency == rules.pricing.set().currency;
+    let stored: Option<Order> = schema::load(checkout.rows.as_ref(), order.0.0)?;
+    let Some(order) = stored.filter(is_in_shop_currency) else { return Ok(CustomerLevels::default()) };
+
+    let has_changed = rules.levels_index > order.steps[0].index;
+    let agreed: Option<CustomerLevels> =
+        if has_changed { ReadView::of(checkout.rows.as_ref())?.earlier_settings(&order)? } else { None };
+    Ok(agreed.filter(|levels| !levels.is_empty()).unwrap_or_else(|| rules.levels.clone()))
 }
 
 /// Returns the settings under which an order was placed, which decide its deadlines.

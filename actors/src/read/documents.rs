@@ -31,7 +31,7 @@ impl ReadView {
         self.document_of_kind(T::KIND.number, id.uid())
     }
 
-    pub(super) fn document_of_kind(&self, kind: u16, id: Uid) -> Result<Option<Document>> {
+    pub(crate) fn document_of_kind(&self, kind: u16, id: Uid) -> Result<Option<Document>> {
         let document: Option<Document> = self.entity(Kind::Document, id.0)?;
         Ok(document.filter(|document| document.kind == kind))
     }

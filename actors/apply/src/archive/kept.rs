@@ -10,7 +10,7 @@ use std::{
 use agora_domain::{
     Change, DocumentEvent, OrderId, SkuId, Uid,
     aftersales::AftersaleSettings,
-    buyers::Cart,
+    buyers::{Cart, CustomerLevels},
     catalogue::{BulkChange, Import, PriceList},
     content::{Page, PageLink},
     document::DocumentBody,
@@ -38,7 +38,7 @@ const STOCK: u8 = 6;
 
 /// The terms of a sale, and the names of removed keys. A version stays only if it is the last one, or if
 /// an order was placed or changed under it.
-const TERMS: [u16; 10] = [
+const TERMS: [u16; 11] = [
     AftersaleSettings::KIND.number,
     FlashSale::KIND.number,
     Promotion::KIND.number,
@@ -46,6 +46,7 @@ const TERMS: [u16; 10] = [
     ShippingMethod::KIND.number,
     ShippingTemplate::KIND.number,
     CheckoutSettings::KIND.number,
+    CustomerLevels::KIND.number,
     Page::KIND.number,
     PageLink::KIND.number,
     ApiKey::KIND.number,

@@ -51,3 +51,45 @@ async fn another_address_is_compared_by_the_agreed_shipping_fees() {
     shop.try_step(&order, "address", to("FR")).await.problem(409, "PRICE_CHANGED");
     shop.step(&order, "address", to("FI")).await;
 }
+
+#[tokio::test]
+async fn a_case_has_the_longer_of_the_agreed_and_the_present_times() {
+    let shop = Merchant::start().await;
+    let tea = shop.sku("TEA", 1_000).await;
+    let set_times = async |span: &str| {
+        let times = json!({"return_within": span, "close_after": span});
+        shop.change(Method::PATCH, "/api/v2/config/aftersales", times).await.expect(200);
+    };
+
+    for (present, step, days) in [("1d", "approve", 14), ("1d", "reject", 14), ("20d", "approve", 20)] {
+        set_times("14d").await;
+        let order = shop.buy(&[(&tea, 1)], json!({})).await;
+        shop.step(&order, "ship", json!({})).await;
+        set_times(present).await;
+
+        let lines = json!([{"line_id": 1, "quantity": 1}]);
+        let case = json!({"order_no": order["order_no"], "type": "RETURN_REFUND", "reason": "Dent", "lines": lines});
+        let id = text(&shop.bench.write(post("/api/v2/aftersales", case)).await.expect(201)["id"]);
+        let body = if step == "reject" { json!({"reason": "Used"}) } else { json!({}) };
+        let case = shop.bench.write(post(&format!("/api/v2/aftersales/{id}/{step}"), body)).await.expect(200);
+        assert_eq!(days_until(&order, &case["deadline"]), days);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_order_earns_growth_at_the_rate_of_its_placement_without_the_archive() {
+    let shop = Merchant::start().await;
+    let tea = shop.sku("TEA", 1_000).await;
+    let mut orders = Vec::new();
+    for rate in [3, 1] {
+        let levels = json!({"growth_per_unit": rate, "levels": [{"code": "GOLD", "name": "Gold", "min_growth": 500}]});
+        shop.change(Method::PATCH, "/api/v2/config/levels", levels).await.expect(200);
+        orders.push(shop.place(&[(&tea, 1)], json!({})).await);
+    }
+    shop.bench.archive_feed().await.fail();
+
+    for (order, points) in orders.iter().zip([30, 40]) {
+        shop.step(order, "pay", json!({"provider": "balance"})).await;
+        assert_eq!(shop.read(&format!("/api/v2/customers/{}", shop.buyer)).await["growth"], points);
+    }
+}
