@@ -39,7 +39,7 @@ pub(super) async fn add(checkout: &Checkout<'_>, present: &ShopRules, addition: 
     let mut decided = Decided::nothing(Outcome::None, 0);
     let seller = first.agents().and_then(|agents| agents.levels.first()).map(|level| NamedAgent::Seller(level.agent));
     let agent = first.restock_of().map(NamedAgent::Restock).or(seller);
-    let id = place(checkout, &rules, &purchase_of(&first, addition), agent, &mut decided).await?;
+    let id = place(checkout, &rules, &purchase_of(&first, addition, present), agent, &mut decided).await?;
     decided.outcome = Outcome::Order(id);
     for change in &mut decided.changes {
         if let Change::Order(_, OrderEvent::PlacedWithParts { parts, .. }) = change {
@@ -79,8 +79,9 @@ fn is_per_order(rule: &Promotion) -> bool {
     rule.kind == PromotionType::Gift || is_capped || (has_amount && !grows_with_goods)
 }
 
-/// As a manual order, the addition has days to pay and a link that staff can pass on.
-fn purchase_of(first: &Order, addition: &OrderAddition) -> Purchase {
+/// As a manual order, the addition has days to pay and a link that staff can pass on, also in a flash sale.
+fn purchase_of(first: &Order, addition: &OrderAddition, rules: &ShopRules) -> Purchase {
+    let time_to_pay_ms = Some(rules.checkout.bank_transfer_overtime.ms);
     Purchase {
         account: Some(first.account),
         items: addition.items.clone(),
@@ -89,7 +90,7 @@ fn purchase_of(first: &Order, addition: &OrderAddition) -> Purchase {
         currency: Some(first.total.currency),
         expected_total: addition.expected_total,
         payment_method: (first.status() == OrderStatus::Confirmed).then_some(PaymentMethod::CashOnDelivery),
-        manual: Some(Arc::new(ManualTerms { automatic_promotions: true, ..ManualTerms::default() })),
+        manual: Some(Arc::new(ManualTerms { automatic_promotions: true, time_to_pay_ms, ..ManualTerms::default() })),
         ..Purchase::default()
     }
 }

@@ -228,9 +228,8 @@ async fn place_after(
     let (holdings, reserved_at) = secure(checkout, rules, &holder, &mut quote, decided).await?;
     let mut stock_parts = stock_parts(checkout, rules, &quote.lines, reserved_at);
     let ttl_ms = rules.checkout.time_to_pay_ms(checkout.order_ttl_ms, method, quote.priced.has_flash_sale);
-    let agreed = purchase.manual.as_ref().filter(|_| !quote.priced.has_flash_sale);
-    let ttl_ms =
-        agreed.map_or(ttl_ms, |terms| terms.time_to_pay_ms.unwrap_or(rules.checkout.bank_transfer_overtime.ms));
+    let manual_ms = if quote.priced.has_flash_sale { ttl_ms } else { rules.checkout.bank_transfer_overtime.ms };
+    let ttl_ms = purchase.manual.as_ref().map_or(ttl_ms, |terms| terms.time_to_pay_ms.unwrap_or(manual_ms));
     // A presale accepts no deposit after the time for its balance.
     let left_ms = quote.priced.bill.presale.map(|presale| presale.balance_until_ms.saturating_sub(checkout.now_ms));
     let ttl_ms = left_ms.map_or(ttl_ms, |left_ms| ttl_ms.min(left_ms.max(0).unsigned_abs()));
