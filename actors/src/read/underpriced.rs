@@ -1,11 +1,12 @@
-//! Finds the orders that wait for their shipment, and were placed while a SKU's own price was far too low.
+//! Finds the orders that wait for their shipment, and were placed while a SKU's own price or its sale
+//! price was far too low.
 //!
 //! Such a price is no discount, so no limit and no report notices it. Nothing is stored: the task ends
 //! when the order is shipped, held or cancelled.
 
 use std::collections::{BTreeMap, btree_map::Entry};
 
-use agora_domain::{Money, Order, OrderId, OrderStatus, SkuId, time::DAY_MS};
+use agora_domain::{Money, Order, OrderId, OrderStatus, SkuId, catalogue::VariantSale, time::DAY_MS};
 use agora_storage::Result;
 
 use super::{OrderFilter, PAGE_MAX, ReadView};
@@ -15,6 +16,8 @@ const PAGES_MAX: usize = 10;
 /// A price is suspect if the present one is more than this multiple of it, and if that of a day ago is
 /// more than the second. A sale that still lasts may halve a price.
 const FACTORS: [i64; 2] = [2, 5];
+/// A sale price is suspect if the SKU's own price was more than this multiple of it. A clearance may take 95% off.
+const SALE_FACTOR: i64 = 20;
 
 #[derive(Clone, Debug)]
 pub struct UnderpricedLine {
@@ -42,15 +45,32 @@ impl UsualPrices<'_> {
                 ]),
             };
 
-            let is_gift = order.bill().is_some_and(|bill| bill.lines[at].gift);
+            let billed = order.bill().map(|bill| &bill.lines[at]);
+            if billed.is_some_and(|billed| billed.gift) {
+                continue;
+            }
+
             let price = Money::new(order.list_price_minor(at as u32 + 1), order.total.currency);
             let far_above = |(usual, factor): (Option<Money>, i64)| {
                 usual.filter(|usual| {
                     usual.currency == price.currency && usual.minor > price.minor.saturating_mul(factor)
                 })
             };
-            if !is_gift && let Some(usual_price) = usual.into_iter().zip(FACTORS).find_map(far_above) {
+            if let Some(usual_price) = usual.into_iter().zip(FACTORS).find_map(far_above) {
                 return Ok(Some(UnderpricedLine { order: order.id, name: line.name.clone(), price, usual_price }));
+            }
+
+            let on_sale = billed.filter(|billed| billed.price_list.as_deref().is_some_and(VariantSale::is_stored_in));
+            if let Some(sale_minor) = on_sale.map(|billed| billed.unit_price_minor)
+                && price.minor > sale_minor.saturating_mul(SALE_FACTOR)
+            {
+                let sale = Money::new(sale_minor, price.currency);
+                return Ok(Some(UnderpricedLine {
+                    order: order.id,
+                    name: line.name.clone(),
+                    price: sale,
+                    usual_price: price,
+                }));
             }
         }
         Ok(None)

@@ -45,6 +45,11 @@ impl VariantSale {
         sales.min_by_key(|sale| sale.price.minor)
     }
 
+    /// Whether the price list with this code stores sales of variants.
+    pub fn is_stored_in(list_code: &str) -> bool {
+        list_code.starts_with(OWN_PREFIX) || list_code.starts_with(IMPORTED_PREFIX)
+    }
+
     /// # Errors
     /// The sale would have no effect on the SKU with this code and price.
     pub fn check(&self, code: &str, own_price: Money, now_ms: i64) -> Result<(), CodedRefusal> {
@@ -61,7 +66,7 @@ impl VariantSale {
 }
 
 fn has_sales(list: &PriceList) -> bool {
-    (list.code.starts_with(OWN_PREFIX) || list.code.starts_with(IMPORTED_PREFIX))
+    VariantSale::is_stored_in(&list.code)
         && list.status == PriceListStatus::Active
         && is_for_customer(&list.customer_levels, &list.agent_tiers, None, None)
 }

@@ -132,3 +132,46 @@ async fn a_way_of_pricing_is_refused_for_a_type_that_does_not_have_it() {
         check_invalid(&shop.bench.write(post("/api/v2/promotions", body)).await, &format!("/{field}"));
     }
 }
+
+#[tokio::test]
+async fn a_flash_sale_leaves_the_time_to_pay_that_staff_give_and_that_of_an_addition() {
+    let shop = Merchant::start().await;
+    let tea = shop.sku("TEA", 1_000).await;
+    let first = shop.buy(&[(&tea, 1)], json!({})).await;
+    create(&shop.bench, "/api/v2/flash-sales", json!({"code": "TEA", "sku_id": tea, "price_minor": 100, "quota": 5}))
+        .await;
+    let minutes_to_pay = |placed: Value| {
+        let ms = |field: &str| text(&placed[field]).parse::<agora_domain::time::Timestamp>().unwrap().ms();
+        assert_eq!(super::edits::total(&placed), 100);
+        (ms("expire_time") - ms("created_at") + 30_000) / 60_000
+    };
+
+    for (terms, minutes) in [(json!({"time_to_pay": "2h"}), 120), (json!({}), 5)] {
+        let manual = merge([json!({"order": order(&shop.buyer, &[(&tea, 1)])}), terms]);
+        assert_eq!(minutes_to_pay(shop.bench.write(post("/api/v2/orders/manual", manual)).await.expect(201)), minutes);
+    }
+    let added = shop.try_step(&first, "lines:add", json!({"items": items(&[(&tea, 1)])})).await.expect(201);
+    assert_eq!(minutes_to_pay(added), 3 * 24 * 60);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_order_at_a_token_sale_price_is_a_task_and_one_of_a_clearance_is_not() {
+    let shop = Merchant::start().await;
+    let pot = shop.product("POT", 10_000, 1, "standard").await;
+    let product = shop.path_in("products").await;
+    let set_sale = async |sale: Value| {
+        shop.change(Method::PATCH, &product, json!({"variants": [{"sku_id": pot, "sale": sale}]})).await.expect(200);
+    };
+    for minor in [500, 1] {
+        set_sale(json!({"price": money(minor)})).await;
+        shop.buy(&[(&pot, 1)], json!({})).await;
+    }
+    set_sale(Value::Null).await;
+
+    let tasks = shop.bench.send(get("/api/v2/reports/tasks").header("consistency", "leader")).await.expect(200);
+    let listed = &tasks["underpriced_orders"][0];
+    assert_eq!(
+        json!([tasks["underpriced"], listed["price"], listed["usual_price"]]),
+        json!([1, money(1), money(10_000)])
+    );
+}
