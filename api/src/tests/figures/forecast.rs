@@ -168,6 +168,31 @@ async fn a_scope_by_category_changes_neither_the_forecast_nor_the_advice_of_a_sk
     }
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_scope_has_the_forecast_of_a_product_in_any_of_its_categories_and_of_its_former_variants() {
+    let shop = LeapingShop::open().await;
+    let mut categories = Vec::new();
+    for name in ["Pots", "Gifts", "Books"] {
+        categories.push(shop.post("/categories", json!({"name": name})).await.expect(201)["id"].take());
+    }
+    let variant = |size: &str| json!({"code": size, "price": money(100), "options": [size]});
+    let product = json!({"title": "Pot", "category_ids": categories[..2], "options": ["Size"], "variants": [variant("S"), variant("L")]});
+    let product = shop.post("/products", product).await.expect(201);
+    let id = text(&product["id"]);
+    let former = text(&product["variants"][1]["sku_id"]);
+    let only_small = json!({"variants": [{"sku_id": product["variants"][0]["sku_id"]}]});
+    let change = ask(Method::PATCH, &format!("/api/v2/products/{id}")).json(&only_small);
+    shop.bench.write(change.header("if-match", "*")).await.expect(200);
+
+    for (category, status) in categories.iter().zip([200, 200, 403]) {
+        let key =
+            shop.key(json!({"permissions": ["reports:read"], "report_scope": {"category_ids": [category]}})).await;
+        for goods in [format!("product_id={id}"), format!("sku_id={former}")] {
+            shop.bench.send(with(get(&format!("/api/v2/reports/forecast?{goods}")), &key)).await.expect(status);
+        }
+    }
+}
+
 /// odoo/odoo #69635 and OCA/purchase-workflow #2383: goods that were already ordered were proposed
 /// again. odoo/odoo #78711: opening the list again doubled a quantity. OCA/stock-logistics-warehouse
 /// #582: the lead time was ignored.

@@ -176,13 +176,13 @@ fn require_goods_in_scope(call: &Call, rows: &ReadView, goods: WantedGoods) -> A
     let scope = call.report_scope().map(|scope| &scope.category_ids).filter(|ids| !ids.is_empty());
     let Some(scope) = scope.filter(|_| !goods.selection().is_empty()) else { return Ok(()) };
     let product = match goods.sku {
-        Some(sku) => rows.product_of(sku)?.map(PrefixedId::uid),
+        Some(sku) => rows.product_of(sku)?.or(rows.former_product_of(sku)?).map(PrefixedId::uid),
         None => goods.product.map(PrefixedId::uid),
     };
     let product = product.map_or(Ok(None), |id| rows.content::<Product>(id))?;
     let chosen = goods.category.filter(|_| goods.sku.is_none() && goods.product.is_none());
-    let category = chosen.or_else(|| product?.category_ids.first().copied());
-    let is_below = rows.with_ancestors(category.as_slice())?.iter().any(|id| scope.contains(id));
+    let categories = product.as_ref().map_or(chosen.as_slice(), |product| product.category_ids.as_slice());
+    let is_below = rows.with_ancestors(categories)?.iter().any(|id| scope.contains(id));
     // A category above the scope has the sales of the scope.
     let above = rows.with_ancestors(&scope.iter().map(|id| DocumentId::<Category>::from(*id)).collect::<Vec<_>>())?;
     if is_below || chosen.is_some_and(|id| above.contains(&id.uid())) {
