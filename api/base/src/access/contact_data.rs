@@ -11,10 +11,7 @@ const PHONE_END_CHARS: usize = 4;
 
 impl Caller {
     pub fn shown_email(&self, email: String) -> String {
-        self.shown(email, |email| {
-            let (name, host) = email.split_once('@').unwrap_or_default();
-            format!("{name:.1}{MASK}@{host}")
-        })
+        self.shown(email, masked_email)
     }
 
     /// A client that may only read or ship orders does not see who has filled a cart.
@@ -55,4 +52,9 @@ impl Caller {
     fn shown(&self, text: String, mask: impl FnOnce(&str) -> String) -> String {
         if self.sees_contacts || text.is_empty() { text } else { mask(&text) }
     }
+}
+
+pub fn masked_email(email: &str) -> String {
+    let (name, host) = email.split_once('@').unwrap_or_default();
+    format!("{name:.1}{MASK}@{host}")
 }

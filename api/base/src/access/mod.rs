@@ -2,7 +2,7 @@
 
 pub mod auth;
 pub mod code_masks;
-mod contact_data;
+pub mod contact_data;
 pub mod guest_accounts;
 pub mod identity;
 pub mod limits;

@@ -36,6 +36,8 @@ export default {
   'Another customer has this e-mail address': '其他顾客已使用此邮箱',
   'The new address gets access to all orders of this guest. Make sure that the request really comes from them.':
     '新邮箱将能查看该访客的全部订单。请确认是其本人提出的请求。',
+  'The orders of this guest have different recipients, and may belong to different people: {recipients}':
+    '该访客的订单有不同的收件人，可能属于不同的人：{recipients}',
   'The customer is signed out, and chooses a new password with a link to the new address. Make sure that the request really comes from them.':
     '顾客将退出登录，并通过发到新邮箱的链接设置新密码。请确认是其本人提出的请求。',
   Addresses: '地址',

@@ -19,6 +19,9 @@ import { Banner, Reason } from '../../components/state.js';
 
 /** @typedef {{ customer: import('../../types').Customer }} Props */
 
+/** Number of recipients that the warning about a shared guest names. */
+const RECIPIENTS_MAX = 5;
+
 /** @param {boolean | null | undefined} given @param {string} label */
 const consent = (given, label) => typeof given === 'boolean' && [label, given ? t('Accepts marketing') : t('No marketing')];
 
@@ -146,6 +149,24 @@ export function Coupons({ customer }) {
   `;
 }
 
+/** All who have typed an address share its guest. @param {Props} props */
+function Recipients({ customer }) {
+  /** @type {import('../../types').Order[]} */
+  const orders = useResource(may('orders:read') && '/orders', { user_id: customer.id, limit: 200 }).data?.data ?? [];
+  const recipients = new Set(
+    orders.map(({ address }) => [address?.name, address?.line1, address?.city].filter(Boolean).join(', ')).filter(Boolean),
+  );
+  if (recipients.size < 2) return null;
+  return html`
+    <${Banner}
+      tone="bad"
+      text=${t('The orders of this guest have different recipients, and may belong to different people: {recipients}', {
+        recipients: [...recipients].slice(0, RECIPIENTS_MAX).join(' · ') + (recipients.size > RECIPIENTS_MAX ? ' …' : ''),
+      })}
+    />
+  `;
+}
+
 /** Sends only what was changed, so that an unknown consent stays unknown. @param {Props & { onClose: () => void }} props */
 function EditCustomer({ customer, onClose }) {
   const [initial] = useState(
@@ -191,6 +212,7 @@ function EditCustomer({ customer, onClose }) {
                   )
             }
           />
+          ${customer.registration === 'GUEST' && html`<${Recipients} customer=${customer} />`}
         `}
         <${Check} ...${field('accepts_marketing', t('Marketing by e-mail'))} />
         <${Check} ...${field('accepts_sms_marketing', t('Marketing by SMS'))} />

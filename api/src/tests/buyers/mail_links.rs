@@ -382,6 +382,17 @@ async fn a_mistyped_address_loses_its_token_and_the_right_one_gets_a_link() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_old_address_of_a_corrected_guest_gets_a_notice_without_the_new_one() {
+    let (bench, mut inboxes, tea) = mailing_shop().await;
+    let order = order_of(&bench, &tea, ADA).await;
+    bench.write(correct_guest(&order, "stranger@example.org")).await.expect(200);
+
+    let notice = inboxes.sent(&bench, "scene=auth.email_changed").await;
+    assert_eq!(notice.recipient, ADA);
+    assert!(notice.text.contains("@example.org") && !notice.text.contains("stranger"), "{}", notice.text);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_corrected_guest_keeps_the_token_without_mail_and_any_address_changes_during_an_upgrade() {
     let (bench, tea) = open_shop().await;
     let order = order_of(&bench, &tea, ADA).await;

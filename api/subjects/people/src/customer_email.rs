@@ -2,7 +2,7 @@
 
 use agora_actors::Consistency;
 use agora_api_base::{
-    access::{auth::Principal, guest_accounts::GuestMove, identity::read},
+    access::{auth::Principal, contact_data::masked_email, guest_accounts::GuestMove, identity::read},
     documents::json_text,
     endpoint::{Call, Endpoint},
     request::{body::parse, check::Check},
@@ -85,6 +85,13 @@ async fn change(mut call: Call) -> ApiResult<Reply> {
     let mut requests = vec![action_on::<Customer>(&document, &action)];
     requests.extend(guests.requests);
     if let Some(mails) = mails.as_ref().filter(|_| customer.is_guest()) {
+        // All who have typed the old address share the account. Its owner may have orders in it, or be
+        // a stranger who must not learn the new address.
+        if customer.email.is_some() {
+            let notice = mails.to_customer(Scene::EmailChanged, &customer);
+            requests.push(Notification { detail: Some(masked_email(&email)), ..notice }.create());
+        }
+
         let link = link_to_orders(mails, &view, &customer, "")?;
         requests.extend(link.map(|link| Notification { address: Some(email), ..link }.create()));
     } else if let Some(mails) = mails {
