@@ -21,6 +21,7 @@ export async function workingDay(tour) {
   // A real link would open the order.
   const url = `https://shop.example/o/${ids.order_no}#${'ot_AaEx'.padEnd(46, 'x')}`;
   tour.describe('getPaymentLink', { status: 200, response: { url, pay_by: placed.expire_time } });
+  tour.describe('getOrderLink', { status: 200, response: { url } });
   tour.describe('sendPaymentLink', { status: 202, response: {} });
   await tour.send('confirmPayment', { provider: 'bank_transfer', reference: 'Statement 12, line 4' });
   await tour.call('listReceipts', undefined, { query: { limit: 1 } });

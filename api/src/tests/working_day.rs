@@ -278,6 +278,24 @@ async fn the_link_to_pay_opens_the_order_for_days_without_signing_in() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn staff_who_need_no_second_person_get_the_link_of_a_paid_order() {
+    let desk = Desk::start().await;
+    let number = text(&desk.post("orders", desk.purchase(1)).await.expect(201)["order_no"]);
+    desk.post(&format!("orders/{number}/confirm-payment"), json!({"provider": "bank_transfer"})).await.expect(200);
+    let read = async |path: &str, bearer: &str| desk.bench.send(with(get(&format!("/api/v2/{path}")), bearer)).await;
+    let path = format!("orders/{number}/link");
+
+    let url = text(&desk.get(&path).await.expect(200)["url"]);
+    let (page, token) = url.split_once('#').unwrap();
+    assert_eq!(page, format!("/o/{number}"));
+    assert_eq!(read(&format!("orders/{number}"), token).await.expect(200)["payment_status"], "PAID");
+
+    desk.change(Method::PATCH, "config/refunds", json!({"four_eyes": true})).await;
+    assert_eq!(read(&path, &desk.token_of("MANAGER").await).await.expect(200)["url"], Value::Null);
+    read(&path, &desk.token_of("SUPPORT").await).await.problem(403, "FORBIDDEN");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_mail_about_a_payment_says_where_the_invoice_is() {
     let desk = Desk::start().await;
     let mut mailbox = desk.mailbox().await;

@@ -25,6 +25,10 @@ export default {
     '买家可在 {time} 前付款。此链接可打开订单，请勿发给他人。',
   'Only an owner can copy the link of this order. You can have it sent by e-mail.':
     '只有店主可以复制此订单的链接。您可以通过邮件发送。',
+  'Only an owner can copy the link of this order.': '只有店主可以复制此订单的链接。',
+  'Link to the order': '订单链接',
+  'The link opens the order without signing in. Make sure that it is the buyer who asks for it.':
+    '此链接无需登录即可打开订单。请确认是买家本人索取。',
   'Copy link': '复制链接',
   'Send by e-mail': '通过邮件发送',
   'Sent to {email}': '已发送至 {email}',

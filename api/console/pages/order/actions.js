@@ -19,7 +19,7 @@ import { Amount, Check, Select, Text } from '../../components/fields.js';
 import { Dialog } from '../../components/overlay.js';
 import { Banner } from '../../components/state.js';
 import { NewCaseDialog } from './new-case.js';
-import { hasPayLink, PayLink } from './pay-link.js';
+import { hasPayLink, OrderLink, PayLink } from './pay-link.js';
 import { amountDue } from './payment.js';
 import { RefundDialog, restOf } from './refund.js';
 import { ShipDialog } from './ship.js';
@@ -251,6 +251,17 @@ function actions(order, onShipped, needsNoParcel, methods) {
           ...${field('keep_price', t('Keep the price even if shipping or tax differ there'))}
           help=${t('The buyer pays no more and no less, and the tax stays as it was calculated.')}
         />
+      `,
+    },
+    {
+      path: 'link',
+      when: !hasPayLink(order),
+      icon: 'copy',
+      label: t('Copy link'),
+      dialog: onClose => html`
+        <${Dialog} title=${t('Link to the order')} onClose=${onClose}>
+          <${OrderLink} order=${order} />
+        <//>
       `,
     },
     {

@@ -1,4 +1,4 @@
-// The link with which the buyer pays an order in any browser.
+// The link with which the buyer opens and pays an order in any browser.
 
 import { get, useResource } from '../../lib/api.js';
 import { copyText } from '../../lib/browser.js';
@@ -68,6 +68,31 @@ export function PayLink({ order }) {
       </div>
       ${email === null && html`<p class="small dim">${t('To send it by e-mail, add an address on the customer’s page.')}</p>`}
       ${failure}
+    </div>
+  `;
+}
+
+/** For a buyer who has lost the link. @param {{ order: Order }} props */
+export function OrderLink({ order }) {
+  const { data: link, error } = useResource(`/orders/${order.order_no}/link`);
+  if (!link) return error ? html`<${Reason} of=${error} />` : html`<${Loading} rows=${2} />`;
+  if (!link.url) return html`<p class="small dim">${t('Only an owner can copy the link of this order.')}</p>`;
+  const url = new URL(link.url, location.origin).href;
+  return html`
+    <div class="stack">
+      <${Text}
+        unseen
+        readonly
+        label=${t('Link to the order')}
+        value=${url}
+        onFocus=${(/** @type {any} */ event) => event.target.select()}
+        help=${t('The link opens the order without signing in. Make sure that it is the buyer who asks for it.')}
+      />
+      <div class="btn-row">
+        <${Button} icon="copy" kind="main" onClick=${() => copyText(url).then(() => toast(t('Copied')))}>
+          ${t('Copy link')}
+        <//>
+      </div>
     </div>
   `;
 }

@@ -1,8 +1,8 @@
-//! `/orders/manual`: orders on terms that staff agree with the buyer, and the link with which to pay.
+//! `/orders/manual`: orders on terms that staff agree with the buyer, and the links that open an order.
 
 use std::sync::Arc;
 
-use agora_actors::QuoteOptions;
+use agora_actors::{QuoteOptions, ReadView};
 use agora_api_base::{
     access::{auth::Access, order_tokens::order_token, tokens::pay_token_is_valid},
     endpoint::{Call, Endpoint, odd_answer},
@@ -28,7 +28,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::{
-    Answer, Command, Money, OrderId, SkuId, Uid,
+    Answer, Command, Money, Order, OrderId, SkuId, Uid,
     command::NAME_CHARS_MAX,
     id::PrefixedId,
     money::AMOUNT_MINOR_MAX,
@@ -65,6 +65,10 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Returns the link with which the buyer pays an order in any browser.")
             .may_fail_with(&[Code::InvalidTransition])
             .gives("PaymentLink"),
+        Endpoint::get("/api/v2/orders/{order_no}/link", Access::Shop, "getOrderLink", order_link)
+            .needs(Permission::OrdersWrite)
+            .about("Returns the link that opens an order in any browser, for a buyer who has lost it.")
+            .gives("LinkToOrder"),
     ]
 }
 
@@ -86,6 +90,7 @@ pub fn schemas() -> Value {
             ("time_to_pay?", json!({"type": "string", "examples": ["7d"]})),
         ]),
         "PaymentLink": object([("url", or_null(string())), ("pay_by", time())]),
+        "LinkToOrder": object([("url", or_null(string()))]),
     })
 }
 
@@ -209,20 +214,36 @@ async fn quote(mut call: Call) -> ApiResult<Reply> {
     Ok(Reply::json(Success::Ok, &QuoteView::of(&quote, view.index())).read(view.index(), view.staleness()))
 }
 
-/// With the order's token, staff could act as the buyer. With either token, they could read hidden codes.
 async fn payment_link(call: Call) -> ApiResult<Reply> {
     let id = call.order_in_path()?;
     let view = call.view(Reading::One).await?;
     let order = view.order(id)?.ok_or_else(|| Problem::not_found(OrderId::KIND, id.number()))?;
     let until_ms =
         order.pay_until_ms().ok_or_else(|| Problem::new(Code::InvalidTransition, "the order waits for no payment"))?;
-    let token = if approval_rules(&call, &view)?.needs_second_person() {
+
+    let url = url_for_staff(&call, &view, &order)?;
+    Ok(Reply::json(Success::Ok, &json!({"url": url, "pay_by": Time(until_ms)})).read(view.index(), view.staleness()))
+}
+
+async fn order_link(call: Call) -> ApiResult<Reply> {
+    let id = call.order_in_path()?;
+    let view = call.view(Reading::One).await?;
+    let order = view.order(id)?.ok_or_else(|| Problem::not_found(OrderId::KIND, id.number()))?;
+
+    let url = url_for_staff(&call, &view, &order)?;
+    Ok(Reply::json(Success::Ok, &json!({"url": url})).read(view.index(), view.staleness()))
+}
+
+/// With the order's token, staff could act as the buyer. With either token, they could read hidden codes.
+fn url_for_staff(call: &Call, view: &ReadView, order: &Order) -> ApiResult<Option<String>> {
+    let id = order.id;
+    let token = if approval_rules(call, view)?.needs_second_person() {
         (order.manual_terms().is_some() && pay_token_is_valid(id)).then(|| call.api.tokens.payers.token(id.0))
     } else {
-        Some(order_token(&call.api, &view, id)?)
+        Some(order_token(&call.api, view, id)?)
     };
-    let may_copy = !has_hidden_code(&call, &codes_of(&order))?;
-    let start = settings_in(&view, &call.api.shop)?.public_url.unwrap_or_default();
-    let url = token.filter(|_| may_copy).map(|token| format!("{start}/o/{}#{token}", id.number()));
-    Ok(Reply::json(Success::Ok, &json!({"url": url, "pay_by": Time(until_ms)})).read(view.index(), view.staleness()))
+    let may_copy = !has_hidden_code(call, &codes_of(order))?;
+
+    let start = settings_in(view, &call.api.shop)?.public_url.unwrap_or_default();
+    Ok(token.filter(|_| may_copy).map(|token| format!("{start}/o/{}#{token}", id.number())))
 }
