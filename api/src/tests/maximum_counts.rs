@@ -1,6 +1,15 @@
 //! The maximum count of a kind holds for simultaneous requests.
 
+use std::time::Duration;
+
+use agora_api_base::documents::{json_text, own_writes::write_once};
+use agora_domain::{
+    catalogue::Import,
+    document::{DocumentBody, DocumentOperation, DocumentRequest, ListKey},
+    people::Session,
+};
 use futures_util::future::join_all;
+use tokio::time::Instant;
 
 use super::*;
 
@@ -54,6 +63,54 @@ async fn one_request_gets_the_last_identity_provider() {
     let provider =
         json!({"name": "Office", "issuer": "https://localhost:21699", "client_id": "a", "client_secret": "0"});
     check("/api/v2/identity-providers", 10, provider).await;
+}
+
+fn stored<T: DocumentBody>(bench: &Bench) -> Vec<T> {
+    let page = bench.state.shop.read_local().unwrap().documents::<T>(ListKey::ALL, None, 200).unwrap();
+    page.items.iter().map(|document| document.read().unwrap()).collect()
+}
+
+/// Submits copies of the first document of a kind at the same time, as requests would that have all
+/// passed the checks of their endpoint.
+async fn submit_copies<T: DocumentBody>(bench: &Bench, count: usize) {
+    let body = json_text(&stored::<T>(bench)[0]);
+    let submit = |_| {
+        let operation = DocumentOperation::Create(body.clone());
+        let create = DocumentRequest { kind: T::KIND.number, id: None, if_version: None, operation };
+        let request = write_once(&bench.state, agora_domain::Command::Document(create));
+        bench.state.shop.submit(request, Instant::now() + Duration::from_secs(30))
+    };
+    for written in join_all((0..count).map(submit)).await {
+        written.unwrap();
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn simultaneous_imports_keep_the_limit_and_a_retry_gets_its_response() {
+    let bench = Bench::without_jobs().await;
+    let start = || imports::start("?currency=CNY&decimal=point", "SKU;Name;Preis\nT-1;Tee;9.90\n");
+    let first = bench.write(start().key("the-first-import")).await.expect(202);
+
+    submit_copies::<Import>(&bench, Import::OPEN_MAX + 5).await;
+    assert_eq!(stored::<Import>(&bench).len(), Import::OPEN_MAX);
+
+    assert_eq!(bench.write(start().key("the-first-import")).await.expect(202)["id"], first["id"]);
+    bench.write(start()).await.problem(503, "OVERLOADED");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn sign_ins_remove_all_sessions_beyond_the_limit() {
+    const EMAIL: &str = "ada@example.com";
+    let bench = Bench::start().await;
+    let (_, password) = bench.staff(EMAIL, "SUPPORT").await;
+    bench.sign_in(EMAIL, &password).await;
+    submit_copies::<Session>(&bench, 103).await;
+
+    let signed_in = join_all((0..3).map(|_| bench.sign_in(EMAIL, &password))).await;
+    assert_eq!(stored::<Session>(&bench).len(), 100);
+    for (token, _) in signed_in {
+        bench.send(sign_in::with(get("/api/v2/me"), &token)).await.expect(200);
+    }
 }
 
 /// The leader would store its refusal, and repeat it under the same key.

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::{
-    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, RefusalCode},
+    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, ListLimit, RefusalCode},
     people::{AuditTopic, Permission, Staff},
 };
 
@@ -190,6 +190,8 @@ pub enum ImportAction {
 impl Import {
     /// The list of all imports that have not ended.
     pub const OPEN: ListKey = ListKey { list: 1, value: 0 };
+    /// Maximum number of imports that have not ended. Their files are on every node.
+    pub const OPEN_MAX: usize = 50;
 
     /// Returns the list of the imports of plain tables with this [`ImportTable::header`].
     pub fn with_header(header: u128) -> ListKey {
@@ -215,6 +217,8 @@ impl DocumentBody for Import {
         ],
     };
     const SECRETS: &'static [&'static str] = &["parts", "table"];
+    const LIMIT: Option<ListLimit> =
+        Some(ListLimit { list: Self::OPEN.list, count_max: Self::OPEN_MAX, what: "the number of open imports" });
     type Action = ImportAction;
 
     fn perform(self, action: ImportAction) -> Result<(Self, &'static str), CodedRefusal> {

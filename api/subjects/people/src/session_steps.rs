@@ -46,6 +46,8 @@ use crate::{
 
 /// Maximum number of sessions that one person has at the same time.
 const SESSIONS_MAX: usize = 100;
+/// Maximum number of sessions that one sign-in ends.
+const ENDED_MAX: usize = 20;
 /// Maximum length of the description that a browser gives of itself, in characters.
 const CLIENT_CHARS_MAX: usize = 200;
 /// Maximum age of a session that stands in for a password, in milliseconds.
@@ -180,21 +182,26 @@ pub async fn begin_with_codes<P: DescribedPerson>(
         expires_at: Session::expiry(now),
         client: client.chars().take(CLIENT_CHARS_MAX).collect(),
     };
-    end_oldest::<P::Session>(call, id).await?;
     let create = DocumentOperation::Create(json_text(&P::Session::new(id, state)));
-    continued(call, &write_unkeyed::<P::Session>(call, None, None, create).await?, person, success, recovery_codes)
-        .await
+    let written = write_unkeyed::<P::Session>(call, None, None, create).await?;
+    end_oldest::<P::Session>(call, id, written.index).await?;
+    continued(call, &written, person, success, recovery_codes).await
 }
 
-/// Ends the oldest session of a person who has as many as possible.
-async fn end_oldest<S: SessionDocument>(call: &Call, person: Uid) -> ApiResult<()> {
-    let view = read(&call.api, Consistency::Local, None).await?;
-    let sessions = view.documents::<S>(S::of(person), None, SESSIONS_MAX)?;
-    let Some(oldest) = sessions.items.first().filter(|_| sessions.items.len() == SESSIONS_MAX) else { return Ok(()) };
-    match write_unkeyed::<S>(call, Some(oldest.id), None, DocumentOperation::Remove).await {
-        Err(problem) if problem.code != Code::NotFound => Err(problem),
-        _ => Ok(()),
+/// Ends the oldest sessions of a person who has too many. It counts after the write at `index`, so
+/// the last of simultaneous sign-ins sees all of them.
+async fn end_oldest<S: SessionDocument>(call: &Call, person: Uid, index: u64) -> ApiResult<()> {
+    let view = read(&call.api, Consistency::Local, Some(index)).await?;
+    let sessions = view.documents::<S>(S::of(person), None, SESSIONS_MAX + ENDED_MAX)?.items;
+    drop(view);
+
+    for oldest in &sessions[..sessions.len().saturating_sub(SESSIONS_MAX)] {
+        match write_unkeyed::<S>(call, Some(oldest.id), None, DocumentOperation::Remove).await {
+            Err(problem) if problem.code != Code::NotFound => return Err(problem),
+            _ => {}
+        }
     }
+    Ok(())
 }
 
 /// Returns the tokens of a session that has begun or was refreshed.

@@ -41,7 +41,7 @@ mod start;
 mod tables;
 pub mod writer;
 
-use agora_api_base::{access::auth::Access, documents, endpoint::Endpoint};
+use agora_api_base::{access::auth::Access, documents, endpoint::Endpoint, response::problem::Code};
 use agora_domain::{catalogue::Import, people::Permission};
 use http::Method;
 
@@ -80,6 +80,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             ])
             .describes(preview::parameter)
             .takes_file()
+            .may_fail_with(&[Code::LimitExceeded])
             .accepts("Import"),
         Endpoint::get(start::PATH, Access::Shop, "listImports", list::list)
             .needs(Permission::CatalogRead)

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use agora_actors::{Consistency, Written};
+use agora_actors::{Consistency, ReadView, Written};
 use agora_api_base::{
     access::{
         auth::{Principal, key_hash},
@@ -40,9 +40,6 @@ use super::{
 use crate::jobs::worker::steps;
 
 pub const PATH: &str = "/api/v2/imports";
-
-/// Maximum number of imports that have not ended. Their files are on every node.
-const OPEN_MAX: usize = 50;
 
 /// What an import does, and what it cannot begin without.
 struct FilePlan {
@@ -98,19 +95,16 @@ pub async fn start(mut call: Call) -> ApiResult<Reply> {
     let (update_prices, pictures) = (switch(&query, "update_prices")?, switch(&query, "pictures")?.unwrap_or(false));
     let file_name: String = query.get("name").unwrap_or_default().trim().chars().take(FILE_NAME_CHARS_MAX).collect();
     let _permit = packed::permit()?;
-    if call.api.shop.read_local()?.document_ids::<Import>(Import::OPEN, None, false).take(OPEN_MAX).count() == OPEN_MAX
-    {
-        let detail = format!("{OPEN_MAX} imports are waiting already: repeat the request when some have ended");
-        return Err(Problem::new(Code::Overloaded, detail).after(Duration::from_secs(30)));
-    }
     preview::add_settings(&call, &mut answers).await?;
     let file = packed::receive(&mut call).await?;
     let rows = read(&call.api, Consistency::Linearizable, None).await?;
     let sent = SentRequest::find(&call, &rows, None, &json!([call.uri.query(), file.hash.to_hex().as_str()]))?;
-    drop(rows);
     if let Some(written) = sent.answer()? {
         return show(&written);
     }
+    check_room(&rows)?;
+    drop(rows);
+
     // A leader of an older release would read the file differently, and cannot store all its goods.
     call.require_level(AUDIT_LEVEL)?;
     let (shop, given) = (call.api.shop.clone(), answers.clone());
@@ -165,6 +159,16 @@ pub async fn start(mut call: Call) -> ApiResult<Reply> {
     let operation = DocumentOperation::Create(json_text(&import));
     let request = DocumentRequest { kind: Import::KIND.number, id: None, if_version: None, operation };
     show(&sent.write(&call, Command::Document(request)).await?)
+}
+
+/// Rejects a file before it is read and stored. The write decides the limit.
+fn check_room(rows: &ReadView) -> ApiResult<()> {
+    let max = Import::OPEN_MAX;
+    if rows.document_ids::<Import>(Import::OPEN, None, false).take(max).count() < max {
+        return Ok(());
+    }
+    let detail = format!("{max} imports are waiting already: repeat the request when some have ended");
+    Err(Problem::new(Code::Overloaded, detail).after(Duration::from_secs(30)))
 }
 
 fn show(written: &Written) -> ApiResult<Reply> {
