@@ -33,7 +33,7 @@ const causes = () => ({
   CUSTOMER_UNVERIFIED: t(
     'Somebody has registered with this address, so the account gets no imported data. Import again once the address is verified, or after you have reset the password for the real customer.',
   ),
-  CUSTOMER_WITHOUT_EMAIL: t('Without an e-mail address, the customer can never sign in.'),
+  CUSTOMER_WITHOUT_EMAIL: t('Without an e-mail address, the customer can only sign in by SMS, if you offer that.'),
   DITTO_MARK: t('The cell refers to the row above. Write its value.'),
   DUPLICATE_CUSTOMER: t('An earlier row has the same customer.'),
   DUPLICATE_HANDLE: t('An earlier product has the same handle.'),

@@ -289,7 +289,8 @@ export default {
     '已有人用此邮箱注册。因其密码曾被重置，该账号会获得导入的资料。若那次重置不是为客户本人所做，请再次重置。',
   'The file replaces the name, the telephone number or the default address, which a stranger may have entered.':
     '姓名、电话或默认地址可能由他人填写，将以文件中的为准。',
-  'Without an e-mail address, the customer can never sign in.': '该客户没有邮箱，因此无法登录。',
+  'Without an e-mail address, the customer can only sign in by SMS, if you offer that.':
+    '该客户没有邮箱，只能在店铺开通短信登录后通过短信登录。',
   'An earlier row has the same customer.': '前面的行已有同一客户。',
   'The order gets this field from another row.': '订单的此字段取自另一行。',
   'An earlier order has the same number.': '前面的订单已使用同一订单号。',

@@ -161,7 +161,7 @@ fn plan_from(view: &ReadView, before: Option<Customer>, moved: &MovedCustomer) -
         return Ok((Err(issue), Vec::new()));
     }
     let Some(before) = before else {
-        let message = "the customer has no e-mail address, and so can never sign in";
+        let message = "the customer has no e-mail address, and so can only sign in by SMS, if the shop offers that";
         let warning = moved.email.is_none().then(|| RowIssue::warning("CUSTOMER_WITHOUT_EMAIL", message));
         return Ok((Ok(create(moved)), warning.into_iter().collect()));
     };
