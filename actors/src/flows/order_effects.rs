@@ -5,6 +5,7 @@ use std::{cmp::Ordering, collections::BTreeMap};
 
 use agora_domain::{
     Change, Kind, Money, Order, OrderEvent, OrderStatus, QuotaCommand, Rejection, Uid,
+    document::TERMS_LEVEL,
     order::{OrderRefund, Part, Settlement},
     payments::{Payment, PaymentAction},
     pricing::{Coupon, CouponAction, CouponStatus},
@@ -117,7 +118,11 @@ impl StepEffects<'_> {
             || matches!(event.parts().first(), Some(Part::Parcel(_) | Part::Refund(_) | Part::Reduction(_)))
         {
             Box::pin(move_stock(self.checkout, (before, after), event, self.decided)).await?;
-            self.release_quotas(freed_quotas(before, after, event)).await?;
+            let mut freed = freed_quotas(before, after, event);
+            if self.checkout.journal.feature_level() >= TERMS_LEVEL {
+                freed.extend(before.purchases_released_on_cancel(after));
+            }
+            self.release_quotas(freed).await?;
         }
         if matches!(event.parts().first(), Some(Part::Reduction(_))) {
             Box::pin(self.release_removed(after)).await?;

@@ -34,16 +34,21 @@ impl Order {
         quotas
     }
 
-    fn removed_uses(&self, bill: &Bill) -> BTreeMap<Uid, u64> {
+    /// Returns the share of the purchase limits that belongs to the `lost` units of each line.
+    fn purchases_of(&self, bill: &Bill, lost: impl Fn(u32) -> u32) -> BTreeMap<Uid, u64> {
         let purchased = bill.lines.iter().zip(1..).filter(|(line, _)| !line.gift);
-        let purchased = purchased.map(|(line, id)| (line.sku, self.removed_quantity(id)));
+        let purchased = purchased.map(|(line, id)| (line.sku, lost(id)));
         let mut units = units_of(&self.bundles(), purchased.clone());
         // A purchase limit counts the bundles as well as their components.
         for (sku, quantity) in purchased {
             units.entry(sku).or_insert(quantity.into());
         }
         let of_sku = |(sku, units)| (QuotaKey::Purchased(sku, self.account).id(), units);
-        let mut removed: BTreeMap<Uid, u64> = units.into_iter().map(of_sku).collect();
+        units.into_iter().map(of_sku).collect()
+    }
+
+    fn removed_uses(&self, bill: &Bill) -> BTreeMap<Uid, u64> {
+        let mut removed = self.purchases_of(bill, |id| self.removed_quantity(id));
         for (applied, position) in bill.promotions.iter().zip(0..) {
             let (mut uses, minor) = share_of_lost(bill, position, |id| self.removed_quantity(id));
             if !applied.is_flash_sale {
@@ -68,8 +73,30 @@ impl Order {
         self.used_quotas().into_iter().map(released).filter(|(_, amount)| *amount > 0).collect()
     }
 
-    /// Returns ids and amounts of the quotas that a step from this order to `after` returns, because
-    /// it cancels paid units before any shipment. The buyer's own limits stay used.
+    /// Returns ids and amounts of the purchase limits that a step from this order to `after` returns,
+    /// because it cancels paid units before any shipment.
+    pub fn purchases_released_on_cancel(&self, after: &Self) -> Vec<(Uid, u64)> {
+        let Some(bill) = self.bill().filter(|_| self.has_used_limits() && !after.was_shipped()) else {
+            return Vec::new();
+        };
+
+        let was = self.cancelled_purchases(bill);
+        let is = after.cancelled_purchases(bill);
+        let released = |(id, used): (Uid, u64)| {
+            let amount = is.get(&id)?.min(&used).saturating_sub(*was.get(&id)?);
+            (amount > 0).then_some((id, amount))
+        };
+        after.used_quotas().into_iter().filter_map(released).collect()
+    }
+
+    /// Removed units are left out, because their reduction has released them.
+    fn cancelled_purchases(&self, bill: &Bill) -> BTreeMap<Uid, u64> {
+        let is_cancelled = self.status().is_cancelled();
+        self.purchases_of(bill, |id| self.refunded_quantity(id) + if is_cancelled { self.units_left_of(id) } else { 0 })
+    }
+
+    /// Returns ids and amounts of the promotions' quotas that a step from this order to `after` returns,
+    /// because it cancels paid units before any shipment. The uses per customer stay.
     pub fn quotas_released_on_cancel(&self, after: &Self) -> Vec<(Uid, u64)> {
         let (Some(bill), Some(terms)) = (self.bill(), self.promotion_terms()) else { return Vec::new() };
         if !self.has_used_limits() || after.was_shipped() {

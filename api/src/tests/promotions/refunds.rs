@@ -80,6 +80,42 @@ async fn paying_and_cancelling_does_not_use_up_a_flash_sale() {
 }
 
 #[tokio::test]
+async fn paid_units_that_are_cancelled_before_the_shipment_leave_the_purchase_limit_once() {
+    let shop = Merchant::start().await;
+    let tea = shop.sku("TEA", 1_000).await;
+    let set = shop.sku("SET", 1_500).await;
+    let policies = [
+        (&tea, json!({"purchase_cap_per_user": 7})),
+        (&set, json!({"purchase_cap_per_user": 2, "bundle": items(&[(&tea, 2)])})),
+    ];
+    for (sku, policy) in policies {
+        shop.change(Method::PUT, &format!("/api/v2/skus/{sku}/policy"), policy).await.expect(200);
+    }
+    let check_left = async |units: u64| {
+        shop.bench.place(&shop.buyer, &[(&tea, units + 1)]).await.problem(409, "PURCHASE_CAP_EXCEEDED");
+        let unpaid = shop.bench.place(&shop.buyer, &[(&tea, units)]).await.expect(201);
+        shop.step(&unpaid, "cancel", json!({})).await;
+    };
+
+    let shipped = shop.buy(&[(&tea, 3)], json!({})).await;
+    shop.refund(&shipped, 1, 1).await;
+    shop.step(&shipped, "ship", json!({})).await;
+    shop.refund(&shipped, 1, 2).await;
+    check_left(5).await;
+
+    for has_refund in [false, true, false] {
+        let order = shop.buy(&[(&set, 2)], json!({})).await;
+        if has_refund {
+            shop.refund(&order, 1, 1).await;
+            check_left(3).await;
+        }
+        shop.step(&order, "cancel", json!({})).await;
+        shop.step(&order, "cancel", json!({})).await;
+        check_left(5).await;
+    }
+}
+
+#[tokio::test]
 async fn a_cancellation_returns_use_and_budget_but_not_the_use_of_the_customer() {
     let shop = Merchant::start().await;
     let tea = shop.sku("TEA", 1_000).await;

@@ -157,6 +157,9 @@ impl<'a> Trade<'a> {
                 if (from, to) == (Status::Created, Status::Cancelled) {
                     self.selling.release(order, place);
                 }
+                if from == Status::Paid && matches!(to, Status::Cancelled | Status::Refunding) {
+                    self.selling.release_purchases(order, place);
+                }
                 self.books.change(known, |known| known.steps.push(Step { status: to, place, index: event.index }));
                 // The other steps are judged with the payment or the refund that causes them.
                 let is_alone = !transaction.events.iter().any(|event| event.kind.starts_with("payment."));

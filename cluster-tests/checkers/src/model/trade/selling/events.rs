@@ -76,6 +76,15 @@ impl<'a> Selling<'a> {
         }
     }
 
+    /// Returns the purchase limits of a paid order that is cancelled. Its promotions stay used.
+    pub fn release_purchases(&mut self, order: &str, place: Place) {
+        for one in self.uses.get(order).cloned().unwrap_or_default() {
+            if one.reason == "PURCHASE_CAP_EXCEEDED" {
+                self.add(one.counter, -one.amount, place);
+            }
+        }
+    }
+
     /// Returns the use of a SKU's purchase limit, if it has one.
     pub(super) fn cap_use(&self, sku: &'a str, account: &'a str, amount: i64, place: Place) -> Option<Use<'a>> {
         let Rule::PurchaseCap(cap) = self.rule(sku, place)? else { return None };
