@@ -235,7 +235,7 @@ impl PeerService for PeerDesk {
         let leader = self.leader.get().and_then(Weak::upgrade);
         Box::pin(async move {
             if request == LANES_REQUEST {
-                return Bytes::from(codec::encode(&leader.and_then(|leader| leader.node.lane_statuses().ok())));
+                return Bytes::from(codec::encode(&leader.and_then(|leader| leader.node.displayed_lanes().ok())));
             }
             if LeaderServices::is_query(&request) {
                 let reply = match leader {

@@ -80,6 +80,10 @@ impl ShopNode {
         self.lanes.statuses(self.raft.rows().as_ref(), self.journal().log_time_ms(), self.now())
     }
 
+    pub(crate) fn displayed_lanes(&self) -> agora_storage::Result<Vec<LaneStatus>> {
+        Ok(self.lane_statuses()?.into_iter().map(LaneStatus::for_display).collect())
+    }
+
     /// Counts a write that was rejected because of overload, and returns the error for it.
     pub(crate) fn overloaded(&self) -> WriteError {
         ShopCounters::add(&self.counters.overloaded);

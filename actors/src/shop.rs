@@ -203,7 +203,7 @@ impl Shop {
         self.inner.node.lane_statuses()
     }
 
-    /// Returns the state of the lanes on the leader.
+    /// Returns the state of the lanes on the leader. One whose service refuses all has an open breaker.
     ///
     /// # Errors
     /// [`ReadError::NoLeader`] and [`ReadError::Storage`].
@@ -211,7 +211,7 @@ impl Shop {
         Box::pin(async move {
             let (node, leader) = (&self.inner.node, self.leader().ok_or(ReadError::NoLeader)?);
             if leader == node.id || node.journal().feature_level() < PAYMENTS_LEVEL {
-                return self.local_lanes().map_err(|error| ReadError::Storage(error.to_string()));
+                return node.displayed_lanes().map_err(|error| ReadError::Storage(error.to_string()));
             }
             lanes_of(node, leader, deadline).await.ok_or(ReadError::NoLeader)
         })

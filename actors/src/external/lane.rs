@@ -42,6 +42,15 @@ pub struct LaneStatus {
     pub refuses_all: bool,
 }
 
+impl LaneStatus {
+    /// Shows a service that refuses all calls as an open breaker, which nodes of every release can read.
+    pub(crate) fn for_display(self) -> Self {
+        let looks_healthy = self.breaker == BreakerState::Closed;
+        let breaker = if self.refuses_all && looks_healthy { BreakerState::Open } else { self.breaker };
+        Self { breaker, ..self }
+    }
+}
+
 pub(crate) struct CallLane {
     pub(super) config: LaneConfig,
     /// Earliest due time of the rows that were added since the last scan. It is not part of `state`,

@@ -23,7 +23,7 @@ const states = () => ({
   CLOSED: [t('Working'), 'good', 'full'],
   FAILING: [t('Failing'), 'warn', 'alert'],
   HALF_OPEN: [t('Trying again'), 'warn', 'half'],
-  OPEN: [t('Unreachable'), 'bad', 'alert'],
+  OPEN: [t('Not working'), 'bad', 'alert'],
 });
 
 /** @returns {Record<string, string>} */

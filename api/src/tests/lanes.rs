@@ -152,9 +152,12 @@ async fn a_provider_that_refuses_three_refunds_has_an_outage_until_it_accepts_a_
         shop.until(&path, |refund| refund["status"] == "FAILED").await;
     }
     assert!(refuses_all());
+    assert_eq!(lane(&shop, "stripe").await["breaker"], "OPEN");
+    assert!(shop.state.metrics_page().contains(r#"agora_breaker_state{dep="stripe"} 0"#));
 
     paid_silently(&shop, &sku).await;
     assert!(!refuses_all());
+    assert_eq!(lane(&shop, "stripe").await["breaker"], "CLOSED");
 }
 
 #[tokio::test]

@@ -60,7 +60,7 @@ export default {
   Working: '正常',
   Failing: '调用失败',
   'Trying again': '尝试恢复',
-  Unreachable: '无法连接',
+  'Not working': '不可用',
   'Calls in progress': '进行中',
   'Calls waiting': '排队中',
   'Longest wait': '最长等待',
