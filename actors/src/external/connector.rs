@@ -33,6 +33,11 @@ pub enum CallResult {
     /// The call shows nothing about the service, usually because no request was needed.
     Skipped(Command),
     Refused(CallRefusal),
+    /// The service has refused what a person may have mistyped. It is a failure, and never part of an outage.
+    Mistyped {
+        reason: String,
+        command: Command,
+    },
 }
 
 /// A refusal that may concern this call alone, or the shop's whole account.

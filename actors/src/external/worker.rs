@@ -176,6 +176,10 @@ impl LaneWorker {
                 Some(command)
             }
             Ok(CallResult::Skipped(command)) => Some(command),
+            Ok(CallResult::Mistyped { reason, command }) => {
+                self.lane.count_failure(&CallFailure { message: reason, is_outage: false }, node.now());
+                Some(command)
+            }
             Ok(CallResult::Refused(refusal)) => {
                 let refuses_all = self.lane.count_refusal(&refusal, node.now());
                 if refuses_all && refusal.can_wait {

@@ -47,6 +47,8 @@ pub struct Parcels {
     pub cancelled: Vec<String>,
     /// Whether the application lacks the service that cancels orders.
     pub may_not_cancel: bool,
+    /// The code with which SF Express refuses every query.
+    pub query_refusal: Option<&'static str>,
     /// Number of further requests that are executed, and then answered with 502.
     pub responses_to_lose: u32,
     pub signature: SfSignature,
@@ -250,6 +252,7 @@ impl Parcels {
                 Ok(json!({"orderId": data["orderId"], "resStatus": 2}))
             }
             ("EXP_RECE_SEARCH_ROUTES", _) => {
+                self.query_refusal.map_or(Ok(()), Err)?;
                 let number = text(&data["trackingNumber"][0]);
                 let scans = self.scans.get(number).filter(|_| text(&data["checkPhoneNo"]).len() == 4);
                 let routes = scans.into_iter().flatten().map(|(at, code)| json!({"acceptTime": at, "opCode": code}));

@@ -276,3 +276,29 @@ async fn a_correction_during_an_upgrade_writes_only_what_the_last_release_reads(
     let parcel = depot.post(&id, "correct", json!({"carrier": "dhl", "tracking_no": "N1"})).await.expect(200);
     assert_eq!(parcel["tracking"].get("replaced_waybill"), None);
 }
+
+#[tokio::test]
+async fn refused_queries_are_failures_and_an_outage_only_for_numbers_that_sf_express_has_issued() {
+    let (depot, _) = Depot::with_sf().await;
+    let issued = [depot.waybill().await, depot.waybill().await, depot.waybill().await];
+    depot.fake.parcels().query_refusal = Some("8013");
+    let query = async |id: &str| {
+        depot.post(id, "tracking", json!({})).await.expect(200);
+        depot.until(id, |tracking| tracking["last_error"].is_string()).await;
+
+        let lanes = depot.read("lanes").await.expect(200);
+        lanes["data"].as_array().unwrap().iter().find(|lane| lane["name"] == "sf").unwrap().clone()
+    };
+
+    for serial in 1..=3 {
+        let typed = depot.ship(&depot.order().await, "sf", Some(&format!("SF123456789012{serial}"))).await;
+        let lane = query(&typed).await;
+        assert!(lane["failed"].as_u64() >= Some(serial) && lane["breaker"] == "CLOSED", "{lane}");
+        assert!(text(&lane["last_error"]).contains("8013"), "{lane}");
+    }
+    for (id, breaker) in issued.iter().zip(["CLOSED", "CLOSED", "OPEN"]) {
+        assert_eq!(query(id).await["breaker"], breaker);
+    }
+
+    depot.waybill().await;
+}

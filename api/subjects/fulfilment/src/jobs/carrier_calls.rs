@@ -149,14 +149,15 @@ async fn cancel_waybill(
 fn judged(document: &Document, parcel: &ParcelPapers, result: CarrierResult) -> CallResult {
     let command = track(document.id, parcel.tracking.report(result.clone()));
     let is_waybill = matches!(parcel.tracking.next_call(), CarrierCall::Waybill);
+    let is_typed_number = !is_waybill && parcel.tracking.waybill().is_none();
     match result {
         CarrierResult::Disconnected => CallResult::Skipped(command),
         CarrierResult::Refused(_) if is_waybill && waybill_request(document.id.into(), parcel).is_err() => {
             CallResult::Skipped(command)
         }
         // Mistyped numbers must not make waybills wait as in an outage.
-        CarrierResult::Refused(_) if !is_waybill && parcel.tracking.service == Some(CarrierService::Sf) => {
-            CallResult::Skipped(command)
+        CarrierResult::Refused(reason) if is_typed_number && parcel.tracking.service == Some(CarrierService::Sf) => {
+            CallResult::Mistyped { reason, command }
         }
         // Refused queries are not repeated, because tracking services limit those of a number.
         CarrierResult::Refused(reason) => CallResult::Refused(CallRefusal {
