@@ -488,6 +488,15 @@ groups:
       summary: "A payout to an agent has failed"
       description: "Probable cause: The account at the provider may not transfer money, or the agent has not confirmed in time or has another name. Read the reason of the failed withdrawal in the console, and remove the cause. Retry it. Until then, the money is in the agent's balance."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/PayoutFailed'
+  - alert: SmsOverLimit
+    expr: 'max without (instance) (increase(agora_sms_over_limit_total[1h]) > 0)'
+    for: 0s
+    keep_firing_for: 20s
+    labels: {severity: P3}
+    annotations:
+      summary: "SMS about unpaid orders are dropped"
+      description: "Probable cause: Somebody orders with the numbers of strangers, or the shop has outgrown `sms_per_day`. Check the unpaid and the cancelled orders of the last day in the console. If they are real, raise the total per day in the settings for signing in, and send the dropped messages again."
+      runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/SmsOverLimit'
   - alert: WebhookDead
     expr: 'max without (instance) (increase(agora_webhook_dead_total[1h]) > 0)'
     for: 0s

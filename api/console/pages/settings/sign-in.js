@@ -93,7 +93,9 @@ function Sms({ values, field, saved, working }) {
         <${Count} ...${field('sms_per_network_per_hour', t('Codes per network and hour'))} />
         <${Count}
           ...${field('sms_per_day', t('Codes per day in total'))}
-          help=${t('Limits the bill that strangers can cause. The last fifth is only for numbers that have an account.')}
+          help=${t(
+            'Limits the bill that strangers can cause. The last fifth is only for numbers that have an account. As many SMS again can be sent about unpaid orders.',
+          )}
         />
       </div>
     <//>

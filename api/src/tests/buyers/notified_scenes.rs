@@ -192,3 +192,37 @@ async fn the_mail_about_an_expired_order_says_that_it_was_not_paid() {
     pass_minutes(6).await;
     assert!(newest(&bench, "EMAIL", "order.cancelled", 1).await.1.contains("This order was not paid in time."));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn unpaid_orders_with_different_numbers_cause_no_more_sms_than_the_shop_allows() {
+    let bench = Bench::with(Mailbox::config()).await;
+    let sku = prepare(&bench, 1_000).await;
+    let scenes = ["order.bank_details", "order.cancelled", "order.paid"];
+    let channel = json!({"service": "PREVIEW", "medium": "SMS", "name": "SMS", "scenes": scenes});
+    bench.write(post(CHANNELS, channel)).await.expect(201);
+    let limit = change("/api/v2/config/sign-in", json!({"sms_per_day": 3}));
+    bench.write(limit.header("if-match", "*")).await.expect(200);
+
+    for serial in 1..=2 {
+        let cart = bench.write(new_cart().without("authorization")).await.expect(201);
+        let guest = Shopper::new(&bench, text(&cart["token"]), &cart);
+        guest.put(&sku, 1).await;
+
+        let mut address = address();
+        address["phone"] = json!(format!("1390000000{serial}"));
+        let email = format!("guest{serial}@example.com");
+        let body = json!({"email": email, "payment_provider": "bank_transfer", "address": address});
+        let order_no = text(&guest.check_out(body).await.expect(201)["order_no"]);
+        newest(&bench, "SMS", "order.bank_details", serial).await;
+
+        bench.write(post(&format!("/api/v2/orders/{order_no}/cancel"), json!({}))).await.expect(200);
+        newest(&bench, "SMS", "order.cancelled", 1).await;
+    }
+    let page = bench.until("/api/v2/notifications?medium=SMS&status=DROPPED", |page| page["data"][0].is_object()).await;
+    assert!(text(&page["data"][0]["result"]).contains("sms_per_day"), "{page}");
+    assert!(bench.state.metrics_page().contains("agora_sms_over_limit_total 1\n"));
+
+    let (ada, _) = Shopper::customer(&bench, "ada@example.com").await;
+    pay(&bench, &buy(&ada, &sku, "mock").await).await;
+    newest(&bench, "SMS", "order.paid", 1).await;
+}

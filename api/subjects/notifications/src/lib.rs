@@ -30,6 +30,7 @@ pub use self::templates::{Variables, render};
 pub const SUBJECT: Subject = Subject {
     start: jobs::start,
     feed_positions: jobs::feed_positions,
+    write_metrics: jobs::write_metrics,
     chapter: CHAPTER,
     ..Subject::new(endpoints, schemas)
 };

@@ -9,7 +9,7 @@ mod unpaid_orders;
 
 use agora_api_base::state::ApiState;
 
-pub use self::notifier::feed_positions;
+pub use self::{notifier::feed_positions, unpaid_orders::write_metrics};
 
 use crate::restock;
 

@@ -27,7 +27,7 @@ use agora_domain::{
 
 use super::{
     occasions::OVERDUE_MS,
-    unpaid_orders::{AnnouncedOrders, postponement},
+    unpaid_orders::{AnnouncedOrders, UnprovenSms, postponement},
 };
 use crate::{
     channels::{self, SEND_TIMEOUT, TURN_TIMEOUT},
@@ -161,6 +161,9 @@ impl MessageSender {
         let Some(mut variables) = facts(&self.api, view, message, language)? else {
             return dropped("what it is about no longer applies");
         };
+        if !self.api.part::<UnprovenSms>().admit(view, id, message, &recipient, now_ms)? {
+            return dropped("the shop has sent as many SMS about unpaid orders in a day as sms_per_day allows");
+        }
         variables.stop_link = is_restock.then(|| restock::mail::stop_link(&self.api, &recipient, language));
         let rendered = templates::render(&self.api, view, message.scene, message.medium, language, &variables)?;
         let mut outgoing = rendered.to(recipient, DocumentId::<Notification>::from(id).to_string());

@@ -1,14 +1,18 @@
 //! Limits the messages that anybody can cause by ordering with another person's address or number.
 //!
 //! A stranger must not use up the limit of the real buyer either. So a confirmation beyond it waits
-//! while its order is open, and orders that end at once have only a small part of it.
+//! while its order is open, and orders that end at once have only a small part of it. SMS cost
+//! money, so those to numbers that nobody has proved also have a limit for the whole shop.
 //!
 //! The leader counts in memory, so an order writes nothing for it, and a new leader begins again.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use agora_actors::ReadView;
-use agora_api_base::response::problem::ApiResult;
+use agora_api_base::{
+    config::ApiConfig, parts::Part, prometheus::MetricsPage, response::problem::ApiResult,
+    shared::wechat_apps::sign_in_settings, state::ApiState,
+};
 use agora_domain::{
     Order, OrderId, Uid,
     buyers::Customer,
@@ -45,14 +49,10 @@ struct AnnouncedPeriod {
 impl AnnouncedOrders {
     /// Whether a message may be sent. Its order counts once, however often this is called.
     pub fn admit(&self, view: &ReadView, message: &Notification, recipient: &str, now_ms: i64) -> ApiResult<bool> {
-        // The link to all orders of a guest has a `detail`. It always works, and has a limit of its own.
-        let is_limited = LIMITED.contains(&message.scene) && message.resend_of.is_none() && message.detail.is_none();
-        let Some(id) = message.order_id.filter(|_| is_limited) else { return Ok(true) };
+        let Some(order) = limited_order(view, message)? else { return Ok(true) };
+        let id = order.id;
         let is_email = message.medium == Medium::Email;
-        let Some(order) = view.order(id)? else { return Ok(true) };
-        if is_committed(&order)
-            || (is_email && customer_of(view, message)?.is_some_and(|customer| customer.email_verified))
-        {
+        if is_email && customer_of(view, message)?.is_some_and(|customer| customer.email_verified) {
             return Ok(true);
         }
         let key = if is_email {
@@ -71,6 +71,72 @@ impl AnnouncedOrders {
         }
         Ok(orders.contains(&id))
     }
+}
+
+/// The SMS about unpaid orders that the whole shop sends to unproven numbers.
+#[derive(Default)]
+pub(super) struct UnprovenSms(Mutex<SmsPeriod>);
+
+#[derive(Default)]
+struct SmsPeriod {
+    since_ms: i64,
+    admitted: HashSet<Uid>,
+    /// Counts since the node started.
+    dropped: u64,
+}
+
+impl Part for UnprovenSms {
+    fn new(_: &ApiConfig) -> Self {
+        Self::default()
+    }
+}
+
+impl UnprovenSms {
+    /// Whether a message may be sent. It counts once, however often it is tried.
+    pub fn admit(
+        &self,
+        view: &ReadView,
+        id: Uid,
+        message: &Notification,
+        recipient: &str,
+        now_ms: i64,
+    ) -> ApiResult<bool> {
+        if message.medium != Medium::Sms {
+            return Ok(true);
+        }
+        let Some(order) = limited_order(view, message)? else { return Ok(true) };
+        let is_proven = view.proven_phone(order.account)?.is_some_and(|phone| phone == recipient);
+        if is_proven {
+            return Ok(true);
+        }
+
+        let admitted_max = sign_in_settings(view)?.sms_per_day as usize;
+        let mut period = self.0.lock();
+        if now_ms - period.since_ms >= DAY_MS {
+            period.since_ms = now_ms;
+            period.admitted.clear();
+        }
+        if period.admitted.len() < admitted_max {
+            period.admitted.insert(id);
+        }
+
+        let is_admitted = period.admitted.contains(&id);
+        period.dropped += u64::from(!is_admitted);
+        Ok(is_admitted)
+    }
+}
+
+pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
+    let dropped = api.part::<UnprovenSms>().0.lock().dropped;
+    page.counter("agora_sms_over_limit_total", "SMS about unpaid orders that this node has dropped.", dropped);
+}
+
+/// Returns the order of a message that anybody can cause without paying.
+fn limited_order(view: &ReadView, message: &Notification) -> ApiResult<Option<Order>> {
+    // The link to all orders of a guest has a `detail`. It always works, and has a limit of its own.
+    let is_limited = LIMITED.contains(&message.scene) && message.resend_of.is_none() && message.detail.is_none();
+    let Some(id) = message.order_id.filter(|_| is_limited) else { return Ok(None) };
+    Ok(view.order(id)?.filter(|order| !is_committed(order)))
 }
 
 /// Returns the time from the placing of an order to its cancellation, or to now.
