@@ -88,7 +88,10 @@ fn article_of(sku: &Sku, policy: Option<&SkuPolicy>, item: &dyn Fn(SkuId) -> Res
 
 impl ReadView {
     /// Returns a SKU as pricing sees it, whether or not it is for sale.
-    pub(crate) fn stored_article(&self, id: SkuId) -> Result<Option<Article>> {
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn stored_article(&self, id: SkuId) -> Result<Option<Article>> {
         let (Some(sku), items) = (self.sku(id)?, SkuItems::default()) else { return Ok(None) };
         let policy = self.content::<SkuPolicy>(id.0)?;
         article_of(&sku, policy.as_ref(), &|sku| items.get(0, sku, || Ok(self))).map(Some)

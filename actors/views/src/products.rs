@@ -52,6 +52,8 @@ pub struct VariantEntry {
     /// Hash of the picture that shows this variant.
     pub picture: Option<String>,
     pub handling: Handling,
+    /// Whether it has a weight of its own above 0 g.
+    pub has_weight: bool,
 }
 
 impl VariantEntry {
@@ -106,6 +108,7 @@ impl ProductEntry {
         let variants = product.variants.into_iter().map(|variant| VariantEntry {
             sku: variant.sku_id,
             handling: variant.handling(),
+            has_weight: variant.weight_g > Some(0),
             options: fitted(variant.options),
             barcode: variant.barcode.as_deref().map(|barcode| compact(barcode).into()),
             picture: variant.picture,

@@ -1,4 +1,5 @@
-// The unknown levels, tax classes, currencies and countries in the shop, each with a link to where it is corrected.
+// The unknown levels, tax classes, currencies and countries in the shop, and its products without a weight, each with a link to
+// where it is corrected.
 
 import { useResource } from '../lib/api.js';
 import { t } from '../lib/i18n.js';
@@ -42,21 +43,32 @@ function row(warning) {
 export default function Warnings() {
   const { data: page, error } = useResource('/warnings');
   // Today has a task of its own for the public address.
-  const names = page?.data.filter((/** @type {Warning} */ one) => one.code !== 'NO_PUBLIC_URL');
+  const names = page?.data.filter((/** @type {Warning} */ one) => !['NO_PUBLIC_URL', 'NO_WEIGHT'].includes(one.code));
+  const weights = page?.data.filter((/** @type {Warning} */ one) => one.code === 'NO_WEIGHT') ?? [];
+  const hasOnlyWeights = weights.length > 0 && !names.length;
+  const more = page?.has_more && html`<p class="card-part small dim">${t('and more')}</p>`;
   return html`
     <${Page}
       width="narrow"
       back=${['/', t('Today')]}
-      title=${t('Names to check')}
-      note=${t('These were saved, but the shop doesn’t know them. Most are typing mistakes.')}
+      title=${hasOnlyWeights ? t('Products without a weight') : t('Names to check')}
+      note=${!hasOnlyWeights && t('These were saved, but the shop doesn’t know them. Most are typing mistakes.')}
       call=${{ path: '/warnings' }}>
-      ${page ? html`
-        <${Card} flush label=${t('Names to check')}>
-          ${names.length ? html`<ul>${names.map(row)}</ul>` : html`<${Empty} icon="circle-check" title=${t('No unknown names')} />`}
-          ${page.has_more && html`<p class="card-part small dim">${t('and more')}</p>`}
-        <//>
-      ` : html`
+      ${page ? (
+        !hasOnlyWeights && html`
+          <${Card} flush label=${t('Names to check')}>
+            ${names.length ? html`<ul>${names.map(row)}</ul>` : html`<${Empty} icon="circle-check" title=${t('No unknown names')} />`}
+            ${!weights.length && more}
+          <//>
+        `
+      ) : html`
         <${UnloadedCard} error=${error} />
+      `}
+      ${weights.length > 0 && html`
+        <${Card} flush label=${t('Products without a weight')}>
+          <ul>${weights.map(row)}</ul>
+          ${more}
+        <//>
       `}
     <//>
   `;

@@ -117,3 +117,40 @@ async fn a_promotion_for_a_hidden_category_gets_a_warning_but_is_no_task() {
     assert_eq!(brief(&created["warnings"]), ["HIDDEN_CATEGORY /scope/category_ids/0 Singles Day"]);
     assert_eq!(listed(&bench).await, json!([]));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_product_without_a_weight_has_a_warning_while_a_method_charges_by_weight() {
+    let bench = Bench::start().await;
+    let create = async |code: &str, status: &str, mut variant: Value| {
+        variant["code"] = code.into();
+        variant["price"] = json!({"amount": 100, "currency": "CNY"});
+        let product = json!({"title": code, "status": status, "variants": [variant]});
+        bench.write(post("/api/v2/products", product)).await.expect(201)
+    };
+    let set = create("SET", "ACTIVE", json!({})).await;
+    assert_eq!(set["warnings"], Value::Null);
+
+    let zones = json!([{"regions": ["*"], "first": 1_000, "first_fee_minor": 8, "step": 500, "step_fee_minor": 2}]);
+    let template = post("/api/v2/shipping-templates", json!({"code": "POST", "by": "WEIGHT", "zones": zones}));
+    let template = bench.write(template).await.expect(201);
+    assert_eq!(listed(&bench).await, json!([]));
+    let method = post("/api/v2/shipping-methods", json!({"code": "POST", "template_id": template["id"]}));
+    bench.write(method).await.expect(201);
+    assert_eq!(brief(&listed(&bench).await), ["NO_WEIGHT /variants/0/weight_g SET"]);
+
+    let cup = create("CUP", "ACTIVE", json!({"weight_g": 200})).await;
+    let draft = create("DRAFT", "DRAFT", json!({})).await;
+    let course = create("COURSE", "ACTIVE", json!({"needs_shipping": false})).await;
+    let withdrawn = create("OLD", "ACTIVE", json!({"sellable": false})).await;
+    for product in [&cup, &draft, &course, &withdrawn] {
+        assert_eq!(product["warnings"], Value::Null, "{product}");
+    }
+
+    let bundle = json!({"bundle": [{"sku_id": cup["variants"][0]["sku_id"], "quantity": 2}]});
+    let policy = format!("/api/v2/skus/{}/policy", text(&set["variants"][0]["sku_id"]));
+    bench.write(replace(&policy, bundle)).await.expect(200);
+    let anvil = create("ANVIL", "ACTIVE", json!({"weight_g": 0})).await;
+    for warnings in [&anvil["warnings"], &listed(&bench).await] {
+        assert_eq!(brief(warnings), ["NO_WEIGHT /variants/0/weight_g ANVIL"]);
+    }
+}

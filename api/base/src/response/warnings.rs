@@ -11,7 +11,7 @@ use agora_domain::{
     catalogue::{Category, CategoryStatus},
     document::DocumentId,
     id::PrefixedId,
-    pricing::{RuleStatus, STANDARD_TAX_CLASS, is_known_country},
+    pricing::{RuleStatus, STANDARD_TAX_CLASS, ShippingMeasure, ShippingTemplate, ShippingZone, is_known_country},
 };
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -90,10 +90,7 @@ impl NameCheck {
             CurrencyCode => !name.parse().is_ok_and(Currency::is_iso),
             Country => name != "*" && !is_known_country(name.split_once('-').map_or(name, |(country, _)| country)),
             ShippedCurrency => {
-                let set = rules.pricing.set();
-                let active = set.shipping_methods.values().filter(|method| method.status == RuleStatus::Active);
-                let mut templates =
-                    active.filter_map(|method| set.shipping_templates.get(&method.template_id.uid())).peekable();
+                let mut templates = active_templates(rules).peekable();
                 templates.peek().is_some() && templates.all(|template| template.currency.as_str() != name)
             }
             SkuCurrency | VisibleCategory | Page => false,
@@ -149,8 +146,52 @@ impl NameCheck {
     }
 }
 
+fn active_templates(rules: &ShopRules) -> impl Iterator<Item = &ShippingTemplate> {
+    let set = rules.pricing.set();
+    let active = set.shipping_methods.values().filter(|method| method.status == RuleStatus::Active);
+    active.filter_map(|method| Some(set.shipping_templates.get(&method.template_id.uid())?.as_ref()))
+}
+
+/// Whether a fee of an active shipping method grows with the weight.
+pub fn charges_by_weight(rules: &ShopRules) -> bool {
+    let grows = |zone: &ShippingZone| zone.step.is_some() && zone.step_fee_minor > Some(0);
+    active_templates(rules).any(|template| template.by == ShippingMeasure::Weight && template.zones.iter().any(grows))
+}
+
+/// Returns the warning about the first variant that is for sale, and that shipping fees count as 0 g.
+/// `variants` are those of a product without a weight of their own, each with its position.
+///
+/// # Errors
+/// 500 when rows cannot be read.
+pub fn no_weight(rows: &ReadView, variants: &[(usize, SkuId)]) -> ApiResult<Option<NameWarning>> {
+    for &(at, id) in variants {
+        let Some(sku) = rows.sku(id)?.filter(|sku| sku.terms.sellable) else { continue };
+        // A bundle gets its weight from its components.
+        let article = rows.stored_article(id)?;
+        if article.is_some_and(|article| article.needs_shipping() && article.facts.weight_g == 0) {
+            let value = sku.terms.code.clone();
+            let message = format!("{value} has no weight, so it ships at the lowest fee: set weight_g");
+            return Ok(Some(NameWarning {
+                code: NO_WEIGHT,
+                pointer: format!("/variants/{at}/weight_g"),
+                value,
+                message,
+            }));
+        }
+    }
+    Ok(None)
+}
+
+/// Returns the variants for [`no_weight`] of a product as the API returns it.
+fn unweighed_variants(product: &Value) -> Vec<(usize, SkuId)> {
+    let variants = product["variants"].as_array().into_iter().flatten().enumerate();
+    let unweighed = variants.filter(|(_, one)| one["weight_g"].as_u64() <= Some(0) && one["needs_shipping"] != false);
+    unweighed.filter_map(|(at, one)| Some((at, SkuId::parse_prefixed(one["sku_id"].as_str()?).ok()?))).collect()
+}
+
 pub const HIDDEN_CATEGORY: &str = "HIDDEN_CATEGORY";
 const NO_PUBLIC_URL: &str = "NO_PUBLIC_URL";
+const NO_WEIGHT: &str = "NO_WEIGHT";
 
 #[derive(Debug, Serialize)]
 pub struct NameWarning {
@@ -172,7 +213,8 @@ impl NameWarning {
 /// Returns the schema of a warning with further fields.
 pub fn schema<'a>(more: impl IntoIterator<Item = (&'a str, Value)>) -> Value {
     let checks = [Level, TaxClass, CurrencyCode, ShippedCurrency, Country, VisibleCategory, Page];
-    let codes: Vec<&str> = checks.iter().map(|one| one.warning("", "").code).chain([NO_PUBLIC_URL]).collect();
+    let codes: Vec<&str> =
+        checks.iter().map(|one| one.warning("", "").code).chain([NO_PUBLIC_URL, NO_WEIGHT]).collect();
     let fields = [
         ("code", about(one_of(&codes), "For programs.")),
         ("pointer", about(string(), "JSON pointer into the resource.")),
@@ -210,6 +252,11 @@ pub fn find(rules: &ShopRules, rows: &ReadView, schema: &str, resource: &Value) 
                 found.push(warning);
             }
         }
+    }
+
+    let is_active_product = schema == "Product" && resource["status"] == "ACTIVE";
+    if is_active_product && charges_by_weight(rules) {
+        found.extend(no_weight(rows, &unweighed_variants(resource))?);
     }
     Ok(found)
 }

@@ -10,6 +10,9 @@ export default {
   'Names to check': '待核对的名称',
   'These were saved, but the shop doesn’t know them. Most are typing mistakes.':
     '这些内容已保存，但店铺无法识别，多半是输入有误。',
+  'Products without a weight': '未填重量的商品',
+  '“{value}” has no weight, so it ships at the lowest fee. Enter the weight of each variant.':
+    '“{value}”未填写重量，将按最低运费计费。请为每个规格填写重量。',
   'No unknown names': '没有无法识别的名称',
   'There is no customer level “{value}”. Correct it, or add the level in the settings.':
     '没有名为“{value}”的会员等级。请更正，或在设置中添加该等级。',

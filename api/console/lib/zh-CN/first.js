@@ -200,6 +200,7 @@ export default {
   'Too many attempts. Try again in {n} min.': '尝试次数过多，请在 {n} 分钟后重试。',
   'Price lists': '价目表',
   'To ship, unpaid': '待发货（到付）',
+  'product without a weight|products without a weight': '未填重量的商品',
   'name to check|names to check': '待核对名称',
   'Buyers can’t order: no shipping fees in {currency}': '买家无法下单：未设置 {currency} 运费',
   'order on hold|orders on hold': '已挂起订单',

@@ -288,7 +288,8 @@ export function Tasks({ of }) {
   const { data: warnings } = useResource('/warnings');
   const noFees = warnings?.data.find((/** @type {import('../../types').Warning} */ one) => one.code === 'NO_SHIPPING_FEES');
   const noAddress = warnings?.data.some((/** @type {import('../../types').Warning} */ one) => one.code === 'NO_PUBLIC_URL');
-  const names = warnings?.data.length - Number(!!noFees) - Number(noAddress) || undefined;
+  const weights = warnings?.data.filter((/** @type {import('../../types').Warning} */ one) => one.code === 'NO_WEIGHT').length;
+  const names = warnings?.data.length - Number(!!noFees) - Number(noAddress) - weights || undefined;
   /** @type {{ count?: number, label: string, more?: any, to?: string, icon: string }[]} */
   const rows = [
     {
@@ -346,9 +347,16 @@ export function Tasks({ of }) {
     {
       count: names,
       label: t('name to check|names to check', { n: names }),
-      more: warnings?.has_more && t('and more'),
+      more: warnings?.has_more && !weights && t('and more'),
       to: href('/warnings'),
       icon: 'tag',
+    },
+    {
+      count: weights || undefined,
+      label: t('product without a weight|products without a weight', { n: weights }),
+      more: warnings?.has_more && t('and more'),
+      to: href('/warnings'),
+      icon: 'truck',
     },
   ].filter(row => row.count !== undefined);
   return html`

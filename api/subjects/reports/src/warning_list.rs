@@ -131,6 +131,24 @@ fn in_catalogue<'a>(tables: &'a ShopTables, rules: &'a ShopRules) -> impl Iterat
     }))
 }
 
+/// Returns one warning for each product that ships without a weight.
+fn in_weights(tables: &ShopTables, rows: &ReadView) -> ApiResult<Vec<ListedWarning>> {
+    let mut listed = Vec::new();
+    for product in tables.products.iter().filter(|product| product.status == ProductStatus::Active) {
+        let variants = product.variants.iter().enumerate();
+        let unweighed = variants.filter(|(_, variant)| !variant.has_weight && !variant.handling.needs_no_shipping);
+        let unweighed: Vec<_> = unweighed.map(|(at, variant)| (at, variant.sku)).collect();
+        let Some(warning) = warnings::no_weight(rows, &unweighed)? else { continue };
+
+        let name = Some(product.title.clone());
+        listed.push(ListedWarning { warning, resource: "Product", id: Some(product.id_text()), name });
+        if listed.len() > LISTED_MAX {
+            break;
+        }
+    }
+    Ok(listed)
+}
+
 fn in_customers<'a>(tables: &'a ShopTables, rules: &'a ShopRules) -> impl Iterator<Item = ListedWarning> + 'a {
     tables.customers.with_level().filter_map(|(id, customer)| {
         let level = customer.assigned_level.as_deref().filter(|level| NameCheck::Level.is_unknown(rules, level))?;
@@ -149,15 +167,20 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let rules = call.api.shop.rules()?;
     let mut data = in_rules(&call, &rules, &rows)?;
     let (has_catalogue, has_customers) = (call.may(Permission::CatalogRead), call.may(Permission::CustomersRead));
-    let read = move |tables: &ShopTables| {
+    let needs_weights = has_catalogue && warnings::charges_by_weight(&rules);
+    let index = rows.index();
+    let staleness = rows.staleness();
+    let read = move |tables: &ShopTables| -> ApiResult<Vec<ListedWarning>> {
+        // They come last, because one import can cause thousands.
+        let weights = if needs_weights { in_weights(tables, &rows)? } else { Vec::new() };
         let catalogue = has_catalogue.then(|| in_catalogue(tables, &rules)).into_iter().flatten();
         let customers = has_customers.then(|| in_customers(tables, &rules)).into_iter().flatten();
-        catalogue.chain(customers).take(LISTED_MAX + 1).collect::<Vec<_>>()
+        Ok(catalogue.chain(customers).chain(weights).take(LISTED_MAX + 1).collect())
     };
-    let (more, as_of_index) = call.tables(rows.index(), read).await?;
-    data.extend(more);
+    let (more, as_of_index) = call.tables(index, read).await?;
+    data.extend(more?);
     let has_more = data.len() > LISTED_MAX;
     data.truncate(LISTED_MAX);
     let body = PageView { data, has_more, next_cursor: None, as_of_index };
-    Ok(Reply::json(Success::Ok, &body).read(as_of_index, rows.staleness()))
+    Ok(Reply::json(Success::Ok, &body).read(as_of_index, staleness))
 }
