@@ -5,7 +5,10 @@
 
 use std::time::Duration;
 
-use agora_api_base::documents::own_writes::{accepted, write_once};
+use agora_api_base::{
+    documents::own_writes::{accepted, write_once},
+    response::time::Time,
+};
 use agora_domain::{
     AccountId, Command,
     calls::FAILURES_MAX,
@@ -358,6 +361,33 @@ async fn only_an_order_that_still_waits_is_reminded_and_an_idle_shop_writes_no_p
     let left = shop.bench.until(&reminders, |page| column(&page["data"], "status") == json!(["SENT"])).await;
     assert_eq!(left["data"][0]["order_no"], orders[2]);
     assert_eq!(positions().await, before);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_due_balance_is_in_the_inbox_and_is_reminded_of_before_its_deadline() {
+    let shop = Announcing::with_bench(Bench::in_world(previewing(), pausable_world()).await).await;
+    let (ada, _) = Shopper::customer(&shop.bench, "ada@example.com").await;
+    let now_ms = shop.bench.state.shop.wall_ms();
+    let presale = json!({
+        "code": "PRE", "type": "PRESALE", "deposit_minor": 300, "worth_minor": 300, "missed": "FORFEIT",
+        "balance_starts_at": Time(now_ms + 30_000), "balance_ends_at": Time(now_ms + 96 * 3_600_000),
+    });
+    shop.bench.write(post("/api/v2/promotions", presale)).await.expect(201);
+    let order_no = shop.buy(&ada, json!({"payment_provider": "mock"}), "en").await;
+    shop.step(&order_no, "pay", json!({"provider": "mock"})).await;
+
+    pass_minutes(1).await;
+    shop.mail(&order_no, "order.reminder").await;
+    let planned = shop.bench.send(get(&format!("{LOG}?scene=order.reminder&status=PENDING"))).await.expect(200);
+    let times = column(&planned["data"], "send_at");
+    assert!(times.as_array().unwrap().contains(&json!(Time(now_ms + 72 * 3_600_000))), "{planned}");
+
+    shop.step(&order_no, "pay", json!({"provider": "mock", "kind": "BALANCE"})).await;
+    let inbox = ada.send(get("/api/v2/me/notifications")).await.expect(200);
+    let notices =
+        Vec::from_iter(inbox["data"].as_array().unwrap().iter().filter(|item| item["scene"] == "order.reminder"));
+    assert_eq!(notices.len(), 1, "{inbox}");
+    assert!(text(&notices[0]["text"]).contains("14.00"), "{inbox}");
 }
 
 /// nopCommerce #2981: duplicates from several instances.

@@ -74,12 +74,13 @@ pub(super) fn deliveries(
     Ok(all)
 }
 
-/// A guest's inbox is read by the customer who verifies the address, also later. A reminder would be
-/// there before its time, and a link to pay is only an e-mail.
+/// A guest's inbox is read by the customer who verifies the address, also later. A planned reminder,
+/// which is about no version of its order, would be there before its time. A link to pay is only an e-mail.
 fn has_inbox(view: &ReadView, message: &Notification) -> ApiResult<bool> {
     let Some(account) = message.customer_id else { return Ok(true) };
     let registration = view.content::<Customer>(account.0)?.and_then(|customer| customer.registration);
-    Ok(registration.is_some() && !matches!(message.scene, Scene::OrderReminder | Scene::PaymentLink))
+    let is_planned_reminder = message.scene == Scene::OrderReminder && message.order_version.is_none();
+    Ok(registration.is_some() && !is_planned_reminder && message.scene != Scene::PaymentLink)
 }
 
 fn is_reachable(view: &ReadView, message: &Notification) -> ApiResult<bool> {

@@ -111,7 +111,7 @@ fn of_order(
     let confirmed = confirming_step(&order);
     let occasion = |scene: Scene| {
         let customer_id = (scene != Scene::OrderNew).then_some(order.account);
-        let order_version = Some(item.fact.version).filter(|_| scene != Scene::OrderReminder);
+        let order_version = Some(item.fact.version);
         let message = Notification { customer_id, order_id: Some(order.id), order_version, ..draft(scene) };
         Occasion { message, yields_to: None }
     };
@@ -119,6 +119,12 @@ fn of_order(
         let mut occasion = occasion(scene);
         occasion.message.send_at = Timestamp::clamped(ms);
         occasion
+    };
+    let reminder = |from_ms: i64, until_ms: i64| {
+        let time_to_pay_ms = until_ms - from_ms;
+        let mut planned = later(Scene::OrderReminder, until_ms - (time_to_pay_ms / 3).min(REMINDER_LEAD_MS_MAX));
+        planned.message.order_version = None;
+        (time_to_pay_ms >= REMINDED_FROM_MS).then_some(planned)
     };
     let chose_transfer_before = (1..step).any(|earlier| order.parts_of(earlier).any(is_bank_transfer));
     let payment = if event.completes_payment() && order.payable().minor > 0 && !status.is_cancelled() {
@@ -142,14 +148,16 @@ fn of_order(
         all.push(occasion(Scene::OrderBankDetails));
     }
     all.extend(payment.map(occasion));
-    let time_to_pay_ms = order.expire_ms - order.created_ms();
     if event.is_placement() && waits_still && order.adds_to().is_some() {
         // The buyer has seen no checkout, and needs the link to pay at once.
         all.push(occasion(Scene::PaymentLink));
     }
-    if event.is_placement() && waits_still && time_to_pay_ms >= REMINDED_FROM_MS {
-        all.push(later(Scene::OrderReminder, order.expire_ms - (time_to_pay_ms / 3).min(REMINDER_LEAD_MS_MAX)));
+    if event.is_placement() && waits_still {
+        all.extend(reminder(order.created_ms(), order.expire_ms));
     }
+    let opens_balance = status == OrderStatus::AwaitingBalance && before != Some(status);
+    let balance_until_ms = order.pay_until_ms().filter(|until_ms| opens_balance && *until_ms > item.time_ms);
+    all.extend(balance_until_ms.and_then(|until_ms| reminder(item.time_ms, until_ms)));
     let mut has_parcel = false;
     for parcel in event.parts().iter().filter_map(Part::as_parcel) {
         let awaits_number = view.content::<Shipment>(parcel.shipment)?.is_some_and(|Shipment { tracking, .. }| {
@@ -165,7 +173,9 @@ fn of_order(
             Some(Scene::OrderShipped)
         }
         (Some(OrderStatus::Shipped | OrderStatus::Delivered), OrderStatus::Completed) => Some(Scene::OrderCompleted),
-        (Some(OrderStatus::DepositPaid), OrderStatus::AwaitingBalance) => Some(Scene::OrderReminder),
+        (Some(OrderStatus::DepositPaid), OrderStatus::AwaitingBalance) => {
+            balance_until_ms.map(|_| Scene::OrderReminder)
+        }
         _ => (event.is_cancellation() && confirmed.is_some()).then_some(Scene::OrderCancelled),
     };
     all.extend(scene.map(occasion));
