@@ -15,7 +15,7 @@ import { Secret } from '../components/secret.js';
 import { Empty, Fault, Loading, MailSetupLink, Reason } from '../components/state.js';
 import { LeftKeys } from './staff/left-keys.js';
 import { permissionName } from './staff/permissions.js';
-import { isComplete, SCOPED_PERMISSIONS, ScopeField, ScopeLine, scopePatch } from './staff/report-scope.js';
+import { isComplete, SCOPED_PERMISSIONS, ScopeField, ScopeLine } from './staff/report-scope.js';
 import { ResetCustomers } from './staff/reset-customers.js';
 
 /** @typedef {import('../types').Staff} Staff */
@@ -200,7 +200,7 @@ function EditPerson({ old, onSecret, onChanged, onClose }) {
   const save = () =>
     run(async () => {
       const role = values.role === old?.role ? undefined : values.role;
-      const report_scope = scope === (old?.report_scope ?? null) ? undefined : scopePatch(scope, old?.report_scope);
+      const report_scope = scope === (old?.report_scope ?? null) ? undefined : scope;
       const body = tidy({ ...values, role, report_scope });
       if (old) return send('PATCH', `/staff/${old.id}`, body, { version: old.version }).then(onChanged);
       const { password } = await send('POST', '/staff', { ...body, invite });

@@ -19,10 +19,6 @@ const NAMED_MAX = 5;
 /** A scope without entries cannot be saved. @param {ReportScope | null} scope */
 export const isComplete = scope => !scope || Object.keys(scope).length > 0;
 
-/** A patch keeps the lists that it omits. @param {ReportScope | null} scope @param {ReportScope} [old] */
-export const scopePatch = (scope, old = {}) =>
-  scope && { ...Object.fromEntries(Object.keys(old).map(list => [list, null])), ...scope };
-
 function useCategories() {
   /** @type {{ id: string, name: string, depth: number }[] | undefined} */
   const tree = useList(may('catalog:read') && '/categories/tree').data?.data;

@@ -77,7 +77,7 @@ async fn the_scope_of_an_analyst_changes_at_once_and_only_with_the_role() {
         [200, 403, 403]
     );
 
-    let scopes = [json!({"regions": ["FR"]}), json!({"category_ids": [CATEGORY], "regions": ["DE"]})];
+    let scopes = [json!({"category_ids": [CATEGORY], "regions": ["DE"]}), json!({"regions": ["FR"]})];
     for (version, scope) in (1..).zip(scopes) {
         bench.write(patch(&path, version, json!({"report_scope": scope}))).await.expect(200);
         assert_eq!(read("me").await.expect(200)["report_scope"], scope);
@@ -91,26 +91,6 @@ async fn the_scope_of_an_analyst_changes_at_once_and_only_with_the_role() {
     let new =
         json!({"email": "bob@example.com", "name": "Bob", "role": "AUDITOR", "report_scope": {"regions": ["DE"]}});
     rejected_at(&bench.write(post("/api/v2/staff", new)).await, "/report_scope");
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_patch_of_a_scope_keeps_the_lists_that_it_omits() {
-    let bench = Bench::start().await;
-    let (id, _) = bench.staff("eve@example.com", "ANALYST").await;
-    let change = async |version: u64, scope: Value| {
-        bench.write(patch(&format!("/api/v2/staff/{id}"), version, json!({"report_scope": scope}))).await
-    };
-    change(1, json!({"category_ids": [CATEGORY]})).await.expect(200);
-
-    let narrowed = change(2, json!({"regions": ["DE"]})).await.expect(200);
-    assert_eq!(narrowed["report_scope"], json!({"category_ids": [CATEGORY], "regions": ["DE"]}));
-
-    let widened = change(3, json!({"category_ids": null})).await.expect(200);
-    assert_eq!(widened["report_scope"], json!({"regions": ["DE"]}));
-
-    rejected_at(&change(4, json!({"regions": null})).await, "/report_scope");
-    rejected_at(&change(4, json!({})).await, "/report_scope");
-    rejected_at(&change(4, json!({"regions": []})).await, "/report_scope/regions");
 }
 
 /// The operations that apply a scope to their facts.

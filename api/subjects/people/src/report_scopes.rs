@@ -1,11 +1,8 @@
 //! The field `report_scope` of staff and keys.
 
 use agora_api_base::{
-    request::{
-        check::Check,
-        fields::{nullable, present},
-    },
-    response::schema::{body, id, or_null},
+    request::{check::Check, fields::present},
+    response::schema::{body, id},
 };
 use agora_domain::{
     agents::Agent,
@@ -18,8 +15,6 @@ use agora_domain::{
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-const LISTS: [&str; 3] = ["category_ids", "regions", "agent_ids"];
-
 pub fn schemas() -> Value {
     let some =
         |items: Value| json!({"type": "array", "items": items, "minItems": 1, "maxItems": ReportScope::ENTRIES_MAX});
@@ -29,12 +24,7 @@ pub fn schemas() -> Value {
         ("agent_ids?", some(id(Agent::KIND.id_prefix))),
     ]);
     scope["minProperties"] = 1.into();
-
-    let mut patch = scope.clone();
-    for name in LISTS {
-        patch["properties"][name] = or_null(scope["properties"][name].clone());
-    }
-    json!({"ReportScope": scope, "ReportScopePatch": patch})
+    json!({"ReportScope": scope})
 }
 
 #[derive(Deserialize)]
@@ -49,15 +39,11 @@ pub struct ReportScopeBody {
 }
 
 impl ReportScopeBody {
+    /// The ids need not exist: an unknown one matches no sale, like that of a removed category.
     pub fn read(self, check: &mut Check) -> ReportScope {
         if self.category_ids.is_none() && self.regions.is_none() && self.agent_ids.is_none() {
             check.wrong(format_args!("/report_scope"), "REQUIRED", format_args!("must have at least one field"));
         }
-        self.read_lists(check)
-    }
-
-    /// The ids need not exist: an unknown one matches no sale, like that of a removed category.
-    fn read_lists(self, check: &mut Check) -> ReportScope {
         ReportScope {
             category_ids: entries(check, "category_ids", self.category_ids, |check, at, text| {
                 check.id::<DocumentId<Category>>(format_args!("{at}"), text).map(PrefixedId::uid)
@@ -96,55 +82,15 @@ fn entries<T: Ord>(
     all
 }
 
-/// A missing list is kept, and `null` removes one.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct ReportScopePatch {
-    #[serde(default, deserialize_with = "nullable")]
-    category_ids: Option<Option<Vec<String>>>,
-    #[serde(default, deserialize_with = "nullable")]
-    regions: Option<Option<Vec<String>>>,
-    #[serde(default, deserialize_with = "nullable")]
-    agent_ids: Option<Option<Vec<String>>>,
-}
-
-impl ReportScopePatch {
-    /// In the order of [`LISTS`].
-    fn lists(&self) -> [Option<&Option<Vec<String>>>; 3] {
-        [self.category_ids.as_ref(), self.regions.as_ref(), self.agent_ids.as_ref()]
-    }
-
-    /// Rejects the removal of the last list, because a scope without lists matches all sales.
-    pub fn check_leaves_a_list(&self, check: &mut Check, stored: Option<&ReportScope>) {
-        let stored = json!(stored);
-        let remains = |(name, given): (&str, Option<&Option<Vec<String>>>)| {
-            given.map_or_else(|| stored.get(name).is_some(), Option::is_some)
-        };
-        if !LISTS.into_iter().zip(self.lists()).any(remains) {
-            check.wrong(
-                format_args!("/report_scope"),
-                "REQUIRED",
-                format_args!("must have at least one list, or be null"),
-            );
+/// Returns the merge patch that replaces a whole scope.
+pub fn replacement(scope: &ReportScope) -> Value {
+    let mut lists = json!(scope);
+    for name in ["category_ids", "regions", "agent_ids"] {
+        if lists.get(name).is_none() {
+            lists[name] = json!([]);
         }
     }
-
-    /// Returns the merge patch for the stored scope.
-    pub fn read(self, check: &mut Check) -> Value {
-        let are_given = self.lists().map(|list| list.is_some());
-        if !are_given.contains(&true) {
-            check.wrong(format_args!("/report_scope"), "REQUIRED", format_args!("must have at least one field"));
-        }
-
-        let body = ReportScopeBody {
-            category_ids: self.category_ids.flatten(),
-            regions: self.regions.flatten(),
-            agent_ids: self.agent_ids.flatten(),
-        };
-        let scope = json!(body.read_lists(check));
-        let given = LISTS.into_iter().zip(are_given).filter(|(_, is_given)| *is_given);
-        given.map(|(name, _)| (name, scope[name].clone())).collect()
-    }
+    lists
 }
 
 /// Checks the role of a member of staff who has a scope.

@@ -43,7 +43,7 @@ use serde_json::{Value, json};
 use crate::{
     first_owner,
     mails::{Mails, accepted_mail, cannot_invite},
-    report_scopes::{ReportScopeBody, ReportScopePatch, check_scoped_role},
+    report_scopes::{ReportScopeBody, check_scoped_role, replacement},
     session_steps::salted_hash,
     sign_in,
 };
@@ -115,7 +115,7 @@ pub fn schemas() -> Value {
         ("role?", of("Role")),
         ("status?", status()),
         ("account_id?", json!({"oneOf": [id(AccountId::PREFIX), {"type": "null"}]})),
-        ("report_scope?", or_null(of("ReportScopePatch"))),
+        ("report_scope?", or_null(of("ReportScope"))),
     ]);
     patch["minProperties"] = 1.into();
     let staff = documents::schema::<Staff>(object([
@@ -197,7 +197,7 @@ struct StaffPatch {
     #[serde(default, deserialize_with = "nullable")]
     account_id: Option<Option<String>>,
     #[serde(default, deserialize_with = "nullable")]
-    report_scope: Option<Option<ReportScopePatch>>,
+    report_scope: Option<Option<ReportScopeBody>>,
 }
 
 /// A member of staff with the new password.
@@ -385,12 +385,9 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
         && !call.is_retry(&call.api.shop.read_local()?)?
     {
         check_scoped_role(&mut check, given.role.unwrap_or(stored.role));
-        if let Some(Some(scope)) = &given.report_scope {
-            scope.check_leaves_a_list(&mut check, stored.report_scope.as_ref());
-        }
     }
     match given.report_scope {
-        Some(Some(scope)) => changes.set("report_scope", Some(scope.read(&mut check))),
+        Some(Some(scope)) => changes.set("report_scope", Some(replacement(&scope.read(&mut check)))),
         Some(None) => changes.reset("report_scope"),
         None => {}
     }
