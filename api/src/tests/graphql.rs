@@ -348,6 +348,8 @@ async fn a_short_document_that_multiplies_its_work_is_refused_before_the_validat
     let aliases = |count, field: &str| (0..count).map(|n| format!("a{n}: {field}")).collect::<Vec<_>>().join(" ");
     let spread = |field: String| format!("{{ {} }} fragment f on Query {{ {field} }}", "...f ".repeat(3_000));
     let arguments = format!("fragment f on __Type {{ fields {{ args {{ {} }} }} }}", aliases(75, "type { name }"));
+    let operations = (0..100).map(|n| format!("query q{n} {{ ...f }}")).collect::<Vec<_>>().join(" ");
+    let variables = (0..200).map(|n| format!("$v{n}")).collect::<Vec<_>>().join(" ");
 
     for (document, advice) in [
         (spread(format!("__typename @skip(if: [{}])", "1 ".repeat(8_500))), "true, false or a variable"),
@@ -356,6 +358,15 @@ async fn a_short_document_that_multiplies_its_work_is_refused_before_the_validat
         (format!("{{ __schema {{ {} }} }} {arguments}", aliases(60, "queryType { ...f }")), "standard introspection"),
         (format!("{{ order(orderNo: \"1\") {{ {} }} }}", "a ".repeat(9_900)), "such as Order.a"),
         (format!("{{ {} }}", aliases(51, "nothing")), "such as Query.nothing"),
+        // What does not run is validated too.
+        (format!("{{ order(orderNo: \"1\") @skip(if: true) {{ {} }} }}", "a ".repeat(9_900)), "such as Order.a"),
+        (format!("{{ __typename }} fragment f on Order {{ {} }}", "a ".repeat(9_900)), "such as Order.a"),
+        (format!("{{ order({}) {} }}", "b:null ".repeat(100), "order ".repeat(100)), "such as b of order"),
+        (format!("{{ order({}) {{ id }} }}", "orderNo:null ".repeat(100)), "such as orderNo of order"),
+        (format!("{{ ... @skip(if: true) {{ orders(limit: 1) {} }} }}", "orders ".repeat(100)), "need an alias"),
+        (format!("{operations} fragment f on Query {{ orders(limit: [{variables}]) }}"), "each use counts"),
+        (format!("{operations} fragment f on Query @a(b: [{variables}]) {{ __typename }}"), "each use counts"),
+        (format!("query {} {{ orders(limit: [{variables}]) }}", "q".repeat(101)), "use a shorter"),
     ] {
         let response = bench.send(query(&document).without("authorization")).await.expect(200);
         assert!(text(&response["errors"][0]["message"]).contains(advice), "{document:.200}: {response}");

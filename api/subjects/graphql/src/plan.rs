@@ -8,7 +8,7 @@ use std::{
 use agora_api_base::{
     endpoint::Call,
     long_work::WorkTurn,
-    response::problem::{ApiResult, FIELD_ERRORS_MAX, Problem},
+    response::problem::{ApiResult, FIELD_ERRORS_MAX},
 };
 use async_graphql::{
     Pos, Positioned, Request, ServerError, Value as Constant, Variables,
@@ -24,7 +24,10 @@ use tokio::runtime::Handle;
 
 use crate::{
     errors::{error_of, invalid, too_many},
-    limits::{self, DEPTH_MAX, NODES_MAX, TEXT_BYTES_MAX, too_many_nodes},
+    limits::{
+        self, ARGUMENT_BYTES_MAX, COPIED_BYTES_MAX, DEPTH_MAX, NODES_MAX, TEXT_BYTES_MAX, long_arguments,
+        too_many_nodes,
+    },
     links::{QUERY, SUBSCRIPTION},
     schema::{GraphSource, ShopGraph},
 };
@@ -33,10 +36,6 @@ use crate::{
 const EMBEDDED_ITEMS: usize = 5;
 /// Maximum estimate of the values in an introspection. The standard one has about 90,000.
 const SCHEMA_VALUES_MAX: usize = 150_000;
-/// Maximum size of all arguments, after variables are inserted.
-const ARGUMENT_BYTES_MAX: usize = 8 * TEXT_BYTES_MAX;
-/// Maximum estimate of what the validation copies. It is higher, because each use counts as the longest variable.
-const COPIED_BYTES_MAX: usize = 4 * ARGUMENT_BYTES_MAX;
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -65,8 +64,6 @@ pub struct GraphSelection {
     /// As in a query string. Those that are `null` are absent.
     pub arguments: BTreeMap<String, String>,
     pub children: Vec<Self>,
-    /// Number of fields in the document that were merged into this one.
-    uses: usize,
 }
 
 /// Returns the plan, or the GraphQL errors with which the request is refused.
@@ -107,7 +104,7 @@ fn validated_plan(graph: &ShopGraph, call: &Call, request: GraphRequest) -> Resu
 }
 
 fn plan(graph: &ShopGraph, document: &ExecutableDocument, request: &GraphRequest) -> ApiResult<(GraphPlan, Variables)> {
-    limits::check_expansion(document)?;
+    limits::check_expansion(graph.schema.registry(), document)?;
     // The validation panics at the default value of a list of an unknown type.
     for variable in document.operations.iter().flat_map(|(_, operation)| &operation.node.variable_definitions) {
         let ty = variable.node.var_type.node.to_string();
@@ -135,7 +132,6 @@ fn plan(graph: &ShopGraph, document: &ExecutableDocument, request: &GraphRequest
     if root == SUBSCRIPTION && fields[0].name.starts_with("__") {
         return Err(invalid("a subscription cannot introspect: send a query"));
     }
-    check_unknown_fields(graph, root, &fields, &mut 0)?;
     if nodes(graph, root, &fields, None, 0)? > NODES_MAX {
         return Err(too_many_nodes());
     }
@@ -194,12 +190,11 @@ impl<'a> GraphCollector<'a> {
                 if first.name != name || first.arguments != arguments {
                     return Err(invalid(format!("{key} stands for different fields or arguments: give one an alias")));
                 }
-                first.uses += 1;
                 sets.push(&field.selection_set.node);
                 continue;
             }
             let (key, name) = (key.to_owned(), name.to_owned());
-            let selection = GraphSelection { key, name, position: *pos, arguments, children: Vec::new(), uses: 1 };
+            let selection = GraphSelection { key, name, position: *pos, arguments, children: Vec::new() };
             merged.push((selection, vec![&field.selection_set.node]));
         }
         merged.into_iter().map(|(field, sets)| Ok(GraphSelection { children: self.merged(&sets)?, ..field })).collect()
@@ -256,32 +251,6 @@ impl<'a> GraphCollector<'a> {
         }
         Ok(arguments)
     }
-}
-
-fn long_arguments() -> Box<Problem> {
-    too_many("bytes of arguments", ARGUMENT_BYTES_MAX, "repeat long values less often")
-}
-
-/// Refuses more unknown fields than a response lists, because the validation searches similar names for each.
-fn check_unknown_fields(
-    graph: &ShopGraph,
-    owner: &str,
-    fields: &[GraphSelection],
-    unknown: &mut usize,
-) -> ApiResult<()> {
-    for selection in fields.iter().filter(|selection| !selection.name.starts_with("__")) {
-        match graph.field(owner, &selection.name) {
-            Some(field) => check_unknown_fields(graph, &field.target, &selection.children, unknown)?,
-            None => *unknown += selection.uses,
-        }
-        if *unknown > FIELD_ERRORS_MAX {
-            let name = &selection.name;
-            return Err(invalid(format!(
-                "many fields are unknown, such as {owner}.{name:.80}: see /api/v2/graphql/schema"
-            )));
-        }
-    }
-    Ok(())
 }
 
 /// Returns the nodes of one object. `page_size` is present if the object is a page.
