@@ -179,3 +179,30 @@ async fn only_a_large_cart_waits_for_a_turn() {
     let read = read.header("authorization", &format!("Bearer {}", text(&cart["token"])));
     bench.send(read).await.problem(503, "OVERLOADED");
 }
+
+#[tokio::test(start_paused = true)]
+async fn the_checkout_of_a_large_cart_waits_if_its_network_is_beyond_its_share() {
+    let bench = Bench::with_paused_clock().await;
+    let variant = |n: u32| json!({"code": format!("V{n}"), "options": [n.to_string()], "price": money(100)});
+    let variants = Vec::from_iter((0..20).map(variant));
+    let product = json!({"title": "Tea", "status": "ACTIVE", "options": ["Size"], "variants": variants});
+    let product = bench.write(post("/api/v2/products", product)).await.expect(201);
+
+    let cart = bench.write(post("/api/v2/carts", json!({})).without("authorization")).await.expect(201);
+    let path = format!("/api/v2/carts/{}", text(&cart["id"]));
+    let token = format!("Bearer {}", text(&cart["token"]));
+    for variant in product["variants"].as_array().unwrap() {
+        let line = ask(Method::PUT, &format!("{path}/lines/{}", text(&variant["sku_id"])));
+        let line = line.json(&json!({"quantity": 1})).without("authorization");
+        bench.write(line.header("authorization", &token)).await.expect(200);
+    }
+
+    use_up_share(&bench);
+    for (address, waits) in [(OTHER, false), (GREEDY, true)] {
+        let began = tokio::time::Instant::now();
+        let checkout = post(&format!("{path}/checkout"), json!({})).from(address).without("authorization");
+        let rejected = bench.write(checkout.header("authorization", &token)).await.expect(400);
+        assert_eq!(rejected["errors"][0]["pointer"], "/email");
+        assert_eq!(began.elapsed() >= Duration::from_millis(5), waits, "{address}");
+    }
+}

@@ -43,6 +43,9 @@ use crate::{
 const BYTE_NS: u64 = 40;
 /// A short body with more JSON values counts as large. An order of 100 lines has about 300.
 const QUICK_VALUES_MAX: usize = 500;
+/// Estimate of the processor time for pricing one line, and for each promotion on top, in nanoseconds.
+const LINE_NS: u64 = 5_000;
+const LINE_PROMOTION_NS: u64 = 100;
 /// Maximum number of lines that are priced for a buyer without a turn.
 const QUICK_LINES_MAX: usize = 10;
 
@@ -282,6 +285,20 @@ impl Call {
         price: impl FnOnce(&Self) -> ApiResult<T> + Send + 'static,
     ) -> ApiResult<T> {
         self.price_in_turn(lines, true, price).await
+    }
+
+    /// Charges a buyer for a large order. The leader prices it among the other orders, where it can take no turn.
+    ///
+    /// # Errors
+    /// 503 if the work of others takes too long.
+    pub async fn pace_pricing(&self, lines: usize) -> ApiResult<()> {
+        if self.network.is_none() || lines <= QUICK_LINES_MAX {
+            return Ok(());
+        }
+
+        let promotions = self.api.shop.rules()?.pricing.set().promotions.len() as u64;
+        let estimate = Duration::from_nanos(lines as u64 * (LINE_NS + promotions * LINE_PROMOTION_NS));
+        Box::pin(pace(&self.api, self.network, estimate)).await
     }
 
     async fn price_in_turn<T: Send + 'static>(

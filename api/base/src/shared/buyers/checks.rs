@@ -42,6 +42,7 @@ impl Call {
         self.check_public()?;
         self.check_delivery(&view, purchase)?;
         self.check_unpaid(&view, account)?;
+        self.pace_pricing(purchase.items.len()).await?;
         self.check_guesses(&purchase.coupon_codes).await
     }
 

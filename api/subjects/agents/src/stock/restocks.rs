@@ -134,8 +134,11 @@ async fn quote(mut call: Call) -> ApiResult<Reply> {
     purchase.account = Some(agent.customer_id);
     let view = call.view(Reading::One).await?;
     let options = QuoteOptions { now_ms: now_ms(), simulation: None, for_visitor: call.caller.is_buyer() };
-    let quote = call.api.shop.quote_restocks(&view, &[purchase], &options)?.swap_remove(0).map_err(rejected)?;
-    Ok(Reply::json(Success::Ok, &QuoteView::of(&quote, view.index())).read(view.index(), view.staleness()))
+    let pricing = call.price_basket(purchase.items.len(), move |call| {
+        let quote = call.api.shop.quote_restocks(&view, &[purchase], &options)?.swap_remove(0).map_err(rejected)?;
+        Ok(Reply::json(Success::Ok, &QuoteView::of(&quote, view.index())).read(view.index(), view.staleness()))
+    });
+    pricing.await
 }
 
 async fn place(mut call: Call) -> ApiResult<Reply> {

@@ -15,7 +15,7 @@ use agora_api_base::{
     long_work::made_once,
     request::parameters,
     response::{
-        problem::{ApiResult, Code, Problem, Success},
+        problem::{ApiResult, Code, Problem},
         reply::Reply,
         schema::{about, boolean, count, list, object, open_object, string},
     },
@@ -82,6 +82,12 @@ fn data_schema(aggregate: &str, event_type: &str, components: &Value) -> Value {
 }
 
 async fn list_types(_: Call) -> ApiResult<Reply> {
+    static TEXT: OnceLock<String> = OnceLock::new();
+    let text = made_once(&TEXT, || described_types().to_string()).await?;
+    Ok(Reply::text(text.clone(), "application/json"))
+}
+
+fn described_types() -> Value {
     let mut types: Vec<_> = all_types().collect();
     types.sort_by(|one, other| one.name.cmp(&other.name));
     let describe = types.iter().map(|one| {
@@ -95,7 +101,7 @@ async fn list_types(_: Call) -> ApiResult<Reply> {
             "schema_url": format!("{LIST_PATH}/{}/{DATA_VERSION}", one.name),
         })
     });
-    Ok(Reply::json(Success::Ok, &json!({"data": describe.collect::<Value>()})))
+    json!({"data": describe.collect::<Value>()})
 }
 
 async fn show(call: Call, components: fn() -> Value) -> ApiResult<Reply> {

@@ -212,6 +212,7 @@ async fn complete(
     };
     call.check_delivery(view, &purchase)?;
     purchase.payment_method.map_or(Ok(()), |method| call.check_payment(method))?;
+    call.pace_pricing(purchase.items.len()).await?;
     if purchase.account.is_none() {
         let missing = |at: &str| Problem::invalid(FieldError::body(at, "REQUIRED", "is required for a guest"));
         let email = chosen.email.as_ref().or(cart.email.as_ref()).ok_or_else(|| missing("/email"))?;
