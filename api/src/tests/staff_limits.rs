@@ -18,6 +18,7 @@ async fn only_an_owner_waives_more_than_the_limits_of_the_setup() {
     let sku = bench.sku("POT", 50_000, 10).await;
     let buyer = bench.account(0).await;
     bench.set_up().await;
+    assert!(bench.send(get("/api/v2/config/refunds")).await.expect(200)["refunds_daily_limit_minor"].is_i64());
     let manager = bench.signed_in_as("MANAGER").await;
     let owner = bench.signed_in_as("OWNER").await;
 

@@ -11,7 +11,7 @@ use agora_storage::{
 use super::{files::compare, *};
 
 /// Writes the disk of a node whose cluster an earlier release has founded.
-fn found_at_level(world: &World, feature_level: u32) {
+pub fn found_at_level(world: &World, feature_level: u32) {
     let at = |index| LogPosition { index, term: 1 };
     found_node(&*world.disk, "test", 7, 1, 1, at(2)).unwrap();
     let rows = world.disk.create_rows(FOUNDED_GENERATION).unwrap();

@@ -41,6 +41,7 @@ async fn after_the_setup_no_commission_is_released_while_its_goods_can_be_return
     configure(&trade.bench, Method::PATCH, "aftersales", json!({"return_window": "14d"})).await;
     let earlier = trade.completed().await;
     trade.bench.set_up().await;
+    assert_eq!(trade.bench.send(get("/api/v2/config/agents")).await.expect(200)["debts_set_off"], true);
     let later = trade.completed().await;
     assert_eq!(trade.when_due(&earlier).await, "FROZEN 1000 0");
 

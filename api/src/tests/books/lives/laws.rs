@@ -67,6 +67,32 @@ impl ReportedSales {
     }
 }
 
+fn assert_fee_has_taxed_parts(order: &Order) {
+    let fee = order.rated_charges(&[]).into_iter().filter(|charge| charge.line.is_none());
+    let charged = Vec::from_iter(fee.map(|one| (one.tax_rate_ppm, one.share.amount_minor, one.share.tax_minor)));
+    let latest = order.parts.iter().rfind(|(_, part)| matches!(part, Part::Bill(_) | Part::FeeParts(_)));
+    let Some((_, Part::FeeParts(parts))) = latest else {
+        assert!(charged.len() < 2, "the fee is divided without the parts that were taxed");
+        return;
+    };
+
+    let taxed = Vec::from_iter(parts.iter().map(|part| (part.tax_rate_ppm, part.payable_minor, part.tax_minor)));
+    let sums = |fee: &[(u32, i64, i64)]| fee.iter().fold((0, 0), |sum, one| (sum.0 + one.1, sum.1 + one.2));
+    assert!(charged.is_empty() || sums(&charged) != sums(&taxed) || charged == taxed, "{charged:?} for {taxed:?}");
+}
+
+fn assert_gifts_have_own_rates(order: &Order) {
+    let withheld = Vec::from_iter(order.rated_charges(&[]).into_iter().filter(|charge| charge.line.is_some()));
+    // The tax of a few cents is 0.
+    let has_tax = withheld.iter().map(|charge| charge.share.amount_minor).sum::<i64>() >= 400;
+    let Some(bill) = order.bill().filter(|_| has_tax && order.reversals().is_empty()) else { return };
+
+    for (gift, _) in bill.lines.iter().zip(1..).filter(|(line, id)| line.gift && order.unsold_quantity(*id) == 0) {
+        let is_taxed = withheld.iter().any(|charge| charge.tax_rate_ppm == gift.tax_rate_ppm);
+        assert!(is_taxed, "a kept gift at {} is charged as {withheld:?}", gift.tax_rate_ppm);
+    }
+}
+
 impl RandomShop {
     /// woocommerce/woocommerce#61924: an order that ended unpaid was reported as a refund.
     pub(super) fn check_laws(&self, life: &Life, reported: &mut ReportedSales) {
@@ -92,9 +118,8 @@ impl RandomShop {
                 assert!(json!(checked).to_string().contains(&order.id.to_string()), "an unpaid invoice is not listed");
             }
 
-            let fee_rates = order.rated_charges(&[]).iter().filter(|charge| charge.line.is_none()).count();
-            let has_parts = order.parts.iter().any(|(_, part)| matches!(part, Part::FeeParts(_)));
-            assert!(fee_rates < 2 || has_parts, "the fee is divided without the parts that were taxed");
+            assert_fee_has_taxed_parts(order);
+            assert_gifts_have_own_rates(order);
 
             let has_units = order.line_progress().iter().any(|line| line.unshipped > 0);
             assert!(has_units || !OrderStatus::TO_SHIP.contains(&order.status()), "{} is stuck", order.id);

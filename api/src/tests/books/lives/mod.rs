@@ -5,6 +5,7 @@
 //! some shops, and `AGORA_SEED=7` one, with all its requests in the output.
 
 mod laws;
+mod old_order;
 mod reports;
 mod rewards;
 mod steps;
@@ -21,7 +22,7 @@ use crate::tests::agents::commissions::reviewer;
 /// Each shop has one life for each. Only the mock has disputes.
 const PAYMENT_METHODS: [&str; 5] = ["balance", "mock", "cash_on_delivery", "bank_transfer", "mock"];
 const STEPS_PER_LIFE: u64 = 10;
-/// The difference between the lamp's price and its price for agents. No other SKU has one.
+/// The difference between the lamp's price and its price for agents who buy two. No other SKU has one.
 const LAMP_CREDIT_MINOR: i64 = 4_000;
 
 /// One in this number of shops ends with a reading of its reports, which needs a thread.
@@ -76,8 +77,7 @@ struct Life {
 }
 
 impl RandomShop {
-    async fn open(seed: u64) -> Self {
-        let bench = Bench::with_paused_clock().await;
+    async fn open(bench: Bench, seed: u64) -> Self {
         bench.offer_all_methods().await;
         let create = async |path: &str, body: Value| rules::create(&bench, &format!("/api/v2/{path}"), body).await;
         let put = async |path: &str, body: Value| change(&bench, Method::PUT, &format!("/api/v2/{path}"), body).await;
@@ -117,21 +117,28 @@ impl RandomShop {
         let lamps = pair("LAMP", "standard", [10_000, 10_000]).await;
 
         let mut offers = Vec::new();
-        for (list, skus, minor) in [
-            (json!({"code": "SALE", "name": "Sale"}), &shirts[..], 2_000),
-            (
-                json!({"code": "AGENTS", "name": "Agents", "agent_tiers": ["A"]}),
-                &lamps[..1],
-                10_000 - LAMP_CREDIT_MINOR,
-            ),
+        let price =
+            |sku: &str, units: u32, minor: i64| json!({"sku_id": sku, "min_quantity": units, "price_minor": minor});
+        let sale_prices = [price(&shirts[0], 1, 2_000), price(&shirts[1], 1, 2_000)];
+        let agent_prices = [price(&lamps[0], 1, 6_500), price(&lamps[0], 2, 10_000 - LAMP_CREDIT_MINOR)];
+        for (list, prices) in [
+            (json!({"code": "SALE", "name": "Sale"}), sale_prices),
+            (json!({"code": "AGENTS", "name": "Agents", "agent_tiers": ["A"]}), agent_prices),
         ] {
-            let prices = Vec::from_iter(skus.iter().map(|sku| json!({"sku_id": sku, "price_minor": minor})));
             let (path, id) = create("price-lists", list).await;
             offers.push(path);
             put(&format!("price-lists/{id}/prices"), json!({"prices": prices})).await;
         }
 
-        let gifts = items(&[(&bench.sku("CUP", 499, 9_999).await, 1)]);
+        let mut gifts = vec![json!({"sku_id": bench.sku("CUP", 499, 9_999).await, "quantity": 1})];
+        if seed % 8 == 7 {
+            let variant = json!({"code": "BOOK", "options": ["S"], "price": money(1_070), "on_hand": 9_999});
+            let book = json!({
+                "title": "Book", "status": "ACTIVE", "tax_class": "reduced", "options": ["Size"], "variants": [variant],
+            });
+            let book = bench.write(post("/api/v2/products", book)).await.expect(201);
+            gifts.push(json!({"sku_id": book["variants"][0]["sku_id"], "quantity": 1}));
+        }
         let (gift, _) =
             create("promotions", json!({"code": "CUP", "type": "GIFT", "gifts": gifts, "min_quantity": 4})).await;
         let (percent, _) = create("promotions", rules::promotion(json!({"off_bps": 700}))).await;
@@ -236,11 +243,20 @@ fn spent_minor(orders: &[Order]) -> i64 {
 
 /// Returns the actions that the shop has granted.
 async fn live(seed: u64) -> BTreeSet<steps::Action> {
-    let shop = RandomShop::open(seed).await;
+    let (bench, old_buyer) = if seed % 8 == 5 {
+        let (bench, buyer) = Box::pin(old_order::upgraded_shop()).await;
+        (bench, Some(buyer))
+    } else {
+        (Bench::with_paused_clock().await, None)
+    };
+    let shop = RandomShop::open(bench, seed).await;
     let mut reported = laws::ReportedSales::default();
     let mut granted = BTreeSet::<steps::Action>::new();
-    for method in PAYMENT_METHODS {
-        let life = shop.place(method).await;
+    for (place, method) in PAYMENT_METHODS.into_iter().enumerate() {
+        let life = match old_buyer {
+            Some(buyer) if place == 0 => shop.resume(buyer).await,
+            _ => shop.place(method).await,
+        };
         for _ in 0..STEPS_PER_LIFE {
             let action = Box::pin(shop.step(&life, &granted)).await;
             granted.extend(action);

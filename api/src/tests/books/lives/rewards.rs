@@ -20,11 +20,48 @@ impl RandomShop {
         order.commissions().iter().filter_map(|level| view.content::<Commission>(level.id).unwrap()).collect()
     }
 
+    /// Places an agent's order from a cart that has the link of another agent.
+    pub(super) async fn buy_through_link(&self, order: &Value) -> Value {
+        let code = self.read(&format!("agents/{}", self.agent)).await["invite_code"].take();
+        let cart = self.attempt("carts", json!({"user_id": order["user_id"], "invite_code": code})).await.unwrap();
+        let path = format!("carts/{}", text(&cart["id"]));
+        for line in order["items"].as_array().unwrap() {
+            let put = ask(Method::PUT, &format!("/api/v2/{path}/lines/{}", text(&line["sku_id"])));
+            self.bench.write(put.json(&json!({"quantity": line["quantity"]}))).await.expect(200);
+        }
+
+        let choices = json!({
+            "address": order["address"], "shipping_method_id": self.shipping_method,
+            "payment_provider": order["payment_provider"],
+        });
+        let placed = self.attempt(&format!("{path}/checkout"), choices).await.unwrap();
+        let orders = self.orders(AccountId::parse_prefixed(&text(&order["user_id"])).unwrap());
+        assert!(orders[0].agents().is_some_and(|agents| agents.levels.len() == 1), "the link earns nothing");
+        placed
+    }
+
+    /// `case` returns one unit of a line. An agent who keeps one of two lamps keeps the price for two.
+    pub(super) fn check_quantity_price(&self, order: &Order, line_id: usize, case: &Value) {
+        let price_minor = order.agent_price(line_id as u32).map(|price| price.minor);
+        let has_pair = order.lines[line_id - 1].quantity == 2 && order.line_progress()[line_id - 1].free(true) == 2;
+        let is_untouched = order.refunds().next().is_none() && order.cases().is_empty();
+        if price_minor == Some(10_000 - LAMP_CREDIT_MINOR) && has_pair && is_untouched {
+            let flags = case["flags"].as_array().unwrap();
+            assert!(flags.contains(&json!("THRESHOLD_LOST")), "a lost quantity price has the flags {flags:?}");
+        }
+    }
+
     /// Releases an order's commissions as their timer would, and pays the balance out. The goods can still return.
     pub(super) async fn withdraw(&self, life: &Life, order: &Order) -> Option<Value> {
         let listed = self.read(&format!("commissions?order_no={}", order.id.number())).await;
+        let before = self.commissions(order);
         for frozen in listed["data"].as_array()?.iter().filter(|commission| commission["status"] == "FROZEN") {
             process_due(&self.bench, frozen).await;
+        }
+        for (old, new) in before.iter().zip(self.commissions(order)) {
+            if old.released_at.is_none() && new.released_at.is_some() {
+                self.check_replacements_are_final(order, old.release_at).await;
+            }
         }
 
         let minor = self.balance(life).available_minor;
@@ -41,6 +78,16 @@ impl RandomShop {
             return Some(approved);
         }
         self.attempt(&format!("{path}/mark-paid"), json!({"reference": "Statement"})).await
+    }
+
+    async fn check_replacements_are_final(&self, first: &Order, released_at: Option<Timestamp>) {
+        for order in self.orders(first.account).iter().filter(|one| one.replaces().is_some() && one.was_shipped()) {
+            let history = self.rows().order_with_originals(order.id).unwrap();
+            let until = self.read(&format!("orders/{}/returnable", order.id.number())).await["until"].take();
+            let is_final = serde_json::from_value::<Timestamp>(until).ok() <= released_at;
+            let replaces_first = history.last().is_some_and(|original| original.id == first.id);
+            assert!(is_final || !replaces_first, "a commission is released while a replacement can return");
+        }
     }
 
     pub(super) async fn refund_case(&self, life: &Life, case: &Value) -> Option<Value> {

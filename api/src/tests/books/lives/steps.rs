@@ -100,6 +100,7 @@ impl RandomShop {
                 let raised = json!([{"sku_id": self.lamps[1], "price_minor": 15_000}]);
                 self.attempt("orders/manual", json!({"order": order, "unit_prices": raised})).await
             }
+            3 if buyer_is_agent => Some(Box::pin(self.buy_through_link(&order)).await),
             _ => None,
         };
         if special.is_none() {
@@ -128,7 +129,7 @@ impl RandomShop {
             Edit | EditConfirmed | Move if !has_revisions_left(order) => None,
             Edit | EditConfirmed => self.edit_and_undo(order).await,
             Move => self.move_and_undo(order).await,
-            Add => self.act(order, "lines:add", json!({"items": items(&[(&self.teas[0], 1)])})).await,
+            Add => self.add(order).await,
             Remove => self.act(order, "lines:remove", unit).await,
             Ship if order.status() == OrderStatus::OnHold => self.act(order, "release", json!({})).await,
             Ship if self.below(4) == 0 => {
@@ -154,7 +155,11 @@ impl RandomShop {
                 self.attempt(&format!("payments/{}/reversals", text(&payments["data"][0]["pay_no"])), report).await
             }
             Exchange => Box::pin(self.exchange_and_undo(order, line_id)).await,
-            Return => self.refund_case(life, &self.send_back(order, "RETURN_REFUND", unit).await?).await,
+            Return => {
+                let case = self.send_back(order, "RETURN_REFUND", unit).await?;
+                self.check_quantity_price(order, line_id, &case);
+                self.refund_case(life, &case).await
+            }
             Complete => self.complete(life, order).await,
             Withdraw => {
                 self.complete(life, &orders[0]).await;
@@ -204,6 +209,13 @@ impl RandomShop {
         }
     }
 
+    async fn add(&self, order: &Order) -> Option<Value> {
+        let added = self.act(order, "lines:add", json!({"items": items(&[(&self.teas[0], 1)])})).await?;
+        let addition = self.orders(order.account).pop()?;
+        assert_eq!(addition.bill()?.shipping_minor(), 0, "one parcel costs two fees");
+        Some(added)
+    }
+
     async fn ship(&self, life: &Life, order: &Order) -> Option<Value> {
         let shipped = self.act(order, "ship", json!({})).await?;
         if let Some(confirm_ms) = time_of(&shipped["deadlines"]["confirm_at"]).filter(|_| is_first(order)) {
@@ -237,6 +249,10 @@ impl RandomShop {
         change(&self.bench, Method::PATCH, &self.shipping_template, json!({"zones": zones})).await;
         let far = merge([address(), json!({"region": "CN-XJ"})]);
         self.act(order, "address", json!({"address": far})).await.expect("the order keeps its shipping fees");
+
+        let orders = self.orders(order.account);
+        let mut waiting = orders.iter().filter(|one| one.status().holds_stock() && !one.was_shipped());
+        assert!(waiting.all(|one| one.address() == orders[0].address()), "an addition has stayed behind");
 
         change(&self.bench, Method::PATCH, &self.shipping_template, fee(524)).await;
         self.act(order, "address", json!({"address": address()})).await
@@ -283,12 +299,13 @@ impl RandomShop {
         let replacement = self.orders(order.account).pop()?;
         self.change_rule().await;
         if self.below(2) == 0 && self.exchange(&replacement, 1, &own).await.is_some() {
-            // A return and a new order would give the buyer a lower price too.
+            // A return and a new order would give the buyer a lower price too. The way back to the first SKU does not.
             let quote = post("/api/v2/quotes", json!({"items": items(&[(&own, 1)])}));
             let quoted = self.bench.write(quote).await.expect(200);
             let is_cheaper_now = quoted["lines"][0]["unit_price"]["amount"].as_i64().unwrap() < price_minor;
             let gain_minor = before_minor - spent();
-            assert!(gain_minor <= 0 || is_cheaper_now, "two exchanges have earned the buyer {gain_minor}");
+            let may_gain = is_cheaper_now && order.replaces().is_some();
+            assert!(gain_minor <= 0 || may_gain, "two exchanges have earned the buyer {gain_minor}");
         }
         Some(case)
     }
