@@ -8,7 +8,7 @@ use agora_domain::{
     At, Change, Entity, Order, OrderCommand, OrderEvent, OrderId, OrderStatus, SELLING_LEVEL, ShippingDetails,
     buyers::CustomerLevels,
     document::{AUDIT_LEVEL, TERMS_LEVEL},
-    order::{OrderRefusal, PaymentMethod, PaymentRequest},
+    order::{Cause, OrderRefusal, Part, PaymentMethod, PaymentRequest},
     payments::Refund,
     shop::CheckoutSettings,
     transaction::Outcome,
@@ -154,6 +154,7 @@ pub(super) async fn add_step(
     // A lost dispute books the postings of these commands as its own expense.
     let may_be_chargeback = matches!(command, OrderCommand::Reverse { .. } | OrderCommand::PayOut(_));
     let (before, mut events) = decide_step(checkout, id, command, decided).await?;
+    add_transfer_grace(checkout, &before, &mut events)?;
     if checkout.journal.feature_level() < TERMS_LEVEL {
         check_not_closed_unshipped(&before, &events)?;
     } else if !may_be_chargeback {
@@ -182,6 +183,32 @@ pub(super) async fn add_step(
         Box::pin(report_step(checkout, &step.after, decided)).await?;
     }
     Ok(step)
+}
+
+/// Gives the transfer of a balance time to arrive if the deposit was transferred too. Such a buyer gets the
+/// bank details without opening a payment. Older nodes would compute another deadline.
+fn add_transfer_grace(checkout: &Checkout<'_>, order: &Order, events: &mut Vec<OrderEvent>) -> FlowResult<()> {
+    let [OrderEvent::Stepped { from, to: OrderStatus::AwaitingBalance, parts, .. }] = events.as_slice() else {
+        return Ok(());
+    };
+
+    let method = Part::receipt_in(parts).map(|receipt| receipt.method).or(order.payment_method());
+    let is_in_time = order.presale().is_some_and(|presale| checkout.now_ms < presale.balance_until_ms);
+    let opens_balance = *from != OrderStatus::AwaitingBalance && is_in_time;
+    let expects_transfer = opens_balance && method == Some(PaymentMethod::BankTransfer);
+    if expects_transfer && checkout.journal.feature_level() >= TERMS_LEVEL {
+        let status = OrderStatus::AwaitingBalance;
+        let parts = vec![Part::TransferGrace(agreed_settings(checkout, order.id)?.bank_transfer_overtime.ms)];
+        // A step of its own, because a grant ends only when its events are applied unchanged.
+        events.push(OrderEvent::Stepped {
+            from: status,
+            to: status,
+            cause: Cause::Request,
+            note: String::new(),
+            parts,
+        });
+    }
+    Ok(())
 }
 
 /// Older nodes would refuse this step.

@@ -236,6 +236,7 @@ pub enum Part {
     /// A customer or a guest has placed the order.
     Visitor(VisitorOrder),
     /// The order waits this many milliseconds beyond the deadline of its balance for an open transfer.
+    /// Directly after the step that makes the balance due, it also counts without one.
     TransferGrace(u64),
     /// The refund of a lost dispute no longer counts, because its money is back.
     RefundUndone(Arc<OrderRefund>),

@@ -71,7 +71,7 @@ impl Order {
         self.received_minor().is_some_and(|paid| self.presale().is_some() || paid >= self.payable().minor - paid)
     }
 
-    /// Whether limits stay used after a cancellation, so that buying and cancelling cannot bypass them.
+    /// Whether promotions stay used after a cancellation, so that buying and cancelling cannot bypass their limits.
     /// An order that ends with a partial receipt has not bought anything.
     pub fn has_used_limits(&self) -> bool {
         self.is_paid() || (self.presale().is_some() && self.received_minor().is_some())
@@ -215,14 +215,23 @@ impl Order {
         Some(Due { lane: Due::ORDERS, at_ms: at_ms.max(self.steps.last()?.at_ms) })
     }
 
-    /// Returns for how long after the deadline of its balance the order waits for an open payment.
+    /// Returns for how long after the deadline of its balance the order waits for a payment.
     fn balance_grace_ms(&self) -> i64 {
         let of_transfer = self.latest(|part| if let Part::TransferGrace(ms) = part { Some(*ms) } else { None });
         let grace_ms = |open: &OpenAttempt| match open.method {
             PaymentMethod::BankTransfer => of_transfer?.try_into().ok(),
             method => method.lane().map(|_| BALANCE_GRACE_MS),
         };
-        self.open_attempts().iter().filter_map(grace_ms).max().unwrap_or(0)
+        self.open_attempts().iter().filter_map(grace_ms).chain(self.unannounced_grace_ms()).max().unwrap_or(0)
+    }
+
+    /// Returns the grace that directly follows the step which has made the balance due. It needs no open
+    /// payment. The grace of a payment comes later, after the step that opens it.
+    fn unannounced_grace_ms(&self) -> Option<i64> {
+        let (_, opening) =
+            self.steps.iter().zip(1_usize..).find(|(step, _)| step.status == OrderStatus::AwaitingBalance)?;
+        let grace_ms = |part: &Part| if let Part::TransferGrace(ms) = part { Some(*ms) } else { None };
+        self.parts_of(opening + 1).find_map(grace_ms)?.try_into().ok()
     }
 
     /// Returns the times that were in force when the order was shipped.

@@ -113,6 +113,38 @@ async fn a_presale_waits_for_the_transfer_of_its_balance() {
     assert_eq!(shop.write(post(&format!("{announced}/confirm-payment"), balance)).await.expect(200)["status"], "PAID");
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_deposit_by_transfer_gives_the_balance_time_to_arrive_without_a_request() {
+    for balance_from_ms in [-60_000, 30_000] {
+        let shop = Bench::with_paused_clock().await;
+        let settings = json!({"payment_methods": ["bank_transfer"], "bank_transfer_overtime": "60s"});
+        shop.write(patch("/api/v2/config/checkout", 1, settings)).await.expect(200);
+        let now_ms = shop.state.shop.wall_ms();
+        let presale = json!({
+            "code": "PRE", "type": "PRESALE", "deposit_minor": 1_000, "worth_minor": 1_000, "missed": "FORFEIT",
+            "balance_starts_at": Time(now_ms + balance_from_ms), "balance_ends_at": Time(now_ms + 60_000),
+        });
+        shop.write(post("/api/v2/promotions", presale)).await.expect(201);
+        let buyer = shop.account(0).await;
+        let sku = shop.sku("TEA", 5_000, 2).await;
+        let confirm = async |path: &str, kind: &str| {
+            let receipt = json!({"provider": "bank_transfer", "kind": kind});
+            shop.write(post(&format!("{path}/confirm-payment"), receipt)).await.expect(200)
+        };
+        let mut paths = Vec::new();
+        for _ in 0..2 {
+            let order = shop.place(&buyer, &[(&sku, 1)]).await.expect(201);
+            let path = format!("/api/v2/orders/{}", text(&order["order_no"]));
+            confirm(&path, "DEPOSIT").await;
+            paths.push(path);
+        }
+
+        tokio::time::sleep(std::time::Duration::from_secs(100)).await;
+        assert_eq!(confirm(&paths[0], "BALANCE").await["status"], "PAID");
+        shop.until(&paths[1], |order| order["status"] == "CANCELLED").await;
+    }
+}
+
 /// Money for an order that was cancelled meanwhile: blockonomics/woocommerce-plugin#294.
 #[tokio::test]
 async fn an_expired_order_says_how_long_it_accepts_a_transfer() {
