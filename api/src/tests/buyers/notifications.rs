@@ -363,10 +363,12 @@ async fn only_an_order_that_still_waits_is_reminded_and_an_idle_shop_writes_no_p
     assert_eq!(positions().await, before);
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_due_balance_is_in_the_inbox_and_is_reminded_of_before_its_deadline() {
     let shop = Announcing::with_bench(Bench::in_world(previewing(), pausable_world()).await).await;
     let (ada, _) = Shopper::customer(&shop.bench, "ada@example.com").await;
+    // The password is hashed on a thread that does not follow a paused clock.
+    tokio::time::pause();
     let now_ms = shop.bench.state.shop.wall_ms();
     let presale = json!({
         "code": "PRE", "type": "PRESALE", "deposit_minor": 300, "worth_minor": 300, "missed": "FORFEIT",
