@@ -148,14 +148,14 @@ impl Loads {
         kinds.map(|kind| Ok(load((kind?, 10, 5)))).collect::<Result<_, _>>().map(Loads::Mixed)
     }
 
-    /// Returns whether the last release cannot create the cluster, because its feature level has no
-    /// disputes, corrected orders, actors or agents. N14 is then a rolling restart.
+    /// Returns whether the last release cannot create the cluster, because its feature level lacks
+    /// rules that the checkers expect, such as the release of a purchase limit. N14 is then a rolling restart.
     fn need_newest_level(&self) -> bool {
         let loads = match self {
             Loads::Promise(promise) => &(promise.loads)(Size::Simulation),
             Loads::Mixed(loads) => loads,
         };
-        loads.iter().any(|load| matches!(load.kind, Kind::ApiKeys | Kind::Books | Kind::Agents))
+        loads.iter().any(|load| matches!(load.kind, Kind::Selling | Kind::ApiKeys | Kind::Books | Kind::Agents))
     }
 
     fn overrides(&self) -> Overrides {
