@@ -85,7 +85,9 @@ impl Supply<'_> {
         let (orders, _) = self.view.orders(filter, None, true, SHARED_ORDERS_MAX)?;
         let amount_of = |order: &Order| order.use_of(quota).map_or(0, |(_, amount)| amount);
         if !orders.more {
-            return Ok(orders.items.iter().filter(|order| self.counts_for_both(other, order)).map(amount_of).sum());
+            let sum: u64 = orders.items.iter().filter(|order| self.counts_for_both(other, order)).map(amount_of).sum();
+            // Units that were refunded before the first shipment have left the purchase limit.
+            return Ok(if matches!(quota, QuotaKey::Purchased(..)) { sum.min(used) } else { sum });
         }
         if !other.is_unproven {
             return Ok(used);

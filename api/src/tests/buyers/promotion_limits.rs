@@ -275,6 +275,22 @@ async fn a_guest_and_a_customer_with_one_address_share_a_purchase_limit() {
 }
 
 #[tokio::test]
+async fn a_unit_that_is_refunded_before_its_shipment_leaves_a_shared_purchase_limit() {
+    let (bench, sku) = open_shop().await;
+    let policy = ask(Method::PUT, &format!("/api/v2/skus/{sku}/policy")).json(&json!({"purchase_cap_per_user": 2}));
+    bench.write(policy.header("if-match", "*")).await.expect(200);
+    let guest = Shopper::guest(&bench).await;
+    guest.put(&sku, 2).await;
+    let order = guest.check_out(json!({"email": EMAIL, "payment_provider": "mock"})).await.expect(201);
+    pay(&bench, &order).await;
+
+    let one_unit = json!({"order_no": order["order_no"], "lines": [{"line_id": 1, "quantity": 1}]});
+    bench.write(post("/api/v2/refunds", one_unit)).await.expect(201);
+    order_as_customer(&bench, &sku, &[]).await.expect(201);
+    order_as_guest(&bench, &sku, &[], EMAIL).await.problem(409, "PURCHASE_CAP_EXCEEDED");
+}
+
+#[tokio::test]
 async fn guests_who_never_pay_do_not_use_up_a_public_code() {
     let (bench, sku) = open_shop().await;
     release_claimed_coupons(&bench).await;
