@@ -118,7 +118,7 @@ fn order_parts(order: &Value) -> Vec<(&'static str, Value)> {
         ("payment_id?", about(id("pay_"), "The attempt whose money was received, or is in transit.")),
         ("opened_payment_id?", id("pay_")),
         ("ended_payment_id?", id("pay_")),
-        ("transfer_grace_ms?", about(count(), "How long an open transfer may take beyond the deadline.")),
+        ("transfer_grace_ms?", about(count(), "How long a transfer may take beyond the deadline.")),
         ("reduction?", about(reduction, "What the order no longer charges for.")),
         ("kept_deposit_minor?", about(integer(), "The part of the deposit that the shop keeps.")),
         ("deposit_forfeited?", boolean()),
