@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use agora_domain::invoices::Invoice;
+use agora_domain::{
+    invoices::{Invoice, InvoiceSettings, InvoiceTrigger},
+    order::{Part, PaymentMethod},
+};
 
 use super::*;
 
@@ -88,6 +91,32 @@ async fn a_lost_dispute_between_two_parcels_credits_the_units_that_never_leave()
     shop.bench.write(post(&path, json!({"provider_ref": "dispute", "status": "WON"}))).await.expect(200);
     assert!(shop.bench.books().await["chargebacks"].is_null());
     shop.assert_all_agree(&shop.papers(&no, 5).await).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lost_dispute_between_two_parcels_makes_the_invoice_of_the_first_due() {
+    let shop = Seller::invoicing("SHIPPED").await;
+    let (no, path) = shop.pay_disputable().await;
+    let settings = InvoiceSettings { enabled: true, issue_when: InvoiceTrigger::Shipped, ..InvoiceSettings::default() };
+    let is_due = || {
+        let view = shop.bench.state.shop.read_local().unwrap();
+        let mut order = view.order(OrderId::parse_number_or_id(&no).unwrap()).unwrap().unwrap();
+        // Test money is never invoiced automatically.
+        order.parts.retain(|(_, part)| !matches!(part, Part::TestPayment(_)));
+        for (_, part) in &mut order.parts {
+            if let Part::Receipt(receipt) = part {
+                receipt.method = PaymentMethod::Stripe;
+            }
+        }
+        settings.due_version(&order, &view.chargebacks(&order).unwrap(), 0).is_some()
+    };
+
+    let parcel = json!({"order_no": no, "carrier": "manual", "lines": [{"line_id": 1, "quantity": 1}]});
+    shop.bench.write(post("/api/v2/shipments", parcel)).await.expect(201);
+    assert!(!is_due());
+
+    shop.bench.write(post(&path, json!({"provider_ref": "dispute", "status": "LOST"}))).await.expect(200);
+    assert!(is_due());
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -245,7 +274,7 @@ async fn during_an_upgrade_nothing_new_is_stored_and_the_figures_agree() {
 
     let id = OrderId::parse_number_or_id(&no).unwrap();
     let order = shop.bench.state.shop.read_local().unwrap().order(id).unwrap().unwrap();
-    assert!(order.parts.iter().all(|(_, part)| !matches!(part, agora_domain::order::Part::FeeParts(_))));
+    assert!(order.parts.iter().all(|(_, part)| !matches!(part, Part::FeeParts(_))));
     shop.issue(&shop.place(json!({})).await).await.expect(200);
     let result = books::check(&shop.bench).await["result"].take();
     assert!(result["open_invoices"].is_null() && result["reports_compared"].is_null(), "{result}");
