@@ -275,7 +275,15 @@ impl ReadView {
             let buyer = self.buyer_as_of(rules, first.account, date.index)?;
             buyer_then = (buyer.level, buyer.agent_tier.filter(|_| !has_credit));
         }
-        Ok(ExchangePrices::new(orders, (level, tier), (offers, now_ms), at_sale, buyer_then))
+
+        let mut prices = ExchangePrices::new(orders, (level, tier), (offers, now_ms), at_sale, buyer_then);
+        for line_id in 1..=orders[0].lines.len() as u32 {
+            for (depth, (order, at)) in line_history(orders, line_id).enumerate().take(orders.len() - 1).skip(1) {
+                let sku = order.lines[at as usize - 1].sku;
+                prices.add_earlier(line_id, sku, self.price_then_minor(&orders[depth..], at)?);
+            }
+        }
+        Ok(prices)
     }
 
     /// Returns the price at which the buyer has got the SKU of a line. A free exchange keeps the earlier one.

@@ -3,7 +3,7 @@
 //! They include price lists, member prices and flash sales. Other discounts belong to the order, and
 //! stay with the buyer.
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use super::payback::first_line;
 use crate::{
@@ -24,7 +24,11 @@ pub struct ExchangePrices {
     at_sale: SpecialPrices,
     level_then: Option<String>,
     tier_then: Option<String>,
+    earlier: EarlierPrices,
 }
+
+/// The prices of the SKUs that each line has had between the purchase and its present SKU.
+type EarlierPrices = BTreeMap<(u32, SkuId), i64>;
 
 struct SpecialPrices {
     lists: RuleSet,
@@ -75,7 +79,13 @@ impl ExchangePrices {
             at_sale: SpecialPrices { lists: at_sale, offers: agreed },
             level_then,
             tier_then,
+            earlier: EarlierPrices::new(),
         }
+    }
+
+    /// Records that an earlier exchange has given the buyer `sku` at this price. The latest one comes first.
+    pub fn add_earlier(&mut self, line_id: u32, sku: SkuId, price_minor: i64) {
+        self.earlier.entry((line_id, sku)).or_insert(price_minor);
     }
 
     /// Returns the price at which the buyer gets `new` for units of `old` that have cost `then_minor`, or
@@ -96,6 +106,9 @@ impl ExchangePrices {
         let cost_the_same = old_minor.zip(new_minor).map_or(old.1 == new.1, |(old, new)| old == new);
         let sale_minor = self.sale_minor(line_id, new);
         let lowest_minor = new_minor.into_iter().chain(sale_minor).min();
+        // The refund for giving a SKU back is due again, even if the other one has become as dear since.
+        let earlier_minor = self.earlier.get(&(line_id, new.0)).copied().min(lowest_minor);
+        let then_minor = then_minor.max(earlier_minor.unwrap_or(0));
         // Waiting for the end of a sale does not extend it to another SKU.
         if cost_the_same && sale_minor > self.sale_minor(line_id, old) {
             return lowest_minor.max(Some(then_minor));

@@ -67,6 +67,18 @@ async fn a_sale_price_does_not_pass_to_another_size_and_the_way_back_returns_the
 }
 
 #[tokio::test]
+async fn a_refunded_difference_is_due_again_although_both_sizes_cost_the_same_by_now() {
+    let (shop, small, large) = two_sizes().await;
+    let mut order = shipped(&shop, &small).await;
+    assert_eq!(exchange(&shop, &mut order, &large).await, 595);
+
+    shop.change(Method::PATCH, &format!("/api/v2/skus/{small}"), json!({"price": money(3_500)})).await.expect(200);
+    for (sku, expected) in [(&small, -595), (&large, 595)] {
+        assert_eq!(exchange(&shop, &mut order, sku).await, expected);
+    }
+}
+
+#[tokio::test]
 async fn a_detour_through_a_later_sale_earns_nothing() {
     let (shop, small, _) = two_sizes().await;
     let red = shop.sku("RED", 3_000).await;
