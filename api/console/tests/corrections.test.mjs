@@ -82,6 +82,8 @@ for (const [screen, options] of Object.entries({ desk: {}, phone: PHONE }))
 
     await page.goto(await page.getByRole('textbox', { name: 'Link to pay' }).inputValue());
     await page.getByText('These items were added to your earlier order.').waitFor();
+    await page.getByText('It has a link of its own.').waitFor();
+    assert.equal(await page.getByRole('link', { name: 'Original order' }).count(), 0, 'this browser cannot open it');
   });
 
 test('a change of a price shows the unpaid orders that keep the old one', async () => {

@@ -7,9 +7,12 @@ import { useEffect, useRef, useState } from '../../console/lib/ui.js';
 import { customer, get, ignore, resume, socketTicket } from './api.js';
 import { guestOrders, keepGuestOrder } from './memory.js';
 
+/** @param {string} other the number of an order */
+const tokenOf = other => guestOrders().find(one => one.no === other)?.token;
+
 const no = location.pathname.split('/')[2];
 export const path = `/orders/${no}`;
-const tokens = [guestOrders().find(one => one.no === no)?.token, /^#([op]t_[\w.-]+)$/.exec(location.hash)?.[1]];
+const tokens = [tokenOf(no), /^#([op]t_[\w.-]+)$/.exec(location.hash)?.[1]];
 export let token = tokens.find(one => one?.startsWith('ot_')) ?? tokens.findLast(Boolean);
 /** Whether the page was opened with a link that only reads and pays. */
 export const paysOnly = () => !!token?.startsWith('pt_');
@@ -29,10 +32,13 @@ async function withDebt(one) {
   };
 }
 
+/** A guest has a link of its own for each order. @param {string} other the number of an order */
+export const mayOpen = other => !!(tokenOf(other) || customer.value);
+
 /** Whether an addition no longer follows its first order, as far as this browser may read that. @param {any} addition */
 async function travelsAlone(addition) {
-  const firstToken = guestOrders().find(one => one.no === addition.adds_to)?.token;
-  const first = (firstToken || customer.value) && (await get(`/orders/${addition.adds_to}`, firstToken, index).catch(() => null));
+  const first =
+    mayOpen(addition.adds_to) && (await get(`/orders/${addition.adds_to}`, tokenOf(addition.adds_to), index).catch(() => null));
   if (!first) return false;
 
   const isWaiting = first.fulfilment_status === 'UNFULFILLED' && !['CANCELLED', 'REFUNDING', 'REFUNDED'].includes(first.status);
@@ -42,6 +48,8 @@ async function travelsAlone(addition) {
 /** @param {any} [known] the previous result */
 async function read(known) {
   const order = await get(path, token, index);
+  // A customer's session opens the linked orders, also if this one was opened with a token.
+  if (token && (order.adds_to || order.additions)) await resume();
   // The order's own list omits the refunds of surplus payments, which only orders that went to a provider can have.
   const mayHaveRefunds = order.refunds || order.payments?.length || stepTo(order, 'PAYING');
   // A busy shop first shows the order without returns. A later read fails instead, so that it is repeated.

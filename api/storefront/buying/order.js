@@ -5,20 +5,26 @@ import { deadline, money, time } from '../../console/lib/format.js';
 import { kindsFor, unitsOf } from '../../console/lib/fulfilment.js';
 import { t } from '../../console/lib/i18n.js';
 import { hasOpenCase, hasRecipient, shortNumber, wholeShipment } from '../../console/lib/orders.js';
-import { html, useRef, useState } from '../../console/lib/ui.js';
+import { html, useEffect, useRef, useState } from '../../console/lib/ui.js';
 import { Address, AddressEditor, addressIn } from './address.js';
 import { send } from './api.js';
 import { Items, Totals } from './bill.js';
 import { Invoices } from './billing.js';
 import { CaseRequest } from './case-request.js';
 import { CasePanel } from './case.js';
-import { load, path, paysOnly, stepTo, token, useLiveOrder } from './live-order.js';
+import { load, mayOpen, path, paysOnly, stepTo, token, useLiveOrder } from './live-order.js';
 import { hasNoDelivery, statusOf } from './order-status.js';
 import { Failure, Loaded, Notice, link, starter, useAction } from './page.js';
 import { Parcels, TrackingNo } from './parcels.js';
 import { Due } from './pay.js';
 import { lateTransferText, paymentMethod } from './payment.js';
 import { Refunds } from './refunds.js';
+
+/** A notice about an addition or its first order. @param {{ no: string, label: string, text: (string | false)[] }} props */
+function LinkedOrder({ no, label, text }) {
+  const sentences = [...text, !mayOpen(no) && t('It has a link of its own. Ask the shop if you don’t have it.')];
+  return html`<${Notice} text=${sentences.filter(Boolean).join(' ')}>${mayOpen(no) && html`<a href=${link(`/o/${no}`)}>${label}</a>`}<//>`;
+}
 
 /** @param {{ order: any }} props */
 function Stages({ order }) {
@@ -126,14 +132,22 @@ function Order({ first, bank, transfers, cash, methods, regions, country, destin
     <div class="status">
       ${header}
       ${order.adds_to && html`
-        <${Notice} text=${t('These items were added to your earlier order.')}>
-          <a href=${link(`/o/${order.adds_to}`)}>${t('Original order')}</a>
-        <//>
+        <${LinkedOrder}
+          no=${order.adds_to}
+          label=${t('Original order')}
+          text=${[
+            t('These items were added to your earlier order.'),
+            isUnshipped && !isCancelled && !order.isAlone && t('To change the address, open that order.'),
+          ]}
+        />
       `}
       ${order.additions?.map((/** @type {string} */ no) => html`
-        <${Notice} key=${no} text=${t('The items that were added later are in an order of their own.')}>
-          <a href=${link(`/o/${no}`)}>${t('View order')}</a>
-        <//>
+        <${LinkedOrder}
+          key=${no}
+          no=${no}
+          label=${t('View order')}
+          text=${[t('The items that were added later are in an order of their own.')]}
+        />
       `)}
       ${replaces && html`
         <${Notice}
@@ -285,21 +299,25 @@ const Returned = () => html`
   </div>
 `;
 
-const Missing = () => html`
-  <div class="empty">
-    <${Icon} name="search" />
-    <h1>${t('Order not found')}</h1>
-    <p>${t('Sign in to the account that placed it. If you ordered as a guest, we can e-mail you its link.')}</p>
-    <div class="btn-row">
-      <a class="btn" data-kind="main" href=${`${link('/account')}#find`}>
-        ${t('Find my order')}
-      </a>
-      <a class="btn" href=${link('/account')}>
-        ${t('Your account')}
-      </a>
+function Missing() {
+  // The order's link differs from this address only in its fragment, so the browser would not load it.
+  useEffect(() => addEventListener('hashchange', () => location.reload()), []);
+  return html`
+    <div class="empty">
+      <${Icon} name="search" />
+      <h1>${t('Order not found')}</h1>
+      <p>${t('Sign in to the account that placed it. If you ordered as a guest, we can e-mail you its link.')}</p>
+      <div class="btn-row">
+        <a class="btn" data-kind="main" href=${`${link('/account')}#find`}>
+          ${t('Find my order')}
+        </a>
+        <a class="btn" href=${link('/account')}>
+          ${t('Your account')}
+        </a>
+      </div>
     </div>
-  </div>
-`;
+  `;
+}
 
 const Unknown = new URLSearchParams(location.search).has('returned') ? Returned : Missing;
 

@@ -880,6 +880,9 @@ export default {
   'Partly shipped': 'Teilweise versendet',
   'Part of your order has been shipped.': 'Ein Teil Ihrer Bestellung wurde versendet.',
   Reserved: 'Reserviert',
+  'To change the address, open that order.': 'Öffnen Sie diese Bestellung, um die Adresse zu ändern.',
+  'It has a link of its own. Ask the shop if you don’t have it.':
+    'Sie hat einen eigenen Link. Fragen Sie den Shop, falls er Ihnen fehlt.',
   'These items were added to your earlier order.': 'Diese Artikel wurden zu Ihrer früheren Bestellung hinzugefügt.',
   'The items that were added later are in an order of their own.':
     'Die später hinzugefügten Artikel stehen in einer eigenen Bestellung.',

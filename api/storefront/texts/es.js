@@ -863,6 +863,8 @@ export default {
   'Partly shipped': 'Enviado en parte',
   'Part of your order has been shipped.': 'Se ha enviado parte de tu pedido.',
   Reserved: 'Reservado',
+  'To change the address, open that order.': 'Para cambiar la dirección, abre ese pedido.',
+  'It has a link of its own. Ask the shop if you don’t have it.': 'Tiene su propio enlace. Pídelo a la tienda si no lo tienes.',
   'These items were added to your earlier order.': 'Estos artículos se añadieron a tu pedido anterior.',
   'The items that were added later are in an order of their own.': 'Los artículos añadidos después están en un pedido aparte.',
   'Your replacement is reserved.': 'Tu reemplazo está reservado.',

@@ -875,6 +875,9 @@ export default {
   'Partly shipped': 'Partiellement expédiée',
   'Part of your order has been shipped.': 'Une partie de votre commande a été expédiée.',
   Reserved: 'Réservé',
+  'To change the address, open that order.': 'Pour modifier l’adresse, ouvrez cette commande.',
+  'It has a link of its own. Ask the shop if you don’t have it.':
+    'Elle a son propre lien. Demandez-le à la boutique si vous ne l’avez pas.',
   'These items were added to your earlier order.': 'Ces articles ont été ajoutés à votre commande précédente.',
   'The items that were added later are in an order of their own.':
     'Les articles ajoutés ensuite figurent dans une commande distincte.',

@@ -858,6 +858,9 @@ export default {
   'Partly shipped': '一部発送済み',
   'Part of your order has been shipped.': 'ご注文の一部を発送しました。',
   Reserved: '確保済み',
+  'To change the address, open that order.': '住所の変更は、以前のご注文のページから行えます。',
+  'It has a link of its own. Ask the shop if you don’t have it.':
+    'そのご注文には専用のリンクがあります。お手元にない場合はショップにお問い合わせください。',
   'These items were added to your earlier order.': '以前のご注文に追加された商品です。',
   'The items that were added later are in an order of their own.': '後から追加された商品は、別のご注文になっています。',
   'Your replacement is reserved.': '交換品を確保しました。',

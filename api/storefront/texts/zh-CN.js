@@ -710,6 +710,8 @@ export default {
   'Partly shipped': '部分发货',
   'Part of your order has been shipped.': '部分商品已发货。',
   Reserved: '已预留',
+  'To change the address, open that order.': '如需修改地址，请打开原订单。',
+  'It has a link of its own. Ask the shop if you don’t have it.': '该订单有单独的链接。如果没有，请联系商家。',
   'These items were added to your earlier order.': '这些商品是您之前订单的追加商品。',
   'The items that were added later are in an order of their own.': '之后追加的商品在另一笔订单中。',
   'Your replacement is reserved.': '换货商品已预留。',
