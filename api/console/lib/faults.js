@@ -124,7 +124,7 @@ const messages = [
   [/^the picture cannot be decoded/, () => t('This is not a picture that browsers can show. Save it as JPEG or PNG.')],
   [/^must be one line of 1 to (\d+)/, ([, n]) => `${t('Fill this in')} · ${t('Use at most {n} characters', { n })}`],
   [/^has \d+ items, and no list may have more than (\d+)/, ([, n]) => t('There can be at most {n}', { n })],
-  [/^expected a whole number|^must be a duration such as/, () => t('Enter a whole number')],
+  [/^(?:invalid type: null, )?expected a whole number|^must be a duration such as/, () => t('Enter a whole number')],
   [/^must have either (?:min|off)_minor|^must have the same two fields/, () => t('Fill in both fields')],
   [/^must have a higher threshold/, () => t('Each tier needs a higher minimum and a higher discount')],
   [

@@ -31,7 +31,7 @@ const resources = () => ({
 function row(warning) {
   const [kind, path] = resources()[warning.code === 'NO_SHIPPING_FEES' ? 'ShippingTemplate' : warning.resource];
   return html`
-    <li class="card-part" key=${`${warning.resource} ${warning.id} ${warning.pointer}`}>
+    <li class="card-part pre" key=${`${warning.resource} ${warning.id} ${warning.pointer}`}>
       <a class="strong" href=${href(path.endsWith('/') ? path + warning.id : path)}>
         ${[kind, warning.name].filter(Boolean).join(' · ')}
       </a>

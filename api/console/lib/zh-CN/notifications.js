@@ -34,7 +34,7 @@ export default {
   'Aliyun needs the code of an approved template for the sign-in code.': '请为登录验证码填写已通过阿里云审核的模板 CODE。',
   'Codes by SMS need an active channel and its template.': '短信验证码需要已启用的渠道及其模板。',
   'No active channel sends SMS.': '没有已启用的短信渠道。',
-  'Limits the bill that strangers can cause. The last fifth is only for numbers that have an account. As many SMS again can be sent about unpaid orders.':
+  'Limits the bill that strangers can cause. The last fifth is only for numbers that have an account. SMS about unpaid orders have the same limit, counted separately.':
     '用于控制短信被盗刷的费用。最后五分之一的额度仅供已有账户的号码使用。未付款订单的短信另有同等额度。',
   Stored: '已保存',
   'An official account needs the public address of the shop.': '使用服务号需要先填写店铺的公开网址。',

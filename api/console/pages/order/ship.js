@@ -75,6 +75,7 @@ function ParcelForm({ order, parcels, added, carrier, onClose, onDone }) {
   const left = chosenLines(unitsByLine(parcels));
   const lines = chosenLines(values.units);
   const later = unitsOf(left) - unitsOf(lines);
+  const packedToo = (added ?? []).filter(one => one.location_id === values.location_id);
   const isMoved = lines.some(line => line.quantity > (reservedAt(values.location_id)[line.line_id] ?? 0));
   const body = {
     order_no: order.order_no,
@@ -99,7 +100,7 @@ function ParcelForm({ order, parcels, added, carrier, onClose, onDone }) {
           ? t('{n} unit stays for a later parcel.|{n} units stay for a later parcel.', { n: later })
           : unitsOf(left) > 1 && t('Reduce the quantities to ship in several parcels.')
       }
-      verb=${t('Ship {n} unit|Ship {n} units', { n: unitsOf(lines) })}
+      verb=${t('Ship {n} unit|Ship {n} units', { n: unitsOf([...lines, ...packedToo]) })}
       ready=${lines.length > 0 && !!values.carrier}
       ...${{ busy, problem, onClose }}
       onRun=${() => run(() => checkAddresses([order]).then(write), t('Shipped'))}>

@@ -94,7 +94,7 @@ function Sms({ values, field, saved, working }) {
         <${Count}
           ...${field('sms_per_day', t('Codes per day in total'))}
           help=${t(
-            'Limits the bill that strangers can cause. The last fifth is only for numbers that have an account. As many SMS again can be sent about unpaid orders.',
+            'Limits the bill that strangers can cause. The last fifth is only for numbers that have an account. SMS about unpaid orders have the same limit, counted separately.',
           )}
         />
       </div>
