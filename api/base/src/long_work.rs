@@ -46,6 +46,10 @@ const PATIENCE: Duration = Duration::from_secs(3);
 const SLICE: Duration = Duration::from_millis(10);
 /// The nice value of the slow queue's threads. They take locks that orders need, so it is not the lowest.
 const SLOW_NICE: i32 = 10;
+/// After work beside writes, a turn of the slow queue stays unused for this many times as long. A low
+/// priority alone still delays them, because each step of a write has to displace a running thread.
+const REST_FACTOR: u32 = 4;
+const REST_MAX: Duration = Duration::from_millis(250);
 
 /// A thread cannot raise its priority again, so the slow queue needs threads of its own.
 static SLOW_THREADS: LazyLock<Option<Runtime>> = LazyLock::new(|| {
@@ -137,13 +141,20 @@ impl WorkTurn {
     pub async fn run<T: Send + 'static>(self, work: impl FnOnce() -> T + Send + 'static) -> ApiResult<T> {
         let Some((permit, threads)) = self.place else { return Ok(work()) };
         let running = threads.spawn_blocking(move || {
+            let applied = self.api.shop.feed_wake();
+            let index = *applied.borrow();
             let started = thread_time();
             HAS_TURN.set(true);
             let result = work();
             HAS_TURN.set(false);
 
-            self.api.limits.charge_work(self.network, thread_time() - started);
-            drop(permit);
+            let used = thread_time() - started;
+            self.api.limits.charge_work(self.network, used);
+
+            let is_slow = Arc::ptr_eq(permit.semaphore(), &self.api.part::<WorkQueues>().slow);
+            if is_slow && *applied.borrow() != index {
+                tokio::spawn(sleep(REST_MAX.min(used * REST_FACTOR)).map(move |()| drop(permit)));
+            }
             result
         });
         running.await.map_err(Problem::storage)

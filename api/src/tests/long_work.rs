@@ -8,6 +8,8 @@ use futures_util::{
     future::{join_all, select_all},
     stream,
 };
+use rustix::time::{ClockId, clock_gettime};
+use tokio::sync::oneshot;
 
 use super::*;
 
@@ -89,6 +91,33 @@ async fn a_future_holds_no_turn_while_it_waits() {
 
     let (received, ()) = tokio::join!(in_turns(&bench.state, None, waiting), others);
     assert_eq!(received.unwrap(), 7);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_slow_queue_rests_after_work_beside_a_write() {
+    let bench = Bench::without_jobs().await;
+    use_up_share(&bench);
+    let has_two_turns = thread::available_parallelism().unwrap().get() >= 4;
+    let _other = if has_two_turns { Some(turn(&bench, GREEDY).await) } else { None };
+
+    let (begin, began) = oneshot::channel();
+    let (write, written) = oneshot::channel();
+    let work = tokio::spawn(turn(&bench, GREEDY).await.run(move || {
+        let used = || Duration::try_from(clock_gettime(ClockId::ThreadCPUTime)).unwrap();
+        let until = used() + Duration::from_millis(25);
+        while used() < until {}
+
+        begin.send(()).unwrap();
+        written.blocking_recv().unwrap();
+        std::time::Instant::now()
+    }));
+    began.await.unwrap();
+    bench.sku("TEA", 100, 1).await;
+    write.send(()).unwrap();
+
+    let ended = work.await.unwrap().unwrap();
+    turn(&bench, GREEDY).await;
+    assert!(ended.elapsed() >= Duration::from_millis(100));
 }
 
 #[tokio::test(start_paused = true)]
