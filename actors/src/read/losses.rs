@@ -18,6 +18,7 @@ use agora_domain::{
 use agora_storage::{Keyspace, Result};
 
 use super::ReadView;
+use crate::rules::ShopRules;
 
 /// Maximum number of orders in one report of losses, including replacements.
 pub const LOSS_ORDERS_MAX: usize = 10_000;
@@ -30,13 +31,18 @@ impl ReadView {
     ///
     /// # Errors
     /// Storage errors.
-    pub fn losses(&self, changed: &[OrderId], period_ms: &Range<i64>) -> Result<(Vec<PurchaseLoss>, bool)> {
+    pub fn losses(
+        &self,
+        changed: &[OrderId],
+        period_ms: &Range<i64>,
+        rules: &ShopRules,
+    ) -> Result<(Vec<PurchaseLoss>, bool)> {
         let (mut losses, mut seen, mut read) = (Vec::new(), BTreeSet::new(), 0);
         for id in changed {
             let Some(first) = self.order_with_originals(*id)?.pop().filter(|first| seen.insert(first.id)) else {
                 continue;
             };
-            let purchase = self.shipped_order(Arc::unwrap_or_clone(first), &mut read)?;
+            let purchase = self.shipped_order(Arc::unwrap_or_clone(first), rules, &mut read)?;
             if read > LOSS_ORDERS_MAX {
                 return Ok((losses, false));
             }
@@ -46,12 +52,12 @@ impl ReadView {
     }
 
     /// Adds the number of orders to `read`. The result lacks cases once that is beyond the limit.
-    fn shipped_order(&self, order: Order, read: &mut usize) -> Result<ShippedOrder> {
+    fn shipped_order(&self, order: Order, rules: &ShopRules, read: &mut usize) -> Result<ShippedOrder> {
         *read += 1;
         let (mut cases, mut reversals, mut excess_minor) = (Vec::new(), Vec::new(), 0);
         for hold in order.cases().into_iter().filter(|hold| !hold.is_open) {
             if let Some(case) = self.content::<Aftersale>(hold.case)?.filter(|_| *read <= LOSS_ORDERS_MAX) {
-                cases.push(self.ended_case(case, order.opening_index(hold.case), read)?);
+                cases.push(self.ended_case(case, order.opening_index(hold.case), rules, read)?);
             }
         }
         let mut payments = BTreeSet::new();
@@ -80,15 +86,28 @@ impl ReadView {
         Ok(returned)
     }
 
-    fn ended_case(&self, case: Aftersale, opening_index: Option<u64>, read: &mut usize) -> Result<EndedCase> {
+    fn ended_case(
+        &self,
+        case: Aftersale,
+        opening_index: Option<u64>,
+        rules: &ShopRules,
+        read: &mut usize,
+    ) -> Result<EndedCase> {
         let (mut prices, mut contents_minor) = (BTreeMap::new(), BTreeMap::new());
         let replacement = case.replacement_order_id.map_or(Ok(None), |id| self.order(id))?;
         let order = match replacement {
             Some(order) if order.was_shipped() => order,
             other => {
                 let reversed = other.filter(|order| !order.reversals().is_empty());
-                let unshipped = reversed.map(|order| self.shipped_order(order, read)).transpose()?;
-                return Ok(EndedCase { case, replacement: None, unshipped, prices, contents_minor });
+                let unshipped = reversed.map(|order| self.shipped_order(order, rules, read)).transpose()?;
+                return Ok(EndedCase {
+                    case,
+                    replacement: None,
+                    unshipped,
+                    prices,
+                    contents_minor,
+                    sale_surcharges_minor: BTreeMap::new(),
+                });
             }
         };
         // The buyer has paid the price of the request, so a fall before the approval must not hide a later loss.
@@ -108,12 +127,38 @@ impl ReadView {
             contents_minor.insert(new.sku, minor);
         }
         Ok(EndedCase {
+            sale_surcharges_minor: self.sale_surcharges_minor(&case, &prices, rules)?,
             case,
-            replacement: Some(self.shipped_order(order, read)?),
+            replacement: Some(self.shipped_order(order, rules, read)?),
             unshipped: None,
             prices,
             contents_minor,
         })
+    }
+
+    fn sale_surcharges_minor(
+        &self,
+        case: &Aftersale,
+        own_prices: &BTreeMap<SkuId, Money>,
+        rules: &ShopRules,
+    ) -> Result<BTreeMap<u32, i64>> {
+        let mut surcharges = BTreeMap::new();
+        let orders = self.order_with_originals(case.order_id)?;
+        let is_from_sale = orders.last().is_some_and(|first| {
+            (1..=first.lines.len() as u32).any(|id| first.buyer_price_minor(id) != first.list_price_minor(id))
+        });
+        if !is_from_sale {
+            return Ok(surcharges);
+        }
+
+        let prices = self.exchange_prices(&orders, rules, orders[0].created_ms())?;
+        for line in &case.lines {
+            let new = line.exchange.as_ref().and_then(|exchange| own_prices.get_key_value(&exchange.sku_id));
+            if let Some(new_minor) = new.and_then(|(sku, price)| prices.sale_minor(line.line_id, (*sku, *price))) {
+                surcharges.insert(line.line_id, (new_minor - self.price_then_minor(&orders, line.line_id)?).max(0));
+            }
+        }
+        Ok(surcharges)
     }
 
     /// Returns the price that a SKU had after the entry `index`, or the present one if the audit trail

@@ -121,7 +121,7 @@ impl ExchangePrices {
     }
 
     /// Returns the price of a SKU in the sale in which a line was bought, even if that has ended.
-    fn sale_minor(&self, line_id: u32, new: (SkuId, Money)) -> Option<i64> {
+    pub fn sale_minor(&self, line_id: u32, new: (SkuId, Money)) -> Option<i64> {
         let first = self.orders.last()?;
         let line_id = first_line(&self.orders, line_id);
         let at = line_id as usize - 1;

@@ -41,6 +41,8 @@ pub struct EndedCase {
     pub prices: BTreeMap<SkuId, Money>,
     /// The prices of the components in one unit of each bundle among them.
     pub contents_minor: BTreeMap<SkuId, i64>,
+    /// For each line that was bought in a sale, how much more a unit of its replacement has cost in that sale.
+    pub sale_surcharges_minor: BTreeMap<u32, i64>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -252,6 +254,10 @@ impl PurchaseSums {
             let is_free = line.exchange.as_ref().is_some_and(|exchange| exchange.difference.minor == 0);
             let price = price.filter(|price| !is_free || price.minor > old.price_minor);
             let mut new = price.map_or(old, |price| old.at_price(price.minor));
+            if let Some(unit_minor) = ended.sale_surcharges_minor.get(&line.line_id) {
+                let surcharge_minor = old.with_tax(*unit_minor).saturating_mul(old.quantity.into());
+                new.due_minor = new.due_minor.min(old.due_minor.saturating_add(surcharge_minor));
+            }
             if let Some(sku) = other {
                 new.surplus_minor = ended.contents_minor.get(&sku).map_or(0, |minor| (minor - new.price_minor).max(0));
             }

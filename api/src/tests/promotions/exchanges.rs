@@ -49,6 +49,8 @@ async fn sizes_with_one_sale_price_are_exchanged_for_nothing_during_and_after_th
         let mut first = shipped(&shop, &small).await;
         let mut second = shipped(&shop, &large).await;
         assert_eq!([exchange(&shop, &mut first, &large).await, exchange(&shop, &mut second, &small).await], [0, 0]);
+        let losses = shop.bench.send(get("/api/v2/reports/losses")).await.expect(200);
+        assert_eq!(losses["totals"][0]["loss"], money(0), "{losses}");
 
         shop.pause(&sale).await;
         assert_eq!([exchange(&shop, &mut first, &small).await, exchange(&shop, &mut second, &large).await], [0, 0]);

@@ -200,7 +200,8 @@ async fn report(call: Call) -> ApiResult<Reply> {
     let permit = CALCULATIONS.acquire().await.map_err(Problem::storage)?;
     let calculation = tokio::task::spawn_blocking(move || -> ApiResult<Reply> {
         let _permit = permit;
-        let (mut losses, has_read_all) = rows.losses(&changed, &(from_ms..to_ms))?;
+        let rules = call.api.shop.rules()?;
+        let (mut losses, has_read_all) = rows.losses(&changed, &(from_ms..to_ms), &rules)?;
         losses.sort_unstable_by_key(|loss| Reverse(sort_key(loss)));
         let rest =
             &losses[losses.partition_point(|loss| cursor.is_some_and(|cursor| sort_key(loss) >= cursor.after))..];
