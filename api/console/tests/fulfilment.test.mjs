@@ -360,6 +360,8 @@ test('the request for a lost parcel starts with all its units, and says what a g
   await see('We’re packing your order');
   const { order_no } = await api('GET', orderPath());
   const { id } = await api('POST', '/shipments', { order_no, carrier: 'manual' });
+  await api('POST', `/shipments/${id}/void`, {});
+  await see('a parcel is delayed');
   await api('POST', `/shipments/${id}/events`, { status: 'LOST' });
   await see('a parcel was lost');
   await press('Return or exchange');

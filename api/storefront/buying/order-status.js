@@ -11,6 +11,10 @@ export const hasNoDelivery = order =>
   !order.parcels?.length &&
   !order.history?.some((/** @type {any} */ step) => step.shipment);
 
+/** Whether a parcel without a number has a problem, such as one that was entered by mistake. @param {any} order */
+const isHeldUp = order =>
+  order.parcels?.some((/** @type {any} */ parcel) => !parcel.tracking_no && parcel.tracking.status === 'EXCEPTION');
+
 /**
  * Returns the status that describes an order to its buyer. One whose items are all refunded keeps its own status
  * while the shop keeps the shipping fee.
@@ -59,6 +63,7 @@ export function statusOf(order) {
     if (texts.CLOSED === arrived) texts.CLOSED = texts.COMPLETED;
   }
   if (order.replaces) texts.PAID = [t('Reserved'), 'info', t('Your replacement is reserved.')];
+  if (isHeldUp(order)) texts.SHIPPED = texts.DELIVERED = [t('Delivery problem'), 'warn', t('We’re sorry, a parcel is delayed.')];
   if (lostLines(order.parcels).length)
     texts.SHIPPED = texts.PARTIALLY_SHIPPED = [t('Lost in transit'), 'bad', t('We’re sorry, a parcel was lost.')];
   const [label, tone, heading] = texts[shownStatus(order)] ?? [order.status_text, '', order.status_text];

@@ -478,6 +478,7 @@ export default {
   'We’re checking your order.': 'Wir prüfen Ihre Bestellung.',
   'In transit': 'Unterwegs',
   'Your order is in transit.': 'Ihre Bestellung ist unterwegs.',
+  'We’re sorry, a parcel is delayed.': 'Leider verzögert sich ein Paket.',
   'We’re sorry, a parcel was lost.': 'Leider ist ein Paket verloren gegangen.',
   Closed: 'Abgeschlossen',
   'This order is closed.': 'Diese Bestellung ist abgeschlossen.',

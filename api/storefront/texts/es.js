@@ -474,6 +474,7 @@ export default {
   'We’re checking your order.': 'Estamos revisando tu pedido.',
   'In transit': 'En camino',
   'Your order is in transit.': 'Tu pedido está en camino.',
+  'We’re sorry, a parcel is delayed.': 'Lo sentimos, un paquete se ha retrasado.',
   'We’re sorry, a parcel was lost.': 'Lo sentimos, se ha perdido un paquete.',
   Closed: 'Cerrado',
   'This order is closed.': 'Este pedido está cerrado.',

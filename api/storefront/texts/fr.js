@@ -479,6 +479,7 @@ export default {
   'We’re checking your order.': 'Nous vérifions votre commande.',
   'In transit': 'En cours d’acheminement',
   'Your order is in transit.': 'Votre commande est en route.',
+  'We’re sorry, a parcel is delayed.': 'Nous sommes désolés, un colis est retardé.',
   'We’re sorry, a parcel was lost.': 'Nous sommes désolés, un colis a été perdu.',
   Closed: 'Clôturée',
   'This order is closed.': 'Cette commande est clôturée.',

@@ -470,6 +470,7 @@ export default {
   'We’re checking your order.': 'ご注文内容を確認しています。',
   'In transit': '輸送中',
   'Your order is in transit.': 'ご注文の商品を配送中です。',
+  'We’re sorry, a parcel is delayed.': '申し訳ありません。お荷物の配送が遅れています。',
   'We’re sorry, a parcel was lost.': '申し訳ございません。配送中に荷物の紛失がありました。',
   Closed: '終了',
   'This order is closed.': 'このご注文は終了しました。',

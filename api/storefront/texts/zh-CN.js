@@ -350,6 +350,7 @@ export default {
   'On hold': '审核中',
   'We’re checking your order.': '我们正在核对您的订单。',
   'Your order is in transit.': '您的订单正在配送途中。',
+  'We’re sorry, a parcel is delayed.': '很抱歉，有包裹延误了。',
   'We’re sorry, a parcel was lost.': '很抱歉，有包裹在运输中丢失。',
   Closed: '已关闭',
   'This order is closed.': '订单已关闭。',
