@@ -14,6 +14,7 @@ import { NoteMark, PrintButtons } from '../components/shipping.js';
 import { Empty } from '../components/state.js';
 import { DataTable } from '../components/table.js';
 import { Underpriced } from '../components/underpriced.js';
+import { MaybeSent } from './order/additions.js';
 import { ListedBadge } from './order/status.js';
 import { BatchDialog } from './shipments/batch.js';
 import { ShipmentsPage } from './shipments/frame.js';
@@ -103,6 +104,7 @@ const columns = locations =>
       phone: 'sub',
       cell: (/** @type {Pending} */ row) => html`
         <${NoteMark} of=${row.order} />
+        ${row.order.adds_to && html`<${MaybeSent} first=${row.order.adds_to} />`}
         ${contentsOf(
           row.order,
           row.parcels.flatMap(one => one.lines),

@@ -86,6 +86,24 @@ for (const [screen, options] of Object.entries({ desk: {}, phone: PHONE }))
     assert.equal(await page.getByRole('link', { name: 'Original order' }).count(), 0, 'this browser cannot open it');
   });
 
+test('the list of orders to ship asks about an addition whose first order has left', async () => {
+  const { order, cup } = await onDelivery('left');
+  const path = `/orders/${order.order_no}`;
+  await api('POST', `${path}/confirm-payment`, { provider: 'cash_on_delivery' });
+  const added = await api('POST', `${path}/lines:add`, { items: [{ sku_id: cup.variants[0].sku_id, quantity: 1 }] });
+  await api('POST', `/orders/${added.order_no}/confirm-payment`, { provider: 'bank_transfer' });
+  await api('POST', `${path}/ship`, {});
+
+  await visit();
+  await signIn();
+  // Other tests have filled the first pages.
+  await page.route('**/shipments/pending?*', route =>
+    route.continue({ url: `${route.request().url()}&order_no=${added.order_no}` }),
+  );
+  await open('/shipments');
+  await see(`Already sent with ${order.short_no}?`);
+});
+
 test('a change of a price shows the unpaid orders that keep the old one', async () => {
   const { cup } = await onDelivery('price');
   await visit(WITH_AXE);

@@ -246,6 +246,7 @@ export default {
   'Also pack these added items': '请一并装入这些追加商品',
   'Check the first order before you release this one. Its shipping fee may not cover a parcel of its own.':
     '解除挂起前请先查看原订单。本订单的运费可能不足以单独寄送。',
+  'Already sent with {no}?': '是否已随 {no} 寄出？',
   'The first order has left. Check whether these items were in its parcel.': '原订单已发货，请核对这些商品是否已随包裹寄出。',
   'Their addresses differ.': '两笔订单的收货地址不同。',
   'Save for {amount}': '按 {amount} 保存',

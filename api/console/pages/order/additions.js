@@ -2,7 +2,7 @@
 
 import { useResource } from '../../lib/api.js';
 import { t } from '../../lib/i18n.js';
-import { isToShip } from '../../lib/orders.js';
+import { isToShip, shortNumber } from '../../lib/orders.js';
 import { href } from '../../lib/router.js';
 import { html } from '../../lib/ui.js';
 import { OrderNo } from '../../components/basic.js';
@@ -36,6 +36,13 @@ function Linked({ order, no }) {
       ${other && html`<${OrderBadge} order=${other} />`}
     <//>
   `;
+}
+
+/** Marks an addition in a list of work once its first order has left. @param {{ first: string }} props */
+export function MaybeSent({ first }) {
+  const { data } = useResource(`/orders/${first}`);
+  if (!data || data.fulfilment_status === 'UNFULFILLED') return null;
+  return html`<b class="warn">${t('Already sent with {no}?', { no: data.short_no ?? shortNumber(first) })} </b>`;
 }
 
 /**

@@ -19,7 +19,7 @@ import {
   usualCarrier,
 } from '../../components/shipping.js';
 import { Banner } from '../../components/state.js';
-import { AddedItems, additionsAt } from '../order/additions.js';
+import { AddedItems, additionsAt, MaybeSent } from '../order/additions.js';
 
 /** Maximum number of parcels in one request, and in one PDF. */
 const BATCH_MAX = 100;
@@ -151,6 +151,7 @@ export function BatchDialog({ pending, onClose }) {
                 ${locations.length > 1 && html`<span class="tag">${locationName(locations, parcel.location_id)}</span>`}
               </div>
               <p class="dim">${contentsOf(order, parcel.lines)}</p>
+              ${order.adds_to && html`<${MaybeSent} first=${order.adds_to} />`}
               <${AddedItems} added=${added} location=${parcel.location_id} />
               ${order.note && html`<p class="warn">${`${t('Note from the buyer')}${colon()}${order.note}`}</p>`}
             </div>
