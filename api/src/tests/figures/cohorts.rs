@@ -310,6 +310,19 @@ async fn the_discounts_of_a_batch_leave_out_automatic_promotions() {
     check_fields(&sales[0]["figures"], json!({"discounts": money(190), "coupon_discounts": money(90)}));
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn the_payment_report_lists_a_paid_transfer() {
+    let bench = Bench::start().await;
+    bench.offer_all_methods().await;
+    let tea = bench.sku("TEA", 1_000, 9).await;
+    let order = bench.place(&bench.account(0).await, &[(&tea, 1)]).await.expect(201);
+    let path = format!("/api/v2/orders/{}/confirm-payment", text(&order["order_no"]));
+    bench.write(post(&path, json!({"provider": "bank_transfer"}))).await.expect(200);
+
+    let totals = report(&bench, "payments", "").await["totals"].take();
+    check_fields(&totals["providers"][0], json!({"id": "bank_transfer", "paid_orders": 1}));
+}
+
 /// matomo-org/matomo#22011: the comparison of a figure shows another figure of the earlier period.
 #[tokio::test(flavor = "multi_thread")]
 async fn payments_and_fulfilment_follow_each_order_as_far_as_it_has_come() {

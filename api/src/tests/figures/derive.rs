@@ -101,7 +101,8 @@ impl Books {
     /// Returns the guest's account.
     async fn buy_as_guest(&self, email: &str) -> String {
         let cart = self.bench.write(post("/api/v2/carts", json!({})).without("authorization")).await.expect(201);
-        let (path, token) = (format!("/api/v2/carts/{}", text(&cart["id"])), text(&cart["token"]));
+        let path = format!("/api/v2/carts/{}", text(&cart["id"]));
+        let token = text(&cart["token"]);
         let line = ask(Method::PUT, &format!("{path}/lines/{}", self.tea)).json(&json!({"quantity": 1}));
         self.bench.write(with(line, &token)).await.expect(200);
         let body = json!({"email": email, "payment_provider": "mock"});

@@ -1,6 +1,9 @@
 //! Direct debits, and payments that arrive after their order has expired.
 
-use super::*;
+use agora_domain::document::{AUDIT_LEVEL, TERMS_LEVEL};
+
+use super::{upgrading::found_at_level, *};
+use crate::tests::provider_bench::pausable_world;
 
 /// Starts a shop whose orders expire after three seconds.
 async fn hasty_shop() -> ProviderBench {
@@ -115,8 +118,10 @@ async fn a_presale_waits_for_the_transfer_of_its_balance() {
 
 #[tokio::test(start_paused = true)]
 async fn a_deposit_by_transfer_gives_the_balance_time_to_arrive_without_a_request() {
-    for balance_from_ms in [-60_000, 30_000] {
-        let shop = Bench::with_paused_clock().await;
+    for (balance_from_ms, level) in [(-60_000, TERMS_LEVEL), (30_000, TERMS_LEVEL), (30_000, AUDIT_LEVEL)] {
+        let world = pausable_world();
+        found_at_level(&world, level);
+        let shop = Bench::in_world(ApiConfig::default(), world).await;
         let settings = json!({"payment_methods": ["bank_transfer"], "bank_transfer_overtime": "60s"});
         shop.write(patch("/api/v2/config/checkout", 1, settings)).await.expect(200);
         let now_ms = shop.state.shop.wall_ms();
@@ -140,6 +145,11 @@ async fn a_deposit_by_transfer_gives_the_balance_time_to_arrive_without_a_reques
         }
 
         tokio::time::sleep(std::time::Duration::from_secs(100)).await;
+        if level < TERMS_LEVEL {
+            // Nodes of the last release must compute the same deadline.
+            assert_eq!(shop.send(get(&paths[0])).await.expect(200)["status"], "CANCELLED");
+            continue;
+        }
         assert_eq!(confirm(&paths[0], "BALANCE").await["status"], "PAID");
         shop.until(&paths[1], |order| order["status"] == "CANCELLED").await;
     }
