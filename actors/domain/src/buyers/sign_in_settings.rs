@@ -33,8 +33,9 @@ pub struct SignInSettings {
     pub sms_per_network_per_hour: u32,
     pub sms_per_day: u32,
     /// Whether strangers get only a part of a number's codes, see [`super::SmsChallenge::share_of`].
+    /// It also limits the SMS about unpaid orders.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub sms_codes_reserved: bool,
+    pub sms_abuse_limited: bool,
     pub wechat_apps: Vec<WechatApp>,
     /// By app id. They are apart from the list, so that a patch can replace it and keep them.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -53,7 +54,7 @@ impl Default for SignInSettings {
             sms_per_number_per_day: 10,
             sms_per_network_per_hour: 30,
             sms_per_day: 1_000,
-            sms_codes_reserved: false,
+            sms_abuse_limited: false,
             wechat_apps: Vec::new(),
             encrypted_keys: BTreeMap::new(),
         }
@@ -70,7 +71,7 @@ impl DocumentBody for SignInSettings {
         read_permission: Permission::SettingsRead,
         audit_topic: AuditTopic::Settings,
         level: AUDIT_LEVEL,
-        additions: &[("sms_codes_reserved", TERMS_LEVEL)],
+        additions: &[("sms_abuse_limited", TERMS_LEVEL)],
     };
     const SECRETS: &'static [&'static str] = &["encrypted_keys"];
     const ENCRYPTED: &'static [&'static str] = &["/encrypted_keys"];

@@ -218,7 +218,7 @@ pub static PROTECTED: &[ProtectedSettings] = &[
         ("support_daily_limit_minor", Times(4, "support_limit_minor")),
         ("private_photos", Flag(true)),
     ]),
-    ProtectedSettings::of::<SignInSettings>(&[("sms_codes_reserved", Flag(true))]),
+    ProtectedSettings::of::<SignInSettings>(&[("sms_abuse_limited", Flag(true))]),
 ];
 
 /// Returns the names of the protections that exist at a feature level.

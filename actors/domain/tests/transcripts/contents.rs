@@ -378,7 +378,7 @@ fn stored_contents_are_read_and_written_unchanged() {
         ]),
         check::<SignInSettings>(&[
             r#"{"sms_countries":["CN"],"sms_per_number_per_day":10,"sms_per_network_per_hour":30,"sms_per_day":1000,"wechat_apps":[{"app_id":"wx1","kind":"MINI_PROGRAM"}],"encrypted_keys":{"wx1":"AAAA"}}"#,
-            r#"{"sms_countries":[],"sms_per_number_per_day":10,"sms_per_network_per_hour":30,"sms_per_day":1000,"sms_codes_reserved":true,"wechat_apps":[]}"#,
+            r#"{"sms_countries":[],"sms_per_number_per_day":10,"sms_per_network_per_hour":30,"sms_per_day":1000,"sms_abuse_limited":true,"wechat_apps":[]}"#,
         ]),
         check::<SmsCount>(&[r#"{"day_ms":1794326400000,"sent":7}"#]),
         check::<PastOrder>(&[

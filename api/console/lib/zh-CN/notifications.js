@@ -12,8 +12,9 @@ export default {
   'Codes per day in total': '全店每日验证码上限',
   'Codes per network and hour': '每个网络每小时上限',
   'Codes per number and day': '每个号码每日上限',
-  'Some SMS codes are kept for the number’s owner': '为号码本人保留部分短信验证码',
-  'Otherwise a stranger can request all codes of a number.': '否则他人可以用完某个号码当天的验证码。',
+  'Limit the SMS that strangers can cause': '限制陌生人可触发的短信',
+  'Keeps some codes for the number’s owner, and limits the SMS about unpaid orders.':
+    '为号码本人保留部分验证码，并限制未付款订单的短信数量。',
   'Choose who gets alerts': '设置告警接收人',
   'Until then, problems show only in the console.': '在此之前，故障只会显示在后台。',
   'Add a second way for alerts': '添加第二种告警方式',

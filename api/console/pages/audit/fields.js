@@ -272,7 +272,7 @@ export const otherFields = () => ({
   sms_per_day: t('Codes per day in total'),
   sms_per_network_per_hour: t('Codes per network and hour'),
   sms_per_number_per_day: t('Codes per number and day'),
-  sms_codes_reserved: t('Some SMS codes are kept for the number’s owner'),
+  sms_abuse_limited: t('Limit the SMS that strangers can cause'),
   sent: t('Codes sent'),
   sent_at: t('When'),
   tries: t('Tries of the code'),

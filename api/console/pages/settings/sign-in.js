@@ -87,8 +87,8 @@ function Sms({ values, field, saved, working }) {
         <${Count} ...${field('sms_per_number_per_day', t('Codes per number and day'))} />
         <${Check}
           look="switch"
-          ...${field('sms_codes_reserved', t('Some SMS codes are kept for the number’s owner'))}
-          help=${t('Otherwise a stranger can request all codes of a number.')}
+          ...${field('sms_abuse_limited', t('Limit the SMS that strangers can cause'))}
+          help=${t('Keeps some codes for the number’s owner, and limits the SMS about unpaid orders.')}
         />
         <${Count} ...${field('sms_per_network_per_hour', t('Codes per network and hour'))} />
         <${Count}

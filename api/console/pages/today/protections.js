@@ -46,13 +46,15 @@ const labels = () => ({
   unpaid_restocks_max_bps: t('Limit on agents’ unpaid restocks'),
   support_daily_limit_minor: t('Daily limit for support'),
   private_photos: t('Buyers’ photos are private'),
-  sms_codes_reserved: t('Some SMS codes are kept for the number’s owner'),
+  sms_abuse_limited: t('Limit the SMS that strangers can cause'),
 });
 
 /** The protections that need a step of the merchant. @returns {Record<string, string>} */
 const cautions = () => ({
   wechat_payouts_limited: t('¥200 a transfer and ¥2,000 per agent and day, unless you have entered others.'),
-  debts_set_off: t('Against refunds of their own orders, and against withdrawals to their wallets. Say so in your terms for agents.'),
+  debts_set_off: t(
+    'Against refunds of their own orders, and against withdrawals to their wallets. Say so in your terms for agents.',
+  ),
 });
 
 /** @param {{ isEmpty: boolean }} props An empty shop is set up on its first screen. */

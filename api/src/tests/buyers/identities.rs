@@ -339,7 +339,7 @@ async fn the_last_codes_of_a_day_are_for_customers_and_staff_are_alerted() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stranger_leaves_codes_for_another_network_and_for_the_owners_browser() {
     let shop = WechatShop::start().await;
-    shop.configure(json!({"sms_per_number_per_day": 5, "sms_codes_reserved": true})).await.expect(200);
+    shop.configure(json!({"sms_per_number_per_day": 5, "sms_abuse_limited": true})).await.expect(200);
     let browser_of = async |phone: &str| {
         let got = shop.bench.send(sms_login(phone, &shop.code(phone).await)).await;
         let mut cookies = got.headers.get_all("set-cookie").iter().map(|value| value.to_str().unwrap());

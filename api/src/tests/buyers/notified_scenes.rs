@@ -200,7 +200,7 @@ async fn unpaid_orders_with_different_numbers_cause_no_more_sms_than_the_shop_al
     let scenes = ["order.bank_details", "order.cancelled", "order.paid"];
     let channel = json!({"service": "PREVIEW", "medium": "SMS", "name": "SMS", "scenes": scenes});
     bench.write(post(CHANNELS, channel)).await.expect(201);
-    let limit = change("/api/v2/config/sign-in", json!({"sms_per_day": 3}));
+    let limit = change("/api/v2/config/sign-in", json!({"sms_per_day": 3, "sms_abuse_limited": true}));
     bench.write(limit.header("if-match", "*")).await.expect(200);
 
     for serial in 1..=2 {
@@ -225,4 +225,14 @@ async fn unpaid_orders_with_different_numbers_cause_no_more_sms_than_the_shop_al
     let (ada, _) = Shopper::customer(&bench, "ada@example.com").await;
     pay(&bench, &buy(&ada, &sku, "mock").await).await;
     newest(&bench, "SMS", "order.paid", 1).await;
+
+    let resend = post("/api/v2/notifications/resend-failed", json!({"since": "2020-01-01T00:00:00Z"}));
+    assert_eq!(bench.write(resend).await.expect(200)["resent"], 1);
+    newest(&bench, "SMS", "order.cancelled", 2).await;
+
+    let unprotected = change("/api/v2/config/sign-in", json!({"sms_abuse_limited": false}));
+    bench.write(unprotected.header("if-match", "*")).await.expect(200);
+    let (bob, _) = Shopper::customer(&bench, "bob@example.com").await;
+    buy(&bob, &sku, "bank_transfer").await;
+    newest(&bench, "SMS", "order.bank_details", 3).await;
 }

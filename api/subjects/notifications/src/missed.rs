@@ -12,6 +12,7 @@ use crate::demands::is_needless;
 
 /// The result of a message that has waited in vain.
 pub const LATE: &str = "it could not be sent within 24 hours";
+pub const OVER_SMS_LIMIT: &str = "the shop has sent as many SMS about unpaid orders in a day as sms_per_day allows";
 /// Maximum number of messages that are read of one list.
 pub const READ_MAX: usize = 200;
 
@@ -35,7 +36,9 @@ pub fn is_missed(api: &ApiState, view: &ReadView, id: Uid, message: &Notificatio
     let has_failed = match message.status {
         NotificationStatus::Failed | NotificationStatus::DeadLetter => true,
         // The request of a dropped `stock.back` waits again by itself.
-        NotificationStatus::Dropped => message.result.as_deref() == Some(LATE) && message.scene != Scene::StockBack,
+        NotificationStatus::Dropped => {
+            matches!(message.result.as_deref(), Some(LATE | OVER_SMS_LIMIT)) && message.scene != Scene::StockBack
+        }
         NotificationStatus::Pending | NotificationStatus::Sent => false,
     };
     if !has_failed || message.scene == Scene::OpsAlert || prohibition(message.scene).is_some() {

@@ -33,7 +33,7 @@ use crate::{
     channels::{self, SEND_TIMEOUT, TURN_TIMEOUT},
     demands::{NOT_DUE, is_needless},
     facts::facts,
-    missed::LATE,
+    missed::{LATE, OVER_SMS_LIMIT},
     recipients::{address_of, channel_of, is_robot, language_of},
     restock, templates,
 };
@@ -161,8 +161,8 @@ impl MessageSender {
         let Some(mut variables) = facts(&self.api, view, message, language)? else {
             return dropped("what it is about no longer applies");
         };
-        if !self.api.part::<UnprovenSms>().admit(view, id, message, &recipient, now_ms)? {
-            return dropped("the shop has sent as many SMS about unpaid orders in a day as sms_per_day allows");
+        if !UnprovenSms::admit(&self.api, view, id, message, &recipient, now_ms)? {
+            return dropped(OVER_SMS_LIMIT);
         }
         variables.stop_link = is_restock.then(|| restock::mail::stop_link(&self.api, &recipient, language));
         let rendered = templates::render(&self.api, view, message.scene, message.medium, language, &variables)?;

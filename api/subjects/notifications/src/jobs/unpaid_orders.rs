@@ -17,6 +17,7 @@ use agora_domain::{
     Order, OrderId, Uid,
     buyers::Customer,
     calls::CallAttempts,
+    country::mobile_number,
     document::{DocumentBody, DocumentOperation, DocumentRequest},
     messages::{Medium, Notification, Scene},
     time::{DAY_MS, MINUTE_MS, Timestamp},
@@ -94,7 +95,7 @@ impl Part for UnprovenSms {
 impl UnprovenSms {
     /// Whether a message may be sent. It counts once, however often it is tried.
     pub fn admit(
-        &self,
+        api: &ApiState,
         view: &ReadView,
         id: Uid,
         message: &Notification,
@@ -105,13 +106,15 @@ impl UnprovenSms {
             return Ok(true);
         }
         let Some(order) = limited_order(view, message)? else { return Ok(true) };
-        let is_proven = view.proven_phone(order.account)?.is_some_and(|phone| phone == recipient);
-        if is_proven {
+        let settings = sign_in_settings(view)?;
+        let number = mobile_number(recipient, &api.shop.rules()?.pricing.set().trade.country);
+        let is_proven = number.is_some() && view.proven_phone(order.account)? == number;
+        if is_proven || !settings.sms_abuse_limited {
             return Ok(true);
         }
 
-        let admitted_max = sign_in_settings(view)?.sms_per_day as usize;
-        let mut period = self.0.lock();
+        let admitted_max = settings.sms_per_day as usize;
+        let mut period = api.part::<Self>().0.lock();
         if now_ms - period.since_ms >= DAY_MS {
             period.since_ms = now_ms;
             period.admitted.clear();

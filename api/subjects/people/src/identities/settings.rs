@@ -64,7 +64,7 @@ pub fn schemas() -> Value {
             ("sms_per_number_per_day", whole(1, PER_NUMBER_MAX)),
             ("sms_per_network_per_hour", whole(1, QUOTA_MAX)),
             ("sms_per_day", whole(1, QUOTA_MAX)),
-            ("sms_codes_reserved?", boolean()),
+            ("sms_abuse_limited?", boolean()),
             ("wechat_apps", list_of(of("WechatApp"), 0, SignInSettings::APPS_MAX)),
         ])),
         "SignInSettingsPatch": body([
@@ -72,7 +72,7 @@ pub fn schemas() -> Value {
             ("sms_per_number_per_day?", whole(1, PER_NUMBER_MAX)),
             ("sms_per_network_per_hour?", whole(1, QUOTA_MAX)),
             ("sms_per_day?", whole(1, QUOTA_MAX)),
-            ("sms_codes_reserved?", boolean()),
+            ("sms_abuse_limited?", boolean()),
             ("wechat_apps?", list_of(new_app, 0, SignInSettings::APPS_MAX)),
         ]),
     })
@@ -90,7 +90,7 @@ struct SignInSettingsPatch {
     #[serde(default, deserialize_with = "present")]
     sms_per_day: Option<Whole>,
     #[serde(default, deserialize_with = "present")]
-    sms_codes_reserved: Option<bool>,
+    sms_abuse_limited: Option<bool>,
     #[serde(default, deserialize_with = "present")]
     wechat_apps: Option<Vec<Object<WechatAppBody>>>,
 }
@@ -116,7 +116,7 @@ fn changes(call: &Call, given: SignInSettingsPatch) -> ApiResult<FieldChanges> {
     ] {
         changes.set(name, quota.map(|quota| check.whole(format_args!("/{name}"), quota, 1, max)));
     }
-    changes.set("sms_codes_reserved", given.sms_codes_reserved);
+    changes.set("sms_abuse_limited", given.sms_abuse_limited);
     if let Some(countries) = given.sms_countries {
         check_length(&mut check, "/sms_countries", countries.len(), COUNTRIES_MAX);
         for (row, code) in countries.iter().enumerate().take(COUNTRIES_MAX) {

@@ -116,7 +116,7 @@ pub async fn send_code(call: &Call, typed: &str) -> ApiResult<String> {
 
     let latest = previous.as_ref().map(|(_, challenge)| challenge);
     let network = network_hash(call, &phone);
-    let gets_only_share = settings.sms_codes_reserved && !is_known_browser(call, &phone);
+    let gets_only_share = settings.sms_abuse_limited && !is_known_browser(call, &phone);
     let per_day = match latest {
         Some(latest) if gets_only_share => latest.share_of(network, settings.sms_per_number_per_day),
         _ => settings.sms_per_number_per_day,
@@ -139,7 +139,7 @@ pub async fn send_code(call: &Call, typed: &str) -> ApiResult<String> {
 
     let (nonce, hash) = (Uid(api.new_trace()).to_string(), number_hash(api, &phone));
     let mut challenge = SmsChallenge::new(hash, nonce.clone(), now_ms, latest);
-    if settings.sms_codes_reserved {
+    if settings.sms_abuse_limited {
         challenge = challenge.requested_from(network, latest);
     }
     let challenge = json_text(&challenge);
