@@ -312,6 +312,8 @@ async fn a_guest_gets_the_link_to_pay_for_added_items_at_once() {
     let more = post(&format!("/api/v2/orders/{first}/lines:add"), json!({"items": items(&[(&shop.sku, 1)])}));
     let added = text(&shop.bench.write(more).await.expect(201)["order_no"]);
     let mail = shop.mail(&added, "order.payment_link").await.to_string();
+    let first_no = shop.bench.short_no(&first).await;
+    assert!(mail.contains(&format!("ergänzen Ihre Bestellung {first_no}.")), "{mail}");
     assert!(
         mail.contains(&format!("https://shop.example/o/{added}")) && mail.contains("Bestellung bezahlen"),
         "{mail}"
@@ -336,7 +338,29 @@ async fn an_edit_of_an_unpaid_transfer_sends_its_new_amount() {
 
     shop.step(&order_no, "lines:edit", json!({"items": items(&[(&shop.sku, 7)])})).await;
     let sent = shop.sent(&format!("order_no={order_no}&scene=order.bank_details"), 2).await;
-    assert!(text(&shop.whole(&sent[0]).await["content"]["text"]).contains("70.00"));
+    let content = text(&shop.whole(&sent[0]).await["content"]["text"]);
+    assert!(content.contains("70.00") && content.contains("replaces any earlier one"), "{content}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_new_tracking_number_is_sent_once_and_a_voided_parcel_is_not_announced() {
+    let shop = Announcing::start().await;
+    let order_no = shop.buy_as_guest("mock", "en").await;
+    shop.step(&order_no, "pay", json!({"provider": "mock"})).await;
+    let parcel = json!({"order_no": order_no, "carrier": "sf", "tracking_no": "SF1111"});
+    let id = text(&shop.bench.write(post("/api/v2/shipments", parcel)).await.expect(201)["id"]);
+    shop.mail(&order_no, "order.shipped").await;
+
+    let number = json!({"carrier": "sf", "tracking_no": "SF2222"});
+    for (step, body) in [("void", json!({})), ("correct", number.clone()), ("correct", number)] {
+        shop.bench.write(post(&format!("/api/v2/shipments/{id}/{step}"), body)).await.expect(200);
+    }
+    shop.catch_up().await;
+
+    let sent = shop.sent(&format!("order_no={order_no}&scene=order.shipped"), 2).await;
+    let content = text(&shop.whole(&sent[0]).await["content"]["text"]);
+    assert_eq!(sent.len(), 2);
+    assert!(content.contains("SF2222") && content.contains("has changed"), "{content}");
 }
 
 /// woocommerce-abandoned-cart #462: reminders of cancelled orders.

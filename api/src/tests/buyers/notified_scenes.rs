@@ -67,6 +67,7 @@ async fn the_buyer_hears_of_a_case_and_staff_of_a_dispute() {
     let case = text(&bench.write(post("/api/v2/aftersales", case)).await.expect(201)["id"]);
     let (recipient, content) = newest(&bench, "EMAIL", "aftersale.updated", 1).await;
     assert!(recipient == "ada@example.com" && content.contains(&format!("/o/{order_no}")), "{content}");
+    assert!(content.contains("1 × goods TEA"), "{content}");
     let (recipient, content) = newest(&bench, "EMAIL", "aftersale.requested", 1).await;
     assert!(recipient == STAFF_ADDRESS && content.contains(&format!("/console/#/aftersales?case={case}")), "{content}");
     assert!(content.contains("1 × goods TEA") && !content.contains("Too small"), "{content}");

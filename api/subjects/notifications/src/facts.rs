@@ -28,6 +28,7 @@ use crate::{
     agents::{credits, decisions},
     demands::{awaits_transfer, can_demand},
     recipients::{customer_of, staff_of},
+    remarks::remarks,
     restock,
     templates::{MessageLine, MessageOrder, MessageParcel, Variables, default_text},
     typed_text,
@@ -62,7 +63,12 @@ pub fn facts(
             Some(_) => format!("/o/{number}?lang={}#{}", language.code(), order_token(api, view, order.id)?),
         });
         facts.has_invoice = mentions_invoice(view, message.scene, order)?;
-        facts.order = Some(summary(order, &view.order_numbering()?));
+
+        let numbering = view.order_numbering()?;
+        facts.order = Some(summary(order, &numbering));
+        if customer.is_some() {
+            facts.remarks = remarks(message, order, &numbering, language);
+        }
     }
     if customer.as_ref().is_some_and(|recipient| !typed_text::may_quote(message, recipient, order.as_ref())) {
         typed_text::remove(&mut facts, message.medium, language);
@@ -295,21 +301,24 @@ fn parcel(order: &Order, shipment: Option<Shipment>, language: ShopLanguage) -> 
     }
 }
 
+fn goods_of(case: &Aftersale) -> String {
+    Vec::from_iter(case.lines.iter().map(|line| format!("{} × {}", line.quantity, line.name))).join(", ")
+}
+
 /// The buyer's own words stay in the console.
 fn requested_case(message: &Notification, case: &Aftersale, facts: Variables) -> Variables {
     let case_no = message.about_id.clone().unwrap_or_default();
-    let goods: Vec<String> = case.lines.iter().map(|line| format!("{} × {}", line.quantity, line.name)).collect();
     Variables {
         link: Some(console(&format!("/aftersales?case={case_no}"))),
         case_no,
-        product: goods.join(", "),
+        product: goods_of(case),
         deadline_ms: case.deadline.filter(|_| case.status == CaseStatus::Requested).map(Timestamp::ms),
         ..facts
     }
 }
 
 /// The detail of the message is the length that the case's history had.
-fn with_case(message: &Notification, case: &Aftersale, facts: Variables) -> Option<Variables> {
+fn with_case(message: &Notification, case: &Aftersale, mut facts: Variables) -> Option<Variables> {
     let history = case.history.get(..message.detail.as_deref()?.parse::<usize>().ok()?)?;
     let last = history.last()?;
     // One step can pass several statuses.
@@ -318,6 +327,7 @@ fn with_case(message: &Notification, case: &Aftersale, facts: Variables) -> Opti
     let awaits_goods = last.status == CaseStatus::AwaitingReturn;
     notes.extend(awaits_goods.then_some(case.return_address.as_str()));
     notes.retain(|note| !note.is_empty());
+    facts.remarks.extend(Some(goods_of(case)).filter(|goods| !goods.is_empty()));
     Some(Variables {
         case_no: message.about_id.clone()?,
         case_status: Some(last.status),

@@ -13,6 +13,7 @@ mod jobs;
 mod log;
 mod missed;
 mod recipients;
+mod remarks;
 mod resend;
 mod restock;
 mod templates;

@@ -19,6 +19,7 @@ use agora_domain::{
 use crate::{
     agents::{self, credits::CreditPeriods},
     demands::awaits_transfer,
+    remarks::NEW_NUMBER,
 };
 
 const REFUND_SUCCEEDED: &str = "payment.refund.succeeded";
@@ -67,7 +68,7 @@ pub(super) fn occasions(
         Change::Document(id, event) if event.kind() == Aftersale::KIND.number => {
             return of_case(*id, event, item.fact.version, &draft);
         }
-        Change::Document(id, event) => match of_document(*id, event, item.time_ms, &draft)? {
+        Change::Document(id, event) => match of_document(view, *id, event, item.time_ms, &draft)? {
             None => agents::message(view, item, event, credits, &draft)?,
             message @ Some(_) => message,
         },
@@ -183,6 +184,7 @@ fn of_order(
 }
 
 fn of_document(
+    view: &ReadView,
     id: Uid,
     event: &DocumentEvent,
     time_ms: i64,
@@ -211,6 +213,7 @@ fn of_document(
                 ..about(Scene::RefundSucceeded)
             })
         }
+        "fulfilment.shipment.corrected" => of_correction(view, &parse_body(id, body)?, about(Scene::OrderShipped))?,
         "inventory.stock.low" | "inventory.stock.out" => Some(about(Scene::StockLow)),
         "payment.reversal.disputed" | "payment.reversal.inquired" => {
             let order_id = Some(parse_body::<Reversal>(id, body)?.order_id);
@@ -250,6 +253,21 @@ fn of_document(
         }
         _ => None,
     })
+}
+
+/// A buyer who still waits for a parcel needs its new number. A voided parcel has none.
+fn of_correction(view: &ReadView, shipment: &Shipment, draft: Notification) -> ApiResult<Option<Notification>> {
+    // The wrong number may have reported a delivery.
+    let is_awaited = view.order(shipment.order_id)?.is_some_and(|order| {
+        order.status().holds_stock() || matches!(order.status(), OrderStatus::Shipped | OrderStatus::Delivered)
+    });
+
+    Ok((is_awaited && shipment.tracking.tracking_no.is_some()).then(|| Notification {
+        customer_id: Some(shipment.customer_id),
+        order_id: Some(shipment.order_id),
+        detail: Some(NEW_NUMBER.to_owned()),
+        ..draft
+    }))
 }
 
 fn of_case(

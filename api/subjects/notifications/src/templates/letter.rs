@@ -63,6 +63,7 @@ impl Letter {
     pub fn new(scene: Scene, body: &str, wording: &Wording<'_>) -> Self {
         let (facts, link) = (wording.facts, wording.link());
         let mut blocks = written_blocks(body, wording);
+        blocks.extend(facts.remarks.iter().map(|remark| LetterBlock::Paragraph(one_line(remark))));
         if can_demand(scene) {
             blocks.extend(bank_panel(wording));
         }

@@ -71,6 +71,7 @@ pub(super) fn sample(scene: Scene, language: ShopLanguage, shop: &SendingShop) -
         decision: decisions.into_iter().find(|(of, _)| *of == scene).map(|(_, decision)| decision),
         order: Some(order),
         has_invoice: false,
+        remarks: Vec::new(),
         deadline_ms: Some(PLACED_MS + 3 * DAY_MS),
         bank_details: if is_transfer { "Example Bank\n0000 0000 0000 0000".to_owned() } else { String::new() },
         parcel,

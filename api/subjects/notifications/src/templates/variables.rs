@@ -14,6 +14,8 @@ pub struct Variables {
     pub order: Option<MessageOrder>,
     /// Whether the buyer finds an invoice on the order's page.
     pub has_invoice: bool,
+    /// Paragraphs that an e-mail has after those of its template.
+    pub remarks: Vec<String>,
     /// The amount that is due, paid, refunded, disputed, credited or withdrawn.
     pub amount: Option<Money>,
     /// The money that an agent can withdraw.
