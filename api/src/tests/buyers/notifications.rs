@@ -416,6 +416,24 @@ async fn a_due_balance_is_in_the_inbox_and_is_reminded_of_before_its_deadline() 
     assert!(text(&notices[0]["text"]).contains("14.00"), "{inbox}");
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_deposit_and_a_balance_with_one_deadline_have_one_reminder() {
+    let shop = Announcing::start().await;
+    let now_ms = shop.bench.state.shop.wall_ms();
+    let presale = json!({
+        "code": "PRE", "type": "PRESALE", "deposit_minor": 300, "worth_minor": 300, "missed": "FORFEIT",
+        "balance_starts_at": Time(now_ms - 60_000), "balance_ends_at": Time(now_ms + 14 * 60_000),
+    });
+    shop.bench.write(post("/api/v2/promotions", presale)).await.expect(201);
+    let order_no = shop.buy_as_guest("mock", "en").await;
+    let planned = format!("{LOG}?order_no={order_no}&scene=order.reminder&status=PENDING");
+    shop.bench.until(&planned, |page| page["data"][0].is_object()).await;
+
+    shop.step(&order_no, "pay", json!({"provider": "mock"})).await;
+    shop.mail(&order_no, "order.confirmed").await;
+    shop.bench.until(&planned, |page| page["data"].as_array().unwrap().len() == 1).await;
+}
+
 /// nopCommerce #2981: duplicates from several instances.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_large_entry_is_announced_once_although_the_epoch_ends() {

@@ -84,6 +84,30 @@ async fn the_buyer_hears_of_a_case_and_staff_of_a_dispute() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn staff_hear_of_an_appeal_and_the_buyer_of_all_that_an_exchange_needs() {
+    let bench = Bench::with(Mailbox::config()).await;
+    let sku = prepare(&bench, 1_000).await;
+    let (ada, _) = Shopper::customer(&bench, "ada@example.com").await;
+    let order_no = buy(&ada, &sku, "mock").await;
+    pay(&bench, &order_no).await;
+    bench.write(post(&format!("/api/v2/orders/{order_no}/ship"), json!({}))).await.expect(200);
+
+    let lines = json!([{"line_id": 1, "quantity": 1, "exchange_sku_id": bench.sku("LARGE", 1_750, 9).await}]);
+    let case = json!({"order_no": order_no, "type": "EXCHANGE", "lines": lines, "reason": "Too small"});
+    let case = text(&bench.write(post("/api/v2/aftersales", case)).await.expect(201)["id"]);
+    let reason = json!({"reason": "See the photos"});
+    for (step, body) in [("reject", reason.clone()), ("appeal", reason), ("approve", json!({}))] {
+        bench.write(post(&format!("/api/v2/aftersales/{case}/{step}"), body)).await.expect(200);
+    }
+
+    newest(&bench, "EMAIL", "aftersale.requested", 2).await;
+    let (_, approval) = newest(&bench, "EMAIL", "aftersale.updated", 4).await;
+    assert!(approval.contains("enter their tracking number"), "{approval}");
+    let (_, demand) = newest(&bench, "EMAIL", "order.payment_link", 1).await;
+    assert!(demand.contains("7.50") && demand.contains("the replacement for") && !demand.contains("until"), "{demand}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn staff_hear_of_a_failing_webhook_or_sink() {
     let bench = Bench::with(ApiConfig { webhooks_reach_private_networks: true, ..Mailbox::config() }).await;
     prepare(&bench, 1_000).await;

@@ -34,5 +34,6 @@ pub fn awaits_transfer(order: &Order) -> bool {
 
 /// A payment in progress postpones the expiry, and its buyer needs no reminder.
 fn needs_reminder(order: &Order, now_ms: i64) -> bool {
-    order.pay_until_ms().is_some_and(|until_ms| until_ms > now_ms) && order.expires_ms() == order.expire_ms
+    let is_paying = order.expires_ms() != order.expire_ms || order.transit_until_ms().is_some();
+    order.pay_until_ms().is_some_and(|until_ms| until_ms > now_ms) && !is_paying
 }

@@ -87,7 +87,7 @@ pub fn facts(
         Scene::PaymentLink => {
             let link = mail_links::link(api, view, message)?;
             let due = order.filter(|order| link.is_some() && order.pay_until_ms().is_some());
-            due.map(|order| Variables { link, amount: order.amount_due(), deadline_ms: order.pay_until_ms(), ..facts })
+            due.map(|order| Variables { link, amount: order.amount_due(), deadline_ms: deadline_ms(&order), ..facts })
         }
         Scene::OrderPaid | Scene::OrderNew => order.map(|order| Variables { amount: Some(order.payable()), ..facts }),
         Scene::OrderCompleted => order.map(|_| facts),
@@ -249,8 +249,13 @@ fn discounts(bill: &Bill) -> Vec<(String, Money)> {
     named.filter(|(_, amount)| amount.minor > 0).collect()
 }
 
+/// The surcharge of an exchange is due for as long as its case is open.
+fn deadline_ms(order: &Order) -> Option<i64> {
+    order.pay_until_ms().filter(|_| order.replaces().is_none())
+}
+
 fn with_payment(api: &ApiState, order: &Order, mut facts: Variables) -> ApiResult<Variables> {
-    (facts.amount, facts.deadline_ms) = (order.amount_due(), order.pay_until_ms());
+    (facts.amount, facts.deadline_ms) = (order.amount_due(), deadline_ms(order));
     if awaits_transfer(order) {
         facts.bank_details.clone_from(&api.shop.rules()?.checkout.bank_details);
     }

@@ -149,16 +149,20 @@ fn of_order(
         all.push(occasion(Scene::OrderBankDetails));
     }
     all.extend(payment.map(occasion));
-    if event.is_placement() && waits_still && order.adds_to().is_some() {
+    // One reminder serves a deposit and a balance with the same deadline.
+    let has_one_deadline =
+        order.presale().is_some_and(|presale| presale.balance_until_ms - order.expire_ms < MINUTE_MS);
+    let is_replacement = order.replaces().is_some();
+    if event.is_placement() && waits_still && (order.adds_to().is_some() || is_replacement) {
         // The buyer has seen no checkout, and needs the link to pay at once.
         all.push(occasion(Scene::PaymentLink));
     }
-    if event.is_placement() && waits_still {
+    if event.is_placement() && (waits_still || has_one_deadline) && !is_replacement {
         all.extend(reminder(order.created_ms(), order.expire_ms));
     }
     let opens_balance = status == OrderStatus::AwaitingBalance && before != Some(status);
     let balance_until_ms = order.pay_until_ms().filter(|until_ms| opens_balance && *until_ms > item.time_ms);
-    all.extend(balance_until_ms.and_then(|until_ms| reminder(item.time_ms, until_ms)));
+    all.extend(balance_until_ms.filter(|_| !has_one_deadline).and_then(|until_ms| reminder(item.time_ms, until_ms)));
     let mut has_parcel = false;
     for parcel in event.parts().iter().filter_map(Part::as_parcel) {
         let awaits_number = view.content::<Shipment>(parcel.shipment)?.is_some_and(|Shipment { tracking, .. }| {
