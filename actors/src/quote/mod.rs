@@ -75,7 +75,8 @@ pub struct Quote {
 
 impl Quote {
     pub fn payment_case(&self, rules: &ShopRules) -> PaymentCase<'_> {
-        let (bill, exceeds_unpaid_share) = (&self.priced.bill, self.unpaid_limit.is_some());
+        let bill = &self.priced.bill;
+        let exceeds_unpaid_share = self.unpaid_limit.is_some();
         let (total, is_visitor) = (bill.grand_total(), self.is_size_limited);
         PaymentCase {
             total,

@@ -180,7 +180,7 @@ impl Tracking {
         Self { replaced_waybill: replaced.map(Box::new).or_else(|| self.replaced_waybill.clone()), ..next }
     }
 
-    /// Whether the parcel was voided, and has neither left nor been given up since.
+    /// Whether the parcel was voided, and has had neither a number nor another status since.
     pub fn is_void(&self) -> bool {
         self.tracking_no.is_none() && self.status == TrackingStatus::Exception
     }
