@@ -155,7 +155,7 @@ impl ReadView {
         for line in &case.lines {
             let new = line.exchange.as_ref().and_then(|exchange| own_prices.get_key_value(&exchange.sku_id));
             if let Some(new_minor) = new.and_then(|(sku, price)| prices.sale_minor(line.line_id, (*sku, *price))) {
-                surcharges.insert(line.line_id, (new_minor - self.price_then_minor(&orders, line.line_id)?).max(0));
+                surcharges.insert(line.line_id, new_minor - self.price_then_minor(&orders, line.line_id)?);
             }
         }
         Ok(surcharges)

@@ -255,7 +255,11 @@ impl PurchaseSums {
             let price = price.filter(|price| !is_free || price.minor > old.price_minor);
             let mut new = price.map_or(old, |price| old.at_price(price.minor));
             if let Some(unit_minor) = ended.sale_surcharges_minor.get(&line.line_id) {
-                let surcharge_minor = old.with_tax(*unit_minor).saturating_mul(old.quantity.into());
+                let surcharge_minor = if *unit_minor < 0 {
+                    line.exchange.as_ref().map_or(0, |exchange| exchange.difference.minor.min(0))
+                } else {
+                    old.with_tax(*unit_minor).saturating_mul(old.quantity.into())
+                };
                 new.due_minor = new.due_minor.min(old.due_minor.saturating_add(surcharge_minor));
             }
             if let Some(sku) = other {

@@ -57,6 +57,18 @@ async fn sizes_with_one_sale_price_are_exchanged_for_nothing_during_and_after_th
     }
 }
 
+#[tokio::test]
+async fn an_exchange_for_another_price_of_the_same_sale_is_no_loss() {
+    for (large_minor, difference) in [(1_500, -595), (2_200, 238)] {
+        let (shop, small, large) = two_sizes().await;
+        shop.sale(&[(&small, 1, 2_000), (&large, 1, large_minor)]).await;
+        assert_eq!(exchange(&shop, &mut shipped(&shop, &small).await, &large).await, difference);
+
+        let losses = shop.bench.send(get("/api/v2/reports/losses")).await.expect(200);
+        assert_eq!(losses["totals"][0]["loss"], money(0), "{losses}");
+    }
+}
+
 // medusajs/medusa#2086
 #[tokio::test]
 async fn a_sale_price_does_not_pass_to_another_size_and_the_way_back_returns_the_difference() {
