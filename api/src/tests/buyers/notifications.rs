@@ -360,7 +360,7 @@ async fn a_new_tracking_number_is_sent_once_and_a_voided_parcel_is_not_announced
     let sent = shop.sent(&format!("order_no={order_no}&scene=order.shipped"), 2).await;
     let content = text(&shop.whole(&sent[0]).await["content"]["text"]);
     assert_eq!(sent.len(), 2);
-    assert!(content.contains("SF2222") && content.contains("has changed"), "{content}");
+    assert!(content.contains("SF2222") && content.contains("a new tracking number"), "{content}");
 }
 
 /// woocommerce-abandoned-cart #462: reminders of cancelled orders.

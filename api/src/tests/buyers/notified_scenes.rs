@@ -105,6 +105,7 @@ async fn staff_hear_of_an_appeal_and_the_buyer_of_all_that_an_exchange_needs() {
     assert!(approval.contains("enter their tracking number"), "{approval}");
     let (_, demand) = newest(&bench, "EMAIL", "order.payment_link", 1).await;
     assert!(demand.contains("7.50") && demand.contains("the replacement for") && !demand.contains("until"), "{demand}");
+    assert!(demand.contains("/o/") && !demand.contains("#ot_"), "{demand}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

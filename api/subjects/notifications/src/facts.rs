@@ -85,7 +85,9 @@ pub fn facts(
             order.map(|order| with_payment(api, &order, facts)).transpose()?
         }
         Scene::PaymentLink => {
-            let link = mail_links::link(api, view, message)?;
+            // A buyer's own exchange causes this message, so an account still needs its password.
+            let is_of_exchange = message.event_id.is_some() && order.as_ref().and_then(Order::replaces).is_some();
+            let link = if is_of_exchange { facts.link.take() } else { mail_links::link(api, view, message)? };
             let due = order.filter(|order| link.is_some() && order.pay_until_ms().is_some());
             due.map(|order| Variables { link, amount: order.amount_due(), deadline_ms: deadline_ms(&order), ..facts })
         }

@@ -10,6 +10,7 @@ use agora_domain::{
     calls::DEAD_LETTERS,
     document::{DocumentBody, DocumentId, DocumentRules, ListKey, state::parse_body},
     fulfilment::{Shipment, ShippingReport},
+    id::PrefixedId,
     messages::{Medium, Notification, NotificationStatus, OpsProblem, Scene},
     order::{Part, PaymentMethod},
     payments::{Payment, Reconciliation, ReconciliationStatus, Refund, RefundCause, Reversal},
@@ -19,6 +20,7 @@ use agora_domain::{
 use crate::{
     agents::{self, credits::CreditPeriods},
     demands::awaits_transfer,
+    missed::READ_MAX,
     remarks::NEW_NUMBER,
 };
 
@@ -261,6 +263,14 @@ fn of_document(
 
 /// A buyer who still waits for a parcel needs its new number. A voided parcel has none.
 fn of_correction(view: &ReadView, shipment: &Shipment, draft: Notification) -> ApiResult<Option<Notification>> {
+    // A message that waits for the waybill will have the number.
+    for id in view.document_ids::<Notification>(Notification::of_order(shipment.order_id), None, true).take(READ_MAX) {
+        let earlier = view.content::<Notification>(id?.uid())?;
+        if earlier.is_some_and(|earlier| earlier.about_id == draft.about_id && earlier.send_at > draft.send_at) {
+            return Ok(None);
+        }
+    }
+
     // The wrong number may have reported a delivery.
     let is_awaited = view.order(shipment.order_id)?.is_some_and(|order| {
         order.status().holds_stock() || matches!(order.status(), OrderStatus::Shipped | OrderStatus::Delivered)
