@@ -49,8 +49,9 @@ export const SkuLabel = ({ of, note, fault }) => html`
  * SKUs with their quantities: a cart, gifts, or the contents of a bundle.
  * @param {{ value: Units[], onInput: (next: Units[]) => void, shortages?: { sku_id: string, available: number }[],
  *   priced?: import('../types').QuoteLine[], beside?: (sku: StockLevel) => any, [more: string]: any }} props `beside` renders a further field of a row.
+ * With `hidesOwnPrices`, only the rows of `priced` have a price.
  */
-export function Quantities({ value, onInput, shortages = [], priced = [], beside, ...finder }) {
+export function Quantities({ value, onInput, shortages = [], priced = [], beside, hidesOwnPrices, ...finder }) {
   const skus = useSkus(value.map(line => line.sku_id));
   /** @param {number} at @param {number} quantity */
   const put = (at, quantity) => onInput(quantity ? value.with(at, { ...value[at], quantity }) : value.toSpliced(at, 1));
@@ -67,11 +68,12 @@ export function Quantities({ value, onInput, shortages = [], priced = [], beside
         ${value.map(({ sku_id, quantity }, at) => {
           const short = shortages.find(one => one.sku_id === sku_id);
           const line = priced.find(one => one.sku_id === sku_id && !one.gift);
+          const plainNote = hidesOwnPrices ? skus[sku_id]?.sku_code : undefined;
           return html`
             <li key=${sku_id}>
               <${SkuLabel}
                 of=${skus[sku_id]}
-                note=${line && `${money(line.unit_price)} · ${line.sku_code}`}
+                note=${line ? `${money(line.unit_price)} · ${line.sku_code}` : plainNote}
                 fault=${short && t('only {n} available', { n: short.available })}
               />
               ${skus[sku_id] && beside?.(skus[sku_id])}

@@ -57,7 +57,7 @@ function payments(order, methods = []) {
       path: 'confirm-payment',
       when: isDue,
       needs: 'wallets:write',
-      main: !!provider,
+      main: !!provider || (!!order.replaces && methods.includes('bank_transfer')),
       icon: 'banknote',
       label: t('Confirm payment'),
       note: t('Do this only when the money has arrived. It cannot be undone.'),
@@ -110,7 +110,8 @@ function payments(order, methods = []) {
       path: 'pay',
       // The carrier collects for a shipped order, until that is closed.
       when: isDue && (order.fulfilment_status === 'UNFULFILLED' || order.status === 'CLOSED'),
-      main: (order.payment_provider ?? (!order.manual && 'balance')) === 'balance' && order.status !== 'PAYING',
+      main:
+        (order.payment_provider ?? (!order.manual && !order.replaces && 'balance')) === 'balance' && order.status !== 'PAYING',
       icon: 'wallet',
       label: t('Pay from wallet'),
       note: t('The amount is taken from the customer’s wallet right away.'),

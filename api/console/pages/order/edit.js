@@ -69,7 +69,12 @@ export function EditOrder({ order, onClose }) {
       problem=${!after && latest}
       onRun=${save}
       onClose=${onClose}>
-      <${Quantities} ...${field('items', t('Add a product'))} shortages=${latest?.body?.details?.shortages} />
+      <${Quantities}
+        ...${field('items', t('Add a product'))}
+        shortages=${latest?.body?.details?.shortages}
+        priced=${values.reprice ? [] : order.lines}
+        hidesOwnPrices
+      />
       <div class="grid-2">
         <${Code} ...${field('coupon_codes', t('Coupon codes'))} />
         <${Optional}
@@ -115,7 +120,7 @@ export function AddItems({ order, onClose }) {
       problem=${!total && latest}
       onRun=${() => run(add, t('Items added'))}
       onClose=${onClose}>
-      <${Quantities} ...${field('items', t('Add a product'))} shortages=${latest?.body?.details?.shortages} />
+      <${Quantities} ...${field('items', t('Add a product'))} shortages=${latest?.body?.details?.shortages} hidesOwnPrices />
       ${total && html`
         <div role="status">
           <${Banner} text=${t('The buyer pays {amount} more, including tax and any further shipping.', { amount: money(total) })} />
