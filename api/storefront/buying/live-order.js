@@ -49,7 +49,7 @@ async function travelsAlone(addition) {
 async function read(known) {
   const order = await get(path, token, index);
   // A customer's session opens the linked orders, also if this one was opened with a token.
-  if (token && (order.adds_to || order.additions)) await resume();
+  if (token && (order.adds_to || order.additions || order.replaces)) await resume();
   // The order's own list omits the refunds of surplus payments, which only orders that went to a provider can have.
   const mayHaveRefunds = order.refunds || order.payments?.length || stepTo(order, 'PAYING');
   // A busy shop first shows the order without returns. A later read fails instead, so that it is repeated.

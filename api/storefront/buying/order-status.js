@@ -12,7 +12,7 @@ export const hasNoDelivery = order =>
   !order.history?.some((/** @type {any} */ step) => step.shipment);
 
 /** Whether a parcel without a number has a problem, such as one that was entered by mistake. @param {any} order */
-const isHeldUp = order =>
+export const isHeldUp = order =>
   order.parcels?.some((/** @type {any} */ parcel) => !parcel.tracking_no && parcel.tracking.status === 'EXCEPTION');
 
 /**

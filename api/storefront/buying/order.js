@@ -13,14 +13,14 @@ import { Invoices } from './billing.js';
 import { CaseRequest } from './case-request.js';
 import { CasePanel } from './case.js';
 import { load, mayOpen, path, paysOnly, stepTo, token, useLiveOrder } from './live-order.js';
-import { hasNoDelivery, statusOf } from './order-status.js';
+import { hasNoDelivery, isHeldUp, statusOf } from './order-status.js';
 import { Failure, Loaded, Notice, link, starter, useAction } from './page.js';
 import { Parcels, TrackingNo } from './parcels.js';
 import { Due } from './pay.js';
 import { lateTransferText, paymentMethod } from './payment.js';
 import { Refunds } from './refunds.js';
 
-/** A notice about an addition or its first order. @param {{ no: string, label: string, text: (string | false)[] }} props */
+/** A notice about another order of the same purchase. @param {{ no: string, label: string, text: (string | false)[] }} props */
 function LinkedOrder({ no, label, text }) {
   const sentences = [...text, !mayOpen(no) && t('It has a link of its own. Ask the shop if you don’t have it.')];
   return html`<${Notice} text=${sentences.filter(Boolean).join(' ')}>${mayOpen(no) && html`<a href=${link(`/o/${no}`)}>${label}</a>`}<//>`;
@@ -28,6 +28,7 @@ function LinkedOrder({ no, label, text }) {
 
 /** @param {{ order: any }} props */
 function Stages({ order }) {
+  if (isHeldUp(order)) return null;
   if (hasNoDelivery(order)) {
     const isNext = ['PAID', 'CONFIRMED'].includes(order.status) && !order.replaces && !order.awaited_stock?.length;
     return isNext && html`<${Notice} text=${t('There is no parcel to wait for. This page shows when we have fulfilled your order.')} />`;
@@ -150,14 +151,15 @@ function Order({ first, bank, transfers, cash, methods, regions, country, destin
         />
       `)}
       ${replaces && html`
-        <${Notice}
-          text=${
+        <${LinkedOrder}
+          no=${replaces.order_no}
+          label=${t('Original order')}
+          text=${[
             isUnshipped && !isCancelled
               ? t('We’ll ship this replacement when we have checked your return.')
-              : t('This order is the replacement in an exchange.')
-          }>
-          <a href=${link(`/o/${replaces.order_no}`)}>${t('Original order')}</a>
-        <//>
+              : t('This order is the replacement in an exchange.'),
+          ]}
+        />
       `}
       ${isCancelled ? (
         !order.refunds.length && html`<${Notice} text=${refundText(order)} />`
@@ -238,7 +240,7 @@ function Order({ first, bank, transfers, cash, methods, regions, country, destin
           `}
           <div class="btn-row">
             ${order.allowed_transitions.includes('COMPLETED') && !hasOpenCase(order) && !paysOnly() && html`
-              <button class="btn" data-kind="main" ...${act('confirm-receipt')}>
+              <button class="btn" data-kind=${isHeldUp(order) ? undefined : 'main'} ...${act('confirm-receipt')}>
                 ${t('I’ve received my order')}
               </button>
             `}
