@@ -49,6 +49,7 @@ const SLOW_NICE: i32 = 10;
 /// After work beside writes, a turn of the slow queue stays unused for this many times as long. A low
 /// priority alone still delays them, because each step of a write has to displace a running thread.
 const REST_FACTOR: u32 = 4;
+/// Maximum length of a rest, so that one long turn does not use up the patience of others.
 const REST_MAX: Duration = Duration::from_millis(250);
 
 /// A thread cannot raise its priority again, so the slow queue needs threads of its own.
