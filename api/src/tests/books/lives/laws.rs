@@ -93,6 +93,15 @@ fn assert_gifts_have_own_rates(order: &Order) {
     }
 }
 
+fn assert_growth_has_rate(order: &Order, points_per_yuan: i64) {
+    for (step, part) in &order.parts {
+        if let Part::Growth(points) = part {
+            let yuan = order.clone().at_version((*step).into()).payable().minor / 100;
+            assert_eq!(*points, (yuan * points_per_yuan).unsigned_abs(), "the order has lost its rate of growth");
+        }
+    }
+}
+
 impl RandomShop {
     /// woocommerce/woocommerce#61924: an order that ended unpaid was reported as a refund.
     pub(super) fn check_laws(&self, life: &Life, reported: &mut ReportedSales) {
@@ -126,6 +135,7 @@ impl RandomShop {
         }
         let counted: i64 = orders.iter().filter_map(|order| reported.counts.get(&order.id.0)).sum();
         assert_eq!(counted, i64::from(orders[0].is_paid()), "a purchase counts as one order");
+        assert_growth_has_rate(&orders[0], life.agreed_days);
         self.check_rewards(life, &orders);
     }
 }

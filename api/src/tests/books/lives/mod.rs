@@ -3,8 +3,11 @@
 //! `steps` has the actions, and what a buyer may gain by one and its reversal. `laws` has what holds after
 //! each of them. With `AGORA_LONG=1` there are 100,000 steps, in 2,000 shops. `AGORA_SEED=100..200` runs
 //! some shops, and `AGORA_SEED=7` one, with all its requests in the output.
+//!
+//! Some seeds also open the shop of `limits`, in which staff and agents meet the defaults of the setup.
 
 mod laws;
+mod limits;
 mod old_order;
 mod reports;
 mod rewards;
@@ -24,13 +27,17 @@ const PAYMENT_METHODS: [&str; 5] = ["balance", "mock", "cash_on_delivery", "bank
 const STEPS_PER_LIFE: u64 = 10;
 /// The difference between the lamp's price and its price for agents who buy two. No other SKU has one.
 const LAMP_CREDIT_MINOR: i64 = 4_000;
+/// Growth points from which a buyer has the level `GOLD`. No purchase earns as many.
+const GOLD_POINTS: u64 = 1_000_000;
 
 /// One in this number of shops ends with a reading of its reports, which needs a thread.
 const SHOPS_PER_READING: u64 = 10;
+/// One in this number of seeds tries the limits, which needs hashes of passwords.
+const SEEDS_PER_TRIAL: u64 = 20;
 
 static SEEDS: LazyLock<Range<u64>> = LazyLock::new(|| {
     let is_long = std::env::var("AGORA_LONG").is_ok_and(|value| value == "1");
-    let shops = if is_long { 100_000 / (PAYMENT_METHODS.len() as u64 * STEPS_PER_LIFE) } else { 7 };
+    let shops = if is_long { 100_000 / (PAYMENT_METHODS.len() as u64 * STEPS_PER_LIFE) } else { 8 };
     let Ok(given) = std::env::var("AGORA_SEED") else { return 0..shops };
 
     let mut bounds = given.split("..").map(|bound| bound.parse::<u64>().unwrap());
@@ -42,12 +49,25 @@ fn is_one_shop() -> bool {
     SEEDS.end - SEEDS.start == 1
 }
 
+struct Dice(Cell<u64>);
+
+impl Dice {
+    fn below(&self, limit: usize) -> usize {
+        self.0.set(self.0.get().wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407));
+        (self.0.get() >> 33) as usize % limit
+    }
+
+    fn pick<T: Clone>(&self, values: &[T]) -> T {
+        values[self.below(values.len())].clone()
+    }
+}
+
 /// Two variants of one product, which buyers exchange for each other.
 type SkuPair = [String; 2];
 
 struct RandomShop {
     bench: Bench,
-    dice: Cell<u64>,
+    dice: Dice,
     /// They have the reduced rate, and their prices change.
     teas: SkuPair,
     /// They cost 30.00 and 35.00, or both 20.00 while their sale runs.
@@ -56,6 +76,8 @@ struct RandomShop {
     lamps: SkuPair,
     /// The second category of these three products.
     category: String,
+    /// A category with a promotion. Like the level `GOLD`, it has members only during an edit.
+    clearance: String,
     agent: String,
     /// The only channel for withdrawals, and the key that approves them.
     channel: &'static str,
@@ -149,6 +171,10 @@ impl RandomShop {
         )
         .await;
 
+        let (_, clearance) = create("categories", json!({"name": "Clearance"})).await;
+        create("promotions", rules::promotion(json!({"code": "CLEAR", "scope": {"category_ids": [clearance]}}))).await;
+        create("promotions", rules::promotion(json!({"code": "GOLD", "customer_levels": ["GOLD"]}))).await;
+
         let template = merge([json!({"code": "POST", "by": "QUANTITY", "tax_like_goods": true}), fee(524)]);
         let (shipping_template, id) = create("shipping-templates", template).await;
         let (_, shipping_method) = create("shipping-methods", json!({"code": "POST", "template_id": id})).await;
@@ -157,11 +183,12 @@ impl RandomShop {
         offers.extend([gift, percent, coupon]);
         Self {
             bench,
-            dice: Cell::new(seed),
+            dice: Dice(Cell::new(seed)),
             teas,
             shirts,
             lamps,
             category,
+            clearance,
             agent,
             channel,
             reviewer,
@@ -173,12 +200,11 @@ impl RandomShop {
     }
 
     fn below(&self, limit: usize) -> usize {
-        self.dice.set(self.dice.get().wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407));
-        (self.dice.get() >> 33) as usize % limit
+        self.dice.below(limit)
     }
 
     fn pick<T: Clone>(&self, values: &[T]) -> T {
-        values[self.below(values.len())].clone()
+        self.dice.pick(values)
     }
 
     fn rows(&self) -> ReadView {
@@ -194,16 +220,20 @@ impl RandomShop {
         self.bench.send(get(&format!("/api/v2/{path}"))).await.expect(200)
     }
 
-    /// Returns `None` if a rule of the shop refuses the request.
     async fn attempt(&self, path: &str, body: Value) -> Option<Value> {
-        let got = self.bench.write(post(&format!("/api/v2/{path}"), body.clone())).await;
-        let answer = got.json();
-        if is_one_shop() {
-            println!("{path} {body}: {} {}", got.status, answer["detail"].as_str().unwrap_or_default());
-        }
-        assert!(got.status < 300 || matches!(got.status, 402 | 409 | 422), "{answer}");
-        (got.status < 300).then_some(answer)
+        attempt(&self.bench, SHOP_KEY, path, body).await
     }
+}
+
+/// Returns `None` if a rule of the shop refuses the request.
+async fn attempt(bench: &Bench, token: &str, path: &str, body: Value) -> Option<Value> {
+    let got = bench.write(sign_in::with(post(&format!("/api/v2/{path}"), body.clone()), token)).await;
+    let answer = got.json();
+    if is_one_shop() {
+        println!("{path} {body}: {} {}", got.status, answer["detail"].as_str().unwrap_or_default());
+    }
+    assert!(got.status < 300 || matches!(got.status, 402 | 409 | 422), "{answer}");
+    (got.status < 300).then_some(answer)
 }
 
 async fn change(bench: &Bench, method: Method, path: &str, body: Value) {
@@ -213,14 +243,26 @@ async fn change(bench: &Bench, method: Method, path: &str, body: Value) {
     bench.write(ask(method, path).json(&body).header("if-match", "*")).await.expect(200);
 }
 
+/// Sets the times that buyers have, and as many growth points for each yuan.
 async fn grant_days(bench: &Bench, days: i64) {
     let span = format!("{days}d");
-    change(bench, Method::PATCH, "/api/v2/config/aftersales", json!({"return_window": span})).await;
+    let times = json!({"return_window": span, "return_within": span});
+    let levels = json!({"growth_per_unit": days, "levels": gold_from(GOLD_POINTS)});
+    change(bench, Method::PATCH, "/api/v2/config/levels", levels).await;
+    change(bench, Method::PATCH, "/api/v2/config/aftersales", times).await;
     change(bench, Method::PATCH, "/api/v2/config/checkout", json!({"confirm_overtime": span})).await;
 }
 
 async fn new_agent(bench: &Bench, account: &str) -> String {
     text(&bench.write(post("/api/v2/agents", json!({"customer_id": account, "tier": "A"}))).await.expect(201)["id"])
+}
+
+fn time_of(value: &Value) -> Option<i64> {
+    serde_json::from_value::<Timestamp>(value.clone()).ok().map(Timestamp::ms)
+}
+
+fn gold_from(points: u64) -> Value {
+    json!([{"code": "GOLD", "name": "Gold", "min_growth": points}])
 }
 
 fn tax_rates(standard_ppm: u32) -> Value {
@@ -267,8 +309,14 @@ async fn live(seed: u64) -> BTreeSet<steps::Action> {
     }
     if seed.is_multiple_of(SHOPS_PER_READING) {
         shop.check_reports(&reported).await;
+        Box::pin(shop.misbook_and_undo()).await;
     }
     granted
+}
+
+/// The jobs of a shop end with its runtime.
+fn runtime(is_paused: bool) -> tokio::runtime::Runtime {
+    tokio::runtime::Builder::new_current_thread().enable_all().start_paused(is_paused).build().unwrap()
 }
 
 #[test]
@@ -277,10 +325,10 @@ fn the_books_agree_and_nobody_is_ahead_after_every_step() {
     let mut failed = Vec::new();
     for seed in SEEDS.clone() {
         let lived = catch_unwind(|| {
-            // The jobs of a shop end with its runtime.
-            let runtime =
-                tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build().unwrap();
-            runtime.block_on(Box::pin(live(seed)))
+            if seed % SEEDS_PER_TRIAL == 1 {
+                runtime(false).block_on(Box::pin(limits::try_limits(seed)));
+            }
+            runtime(true).block_on(Box::pin(live(seed)))
         });
         if lived.is_err() {
             println!("AGORA_SEED={seed} has failed");

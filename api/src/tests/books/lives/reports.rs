@@ -1,6 +1,13 @@
-//! At the end of a shop's lives, its reports show the sales that the laws have followed.
+//! At the end of a shop's lives, its reports show the sales that the laws have followed, and the
+//! nightly check finds amounts that only the ledger or only the invoices have.
 
-use agora_domain::SkuId;
+use agora_api_base::documents::own_writes::{accepted, write_once};
+use agora_domain::{
+    Command, SkuId,
+    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    invoices::{Invoice, InvoiceType},
+};
+use tokio::time::Instant;
 
 use super::{laws::ReportedSales, *};
 
@@ -48,12 +55,49 @@ impl RandomShop {
             assert_eq!(minor(&week["figures"]["revenue"]), reported.all.total_sales(), "the live revenue");
         }
 
+        assert_eq!(self.violated_rules().await, [""; 0]);
+    }
+
+    /// Adds a random amount to the revenue and to an order's invoices, as faulty flows would.
+    pub(super) async fn misbook_and_undo(&self) {
+        let buyer = self.bench.account(10_000).await;
+        let number = text(&self.bench.place(&buyer, &[(&self.teas[0], 1)]).await.expect(201)["order_no"]);
+        self.attempt(&format!("orders/{number}/pay"), json!({"provider": "balance"})).await.unwrap();
+        self.attempt(&format!("orders/{number}/ship"), json!({})).await.unwrap();
+        sleep(Duration::from_secs(1)).await;
+        let order = self.orders(AccountId::parse_prefixed(&buyer).unwrap()).remove(0);
+        let (_, issued) = self.rows().latest::<Invoice>(Invoice::of_order(order.id)).unwrap().unwrap();
+
+        let stray_minor = self.pick(&[1, 99, 333]);
+        let stray =
+            Invoice { gross_minor: stray_minor, tax_minor: stray_minor, order_version: order.version(), ..issued };
+        self.store(&stray).await;
+        book_revenue(&self.bench, stray_minor).await;
+        let expected = ["INVOICE_TAX", "INVOICE_TOTAL", "REPORTED_SALES", "REVENUE"];
+        assert_eq!(self.violated_rules().await, expected, "the check compares invoices, ledger and reports");
+
+        self.store(&Invoice { kind: InvoiceType::CreditNote, ..stray }).await;
+        book_revenue(&self.bench, -stray_minor).await;
+    }
+
+    async fn store(&self, paper: &Invoice) {
+        let operation = DocumentOperation::Create(json!(paper).to_string());
+        let request = DocumentRequest { kind: Invoice::KIND.number, id: None, if_version: None, operation };
+        let write = write_once(&self.bench.state, Command::Documents(vec![request]));
+        let answer = self.bench.state.shop.submit(write, Instant::now() + Duration::from_secs(30)).await.unwrap();
+        assert!(accepted(answer).is_ok());
+    }
+
+    /// Runs the nightly check, and returns the rules of its differences in alphabetical order.
+    async fn violated_rules(&self) -> Vec<String> {
         // By the paused clock, a check hardly waits for the facts.
         for _ in 0..20 {
             let result = check(&self.bench).await["result"].take();
-            assert_eq!(result["difference_count"], 0, "{result}");
             if result["reports_compared"] == true {
-                return;
+                let differences = result["differences"].as_array().unwrap();
+                let mut rules: Vec<_> = differences.iter().map(|one| text(&one["rule"])).collect();
+                rules.sort_unstable();
+                return rules;
             }
         }
         panic!("no check has compared the reports");

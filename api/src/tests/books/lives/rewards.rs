@@ -40,12 +40,19 @@ impl RandomShop {
         placed
     }
 
-    /// `case` returns one unit of a line. An agent who keeps one of two lamps keeps the price for two.
-    pub(super) fn check_quantity_price(&self, order: &Order, line_id: usize, case: &Value) {
-        let price_minor = order.agent_price(line_id as u32).map(|price| price.minor);
-        let has_pair = order.lines[line_id - 1].quantity == 2 && order.line_progress()[line_id - 1].free(true) == 2;
+    /// Previews the return of one of two lamps, after which an agent keeps the price for two.
+    pub(super) async fn check_quantity_price(&self, order: &Order) {
         let is_untouched = order.refunds().next().is_none() && order.cases().is_empty();
-        if price_minor == Some(10_000 - LAMP_CREDIT_MINOR) && has_pair && is_untouched {
+        for ((line, units), line_id) in order.lines.iter().zip(order.line_progress()).zip(1..) {
+            let price_minor = order.agent_price(line_id).map(|price| price.minor);
+            let has_pair = line.quantity == 2 && units.free(true) == 2;
+            if price_minor != Some(10_000 - LAMP_CREDIT_MINOR) || !has_pair || !is_untouched {
+                continue;
+            }
+
+            let lines = json!([{"line_id": line_id, "quantity": 1}]);
+            let case = json!({"order_no": order.id.number(), "type": "RETURN_REFUND", "reason": "Dim", "lines": lines});
+            let Some(case) = self.attempt("aftersales?dry_run=true", case).await else { continue };
             let flags = case["flags"].as_array().unwrap();
             assert!(flags.contains(&json!("THRESHOLD_LOST")), "a lost quantity price has the flags {flags:?}");
         }
@@ -101,6 +108,8 @@ impl RandomShop {
             more_minor <= warning["amount"].as_i64().unwrap_or(0),
             "{more_minor} is lost, and the case said {warning}"
         );
+        let has_flag = case["flags"].to_string().contains("COMMISSION_PAID_OUT");
+        assert!(more_minor <= 0 || has_flag, "{more_minor} is lost, and the case has no flag");
         refunded
     }
 

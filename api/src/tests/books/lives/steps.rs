@@ -1,7 +1,8 @@
 //! The actions of a life. Those with a reversal assert that the buyer gains nothing by both.
 
 use agora_domain::{
-    OrderStatus,
+    OrderStatus, SkuId,
+    catalogue::Product,
     order::{Part, PaymentMethod},
 };
 
@@ -60,10 +61,6 @@ fn of_order(order: &Order, fields: Value) -> Value {
 
 fn address() -> Value {
     json!({"country": "CN", "name": "Ada", "line1": "Lake Road 1"})
-}
-
-fn time_of(value: &Value) -> Option<i64> {
-    serde_json::from_value::<Timestamp>(value.clone()).ok().map(Timestamp::ms)
 }
 
 fn is_first(order: &Order) -> bool {
@@ -127,7 +124,7 @@ impl RandomShop {
         let answer = match action {
             Pay => self.pay(order).await,
             Edit | EditConfirmed | Move if !has_revisions_left(order) => None,
-            Edit | EditConfirmed => self.edit_and_undo(order).await,
+            Edit | EditConfirmed => Box::pin(self.edit_with_new_offer(order)).await,
             Move => self.move_and_undo(order).await,
             Add => self.add(order).await,
             Remove => self.act(order, "lines:remove", unit).await,
@@ -136,8 +133,9 @@ impl RandomShop {
                 self.attempt("shipments", of_order(order, merge([unit, json!({"carrier": "manual"})]))).await
             }
             Ship => self.ship(life, order).await,
+            Refund if self.below(3) == 0 => self.refund_in_instalments(order, &amount).await,
             Refund => {
-                let scope = self.pick(&[unit.clone(), unit, json!({"amount": amount}), json!({"shipping": true})]);
+                let scope = self.pick(&[unit.clone(), unit, json!({"shipping": true})]);
                 self.attempt("refunds", of_order(order, scope)).await
             }
             RefundAllUnits => {
@@ -154,10 +152,9 @@ impl RandomShop {
                     json!({"provider_ref": "dp", "status": status, "amount": self.pick(&[amount, Value::Null])});
                 self.attempt(&format!("payments/{}/reversals", text(&payments["data"][0]["pay_no"])), report).await
             }
-            Exchange => Box::pin(self.exchange_and_undo(order, line_id)).await,
+            Exchange => Box::pin(self.exchange_and_undo(life, order, line_id)).await,
             Return => {
-                let case = self.send_back(order, "RETURN_REFUND", unit).await?;
-                self.check_quantity_price(order, line_id, &case);
+                let case = self.send_back(life, order, "RETURN_REFUND", unit).await?;
                 self.refund_case(life, &case).await
             }
             Complete => self.complete(life, order).await,
@@ -209,10 +206,25 @@ impl RandomShop {
         }
     }
 
+    /// Each instalment takes a part of the shipping fee, so roundings can add up.
+    async fn refund_in_instalments(&self, order: &Order, amount: &Value) -> Option<Value> {
+        let mut granted = None;
+        for _ in 0..=self.below(4) {
+            granted = self.attempt("refunds", of_order(order, json!({"amount": amount}))).await.or(granted);
+        }
+        granted
+    }
+
     async fn add(&self, order: &Order) -> Option<Value> {
         let added = self.act(order, "lines:add", json!({"items": items(&[(&self.teas[0], 1)])})).await?;
         let addition = self.orders(order.account).pop()?;
         assert_eq!(addition.bill()?.shipping_minor(), 0, "one parcel costs two fees");
+
+        if OrderStatus::TO_SHIP.contains(&addition.status()) {
+            self.act(order, "hold", json!({})).await?;
+            assert_eq!(self.orders(order.account).pop()?.status(), OrderStatus::OnHold, "an addition shares a hold");
+            self.act(order, "release", json!({})).await?;
+        }
         Some(added)
     }
 
@@ -221,6 +233,7 @@ impl RandomShop {
         if let Some(confirm_ms) = time_of(&shipped["deadlines"]["confirm_at"]).filter(|_| is_first(order)) {
             assert_eq!((confirm_ms - order.created_ms()) / DAY_MS, life.agreed_days, "the order has lost its deadline");
         }
+        self.check_quantity_price(&self.rows().order(order.id).unwrap()?).await;
         Some(shipped)
     }
 
@@ -258,6 +271,22 @@ impl RandomShop {
         self.act(order, "address", json!({"address": address()})).await
     }
 
+    /// Edits an order, at times while its buyer or its goods qualify for a promotion that it did not get.
+    async fn edit_with_new_offer(&self, order: &Order) -> Option<Value> {
+        let product = self.rows().product_of(order.lines[0].sku).unwrap()?;
+        let categories = self.rows().content::<Product>(product.uid()).unwrap()?.category_ids;
+        let (path, field, before, during) = match self.below(4) {
+            0 => ("/api/v2/config/levels".to_owned(), "levels", gold_from(GOLD_POINTS), gold_from(0)),
+            1 => (format!("/api/v2/products/{product}"), "category_ids", json!(categories), json!([self.clearance])),
+            _ => return self.edit_and_undo(order).await,
+        };
+
+        change(&self.bench, Method::PATCH, &path, json!({field: during})).await;
+        let undone = self.edit_and_undo(order).await;
+        change(&self.bench, Method::PATCH, &path, json!({field: before})).await;
+        undone
+    }
+
     /// Adds a unit and removes it again, whatever the rules have become.
     async fn edit_and_undo(&self, order: &Order) -> Option<Value> {
         let purchased = order.bill()?.lines.iter().filter(|line| !line.gift);
@@ -280,7 +309,7 @@ impl RandomShop {
         Some(undone)
     }
 
-    async fn exchange_and_undo(&self, order: &Order, line_id: usize) -> Option<Value> {
+    async fn exchange_and_undo(&self, life: &Life, order: &Order, line_id: usize) -> Option<Value> {
         let own = order.lines[line_id - 1].sku.to_string();
         let pair = [&self.teas, &self.shirts, &self.lamps].into_iter().find(|pair| pair.contains(&own))?;
         let other = pair.iter().find(|sku| **sku != own)?;
@@ -289,16 +318,20 @@ impl RandomShop {
         let history = self.rows().order_with_originals(order.id).unwrap();
         let price_minor = self.rows().price_then_minor(&history, line_id as u32).unwrap();
 
-        let case = self.exchange(order, line_id, other).await?;
+        let case = self.exchange(life, order, line_id, other).await?;
         let is_from_sale = pair == &self.shirts
             && history.last()?.bill()?.lines.iter().any(|line| line.price_list.as_deref() == Some("SALE"));
         if is_from_sale || pair == &self.lamps {
             assert_eq!(spent(), before_minor, "an exchange at the same price has moved money");
         }
 
+        if pair == &self.teas && is_first(order) && self.below(3) == 0 {
+            return Box::pin(self.exchange_at_equal_prices(life, &own, other)).await.or(Some(case));
+        }
+
         let replacement = self.orders(order.account).pop()?;
         self.change_rule().await;
-        if self.below(2) == 0 && self.exchange(&replacement, 1, &own).await.is_some() {
+        if self.below(2) == 0 && self.exchange(life, &replacement, 1, &own).await.is_some() {
             // A return and a new order would give the buyer a lower price too. The way back to the first SKU does not.
             let quote = post("/api/v2/quotes", json!({"items": items(&[(&own, 1)])}));
             let quoted = self.bench.write(quote).await.expect(200);
@@ -310,19 +343,38 @@ impl RandomShop {
         Some(case)
     }
 
-    async fn exchange(&self, order: &Order, line_id: usize, sku: &str) -> Option<Value> {
+    /// Gives the `purchased` SKU the price of its replacement, and exchanges that one back and forth.
+    async fn exchange_at_equal_prices(&self, life: &Life, purchased: &str, replacement: &str) -> Option<Value> {
+        let price = self.rows().sku(SkuId::parse_prefixed(replacement).unwrap()).unwrap()?.terms.price;
+        let path = format!("/api/v2/skus/{purchased}");
+        change(&self.bench, Method::PATCH, &path, json!({"price": money(price.minor)})).await;
+        let before_minor = spent_minor(&self.orders(life.buyer));
+
+        self.exchange(life, &self.orders(life.buyer).pop()?, 1, purchased).await?;
+        let case = self.exchange(life, &self.orders(life.buyer).pop()?, 1, replacement).await?;
+        let gain_minor = before_minor - spent_minor(&self.orders(life.buyer));
+        assert!(gain_minor <= 0, "exchanges at equal prices have earned the buyer {gain_minor}");
+        Some(case)
+    }
+
+    async fn exchange(&self, life: &Life, order: &Order, line_id: usize, sku: &str) -> Option<Value> {
         let unit = json!({"lines": [{"line_id": line_id, "quantity": 1, "exchange_sku_id": sku}]});
-        let case = self.send_back(order, "EXCHANGE", unit).await?;
+        let case = self.send_back(life, order, "EXCHANGE", unit).await?;
         self.attempt(&format!("orders/{}/pay", case["replacement_order_no"].as_str()?), json!({"provider": "balance"}))
             .await;
         self.attempt(&format!("aftersales/{}/ship-replacement", text(&case["id"])), json!({"carrier": "manual"})).await
     }
 
     /// Returns the case after its inspection.
-    async fn send_back(&self, order: &Order, kind: &str, units: Value) -> Option<Value> {
+    async fn send_back(&self, life: &Life, order: &Order, kind: &str, units: Value) -> Option<Value> {
         let request = of_order(order, merge([json!({"type": kind, "reason": "Too small"}), units]));
         let path = format!("aftersales/{}", text(&self.attempt("aftersales", request).await?["id"]));
-        self.attempt(&format!("{path}/approve"), json!({})).await?;
+        let approved = self.attempt(&format!("{path}/approve"), json!({})).await?;
+        if approved["status"] == "AWAITING_RETURN" && is_first(order) {
+            let days = (time_of(&approved["deadline"]).unwrap() - order.created_ms()) / DAY_MS;
+            assert!(days >= life.agreed_days, "the buyer has only {days} days to send the goods");
+        }
+
         self.attempt(&format!("{path}/receive"), json!({})).await?;
         self.attempt(&format!("{path}/inspect"), json!({"disposition": "GOOD"})).await
     }
