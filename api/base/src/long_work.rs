@@ -10,7 +10,10 @@ use std::{
     hash::{BuildHasher, RandomState},
     net::IpAddr,
     num::NonZero,
-    sync::{Arc, LazyLock, OnceLock},
+    sync::{
+        Arc, LazyLock, OnceLock,
+        atomic::{AtomicU64, Ordering},
+    },
     task::{Context, Poll, Wake, Waker},
     thread::available_parallelism,
     time::Duration,
@@ -49,6 +52,8 @@ const SLOW_NICE: i32 = 10;
 /// After work beside writes, a turn of the slow queue stays unused for this many times as long. A low
 /// priority alone still delays them, because each step of a write has to displace a running thread.
 const REST_FACTOR: u32 = 4;
+/// Estimate of the processor time that the request of a turn takes on other threads.
+const TURN_OVERHEAD: Duration = Duration::from_millis(1);
 /// Maximum length of a rest, so that one long turn does not use up the patience of others.
 const REST_MAX: Duration = Duration::from_millis(250);
 
@@ -74,6 +79,8 @@ struct WorkQueues {
     slow: Arc<Semaphore>,
     /// A network has one place in the slow queue, however many requests it sends. Its hash selects the place.
     slow_places: [Mutex<()>; SLOW_PLACES],
+    /// The applied index at the end of the last slow turn.
+    slow_index: AtomicU64,
     hasher: RandomState,
     paced: Semaphore,
 }
@@ -87,6 +94,7 @@ impl Part for WorkQueues {
             ordinary: Arc::new(Semaphore::new(TURNS_MAX)),
             slow: Arc::new(Semaphore::new(slow_turns)),
             slow_places: std::array::from_fn(|_| Mutex::default()),
+            slow_index: AtomicU64::new(0),
             hasher: RandomState::new(),
             paced: Semaphore::new(1),
         }
@@ -142,8 +150,6 @@ impl WorkTurn {
     pub async fn run<T: Send + 'static>(self, work: impl FnOnce() -> T + Send + 'static) -> ApiResult<T> {
         let Some((permit, threads)) = self.place else { return Ok(work()) };
         let running = threads.spawn_blocking(move || {
-            let applied = self.api.shop.feed_wake();
-            let index = *applied.borrow();
             let started = thread_time();
             HAS_TURN.set(true);
             let result = work();
@@ -151,14 +157,24 @@ impl WorkTurn {
 
             let used = thread_time() - started;
             self.api.limits.charge_work(self.network, used);
-
-            let is_slow = Arc::ptr_eq(permit.semaphore(), &self.api.part::<WorkQueues>().slow);
-            if is_slow && *applied.borrow() != index {
-                tokio::spawn(sleep(REST_MAX.min(used * REST_FACTOR)).map(move |()| drop(permit)));
-            }
+            release(&self.api, permit, used);
             result
         });
         running.await.map_err(Problem::storage)
+    }
+}
+
+/// Ends a turn. One of the slow queue rests first, if there were writes since the previous one.
+fn release(api: &ApiState, permit: OwnedSemaphorePermit, used: Duration) {
+    let queues = api.part::<WorkQueues>();
+    if !Arc::ptr_eq(permit.semaphore(), &queues.slow) {
+        return;
+    }
+
+    let index = *api.shop.feed_wake().borrow();
+    if queues.slow_index.swap(index, Ordering::Relaxed) != index {
+        let rest = REST_MAX.min((used + TURN_OVERHEAD) * REST_FACTOR);
+        tokio::spawn(sleep(rest).map(move |()| drop(permit)));
     }
 }
 

@@ -9,7 +9,6 @@ use futures_util::{
     stream,
 };
 use rustix::time::{ClockId, clock_gettime};
-use tokio::sync::oneshot;
 
 use super::*;
 
@@ -100,22 +99,15 @@ async fn the_slow_queue_rests_after_work_beside_a_write() {
     let has_two_turns = thread::available_parallelism().unwrap().get() >= 4;
     let _other = if has_two_turns { Some(turn(&bench, GREEDY).await) } else { None };
 
-    let (begin, began) = oneshot::channel();
-    let (write, written) = oneshot::channel();
-    let work = tokio::spawn(turn(&bench, GREEDY).await.run(move || {
+    bench.sku("TEA", 100, 1).await;
+    let work = || {
         let used = || Duration::try_from(clock_gettime(ClockId::ThreadCPUTime)).unwrap();
         let until = used() + Duration::from_millis(25);
         while used() < until {}
-
-        begin.send(()).unwrap();
-        written.blocking_recv().unwrap();
         std::time::Instant::now()
-    }));
-    began.await.unwrap();
-    bench.sku("TEA", 100, 1).await;
-    write.send(()).unwrap();
+    };
 
-    let ended = work.await.unwrap().unwrap();
+    let ended = turn(&bench, GREEDY).await.run(work).await.unwrap();
     turn(&bench, GREEDY).await;
     assert!(ended.elapsed() >= Duration::from_millis(100));
 }
