@@ -48,7 +48,7 @@ pub fn check(data: &RunData) -> Checked {
     let feed = longest_feed(data);
     let floor = Floor::new(&data.calls);
     let requests = Requests::new(operations(&data.calls), &mut report);
-    let world = replay(feed, &requests, &Floor::of_leaders(&data.calls), &mut report);
+    let world = replay(&data.run, feed, &requests, &Floor::of_leaders(&data.calls), &mut report);
     log_time::check(data, feed, &requests.all, &floor, &mut report);
     report.figure("events", feed.len() as f64);
     report.figure("transactions", f64::from(world.timeline.last()));

@@ -26,11 +26,11 @@ mod warehouse;
 
 use std::collections::HashMap;
 
-use agora_history::{Answer, FeedEvent, NodeFinals, Op, Operation, Refusal};
+use agora_history::{Answer, FeedEvent, NodeFinals, Op, Operation, Refusal, Run};
 
 use crate::report::Report;
 
-fn subjects<'a>(requests: &[Operation<'a>]) -> Vec<Box<dyn Subject<'a> + 'a>> {
+fn subjects<'a>(run: &Run, requests: &[Operation<'a>]) -> Vec<Box<dyn Subject<'a> + 'a>> {
     if requests.iter().any(|operation| matches!(operation.request, Op::Warehouse(_))) {
         return vec![Box::new(warehouse::Warehouse::default())];
     }
@@ -41,7 +41,7 @@ fn subjects<'a>(requests: &[Operation<'a>]) -> Vec<Box<dyn Subject<'a> + 'a>> {
         return vec![Box::new(books::Books::default())];
     }
     vec![
-        Box::new(trade::Trade::default()),
+        Box::new(trade::Trade::new(run.settings.contains_key(Run::UPGRADING))),
         Box::new(categories::Categories::default()),
         Box::new(settings::Settings::default()),
         Box::new(api_keys::ApiKeys::default()),
@@ -206,9 +206,9 @@ pub(crate) struct World<'a> {
 }
 
 impl<'a> World<'a> {
-    fn new(requests: &[Operation<'a>]) -> Self {
+    fn new(run: &Run, requests: &[Operation<'a>]) -> Self {
         let timeline = Timeline { indexes: vec![0], places: HashMap::new() };
-        World { timeline, subjects: subjects(requests), end_ms: 0 }
+        World { timeline, subjects: subjects(run, requests), end_ms: 0 }
     }
 }
 

@@ -43,6 +43,11 @@ pub struct Run {
     pub settings: BTreeMap<String, String>,
 }
 
+impl Run {
+    /// The setting that exists if the cluster has the feature level of the last release.
+    pub const UPGRADING: &str = "upgrading";
+}
+
 /// An attempt of a client at one node. Attempts with the same key and body share `op`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Call {

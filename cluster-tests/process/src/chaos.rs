@@ -148,14 +148,14 @@ impl Loads {
         kinds.map(|kind| Ok(load((kind?, 10, 5)))).collect::<Result<_, _>>().map(Loads::Mixed)
     }
 
-    /// Returns whether the last release cannot create the cluster, because its feature level lacks
-    /// rules that the checkers expect, such as the release of a purchase limit. N14 is then a rolling restart.
+    /// Returns whether the last release cannot create the cluster, because its feature level has no
+    /// disputes, corrected orders, actors or agents. N14 is then a rolling restart.
     fn need_newest_level(&self) -> bool {
         let loads = match self {
             Loads::Promise(promise) => &(promise.loads)(Size::Simulation),
             Loads::Mixed(loads) => loads,
         };
-        loads.iter().any(|load| matches!(load.kind, Kind::Selling | Kind::ApiKeys | Kind::Books | Kind::Agents))
+        loads.iter().any(|load| matches!(load.kind, Kind::ApiKeys | Kind::Books | Kind::Agents))
     }
 
     fn overrides(&self) -> Overrides {
@@ -399,7 +399,7 @@ impl Batch<'_> {
         let run_dir = cluster.dir().to_owned();
         let closed = tokio::task::spawn_blocking(move || (cluster.exits(), cluster.bug_reports()));
         let (left, bug_reports) = closed.await.map_err(|error| error.to_string())?;
-        let (data, broken) = match ended {
+        let (mut data, broken) = match ended {
             Ok(data) => (data, None),
             Err(failed) => {
                 let error = format!("{}: {}", failed.phase, failed.why);
@@ -407,6 +407,7 @@ impl Batch<'_> {
                 (*failed.data, Some(error))
             }
         };
+        data.run.settings.extend(self.other().map(|_| (agora_history::Run::UPGRADING.to_owned(), true.to_string())));
         let judged = tokio::task::spawn_blocking(move || -> (Vec<Checked>, RunData) {
             (agora_checkers::all().into_iter().map(|checker| checker(&data)).collect(), data)
         });

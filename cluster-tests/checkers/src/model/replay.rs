@@ -3,7 +3,7 @@
 
 use std::collections::HashMap;
 
-use agora_history::{FeedEvent, Operation, Outcome};
+use agora_history::{FeedEvent, Operation, Outcome, Run};
 
 use super::{Transaction, Window, World, floor::Floor, log_time::time_ms};
 use crate::{
@@ -39,12 +39,14 @@ impl<'a> Requests<'a> {
 
 /// Replays the whole feed.
 pub(crate) fn replay<'a>(
+    run: &Run,
     feed: &'a [FeedEvent],
     requests: &Requests<'a>,
     applied: &Floor,
     report: &mut Report,
 ) -> World<'a> {
-    let mut replay = Replay { world: World::new(&requests.all), requests, applied, report, last: (0, 0), time_ms: 0 };
+    let mut replay =
+        Replay { world: World::new(run, &requests.all), requests, applied, report, last: (0, 0), time_ms: 0 };
     let mut from = 0;
     while from < feed.len() {
         let to = transaction_end(feed, from);

@@ -100,9 +100,15 @@ pub(super) struct Trade<'a> {
     /// Time after which an unpaid order expires, equal for all orders of a run.
     ttl_ms: Option<u64>,
     shortages: writes::Shortages,
+    /// Until the upgrade from release 0.8 is finished, a cancelled paid order keeps its purchase limits.
+    is_upgrading: bool,
 }
 
 impl<'a> Trade<'a> {
+    pub(super) fn new(is_upgrading: bool) -> Self {
+        Self { is_upgrading, ..Self::default() }
+    }
+
     /// Returns an order, and its id as the feed has it.
     fn order(&self, id: &str) -> Result<(&'a str, &Order<'a>), String> {
         let (id, order) = self.orders.get_key_value(id).ok_or("there is no such order")?;

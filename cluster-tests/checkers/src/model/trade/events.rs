@@ -157,7 +157,7 @@ impl<'a> Trade<'a> {
                 if (from, to) == (Status::Created, Status::Cancelled) {
                     self.selling.release(order, place);
                 }
-                if from == Status::Paid && matches!(to, Status::Cancelled | Status::Refunding) {
+                if from == Status::Paid && matches!(to, Status::Cancelled | Status::Refunding) && !self.is_upgrading {
                     self.selling.release_purchases(order, place);
                 }
                 self.books.change(known, |known| known.steps.push(Step { status: to, place, index: event.index }));
