@@ -528,7 +528,7 @@ fn domain_and_apply_are_pure() {
         for (path, text) in sources(folder).into_iter().filter(|(path, _)| of_node(path)) {
             let text = text.split("#[cfg(test)]").next().unwrap_or_default();
             // A deserializer must name all of serde's types. This list computes nothing.
-            let code = code(text).replace("u64 f32 f64 char", "");
+            let code = code(text).replace("f32 f64 char", "");
             let looks_up_only = looks_up_only(&path, &code);
             for word in forbidden.iter().filter(|word| !(looks_up_only && **word == "HashMap")) {
                 // An import list may name the module on a line of its own: `use

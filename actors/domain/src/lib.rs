@@ -34,6 +34,7 @@ pub mod feed_cursor;
 pub mod fulfilment;
 pub mod id;
 pub mod invoices;
+pub mod json_reader;
 mod json_text;
 pub mod keyring;
 pub mod ledger;

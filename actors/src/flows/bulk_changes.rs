@@ -9,6 +9,7 @@ use agora_domain::{
     Kind, Rejection, Sku, SkuId, Uid,
     catalogue::{BulkAction, BulkChange, BulkFailure, BulkStatus, ImportPart, Product, ProductFields, VariantSale},
     document::{CodedRefusal, DocumentBody, DocumentOperation, DocumentRequest, RefusalCode},
+    json_reader::from_json,
     transaction::Outcome,
 };
 use serde_json::json;
@@ -38,7 +39,7 @@ enum ProductResult {
 
 pub(super) async fn request(checkout: &Checkout<'_>, request: &DocumentRequest) -> FlowResult<Decided> {
     let is_step = matches!(&request.operation, DocumentOperation::Perform(action)
-        if matches!(serde_json::from_str::<BulkAction>(action), Ok(BulkAction::Advance(_))));
+        if matches!(from_json::<BulkAction>(action), Ok(BulkAction::Advance(_))));
     let Some(id) = request.id.filter(|_| is_step) else { return documents::request(checkout, request).await };
     let (bulk, version) = read::<BulkChange>(checkout, id).await?;
     let mut decided = Decided::nothing(Outcome::Document(id), 0);

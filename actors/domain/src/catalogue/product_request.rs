@@ -20,6 +20,7 @@ use super::{
 use crate::{
     document::{AUDIT_LEVEL, BODY_BYTES_MAX, CodedRefusal, DocumentId, DocumentOperation},
     id::{SkuId, as_text},
+    json_reader::from_json,
     lengths::NAME_CHARS_MAX,
     money::Money,
 };
@@ -173,7 +174,7 @@ impl ProductFields {
     /// The operation does not exist for products, or has another format.
     pub fn requested(operation: &DocumentOperation) -> Result<Self, String> {
         fn parse<T: DeserializeOwned>(text: &str) -> Result<T, String> {
-            serde_json::from_str(text).map_err(|error| error.to_string())
+            from_json(text).map_err(|error| error.to_string())
         }
         match operation {
             DocumentOperation::Create(fields) | DocumentOperation::Patch(fields) => parse(fields),

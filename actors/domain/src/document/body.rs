@@ -12,6 +12,7 @@ use super::{
 };
 use crate::{
     id::Uid,
+    json_reader::from_json,
     people::{AuditTopic, Permission},
 };
 
@@ -165,7 +166,7 @@ pub trait DocumentBody: Clone + Debug + PartialEq + Serialize + DeserializeOwned
     // makes one for every kind.
     #[inline(never)]
     fn parse(text: &str) -> serde_json::Result<Self> {
-        serde_json::from_str(text)
+        from_json(text)
     }
 
     /// Returns the content before the first change, if there is always exactly one document of this

@@ -20,6 +20,7 @@ mod account;
 mod claim;
 mod document;
 mod drive;
+mod json_reader;
 mod order;
 mod order_books;
 mod order_goods;

@@ -13,6 +13,7 @@ use agora_domain::{
     buyers::Customer,
     document::{CodedRefusal, DocumentBody, DocumentId, DocumentOperation, DocumentRequest, TERMS_LEVEL},
     id::PrefixedId,
+    json_reader::from_json,
     ledger::{self, LedgerAccount},
     payments::Payment,
     time::{MINUTE_MS, Timestamp},
@@ -97,7 +98,7 @@ pub(super) async fn follow_order(
 pub(in crate::flows) async fn request(checkout: &Checkout<'_>, request: &DocumentRequest) -> FlowResult<Decided> {
     let unknown = || failed("a commission changes only with its order, its release and its review".to_owned());
     if let (None, DocumentOperation::Perform(due)) = (request.id, &request.operation) {
-        return release_all(checkout, serde_json::from_str(due).map_err(|_| unknown())?).await;
+        return release_all(checkout, from_json(due).map_err(|_| unknown())?).await;
     }
     let id = request.id.ok_or_else(unknown)?;
     let mut decided = Decided::nothing(Outcome::Document(id), 0);
@@ -105,7 +106,7 @@ pub(in crate::flows) async fn request(checkout: &Checkout<'_>, request: &Documen
     let new = match &request.operation {
         DocumentOperation::ProcessDue { at_ms } => process_due(checkout, old.clone(), *at_ms, &mut decided).await?,
         DocumentOperation::Perform(verdict) => {
-            let verdict: CommissionVerdict = serde_json::from_str(verdict).map_err(|_| unknown())?;
+            let verdict: CommissionVerdict = from_json(verdict).map_err(|_| unknown())?;
             old.clone().reviewed(verdict).map_err(|why| refuse(checkout, why))?
         }
         DocumentOperation::Create(_)

@@ -9,6 +9,7 @@ use agora_domain::{
     buyers::Customer,
     document::{CodedRefusal, DocumentBody, DocumentId, DocumentOperation, DocumentRequest, RefusalCode},
     id::PrefixedId,
+    json_reader::from_json,
     ledger::{LedgerAccount, Leg},
     people::Actor,
     transaction::Outcome,
@@ -31,11 +32,9 @@ use crate::{
 pub(crate) async fn request(checkout: &Checkout<'_>, request: &DocumentRequest) -> FlowResult<Decided> {
     let unreadable = |error: serde_json::Error| failed(error.to_string());
     match (request.id, &request.operation) {
-        (None, DocumentOperation::Create(new)) => {
-            create(checkout, serde_json::from_str(new).map_err(unreadable)?).await
-        }
+        (None, DocumentOperation::Create(new)) => create(checkout, from_json(new).map_err(unreadable)?).await,
         (Some(id), DocumentOperation::Perform(step)) => {
-            take_step(checkout, id, serde_json::from_str(step).map_err(unreadable)?).await
+            take_step(checkout, id, from_json(step).map_err(unreadable)?).await
         }
         _ => Err(failed("a withdrawal is changed only by its steps".into())),
     }

@@ -1,24 +1,18 @@
 //! Request bodies: bounded in size, time and number, then deserialized directly into a type,
 //! without a JSON tree in between.
-//!
-//! A valid body is parsed once. Only an invalid body is parsed a second time, to find the path of
-//! the error.
 
 use std::time::Duration;
 
+use agora_domain::json_reader::JsonReader;
 use bytes::{Bytes, BytesMut};
 use http_body_util::{BodyExt, LengthLimitError, Limited};
-use serde::{Deserialize, de::IgnoredAny};
+use serde::Deserialize;
 use serde_json::{Map, Value, json};
-use serde_path_to_error::{Path, Segment};
 use tokio::sync::{Semaphore, SemaphorePermit};
 
-use crate::{
-    request::fields::Object,
-    response::{
-        problem::{ApiResult, Code, FieldError, Problem},
-        schema,
-    },
+use crate::response::{
+    problem::{ApiResult, Code, FieldError, Problem},
+    schema,
 };
 
 /// Maximum size of all bodies that are being received over all connections, in units of
@@ -140,10 +134,22 @@ pub fn plain(bytes: Bytes) -> ApiResult<Bytes> {
 /// # Errors
 /// 400 for malformed JSON, an unknown field or an invalid value, with a JSON pointer to it.
 pub fn parse<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> ApiResult<T> {
-    match serde_json::from_slice::<Object<T>>(bytes) {
-        Ok(Object(value)) => Ok(value),
-        Err(error) => Err(explain::<Object<T>>(bytes, &error)),
+    let mut reader = object_reader(bytes)?;
+    reader.read().map_err(|error| explain(&reader, &error))
+}
+
+/// Every body is an object, also where its type would accept another value.
+fn object_reader(bytes: &[u8]) -> ApiResult<JsonReader<'_>> {
+    if bytes.is_empty() {
+        return Err(malformed("a JSON body is required".to_owned()));
     }
+
+    let text = str::from_utf8(bytes).map_err(|error| malformed(format!("invalid JSON: {error}")))?;
+    let mut reader = JsonReader::new(text);
+    if !text.trim_ascii_start().starts_with('{') {
+        reader.read::<Nothing>().map_err(|error| explain(&reader, &error))?;
+    }
+    Ok(reader)
 }
 
 /// Deserializes a body that may be omitted; an empty one is read as an empty object.
@@ -171,23 +177,15 @@ pub fn schemas() -> Value {
     })
 }
 
-fn explain<'a, T: Deserialize<'a>>(bytes: &'a [u8], error: &serde_json::Error) -> Box<Problem> {
+fn explain(reader: &JsonReader<'_>, error: &serde_json::Error) -> Box<Problem> {
     let text = error.to_string();
     let is_number_range = text.starts_with("number out of range");
-    // For an enum, a value that is not text is reported like a missing value.
-    let is_not_text = text.starts_with("expected value") && serde_json::from_slice::<IgnoredAny>(bytes).is_ok();
-    if !error.is_data() && !is_number_range && !is_not_text {
-        let message =
-            if bytes.is_empty() { "a JSON body is required".to_owned() } else { format!("invalid JSON: {text}") };
-        return malformed(message);
+    if !error.is_data() && !is_number_range {
+        return malformed(format!("invalid JSON: {text}"));
     }
-    let mut reader = serde_json::Deserializer::from_slice(bytes);
-    let mut at = match serde_path_to_error::deserialize::<_, T>(&mut reader) {
-        Err(error) => pointer(error.path()),
-        // Only the first pass checks for trailing bytes, so the second one can succeed.
-        Ok(_) => String::new(),
-    };
-    let message = if is_not_text { "expected a string".to_owned() } else { shown(strip_place(&text)) };
+
+    let mut at: String = reader.error_path().map(pointer_step).collect();
+    let message = shown(strip_place(&text));
     if message.starts_with("unknown field") {
         return Problem::of_errors(Code::UnknownField, vec![FieldError::body(at, "UNKNOWN_FIELD", message)]);
     }
@@ -225,18 +223,6 @@ fn strip_place(text: &str) -> &str {
 pub fn pointer_step(name: &str) -> String {
     let shown: String = name.chars().take(KEY_CHARS_SHOWN).collect();
     format!("/{}", shown.replace('~', "~0").replace('/', "~1"))
-}
-
-fn pointer(path: &Path) -> String {
-    let mut pointer = String::new();
-    for segment in path.iter() {
-        match segment {
-            Segment::Seq { index } => pointer.push_str(&format!("/{index}")),
-            Segment::Map { key } => pointer.push_str(&pointer_step(key)),
-            Segment::Enum { .. } | Segment::Unknown => {}
-        }
-    }
-    pointer
 }
 
 #[cfg(test)]

@@ -15,7 +15,6 @@ use crate::{
     request::{
         body::{fields_if_any, parse},
         check::Check,
-        fields::Object,
     },
     response::problem::ApiResult,
     state::ApiState,
@@ -26,24 +25,24 @@ use crate::{
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct BillingBody {
-    address: Option<Object<AddressBody>>,
+    address: Option<AddressBody>,
     company: Option<String>,
     vat_id: Option<String>,
-    fapiao: Option<Object<FapiaoTitle>>,
+    fapiao: Option<FapiaoTitle>,
 }
 
 /// A body that has nothing but the field `billing`.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct BillingField {
-    billing: Option<Object<BillingBody>>,
+    billing: Option<BillingBody>,
 }
 
 impl BillingField {
     /// # Errors
     /// 400 with all errors of the field.
     pub fn checked(self) -> ApiResult<Option<BillingDetails>> {
-        self.billing.map(|Object(given)| given.checked("/billing")).transpose()
+        self.billing.map(|given| given.checked("/billing")).transpose()
     }
 }
 
@@ -98,7 +97,7 @@ impl BillingBody {
             let message = format_args!("must be a VAT id with its country, such as DE123456789");
             check.wrong(format_args!("{at}/vat_id"), "INVALID", message);
         }
-        let address = self.address.and_then(|Object(given)| check.address(&format!("{at}/address"), given));
+        let address = self.address.and_then(|given| check.address(&format!("{at}/address"), given));
         if let Some(address) = address.as_ref().filter(|_| !check.has_errors()) {
             let lacks_name = address.name.is_empty() && company.is_none();
             for (field, is_missing) in [("name", lacks_name), ("line1", address.line1.is_empty())] {
@@ -115,7 +114,7 @@ impl BillingBody {
             let message = format_args!("must be a postal code of {code} such as {example}");
             check.wrong(format_args!("{at}/address/postal_code"), "INVALID", message);
         }
-        let fapiao = self.fapiao.map(|Object(given)| checked_title(&mut check, &format!("{at}/fapiao"), &given));
+        let fapiao = self.fapiao.map(|given| checked_title(&mut check, &format!("{at}/fapiao"), &given));
         check.done(Some(BillingDetails { address, company, vat_id, fapiao }))
     }
 }

@@ -7,10 +7,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::{
-    request::{
-        check::Check,
-        fields::{Object, Whole},
-    },
+    request::{check::Check, fields::Whole},
     response::schema::{body, id, of},
 };
 
@@ -46,7 +43,7 @@ pub struct Item<'a> {
 impl Check {
     /// Checks lines and adds up those of the same SKU. SKUs keep the order of their first
     /// occurrence.
-    pub fn items(&mut self, at: fmt::Arguments<'_>, items: &[Object<Item<'_>>]) -> Option<Vec<(SkuId, u32)>> {
+    pub fn items(&mut self, at: fmt::Arguments<'_>, items: &[Item<'_>]) -> Option<Vec<(SkuId, u32)>> {
         if items.is_empty() {
             self.wrong(at, "WRONG_LENGTH", format_args!("must have at least one line"));
             return None;
@@ -57,7 +54,7 @@ impl Check {
         }
         let mut lines: Vec<(SkuId, u32)> = Vec::with_capacity(items.len().min(LINES_MAX));
         let mut distinct = 0usize;
-        for (row, Object(item)) in items.iter().enumerate() {
+        for (row, item) in items.iter().enumerate() {
             let sku = self.id::<SkuId>(format_args!("{at}/{row}/sku_id"), &item.sku_id);
             let most = i64::from(QUANTITY_UNITS_MAX);
             let quantity = self.whole(format_args!("{at}/{row}/quantity"), item.quantity, 1, most);

@@ -7,10 +7,7 @@ use serde::Deserialize;
 
 use crate::{
     endpoint::Call,
-    request::{
-        check::Check,
-        fields::{Object, Whole},
-    },
+    request::{check::Check, fields::Whole},
     response::problem::ApiResult,
     shared::items::ITEMS_MAX,
 };
@@ -33,12 +30,12 @@ impl Check {
     }
 
     /// Returns the ids and quantities of the valid lines, as they were given.
-    pub fn line_units(&mut self, at: fmt::Arguments<'_>, lines: &[Object<LineUnitsBody>]) -> Vec<(u32, u32)> {
+    pub fn line_units(&mut self, at: fmt::Arguments<'_>, lines: &[LineUnitsBody]) -> Vec<(u32, u32)> {
         if lines.len() > ITEMS_MAX {
             self.wrong(at, "TOO_MANY", format_args!("must have at most {ITEMS_MAX} lines, has {}", lines.len()));
             return Vec::new();
         }
-        let units = lines.iter().enumerate().filter_map(|(row, Object(line))| {
+        let units = lines.iter().enumerate().filter_map(|(row, line)| {
             let line_id = self.whole(format_args!("{at}/{row}/line_id"), line.line_id, 1, ITEMS_MAX as i64);
             let quantity = self.whole(format_args!("{at}/{row}/quantity"), line.quantity, 1, QUANTITY_UNITS_MAX.into());
             Some((line_id? as u32, quantity? as u32))

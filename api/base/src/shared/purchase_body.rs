@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 
 use crate::{
     endpoint::Call,
-    request::{check::Check, fields::Object},
+    request::check::Check,
     response::{
         money::Amount,
         problem::{ApiResult, Code, Problem},
@@ -53,14 +53,14 @@ pub struct PurchaseBody<'a, User = Option<Cow<'a, str>>> {
     /// Optional in a quote, required in an order.
     pub user_id: User,
     #[serde(borrow)]
-    pub items: Vec<Object<Item<'a>>>,
+    pub items: Vec<Item<'a>>,
     pub coupon_codes: Option<Vec<String>>,
-    pub address: Option<Box<Object<AddressBody>>>,
+    pub address: Option<Box<AddressBody>>,
     pub address_id: Option<String>,
     pub shipping_method_id: Option<String>,
     pub currency: Option<String>,
     #[serde(borrow)]
-    pub expected_total: Option<Object<Amount<'a>>>,
+    pub expected_total: Option<Amount<'a>>,
     pub payment_provider: Option<String>,
     pub queue_tokens: Option<Vec<String>>,
     pub note: Option<String>,
@@ -108,7 +108,7 @@ impl Call {
         Some(Purchase {
             account,
             coupon_codes: check.coupon_codes(at, given.coupon_codes.unwrap_or_default()),
-            destination: check.destination(at, given.address.map(|address| address.0), given.address_id),
+            destination: check.destination(at, given.address.map(|address| *address), given.address_id),
             shipping_method: check.shipping_method(at, given.shipping_method_id),
             currency: given.currency.and_then(|text| check.currency(format_args!("{at}/currency"), &text)),
             expected_total: check.expected_total(at, given.expected_total),
@@ -181,7 +181,7 @@ impl Check {
         self.id::<DocumentId<ShippingMethod>>(format_args!("{at}/shipping_method_id"), &id?).map(PrefixedId::uid)
     }
 
-    pub fn expected_total(&mut self, at: &str, total: Option<Object<Amount<'_>>>) -> Option<Money> {
-        self.money(format_args!("{at}/expected_total"), &total?.0, false)
+    pub fn expected_total(&mut self, at: &str, total: Option<Amount<'_>>) -> Option<Money> {
+        self.money(format_args!("{at}/expected_total"), &total?, false)
     }
 }

@@ -8,7 +8,7 @@ use agora_api_base::{
     request::{
         check::Check,
         cursor::{Cursor, now_s},
-        fields::{Object, nullable, present, required},
+        fields::{nullable, present, required},
         headers::Reading,
         query::Query,
     },
@@ -167,10 +167,10 @@ struct NewCategory {
     #[serde(default, deserialize_with = "present")]
     status: Option<CategoryStatus>,
     #[serde(default, deserialize_with = "present")]
-    schedule: Option<Vec<Object<NewScheduledStatus>>>,
+    schedule: Option<Vec<NewScheduledStatus>>,
     #[serde(default, deserialize_with = "present")]
     description: Option<String>,
-    picture: Option<Object<PictureBody>>,
+    picture: Option<PictureBody>,
 }
 
 /// `PATCH /categories/{category_id}`
@@ -182,12 +182,12 @@ struct CategoryPatch {
     #[serde(default, deserialize_with = "present")]
     status: Option<CategoryStatus>,
     #[serde(default, deserialize_with = "present")]
-    schedule: Option<Vec<Object<NewScheduledStatus>>>,
+    schedule: Option<Vec<NewScheduledStatus>>,
     #[serde(default, deserialize_with = "present")]
     description: Option<String>,
     /// `null` removes it.
     #[serde(default, deserialize_with = "nullable")]
-    picture: Option<Option<Object<PictureBody>>>,
+    picture: Option<Option<PictureBody>>,
 }
 
 /// `POST /categories/{category_id}/move`
@@ -217,7 +217,7 @@ impl NewCategory {
         let status = self.status.unwrap_or(CategoryStatus::Active);
         let schedule = sorted(&mut check, self.schedule.unwrap_or_default());
         let description = self.description.map(|text| checked_description(&mut check, text)).unwrap_or_default();
-        let picture = self.picture.map(|Object(picture)| picture.checked(&mut check, "/picture"));
+        let picture = self.picture.map(|picture| picture.checked(&mut check, "/picture"));
         check.done(name.map(|name| Category { name, parent_id, status, schedule, description, picture }))
     }
 }
@@ -231,7 +231,7 @@ impl CategoryPatch {
         changes.set("status", self.status);
         changes.set("schedule", self.schedule.map(|schedule| sorted(&mut check, schedule)));
         changes.set("description", self.description.map(|text| checked_description(&mut check, text)));
-        let picture = self.picture.map(|given| given.map(|Object(picture)| picture.checked(&mut check, "/picture")));
+        let picture = self.picture.map(|given| given.map(|picture| picture.checked(&mut check, "/picture")));
         changes.set("picture", picture);
         changes.done(check)
     }
@@ -252,14 +252,14 @@ fn checked_description(check: &mut Check, text: String) -> String {
 }
 
 /// Checks scheduled changes and sorts them by time.
-fn sorted(check: &mut Check, schedule: Vec<Object<NewScheduledStatus>>) -> Vec<ScheduledStatus> {
+fn sorted(check: &mut Check, schedule: Vec<NewScheduledStatus>) -> Vec<ScheduledStatus> {
     if schedule.len() > SCHEDULE_MAX {
         let (at, count) = (format_args!("/schedule"), schedule.len());
         check.wrong(at, "TOO_MANY", format_args!("must have at most {SCHEDULE_MAX} changes, has {count}"));
         return Vec::new();
     }
     let mut sorted: Vec<ScheduledStatus> = Vec::with_capacity(schedule.len());
-    for (row, Object(next)) in schedule.iter().enumerate() {
+    for (row, next) in schedule.iter().enumerate() {
         let Some(at) = check.timestamp(format_args!("/schedule/{row}/at"), &next.at) else { continue };
         if sorted.iter().any(|other| other.at == at) {
             check.wrong(format_args!("/schedule/{row}/at"), "DUPLICATE", format_args!("{at} is there twice"));

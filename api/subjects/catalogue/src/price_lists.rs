@@ -11,7 +11,7 @@ use agora_api_base::{
         as_sent::SentRequest,
         body::parse,
         check::Check,
-        fields::{Object, Whole, nullable, present},
+        fields::{Whole, nullable, present},
         headers,
     },
     response::{
@@ -156,7 +156,7 @@ pub struct PriceListBody {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct ListPricesBody {
-    prices: Vec<Object<ListPriceBody>>,
+    prices: Vec<ListPriceBody>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -241,7 +241,7 @@ impl ListPricesBody {
             check.wrong(format_args!("/prices"), "TOO_MANY", message);
         }
         let (mut prices, mut seen) = (Vec::new(), BTreeSet::new());
-        for (row, Object(price)) in self.prices.into_iter().take(LIST_PRICES_MAX).enumerate() {
+        for (row, price) in self.prices.into_iter().take(LIST_PRICES_MAX).enumerate() {
             let at = format!("/prices/{row}");
             let sku_id: Option<SkuId> = check.id(format_args!("{at}/sku_id"), &price.sku_id);
             let quantity = price.min_quantity.unwrap_or(Whole(Some(1)));

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use agora_api_base::{
     request::{
         check::Check,
-        fields::{Object, Whole, nullable, present},
+        fields::{Whole, nullable, present},
     },
     response::{money::Amount, problem::ApiResult, time::ShopZone},
 };
@@ -51,9 +51,9 @@ pub struct ProductBody<'a> {
     #[serde(default, deserialize_with = "present")]
     options: Option<Vec<String>>,
     #[serde(default, borrow, deserialize_with = "present")]
-    variants: Option<Vec<Object<VariantBody<'a>>>>,
+    variants: Option<Vec<VariantBody<'a>>>,
     #[serde(default, deserialize_with = "present")]
-    media: Option<Vec<Object<PictureBody>>>,
+    media: Option<Vec<PictureBody>>,
     /// `null` removes it.
     #[serde(default, deserialize_with = "nullable")]
     external_id: Option<Option<String>>,
@@ -71,7 +71,7 @@ struct VariantBody<'a> {
     sku_id: Option<String>,
     code: Option<String>,
     #[serde(borrow)]
-    price: Option<Object<Amount<'a>>>,
+    price: Option<Amount<'a>>,
     on_hand: Option<Whole>,
     #[serde(default, deserialize_with = "nullable")]
     options: Option<Option<Vec<String>>>,
@@ -90,14 +90,14 @@ struct VariantBody<'a> {
     #[serde(default, deserialize_with = "present")]
     sellable: Option<bool>,
     #[serde(default, borrow, deserialize_with = "nullable")]
-    sale: Option<Option<Object<VariantSaleBody<'a>>>>,
+    sale: Option<Option<VariantSaleBody<'a>>>,
 }
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct VariantSaleBody<'a> {
     #[serde(borrow)]
-    price: Object<Amount<'a>>,
+    price: Amount<'a>,
     starts_at: Option<String>,
     ends_at: Option<String>,
 }
@@ -110,7 +110,7 @@ impl VariantSaleBody<'_> {
         if let Some((start, _)) = starts_at.zip(ends_at).filter(|(start, end)| start >= end) {
             check.wrong(format_args!("{at}/ends_at"), "OUT_OF_RANGE", format_args!("must be after starts_at, {start}"));
         }
-        Some(VariantSale { price: check.money(format_args!("{at}/price"), &self.price.0, false)?, starts_at, ends_at })
+        Some(VariantSale { price: check.money(format_args!("{at}/price"), &self.price, false)?, starts_at, ends_at })
     }
 }
 
@@ -149,14 +149,14 @@ impl ProductBody<'_> {
     /// # Errors
     /// 400 with all errors of the sales.
     pub fn sales(&self, zone: impl FnOnce() -> ApiResult<ShopZone>) -> ApiResult<Vec<(usize, Option<VariantSale>)>> {
-        if self.variants.iter().flatten().all(|variant| variant.0.sale.is_none()) {
+        if self.variants.iter().flatten().all(|variant| variant.sale.is_none()) {
             return Ok(Vec::new());
         }
         let (mut check, mut sales, zone) = (Check::default(), Vec::new(), zone()?);
-        for (row, Object(variant)) in self.variants.iter().flatten().take(VARIANTS_MAX).enumerate() {
+        for (row, variant) in self.variants.iter().flatten().take(VARIANTS_MAX).enumerate() {
             if let Some(sale) = &variant.sale {
                 let at = format!("/variants/{row}/sale");
-                sales.push((row, sale.as_ref().and_then(|sale| sale.0.read(&mut check, &at, &zone))));
+                sales.push((row, sale.as_ref().and_then(|sale| sale.read(&mut check, &at, &zone))));
             }
         }
         check.done(Some(sales))
@@ -181,7 +181,7 @@ impl ProductBody<'_> {
     /// 400 with all errors of the body, and if it changes nothing.
     pub fn into_changes(self, has_annotation: bool) -> ApiResult<(ProductFields, Vec<OmittedFields>)> {
         let mut check = Check::default();
-        let omitted: Vec<_> = self.variants.iter().flatten().map(|variant| variant.0.omitted()).collect();
+        let omitted: Vec<_> = self.variants.iter().flatten().map(|variant| variant.omitted()).collect();
         let fields = self.into_fields(&mut check, &omitted);
         if fields == ProductFields::default() && !has_annotation {
             check.wrong(format_args!(""), "REQUIRED", format_args!("must have at least one field"));
@@ -284,23 +284,23 @@ fn checked_hash(check: &mut Check, at: &str, hash: String) -> String {
     hash
 }
 
-fn pictures_of(check: &mut Check, media: Vec<Object<PictureBody>>) -> Vec<ProductPicture> {
+fn pictures_of(check: &mut Check, media: Vec<PictureBody>) -> Vec<ProductPicture> {
     limit(check, "/media", media.len(), PICTURES_MAX);
     let pictures = media.into_iter().take(PICTURES_MAX).enumerate();
-    pictures.map(|(row, Object(picture))| picture.checked(check, &format!("/media/{row}"))).collect()
+    pictures.map(|(row, picture)| picture.checked(check, &format!("/media/{row}"))).collect()
 }
 
 /// Converts the variants. `options` are the names of the options, if the request has them, too.
 fn variants_of(
     check: &mut Check,
-    variants: Vec<Object<VariantBody<'_>>>,
+    variants: Vec<VariantBody<'_>>,
     options: Option<&[String]>,
     omitted: &[OmittedFields],
 ) -> Vec<RequestedVariant> {
     limit(check, "/variants", variants.len(), VARIANTS_MAX);
     let (mut ids, mut codes) = (BTreeSet::new(), BTreeSet::new());
     let mut requested = Vec::new();
-    for (row, Object(mut variant)) in variants.into_iter().take(VARIANTS_MAX).enumerate() {
+    for (row, mut variant) in variants.into_iter().take(VARIANTS_MAX).enumerate() {
         let at = format!("/variants/{row}");
         let values = variant.options.take().flatten().unwrap_or_default();
         let (count, keeps_values) = (values.len(), omitted.get(row).is_some_and(|omitted| omitted.options));
@@ -343,7 +343,7 @@ fn variants_of(
 }
 
 fn sku_of(check: &mut Check, at: &str, variant: &VariantBody<'_>) -> Option<RequestedSku> {
-    let price = variant.price.as_ref().map(|price| check.money(format_args!("{at}/price"), &price.0, false));
+    let price = variant.price.as_ref().map(|price| check.money(format_args!("{at}/price"), price, false));
     match (&variant.sku_id, &variant.code) {
         (Some(id), None) => {
             if variant.on_hand.is_some() {

@@ -11,7 +11,7 @@ use agora_api_base::{
         body::parse,
         check::Check,
         cursor::{Cursor, now_s},
-        fields::{Object, present},
+        fields::present,
         headers::{self, Expected, NO_VERSION, Reading},
     },
     response::{
@@ -96,7 +96,7 @@ pub struct NewSku<'a> {
     #[serde(borrow)]
     name: Cow<'a, str>,
     #[serde(borrow)]
-    price: Object<Amount<'a>>,
+    price: Amount<'a>,
     sellable: Option<bool>,
 }
 
@@ -107,7 +107,7 @@ pub struct SkuPatch<'a> {
     #[serde(default, borrow, deserialize_with = "present")]
     name: Option<Cow<'a, str>>,
     #[serde(default, borrow, deserialize_with = "present")]
-    price: Option<Object<Amount<'a>>>,
+    price: Option<Amount<'a>>,
     #[serde(default, deserialize_with = "present")]
     sellable: Option<bool>,
     #[serde(default, deserialize_with = "present")]
@@ -121,7 +121,7 @@ impl NewSku<'_> {
         let mut check = Check::default();
         let code = check.label(format_args!("/sku_code"), &self.sku_code, CODE_CHARS_MAX);
         let name = check.label(format_args!("/name"), &self.name, NAME_CHARS_MAX);
-        let price = check.money(format_args!("/price"), &self.price.0, false);
+        let price = check.money(format_args!("/price"), &self.price, false);
         let sellable = self.sellable.unwrap_or(true);
         let parts = code.zip(name).zip(price);
         check.done(parts.map(|((code, name), price)| Command::CreateSku { code, name, price, sellable }))
@@ -138,7 +138,7 @@ impl SkuPatch<'_> {
             check.wrong(format_args!(""), "REQUIRED", format_args!("must have name, price, sellable or listed"));
         }
         let name = self.name.and_then(|name| check.label(format_args!("/name"), &name, NAME_CHARS_MAX));
-        let price = self.price.and_then(|price| check.money(format_args!("/price"), &price.0, false));
+        let price = self.price.and_then(|price| check.money(format_args!("/price"), &price, false));
         let sellable = self.sellable;
         check.done(Some(match self.listed {
             Some(listed) => Command::ListSku { sku, expected_version, price, name, sellable, listed },

@@ -4,7 +4,7 @@ use agora_actors::Consistency;
 use agora_api_base::{
     access::{auth::Principal, identity},
     endpoint::{Call, Endpoint, written_document},
-    request::{body::parse, check::Check, fields::Object},
+    request::{body::parse, check::Check},
     response::{
         problem::{ApiResult, Code, Details, Problem, Success, WasApplied},
         reply::Reply,
@@ -61,7 +61,7 @@ struct CustomerToCreate {
     email: String,
     name: String,
     phone: Option<String>,
-    addresses: Option<Vec<Object<AddressBody>>>,
+    addresses: Option<Vec<AddressBody>>,
     tags: Option<Vec<String>>,
     password: Option<String>,
 }
@@ -74,7 +74,7 @@ fn read(call: &Call, given: CustomerToCreate) -> ApiResult<(MovedCustomer, Optio
         check.wrong(format_args!("/addresses"), "TOO_MANY", format_args!("must have at most {ADDRESSES_MAX} items"));
     }
     let addresses = addresses.into_iter().take(ADDRESSES_MAX).enumerate();
-    let addresses = addresses.filter_map(|(row, one)| check.address(&format!("/addresses/{row}"), one.0)).collect();
+    let addresses = addresses.filter_map(|(row, one)| check.address(&format!("/addresses/{row}"), one)).collect();
     let tags = check_tags(&mut check, &given.tags.unwrap_or_default());
     let customer = MovedCustomer {
         email: check.buyer_email(&given.email),

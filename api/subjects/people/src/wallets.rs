@@ -7,7 +7,6 @@ use agora_api_base::{
     request::{
         body::parse,
         check::Check,
-        fields::Object,
         headers::{self, Reading},
     },
     response::{
@@ -80,7 +79,7 @@ pub fn schemas() -> Value {
 #[serde(deny_unknown_fields)]
 pub struct WalletAdjustment<'a> {
     #[serde(borrow)]
-    amount: Object<Amount<'a>>,
+    amount: Amount<'a>,
     reason: Option<String>,
 }
 
@@ -89,7 +88,7 @@ impl WalletAdjustment<'_> {
     /// 400 with all errors of the body.
     pub fn into_command(self, account: AccountId) -> ApiResult<Command> {
         let mut check = Check::default();
-        let amount = check.money(format_args!("/amount"), &self.amount.0, true);
+        let amount = check.money(format_args!("/amount"), &self.amount, true);
         let reason = check.text(format_args!("/reason"), self.reason);
         check.done(amount.zip(reason).map(|(amount, reason)| Command::AdjustWallet { account, amount, reason }))
     }

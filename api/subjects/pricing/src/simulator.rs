@@ -7,9 +7,9 @@ use agora_actors::{QuoteOptions, ReadView, Simulation};
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
-    request::{body::parse, check::Check, cursor::now_ms, fields::Object, headers::Reading},
+    request::{body::parse, check::Check, cursor::now_ms, headers::Reading},
     response::{
-        problem::ApiResult,
+        problem::{ApiResult, Problem},
         reply::Reply,
         schema::{body, code, count, id, of, or_null, time},
     },
@@ -76,7 +76,7 @@ fn simulation_fields() -> [(&'static str, Value); 5] {
 #[derive(Deserialize)]
 struct SimulationBody {
     at: Option<String>,
-    customer: Option<Object<SimulatedCustomer>>,
+    customer: Option<SimulatedCustomer>,
     /// Replaces all stored promotions.
     promotions: Option<Vec<Value>>,
     /// Is added to the others, and replaces the one with the same code or with `draft_id`.
@@ -103,7 +103,7 @@ async fn simulate(mut call: Call) -> ApiResult<Reply> {
     let (shop, view) = (&call.api.shop, call.view(Reading::One).await?);
     let stored = shop.rules()?;
     let rules = given.rules(&mut check, stored.pricing.set(), &view, &settings_in(&view, shop)?)?;
-    let customer = given.customer.map(|customer| customer.0).unwrap_or_default();
+    let customer = given.customer.unwrap_or_default();
     let simulation = customer.into_simulation(&mut check, rules);
     let options = QuoteOptions {
         now_ms: at.map_or_else(now_ms, Timestamp::ms),
@@ -117,7 +117,7 @@ async fn simulate(mut call: Call) -> ApiResult<Reply> {
 
 /// Returns the body of a quote. Flattening it into [`SimulationBody`] would accept unknown fields.
 fn without_simulation_fields(bytes: &[u8]) -> ApiResult<Vec<u8>> {
-    let mut fields: BTreeMap<String, &RawValue> = parse(bytes)?;
+    let mut fields: BTreeMap<String, &RawValue> = serde_json::from_slice(bytes).map_err(Problem::storage)?;
     for (name, _) in simulation_fields() {
         fields.remove(name);
     }

@@ -8,7 +8,7 @@ use agora_api_base::{
     request::{
         body::parse,
         check::Check,
-        fields::{Object, required},
+        fields::required,
         headers::{self, Reading},
     },
     response::{
@@ -54,7 +54,7 @@ pub fn schemas() -> Value {
 #[serde(deny_unknown_fields)]
 struct NewSkuCost<'a> {
     #[serde(borrow, deserialize_with = "required")]
-    unit_cost: Option<Object<Amount<'a>>>,
+    unit_cost: Option<Amount<'a>>,
 }
 
 async fn read(call: Call) -> ApiResult<Reply> {
@@ -68,7 +68,7 @@ async fn put(mut call: Call) -> ApiResult<Reply> {
     let expected = headers::if_match(&call.headers)?;
     let (bytes, mut check) = (call.body().await?, Check::default());
     let given = parse::<NewSkuCost<'_>>(&bytes)?.unit_cost;
-    let unit_cost = given.and_then(|Object(amount)| check.money(format_args!("/unit_cost"), &amount, false));
+    let unit_cost = given.and_then(|amount| check.money(format_args!("/unit_cost"), &amount, false));
     let unit_cost = check.done(Some(unit_cost))?;
     let sku_id = existing_sku(&call, &call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?)?;
     let operation = DocumentOperation::Put(json_text(&SkuCost { sku_id, unit_cost }));

@@ -8,7 +8,7 @@ use agora_api_base::{
     request::{
         body::{Nothing, parse, parse_or_empty},
         check::Check,
-        fields::{Object, Whole},
+        fields::Whole,
         parameters,
     },
     response::{
@@ -124,7 +124,7 @@ pub fn schemas() -> Value {
 struct ReservationBody<'a> {
     owner: String,
     #[serde(borrow)]
-    lines: Vec<Object<Item<'a>>>,
+    lines: Vec<Item<'a>>,
     ttl_s: Option<Whole>,
     supersede_own: Option<bool>,
     location_id: Option<String>,

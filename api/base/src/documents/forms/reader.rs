@@ -75,7 +75,7 @@ impl RuleReader<'_> {
         if self.check.has_errors() {
             return Ok(None);
         }
-        let rule: T = serde_json::from_value(content).map_err(Problem::storage)?;
+        let rule = T::parse(&content.to_string()).map_err(Problem::storage)?;
         let rule = (form.checked)(rule, self)?;
         Ok((!self.check.has_errors()).then_some(rule))
     }

@@ -8,7 +8,6 @@ use agora_api_base::{
     request::{
         body::{Nothing, parse, parse_or_empty},
         check::Check,
-        fields::Object,
         parameters,
     },
     response::{
@@ -96,7 +95,7 @@ pub(super) fn schemas() -> Value {
 #[serde(deny_unknown_fields)]
 struct NewBalanceAdjustment<'a> {
     #[serde(borrow)]
-    amount: Object<Amount<'a>>,
+    amount: Amount<'a>,
     reason: String,
 }
 
@@ -105,7 +104,7 @@ async fn adjust(mut call: Call) -> ApiResult<Reply> {
     let body = call.body().await?;
     let (amount, reason) = {
         let (given, mut check) = (parse::<NewBalanceAdjustment>(&body)?, Check::default());
-        let amount = check.money(format_args!("/amount"), &given.amount.0, true);
+        let amount = check.money(format_args!("/amount"), &given.amount, true);
         let reason = filled(&mut check, "/reason", given.reason);
         check.done(amount.zip(reason))?
     };

@@ -9,7 +9,7 @@ use agora_api_base::{
     },
     documents::{json_text, show_written},
     endpoint::{Call, Endpoint, node_rules::mock_refusal, written_document},
-    request::{body::parse, check::Check, fields::Object, headers::Reading},
+    request::{body::parse, check::Check, headers::Reading},
     response::{
         money::{Amount, MoneyView},
         problem::{ApiResult, Code, Details, FieldError, Problem, Success},
@@ -146,21 +146,20 @@ async fn terms(call: Call) -> ApiResult<Reply> {
 struct WithdrawalBody<'a> {
     agent_id: Option<String>,
     #[serde(borrow)]
-    amount: Object<Amount<'a>>,
+    amount: Amount<'a>,
     channel: String,
     account: Option<GivenPayee>,
     same_account_as: Option<String>,
 }
 
 #[derive(Deserialize)]
-#[serde(untagged, expecting = "expected a text, or an object with number, name and bank")]
+#[serde(untagged, deny_unknown_fields, expecting = "expected a text, or an object with number, name and bank")]
 enum GivenPayee {
     Number(String),
-    Details(Object<PayeeDetails>),
+    Details { number: Option<String>, name: Option<String>, bank: Option<String> },
 }
 
-#[derive(Default, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[derive(Default)]
 struct PayeeDetails {
     number: Option<String>,
     name: Option<String>,
@@ -180,7 +179,7 @@ impl WithdrawalBody<'_> {
     fn check(self) -> ApiResult<WantedWithdrawal> {
         let mut check = Check::default();
         let agent_id = self.agent_id.and_then(|id| check.id(format_args!("/agent_id"), &id));
-        let amount = check.refund_amount(&self.amount.0);
+        let amount = check.refund_amount(&self.amount);
         let channel = WithdrawalChannel::ALL.into_iter().find(|one| self.channel.eq_ignore_ascii_case(one.as_str()));
         if channel.is_none() {
             let names = WithdrawalChannel::ALL.map(WithdrawalChannel::as_str).join(", ");
@@ -200,7 +199,9 @@ impl WithdrawalBody<'_> {
             Some(GivenPayee::Number(number)) => {
                 ("/account", PayeeDetails { number: Some(number), ..PayeeDetails::default() })
             }
-            Some(GivenPayee::Details(Object(details))) => ("/account/number", details),
+            Some(GivenPayee::Details { number, name, bank }) => {
+                ("/account/number", PayeeDetails { number, name, bank })
+            }
         };
         if details.number.is_none() && !is_copied && channel.is_some_and(WithdrawalChannel::is_manual) {
             check.wrong(format_args!("{number_at}"), "REQUIRED", format_args!("is required for this channel"));

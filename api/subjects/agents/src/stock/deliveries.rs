@@ -7,7 +7,6 @@ use agora_api_base::{
     request::{
         body::{Nothing, parse, parse_or_empty},
         check::Check,
-        fields::Object,
         headers::Reading,
     },
     response::{
@@ -129,8 +128,8 @@ impl AgentDeliveryView {
 #[serde(deny_unknown_fields)]
 struct AgentDeliveryBody<'a> {
     #[serde(borrow)]
-    items: Vec<Object<Item<'a>>>,
-    recipient: Option<Object<AddressBody>>,
+    items: Vec<Item<'a>>,
+    recipient: Option<AddressBody>,
     carrier: Option<String>,
     tracking_no: Option<String>,
     note: Option<String>,
@@ -153,7 +152,7 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
     let given: AgentDeliveryBody<'_> = parse(&body)?;
     let mut check = Check::default();
     let items = check.items(format_args!("/items"), &given.items);
-    let recipient = given.recipient.and_then(|address| check.address("/recipient", address.0));
+    let recipient = given.recipient.and_then(|address| check.address("/recipient", address));
     let carrier = optional_label(&mut check, "carrier", given.carrier);
     let tracking_no = optional_label(&mut check, "tracking_no", given.tracking_no);
     let note = check.text(format_args!("/note"), given.note).unwrap_or_default();

@@ -8,7 +8,6 @@ use agora_api_base::{
         body::parse,
         check::Check,
         cursor::{Cursor, now_ms, now_s},
-        fields::Object,
         headers::Reading,
     },
     response::{
@@ -93,13 +92,13 @@ pub(super) fn schemas() -> Value {
 #[serde(deny_unknown_fields)]
 struct AgentRestockBody<'a> {
     #[serde(borrow)]
-    items: Vec<Object<Item<'a>>>,
-    address: Option<Box<Object<AddressBody>>>,
+    items: Vec<Item<'a>>,
+    address: Option<Box<AddressBody>>,
     address_id: Option<String>,
     shipping_method_id: Option<String>,
     currency: Option<String>,
     #[serde(borrow)]
-    expected_total: Option<Object<Amount<'a>>>,
+    expected_total: Option<Amount<'a>>,
     payment_provider: Option<String>,
     queue_tokens: Option<Vec<String>>,
     note: Option<String>,

@@ -3,10 +3,7 @@
 use std::collections::BTreeMap;
 
 use agora_api_base::{
-    request::{
-        check::Check,
-        fields::{Object, Whole},
-    },
+    request::{check::Check, fields::Whole},
     response::{
         money::Amount,
         problem::ApiResult,
@@ -52,11 +49,11 @@ pub struct CaseBody<'a> {
     order_no: String,
     #[serde(rename = "type")]
     kind: CaseType,
-    lines: Vec<Object<CaseLineBody>>,
+    lines: Vec<CaseLineBody>,
     reason: Option<String>,
     evidence: Option<Vec<String>>,
     #[serde(borrow)]
-    amount: Option<Object<Amount<'a>>>,
+    amount: Option<Amount<'a>>,
     shipped: Option<bool>,
     ignore_window: Option<bool>,
 }
@@ -96,7 +93,7 @@ impl CaseBody<'_> {
                 format_args!("can be false only for the type REFUND_ONLY"),
             );
         }
-        let amount = self.amount.and_then(|Object(given)| check.refund_amount(&given));
+        let amount = self.amount.and_then(|given| check.refund_amount(&given));
         let evidence = check_evidence(&mut check, self.evidence);
         let reason = if is_preview {
             check.text(format_args!("/reason"), self.reason)
@@ -129,7 +126,7 @@ impl CaseLineBody {
 /// Returns the valid lines with their ids, in ascending order.
 pub(super) fn check_case_lines<L, T>(
     check: &mut Check,
-    lines: &[Object<L>],
+    lines: &[L],
     id: fn(&L) -> Whole,
     read: impl Fn(&mut Check, usize, &L) -> Option<T>,
 ) -> Vec<(u32, T)> {
@@ -141,7 +138,7 @@ pub(super) fn check_case_lines<L, T>(
         );
     }
     let mut valid = BTreeMap::new();
-    for (row, Object(line)) in lines.iter().enumerate().take(CASE_LINES_MAX) {
+    for (row, line) in lines.iter().enumerate().take(CASE_LINES_MAX) {
         let line_id = check.whole(format_args!("/lines/{row}/line_id"), id(line), 1, ITEMS_MAX as i64);
         if let Some((line_id, line)) = line_id.zip(read(check, row, line))
             && valid.insert(line_id as u32, line).is_some()

@@ -1,11 +1,7 @@
 //! The bodies of a case's steps, and their schemas.
 
 use agora_api_base::{
-    request::{
-        body::parse_or_empty,
-        check::Check,
-        fields::{Object, Whole},
-    },
+    request::{body::parse_or_empty, check::Check, fields::Whole},
     response::{
         money::Amount,
         problem::ApiResult,
@@ -54,14 +50,9 @@ pub fn schemas() -> Value {
     })
 }
 
-fn noted(
-    mut check: Check,
-    step: Option<CaseStep>,
-    note: Option<String>,
-    expected: Option<Object<Amount<'_>>>,
-) -> NotedStep {
+fn noted(mut check: Check, step: Option<CaseStep>, note: Option<String>, expected: Option<Amount<'_>>) -> NotedStep {
     let note = check.text(format_args!("/note"), note);
-    let expected = expected.and_then(|Object(given)| check.money(format_args!("/expected_amount"), &given, false));
+    let expected = expected.and_then(|given| check.money(format_args!("/expected_amount"), &given, false));
     let (step, note) = check.done(step.zip(note))?;
     Ok((step, note, expected))
 }
@@ -82,17 +73,17 @@ impl CaseNote {
 #[serde(deny_unknown_fields)]
 pub struct CaseDecision<'a> {
     #[serde(borrow)]
-    amount: Option<Object<Amount<'a>>>,
+    amount: Option<Amount<'a>>,
     shipping: Option<bool>,
     #[serde(borrow)]
-    expected_amount: Option<Object<Amount<'a>>>,
+    expected_amount: Option<Amount<'a>>,
     note: Option<String>,
 }
 
 impl<'a> CaseDecision<'a> {
     pub fn read(body: &'a [u8], step: fn(RefundTerms) -> CaseStep) -> NotedStep {
         let (mut check, Self { amount, shipping, expected_amount, note }) = (Check::default(), parse_or_empty(body)?);
-        let amount = amount.and_then(|Object(given)| check.refund_amount(&given));
+        let amount = amount.and_then(|given| check.refund_amount(&given));
         noted(check, Some(step(RefundTerms { amount, shipping })), note, expected_amount)
     }
 }
@@ -147,7 +138,7 @@ impl ReturnParcelBody {
 #[serde(deny_unknown_fields)]
 pub struct InspectionBody {
     disposition: Option<Disposition>,
-    lines: Option<Vec<Object<InspectedLine>>>,
+    lines: Option<Vec<InspectedLine>>,
     location_id: Option<String>,
     note: Option<String>,
 }
@@ -196,7 +187,7 @@ pub struct ReplacementParcel<'a> {
     tracking_no: Option<String>,
     location_id: Option<String>,
     #[serde(borrow)]
-    expected_amount: Option<Object<Amount<'a>>>,
+    expected_amount: Option<Amount<'a>>,
     note: Option<String>,
 }
 

@@ -1,7 +1,7 @@
 //! Bodies of the requests for shipments, and their schemas.
 
 use agora_api_base::{
-    request::{check::Check, fields::Object},
+    request::check::Check,
     response::{
         problem::ApiResult,
         schema::{body, location_id, of, order_no, string, text, whole},
@@ -46,7 +46,7 @@ pub fn schemas() -> Value {
 #[serde(deny_unknown_fields)]
 pub struct ParcelBody {
     order_no: String,
-    lines: Option<Vec<Object<LineUnitsBody>>>,
+    lines: Option<Vec<LineUnitsBody>>,
     additions: Option<Vec<String>>,
     location_id: Option<String>,
     carrier: String,
@@ -94,7 +94,7 @@ impl ParcelBody {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ParcelBatchBody {
-    shipments: Vec<Object<ParcelBody>>,
+    shipments: Vec<ParcelBody>,
 }
 
 impl ParcelBatchBody {
@@ -106,7 +106,7 @@ impl ParcelBatchBody {
             return check.done(None);
         }
         let rows = self.shipments.into_iter().enumerate();
-        let requests = rows.filter_map(|(row, Object(one))| one.read(&mut check, &format!("/shipments/{row}"), by));
+        let requests = rows.filter_map(|(row, one)| one.read(&mut check, &format!("/shipments/{row}"), by));
         let requests = requests.collect();
         check.done(Some(requests))
     }

@@ -14,7 +14,7 @@ use agora_api_base::{
     request::{
         body::{parse, parse_or_empty},
         check::Check,
-        fields::{Object, Whole, nullable},
+        fields::{Whole, nullable},
         headers::Reading,
     },
     response::{
@@ -130,7 +130,7 @@ struct CartPatch {
     #[serde(default, deserialize_with = "nullable")]
     coupon_codes: Option<Option<Vec<String>>>,
     #[serde(default, deserialize_with = "nullable")]
-    destination: Option<Option<Object<AddressBody>>>,
+    destination: Option<Option<AddressBody>>,
     #[serde(default, deserialize_with = "nullable")]
     shipping_method_id: Option<Option<String>>,
     #[serde(default, deserialize_with = "nullable")]
@@ -147,7 +147,7 @@ impl CartPatch {
             choices.push(CartChoice::CouponCodes(codes.iter().map(|code| Coupon::normal_code(code)).collect()));
         }
         if let Some(given) = self.destination {
-            let address = given.and_then(|given| check.address("/destination", given.0));
+            let address = given.and_then(|given| check.address("/destination", given));
             choices
                 .push(CartChoice::Destination(address.map(|to| CartArea { country: to.country, region: to.region })));
         }

@@ -8,11 +8,7 @@ use agora_api_base::{
     access::{identity::read, permissions::OpenTo},
     documents::json_text,
     endpoint::{Call, Endpoint, odd_answer, written_document},
-    request::{
-        body::parse,
-        check::Check,
-        fields::{Object, Whole},
-    },
+    request::{body::parse, check::Check, fields::Whole},
     response::{
         money::Amount,
         problem::{ApiResult, Code, FieldError, Problem, Success},
@@ -87,9 +83,9 @@ struct CartCheckout<'a> {
     cart_version: Option<Whole>,
     accepted_terms: Option<String>,
     #[serde(borrow)]
-    expected_total: Option<Object<Amount<'a>>>,
+    expected_total: Option<Amount<'a>>,
     email: Option<String>,
-    address: Option<Object<AddressBody>>,
+    address: Option<AddressBody>,
     address_id: Option<String>,
     shipping_method_id: Option<String>,
     payment_provider: Option<String>,
@@ -120,7 +116,7 @@ impl CartCheckout<'_> {
             self.cart_version.and_then(|given| check.whole(format_args!("/cart_version"), given, 1, i64::MAX));
         let email = self.email.and_then(|email| check.buyer_email(&email));
         let purchase = Purchase {
-            destination: check.destination("", self.address.map(|address| address.0), self.address_id),
+            destination: check.destination("", self.address, self.address_id),
             shipping_method: check.shipping_method("", self.shipping_method_id),
             expected_total: check.expected_total("", self.expected_total),
             payment_method: self

@@ -1,7 +1,7 @@
 //! Request bodies of `/orders`, their schemas, and their conversion to commands.
 
 use agora_api_base::{
-    request::{check::Check, fields::Object},
+    request::check::Check,
     response::{
         money::Amount,
         problem::ApiResult,
@@ -49,7 +49,7 @@ pub struct Cancellation {
 pub struct Payment<'a> {
     provider: String,
     #[serde(borrow)]
-    expected_total: Option<Object<Amount<'a>>>,
+    expected_total: Option<Amount<'a>>,
     kind: Option<Instalment>,
 }
 
@@ -66,7 +66,7 @@ pub struct Shipment {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct AddressChange {
-    address: Object<AddressBody>,
+    address: AddressBody,
     /// Accepts an address with another shipping fee or tax. Only for staff.
     keep_price: Option<bool>,
 }
@@ -123,7 +123,7 @@ impl AddressChange {
     /// 400 with all errors of the body.
     pub fn into_command(self, order: OrderId) -> ApiResult<Command> {
         let mut check = Check::default();
-        let address = check.address("/address", self.address.0);
+        let address = check.address("/address", self.address);
         let address = Box::new(check.done(address)?);
         let action = match self.keep_price {
             Some(true) => OrderAction::Correct(OrderCorrection::ChangeAddressAtSamePrice(address)),

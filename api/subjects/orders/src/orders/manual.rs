@@ -6,13 +6,7 @@ use agora_actors::{QuoteOptions, ReadView};
 use agora_api_base::{
     access::{auth::Access, order_tokens::order_token, tokens::pay_token_is_valid},
     endpoint::{Call, Endpoint, odd_answer},
-    request::{
-        body::parse,
-        check::Check,
-        cursor::now_ms,
-        fields::{Object, Whole},
-        headers::Reading,
-    },
+    request::{body::parse, check::Check, cursor::now_ms, fields::Whole, headers::Reading},
     response::{
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
@@ -98,9 +92,9 @@ pub fn schemas() -> Value {
 #[serde(deny_unknown_fields)]
 struct NewManualOrder<'a> {
     #[serde(borrow)]
-    order: Object<PurchaseBody<'a>>,
-    unit_prices: Option<Vec<Object<OwnPriceBody>>>,
-    discount: Option<Object<OwnDiscountBody>>,
+    order: PurchaseBody<'a>,
+    unit_prices: Option<Vec<OwnPriceBody>>,
+    discount: Option<OwnDiscountBody>,
     shipping_fee_minor: Option<Whole>,
     automatic_promotions: Option<bool>,
     time_to_pay: Option<String>,
@@ -121,12 +115,12 @@ struct OwnDiscountBody {
     reason: String,
 }
 
-fn read_prices(check: &mut Check, given: &[Object<OwnPriceBody>], items: &[(SkuId, u32)]) -> Vec<(SkuId, i64)> {
+fn read_prices(check: &mut Check, given: &[OwnPriceBody], items: &[(SkuId, u32)]) -> Vec<(SkuId, i64)> {
     if given.len() > LINES_MAX {
         check.wrong(format_args!("/unit_prices"), "TOO_MANY", format_args!("must have at most {LINES_MAX} items"));
     }
     let mut prices: Vec<(SkuId, i64)> = Vec::new();
-    for (row, Object(price)) in given.iter().take(LINES_MAX).enumerate() {
+    for (row, price) in given.iter().take(LINES_MAX).enumerate() {
         let sku = check.id::<SkuId>(format_args!("/unit_prices/{row}/sku_id"), &price.sku_id);
         let minor = check.whole(format_args!("/unit_prices/{row}/price_minor"), price.price_minor, 0, AMOUNT_MINOR_MAX);
         let Some((sku, minor)) = sku.zip(minor) else { continue };
@@ -163,7 +157,7 @@ pub(super) fn check_may_set(call: &Call, terms: &ManualTerms) -> ApiResult<()> {
 fn read(call: &Call, bytes: &[u8]) -> ApiResult<(Purchase, Arc<ManualTerms>, Option<Uid>)> {
     let mut check = Check::default();
     let given = parse::<NewManualOrder>(bytes)?;
-    let Object(mut order) = given.order;
+    let mut order = given.order;
     if given.shipping_fee_minor.is_some() && order.shipping_method_id.is_none() {
         let message = format_args!("is required for an own shipping fee");
         check.wrong(format_args!("/order/shipping_method_id"), "REQUIRED", message);
@@ -178,7 +172,7 @@ fn read(call: &Call, bytes: &[u8]) -> ApiResult<(Purchase, Arc<ManualTerms>, Opt
     let terms = ManualTerms {
         automatic_promotions: given.automatic_promotions.unwrap_or(unit_prices.is_empty()),
         unit_prices,
-        discount: given.discount.and_then(|Object(discount)| read_discount(&mut check, &discount)),
+        discount: given.discount.and_then(|discount| read_discount(&mut check, &discount)),
         shipping_fee_minor: given
             .shipping_fee_minor
             .and_then(|minor| check.whole(format_args!("/shipping_fee_minor"), minor, 0, AMOUNT_MINOR_MAX)),

@@ -6,7 +6,7 @@ use agora_actors::{Consistency, Written};
 use agora_api_base::{
     access::{identity, permissions::OpenTo},
     endpoint::{Call, Endpoint, odd_answer},
-    request::{body::parse, check::Check, fields::Object},
+    request::{body::parse, check::Check},
     response::{
         money::Amount,
         problem::{ApiResult, Code, Problem, Success},
@@ -95,7 +95,7 @@ pub type NewOrder<'a> = PurchaseBody<'a, Cow<'a, str>>;
 #[serde(deny_unknown_fields)]
 struct NewOrders<'a> {
     #[serde(borrow)]
-    orders: Vec<Object<NewOrder<'a>>>,
+    orders: Vec<NewOrder<'a>>,
 }
 
 /// `POST /orders/{no}/lines:edit`
@@ -103,14 +103,14 @@ struct NewOrders<'a> {
 #[serde(deny_unknown_fields)]
 struct EditBody<'a> {
     #[serde(borrow)]
-    items: Vec<Object<Item<'a>>>,
+    items: Vec<Item<'a>>,
     coupon_codes: Option<Vec<String>>,
-    address: Option<Object<AddressBody>>,
+    address: Option<AddressBody>,
     address_id: Option<String>,
     shipping_method_id: Option<String>,
     reprice: Option<bool>,
     #[serde(borrow)]
-    expected_total: Option<Object<Amount<'a>>>,
+    expected_total: Option<Amount<'a>>,
 }
 
 /// `POST /orders/{no}/lines:add`
@@ -118,9 +118,9 @@ struct EditBody<'a> {
 #[serde(deny_unknown_fields)]
 struct AdditionBody<'a> {
     #[serde(borrow)]
-    items: Vec<Object<Item<'a>>>,
+    items: Vec<Item<'a>>,
     #[serde(borrow)]
-    expected_total: Option<Object<Amount<'a>>>,
+    expected_total: Option<Amount<'a>>,
 }
 
 async fn place(mut call: Call) -> ApiResult<Reply> {
@@ -169,7 +169,7 @@ async fn place_many(mut call: Call) -> ApiResult<Reply> {
         return check.done(None);
     }
     let (mut purchases, mut sellers) = (Vec::with_capacity(orders.len()), Vec::with_capacity(orders.len()));
-    for (row, Object(mut order)) in orders.into_iter().enumerate() {
+    for (row, mut order) in orders.into_iter().enumerate() {
         let at = format!("/orders/{row}");
         sellers.push(call.seller(&mut check, &at, order.agent_id.take())?);
         purchases.extend(call.purchase(&mut check, &at, order));
@@ -215,7 +215,7 @@ async fn edit(mut call: Call) -> ApiResult<Reply> {
         order,
         items: check.items(format_args!("/items"), &given.items).unwrap_or_default(),
         coupon_codes: given.coupon_codes.map(|codes| check.coupon_codes("", codes)),
-        destination: check.destination("", given.address.map(|address| address.0), given.address_id),
+        destination: check.destination("", given.address, given.address_id),
         shipping_method: check.shipping_method("", given.shipping_method_id),
         expected_total: check.expected_total("", given.expected_total),
     };

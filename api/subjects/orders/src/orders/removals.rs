@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use agora_api_base::{
     endpoint::{Call, Endpoint},
-    request::{body::parse, check::Check, fields::Object, headers::Reading},
+    request::{body::parse, check::Check, headers::Reading},
     response::{
         problem::{ApiResult, Problem, Success},
         reply::Reply,
@@ -54,7 +54,7 @@ pub fn schemas() -> Value {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct RemovalBody {
-    lines: Option<Vec<Object<LineUnitsBody>>>,
+    lines: Option<Vec<LineUnitsBody>>,
     shipping: Option<bool>,
     reason: Option<String>,
 }

@@ -1,7 +1,7 @@
 //! Bodies of the requests to an order that only staff may send, and their schemas.
 
 use agora_api_base::{
-    request::{check::Check, fields::Object},
+    request::check::Check,
     response::{
         money::Amount,
         problem::ApiResult,
@@ -53,9 +53,9 @@ fn note(text: String) -> Option<StaffNote> {
 pub struct PaymentConfirmation<'a> {
     provider: String,
     #[serde(borrow)]
-    amount: Option<Object<Amount<'a>>>,
+    amount: Option<Amount<'a>>,
     #[serde(borrow)]
-    expected_total: Option<Object<Amount<'a>>>,
+    expected_total: Option<Amount<'a>>,
     kind: Option<Instalment>,
     reference: Option<String>,
     shared: Option<bool>,
@@ -72,7 +72,7 @@ impl PaymentConfirmation<'_> {
                 format_args!("must be cash_on_delivery or bank_transfer; use /pay or /payments for other methods"),
             );
         }
-        let amount = self.amount.and_then(|Object(given)| check.refund_amount(&given));
+        let amount = self.amount.and_then(|given| check.refund_amount(&given));
         let expected_total = check.expected_total("", self.expected_total);
         let reference = check.text(format_args!("/reference"), self.reference);
         let (method, reference) = check.done(method.zip(reference))?;

@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use agora_api_base::{
-    request::{check::Check, fields::Object},
+    request::check::Check,
     response::{
         money::Amount,
         problem::ApiResult,
@@ -55,10 +55,10 @@ pub struct NewPaymentBody<'a> {
     order_no: String,
     provider: Option<String>,
     scene: Option<PaymentScene>,
-    payer: Option<Object<Payer>>,
+    payer: Option<Payer>,
     return_url: Option<String>,
     #[serde(borrow)]
-    expected_total: Option<Object<Amount<'a>>>,
+    expected_total: Option<Amount<'a>>,
     kind: Option<Instalment>,
     huabei_months: Option<u8>,
     renew: Option<bool>,
@@ -80,7 +80,7 @@ impl NewPaymentBody<'_> {
             self.order_no.parse().map(OrderId).ok().or_else(|| check.id(format_args!("/order_no"), &self.order_no));
         let provider = self.provider.as_deref().or(default_provider.map(PaymentMethod::as_str));
         let provider = check.payment_method(format_args!("/provider"), provider.unwrap_or_default());
-        let payer = self.payer.map(|payer| payer.0).unwrap_or_default();
+        let payer = self.payer.unwrap_or_default();
         check_payer(&mut check, &payer);
         for (field, value, chars_max) in
             [("app_id", &self.app_id, APP_ID_CHARS_MAX), ("openid_proof", &self.openid_proof, PROOF_CHARS_MAX)]

@@ -3,7 +3,7 @@
 use agora_actors::Consistency;
 use agora_api_base::{
     endpoint::{Call, Endpoint},
-    request::{body::parse, check::Check, fields::Object},
+    request::{body::parse, check::Check},
     response::{
         money::Amount,
         problem::{ApiResult, Code, Problem},
@@ -49,7 +49,7 @@ struct MockReversalBody<'a> {
     provider_ref: String,
     status: ReversalStatus,
     #[serde(borrow)]
-    amount: Option<Object<Amount<'a>>>,
+    amount: Option<Amount<'a>>,
     reason: Option<String>,
 }
 
@@ -57,7 +57,7 @@ impl MockReversalBody<'_> {
     fn into_report(self) -> ApiResult<ReversalReport> {
         let mut check = Check::default();
         let provider_ref = check.label(format_args!("/provider_ref"), &self.provider_ref, CODE_CHARS_MAX);
-        let amount = self.amount.and_then(|Object(given)| check.refund_amount(&given));
+        let amount = self.amount.and_then(|given| check.refund_amount(&given));
         let reason = check.text(format_args!("/reason"), self.reason);
         let (provider_ref, reason) = check.done(provider_ref.zip(reason))?;
         Ok(ReversalReport { reason, ..ReversalReport::new(provider_ref, self.status, amount) })

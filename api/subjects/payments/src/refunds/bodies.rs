@@ -1,7 +1,7 @@
 //! Bodies of the requests for refunds, and their schemas.
 
 use agora_api_base::{
-    request::{check::Check, fields::Object},
+    request::check::Check,
     response::{
         money::Amount,
         problem::ApiResult,
@@ -51,16 +51,16 @@ pub fn schemas() -> Value {
 #[serde(deny_unknown_fields)]
 pub struct RefundBody<'a> {
     order_no: String,
-    lines: Option<Vec<Object<LineUnitsBody>>>,
+    lines: Option<Vec<LineUnitsBody>>,
     shipping: Option<bool>,
     #[serde(borrow)]
-    amount: Option<Object<Amount<'a>>>,
+    amount: Option<Amount<'a>>,
     all: Option<bool>,
     to: Option<RefundDestination>,
     restock: Option<bool>,
     reason: Option<String>,
     #[serde(borrow)]
-    expected_amount: Option<Object<Amount<'a>>>,
+    expected_amount: Option<Amount<'a>>,
 }
 
 impl RefundBody<'_> {
@@ -72,7 +72,7 @@ impl RefundBody<'_> {
             check.wrong(format_args!("/restock"), "INVALID", format_args!("needs lines: an amount returns no units"));
         }
         let expected_amount =
-            self.expected_amount.and_then(|Object(given)| check.money(format_args!("/expected_amount"), &given, false));
+            self.expected_amount.and_then(|given| check.money(format_args!("/expected_amount"), &given, false));
         let reason = check.text(format_args!("/reason"), self.reason);
         let ((order, scope), reason) = check.done(order.zip(scope).zip(reason))?;
         Ok(NewRefund { order, scope, to: self.to.unwrap_or_default(), restock, reason, expected_amount, by })
@@ -84,7 +84,7 @@ impl RefundBody<'_> {
             (true, None, false) => {
                 return Some(RefundScope::Units { lines: check.line_units(format_args!("/lines"), lines), shipping });
             }
-            (false, Some(Object(given)), false) => return check.refund_amount(given).map(RefundScope::Amount),
+            (false, Some(given), false) => return check.refund_amount(given).map(RefundScope::Amount),
             (false, None, true) => return Some(RefundScope::Rest),
             (false, None, false) => "REQUIRED",
             _ => "INVALID",
@@ -117,7 +117,7 @@ pub struct PayoutConfirmation<'a> {
     provider: Option<String>,
     reference: Option<String>,
     #[serde(borrow)]
-    amount: Option<Object<Amount<'a>>>,
+    amount: Option<Amount<'a>>,
 }
 
 impl PayoutConfirmation<'_> {
@@ -127,7 +127,7 @@ impl PayoutConfirmation<'_> {
         let refund_no = self.refund_no.and_then(|text| check.label(format_args!("/refund_no"), &text, CODE_CHARS_MAX));
         let method = self.provider.and_then(|text| check.payment_method(format_args!("/provider"), &text));
         let reference = check.text(format_args!("/reference"), self.reference);
-        let paid = self.amount.and_then(|Object(given)| check.money(format_args!("/amount"), &given, false));
+        let paid = self.amount.and_then(|given| check.money(format_args!("/amount"), &given, false));
         Ok((ManualPayout { refund_no, method, reference: check.done(reference)? }, paid))
     }
 }

@@ -5,7 +5,7 @@ use agora_api_base::{
     access::auth::Access,
     documents::{change, json_text},
     endpoint::{Call, Endpoint, written_document},
-    request::{body::parse, check::Check, fields::Object, headers::Reading},
+    request::{body::parse, check::Check, headers::Reading},
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
@@ -86,7 +86,7 @@ pub fn schemas() -> Value {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct AddressToSave {
-    address: Object<AddressBody>,
+    address: AddressBody,
     is_default: Option<bool>,
 }
 
@@ -125,7 +125,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
 async fn save(mut call: Call) -> ApiResult<Reply> {
     let given = parse::<AddressToSave>(&call.body().await?)?;
     let mut check = Check::default();
-    let address = check.address("/address", given.address.0);
+    let address = check.address("/address", given.address);
     let (address, id) =
         (Box::new(check.done(address)?), [ONE, ONE_FOR_STAFF].contains(&call.route()).then(|| address_id(&call)));
     if call.caller.is_buyer() {

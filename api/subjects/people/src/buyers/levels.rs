@@ -5,7 +5,7 @@ use agora_api_base::{
     endpoint::Endpoint,
     request::{
         check::Check,
-        fields::{Object, Whole, present},
+        fields::{Whole, present},
     },
     response::{
         problem::ApiResult,
@@ -59,7 +59,7 @@ pub fn schemas() -> Value {
 #[serde(deny_unknown_fields)]
 struct LevelsPatch {
     #[serde(default, deserialize_with = "present")]
-    levels: Option<Vec<Object<LevelBody>>>,
+    levels: Option<Vec<LevelBody>>,
     #[serde(default, deserialize_with = "present")]
     growth_per_unit: Option<Whole>,
 }
@@ -82,14 +82,14 @@ impl LevelsPatch {
     }
 }
 
-fn read_levels(check: &mut Check, given: Vec<Object<LevelBody>>) -> Vec<CustomerLevel> {
+fn read_levels(check: &mut Check, given: Vec<LevelBody>) -> Vec<CustomerLevel> {
     let mut levels: Vec<CustomerLevel> = Vec::new();
     if given.len() > LEVELS_MAX {
         let message = format_args!("must have at most {LEVELS_MAX} levels, has {}", given.len());
         check.wrong(format_args!("/levels"), "TOO_MANY", message);
         return levels;
     }
-    for (row, Object(LevelBody { code, name, min_growth })) in given.into_iter().enumerate() {
+    for (row, LevelBody { code, name, min_growth }) in given.into_iter().enumerate() {
         check.code(format_args!("/levels/{row}/code"), &code, CODE_CHARS_MAX);
         check.label(format_args!("/levels/{row}/name"), &name, NAME_CHARS_MAX);
         let points = |points| check.whole(format_args!("/levels/{row}/min_growth"), points, 0, LEVEL_GROWTH_MAX);

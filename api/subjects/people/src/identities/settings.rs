@@ -7,7 +7,7 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     request::{
         check::Check,
-        fields::{Object, Whole, present},
+        fields::{Whole, present},
     },
     response::{
         problem::ApiResult,
@@ -92,7 +92,7 @@ struct SignInSettingsPatch {
     #[serde(default, deserialize_with = "present")]
     sms_abuse_limited: Option<bool>,
     #[serde(default, deserialize_with = "present")]
-    wechat_apps: Option<Vec<Object<WechatAppBody>>>,
+    wechat_apps: Option<Vec<WechatAppBody>>,
 }
 
 #[derive(Deserialize)]
@@ -145,12 +145,12 @@ fn check_length(check: &mut Check, at: &str, length: usize, max: usize) {
 fn read_apps(
     call: &Call,
     check: &mut Check,
-    given: Vec<Object<WechatAppBody>>,
+    given: Vec<WechatAppBody>,
 ) -> ApiResult<(Vec<WechatApp>, BTreeMap<String, String>)> {
     let known = sign_in_settings(&call.api.shop.read_local()?)?.wechat_apps;
     let (mut apps, mut secrets) = (Vec::<WechatApp>::new(), BTreeMap::new());
     check_length(check, "/wechat_apps", given.len(), SignInSettings::APPS_MAX);
-    for (row, Object(app)) in given.into_iter().enumerate().take(SignInSettings::APPS_MAX) {
+    for (row, app) in given.into_iter().enumerate().take(SignInSettings::APPS_MAX) {
         let WechatAppBody { app_id, kind, app_secret } = app;
         let is_word = (3..=32).contains(&app_id.len()) && app_id.bytes().all(|byte| byte.is_ascii_alphanumeric());
         if !is_word || !app_id.starts_with("wx") || apps.iter().any(|other| other.app_id == app_id) {

@@ -6,10 +6,7 @@
 use std::borrow::Cow;
 
 use agora_api_base::{
-    request::{
-        check::Check,
-        fields::{Object, Whole},
-    },
+    request::{check::Check, fields::Whole},
     response::{
         problem::{ApiResult, Code, Problem},
         schema::{body, count, filled_text, id, location_id, text},
@@ -68,7 +65,7 @@ pub struct StockAdjustment<'a> {
 #[serde(deny_unknown_fields)]
 pub struct StockReceipt<'a> {
     #[serde(borrow)]
-    lines: Vec<Object<Item<'a>>>,
+    lines: Vec<Item<'a>>,
     location_id: Option<String>,
     reason: Option<String>,
 }

@@ -1,10 +1,7 @@
 //! The fields that the default location has in common with all others.
 
 use agora_api_base::{
-    request::{
-        check::Check,
-        fields::{Object, Whole},
-    },
+    request::{check::Check, fields::Whole},
     response::schema::{body, object, or_null, string, text},
     shared::postal_address::AddressBody,
 };
@@ -58,8 +55,8 @@ pub fn check_priority(check: &mut Check, at: &str, given: Whole) -> Option<u32> 
 }
 
 /// `at` points to the location in the body.
-pub fn check_place(check: &mut Check, at: &str, given: Option<Object<NewLocationPlace>>) -> Option<LocationPlace> {
-    let (at, NewLocationPlace { country, region, city, phone, mut serves }) = (format!("{at}/place"), given?.0);
+pub fn check_place(check: &mut Check, at: &str, given: Option<NewLocationPlace>) -> Option<LocationPlace> {
+    let (at, NewLocationPlace { country, region, city, phone, mut serves }) = (format!("{at}/place"), given?);
     if serves.len() > SERVED_PLACES_MAX {
         check.wrong(
             format_args!("{at}/serves"),

@@ -8,7 +8,7 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     request::{
         check::Check,
-        fields::{Object, Whole, nullable, present},
+        fields::{Whole, nullable, present},
         headers::Reading,
     },
     response::{
@@ -105,7 +105,7 @@ struct NewLocation {
     #[serde(default, deserialize_with = "present")]
     address: Option<String>,
     priority: Option<Whole>,
-    place: Option<Object<NewLocationPlace>>,
+    place: Option<NewLocationPlace>,
 }
 
 /// `PATCH /locations/{location_id}`
@@ -121,7 +121,7 @@ struct LocationPatch {
     #[serde(default, deserialize_with = "present")]
     priority: Option<Whole>,
     #[serde(default, deserialize_with = "nullable")]
-    place: Option<Option<Object<NewLocationPlace>>>,
+    place: Option<Option<NewLocationPlace>>,
 }
 
 impl NewLocation {

@@ -5,7 +5,7 @@ use agora_api_base::{
     endpoint::Endpoint,
     request::{
         check::Check,
-        fields::{Object, Whole, nullable, present},
+        fields::{Whole, nullable, present},
     },
     response::{
         problem::ApiResult,
@@ -80,7 +80,7 @@ struct StockSettingsPatch {
     #[serde(default, deserialize_with = "present")]
     requests_need_confirmation: Option<bool>,
     #[serde(default, deserialize_with = "present")]
-    default_location: Option<Object<DefaultLocationPatch>>,
+    default_location: Option<DefaultLocationPatch>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -93,7 +93,7 @@ struct DefaultLocationPatch {
     #[serde(default, deserialize_with = "present")]
     priority: Option<Whole>,
     #[serde(default, deserialize_with = "nullable")]
-    place: Option<Option<Object<NewLocationPlace>>>,
+    place: Option<Option<NewLocationPlace>>,
 }
 
 impl StockSettingsPatch {
@@ -103,7 +103,7 @@ impl StockSettingsPatch {
         changes.set("allow_split", self.allow_split);
         changes.set("opening_stock_needs_permission", self.opening_stock_needs_permission);
         changes.set("requests_need_confirmation", self.requests_need_confirmation);
-        changes.set("default_location", self.default_location.map(|given| given.0.into_changes(&mut check)));
+        changes.set("default_location", self.default_location.map(|given| given.into_changes(&mut check)));
         changes.done(check)
     }
 }

@@ -8,7 +8,7 @@ use agora_api_base::{
     request::{
         body::parse,
         check::Check,
-        fields::{Object, Whole},
+        fields::Whole,
         headers::{self, Reading},
     },
     response::{
@@ -129,7 +129,7 @@ struct NewSafetyPolicy {
     low_threshold: Option<Whole>,
     /// Short for `locations` with only the default location.
     quantity: Option<Whole>,
-    locations: Option<Vec<Object<NewSafetyLevel>>>,
+    locations: Option<Vec<NewSafetyLevel>>,
     service_level: Option<Number>,
     lead_time_days: Option<Whole>,
     window_days: Option<Whole>,
@@ -185,7 +185,7 @@ impl NewSafetyPolicy {
             );
             return levels;
         }
-        for (row, Object(level)) in given.into_iter().enumerate() {
+        for (row, level) in given.into_iter().enumerate() {
             let at = format!("/locations/{row}/location_id");
             let location = check.location(format_args!("{at}"), &level.location_id);
             if levels.iter().any(|earlier| Some(earlier.location_id) == location) {

@@ -1,10 +1,7 @@
 //! Bodies of the requests for transfers, and their schemas.
 
 use agora_api_base::{
-    request::{
-        check::Check,
-        fields::{Object, Whole},
-    },
+    request::{check::Check, fields::Whole},
     response::{
         problem::ApiResult,
         schema::{body, id, label, location_id, of, or_null, text, time},
@@ -50,7 +47,7 @@ pub struct TransferBody<'a> {
     from_location_id: Option<String>,
     to_location_id: String,
     #[serde(borrow)]
-    lines: Vec<Object<Item<'a>>>,
+    lines: Vec<Item<'a>>,
     reference: Option<String>,
     note: Option<String>,
     expected_at: Option<String>,
@@ -90,7 +87,7 @@ impl TransferBody<'_> {
 #[serde(deny_unknown_fields)]
 pub struct TransferDispatch<'a> {
     #[serde(borrow)]
-    lines: Option<Vec<Object<Item<'a>>>>,
+    lines: Option<Vec<Item<'a>>>,
 }
 
 impl TransferDispatch<'_> {
@@ -105,7 +102,7 @@ impl TransferDispatch<'_> {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct TransferReceipt {
-    lines: Option<Vec<Object<ArrivedLine>>>,
+    lines: Option<Vec<ArrivedLine>>,
     expected_version: Option<Whole>,
 }
 
@@ -130,7 +127,7 @@ impl TransferReceipt {
 }
 
 /// Returns the valid lines.
-fn arrived_units(check: &mut Check, lines: &[Object<ArrivedLine>]) -> Vec<TransferredUnits> {
+fn arrived_units(check: &mut Check, lines: &[ArrivedLine]) -> Vec<TransferredUnits> {
     let count = lines.len();
     if count > LINES_MAX {
         check.wrong(
@@ -140,7 +137,7 @@ fn arrived_units(check: &mut Check, lines: &[Object<ArrivedLine>]) -> Vec<Transf
         );
         return Vec::new();
     }
-    let read = |(row, Object(line)): (usize, &Object<ArrivedLine>)| {
+    let read = |(row, line): (usize, &ArrivedLine)| {
         let sku = check.id(format_args!("/lines/{row}/sku_id"), &line.sku_id);
         let mut units = |name: &str, given: Option<Whole>| {
             let max = QUANTITY_UNITS_MAX.into();
