@@ -122,12 +122,6 @@ pub fn to_json<T: Serialize>(value: &T) -> serde_json::Result<String> {
     serde_json::to_string(value)
 }
 
-/// Returns a content as a JSON value, or `null`. The way through text saves a second serializer
-/// for every kind.
-pub(super) fn value_of<T: DocumentBody>(content: Option<&T>) -> Value {
-    content.and_then(|content| serde_json::from_str(&to_json(content).ok()?).ok()).unwrap_or_default()
-}
-
 /// The action type of kinds without actions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum NoAction {}

@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::{
-    body::{DocumentBody, hide_secrets, to_json, value_of},
+    any_content::AnyContent,
+    body::hide_secrets,
     due::Due,
-    id::DocumentId,
+    kinds::DocumentRules,
     lists::{LIST_KEYS_MAX, ListKey},
     merge_patch::merge_patch,
     refusal::{CodedRefusal, RefusalCode},
@@ -58,95 +59,102 @@ pub struct Content {
     pub due: Option<Due>,
 }
 
-/// Decides a request for a document of kind `T`. Returns `None` if nothing has to change.
-pub fn decide<T: DocumentBody>(
+/// Decides a request for a document. Returns `None` if nothing has to change.
+pub fn decide(
+    rules: &DocumentRules,
     document: Option<&Document>,
     id: Uid,
     now_ms: i64,
     request: &DocumentRequest,
 ) -> Result<Option<NextBody>, DocumentRefusal> {
-    let missing = || CodedRefusal::not_found(T::KIND.name, &DocumentId::<T>::from(id).to_string());
-    if document.is_some_and(|document| document.kind != T::KIND.number) {
-        return Err(missing().into());
-    }
-    let stored: Option<T> = document.map(Document::read).transpose()?;
-    let previous = stored.or_else(T::initial);
+    let kind = &rules.kind;
+    let missing = || Err(CodedRefusal::not_found(kind.name, &rules.id_text(id)).into());
+    let broken = |what: &str| Err(DocumentRefusal::Broken(format!("{} {}: {what}", kind.name, rules.id_text(id))));
+    let removed = || Ok(Some(NextBody { event_type: kind.event_type("deleted"), content: None }));
+    let unreadable = |error: serde_json::Error| UnreadableBody { kind: kind.name, id, reason: error.to_string() };
+
+    let previous = match document {
+        Some(document) if document.kind != kind.number => return missing(),
+        Some(document) => Some((rules.parse)(&document.body).map_err(unreadable)?),
+        None => (rules.initial)(),
+    };
     if previous.is_some() || matches!(request.operation, DocumentOperation::Put(_)) {
-        check_version(previous.as_ref(), version_before(document, T::KIND.number, id), request)?;
+        check_version(rules, previous.as_deref(), version_before(document, kind.number, id), request)?;
     }
-    let (next, verb) = match (&request.operation, previous.clone()) {
+
+    // It stays `None` for operations that write a new version in any case.
+    let mut before = None;
+    let (next, verb) = match (&request.operation, previous) {
         (DocumentOperation::Create(body), None) => {
-            let body = T::parse(body)?;
-            return next_body(&body, body.creation_verb()).map(Some);
+            let content = (rules.parse)(body)?;
+            let verb = content.creation_verb();
+            (content, verb)
         }
-        (DocumentOperation::Create(_), Some(_)) => return Err(broken::<T>(id, "created twice")),
-        (DocumentOperation::Put(body), previous) => {
-            let verb = if previous.is_some() { "changed" } else { "created" };
-            return next_body(&T::parse(body)?, verb).map(Some);
-        }
-        (_, None) => return Err(missing().into()),
+        (DocumentOperation::Create(_), Some(_)) => return broken("created twice"),
+        (DocumentOperation::Put(body), None) => ((rules.parse)(body)?, "created"),
+        (DocumentOperation::Put(body), Some(_)) => ((rules.parse)(body)?, "changed"),
+        (_, None) => return missing(),
         (DocumentOperation::Patch(patch), Some(previous)) => {
-            (T::parse(&merge_patch(&to_json(&previous)?, patch)?)?, "changed")
+            let before = before.insert(previous.json()?);
+            ((rules.parse)(&merge_patch(before, patch)?)?, "changed")
         }
-        (DocumentOperation::Perform(action), Some(previous)) => previous.perform(serde_json::from_str(action)?)?,
-        (DocumentOperation::Remove, Some(_)) if T::initial().is_some() => {
-            return Err(broken::<T>(id, "cannot be removed"));
+        (DocumentOperation::Perform(action), Some(previous)) => {
+            before = Some(previous.json()?);
+            previous.perform(action)??
         }
-        (DocumentOperation::Remove, Some(_)) => {
-            return Ok(Some(NextBody { event_type: T::KIND.event_type("deleted"), content: None }));
-        }
+        (DocumentOperation::Remove, Some(_)) if (rules.initial)().is_some() => return broken("cannot be removed"),
+        (DocumentOperation::Remove, Some(_)) => return removed(),
         (DocumentOperation::ProcessDue { at_ms }, Some(previous)) => {
             if document.and_then(|document| document.due).is_none_or(|due| due.at_ms != *at_ms) {
                 // No client receives this refusal. The timer only learns that there is nothing to
                 // do.
-                return Err(missing().into());
+                return missing();
             }
-            if T::IS_REMOVED_WHEN_DUE {
-                return Ok(Some(NextBody { event_type: T::KIND.event_type("deleted"), content: None }));
+            if rules.is_removed_when_due {
+                return removed();
             }
+
+            before = Some(previous.json()?);
             let (next, verb) = previous.process_due(now_ms);
             if next.due().is_some_and(|due| due.at_ms <= now_ms) {
-                return Err(broken::<T>(id, "still due after it was processed"));
+                return broken("still due after it was processed");
             }
             (next, verb)
         }
     };
+
+    let body = next.json()?;
     // An initial content is stored even if it is unchanged, because the answer is read from the row.
-    if document.is_some() && previous.as_ref() == Some(&next) { Ok(None) } else { next_body(&next, verb).map(Some) }
+    if document.is_some() && before.as_ref() == Some(&body) {
+        return Ok(None);
+    }
+
+    let content = Content { body: body.into(), keys: next.sorted_keys(), due: next.due() };
+    check_limits(rules, &content)?;
+    Ok(Some(NextBody { event_type: kind.event_type(verb), content: Some(content) }))
 }
 
-fn broken<T: DocumentBody>(id: Uid, what: &str) -> DocumentRefusal {
-    DocumentRefusal::Broken(format!("{} {}: {what}", T::KIND.name, DocumentId::<T>::from(id)))
-}
-
-fn check_version<T: DocumentBody>(
-    current: Option<&T>,
+fn check_version(
+    rules: &DocumentRules,
+    current: Option<&dyn AnyContent>,
     current_version: u64,
     request: &DocumentRequest,
 ) -> Result<(), DocumentRefusal> {
     let Some(expected) = request.if_version.filter(|expected| *expected != current_version) else { return Ok(()) };
-    let current = value_of(current);
+    let current: Option<Value> = current.and_then(|content| content.json().ok()?.parse().ok());
     let mut details = json!({"expected_version": expected, "current_version": current_version, "current": current});
-    hide_secrets(&mut details["current"], T::SECRETS);
+    hide_secrets(&mut details["current"], rules.secrets);
     let detail = format!("expected version {expected}, current version {current_version}: read the resource again");
     Err(CodedRefusal::new(RefusalCode::VersionMismatch, detail, &details).into())
 }
 
-fn next_body<T: DocumentBody>(next: &T, verb: &str) -> Result<NextBody, DocumentRefusal> {
-    let mut keys = next.list_keys();
-    keys.sort_unstable();
-    keys.dedup();
-    if keys.len() > LIST_KEYS_MAX {
-        return Err(CodedRefusal::limit(
-            format!("the number of lists that contain the {}", T::KIND.name),
-            LIST_KEYS_MAX,
-        )
-        .into());
+fn check_limits(rules: &DocumentRules, content: &Content) -> Result<(), CodedRefusal> {
+    let name = rules.kind.name;
+    if content.keys.len() > LIST_KEYS_MAX {
+        return Err(CodedRefusal::limit(format!("the number of lists that contain the {name}"), LIST_KEYS_MAX));
     }
-    let body = to_json(next)?;
-    if body.len() > T::BYTES_MAX {
-        return Err(CodedRefusal::limit(format!("the size of the {} in bytes", T::KIND.name), T::BYTES_MAX).into());
+    if content.body.len() > rules.bytes_max {
+        return Err(CodedRefusal::limit(format!("the size of the {name} in bytes"), rules.bytes_max));
     }
-    let content = Content { body: body.into(), keys, due: next.due() };
-    Ok(NextBody { event_type: T::KIND.event_type(verb), content: Some(content) })
+    Ok(())
 }

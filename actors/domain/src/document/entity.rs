@@ -5,7 +5,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    decide::DocumentRefusal,
+    decide::{DocumentRefusal, decide},
     due::Due,
     kinds::DocumentRules,
     lists::ListKey,
@@ -102,7 +102,7 @@ impl Entity for Document {
             }
             DocumentCommand::Request { id, now_ms, request } => (*id, *now_ms, request),
         };
-        let Some(next) = (rules.decide)(state, id, now_ms, request)? else { return Ok(Vec::new()) };
+        let Some(next) = decide(rules, state, id, now_ms, request)? else { return Ok(Vec::new()) };
         let (kind, version, event_type) = (*kind, version_before(state, *kind, id) + 1, next.event_type);
         Ok(vec![match next.content {
             None => DocumentEvent::Removed { kind, version, event_type },

@@ -3,12 +3,11 @@
 use serde_json::Value;
 
 use super::{
-    body::{DOCUMENTS_LEVEL, DocumentBody, DocumentKind, SELLING_LEVEL, to_json, value_of},
-    decide::{self, DocumentRefusal, NextBody},
+    any_content::AnyContent,
+    body::{DOCUMENTS_LEVEL, DocumentBody, DocumentKind, SELLING_LEVEL},
     field_names::field_names,
     lists::{DocumentList, DocumentReference, ListKey, ListLimit},
     request::{DocumentOperation, DocumentRequest},
-    state::Document,
 };
 use crate::{
     aftersales::{Aftersale, AftersaleSettings},
@@ -171,18 +170,16 @@ pub struct DocumentRules {
     pub encrypted: &'static [&'static str],
     /// [`DocumentBody::LIMIT`]
     pub limit: Option<ListLimit>,
-    pub(super) decide: DecideDocument,
-    links: fn(&str) -> Result<DocumentLinks, serde_json::Error>,
-    stored_form: fn(&str) -> Result<StoredForm, serde_json::Error>,
+    pub(super) bytes_max: usize,
+    pub(super) is_removed_when_due: bool,
+    pub(super) parse: fn(&str) -> serde_json::Result<Box<dyn AnyContent>>,
+    pub(super) initial: fn() -> Option<Box<dyn AnyContent>>,
     referrers: fn(Uid) -> Vec<DocumentList>,
-    initial: fn() -> Value,
     field_names: fn() -> Option<&'static [&'static str]>,
 }
 
 /// A content as it is stored, and its list keys.
 type StoredForm = (String, Vec<ListKey>);
-
-type DecideDocument = fn(Option<&Document>, Uid, i64, &DocumentRequest) -> Result<Option<NextBody>, DocumentRefusal>;
 
 /// What the content of a document has to do with other entities.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -200,11 +197,11 @@ impl DocumentRules {
             secrets: T::SECRETS,
             encrypted: T::ENCRYPTED,
             limit: T::LIMIT,
-            decide: decide::decide::<T>,
-            links: links::<T>,
-            stored_form: stored_form::<T>,
+            bytes_max: T::BYTES_MAX,
+            is_removed_when_due: T::IS_REMOVED_WHEN_DUE,
+            parse: |text| Ok(Box::new(T::parse(text)?)),
+            initial: || Some(Box::new(T::initial()?)),
             referrers: T::referrers,
-            initial: || value_of(T::initial().as_ref()),
             field_names: field_names::<T>,
         }
     }
@@ -219,7 +216,8 @@ impl DocumentRules {
     /// # Errors
     /// The content cannot be parsed.
     pub fn links(&self, body: &str) -> Result<DocumentLinks, serde_json::Error> {
-        (self.links)(body)
+        let content = (self.parse)(body)?;
+        Ok(DocumentLinks { references: content.references(), code: content.code().map(str::to_owned) })
     }
 
     /// Returns a content as it is stored, and its list keys in ascending order.
@@ -227,10 +225,8 @@ impl DocumentRules {
     /// # Errors
     /// The content cannot be parsed.
     pub fn stored_form(&self, body: &str) -> Result<StoredForm, serde_json::Error> {
-        let (body, mut keys) = (self.stored_form)(body)?;
-        keys.sort_unstable();
-        keys.dedup();
-        Ok((body, keys))
+        let content = (self.parse)(body)?;
+        Ok((content.json()?, content.sorted_keys()))
     }
 
     /// Returns the lists of all documents that refer to the document `id`.
@@ -240,7 +236,7 @@ impl DocumentRules {
 
     /// Returns [`DocumentBody::initial`] as JSON, which is `null` for most kinds.
     pub fn initial(&self) -> Value {
-        (self.initial)()
+        (self.initial)().and_then(|content| content.json().ok()?.parse().ok()).unwrap_or_default()
     }
 
     /// Returns the names of the fields of the content, or `None` if it has a flattened field.
@@ -281,16 +277,6 @@ fn level_of(kind: &DocumentKind, operation: &DocumentOperation) -> u32 {
         None => given.get(name).is_some() || given.as_str() == Some(name),
     };
     kind.additions.iter().filter(|(name, _)| has(name)).map(|(_, level)| *level).fold(least, u32::max)
-}
-
-fn stored_form<T: DocumentBody>(body: &str) -> Result<StoredForm, serde_json::Error> {
-    let body = T::parse(body)?;
-    Ok((to_json(&body)?, body.list_keys()))
-}
-
-fn links<T: DocumentBody>(body: &str) -> Result<DocumentLinks, serde_json::Error> {
-    let body = T::parse(body)?;
-    Ok(DocumentLinks { references: body.references(), code: body.code().map(str::to_owned) })
 }
 
 #[cfg(test)]

@@ -12,6 +12,7 @@
 //! (the rules that all kinds share), [`kinds`] (the list of all kinds), `entity` (the
 //! implementation of [`crate::Entity`]).
 
+mod any_content;
 pub mod body;
 mod decide;
 mod due;
