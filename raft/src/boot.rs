@@ -44,7 +44,7 @@ use crate::transport::link::Links;
 use crate::transport::network::Network;
 use crate::transport::server::Server;
 use crate::types::{MembershipRecord, log_id};
-use crate::world::{NetListener, World};
+use crate::world::{BoxFuture, NetListener, World};
 use crate::{address_sync, disk_watch, first_start, journal, observer, ping};
 
 /// Pause between two rounds of requests for a snapshot.
@@ -230,10 +230,7 @@ pub(crate) async fn boot<A: Apply>(
         behind: Some(log.clone()),
     };
     let network = Network { links: links.clone(), snapshots: sender.clone() };
-    let raft = Raft::build(config.node_id, engine_config, network, LogAdapter::new(log.clone()), machine)
-        .await
-        .map_err(|error| StartError::Other(format!("the consensus engine did not start: {error}")))?;
-    raft.run();
+    let raft = start_engine(config.node_id, engine_config, network, LogAdapter::new(log.clone()), machine).await?;
 
     let barriers = Arc::new(Barriers::new(pulse.clone(), rows, counters.clone(), links.clone()));
     let committed = Arc::new(CommittedIndex::new(counters.clone()));
@@ -252,7 +249,7 @@ pub(crate) async fn boot<A: Apply>(
         links,
         pulse,
         barriers: barriers.clone(),
-        committed: committed.clone(),
+        committed,
         journal: journal_gate.clone(),
         counters: counters.clone(),
         fatal,
@@ -277,7 +274,7 @@ pub(crate) async fn boot<A: Apply>(
         callers,
         counters,
     });
-    tasks.spawn(server.run(listener));
+    tasks.spawn(serve(server, listener));
     let (node, pump) = (core.clone(), journal_gate.clone().pump(raft.clone()));
     tasks.spawn(async move {
         if ping::is_still_the_shop(&node).await {
@@ -285,7 +282,38 @@ pub(crate) async fn boot<A: Apply>(
         }
     });
     tasks.spawn(barriers.run(raft.clone(), move || journal_gate.entry_time()));
-    tasks.spawn(committed.run(move || committed_now(raft.clone())));
+    start_tasks(&core, &boot, tasks)?;
+    Ok(BootedNode { core, journal, threads, peer_addr })
+}
+
+// `boot` is compiled in every crate that has a state machine, with all futures that it names. The
+// next three functions keep the engine and its tasks in this crate.
+
+#[inline(never)]
+fn start_engine(
+    node: u64,
+    config: Arc<openraft::Config>,
+    network: Network,
+    log: LogAdapter,
+    machine: EngineMachine,
+) -> BoxFuture<'static, Result<Raft<crate::types::TypeConfig, EngineMachine>, StartError>> {
+    Box::pin(async move {
+        let raft = Raft::build(node, config, network, log, machine)
+            .await
+            .map_err(|error| StartError::Other(format!("the consensus engine did not start: {error}")))?;
+        raft.run();
+        Ok(raft)
+    })
+}
+
+#[inline(never)]
+fn serve(server: Arc<Server>, listener: Box<dyn NetListener>) -> BoxFuture<'static, ()> {
+    Box::pin(server.run(listener))
+}
+
+fn start_tasks(core: &Arc<Core>, boot: &Boot, tasks: &mut JoinSet<()>) -> Result<(), StartError> {
+    let raft = core.raft.clone();
+    tasks.spawn(core.committed.clone().run(move || committed_now(raft.clone())));
     tasks.spawn(observer::run(core.clone()));
     tasks.spawn(supervisor::watch_stalls(core.clone()));
     tasks.spawn(supervisor::watch_lateness(core.clone()));
@@ -296,10 +324,10 @@ pub(crate) async fn boot<A: Apply>(
     tasks.spawn(supervisor::ping_calls(core.clone()));
     tasks.spawn(supervisor::checkpoints(core.clone()));
     tasks.spawn(supervisor::keep_house(core.clone()));
-    if let Some(members) = first_start::to_create(&core, &boot)? {
+    if let Some(members) = first_start::to_create(core, boot)? {
         tasks.spawn(first_start::create_cluster(core.clone(), members));
     }
-    Ok(BootedNode { core, journal, threads, peer_addr })
+    Ok(())
 }
 
 /// Returns the engine's committed index; `None` if the engine has stopped.
