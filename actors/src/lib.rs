@@ -45,6 +45,7 @@
 
 pub mod activity;
 pub mod admission;
+mod blocking;
 pub mod checkout;
 mod cold_reads;
 mod config;
@@ -93,6 +94,7 @@ mod together;
 pub use self::network::network_of;
 pub use agora_domain as domain;
 pub use agora_raft::{BoxFuture, Member, MembershipError, RaftConfig, StartError, World};
+pub use blocking::spawn_blocking;
 pub use config::ShopConfig;
 pub use feed_reader::FeedReader;
 pub use jobs::{Job, JobResult};

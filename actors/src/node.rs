@@ -12,6 +12,7 @@ use tokio::{sync::watch, task::JoinError};
 
 use crate::{
     admission::Gates,
+    blocking::spawn_blocking,
     config::ShopConfig,
     external::lane::{CallLanes, LaneStatus},
     hosts::Hosts,
@@ -67,7 +68,7 @@ impl ShopNode {
     ) -> Result<T, JoinError> {
         match self.world.exec {
             Exec::Inline => Ok(work()),
-            Exec::Threads => tokio::task::spawn_blocking(work).await,
+            Exec::Threads => spawn_blocking(work).await,
         }
     }
 

@@ -19,6 +19,7 @@ use std::{
     time::Duration,
 };
 
+use agora_actors::spawn_blocking;
 use agora_views::ViewExtent;
 use futures_util::{FutureExt, future::BoxFuture};
 use rustix::{
@@ -229,7 +230,7 @@ pub async fn made_once<T: Send + Sync>(
 ) -> ApiResult<&'static T> {
     match cell.get() {
         Some(made) => Ok(made),
-        None => tokio::task::spawn_blocking(move || cell.get_or_init(make)).await.map_err(Problem::storage),
+        None => spawn_blocking(move || cell.get_or_init(make)).await.map_err(Problem::storage),
     }
 }
 

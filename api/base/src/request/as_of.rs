@@ -1,6 +1,6 @@
 //! The parameter `as_of`: a point of the shop's past, given as a log index, a time or a day.
 
-use agora_actors::{ReadView, read::ShopPast};
+use agora_actors::{ReadView, read::ShopPast, spawn_blocking};
 use serde_json::{Value, json};
 
 use crate::{
@@ -50,7 +50,7 @@ impl Endpoint {
                 body["as_of_time"] = json!(Time(at.time_ms));
                 Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
             };
-            tokio::task::spawn_blocking(respond).await.map_err(Problem::storage)?
+            spawn_blocking(respond).await.map_err(Problem::storage)?
         });
         self.may_fail_with(&[Code::AsOfOutOfRange])
     }

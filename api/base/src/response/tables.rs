@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use agora_actors::ReadError;
+use agora_actors::{ReadError, spawn_blocking};
 use agora_views::{ShopTables, ViewExtent};
 use tokio::sync::Semaphore;
 
@@ -83,7 +83,7 @@ impl Call {
         let api = self.api.clone();
         let readers = if extent == ViewExtent::Catalogue { &CATALOGUE_READERS } else { &READERS };
         let permit = readers.acquire().await.map_err(Problem::storage)?;
-        let result = tokio::task::spawn_blocking(move || {
+        let result = spawn_blocking(move || {
             let _permit = permit;
             api.tables.read_in(extent, |tables, index| (read(tables), index))
         });

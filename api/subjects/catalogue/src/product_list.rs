@@ -3,7 +3,7 @@
 //! The rows have lists of products by status and category, sorted by age. All other products are
 //! selected from the tables.
 
-use agora_actors::{GuestPricing, ReadView};
+use agora_actors::{GuestPricing, ReadView, spawn_blocking};
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
@@ -199,7 +199,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
 
     // A page can have thousands of SKUs, and the threads of requests also decide orders.
     let api = call.api.clone();
-    let page = tokio::task::spawn_blocking(move || {
+    let page = spawn_blocking(move || {
         let next = selected.ids.last().filter(|_| selected.has_more).map(|id| id.uid().0);
         let mut data = Vec::with_capacity(selected.ids.len());
         let pricing = GuestPricing::new(api.shop.rules()?, &rows, now_ms())?;

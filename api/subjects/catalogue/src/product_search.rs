@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use agora_actors::{GuestPricing, Shop, ShopRules};
+use agora_actors::{GuestPricing, Shop, ShopRules, spawn_blocking};
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
@@ -185,7 +185,7 @@ async fn run(search: ProductSearch, call: &Call) -> ApiResult<(FoundPage, u64)> 
             rules.unit_prices();
             Ok((shop, rules))
         };
-        let (shop, rules) = tokio::task::spawn_blocking(prepare).await.map_err(Problem::storage)??;
+        let (shop, rules) = spawn_blocking(prepare).await.map_err(Problem::storage)??;
         let search = Arc::clone(&search);
         let read = move |tables: &ShopTables| -> ApiResult<Option<FoundPage>> {
             let Some(matches) = search.read(tables, &shop, &rules, variants_max)? else { return Ok(None) };

@@ -1,6 +1,6 @@
 //! `/products`: what customers see of SKUs. [`crate::product_list`] has the list of products.
 
-use agora_actors::{Consistency, GuestPricing, ListedVariant, ReadView, Written, shown_prices};
+use agora_actors::{Consistency, GuestPricing, ListedVariant, ReadView, Written, shown_prices, spawn_blocking};
 use agora_api_base::{
     access::auth::Access,
     documents::{self, DocumentView, change, change_under, json_text, path_id, show_written},
@@ -385,7 +385,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
     let document = named(&call, &view)?;
     let shop = call.api.shop.clone();
     // A product can have hundreds of variants, and the threads of requests also decide orders.
-    let reply = tokio::task::spawn_blocking(move || -> ApiResult<Reply> {
+    let reply = spawn_blocking(move || -> ApiResult<Reply> {
         let pricing = GuestPricing::new(shop.rules()?, &view, now_ms())?;
         let reply = Reply::json(Success::Ok, &ProductView::read(&view, &pricing, &document)?).version(document.version);
         Ok(reply.read(view.index(), view.staleness()))

@@ -1,6 +1,6 @@
 //! `/events`: finds events by type, object, actor, trace id and time, newest first.
 
-use agora_actors::{ReadView, read::EventLookup};
+use agora_actors::{ReadView, read::EventLookup, spawn_blocking};
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
@@ -90,7 +90,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let continued = cursor.map_or((u64::MAX, 0), |cursor| ((cursor.after >> 32) as u64, cursor.after as u32));
     let until = continued.min((last_index, u32::MAX));
     // A page may take tens of milliseconds.
-    let read = tokio::task::spawn_blocking(move || -> ApiResult<Reply> {
+    let read = spawn_blocking(move || -> ApiResult<Reply> {
         let mut body: PageView<EventView> =
             PageView { data: Vec::new(), has_more: false, next_cursor: None, as_of_index: rows.index() };
         if !object.map_or(Ok(false), |id| is_hidden(&call, &rows, id))? {

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use agora_actors::{Consistency, ReadView};
+use agora_actors::{Consistency, ReadView, spawn_blocking};
 use agora_api_base::{
     access::auth::Access,
     documents::{json_text, write_unkeyed},
@@ -21,7 +21,7 @@ use futures_util::future::join_all;
 use http::Method;
 use serde::Serialize;
 use serde_json::{Value, json};
-use tokio::{task::spawn_blocking, time::Instant};
+use tokio::time::Instant;
 
 use crate::former_addresses::former_addresses;
 

@@ -2,7 +2,7 @@
 
 use std::cell::OnceCell;
 
-use agora_actors::ReadView;
+use agora_actors::{ReadView, spawn_blocking};
 use agora_api_base::{
     access::auth::Access,
     documents::{
@@ -221,7 +221,7 @@ async fn list_conflicts(call: Call) -> ApiResult<Reply> {
     let rows = call.view(Reading::One).await?;
     let rules = call.api.shop.rules()?;
     // All pairs are compared, which takes too long for a thread that serves requests.
-    let compare = tokio::task::spawn_blocking(move || {
+    let compare = spawn_blocking(move || {
         let tree = StoredTree { rows: &rows, error: OnceCell::new() };
         let body = json!({"data": conflicts(&rules.pricing, &tree, now_ms())});
         tree.error.into_inner().map_or(Ok(()), Err)?;

@@ -12,6 +12,7 @@ use std::{
 use agora_actors::{
     ReadView,
     read::{SaleWorth, UnvaluedGoods},
+    spawn_blocking,
 };
 use agora_api_base::{
     access::auth::Access,
@@ -224,7 +225,7 @@ async fn report(call: Call) -> ApiResult<Reply> {
         (candidates(tables, first..first_id_at(to_ms)), tables.orders.complete_from() <= first)
     };
     let ((mut found, has_all_orders), tables_index) = call.tables(rows.index(), find).await?;
-    let calculation = tokio::task::spawn_blocking(move || -> ApiResult<Reply> {
+    let calculation = spawn_blocking(move || -> ApiResult<Reply> {
         let _permit = permit;
         let (mut unvalued, has_read_all) = rank(&rows, &mut found)?;
         let complete = has_read_all && has_all_orders;

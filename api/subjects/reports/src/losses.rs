@@ -5,7 +5,7 @@
 
 use std::{cmp::Reverse, collections::BTreeMap, ops::Range};
 
-use agora_actors::{ReadView, read::LOSS_ORDERS_MAX};
+use agora_actors::{ReadView, read::LOSS_ORDERS_MAX, spawn_blocking};
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
@@ -198,7 +198,7 @@ async fn report(call: Call) -> ApiResult<Reply> {
     };
     let ((changed, has_all_orders), tables_index) = call.tables(rows.index(), find).await?;
     let permit = CALCULATIONS.acquire().await.map_err(Problem::storage)?;
-    let calculation = tokio::task::spawn_blocking(move || -> ApiResult<Reply> {
+    let calculation = spawn_blocking(move || -> ApiResult<Reply> {
         let _permit = permit;
         let rules = call.api.shop.rules()?;
         let (mut losses, has_read_all) = rows.losses(&changed, &(from_ms..to_ms), &rules)?;

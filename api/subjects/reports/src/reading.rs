@@ -15,7 +15,7 @@ mod table;
 
 use std::{ops::ControlFlow, sync::Arc, time::Duration};
 
-use agora_actors::{ReadError, ReadView};
+use agora_actors::{ReadError, ReadView, spawn_blocking};
 use agora_api_base::{
     endpoint::Call,
     request::{
@@ -168,7 +168,7 @@ impl FactReading {
         read: impl FnOnce(&Self) -> ApiResult<R> + Send + 'static,
     ) -> ApiResult<(R, Self)> {
         let permit = slots.acquire().await.map_err(Problem::storage)?;
-        let calculation = tokio::task::spawn_blocking(move || {
+        let calculation = spawn_blocking(move || {
             let _permit = permit;
             read(&self).map(|result| (result, self))
         });

@@ -1,7 +1,7 @@
 //! `GET /reports/promotions/{id}`: the discounts that a promotion has given in other currencies than
 //! its own. No counter has them, so they are added up from the orders.
 
-use agora_actors::read::CurrencySums;
+use agora_actors::{read::CurrencySums, spawn_blocking};
 use agora_api_base::{
     access::auth::Access,
     documents::{self, path_id},
@@ -50,7 +50,7 @@ async fn report(call: Call) -> ApiResult<Reply> {
     };
     let ((ids, has_all_orders), tables_index) = call.tables(rows.index(), find).await?;
     let permit = CALCULATIONS.acquire().await.map_err(Problem::storage)?;
-    let calculation = tokio::task::spawn_blocking(move || -> ApiResult<Reply> {
+    let calculation = spawn_blocking(move || -> ApiResult<Reply> {
         let _permit = permit;
         let mut sums = CurrencySums::default();
         for id in ids.iter().take(READ_ORDERS_MAX) {

@@ -13,6 +13,7 @@ use std::net::IpAddr;
 use agora_actors::{
     ReadView,
     read::{AuditFilter, AuditRecord},
+    spawn_blocking,
 };
 use agora_api_base::{
     access::{auth::Access, readers::subjects_of},
@@ -206,7 +207,7 @@ async fn records(call: Call) -> ApiResult<Reply> {
     let continued = cursor.map_or((u64::MAX, 0), |cursor| ((cursor.after >> 32) as u64, cursor.after as u32));
     let until = continued.min((last_index, u32::MAX));
     // A page may take tens of milliseconds.
-    let read = tokio::task::spawn_blocking(move || {
+    let read = spawn_blocking(move || {
         let filter = AuditFilter { first_index, ..filter };
         let (page, next) = rows.audit_trail(&filter, until, limit)?;
         let mut names = ActorNames::new(&rows, call.caller);

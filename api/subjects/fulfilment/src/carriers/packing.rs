@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, btree_map::Entry};
 
-use agora_actors::{ReadView, Shop};
+use agora_actors::{ReadView, Shop, spawn_blocking};
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
@@ -21,7 +21,6 @@ use agora_domain::{
 };
 use agora_files::papers::{ParcelPapers, PickedLine, PickingList, packing_slips, picking_list};
 use serde_json::Value;
-use tokio::task::spawn_blocking;
 
 use super::{
     papers::{PackedParcel, add_return_address, added_lines, papers_for},

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use agora_actors::spawn_blocking;
 use agora_api_base::{
     access::auth::Access,
     config::ApiConfig,
@@ -25,7 +26,7 @@ use agora_domain::{
 use agora_files::papers::{FontFiles, PrintedPapers, labels, packing_slips};
 use http::Method;
 use serde_json::Value;
-use tokio::{task::spawn_blocking, time::timeout};
+use tokio::time::timeout;
 
 use super::{
     own_labels::{expects_own_label, own_labels},

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use agora_actors::spawn_blocking;
 use agora_api_base::{
     documents::path_id,
     endpoint::Call,
@@ -35,8 +36,7 @@ pub async fn failed_rows(call: Call) -> ApiResult<Reply> {
     let import: Import = view.document(id)?.ok_or_else(missing)?.read()?;
     check_may_read(call.caller, &import)?;
     // There can be thousands.
-    let errors =
-        tokio::task::spawn_blocking(move || RowErrors::of(&view, id.uid())).await.map_err(Problem::storage)??;
+    let errors = spawn_blocking(move || RowErrors::of(&view, id.uid())).await.map_err(Problem::storage)??;
     if errors.0.is_empty() {
         return Err(Problem::new(Code::NotFound, "no row of this import has failed"));
     }

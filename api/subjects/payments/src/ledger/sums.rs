@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use agora_actors::ReadView;
+use agora_actors::{ReadView, spawn_blocking};
 use agora_api_base::{
     endpoint::Call,
     request::headers::Reading,
@@ -76,7 +76,7 @@ async fn respond<V: Serialize>(call: &Call, show: fn(&[LedgerRow], u64) -> V) ->
     let index = index.unwrap_or(Ok(view.index()))?;
     let (read_index, staleness) = (view.index(), view.staleness());
     let rows = if is_past {
-        tokio::task::spawn_blocking(move || rows_at(&view, index)).await.map_err(Problem::storage)??
+        spawn_blocking(move || rows_at(&view, index)).await.map_err(Problem::storage)??
     } else {
         rows_at(&view, index)?
     };

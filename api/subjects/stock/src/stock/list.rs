@@ -1,6 +1,9 @@
 //! `GET /stock`: the stock of all SKUs, with their names and prices.
 
-use agora_actors::read::{PastStock, ShopPast};
+use agora_actors::{
+    read::{PastStock, ShopPast},
+    spawn_blocking,
+};
 use agora_api_base::{
     access::auth::Access,
     documents,
@@ -262,7 +265,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
             body["as_of_time"] = json!(Time(at.time_ms));
             Ok(Reply::json(Success::Ok, &body).read(index, rows.staleness()))
         };
-        return tokio::task::spawn_blocking(respond).await.map_err(Problem::storage)?;
+        return spawn_blocking(respond).await.map_err(Problem::storage)?;
     }
     let count = is_counted.then_some(CountView { value: count as u64, exact: true });
     Ok(Reply::json(Success::Ok, &CountedPageView { page, count }).read(index, rows.staleness()))

@@ -1,6 +1,6 @@
 //! `/skus/{sku_id}/proof`: where all units of a SKU are, now or at an earlier log index.
 
-use agora_actors::{ReadView, read::PAGE_MAX};
+use agora_actors::{ReadView, read::PAGE_MAX, spawn_blocking};
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
@@ -65,7 +65,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
     if index > latest {
         return Err(invalid_index(format!("index must be at most {latest}, the latest one")));
     }
-    let proof = tokio::task::spawn_blocking(move || prove(&view, &sku, index)).await.map_err(Problem::storage)??;
+    let proof = spawn_blocking(move || prove(&view, &sku, index)).await.map_err(Problem::storage)??;
     Ok(Reply::json(Success::Ok, &proof).read(latest, staleness))
 }
 
