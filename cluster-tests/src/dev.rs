@@ -47,6 +47,14 @@ impl Dev {
         Dev { child, ready }
     }
 
+    /// Starts with an empty shop in a new directory. The demo shop takes longer than most tests.
+    pub fn without_demo(binary: &str, data: &Path, port: u16, more: &[&str]) -> Dev {
+        std::fs::create_dir(data).expect("a new directory");
+        std::fs::write(data.join("demo.json"), r#"{"account": "", "skus": []}"#).expect("the note of the demo");
+
+        Dev::start(binary, data, port, more)
+    }
+
     pub fn client(&self) -> Client {
         let nodes = self.ready["nodes"].as_array().expect("nodes");
         let endpoints: Vec<Endpoint> = nodes

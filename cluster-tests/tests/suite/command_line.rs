@@ -28,7 +28,14 @@ async fn one_command_starts_a_shop_that_keeps_its_data() {
     let dir = tempfile::tempdir().expect("a directory");
     let data = dir.path().join("data");
     let port = ports::free_row(8);
-    let dev = Dev::start(BINARY, &data, port, &[]);
+    let dev = Dev::without_demo(BINARY, &data, port, &[]);
+    let old_sku = stocked_sku(&dev.client(), "OLD", 100, 5).await.id;
+    dev.stop(Signal::TERM);
+
+    let dev = Dev::start(BINARY, &data, port, &["--fresh"]);
+    let missing = dev.client().ask(1, &Call::get(&format!("/skus/{old_sku}/stock"))).await;
+    assert_eq!(missing.status, 404, "--fresh kept old data: {}", missing.text());
+
     let nodes = dev.ready["nodes"].as_array().expect("nodes").clone();
     let addresses: Vec<String> = nodes.iter().map(|node| text(node, "http")).collect();
     let expected: Vec<String> = (0..3).map(|step| format!("http://127.0.0.1:{}", port + step)).collect();
@@ -55,18 +62,13 @@ async fn one_command_starts_a_shop_that_keeps_its_data() {
     let client = dev.client();
     assert_eq!(stock(&client, 2, &sku, "linearizable").await.reserved, 2, "it does not continue with its data");
     dev.stop(Signal::TERM);
-
-    let dev = Dev::start(BINARY, &data, port, &["--fresh"]);
-    let missing = dev.client().ask(1, &Call::get(&format!("/skus/{sku}/stock"))).await;
-    assert_eq!(missing.status, 404, "--fresh kept old data: {}", missing.text());
-    dev.stop(Signal::TERM);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nodes_do_not_outlive_a_dev_that_was_killed() {
     let _turn = Turn::busy();
     let dir = tempfile::tempdir().expect("a directory");
-    let mut dev = Dev::start(BINARY, &dir.path().join("data"), ports::free_row(8), &["--nodes", "1"]);
+    let mut dev = Dev::without_demo(BINARY, &dir.path().join("data"), ports::free_row(8), &["--nodes", "1"]);
     let pids = dev.pids();
     assert_eq!(pids.len(), 1);
     dev.child.0.kill().expect("kill -9 of an own child");
