@@ -53,9 +53,9 @@ fn simulated_seeds_have_no_findings() {
 }
 
 /// Checker C10 finds a cluster that does not accept writes while the peer port of its leader is
-/// blocked.
+/// blocked. The name sorts first, because these long seeds would leave cores idle at the end.
 #[test]
-fn simulated_seeds_with_one_way_connections_stop_only_for_seconds() {
+fn simulated_seeds_across_one_way_connections_stop_only_for_seconds() {
     let mut fleet = fleet(2_000, seeds(8));
     (fleet.scenario, fleet.attack_s) = (Some("N2".to_owned()), Some(60));
     let report = run(&fleet);
