@@ -13,6 +13,8 @@ use zip::{CompressionMethod, ZipWriter, write::SimpleFileOptions};
 const TABLE: &str = "SKU,Name,Price\nA,Cup,5.50\n";
 const LINES: &str = "{\"sku\":\"007\",\"name\":\"Cup\",\"price\":5.50}\n\n{\"price\":7,\"name\":\"Jug\",\"sku\":12345678901234567890123,\"x\":null}\n";
 const HEADER: &str = "SKU|Name|Price";
+/// Number of threads that read changed files.
+const READERS: u64 = 4;
 
 pub fn sample(name: &str) -> Vec<u8> {
     std::fs::read(format!("{}/tests/files/{name}", env!("CARGO_MANIFEST_DIR"))).unwrap()
@@ -349,6 +351,15 @@ impl Mutations {
 
 #[test]
 fn no_changed_file_causes_a_panic() {
+    std::thread::scope(|scope| {
+        for reader in 0..READERS {
+            scope.spawn(move || read_changed_files(reader));
+        }
+    });
+}
+
+/// Makes the same changes for every reader, and reads those of this reader's rounds.
+fn read_changed_files(reader: u64) {
     let names = [
         "shopify-products.csv",
         "woocommerce-products-german.csv",
@@ -375,18 +386,24 @@ fn no_changed_file_causes_a_panic() {
     let sheet = format!("<col min='1' max='2' hidden='1'/>{}<mergeCell ref='B2:B3'/>", rows(&[HEADER, row, "B||7"]));
     let parts = workbook_parts(&[("name='A'", &sheet), ("name='B'", &sheet)], "Cup");
     let mut mutations = Mutations(25);
-    for round in 0..1_500 {
+    for round in 0..1_500_u64 {
+        let changed_files: Vec<_> = files.iter().map(|file| mutations.apply(file)).collect();
+        let changed_redirects = redirects.each_ref().map(|file| mutations.apply(file));
+        if round % READERS != reader {
+            continue;
+        }
+
         // A checksum hides most changes of an archive from the readers of its files.
         let workbooks = (0..parts.len()).map(|changed| {
             let mut parts: Vec<_> = parts.iter().map(|(name, xml)| (*name, xml.as_bytes().to_vec())).collect();
             parts[changed].1 = Mutations(round * 7 + changed as u64).apply(&parts[changed].1);
             archive(&parts)
         });
-        for bytes in files.iter().map(|file| mutations.apply(file)).chain(workbooks) {
+        for bytes in changed_files.into_iter().chain(workbooks) {
             let _ = read_bytes(&bytes, &ImportAnswers::default());
         }
-        for file in &redirects {
-            let _ = read_redirects(&mutations.apply(file), None);
+        for file in &changed_redirects {
+            let _ = read_redirects(file, None);
         }
     }
 }
