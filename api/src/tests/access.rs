@@ -13,7 +13,7 @@ pub fn example(template: &str) -> String {
 #[tokio::test(flavor = "multi_thread")]
 async fn every_route_opens_with_its_own_key_and_no_other() {
     let bench = Bench::start().await;
-    for endpoint in &bench.endpoints {
+    for endpoint in bench.endpoints {
         let path = example(endpoint.path);
         let with = |authorization: &str| {
             let ask = ask(endpoint.method.clone(), &path).without("authorization");

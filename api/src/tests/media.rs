@@ -211,7 +211,7 @@ pub(super) async fn two_nodes(dir: &std::path::Path) -> [Bench; 2] {
         benches.push(Bench {
             router: router(state.clone()),
             document: &OPENAPI,
-            endpoints: endpoints(),
+            endpoints: super::ENDPOINTS.as_slice(),
             state,
             keys: AtomicU64::new(0),
         });

@@ -139,6 +139,7 @@ use crate::{
 
 /// Building it takes longer than most tests.
 static OPENAPI: LazyLock<Value> = LazyLock::new(document);
+static ENDPOINTS: LazyLock<Vec<Endpoint>> = LazyLock::new(endpoints);
 
 pub const SHOP_KEY: &str = "shop-key-of-the-tests";
 pub const ADMIN_KEY: &str = "admin-key-of-the-tests";
@@ -147,7 +148,7 @@ pub const ADMIN_KEY: &str = "admin-key-of-the-tests";
 pub struct Bench {
     pub state: ApiState,
     router: Router,
-    endpoints: Vec<Endpoint>,
+    endpoints: &'static [Endpoint],
     document: &'static Value,
     keys: AtomicU64,
 }
@@ -287,7 +288,7 @@ impl Bench {
         Self {
             router: router(state.clone()),
             document: &OPENAPI,
-            endpoints: endpoints(),
+            endpoints: ENDPOINTS.as_slice(),
             state,
             keys: AtomicU64::new(0),
         }
@@ -329,8 +330,7 @@ impl Bench {
         assert_eq!(got.header("x-trace-id").map(str::len), Some(32), "{what}");
         assert_eq!(got.header("x-node"), Some(self.state.node.to_string().as_str()), "{what}");
         let path = ask.path.split('?').next().unwrap();
-        let matching = self.endpoints.iter().filter(|one| one.method == ask.method && matches_path(one.path, path));
-        let found = matching.min_by_key(|one| one.path.matches('{').count());
+        let found = endpoint_of(&ask.method, path);
         if let Some(endpoint) = found.filter(|endpoint| endpoint.access == Access::Shop) {
             // Generated clients know only the statuses in the document.
             let method = endpoint.method.as_str().to_ascii_lowercase();
@@ -478,11 +478,30 @@ impl Bench {
     }
 }
 
+fn endpoint_of(method: &Method, path: &str) -> Option<&'static Endpoint> {
+    use std::collections::BTreeMap;
+
+    static BY_COLLECTION: LazyLock<BTreeMap<&str, Vec<&Endpoint>>> = LazyLock::new(|| {
+        let mut groups: BTreeMap<&str, Vec<&Endpoint>> = BTreeMap::new();
+        for endpoint in ENDPOINTS.iter() {
+            let collection = collection_of(endpoint.path);
+            assert!(!collection.starts_with('{'), "no request would be checked against {}", endpoint.path);
+            groups.entry(collection).or_default().push(endpoint);
+        }
+        groups
+    });
+
+    let group = BY_COLLECTION.get(collection_of(path))?;
+    let matching = group.iter().copied().filter(|one| one.method == *method && matches_path(one.path, path));
+    matching.min_by_key(|one| one.path.matches('{').count())
+}
+
+/// Returns the first segment after the API's prefix, and an empty text for other paths.
+fn collection_of(path: &str) -> &str {
+    path.strip_prefix("/api/v2/").and_then(|rest| rest.split('/').next()).unwrap_or_default()
+}
+
 fn matches_path(template: &str, path: &str) -> bool {
-    // Every request is compared with all templates, and most differ in their first word.
-    if template.bytes().zip(path.bytes()).take_while(|(own, _)| *own != b'{').any(|(own, given)| own != given) {
-        return false;
-    }
     let mut parts = path.split('/');
     let same = template.split('/').all(|part| parts.next().is_some_and(|given| part.starts_with('{') || part == given));
     same && parts.next().is_none() && !(template.ends_with('}') && path.ends_with("/batch"))
