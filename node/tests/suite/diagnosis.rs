@@ -134,6 +134,11 @@ fn a_support_bundle_has_no_secret_and_no_personal_data() {
     check(&machine, "doctor", false, "reach it with --endpoints");
     fs::write(&machine.config, valid).unwrap();
 
+    // The bundle of a stopped node has only the end of its log, which grows with every second.
+    drop(client);
+    let client = crate::machine::Client::connect(&machine.http).unwrap();
+    let login = json!({"email": email, "password": password}).to_string();
+    assert_eq!(client.request("POST", "/api/v2/auth/login", None, &login).unwrap().0, 401);
     drop(client);
     node.stop(Signal::INT);
     assert_eq!(bundle("stopped.json")["missing"], json!(["all running nodes"]));
