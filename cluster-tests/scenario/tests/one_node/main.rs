@@ -232,7 +232,7 @@ const QUICK: Duration = Duration::from_millis(4);
 
 #[tokio::test]
 async fn every_request_and_every_refusal_can_be_read() {
-    let cluster = OneNode::start().await;
+    let cluster = OneNode::expiring(900_000).await;
     let recorder = Arc::new(Recorder::new(3));
     let mut client = Client::new(1, cluster, recorder.clone(), &Rng::new(3), RetryLimits::default());
     let sku = |reply: Reply| match reply {
@@ -636,7 +636,7 @@ struct WrongResponses {
 
 impl WrongResponses {
     async fn run(lie: &'static str, times: u64) -> Result<RunData, Box<Failed>> {
-        let cluster = WrongResponses { node: OneNode::start().await, lie: (lie, AtomicU64::new(times)) };
+        let cluster = WrongResponses { node: OneNode::expiring(900_000).await, lie: (lie, AtomicU64::new(times)) };
         let mut plan = Plan::new("two faces", 5, Arc::new(Calm), Duration::from_secs(120));
         plan.loads = vec![Load { ops_max: 5, ..Load::new(Kind::Rush, 2, QUICK) }];
         plan.warm_up = Duration::ZERO;
