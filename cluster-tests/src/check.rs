@@ -73,11 +73,11 @@ pub async fn feed(client: &Client, node: u64, after: u64, until: u64) -> Vec<Val
     let mut after = after;
     loop {
         let call = Call::get(&format!("/changes?after={after}&limit={PAGE}")).consistency("local").min_index(until);
-        let page = read(client, node, &call).await;
-        let rows = page["data"].as_array().unwrap_or_else(|| panic!("no data in {page}"));
+        let mut page = read(client, node, &call).await;
+        let rows = page["data"].as_array_mut().map(std::mem::take).unwrap_or_else(|| panic!("no data in {page}"));
         let Some(last) = rows.last() else { return changes };
         after = number(last, "index");
-        changes.extend(rows.iter().filter(|row| number(row, "index") <= until).cloned());
+        changes.extend(rows.into_iter().filter(|row| number(row, "index") <= until));
         if after >= until {
             return changes;
         }
