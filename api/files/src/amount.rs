@@ -242,7 +242,8 @@ pub fn separate_currency(text: &str) -> WrittenAmount<'_> {
     let split = |at: usize| Some((text.get(..at)?, text.get(at..)?));
     let before = split(3);
     let after = split(text.len().saturating_sub(3)).map(|(number, code)| (code, number));
-    for (code, number) in before.into_iter().chain(after) {
+    let is_word = |code: &str| code.bytes().all(|byte| byte.is_ascii_alphabetic());
+    for (code, number) in before.into_iter().chain(after).filter(|(code, _)| is_word(code)) {
         let code = code.to_ascii_uppercase();
         if let Some(currency) = CODES.split(' ').find(|known| *known == code).and_then(|code| code.parse().ok()) {
             return WrittenAmount { number: number.trim(), currency: Some(currency) };
