@@ -10,6 +10,9 @@ use agora_sim::{
     seed::SeedArgs,
 };
 
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// Environment variable of the processes that run one seed.
 const CHILD: &str = "AGORA_SIM_CHILD";
 
