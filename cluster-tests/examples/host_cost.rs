@@ -2,7 +2,7 @@
 //! many entities.
 //!
 //! `cargo run --release -p agora-cluster-tests --example host_cost` prints microseconds per
-//! request. The figures are in the README, in the section about hosts.
+//! request. `actors/docs/reasons.md` has the conclusion.
 
 use std::{sync::Arc, time::Instant};
 

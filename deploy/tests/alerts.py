@@ -4,7 +4,7 @@
     AGORA_NODE=target/debug/agora deploy/tests/alerts.py [CASE ...]
     AGORA_NODE=target/debug/agora deploy/tests/alerts.py --healthy MINUTES     # only load, and no alert
 
-A case is named after the adversary's attack (cluster-tests/README.md), but holds its fault until the alert arrives.
+A case is named after the attack in cluster-tests/docs/attacks.md, but holds its fault until the alert arrives.
 Each has its own cluster, network and disks in memory. With AGORA_LONG=1, the healthy load lasts an hour.
 Needs root, and Debian's packages prometheus, prometheus-alertmanager, faketime, iproute2 and strace.
 """

@@ -49,7 +49,7 @@ impl Bench {
         for item in rows.feed(checked.0, EVENTS_CHECKED_MAX).unwrap_or_default().iter().take(EVENTS_CHECKED_MAX) {
             *checked = (item.index, checked.1 + 1);
             let Ok(event) = pushed_event(&rows, item, reader(), 0) else { return };
-            let what = format!("the event {event}; see \"Add a kind\" in actors/README.md");
+            let what = format!("the event {event}; see \"Add a kind\" in actors/docs/recipes.md");
             let schema = SCHEMAS.get(&text(&event["type"])).unwrap_or_else(|| panic!("unlisted type of {what}"));
             if may_read(reader(), &item.fact.change) {
                 self.conforms(schema, &event["data"], &what);

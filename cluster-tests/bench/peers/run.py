@@ -3,7 +3,7 @@
 
 One order is: a key that must be new; one to three lines; for each SKU available >= quantity, or the whole order is
 refused; available down, reserved up; the order's row, its lines, the key and one event of the feed; acknowledged only
-when it is durable. See README.md in the folder above for what is compared and how.
+when it is durable. See methods.md in the folder above for what is compared and how.
 
 With --checkout, the work is a guest's whole checkout instead, and the peer is Vendure 3, which needs Node.js and npm.
 

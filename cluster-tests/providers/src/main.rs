@@ -1,6 +1,6 @@
 //! Runs all fake providers until the process is killed, for tests in other languages.
 //!
-//! It prints one line of JSON with the `url` and `keys` of each provider. `cluster-tests/README.md`
+//! It prints one line of JSON with the `url` and `keys` of each provider. `cluster-tests/docs/suite.md`
 //! describes the requests below `/fake/`, with which a test plays the buyer.
 
 use agora_fake_providers::{Brand, FakeCarriers, FakeMessageServices, FakeProvider};

@@ -49,7 +49,7 @@ use crate::{
     webhooks::{ParkedDelivery, Sink, Webhook},
 };
 
-/// All kinds. `actors/README.md` has the steps to add one.
+/// All kinds. `actors/docs/recipes.md` has the steps to add one.
 pub static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<Category>(),
     DocumentRules::of::<GeneralSettings>(),
