@@ -65,6 +65,6 @@ pub use agora_media::{
 pub use configuration::{ConfigFile, ConfigFinding, ReloadOutcome, attach_config};
 pub use metrics::process::free_memory_bytes;
 pub use rehearsals::{Rehearsal, RehearsalBoard, RehearsalRequest, RehearsalStatus};
-pub use resources::{invented_event, limitable_endpoints, router, start};
+pub use resources::{invented_event, limitable_endpoints, router, set_kinds, start};
 pub use serve::serve;
 pub use smoke::invented_deliveries;

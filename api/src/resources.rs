@@ -12,6 +12,7 @@ use agora_api_base::{
     subject::{Chapter, Subject},
 };
 use agora_api_storefront::Storefront;
+use agora_domain::document::kinds::{has_further_kinds, set_further_kinds};
 use serde_json::Value;
 
 use crate::{configuration, lanes, metrics, openapi, rehearsals, smoke};
@@ -54,8 +55,15 @@ const CHAPTER: Chapter = Chapter {
     ],
 };
 
+/// Gives the document engine the kinds of all subjects. A program calls it before it starts a shop or
+/// reads its files. Further calls have no effect.
+pub fn set_kinds() {
+    set_further_kinds(&SUBJECTS.iter().map(|subject| subject.kinds).collect::<Vec<_>>());
+}
+
 /// Returns the table of all endpoints.
 pub fn endpoints() -> Vec<Endpoint> {
+    set_kinds();
     let of_subjects = SUBJECTS.iter().flat_map(|subject| (subject.endpoints)());
     let of_subjects = of_subjects.chain(agora_api_feed::event_schemas::endpoints(schemas));
     let of_subjects = of_subjects.chain([agora_api_webhooks::test_endpoint(schemas)]);
@@ -84,6 +92,7 @@ pub fn limitable_endpoints() -> Vec<(String, &'static str)> {
 }
 
 fn schemas() -> Value {
+    set_kinds();
     let schemas = schema::union(SUBJECTS.iter().map(|subject| (subject.schemas)()).chain([smoke::schemas()]));
     descriptions::with_common_fields(warnings::declare(integrators::declare(schemas)))
 }
@@ -117,6 +126,7 @@ pub fn router(state: ApiState) -> axum::Router {
 ///
 /// # Panics
 /// When a key is empty or both keys are the same: a node must not start without access control.
+/// Also without [`set_kinds`], because the shop would have skipped due documents.
 pub fn start(shop: Shop, config: ApiConfig) -> ApiState {
     let state = without_jobs(shop, config);
     agora_api_cluster::backups::attach_feed_archive(&state);
@@ -132,6 +142,7 @@ pub fn start(shop: Shop, config: ApiConfig) -> ApiState {
 }
 
 pub fn without_jobs(shop: Shop, config: ApiConfig) -> ApiState {
+    assert!(has_further_kinds(), "call `set_kinds` before the shop starts");
     let endpoints = endpoints().into_iter().map(|one| (one.method, one.path, one.rules));
     ApiState::with_endpoints(shop, config, endpoints.collect(), |api, page| metrics::page(api, SUBJECTS, page))
 }

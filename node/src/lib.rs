@@ -75,6 +75,7 @@ pub fn main() -> ExitCode {
 /// Runs the given command line, for a program that can also be a node. The first word is the name
 /// of the program.
 pub fn main_of(words: impl IntoIterator<Item = OsString>) -> ExitCode {
+    agora_api::set_kinds();
     let done = match Cli::parse_from(words).command {
         CliCommand::Run(args) => {
             new_shop::configure(&args).and_then(|node| start::run(&node, standby::finish_promotion))

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     buyers::Customer,
     catalogue::Product,
-    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, NoAction},
+    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, NoAction, PersonalData},
     fulfilment::Shipment,
     id::{AccountId, OrderId, PrefixedId, SkuId, Uid},
     payments::Refund,
@@ -150,6 +150,7 @@ impl DocumentBody for Annotation {
         audit_topic: AuditTopic::Orders,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: Some(&PersonalData { owners: "object_id", emptied: "metadata", ..PersonalData::EMPTY }),
     };
     type Action = NoAction;
 }

@@ -53,7 +53,9 @@ impl DocumentBody for FeedCursor {
         audit_topic: AuditTopic::Settings,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
+    const IS_BOOKKEEPING: bool = true;
     type Action = NoAction;
 
     fn list_keys(&self) -> Vec<ListKey> {

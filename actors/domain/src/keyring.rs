@@ -99,7 +99,9 @@ impl DocumentBody for KeyringState {
         audit_topic: AuditTopic::Settings,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
+    const IS_BOOKKEEPING: bool = true;
     const SECRETS: &'static [&'static str] = &["wrapped_keys"];
     /// About 1,000 keys.
     const BYTES_MAX: usize = 256 * 1024;

@@ -1,5 +1,6 @@
 //! What a subject adds to the API.
 
+use agora_domain::document::DocumentRules;
 use serde_json::Value;
 
 use crate::{endpoint::Endpoint, prometheus::MetricsPage, state::ApiState};
@@ -8,6 +9,8 @@ use crate::{endpoint::Endpoint, prometheus::MetricsPage, state::ApiState};
 pub struct Subject {
     pub endpoints: fn() -> Vec<Endpoint>,
     pub schemas: fn() -> Value,
+    /// The kinds of documents that its crate declares.
+    pub kinds: &'static [DocumentRules],
     /// Starts its lanes and jobs.
     pub start: fn(&ApiState),
     pub write_metrics: fn(&ApiState, &mut MetricsPage),
@@ -26,11 +29,12 @@ pub struct Chapter {
 }
 
 impl Subject {
-    /// Returns a subject without jobs, metrics and tags.
+    /// Returns a subject without kinds, jobs, metrics and tags.
     pub const fn new(endpoints: fn() -> Vec<Endpoint>, schemas: fn() -> Value) -> Self {
         Self {
             endpoints,
             schemas,
+            kinds: &[],
             start: |_| {},
             write_metrics: |_, _| {},
             feed_positions: |_| Vec::new(),

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use agora_domain::{
     catalogue::ImportPart,
-    document::{DocumentBody, KINDS},
+    document::{DocumentBody, all_kinds},
 };
 
 use super::*;
@@ -52,7 +52,7 @@ fn every_kind_has_a_resource_and_every_resource_a_kind() {
     // others through tokens.
     let indirect =
         [ImportPart::KIND.name, "export", "message_recipient", "queue_place", "customer_session", "feed_cursor"];
-    let kinds = KINDS.iter().map(|rules| rules.kind).filter(|kind| !indirect.contains(&kind.name));
+    let kinds = all_kinds().map(|rules| rules.kind).filter(|kind| !indirect.contains(&kind.name));
     // Identities and agents' stock are only listed, and codes are never read. Visits are only summed.
     let unread = ["identity", "agent_stock", "agent_movement", "sms_challenge", "sms_count", "visit_count"];
     let kinds = kinds.filter(|kind| !unread.contains(&kind.name));
@@ -78,7 +78,7 @@ fn every_kind_has_a_resource_and_every_resource_a_kind() {
     }
     // A rehearsal is only in the memory of its node.
     let mut prefixes = vec!["sku_", "ord_", "acc_", "(default|loc_", "rhs_"];
-    prefixes.extend(KINDS.iter().map(|rules| rules.kind.id_prefix));
+    prefixes.extend(all_kinds().map(|rules| rules.kind.id_prefix));
     for (name, schema) in schemas {
         let Some(pattern) = schema["properties"]["id"]["pattern"].as_str() else { continue };
         let is_known = prefixes.iter().any(|prefix| pattern.starts_with(&format!("^{prefix}")));

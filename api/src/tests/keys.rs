@@ -13,7 +13,7 @@ use agora_api_base::{
     vault::KeyVault,
 };
 use agora_domain::{
-    document::{DocumentId, KINDS},
+    document::{DocumentId, all_kinds},
     id::PrefixedId,
     messages::{Addressee, Notification, NotificationChannel, Scene},
     people::Staff,
@@ -107,8 +107,7 @@ impl KeyedShop {
 
     fn documents(&self) -> String {
         let view = self.bench.state.shop.read_local().unwrap();
-        KINDS
-            .iter()
+        all_kinds()
             .flat_map(|rules| view.page_of_kind(&rules.kind, None, 100).unwrap().items)
             .map(|one| one.body.to_string())
             .collect()

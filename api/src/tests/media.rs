@@ -201,6 +201,7 @@ pub(super) async fn two_nodes(dir: &std::path::Path) -> [Bench; 2] {
         let mut world = World::real(Arc::new(MemDisk::new()));
         world.net = Arc::clone(&names) as _;
         let boot = Boot::Create { lineage: 7, members: members.clone() };
+        crate::set_kinds();
         let shop = Shop::start(world, raft, boot, ShopConfig::default()).await.unwrap();
         let store = Arc::new(MediaDirectory::new(dir.join(&member.peer_addr)));
         let media = MediaConfig { store, ..MediaConfig::default() };

@@ -38,6 +38,7 @@ mod imports;
 mod integrators;
 mod invoices;
 mod keys;
+mod kinds;
 mod lanes;
 mod limits;
 mod links;
@@ -272,6 +273,7 @@ impl Bench {
         let me = Member { id: 1, peer_addr: "127.0.0.1:0".to_owned(), http_addr: "127.0.0.1:0".to_owned() };
         let boot = Boot::Create { lineage: 7, members: vec![me] };
         let is_inline = matches!(world.exec, agora_raft::Exec::Inline);
+        crate::set_kinds();
         let shop = Shop::start(world, raft, boot, ShopConfig::default()).await.unwrap();
         // Like a client that waits for `/readyz`. Before that, a write is treated as in an upgrade.
         let pause = std::time::Duration::from_millis(1);

@@ -208,6 +208,7 @@ impl Machine {
         let world = world(self.plan.seed, self.node, self.life(), &self.wires, self.offset.clone(), self.disk());
         let net = Arc::clone(&world.net);
         let mut stopped = std::pin::pin!(stopped);
+        agora_api::set_kinds();
         let started = tokio::select! {
             biased;
             started = Shop::start(world, self.raft(), self.boot(), self.plan.shop.clone()) => started,

@@ -4,7 +4,9 @@ use serde::{Deserialize, Serialize};
 
 use super::status::CaseStatus;
 use crate::{
-    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, Due, FULFILMENT_LEVEL, ListKey},
+    document::{
+        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, Due, FULFILMENT_LEVEL, ListKey, PersonalData,
+    },
     fulfilment::{CarrierCode, TrackingNo},
     id::{AccountId, OrderId, SkuId, Uid, as_text},
     json_text::{money_object, optional_id, optional_money},
@@ -274,6 +276,12 @@ impl DocumentBody for Aftersale {
         audit_topic: AuditTopic::Orders,
         level: FULFILMENT_LEVEL,
         additions: &[("compensated", AUDIT_LEVEL), ("waived", AUDIT_LEVEL)],
+        personal_data: Some(&PersonalData {
+            owners: "order_id",
+            texts: "reason history/*/note",
+            emptied: "evidence",
+            ..PersonalData::EMPTY
+        }),
     };
     /// The next content. The flow builds it, because it depends on the decisions of orders and SKUs.
     type Action = Self;

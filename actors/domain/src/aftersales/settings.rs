@@ -113,6 +113,7 @@ impl DocumentBody for AftersaleSettings {
             ("support_daily_limit_minor", AUDIT_LEVEL),
             ("private_photos", AUDIT_LEVEL),
         ],
+        personal_data: None,
     };
     type Action = NoAction;
 

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::{
-    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, RefusalCode},
+    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, PersonalData, RefusalCode},
     id::{AccountId, PrefixedId, Uid, as_text},
     people::{AuditTopic, Permission},
 };
@@ -205,6 +205,11 @@ impl DocumentBody for Agent {
         audit_topic: AuditTopic::Customers,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: Some(&PersonalData {
+            owners: "customer_id",
+            texts: "name application reason",
+            ..PersonalData::EMPTY
+        }),
     };
     type Action = AgentAction;
 

@@ -156,6 +156,7 @@ impl DocumentBody for AgentBalance {
         audit_topic: AuditTopic::Money,
         level: AUDIT_LEVEL,
         additions: &[("from_wallet_minor", TERMS_LEVEL)],
+        personal_data: None,
     };
     type Action = NoAction;
 

@@ -6,7 +6,7 @@ use serde_json::json;
 
 use super::agent::Agent;
 use crate::{
-    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, RefusalCode},
+    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, PersonalData, RefusalCode},
     json_text::money_object,
     money::Money,
     payments::{CreditReview, CreditStatus},
@@ -40,6 +40,7 @@ impl DocumentBody for BalanceAdjustment {
         audit_topic: AuditTopic::Money,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: Some(&PersonalData { owners: "agent_id", texts: "reason rejection", ..PersonalData::EMPTY }),
     };
     type Action = CreditReview;
 

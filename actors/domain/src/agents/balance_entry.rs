@@ -13,7 +13,7 @@ use super::{
     withdrawal::Withdrawal,
 };
 use crate::{
-    document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentKind, ListKey, NoAction, TERMS_LEVEL},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentKind, ListKey, NoAction, PersonalData, TERMS_LEVEL},
     id::{OrderId, PrefixedId, Uid},
     json_text::{money_object, optional_id},
     money::{Currency, Money},
@@ -176,6 +176,7 @@ impl DocumentBody for BalanceEntry {
         audit_topic: AuditTopic::Money,
         level: AUDIT_LEVEL,
         additions: &[("cause=SET_OFF", TERMS_LEVEL)],
+        personal_data: Some(&PersonalData { owners: "agent_id", texts: "reason", ..PersonalData::EMPTY }),
     };
     type Action = NoAction;
 

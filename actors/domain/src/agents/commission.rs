@@ -14,7 +14,8 @@ use serde_json::json;
 use super::{agent::Agent, self_referral::CommissionFlag};
 use crate::{
     document::{
-        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, Due, ListKey, RefusalCode, TERMS_LEVEL,
+        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, Due, ListKey, PersonalData, RefusalCode,
+        TERMS_LEVEL,
     },
     id::{OrderId, PrefixedId, as_text},
     json_text::{is_default, money_object},
@@ -230,6 +231,7 @@ impl DocumentBody for Commission {
         audit_topic: AuditTopic::Money,
         level: AUDIT_LEVEL,
         additions: &[("forfeited", TERMS_LEVEL)],
+        personal_data: Some(&PersonalData { owners: "order_id agent_id", texts: "review/note", ..PersonalData::EMPTY }),
     };
     /// The next content. Only the flow of commissions may write it, because it also moves the money.
     type Action = Self;

@@ -12,7 +12,7 @@ use serde_json::json;
 use super::{agent::Agent, stock_request::AgentDeliveryStep};
 use crate::{
     address::Address,
-    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, RefusalCode},
+    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, PersonalData, RefusalCode},
     id::{PrefixedId, SkuId, as_text},
     people::{AuditTopic, Permission},
 };
@@ -97,6 +97,12 @@ impl DocumentBody for AgentDelivery {
         audit_topic: AuditTopic::Stock,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: Some(&PersonalData {
+            owners: "agent_id",
+            texts: "note",
+            addresses: "recipient",
+            ..PersonalData::EMPTY
+        }),
     };
     // The feed cannot mask an address for clients that may not see contact data.
     const SECRETS: &'static [&'static str] = &["recipient"];

@@ -49,6 +49,7 @@ impl DocumentBody for PayoutGuard {
         audit_topic: AuditTopic::Money,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     type Action = NoAction;
 

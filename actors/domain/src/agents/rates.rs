@@ -130,6 +130,7 @@ impl DocumentBody for CommissionSettings {
         audit_topic: AuditTopic::Prices,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     type Action = NoAction;
 

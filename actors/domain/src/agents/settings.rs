@@ -47,6 +47,7 @@ impl DocumentBody for AgentSettings {
             ("new_payees_confirmed", TERMS_LEVEL),
             ("unpaid_restocks_max_bps", TERMS_LEVEL),
         ],
+        personal_data: None,
     };
     type Action = NoAction;
 

@@ -7,7 +7,9 @@ use serde_json::json;
 
 use super::agent::Agent;
 use crate::{
-    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, NoAction, RefusalCode},
+    document::{
+        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, NoAction, PersonalData, RefusalCode,
+    },
     id::{OrderId, PrefixedId, SkuId, Uid, as_text},
     json_text::optional_id,
     people::{AuditTopic, Permission},
@@ -203,6 +205,7 @@ impl DocumentBody for AgentStock {
         audit_topic: AuditTopic::Stock,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     type Action = NoAction;
 
@@ -222,6 +225,7 @@ impl DocumentBody for AgentMovement {
         audit_topic: AuditTopic::Stock,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: Some(&PersonalData { owners: "agent_id", texts: "reason", ..PersonalData::EMPTY }),
     };
     type Action = NoAction;
 

@@ -17,7 +17,7 @@ use crate::{
     calls::{CallAttempts, DEAD_LETTERS},
     document::{
         AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, DocumentOperation, DocumentRequest, Due,
-        ListKey, RefusalCode, TERMS_LEVEL,
+        ListKey, PersonalData, RefusalCode, TERMS_LEVEL,
     },
     id::{PrefixedId, Uid},
     json_text::{is_default, money_object},
@@ -345,6 +345,13 @@ impl DocumentBody for Withdrawal {
         audit_topic: AuditTopic::Money,
         level: AUDIT_LEVEL,
         additions: &[("is_account_unconfirmed", TERMS_LEVEL), ("confirm_account", TERMS_LEVEL)],
+        personal_data: Some(&PersonalData {
+            owners: "agent_id",
+            texts: "reason reference calls/last_error",
+            emptied: "action",
+            nulls: "account previous_account encrypted_account",
+            ..PersonalData::EMPTY
+        }),
     };
     const SECRETS: &'static [&'static str] = &["encrypted_account", "action"];
     const ENCRYPTED: &'static [&'static str] = &["/encrypted_account"];

@@ -121,6 +121,7 @@ impl DocumentBody for BooksCheck {
         audit_topic: AuditTopic::Money,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     type Action = BooksOutcome;
 

@@ -9,7 +9,8 @@ use serde_json::json;
 
 use crate::{
     document::{
-        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, Due, ListKey, RefusalCode, SELLING_LEVEL,
+        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, Due, ListKey, PersonalData, RefusalCode,
+        SELLING_LEVEL,
     },
     id::{AccountId, PrefixedId, SkuId, as_text},
     json_text::currency_text,
@@ -227,7 +228,14 @@ impl DocumentBody for Cart {
         audit_topic: AuditTopic::Customers,
         level: SELLING_LEVEL,
         additions: &[("invite_code", AUDIT_LEVEL)],
+        personal_data: Some(&PersonalData {
+            owners: "user_id order_no",
+            email: Some("email"),
+            nulls: "email",
+            ..PersonalData::EMPTY
+        }),
     };
+    const IS_BOOKKEEPING: bool = true;
     const IS_REMOVED_WHEN_DUE: bool = true;
     /// The action and its time, in milliseconds since the Unix epoch.
     type Action = (CartAction, i64);

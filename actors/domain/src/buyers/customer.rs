@@ -18,8 +18,8 @@ use crate::{
     address::Address,
     agents::Agent,
     document::{
-        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, RefusalCode, SELLING_LEVEL,
-        TERMS_LEVEL,
+        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, PersonalData, RefusalCode,
+        SELLING_LEVEL, TERMS_LEVEL,
     },
     id::{AccountId, PrefixedId, Uid, as_text},
     lengths::NAME_CHARS_MAX,
@@ -585,6 +585,13 @@ impl DocumentBody for Customer {
             ("change_email/revoked_index", TERMS_LEVEL),
             ("set_email/revoked_index", TERMS_LEVEL),
         ],
+        personal_data: Some(&PersonalData {
+            owners: "account_id",
+            texts: "name",
+            emptied: "phone addresses tags note",
+            nulls: "email new_email code password_hash imported/number",
+            ..PersonalData::EMPTY
+        }),
     };
     const SECRETS: &'static [&'static str] = &[
         "addresses_added",

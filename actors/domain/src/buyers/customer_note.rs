@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, ListKey, NoAction},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, ListKey, NoAction, PersonalData},
     id::{AccountId, as_text},
     people::{AuditTopic, Permission},
 };
@@ -37,6 +37,12 @@ impl DocumentBody for CustomerNote {
         audit_topic: AuditTopic::Customers,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: Some(&PersonalData {
+            owners: "customer_id",
+            is_removed: true,
+            texts: "text",
+            ..PersonalData::EMPTY
+        }),
     };
     type Action = NoAction;
 

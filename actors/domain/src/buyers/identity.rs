@@ -6,7 +6,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, ListKey, NoAction},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, ListKey, NoAction, PersonalData},
     id::{AccountId, as_text},
     people::{AuditTopic, Permission},
 };
@@ -89,6 +89,12 @@ impl DocumentBody for CustomerIdentity {
         audit_topic: AuditTopic::Customers,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: Some(&PersonalData {
+            owners: "customer_id",
+            is_removed: true,
+            emptied: "subject code",
+            ..PersonalData::EMPTY
+        }),
     };
     const SECRETS: &'static [&'static str] = &["subject", "code"];
     type Action = NoAction;

@@ -75,6 +75,7 @@ impl DocumentBody for CustomerLevels {
         audit_topic: AuditTopic::Prices,
         level: SELLING_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     type Action = NoAction;
 

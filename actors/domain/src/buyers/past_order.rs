@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::past_order_lists::{self, PastOrderTerm};
 use crate::{
     address::Address,
-    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, ListKey, NoAction},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, ListKey, NoAction, PersonalData},
     id::AccountId,
     json_text::{currency_text, optional_id},
     lengths::{CODE_CHARS_MAX, TEXT_CHARS_MAX},
@@ -212,6 +212,13 @@ impl DocumentBody for PastOrder {
         audit_topic: AuditTopic::Orders,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: Some(&PersonalData {
+            owners: "customer_id",
+            email: Some("email"),
+            emptied: "email name phone note payment_reference",
+            addresses: "shipping_address billing_address",
+            ..PersonalData::EMPTY
+        }),
     };
     const SECRETS: &'static [&'static str] = &["code"];
     type Action = NoAction;

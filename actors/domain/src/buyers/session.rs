@@ -4,7 +4,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    document::{CodedRefusal, DocumentBody, DocumentKind, Due, ListKey, SELLING_LEVEL},
+    document::{CodedRefusal, DocumentBody, DocumentKind, Due, ListKey, PersonalData, SELLING_LEVEL},
     id::{AccountId, Uid, as_text},
     people::{AuditTopic, Permission, Session, SessionAction, SessionDocument, SessionState},
 };
@@ -38,7 +38,14 @@ impl DocumentBody for CustomerSession {
         audit_topic: AuditTopic::Customers,
         level: SELLING_LEVEL,
         additions: &[],
+        personal_data: Some(&PersonalData {
+            owners: "account_id",
+            is_removed: true,
+            emptied: "state/client",
+            ..PersonalData::EMPTY
+        }),
     };
+    const IS_BOOKKEEPING: bool = true;
     const SECRETS: &'static [&'static str] = &["state"];
     const IS_REMOVED_WHEN_DUE: bool = true;
     type Action = SessionAction;

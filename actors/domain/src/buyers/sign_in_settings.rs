@@ -72,6 +72,7 @@ impl DocumentBody for SignInSettings {
         audit_topic: AuditTopic::Settings,
         level: AUDIT_LEVEL,
         additions: &[("sms_abuse_limited", TERMS_LEVEL)],
+        personal_data: None,
     };
     const SECRETS: &'static [&'static str] = &["encrypted_keys"];
     const ENCRYPTED: &'static [&'static str] = &["/encrypted_keys"];

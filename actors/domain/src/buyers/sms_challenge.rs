@@ -110,7 +110,9 @@ impl DocumentBody for SmsChallenge {
         audit_topic: AuditTopic::Customers,
         level: AUDIT_LEVEL,
         additions: &[("networks", TERMS_LEVEL)],
+        personal_data: None,
     };
+    const IS_BOOKKEEPING: bool = true;
     const SECRETS: &'static [&'static str] = &["number_hash", "nonce", "earlier", "networks"];
     const IS_REMOVED_WHEN_DUE: bool = true;
     type Action = SmsChallengeAction;

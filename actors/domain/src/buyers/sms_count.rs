@@ -37,7 +37,9 @@ impl DocumentBody for SmsCount {
         audit_topic: AuditTopic::Customers,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
+    const IS_BOOKKEEPING: bool = true;
     type Action = CountedSms;
 
     fn initial() -> Option<Self> {

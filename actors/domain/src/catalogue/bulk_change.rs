@@ -145,6 +145,7 @@ impl DocumentBody for BulkChange {
         audit_topic: AuditTopic::Catalog,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     const SECRETS: &'static [&'static str] = &["parts"];
     type Action = BulkAction;

@@ -90,6 +90,7 @@ impl DocumentBody for Category {
         audit_topic: AuditTopic::Catalog,
         level: DOCUMENTS_LEVEL,
         additions: &[("description", AUDIT_LEVEL), ("picture", AUDIT_LEVEL)],
+        personal_data: None,
     };
     type Action = CategoryAction;
 

@@ -215,6 +215,7 @@ impl DocumentBody for Import {
             ("kind=ORDERS", AUDIT_LEVEL),
             ("kind=TRACKING", AUDIT_LEVEL),
         ],
+        personal_data: None,
     };
     const SECRETS: &'static [&'static str] = &["parts", "table"];
     const LIMIT: Option<ListLimit> =

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::import::IMPORTS_LEVEL;
 use crate::{
-    document::{DocumentBody, DocumentKind, Due, ListKey, NoAction},
+    document::{DocumentBody, DocumentKind, Due, ListKey, NoAction, PersonalData},
     id::Uid,
     people::{AuditTopic, Permission},
     time::Timestamp,
@@ -46,7 +46,10 @@ impl DocumentBody for ImportPart {
         audit_topic: AuditTopic::Catalog,
         level: IMPORTS_LEVEL,
         additions: &[],
+        // A compressed file can name anybody, so every part loses its data once it is removed.
+        personal_data: Some(&PersonalData { emptied: "data", ..PersonalData::EMPTY }),
     };
+    const IS_BOOKKEEPING: bool = true;
     const SECRETS: &'static [&'static str] = &["owner", "data"];
     const IS_REMOVED_WHEN_DUE: bool = true;
     type Action = NoAction;

@@ -79,6 +79,7 @@ impl DocumentBody for PriceList {
         audit_topic: AuditTopic::Prices,
         level: DOCUMENTS_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     type Action = NoAction;
 

@@ -248,6 +248,7 @@ impl DocumentBody for Product {
             ("variants/sellable", AUDIT_LEVEL),
             ("sales", AUDIT_LEVEL),
         ],
+        personal_data: None,
     };
     const BYTES_MAX: usize = PRODUCT_BYTES_MAX + PAUSED_BYTES;
     type Action = ProductAction;

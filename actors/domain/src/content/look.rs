@@ -224,6 +224,7 @@ impl DocumentBody for ShopLook {
         audit_topic: AuditTopic::Catalog,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     type Action = NoAction;
 

@@ -191,6 +191,7 @@ impl DocumentBody for Page {
         audit_topic: AuditTopic::Catalog,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     /// Room for a long legal text in all languages. Only the page itself reads this document; links to
     /// it read a [`super::PageLink`].

@@ -52,7 +52,9 @@ impl DocumentBody for PageLink {
         audit_topic: AuditTopic::Catalog,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
+    const IS_BOOKKEEPING: bool = true;
     type Action = NoAction;
 
     fn list_keys(&self) -> Vec<ListKey> {

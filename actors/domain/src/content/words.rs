@@ -48,6 +48,7 @@ impl DocumentBody for ShopWords {
         audit_topic: AuditTopic::Catalog,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     /// Room to replace every text.
     const BYTES_MAX: usize = 128 * 1024;

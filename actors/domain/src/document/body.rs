@@ -8,6 +8,7 @@ use serde_json::Value;
 use super::{
     due::Due,
     lists::{DocumentList, DocumentReference, ListKey, ListLimit},
+    personal_data::PersonalData,
     refusal::CodedRefusal,
 };
 use crate::{
@@ -59,6 +60,8 @@ pub struct DocumentKind {
     /// they do not know. `field=value` names a new value of a field or in a list, and `list/field` a
     /// new field of the items of a list, or of an action.
     pub additions: &'static [(&'static str, u32)],
+    /// `None` if it has at most the id of a buyer, or a keyed hash.
+    pub personal_data: Option<&'static PersonalData>,
 }
 
 impl DocumentKind {
@@ -81,6 +84,7 @@ impl DocumentKind {
             audit_topic,
             level,
             additions: &[],
+            personal_data: None,
         }
     }
 
@@ -113,7 +117,7 @@ pub fn hide_secrets(content: &mut Value, secrets: &[&str]) {
 }
 
 /// Returns a content, an action or a patch as JSON. As with [`DocumentBody::parse`], the code for a
-/// content is compiled only in this crate.
+/// content is compiled only in the crate that lists its kind.
 ///
 /// # Errors
 /// The value has a map whose keys are not text.
@@ -147,6 +151,8 @@ pub trait DocumentBody: Clone + Debug + PartialEq + Serialize + DeserializeOwned
     const LIMIT: Option<ListLimit> = None;
     /// Whether the document is removed at its due time, instead of being processed.
     const IS_REMOVED_WHEN_DUE: bool = false;
+    /// Whether it only records how the shop does its work, so that the event filter `*` omits it.
+    const IS_BOOKKEEPING: bool = false;
     /// Operations other than creating, patching and removing, such as `move`; [`NoAction`] if there
     /// are none.
     type Action: Clone + Debug + Serialize + DeserializeOwned + Send + Sync + 'static;
@@ -156,8 +162,8 @@ pub trait DocumentBody: Clone + Debug + PartialEq + Serialize + DeserializeOwned
     ///
     /// # Errors
     /// The text is no content of this kind.
-    // Other crates link to an instance of a generic function that is never inlined, and `KINDS`
-    // makes one for every kind.
+    // Other crates link to an instance of a generic function that is never inlined, and
+    // `DocumentRules::of` makes one for every kind.
     #[inline(never)]
     fn parse(text: &str) -> serde_json::Result<Self> {
         from_json(text)

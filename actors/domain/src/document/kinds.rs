@@ -1,4 +1,6 @@
-//! The list of all kinds of documents.
+//! The list of all kinds of documents: those of this crate, and those that the program adds at its start.
+
+use std::sync::{LazyLock, OnceLock};
 
 use serde_json::Value;
 
@@ -49,8 +51,8 @@ use crate::{
     webhooks::{ParkedDelivery, Sink, Webhook},
 };
 
-/// All kinds. `actors/docs/recipes.md` has the steps to add one.
-pub static KINDS: &[DocumentRules] = &[
+/// The kinds that crates below the API need. `actors/docs/recipes.md` has the steps to add a kind.
+static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<Category>(),
     DocumentRules::of::<GeneralSettings>(),
     DocumentRules::of::<Location>(),
@@ -161,6 +163,60 @@ pub static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<RootFiles>(),
 ];
 
+/// The numbers of the first kinds, in the order in which the OpenAPI document has released them. Later
+/// kinds follow by their numbers.
+const RELEASED_ORDER: &[u16] = &[
+    1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 26, 22, 23, 24, 25, 27, 28, 29, 30, 31,
+    32, 34, 35, 36, 41, 43, 37, 38, 39, 40, 113, 114, 44, 45, 46, 47, 48, 96, 49, 50, 51, 52, 53, 54, 55, 56, 57, 58,
+    59, 60, 61, 62, 63, 64, 65, 66, 67, 68, 69, 70, 71, 72, 73, 74, 105, 106, 107, 75, 76, 77, 78, 79, 80, 81, 82, 132,
+    141, 83, 84, 85, 86, 87, 88, 89, 109, 110, 111, 90, 91, 92, 93, 94, 95, 102, 120, 121, 130,
+];
+
+static ALL: OnceLock<KindTable> = OnceLock::new();
+
+struct KindTable {
+    in_order: Vec<&'static DocumentRules>,
+    by_number: Vec<Option<&'static DocumentRules>>,
+}
+
+impl KindTable {
+    fn new(further: &[&'static [DocumentRules]]) -> Self {
+        let mut by_number = Vec::new();
+        for rules in further.iter().copied().flatten().chain(KINDS) {
+            let number = usize::from(rules.kind.number);
+            by_number.resize(by_number.len().max(number + 1), None);
+            let earlier = by_number[number].replace(rules);
+            assert!(earlier.is_none(), "two kinds of documents have the number {number}");
+        }
+
+        let released = RELEASED_ORDER.iter().filter_map(|number| *by_number.get(usize::from(*number))?);
+        let later = by_number.iter().flatten().filter(|rules| !RELEASED_ORDER.contains(&rules.kind.number));
+        Self { in_order: released.chain(later.copied()).collect(), by_number }
+    }
+
+    /// A shop without the API, as in the tests of lower crates, has only the kinds of this crate.
+    fn current() -> &'static Self {
+        static OWN: LazyLock<KindTable> = LazyLock::new(|| KindTable::new(&[]));
+        ALL.get().unwrap_or_else(|| &OWN)
+    }
+}
+
+/// Sets the kinds of other crates for the whole process. Only the first call has an effect.
+///
+/// # Panics
+/// Two kinds have the same number.
+pub fn set_further_kinds(further: &[&'static [DocumentRules]]) {
+    ALL.get_or_init(|| KindTable::new(further));
+}
+
+pub fn has_further_kinds() -> bool {
+    ALL.get().is_some()
+}
+
+pub fn all_kinds() -> impl Iterator<Item = &'static DocumentRules> {
+    KindTable::current().in_order.iter().copied()
+}
+
 /// The rules of one kind, for code that knows only its number.
 pub struct DocumentRules {
     pub kind: DocumentKind,
@@ -170,6 +226,8 @@ pub struct DocumentRules {
     pub encrypted: &'static [&'static str],
     /// [`DocumentBody::LIMIT`]
     pub limit: Option<ListLimit>,
+    /// [`DocumentBody::IS_BOOKKEEPING`]
+    pub is_bookkeeping: bool,
     pub(super) bytes_max: usize,
     pub(super) is_removed_when_due: bool,
     pub(super) parse: fn(&str) -> serde_json::Result<Box<dyn AnyContent>>,
@@ -191,12 +249,14 @@ pub struct DocumentLinks {
 }
 
 impl DocumentRules {
-    const fn of<T: DocumentBody>() -> Self {
+    /// Put the result into a `static`: the parser is then compiled in that crate, and those above reuse it.
+    pub const fn of<T: DocumentBody>() -> Self {
         Self {
             kind: T::KIND,
             secrets: T::SECRETS,
             encrypted: T::ENCRYPTED,
             limit: T::LIMIT,
+            is_bookkeeping: T::IS_BOOKKEEPING,
             bytes_max: T::BYTES_MAX,
             is_removed_when_due: T::IS_REMOVED_WHEN_DUE,
             parse: |text| Ok(Box::new(T::parse(text)?)),
@@ -208,7 +268,7 @@ impl DocumentRules {
 
     /// Returns the rules of a kind.
     pub fn find(kind: u16) -> Option<&'static Self> {
-        KINDS.iter().find(|rules| rules.kind.number == kind)
+        *KindTable::current().by_number.get(usize::from(kind))?
     }
 
     /// Returns the references and the code in the content of a document.
@@ -255,7 +315,8 @@ pub fn required_level(request: &DocumentRequest) -> u32 {
     DocumentRules::find(request.kind).map_or(DOCUMENTS_LEVEL, |rules| level_of(&rules.kind, &request.operation))
 }
 
-fn level_of(kind: &DocumentKind, operation: &DocumentOperation) -> u32 {
+/// Returns the feature level that an operation on a document of this kind needs.
+pub fn level_of(kind: &DocumentKind, operation: &DocumentOperation) -> u32 {
     let (json, least) = match operation {
         DocumentOperation::Create(json) | DocumentOperation::Patch(json) | DocumentOperation::Perform(json) => {
             (json, kind.level)
@@ -277,70 +338,4 @@ fn level_of(kind: &DocumentKind, operation: &DocumentOperation) -> u32 {
         None => given.get(name).is_some() || given.as_str() == Some(name),
     };
     kind.additions.iter().filter(|(name, _)| has(name)).map(|(_, level)| *level).fold(least, u32::max)
-}
-
-#[cfg(test)]
-mod tests {
-    use std::collections::BTreeSet;
-
-    use super::*;
-
-    #[test]
-    fn kinds_have_numbers_names_and_prefixes_of_their_own() {
-        let mut seen = BTreeSet::new();
-        for kind in KINDS.iter().map(|rules| rules.kind) {
-            for own in [kind.number.to_string(), kind.name.into(), kind.id_prefix.into(), kind.event_prefix.into()] {
-                assert!(!own.is_empty() && seen.insert(own.clone()), "{own:?} of {kind:?} is there twice");
-            }
-            assert!(kind.number > 0, "number 0 is for documents of no kind");
-            assert!(kind.id_prefix.ends_with('_') && kind.id_prefix.len() == 4, "{kind:?}");
-            assert_eq!(kind.event_prefix.split('.').count(), 2, "{kind:?}");
-            assert!(!kind.event_verbs.is_empty(), "{kind:?}");
-            assert!(kind.level >= DOCUMENTS_LEVEL, "{kind:?}");
-            assert!(kind.additions.iter().all(|(_, level)| *level > kind.level), "{kind:?}");
-        }
-        // Prefixes of the other ids.
-        for taken in ["sku_", "ord_", "acc_", "clm_"] {
-            assert!(!seen.contains(taken), "{taken} is not free");
-        }
-    }
-
-    #[test]
-    fn encrypted_fields_are_declared_and_can_be_rewritten() {
-        for rules in KINDS {
-            let kind = rules.kind.name;
-            let declared: Vec<_> = rules.encrypted.iter().filter_map(|pointer| pointer.split('/').nth(1)).collect();
-            for name in rules.field_names().unwrap_or(rules.secrets) {
-                let is_encrypted = name.starts_with("encrypted_") || name.starts_with("sealed_");
-                assert!(!is_encrypted || declared.contains(name), "add /{name} to ENCRYPTED of {kind}");
-            }
-            assert!(declared.iter().all(|name| rules.secrets.contains(name)), "{kind} shows an encrypted field");
-            assert!(declared.is_empty() || rules.kind.event_verbs.contains(&"changed"), "{kind} lacks a verb");
-        }
-    }
-
-    #[test]
-    fn a_request_with_a_new_field_waits_for_the_end_of_the_upgrade() {
-        let additions = &[("slug", 5), ("publish", 4), ("tags=new", 6), ("mode=NEW", 7), ("gifts/value", 8)];
-        let kind = DocumentKind { additions, ..Location::KIND };
-        let text = |text: &str| text.to_owned();
-        for (operation, level) in [
-            (DocumentOperation::Create(text(r#"{"name":"slug"}"#)), 3),
-            (DocumentOperation::Create(text(r#"{"name":"tea","slug":"tea"}"#)), 5),
-            (DocumentOperation::Patch(text(r#"{"slug":null}"#)), 5),
-            (DocumentOperation::Perform(text(r#"{"publish":{"at":1}}"#)), 4),
-            (DocumentOperation::Perform(text(r#""publish""#)), 4),
-            (DocumentOperation::Patch(text(r#"{"tags":["old"]}"#)), 3),
-            (DocumentOperation::Patch(text(r#"{"tags":["old","new"]}"#)), 6),
-            (DocumentOperation::Patch(text(r#"{"mode":"OLD","gifts":[{"units":1}]}"#)), 3),
-            (DocumentOperation::Patch(text(r#"{"mode":"NEW"}"#)), 7),
-            (DocumentOperation::Patch(text(r#"{"gifts":[{},{"value":1}]}"#)), 8),
-            (DocumentOperation::Perform(text(r#"{"gifts":{"units":1}}"#)), 3),
-            (DocumentOperation::Perform(text(r#"{"gifts":{"value":1}}"#)), 8),
-            (DocumentOperation::Put(text("{}")), 5),
-            (DocumentOperation::Remove, 3),
-        ] {
-            assert_eq!(level_of(&kind, &operation), level, "{operation:?}");
-        }
-    }
 }

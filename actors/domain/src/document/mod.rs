@@ -22,6 +22,7 @@ mod id;
 pub mod kinds;
 mod lists;
 mod merge_patch;
+mod personal_data;
 mod refusal;
 mod request;
 pub mod state;
@@ -35,8 +36,9 @@ pub use self::{
     due::Due,
     entity::{DocumentCommand, DocumentEvent},
     id::DocumentId,
-    kinds::{DocumentRules, KINDS},
+    kinds::{DocumentRules, all_kinds},
     lists::{DocumentList, DocumentReference, LIST_KEYS_MAX, ListKey, ListLimit},
+    personal_data::PersonalData,
     refusal::{CodedRefusal, RefusalCode},
     request::{DocumentOperation, DocumentRequest},
     state::{Document, TREE_LEVELS_MAX},

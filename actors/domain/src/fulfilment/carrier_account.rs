@@ -61,6 +61,7 @@ impl ExternalService for CarrierService {
         audit_topic: AuditTopic::Settings,
         level: FULFILMENT_LEVEL,
         additions: &[("options", AUDIT_LEVEL)],
+        personal_data: None,
     };
 
     fn name(self) -> &'static str {

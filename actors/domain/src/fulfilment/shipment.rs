@@ -11,7 +11,8 @@ use super::{
 use crate::{
     calls::DEAD_LETTERS,
     document::{
-        CodedRefusal, DocumentBody, DocumentId, DocumentKind, Due, FULFILMENT_LEVEL, ListKey, RefusalCode, TERMS_LEVEL,
+        CodedRefusal, DocumentBody, DocumentId, DocumentKind, Due, FULFILMENT_LEVEL, ListKey, PersonalData,
+        RefusalCode, TERMS_LEVEL,
     },
     id::{AccountId, OrderId, PrefixedId, Uid, as_text},
     order::LineUnits,
@@ -103,6 +104,12 @@ impl DocumentBody for Shipment {
         audit_topic: AuditTopic::Orders,
         level: FULFILMENT_LEVEL,
         additions: &[("packed_with", TERMS_LEVEL)],
+        personal_data: Some(&PersonalData {
+            owners: "order_id",
+            texts: "note tracking/calls/last_error",
+            emptied: "tracking/events/*/description tracking/events/*/place tracking/routing_code",
+            ..PersonalData::EMPTY
+        }),
     };
     type Action = ShipmentAction;
 

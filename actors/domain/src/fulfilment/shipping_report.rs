@@ -11,7 +11,7 @@ use crate::{
     calls::{CallAttempts, DEAD_LETTERS},
     document::{
         AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, DocumentOperation, DocumentRequest, Due,
-        ListKey, to_json,
+        ListKey, PersonalData, to_json,
     },
     id::{OrderId, PrefixedId, as_text},
     payments::Payment,
@@ -127,6 +127,7 @@ impl DocumentBody for ShippingReport {
         audit_topic: AuditTopic::Orders,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: Some(&PersonalData { owners: "order_id", texts: "calls/last_error", ..PersonalData::EMPTY }),
     };
     type Action = ShippingReportAction;
 

@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize};
 use crate::{
     address::Address,
     document::{
-        AUDIT_LEVEL, DocumentBody, DocumentKind, DocumentOperation, DocumentRequest, ListKey, NoAction, to_json,
+        AUDIT_LEVEL, DocumentBody, DocumentKind, DocumentOperation, DocumentRequest, ListKey, NoAction, PersonalData,
+        to_json,
     },
     id::{OrderId, as_text},
     people::{AuditTopic, Permission},
@@ -106,6 +107,7 @@ impl DocumentBody for OrderBilling {
         audit_topic: AuditTopic::Orders,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: Some(&PersonalData { owners: "order_id", emptied: "details", ..PersonalData::EMPTY }),
     };
     /// Responses add them for the clients that may see addresses.
     const SECRETS: &'static [&'static str] = &["details"];

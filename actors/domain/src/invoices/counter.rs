@@ -110,7 +110,9 @@ impl DocumentBody for InvoiceCounter {
         audit_topic: AuditTopic::Orders,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
+    const IS_BOOKKEEPING: bool = true;
     type Action = NoAction;
 
     fn initial() -> Option<Self> {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentKind, ListKey, NoAction},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentKind, ListKey, NoAction, PersonalData},
     id::{AccountId, OrderId, Uid, as_text},
     json_text::currency_text,
     money::Currency,
@@ -190,6 +190,13 @@ impl DocumentBody for Invoice {
         audit_topic: AuditTopic::Orders,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: Some(&PersonalData {
+            owners: "order_id",
+            texts: "buyer/name",
+            emptied: "buyer/address_lines",
+            nulls: "buyer/company buyer/tax_no buyer/vat_id",
+            ..PersonalData::EMPTY
+        }),
     };
     /// Responses add it for the clients that may see addresses.
     const SECRETS: &'static [&'static str] = &["buyer"];

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     document::{
         AUDIT_LEVEL, DOCUMENTS_LEVEL, DocumentBody, DocumentKind, FULFILMENT_LEVEL, ListKey, ListLimit, NoAction,
+        PersonalData,
     },
     id::OrderId,
     json_text::optional_id,
@@ -102,6 +103,7 @@ impl DocumentBody for MediaFile {
         audit_topic: AuditTopic::Catalog,
         level: DOCUMENTS_LEVEL,
         additions: &[("order_id", FULFILMENT_LEVEL), ("is_deleting", AUDIT_LEVEL), ("deleted_at", AUDIT_LEVEL)],
+        personal_data: Some(&PersonalData { owners: "order_id", emptied: "name", ..PersonalData::EMPTY }),
     };
     const LIMIT: Option<ListLimit> =
         Some(ListLimit { list: BY_ORDER, count_max: Self::PER_ORDER_MAX, what: "the photos of the order" });

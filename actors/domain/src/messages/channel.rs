@@ -150,6 +150,7 @@ impl DocumentBody for NotificationChannel {
             ("settings/token_url", TERMS_LEVEL),
             ("scenes=aftersale.requested", TERMS_LEVEL),
         ],
+        personal_data: None,
     };
     const SECRETS: &'static [&'static str] = &["encrypted_keys"];
     const ENCRYPTED: &'static [&'static str] = &["/encrypted_keys"];

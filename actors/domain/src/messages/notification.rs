@@ -14,7 +14,7 @@ use crate::{
     calls::{CallAttempts, ERROR_CHARS_MAX},
     document::{
         AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, DocumentOperation, DocumentRequest, Due,
-        ListKey, TERMS_LEVEL, to_json,
+        ListKey, PersonalData, TERMS_LEVEL, to_json,
     },
     id::{AccountId, OrderId, PrefixedId, Uid},
     json_text::optional_id,
@@ -318,7 +318,15 @@ impl DocumentBody for Notification {
         audit_topic: AuditTopic::Customers,
         level: AUDIT_LEVEL,
         additions: &[("scene=stock.confirm", TERMS_LEVEL), ("scene=aftersale.requested", TERMS_LEVEL)],
+        personal_data: Some(&PersonalData {
+            owners: "customer_id staff_id",
+            email: Some("address"),
+            is_removed: true,
+            nulls: "address detail result code calls/last_error",
+            ..PersonalData::EMPTY
+        }),
     };
+    const IS_BOOKKEEPING: bool = true;
     /// A service's response can repeat the address.
     const SECRETS: &'static [&'static str] = &["address", "code", "detail", "calls", "result"];
     const IS_REMOVED_WHEN_DUE: bool = true;

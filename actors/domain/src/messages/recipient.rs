@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListKey},
+    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListKey, PersonalData},
     id::Uid,
     people::{AuditTopic, Permission},
 };
@@ -57,7 +57,9 @@ impl DocumentBody for MessageRecipient {
         audit_topic: AuditTopic::Customers,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: Some(&PersonalData { emptied: "consents", nulls: "openid", ..PersonalData::EMPTY }),
     };
+    const IS_BOOKKEEPING: bool = true;
     const SECRETS: &'static [&'static str] = &["openid"];
     type Action = RecipientAction;
 

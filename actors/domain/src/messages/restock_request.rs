@@ -6,7 +6,7 @@ use crate::{
     buyers::Customer,
     document::{
         AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, DocumentOperation, DocumentRequest, Due, ListKey,
-        ListLimit, TERMS_LEVEL, to_json,
+        ListLimit, PersonalData, TERMS_LEVEL, to_json,
     },
     id::{SkuId, Uid, as_text},
     people::{AuditTopic, Permission},
@@ -121,6 +121,12 @@ impl DocumentBody for RestockRequest {
         audit_topic: AuditTopic::Customers,
         level: AUDIT_LEVEL,
         additions: &[("status=UNCONFIRMED", TERMS_LEVEL), ("confirm", TERMS_LEVEL)],
+        personal_data: Some(&PersonalData {
+            email: Some("email"),
+            is_removed: true,
+            emptied: "email code",
+            ..PersonalData::EMPTY
+        }),
     };
     const SECRETS: &'static [&'static str] = &["email", "token_hash", "code"];
     const IS_REMOVED_WHEN_DUE: bool = true;

@@ -179,6 +179,7 @@ impl DocumentBody for NotificationTemplate {
         audit_topic: AuditTopic::Settings,
         level: AUDIT_LEVEL,
         additions: &[("scene=stock.confirm", TERMS_LEVEL), ("scene=aftersale.requested", TERMS_LEVEL)],
+        personal_data: None,
     };
     type Action = NoAction;
 

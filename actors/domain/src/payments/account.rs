@@ -49,6 +49,7 @@ impl ExternalService for PaymentMethod {
         audit_topic: AuditTopic::Money,
         level: PAYMENTS_LEVEL,
         additions: &[("options", AUDIT_LEVEL), ("options/transfer_limits", TERMS_LEVEL)],
+        personal_data: None,
     };
 
     fn name(self) -> &'static str {

@@ -10,7 +10,7 @@ use super::{
     statement::TransferKind,
 };
 use crate::{
-    document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentKind, ListKey, NoAction, PAYMENTS_LEVEL},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentKind, ListKey, NoAction, PAYMENTS_LEVEL, PersonalData},
     id::Uid,
     json_text::optional_money,
     money::Money,
@@ -145,6 +145,7 @@ impl DocumentBody for Difference {
         audit_topic: AuditTopic::Money,
         level: PAYMENTS_LEVEL,
         additions: &[("reversal_id", AUDIT_LEVEL), ("uploaded_by", AUDIT_LEVEL)],
+        personal_data: Some(&PersonalData { owners: "order_no", texts: "resolution/note", ..PersonalData::EMPTY }),
     };
     type Action = NoAction;
 

@@ -19,7 +19,8 @@ use super::{
 use crate::{
     calls::{CallAttempts, DEAD_LETTERS},
     document::{
-        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, Due, ListKey, PAYMENTS_LEVEL, RefusalCode,
+        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, Due, ListKey, PAYMENTS_LEVEL, PersonalData,
+        RefusalCode,
     },
     id::{AccountId, OrderId, PrefixedId, as_text},
     json_text::{currency_text, is_default},
@@ -402,6 +403,12 @@ impl DocumentBody for Payment {
             ("excess_minor", AUDIT_LEVEL),
             ("app_id", AUDIT_LEVEL),
         ],
+        personal_data: Some(&PersonalData {
+            owners: "order_id",
+            texts: "failure_reason calls/last_error",
+            nulls: "payer/openid payer/client_ip return_url action",
+            ..PersonalData::EMPTY
+        }),
     };
     /// A return URL can contain the token of a guest's order.
     const SECRETS: &'static [&'static str] = &["action", "payer", "return_url"];

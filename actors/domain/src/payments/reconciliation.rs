@@ -305,6 +305,7 @@ impl DocumentBody for Reconciliation {
         audit_topic: AuditTopic::Money,
         level: PAYMENTS_LEVEL,
         additions: &[("unbooked_differences", AUDIT_LEVEL), ("uploaded_by", AUDIT_LEVEL)],
+        personal_data: None,
     };
     type Action = ReconciliationAction;
 

@@ -71,6 +71,7 @@ impl DocumentBody for RefundSettings {
             ("waived_daily_limit_minor", TERMS_LEVEL),
             ("refunds_daily_limit_minor", TERMS_LEVEL),
         ],
+        personal_data: None,
     };
     type Action = NoAction;
 

@@ -13,7 +13,10 @@ use super::{
 };
 use crate::{
     calls::{CallAttempts, DEAD_LETTERS},
-    document::{CodedRefusal, DocumentBody, DocumentKind, Due, FULFILMENT_LEVEL, ListKey, PAYMENTS_LEVEL, RefusalCode},
+    document::{
+        CodedRefusal, DocumentBody, DocumentKind, Due, FULFILMENT_LEVEL, ListKey, PAYMENTS_LEVEL, PersonalData,
+        RefusalCode,
+    },
     people::{AuditTopic, Permission},
 };
 
@@ -283,6 +286,11 @@ impl DocumentBody for Refund {
         audit_topic: AuditTopic::Money,
         level: PAYMENTS_LEVEL,
         additions: &[("aftersale_id", FULFILMENT_LEVEL), ("gifts_kept", crate::document::AUDIT_LEVEL)],
+        personal_data: Some(&PersonalData {
+            owners: "order_id",
+            texts: "reason rejection payouts/*/failure calls/last_error",
+            ..PersonalData::EMPTY
+        }),
     };
     /// These fields are internal, and not part of the API.
     const SECRETS: &'static [&'static str] = &["scope", "void_successes"];

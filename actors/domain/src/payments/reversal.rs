@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{payment::Payment, refund::Refund, reversal_id::ReversalId, sign_off::SignOff};
 use crate::{
-    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey},
+    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, PersonalData},
     id::{OrderId, PrefixedId, Uid, as_text},
     json_text::{is_default, optional_money},
     money::Money,
@@ -268,6 +268,7 @@ impl DocumentBody for Reversal {
         audit_topic: AuditTopic::Money,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: Some(&PersonalData { owners: "order_id", texts: "review/note", ..PersonalData::EMPTY }),
     };
     /// The next content. Only the flow of reversals may write it, because it also moves the money.
     type Action = Self;

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::{
-    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListKey, RefusalCode},
+    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListKey, PersonalData, RefusalCode},
     id::{AccountId, as_text},
     json_text::money_object,
     money::Money,
@@ -79,6 +79,7 @@ impl DocumentBody for WalletCredit {
         audit_topic: AuditTopic::Money,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: Some(&PersonalData { owners: "account_id", texts: "reason rejection", ..PersonalData::EMPTY }),
     };
     type Action = CreditReview;
 

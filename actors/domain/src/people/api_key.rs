@@ -77,6 +77,7 @@ impl DocumentBody for ApiKey {
             ("permissions=reports:read", AUDIT_LEVEL),
             ("report_scope", AUDIT_LEVEL),
         ],
+        personal_data: None,
     };
     const SECRETS: &'static [&'static str] = &["secret_hash"];
     type Action = NoAction;

@@ -31,6 +31,7 @@ impl DocumentBody for IdentityProvider {
         audit_topic: AuditTopic::Access,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     const SECRETS: &'static [&'static str] = &["encrypted_secret"];
     const ENCRYPTED: &'static [&'static str] = &["/encrypted_secret"];

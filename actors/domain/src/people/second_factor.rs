@@ -109,7 +109,9 @@ impl DocumentBody for SecondFactor {
         audit_topic: AuditTopic::SignIns,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
+    const IS_BOOKKEEPING: bool = true;
     const SECRETS: &'static [&'static str] = &["encrypted_seed", "recovery_hashes", "used_step", "paused_until_ms"];
     const ENCRYPTED: &'static [&'static str] = &["/encrypted_seed"];
     type Action = SecondFactorAction;

@@ -168,7 +168,9 @@ impl DocumentBody for Session {
         audit_topic: AuditTopic::SignIns,
         level: DOCUMENTS_LEVEL,
         additions: &[],
+        personal_data: None,
     };
+    const IS_BOOKKEEPING: bool = true;
     const SECRETS: &'static [&'static str] = &["sign_in_epoch", "generation"];
     const IS_REMOVED_WHEN_DUE: bool = true;
     type Action = SessionAction;

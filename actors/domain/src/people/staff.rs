@@ -146,6 +146,7 @@ impl DocumentBody for Staff {
             ("link", AUDIT_LEVEL),
             ("unlink", AUDIT_LEVEL),
         ],
+        personal_data: None,
     };
     const SECRETS: &'static [&'static str] = &["password_hash", "sign_in_epoch", "is_first_owner"];
     type Action = StaffAction;

@@ -30,6 +30,7 @@ impl DocumentBody for StaffSettings {
         audit_topic: AuditTopic::Access,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     type Action = NoAction;
 

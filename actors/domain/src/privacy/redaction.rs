@@ -50,7 +50,9 @@ impl DocumentBody for Redaction {
         audit_topic: AuditTopic::Customers,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
+    const IS_BOOKKEEPING: bool = true;
     type Action = NoAction;
 
     fn initial() -> Option<Self> {

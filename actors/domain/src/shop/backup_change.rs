@@ -33,6 +33,7 @@ impl DocumentBody for BackupChange {
         audit_topic: AuditTopic::Settings,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     type Action = NoAction;
 

@@ -164,6 +164,7 @@ impl DocumentBody for CheckoutSettings {
             ("countries", AUDIT_LEVEL),
             ("consent", AUDIT_LEVEL),
         ],
+        personal_data: None,
     };
     type Action = NoAction;
 

@@ -28,6 +28,7 @@ impl DocumentBody for Export {
         audit_topic: AuditTopic::Exports,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     type Action = NoAction;
 

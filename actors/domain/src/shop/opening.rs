@@ -45,6 +45,7 @@ impl DocumentBody for OpeningSettings {
         audit_topic: AuditTopic::Settings,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     const SECRETS: &'static [&'static str] = &["password_hash"];
     type Action = NoAction;

@@ -109,6 +109,7 @@ impl DocumentBody for OrderNumbering {
         audit_topic: AuditTopic::Settings,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     type Action = NumberingChange;
 

@@ -160,6 +160,7 @@ impl DocumentBody for PublicCertificate {
         audit_topic: AuditTopic::Settings,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     const SECRETS: &'static [&'static str] = &[
         "encrypted_keys",

@@ -52,7 +52,9 @@ impl DocumentBody for QueuePlace {
         audit_topic: AuditTopic::Prices,
         level: SELLING_LEVEL,
         additions: &[],
+        personal_data: None,
     };
+    const IS_BOOKKEEPING: bool = true;
     const IS_REMOVED_WHEN_DUE: bool = true;
     type Action = NoAction;
 

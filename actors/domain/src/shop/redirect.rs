@@ -101,6 +101,7 @@ impl DocumentBody for Redirect {
         audit_topic: AuditTopic::Settings,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     type Action = NoAction;
 

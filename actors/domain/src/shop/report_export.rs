@@ -56,6 +56,7 @@ impl DocumentBody for ReportExport {
         audit_topic: AuditTopic::Access,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     const SECRETS: &'static [&'static str] = &["secret"];
     const ENCRYPTED: &'static [&'static str] = &["/secret"];

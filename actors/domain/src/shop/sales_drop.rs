@@ -50,6 +50,7 @@ impl DocumentBody for SalesDrop {
         audit_topic: AuditTopic::Orders,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     type Action = DropEnd;
 

@@ -122,6 +122,7 @@ impl DocumentBody for GeneralSettings {
             ("public_url", AUDIT_LEVEL),
             ("drop_alerts", AUDIT_LEVEL),
         ],
+        personal_data: None,
     };
     type Action = NoAction;
 

@@ -38,7 +38,9 @@ impl DocumentBody for VisitCount {
         audit_topic: AuditTopic::Customers,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
+    const IS_BOOKKEEPING: bool = true;
     type Action = NoAction;
 
     fn list_keys(&self) -> Vec<ListKey> {

@@ -110,6 +110,7 @@ impl DocumentBody for StockAlert {
         audit_topic: AuditTopic::Stock,
         level: FULFILMENT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     type Action = AlertAction;
 

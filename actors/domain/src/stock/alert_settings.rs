@@ -34,6 +34,7 @@ impl DocumentBody for AlertSettings {
         audit_topic: AuditTopic::Settings,
         level: FULFILMENT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     type Action = NoAction;
 

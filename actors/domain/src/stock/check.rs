@@ -177,6 +177,7 @@ impl DocumentBody for StockCheck {
         audit_topic: AuditTopic::Stock,
         level: FULFILMENT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     type Action = CheckAction;
 

@@ -40,6 +40,7 @@ impl DocumentBody for SkuCost {
         audit_topic: AuditTopic::Stock,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     type Action = NoAction;
 }

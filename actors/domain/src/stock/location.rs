@@ -82,6 +82,7 @@ impl DocumentBody for Location {
         audit_topic: AuditTopic::Stock,
         level: DOCUMENTS_LEVEL,
         additions: &[("priority", FULFILMENT_LEVEL), ("place", FULFILMENT_LEVEL)],
+        personal_data: None,
     };
     type Action = NoAction;
 

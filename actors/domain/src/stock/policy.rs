@@ -64,6 +64,7 @@ impl DocumentBody for SkuPolicy {
         audit_topic: AuditTopic::Prices,
         level: SELLING_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     type Action = NoAction;
 }

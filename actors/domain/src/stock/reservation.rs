@@ -187,6 +187,7 @@ impl DocumentBody for Reservation {
         audit_topic: AuditTopic::Stock,
         level: FULFILMENT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     type Action = ReservationAction;
 

@@ -110,6 +110,7 @@ impl DocumentBody for SafetyPolicy {
         audit_topic: AuditTopic::Stock,
         level: FULFILMENT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     /// The result of a calculation.
     type Action = (Vec<SafetyLevel>, Vec<SafetyInputs>);

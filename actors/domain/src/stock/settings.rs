@@ -74,6 +74,7 @@ impl DocumentBody for StockSettings {
         audit_topic: AuditTopic::Settings,
         level: FULFILMENT_LEVEL,
         additions: &[("opening_stock_needs_permission", AUDIT_LEVEL), ("requests_need_confirmation", TERMS_LEVEL)],
+        personal_data: None,
     };
     type Action = NoAction;
 

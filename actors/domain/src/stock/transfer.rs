@@ -217,6 +217,7 @@ impl DocumentBody for Transfer {
         audit_topic: AuditTopic::Stock,
         level: FULFILMENT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     type Action = TransferAction;
 

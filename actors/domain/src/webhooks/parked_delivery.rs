@@ -73,7 +73,9 @@ impl DocumentBody for ParkedDelivery {
         audit_topic: AuditTopic::Settings,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
+    const IS_BOOKKEEPING: bool = true;
     const IS_REMOVED_WHEN_DUE: bool = true;
     type Action = NoAction;
 

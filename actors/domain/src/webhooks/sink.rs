@@ -204,7 +204,9 @@ impl DocumentBody for Sink {
         audit_topic: AuditTopic::Access,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
+    const IS_BOOKKEEPING: bool = true;
     const SECRETS: &'static [&'static str] = &["secret"];
     const ENCRYPTED: &'static [&'static str] = &["/secret"];
     const LIMIT: Option<ListLimit> = Some(ListLimit::of_all("the number of sinks", Self::SINKS_MAX));

@@ -161,7 +161,9 @@ impl DocumentBody for Webhook {
         audit_topic: AuditTopic::Access,
         level: AUDIT_LEVEL,
         additions: &[],
+        personal_data: None,
     };
+    const IS_BOOKKEEPING: bool = true;
     const SECRETS: &'static [&'static str] = &["sealed_secret", "sealed_previous_secret"];
     const ENCRYPTED: &'static [&'static str] = &["/sealed_secret", "/sealed_previous_secret"];
     const LIMIT: Option<ListLimit> = Some(ListLimit::of_all("the number of webhooks", WEBHOOKS_MAX));

@@ -5,7 +5,6 @@
 //! `apply g1` continue its transaction. The committed state follows after `|`. If a transcript no
 //! longer holds, the test prints the new one. `contents` checks the stored form of documents.
 
-mod contents;
 mod documents;
 mod money;
 mod names;

@@ -8,7 +8,7 @@ use agora_domain::{
     agents::{Agent, AgentSettings},
     annotation::Annotation,
     claim,
-    document::{DocumentBody, DocumentRules, KINDS},
+    document::{DocumentBody, DocumentRules, all_kinds},
     invoices::InvoiceCounter,
     media::MediaFile,
     people::{AuditTopic, Permission, Permissions},
@@ -40,7 +40,7 @@ pub fn subjects_of(topic: AuditTopic) -> impl Iterator<Item = AuditSubject> {
         Customers => &[AuditSubject::Accounts],
         Settings | SignIns | Exports => &[],
     };
-    let kinds = KINDS.iter().filter(move |rules| rules.kind.audit_topic == topic);
+    let kinds = all_kinds().filter(move |rules| rules.kind.audit_topic == topic);
     kinds.map(|rules| AuditSubject::Documents(rules.kind.number)).chain(own.iter().copied())
 }
 
@@ -62,7 +62,7 @@ pub fn may_read(caller: Caller, change: &Change) -> bool {
                 Some(("order", _)) => has(OrdersRead),
                 // The code is the hash of a picture, which may be a buyer's photo.
                 Some(("file", _)) => has(CatalogRead) && has(OrdersRead),
-                Some((kind, _)) => KINDS.iter().any(|rules| rules.kind.name == kind && has(rules.kind.read_permission)),
+                Some((kind, _)) => all_kinds().any(|rules| rules.kind.name == kind && has(rules.kind.read_permission)),
                 None => false,
             }
         }

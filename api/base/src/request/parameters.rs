@@ -1,7 +1,7 @@
 //! Schemas of path and query parameters for the OpenAPI document: those that mean the same
 //! everywhere, and building blocks for [`crate::endpoint::Endpoint::describes`].
 
-use agora_domain::{AccountId, SkuId, document::KINDS, id::PrefixedId, money::AMOUNT_MINOR_MAX};
+use agora_domain::{AccountId, SkuId, document::all_kinds, id::PrefixedId, money::AMOUNT_MINOR_MAX};
 use serde_json::{Value, json};
 
 use super::query::{LIMIT_DEFAULT, LIMIT_MAX, SEARCH_CHARS_MAX};
@@ -105,7 +105,7 @@ pub fn common_in_path(name: &str) -> Option<Value> {
         "account_id" => about(id(AccountId::PREFIX), "The id of the account, which is also that of its customer."),
         _ => {
             let name = name.strip_suffix("_id")?;
-            let rules = KINDS.iter().find(|rules| rules.kind.name == name)?;
+            let rules = all_kinds().find(|rules| rules.kind.name == name)?;
             about(id(rules.kind.id_prefix), &format!("The id of the {}.", name.replace('_', " ")))
         }
     })

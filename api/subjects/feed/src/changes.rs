@@ -24,7 +24,7 @@ use agora_api_base::{
     },
     shared::actor_view::actor_schema,
 };
-use agora_domain::{document::KINDS, people::Permission};
+use agora_domain::{document::all_kinds, people::Permission};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
@@ -80,7 +80,7 @@ fn parameter(name: &str) -> Option<Value> {
 
 pub fn schemas() -> Value {
     let mut aggregates = vec!["sku", "order", "account", "claim", "quota"];
-    aggregates.extend(KINDS.iter().map(|rules| rules.kind.name));
+    aggregates.extend(all_kinds().map(|rules| rules.kind.name));
     json!({
         "Event": object([
             ("id", json!({"type": "string", "examples": ["evt_120331_4"]})),

@@ -25,8 +25,6 @@ use serde_json::Value;
 pub use crate::deliveries::test_endpoint;
 
 pub const SUBJECT: Subject = Subject {
-    endpoints,
-    schemas,
     start: |api| {
         jobs::start(api);
         sinks::start(api);
@@ -37,6 +35,7 @@ pub const SUBJECT: Subject = Subject {
     },
     feed_positions: |api| [board::feed_positions(api), sinks::feed_positions(api)].concat(),
     chapter: CHAPTER,
+    ..Subject::new(endpoints, schemas)
 };
 
 const CHAPTER: Chapter = Chapter {

@@ -52,6 +52,7 @@ impl OneNode {
         let boot = Boot::Create { lineage: 7, members: vec![me] };
         let world = World::real(Arc::new(MemDisk::new()));
         let config = ShopConfig { order_ttl_ms, ..ShopConfig::default() };
+        agora_api::set_kinds();
         let shop = Shop::start(world, raft, boot, config).await.unwrap();
         let config =
             ApiConfig { shop_key: SHOP_KEY.to_owned(), admin_key: ADMIN_KEY.to_owned(), ..ApiConfig::default() };

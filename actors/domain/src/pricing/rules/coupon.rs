@@ -11,7 +11,8 @@ use super::{
 };
 use crate::{
     document::{
-        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, RefusalCode, SELLING_LEVEL,
+        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentId, DocumentKind, ListKey, PersonalData, RefusalCode,
+        SELLING_LEVEL,
     },
     id::{AccountId, OrderId, PrefixedId, Uid, as_text},
     json_text::optional_id,
@@ -247,6 +248,7 @@ impl DocumentBody for Coupon {
         audit_topic: AuditTopic::Prices,
         level: SELLING_LEVEL,
         additions: &[("provisional", AUDIT_LEVEL), ("deferred", AUDIT_LEVEL), ("printed_by", AUDIT_LEVEL)],
+        personal_data: Some(&PersonalData { owners: "customer_id", texts: "revoke_reason", ..PersonalData::EMPTY }),
     };
     type Action = CouponAction;
 

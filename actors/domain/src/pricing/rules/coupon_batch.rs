@@ -131,6 +131,7 @@ impl DocumentBody for CouponBatch {
         audit_topic: AuditTopic::Prices,
         level: SELLING_LEVEL,
         additions: &[("extended_until", TERMS_LEVEL)],
+        personal_data: None,
     };
     type Action = NoAction;
 

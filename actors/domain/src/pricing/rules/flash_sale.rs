@@ -94,6 +94,7 @@ impl DocumentBody for FlashSale {
         audit_topic: AuditTopic::Prices,
         level: SELLING_LEVEL,
         additions: &[("released_on_cancel", AUDIT_LEVEL)],
+        personal_data: None,
     };
     type Action = NoAction;
 

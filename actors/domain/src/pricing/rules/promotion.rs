@@ -381,6 +381,7 @@ impl DocumentBody for Promotion {
             ("released_on_cancel", AUDIT_LEVEL),
             ("gifts/value_minor", AUDIT_LEVEL),
         ],
+        personal_data: None,
     };
     type Action = NoAction;
 

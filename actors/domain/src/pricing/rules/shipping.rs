@@ -130,6 +130,7 @@ impl DocumentBody for ShippingTemplate {
         audit_topic: AuditTopic::Prices,
         level: SELLING_LEVEL,
         additions: &[("tax_like_goods", AUDIT_LEVEL)],
+        personal_data: None,
     };
     type Action = NoAction;
 
@@ -178,6 +179,7 @@ impl DocumentBody for ShippingMethod {
         audit_topic: AuditTopic::Prices,
         level: SELLING_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     type Action = NoAction;
 

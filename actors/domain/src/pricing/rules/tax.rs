@@ -116,6 +116,7 @@ impl DocumentBody for TaxSettings {
         audit_topic: AuditTopic::Prices,
         level: SELLING_LEVEL,
         additions: &[],
+        personal_data: None,
     };
     type Action = NoAction;
 

@@ -93,6 +93,7 @@ impl DocumentBody for TradeSettings {
             ("release_claimed_coupons", AUDIT_LEVEL),
             ("full_discounts", AUDIT_LEVEL),
         ],
+        personal_data: None,
     };
     type Action = NoAction;
 

@@ -11,7 +11,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     AUDIT_LEVEL, Command, Document,
-    document::{DocumentOperation, DocumentRequest, DocumentRules, KINDS},
+    document::{DocumentOperation, DocumentRequest, DocumentRules, all_kinds},
     keyring::KeyStage,
 };
 use tokio::time::{Instant, sleep, timeout};
@@ -103,7 +103,7 @@ async fn adopt_own_key(api: &ApiState) -> ApiResult<()> {
 async fn pass(api: &ApiState, may_write: bool) -> ApiResult<(StoredSecrets, ApiResult<()>)> {
     let mut failure: ApiResult<()> = Ok(());
     let (vault, mut secrets) = (KeyVault::new(&api.config.keyring), StoredSecrets::default());
-    for rules in KINDS.iter().filter(|rules| !rules.encrypted.is_empty()) {
+    for rules in all_kinds().filter(|rules| !rules.encrypted.is_empty()) {
         let mut after = None;
         loop {
             let page = api.shop.read_local()?.page_of_kind(&rules.kind, after, PAGE_DOCUMENTS)?;

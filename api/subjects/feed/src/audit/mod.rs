@@ -40,7 +40,7 @@ use agora_api_base::{
 use agora_domain::{
     Uid,
     buyers::Customer,
-    document::KINDS,
+    document::all_kinds,
     people::{Actor, AuditTopic, Permission},
 };
 use serde::Serialize;
@@ -145,7 +145,7 @@ fn password_reset(
 
 /// Parses an id with the prefix of any kind of entity, or an order number.
 pub fn object_id(text: &str) -> Option<Uid> {
-    let prefixes = KINDS.iter().map(|rules| rules.kind.id_prefix).chain(["sku_", "acc_", "ord_", ""]);
+    let prefixes = all_kinds().map(|rules| rules.kind.id_prefix).chain(["sku_", "acc_", "ord_", ""]);
     prefixes.filter_map(|prefix| text.trim().strip_prefix(prefix)).find_map(|bare| bare.parse().ok())
 }
 

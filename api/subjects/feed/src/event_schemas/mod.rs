@@ -20,7 +20,7 @@ use agora_api_base::{
         schema::{about, boolean, count, list, object, open_object, string},
     },
 };
-use agora_domain::document::KINDS;
+use agora_domain::document::all_kinds;
 use serde_json::{Map, Value, json};
 
 use crate::events::{DATA_VERSION, aliases, all_types, without_alias};
@@ -75,7 +75,7 @@ pub fn data_schemas(components: &Value) -> BTreeMap<String, Value> {
 }
 
 fn data_schema(aggregate: &str, event_type: &str, components: &Value) -> Value {
-    match KINDS.iter().find(|rules| rules.kind.name == aggregate) {
+    match all_kinds().find(|rules| rules.kind.name == aggregate) {
         Some(rules) => documents::schema(rules, event_type, components),
         None => entities::schema(aggregate, event_type, components),
     }
@@ -97,7 +97,7 @@ fn described_types() -> Value {
             "version": DATA_VERSION,
             "aggregate": one.aggregate,
             "aliases": aliases,
-            "bookkeeping": one.is_bookkeeping(),
+            "bookkeeping": one.is_bookkeeping,
             "schema_url": format!("{LIST_PATH}/{}/{DATA_VERSION}", one.name),
         })
     });

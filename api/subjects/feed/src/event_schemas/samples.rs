@@ -1,7 +1,7 @@
 //! Invented events, for a shop that has none of a type yet. They are derived from the schemas.
 
 use agora_api_base::response::time::Time;
-use agora_domain::document::KINDS;
+use agora_domain::document::all_kinds;
 use serde_json::{Value, json};
 
 use super::{COMPONENTS, data_schema};
@@ -29,7 +29,7 @@ pub fn sample_event(event_type: &str, components: &Value, now_ms: i64) -> Option
         "order" => "ord_",
         "sku" => "sku_",
         "account" => "acc_",
-        _ => KINDS.iter().find(|rules| rules.kind.name == aggregate).map_or("", |rules| rules.kind.id_prefix),
+        _ => all_kinds().find(|rules| rules.kind.name == aggregate).map_or("", |rules| rules.kind.id_prefix),
     };
     let sampler = EventSampler { components, status: event_type.rsplit('.').next()?.to_uppercase(), now_ms };
     let mut event = sampler.value("", &components["Event"], 0);

@@ -9,7 +9,7 @@ use agora_domain::{
     AccountEvent, Change, ClaimEvent, DocumentEvent, Money, OrderId, QuotaEvent, SkuEvent, SkuId, SkuTerms, Uid,
     annotation::AnnotatedKind,
     claim::{self, ORDER_RECEIPTS},
-    document::{DocumentBody, DocumentRules, KINDS, hide_secrets},
+    document::{DocumentBody, DocumentRules, all_kinds, hide_secrets},
     pricing::Coupon,
     quota::QuotaKey,
 };
@@ -72,7 +72,7 @@ fn describe_claim(event: &ClaimEvent) -> Value {
     let (realm, _) = claim::parts(name);
     // A realm is named after the kind of its owners, such as `location_code` or `product_sku`.
     let owners = realm.rsplit_once('_').map(|(owners, _)| owners);
-    let rules = KINDS.iter().find(|rules| owners == Some(rules.kind.name));
+    let rules = all_kinds().find(|rules| owners == Some(rules.kind.name));
     let owner = match (AnnotatedKind::ALL.into_iter().find(|kind| kind.realm() == realm), rules) {
         (Some(annotated), _) => annotated.id_text(*owner),
         (None, Some(rules)) => rules.id_text(*owner),

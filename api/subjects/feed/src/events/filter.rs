@@ -70,6 +70,6 @@ fn select<'a>(known: &'a [KnownEventType], name: &str) -> Vec<&'a KnownEventType
         return known.iter().filter(|one| one.name == full).collect();
     };
     let (bookkeeping, others): (Vec<_>, Vec<_>) =
-        known.iter().filter(|one| one.name.starts_with(prefix)).partition(|one| one.is_bookkeeping());
+        known.iter().filter(|one| one.name.starts_with(prefix)).partition(|one| one.is_bookkeeping);
     if others.is_empty() { bookkeeping } else { others }
 }

@@ -7,7 +7,7 @@ use agora_api_stock::stock::movement_event_type;
 use agora_domain::{
     AccountEvent, Change, ClaimEvent, DocumentEvent, QuotaEvent, SkuEvent,
     claim::{self, SKU_CODES},
-    document::KINDS,
+    document::all_kinds,
 };
 
 /// The version of the format of `data`. New optional fields do not raise it.
@@ -19,31 +19,6 @@ pub const PAYMENTS_ALIAS: &str = "payment.confirmed";
 
 const ALIASES: [(&str, &str); 2] =
     [("inventory.deducted", "inventory.stock.deducted"), (PAYMENTS_ALIAS, "order.order.paid")];
-
-/// The aggregates that only record how the shop does its work.
-const BOOKKEEPING: &[&str] = &[
-    "claim",
-    "quota",
-    "session",
-    "customer_session",
-    "sms_challenge",
-    "sms_count",
-    "second_factor",
-    "cart",
-    "queue_place",
-    "page_link",
-    "visit_count",
-    "import_part",
-    "redaction",
-    "feed_cursor",
-    "keyring",
-    "invoice_counter",
-    "webhook",
-    "sink",
-    "parked_delivery",
-    "notification",
-    "message_recipient",
-];
 
 /// The types of all aggregates except orders and documents.
 const TYPES: [(&str, &[&str]); 4] = [
@@ -82,22 +57,26 @@ pub struct KnownEventType {
     pub name: Cow<'static, str>,
     /// The kind of the objects that have such events.
     pub aggregate: &'static str,
-}
-
-impl KnownEventType {
     /// Whether `*` omits this type.
-    pub fn is_bookkeeping(&self) -> bool {
-        BOOKKEEPING.contains(&self.aggregate)
-    }
+    pub is_bookkeeping: bool,
 }
 
 pub fn all_types() -> impl Iterator<Item = KnownEventType> {
     let fixed = TYPES.into_iter().flat_map(|(aggregate, names)| names.iter().map(move |name| (*name, aggregate)));
     let fixed = order_event_types().map(|name| (name, "order")).chain(fixed);
-    let of_documents = KINDS.iter().flat_map(|rules| {
-        rules.kind.event_types().map(move |name| KnownEventType { name: name.into(), aggregate: rules.kind.name })
+    let fixed = fixed.map(|(name, aggregate)| KnownEventType {
+        name: name.into(),
+        aggregate,
+        is_bookkeeping: matches!(aggregate, "claim" | "quota"),
     });
-    fixed.map(|(name, aggregate)| KnownEventType { name: name.into(), aggregate }).chain(of_documents)
+    let of_documents = all_kinds().flat_map(|rules| {
+        rules.kind.event_types().map(move |name| KnownEventType {
+            name: name.into(),
+            aggregate: rules.kind.name,
+            is_bookkeeping: rules.is_bookkeeping,
+        })
+    });
+    fixed.chain(of_documents)
 }
 
 /// Returns the other names that filters accept, each with its type. `order.paid` is `order.order.paid`.

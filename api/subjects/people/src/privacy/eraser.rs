@@ -29,7 +29,7 @@ use agora_domain::{
 
 use super::{
     holdings::{ids_in, orders_of},
-    kinds::PersonalKind,
+    kinds::personal_data,
     obstacles::{disputable_until_ms, first_obstacle},
     scope::{ErasureScope, invoice_year, year_at},
 };
@@ -270,7 +270,7 @@ impl Eraser {
     /// Removals and external ids take the usual way, which releases their codes.
     fn remove(&mut self, view: &ReadView) -> StepResult {
         self.next_write(view, |document| {
-            if document.kind == ImportPart::KIND.number || PersonalKind::find(document.kind)?.0.is_removed {
+            if document.kind == ImportPart::KIND.number || personal_data(document.kind)?.is_removed {
                 return Some(write(document, DocumentOperation::Remove));
             }
             let kind = AnnotatedKind::Customer;

@@ -14,7 +14,7 @@ use agora_domain::{
     buyers::{Cart, Customer, CustomerIdentity, PastOrder},
     catalogue::ImportPart,
     claim::{self, ORDER_RECEIPTS},
-    document::{CodedRefusal, DocumentBody, ListKey, RefusalCode},
+    document::{CodedRefusal, DocumentBody, DocumentRules, ListKey, PersonalData, RefusalCode},
     fact::Fact,
     invoices::{Invoice, OrderBilling},
     media::MediaFile,
@@ -30,7 +30,7 @@ use agora_storage::{Error, Result};
 use serde_json::{Value, json};
 
 use super::{
-    kinds::PersonalKind,
+    kinds::{personal_data, redact},
     marks::PersonMarks,
     orders::{erase_text, redact_event, redact_order},
 };
@@ -85,10 +85,12 @@ fn id_in(text: &str) -> Option<Uid> {
 
 /// Removes the personal data from a content. Its list keys follow, because some are hashes of that data.
 pub fn redact_content(kind: u16, body: &mut Arc<str>, keys: &mut Vec<ListKey>) -> Result<()> {
-    let Some((kind, rules)) = PersonalKind::find(kind) else { return Ok(()) };
+    let Some(rules) = DocumentRules::find(kind).filter(|rules| rules.kind.personal_data.is_some()) else {
+        return Ok(());
+    };
     let before = parse(body)?;
     let mut content = before.clone();
-    kind.redact(&mut content);
+    redact(kind, &mut content);
     if content != before {
         let stored = rules.stored_form(&content.to_string()).map_err(|error| Error::corrupt(error.to_string()))?;
         (*body, *keys) = (stored.0.into(), stored.1);
@@ -168,7 +170,7 @@ impl ErasureScope {
         }
         let Change::Document(id, event) = &fact.change else { return Ok(()) };
         let DocumentEvent::Written { kind: number, body, version, .. } = event.as_ref() else { return Ok(()) };
-        let Some((kind, _)) = PersonalKind::find(*number) else { return Ok(()) };
+        let Some(kind) = personal_data(*number) else { return Ok(()) };
         let content = parse(body)?;
         let is_own_cart = *number == Cart::KIND.number && self.is_own(fact.origin.map(|origin| origin.actor));
         if !is_own_cart && !self.claims(kind, &content) {
@@ -196,12 +198,12 @@ impl ErasureScope {
     }
 
     /// Returns `None` for a content that names no owner.
-    fn is_owner(&self, kind: &PersonalKind, content: &Value) -> Option<bool> {
+    fn is_owner(&self, kind: &PersonalData, content: &Value) -> Option<bool> {
         let owners = kind.owners.split_whitespace().filter_map(|field| id_in(content[field].as_str()?));
         owners.map(|owner| self.ids.contains(&owner)).max()
     }
 
-    fn claims(&self, kind: &PersonalKind, content: &Value) -> bool {
+    fn claims(&self, kind: &PersonalData, content: &Value) -> bool {
         self.is_owner(kind, content).unwrap_or_else(|| {
             let Some(email) = kind.email.and_then(|field| content[field].as_str()).map(email_key) else { return false };
             // Anybody can register with any address, and must not erase its owner's data by that.
@@ -221,8 +223,8 @@ impl ErasureScope {
             return Ok(year.is_none_or(|year| year < self.first_kept_year));
         }
         // Only these kinds can have had another owner.
-        let kind = PersonalKind::find(number).filter(|(kind, _)| kind.email.is_some());
-        kind.map_or(Ok(false), |(kind, _)| Ok(self.claims(kind, &parse(body)?)))
+        let kind = personal_data(number).filter(|kind| kind.email.is_some());
+        kind.map_or(Ok(false), |kind| Ok(self.claims(kind, &parse(body)?)))
     }
 
     /// Returns whether the event's transaction came from the network address of one of the people.
@@ -318,7 +320,7 @@ impl ErasureScope {
         entities.extend(claim.map(|claim| RewrittenEntity::Claim(ClaimId(id), claim)));
         // A document that is to be removed needs its code until then, to release it.
         if let Some(before) = view.document_of_any_kind(id)?
-            && PersonalKind::find(before.kind).is_some_and(|(kind, _)| !kind.is_removed)
+            && personal_data(before.kind).is_some_and(|kind| !kind.is_removed)
         {
             let mut document = before.clone();
             self.redact_document(view, &mut document)?;
