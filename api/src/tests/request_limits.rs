@@ -26,6 +26,22 @@ const KEYWORDS: [(&str, &str, i64, i64); 7] = [
     ("object", "maxProperties", 1, 1_001),
 ];
 
+/// The resources that others name, so they are created first.
+const NAMED: [&str; 6] = ["skus", "accounts", "categories", "locations", "shipping-templates", "promotions"];
+/// The resources with a `PATCH` that are not created from the required fields of their schema.
+const NOT_PLAIN: [&str; 10] = [
+    "agents",
+    "carrier-accounts",
+    "customers",
+    "notification-channels",
+    "orders",
+    "payment-providers",
+    "refunds",
+    "shipments",
+    "sinks",
+    "webhooks",
+];
+
 /// Code and message of each error about one field.
 type Errors = Vec<(String, String)>;
 
@@ -245,11 +261,15 @@ fn about_limit(errors: &[(String, String)]) -> Option<&String> {
 async fn resources(bench: &ProviderBench) -> Samples {
     let mut samples = Samples::default();
     samples.ids.insert("pva_".to_owned(), bench.account_id.clone());
-    let plain = ["skus", "accounts", "categories", "locations", "products", "price-lists", "staff", "carts"];
-    let rules = ["shipping-templates", "shipping-methods", "promotions", "coupons/batches", "flash-sales", "redirects"];
-    for path in
-        plain.into_iter().chain(rules).chain(["pages", "identity-providers"]).map(|path| format!("/api/v2/{path}"))
-    {
+    let has_patch = |path: &str| {
+        let mut patches = bench.endpoints.iter().filter(|one| one.method == Method::PATCH && one.path.ends_with('}'));
+        patches.any(|one| one.path.rsplit_once('/').is_some_and(|(collection, _)| collection == path))
+    };
+    let creations = bench.endpoints.iter().filter(|one| one.method == Method::POST && has_patch(one.path));
+    let collections = creations.filter_map(|one| one.path.strip_prefix("/api/v2/"));
+    let plain = collections.filter(|name| !name.contains('{') && !NAMED.contains(name) && !NOT_PLAIN.contains(name));
+
+    for path in NAMED.into_iter().chain(plain).map(|name| format!("/api/v2/{name}")) {
         let schema = &bench.document["paths"][&path]["post"]["requestBody"]["content"]["application/json"]["schema"];
         let mut body = samples.value(&inlined(bench.document, schema), "");
         if path.ends_with("promotions") {
