@@ -33,8 +33,8 @@ pub use agora_api_base::{
     },
     access_log::RequestSampling,
     config::{
-        AccountBinding, AcmeConfig, ApiConfig, BackupConfig, BackupPlace, ConfiguredKeys, FirstOwner, MediaConfig,
-        NotificationsConfig, ReadKeys, ServiceUrls,
+        AccountBinding, AcmeConfig, ApiConfig, BackupConfig, BackupPlace, CertificateTerms, ConfiguredKeys, FirstOwner,
+        MediaConfig, NotificationsConfig, ReadKeys, ServiceUrls,
     },
     cors::{is_origin, is_secure_origin},
     https::{Expiry, HANDSHAKE, Https, PublicPort},

@@ -43,7 +43,7 @@ impl BucketTarget {
 }
 
 /// Reports a text that is empty, too long, or has other signs than letters, digits and `signs`.
-pub(crate) fn check_word(check: &mut RuleCheck, at: &str, text: &str, signs: &str) {
+pub fn check_word(check: &mut RuleCheck, at: &str, text: &str, signs: &str) {
     let is_allowed = |sign: char| sign.is_ascii_alphanumeric() || signs.contains(sign);
     let is_valid = (1..=TEXT_BYTES_MAX).contains(&text.len()) && text.chars().all(is_allowed);
     check.require(is_valid, at, format_args!("must have 1 to {TEXT_BYTES_MAX} letters, digits or signs of {signs}"));

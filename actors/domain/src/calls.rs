@@ -22,7 +22,7 @@ const PAUSE_MS_MAX: i64 = 120_000;
 /// others succeed, the call itself must be the cause.
 const OUTAGE_MS_MAX: i64 = 6 * 60 * 60 * 1_000;
 /// Maximum length of a stored error, in characters. Its text comes from another system.
-pub(crate) const ERROR_CHARS_MAX: usize = 300;
+pub const ERROR_CHARS_MAX: usize = 300;
 
 /// The state of a document's next call. The default means that it needs none.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

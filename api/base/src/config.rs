@@ -3,7 +3,6 @@
 use std::{fmt, path::PathBuf, sync::Arc};
 
 use agora_connectors::OutboundClient;
-use agora_domain::shop::CertificateTerms;
 use agora_media::{
     download::DownloadRules,
     s3::S3Settings,
@@ -12,6 +11,7 @@ use agora_media::{
 };
 use agora_raft::{Net, TcpNet};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use serde::{Deserialize, Serialize};
 
 use crate::{
     access::limits::LimitsConfig,
@@ -164,6 +164,15 @@ pub struct ServiceUrls {
     pub aliyun_sms: String,
     pub wechat_messages: String,
     pub client: OutboundClient,
+}
+
+/// The names of a certificate, and the ACME directory of its authority. It is stored with the certificate.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct CertificateTerms {
+    pub directory: String,
+    /// In lower case, sorted.
+    pub domains: Vec<String>,
 }
 
 /// The public certificate that the cluster orders, and the port of this node that presents it.

@@ -13,6 +13,7 @@ mod http_metrics;
 pub mod https;
 pub mod integrators;
 pub mod keyring;
+pub mod kinds;
 pub mod long_work;
 pub mod parts;
 pub mod prometheus;
@@ -34,7 +35,7 @@ use crate::{
     subject::{Chapter, Subject},
 };
 
-pub const SUBJECT: Subject = Subject { chapter: CHAPTER, ..Subject::new(endpoints, schemas) };
+pub const SUBJECT: Subject = Subject { kinds: kinds::KINDS, chapter: CHAPTER, ..Subject::new(endpoints, schemas) };
 
 const CHAPTER: Chapter = Chapter {
     title: "Settings",

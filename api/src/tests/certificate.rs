@@ -2,10 +2,8 @@
 
 use std::ops::Range;
 
-use agora_domain::{
-    shop::CertificateTerms,
-    time::{HOUR_MS, Timestamp},
-};
+use agora_api_base::config::CertificateTerms;
+use agora_domain::time::{HOUR_MS, Timestamp};
 use http::StatusCode;
 
 use super::*;

@@ -9,13 +9,13 @@ use agora_api_base::{
         tokens::{AccessToken, Audience, RefreshToken, TokenKeys},
     },
     keyring::key_id,
+    kinds::{Addressee, Notification, NotificationChannel, Scene},
     request::cursor::now_s,
     vault::KeyVault,
 };
 use agora_domain::{
     document::{DocumentId, all_kinds},
     id::PrefixedId,
-    messages::{Addressee, Notification, NotificationChannel, Scene},
     people::Staff,
 };
 

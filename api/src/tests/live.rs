@@ -10,13 +10,14 @@ use agora_api_base::{
         tickets,
     },
     documents::own_writes::write_once,
+    kinds::{Notification, Scene},
     request::cursor::{now_ms, now_s},
 };
 use agora_api_feed::events::TypeFilter;
 use agora_domain::{
     AccountId, Command, KeyRef, OrderId, Uid,
     id::PrefixedId,
-    messages::{Medium, Notification, Scene},
+    messages::Medium,
     people::{Actor, Requester},
 };
 use futures_util::{SinkExt, StreamExt};

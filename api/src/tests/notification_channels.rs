@@ -1,11 +1,10 @@
 //! `/notification-channels`. The protocols of the services are tested in `agora-connectors`.
 
-use agora_api_base::documents::own_writes::write_once;
+use agora_api_base::{documents::own_writes::write_once, kinds::NotificationChannel};
 use agora_domain::{
     Command,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
     id::PrefixedId,
-    messages::NotificationChannel,
 };
 use agora_fake_providers::{FakeMailServer, FakeMessageServices};
 

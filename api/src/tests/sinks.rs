@@ -2,13 +2,15 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use agora_api_base::documents::own_writes::{accepted, write_once};
+use agora_api_base::{
+    documents::own_writes::{accepted, write_once},
+    kinds::{Sink, SinkAction},
+};
 use agora_domain::{
     Command,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
     id::PrefixedId,
     time::Timestamp,
-    webhooks::{Sink, SinkAction},
 };
 use agora_fake_providers::FakeBucket;
 use tokio::time::{Instant, sleep};

@@ -3,7 +3,10 @@
 
 use std::{convert::Infallible, time::Duration};
 
-use agora_api_base::documents::own_writes::write_once;
+use agora_api_base::{
+    documents::own_writes::write_once,
+    kinds::{ParkedDelivery, Webhook},
+};
 use agora_connectors::WebhookSecret;
 use agora_domain::{
     Command, Uid,
@@ -11,7 +14,6 @@ use agora_domain::{
     feed_cursor::FeedCursor,
     id::PrefixedId,
     time::Timestamp,
-    webhooks::{ParkedDelivery, Webhook},
 };
 use axum::response::{IntoResponse, Response};
 use futures_util::stream;

@@ -5,6 +5,7 @@
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
+    kinds::{AlertRouting, NotificationChannel, Scene},
     long_work::WorkTurn,
     request::headers::Reading,
     response::{
@@ -21,11 +22,10 @@ use agora_domain::{
     document::{DocumentBody, DocumentId, ListKey},
     id::PrefixedId,
     invoices::InvoiceSettings,
-    messages::{Medium, NotificationChannel, Scene},
+    messages::Medium,
     order::PaymentMethod,
     people::Permission,
     pricing::{RuleSet, RuleStatus, STANDARD_TAX_CLASS, country_of_region},
-    shop::AlertRouting,
 };
 use agora_views::ViewExtent;
 use serde_json::{Value, json};

@@ -50,6 +50,7 @@ mod price_note;
 mod product;
 mod root_files;
 mod rows;
+mod shop_words;
 mod sitemap;
 mod status;
 mod terms;
@@ -76,7 +77,7 @@ use agora_api_base::{
     subject::Subject,
     web,
 };
-use agora_domain::{AccountId, catalogue::slug_of, id::PrefixedId};
+use agora_domain::{AccountId, catalogue::slug_of, document::DocumentRules, id::PrefixedId};
 use agora_views::ViewExtent;
 use axum::{
     Router,
@@ -109,10 +110,14 @@ use self::{
 };
 
 pub const SUBJECT: Subject = Subject {
+    kinds: KINDS,
     endpoints: || [(json::SUBJECT.endpoints)(), preview::endpoints(make_requested), root_files::endpoints()].concat(),
     schemas: || union([(json::SUBJECT.schemas)(), look_json::schemas(), preview::schemas(), root_files::schemas()]),
     ..json::SUBJECT
 };
+
+static KINDS: &[DocumentRules] =
+    &[DocumentRules::of::<shop_words::ShopWords>(), DocumentRules::of::<root_files::kind::RootFiles>()];
 
 /// Number of products that are shown below another one.
 const RELATED_MAX: usize = 4;

@@ -5,16 +5,13 @@
 //! page. Only the merchant's redirects name another host; a visitor supplies nothing but parameters.
 
 use agora_api_base::{
+    kinds::{FIXED_PAGES, REDIRECT_HOPS_MAX, Redirect},
     response::problem::ApiResult,
     shared::pages::{FormerPage, name_letters},
     state::ApiState,
     web::shop_address,
 };
-use agora_domain::{
-    catalogue::slug_of,
-    id::PrefixedId,
-    shop::{FIXED_PAGES, REDIRECT_HOPS_MAX, Redirect, WebLink},
-};
+use agora_domain::{catalogue::slug_of, id::PrefixedId, shop::WebLink};
 use agora_views::{ViewExtent, text::plain_spellings};
 
 use crate::{

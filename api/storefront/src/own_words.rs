@@ -3,11 +3,11 @@
 use std::sync::{Arc, Mutex, PoisonError};
 
 use agora_api_base::{config::ApiConfig, parts::Part, response::problem::ApiResult, state::ApiState};
-use agora_domain::{content::ShopWords, shop::ShopLanguage};
+use agora_domain::shop::ShopLanguage;
 use maud::{Markup, html};
 use serde_json::json;
 
-use crate::{rows::StoreRows, visit::Visit};
+use crate::{rows::StoreRows, shop_words::ShopWords, visit::Visit};
 
 /// Words, after the log index of their version.
 type IndexedWords = (u64, Arc<ShopWords>);

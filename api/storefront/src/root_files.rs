@@ -1,6 +1,8 @@
 //! `/config/root-files`, and the files themselves. A closed shop serves them too, because its domain is
 //! verified before it opens.
 
+pub mod kind;
+
 use agora_api_base::{
     access::auth::Access,
     documents::forms::{
@@ -14,11 +16,12 @@ use agora_api_base::{
     state::ApiState,
     web,
 };
-use agora_domain::{content::RootFiles, document::DocumentBody, people::Permission};
+use agora_domain::{document::DocumentBody, people::Permission};
 use axum::response::Response;
 use http::{Method, StatusCode};
 use serde_json::{Value, json};
 
+use self::kind::RootFiles;
 use crate::{rows::StoreRows, visit::Visit};
 
 const PATH: &str = "/api/v2/config/root-files";

@@ -4,13 +4,13 @@
 use std::net::IpAddr;
 
 use agora_api_base::{
-    long_work::WorkTurn, response::problem::ApiResult, shared::redirects::redirect_target, state::ApiState,
+    kinds::Redirect, long_work::WorkTurn, response::problem::ApiResult, shared::redirects::redirect_target,
+    state::ApiState,
 };
 use agora_api_objectives::{
     services::ShopService,
     status::{PublicStatus, ServiceDay, ServiceState, ServiceStatus},
 };
-use agora_domain::shop::Redirect;
 use maud::{Markup, html};
 
 use crate::{

@@ -14,13 +14,10 @@ use agora_api_base::{
     response::{formats::LocalFormats, time::ShopZone},
     web::shop_address,
 };
-use agora_domain::{
-    content::ShopWords,
-    shop::{OfferedLanguages, ShopLanguage, WebLink},
-};
+use agora_domain::shop::{OfferedLanguages, ShopLanguage, WebLink};
 use http::{HeaderMap, Uri, request::Parts};
 
-use crate::{language, texts};
+use crate::{language, shop_words::ShopWords, texts};
 
 /// Parameters that pages know. Others, which advertisers add to links, are ignored.
 const PARAMETERS: &[&str] = &[

@@ -1,7 +1,6 @@
 //! Section `[acme]`: the names for which the cluster orders a public certificate.
 
-use agora_api::AccountBinding;
-use agora_domain::shop::CertificateTerms;
+use agora_api::{AccountBinding, CertificateTerms};
 use rustls::pki_types::DnsName;
 
 use super::{reader::ConfigReader, tls::TlsSettings};

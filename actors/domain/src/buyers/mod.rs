@@ -2,7 +2,6 @@
 
 mod cart;
 mod customer;
-mod customer_note;
 mod identity;
 mod levels;
 mod moved_customer;
@@ -11,8 +10,6 @@ mod past_order_lists;
 mod request;
 mod session;
 mod sign_in_settings;
-mod sms_challenge;
-mod sms_count;
 
 pub use self::{
     cart::{Cart, CartAction, CartArea, CartChoice, CartLine, CartStatus, SeenPrice},
@@ -20,7 +17,6 @@ pub use self::{
         ADDRESSES_MAX, Customer, CustomerAction, CustomerStatus, FORMER_GUESTS_MAX, FormerGuest, PasswordReset,
         Registration, SavedAddress,
     },
-    customer_note::CustomerNote,
     identity::{CustomerIdentity, IDENTITIES_MAX, IdentityKind, ProvenIdentity},
     levels::{CustomerLevel, CustomerLevels, LEVELS_MAX},
     moved_customer::{CustomerOrigin, ImportedDetails, MovedCustomer},
@@ -31,6 +27,4 @@ pub use self::{
     request::BuyerRequest,
     session::CustomerSession,
     sign_in_settings::{SignInSettings, WechatApp, WechatAppKind},
-    sms_challenge::{SmsChallenge, SmsChallengeAction},
-    sms_count::{CountedSms, SmsCount},
 };

@@ -32,7 +32,7 @@ pub struct SignInSettings {
     pub sms_per_number_per_day: u32,
     pub sms_per_network_per_hour: u32,
     pub sms_per_day: u32,
-    /// Whether strangers get only a part of a number's codes, see [`super::SmsChallenge::share_of`].
+    /// Whether strangers get only a part of a number's codes, see `SmsChallenge::share_of`.
     /// It also limits the SMS about unpaid orders.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub sms_abuse_limited: bool,

@@ -1,14 +1,10 @@
-//! The storefront's content besides products: its look, its pages and its own words.
+//! The storefront's content besides products: its look and its pages.
 
 mod page;
 mod page_link;
-mod root_files;
-mod words;
 
 pub use page::{ConsentMode, LegalRole, Page, PageStatus, PageTranslation};
 pub use page_link::PageLink;
-pub use root_files::{RootFile, RootFiles};
-pub use words::ShopWords;
 
 mod look;
 mod look_check;

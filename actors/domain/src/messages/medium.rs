@@ -34,7 +34,7 @@ impl Medium {
     }
 
     /// Returns the number of the lane that sends its messages. The inbox needs none, and e-mail also
-    /// has [`super::Notification::ACCOUNT_LANE`].
+    /// has `Notification::ACCOUNT_LANE`.
     pub fn lane(self) -> Option<u16> {
         match self {
             Self::Email => Some(22),

@@ -3,12 +3,10 @@
 mod actor;
 mod api_key;
 mod audit_topic;
-mod identity_provider;
 mod own_account;
 mod permission;
 mod report_scope;
 mod role;
-mod second_factor;
 mod session;
 mod staff;
 mod staff_settings;
@@ -17,11 +15,9 @@ pub use self::{
     actor::{Actor, BadActor, Credential, Origin, Requester},
     api_key::ApiKey,
     audit_topic::AuditTopic,
-    identity_provider::IdentityProvider,
     permission::{Permission, Permissions},
     report_scope::ReportScope,
     role::Role,
-    second_factor::{FactorProof, SecondFactor, SecondFactorAction},
     session::{
         REFRESH_AGAIN_MS, SESSION_MS, Session, SessionAction, SessionDocument, SessionEnd, SessionState, SessionStatus,
     },

@@ -4,7 +4,6 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     audit_topic::AuditTopic,
-    identity_provider::IdentityProvider,
     own_account,
     permission::{Permission, Permissions},
     report_scope::{ReportScope, effective},
@@ -76,6 +75,9 @@ impl StaffIdentity {
 }
 
 impl Staff {
+    /// Maximum number of linked accounts at identity providers.
+    pub const IDENTITIES_MAX: usize = 10;
+
     /// The list of the members with [`Self::is_first_owner`].
     pub const FIRST_OWNERS: ListKey = ListKey { list: 2, value: 0 };
 
@@ -98,9 +100,9 @@ pub enum StaffAction {
     SetPassword { password_hash: String },
     /// Ends all sessions.
     SignOut,
-    /// Ends all sessions. The same transaction writes the [`super::SecondFactor`].
+    /// Ends all sessions. The same transaction writes the `SecondFactor`.
     AddSecondFactor,
-    /// Ends all sessions. The same transaction removes the [`super::SecondFactor`].
+    /// Ends all sessions. The same transaction removes the `SecondFactor`.
     RemoveSecondFactor,
     /// Replaces the identity of the same issuer, or the oldest of too many. It ends an invitation.
     Link(StaffIdentity),
@@ -165,7 +167,7 @@ impl DocumentBody for Staff {
             StaffAction::Link(identity) => {
                 self.identities.retain(|other| other.issuer != identity.issuer);
                 self.identities.insert(0, identity);
-                self.identities.truncate(IdentityProvider::COUNT_MAX);
+                self.identities.truncate(Self::IDENTITIES_MAX);
                 Ok((self, "linked"))
             }
             StaffAction::Unlink => Ok((Self { identities: Vec::new(), ..self }, "unlinked")),

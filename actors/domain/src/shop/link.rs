@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 /// Maximum number of parameters by which a redirect is chosen.
-pub(super) const KEY_PARAMETERS_MAX: usize = 12;
+pub const KEY_PARAMETERS_MAX: usize = 12;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WebLink {
@@ -63,7 +63,7 @@ impl WebLink {
     }
 
     /// Adds the parameters of `other` after its first `skipped`, except those that this link sets.
-    pub(super) fn with_parameters_of(mut self, other: &Self, skipped: usize) -> Self {
+    pub fn with_parameters_of(mut self, other: &Self, skipped: usize) -> Self {
         let is_set = |pair: &str| self.parameters.iter().any(|own| own.split('=').next() == pair.split('=').next());
         let added: Vec<String> = other.parameters.iter().skip(skipped).filter(|pair| !is_set(pair)).cloned().collect();
         self.parameters.extend(added);

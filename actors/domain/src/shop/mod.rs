@@ -1,11 +1,7 @@
 //! What concerns the shop as a whole.
 
 mod abandoned;
-mod alerting;
-mod backup_change;
 mod checkout;
-mod export;
-mod feed_retention;
 mod first_rules;
 mod language;
 mod link;
@@ -13,37 +9,25 @@ mod maintenance;
 mod opening;
 mod order_numbers;
 mod payment_choice;
-mod public_certificate;
 mod queue_place;
-mod redirect;
-mod report_export;
-mod sales_drop;
 mod settings;
 mod setup;
 mod visitors;
 mod visits;
 
 pub use abandoned::{AbandonedHolds, HeldSupply, network_holds_too_much};
-pub use alerting::{AlertLevel, AlertRoute, AlertRouting, AlertSilence, PagerDutyRoute};
-pub use backup_change::BackupChange;
 pub use checkout::CheckoutSettings;
-pub use export::Export;
-pub use feed_retention::FeedRetention;
 pub use first_rules::{FlatFee, HomeTax, ManualPayment};
 pub use language::{OfferedLanguages, ShopLanguage};
-pub use link::WebLink;
+pub use link::{KEY_PARAMETERS_MAX, WebLink};
 pub use maintenance::{MaintenanceAction, MaintenancePlan, MaintenanceWindow};
 pub use opening::{OpeningMode, OpeningSettings};
 pub use order_numbers::{
     FIRST_ORDER_NUMBER, NumberingChange, ORDER_NUMBER_START_MAX, ORDER_PREFIX_CHARS_MAX, OrderNumbering, bare_number,
 };
 pub use payment_choice::{MethodObstacle, PaymentCase};
-pub use public_certificate::{CertificateAction, CertificateTerms, IssuedCertificate, PublicCertificate};
 pub use queue_place::{QUEUE_WAIT_S_MAX, QueuePlace};
-pub use redirect::{FIXED_PAGES, REDIRECT_HOPS_MAX, Redirect};
-pub use report_export::{ReportExport, ReportExportAction};
-pub use sales_drop::{DropEnd, DropMetric, SalesDrop};
 pub use settings::{GeneralSettings, ORDER_OVERTIME_MAX, ORDER_OVERTIME_MIN, Rounding};
 pub use setup::{PROTECTED, ProtectedSettings, ProtectionValue, ShopSetup, protection_names, show_protections};
 pub use visitors::{DeliveryGap, SHORT_HOLD_MS, ShippedGoods, UNPAID_ORDERS_MAX, VisitorRules, too_many_unpaid};
-pub use visits::{VisitCount, VisitSettings};
+pub use visits::VisitCount;

@@ -1,4 +1,4 @@
-//! The visits that nodes have counted, and whether they count them.
+//! The visits that nodes have counted.
 
 use serde::{Deserialize, Serialize};
 
@@ -45,27 +45,5 @@ impl DocumentBody for VisitCount {
 
     fn list_keys(&self) -> Vec<ListKey> {
         vec![Self::starting_at(self.starts_at.ms())]
-    }
-}
-
-/// There is always exactly one such document.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct VisitSettings {
-    pub enabled: bool,
-}
-
-impl Default for VisitSettings {
-    fn default() -> Self {
-        Self { enabled: true }
-    }
-}
-
-impl DocumentBody for VisitSettings {
-    const KIND: DocumentKind = DocumentKind::settings(91, "visit_settings", "vss_", "shop.visit_settings", AUDIT_LEVEL);
-    type Action = NoAction;
-
-    fn initial() -> Option<Self> {
-        Some(Self::default())
     }
 }

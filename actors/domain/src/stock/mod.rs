@@ -5,7 +5,6 @@ mod alert_settings;
 mod allocation;
 mod check;
 mod check_books;
-mod cost;
 mod distance;
 mod location;
 mod policy;
@@ -25,7 +24,6 @@ pub use check::{
     CheckAction, CheckResult, CheckStatus, FigureSource, StockCheck, StockDifference, StockFigure, StockRepair,
 };
 pub use check_books::{DIFFERENCES_LISTED_MAX, StockBooks, StockSums};
-pub use cost::SkuCost;
 pub use location::{LOCATION_CODE_CHARS_MAX, Location, LocationPlace};
 pub use policy::{BUNDLE_COMPONENTS_MAX, BundleComponent, SkuPolicies, SkuPolicy, units_of};
 pub use request::StockRequest;

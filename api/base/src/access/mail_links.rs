@@ -10,7 +10,7 @@ use agora_domain::{
     buyers::{Customer, CustomerStatus, Registration},
     document::DocumentBody,
     id::PrefixedId,
-    messages::{Medium, Notification, NotificationChannel, Scene},
+    messages::Medium,
     people::{Staff, StaffStatus},
     time::DAY_MS,
 };
@@ -18,6 +18,7 @@ use agora_domain::{
 use crate::{
     access::order_tokens::order_token,
     keyring::RingKey,
+    kinds::{Notification, NotificationChannel, Scene},
     request::seal::{number, open, seal},
     response::problem::{ApiResult, Code, Problem},
     shared::settings::settings_in,
@@ -115,7 +116,7 @@ fn token(api: &ApiState, person: Uid, holder: &impl LinkHolder, purpose: LinkPur
 }
 
 /// Returns the path and the fragment of the link in a message of a scene of
-/// [`agora_domain::messages::Audience::Mailbox`].
+/// [`crate::kinds::Audience::Mailbox`].
 ///
 /// `None` means that the message must not be sent: its address is no longer that of the account, the
 /// account is disabled, or what it asks for is done.

@@ -12,13 +12,15 @@ use agora_domain::{
     invoices::InvoiceCounter,
     media::MediaFile,
     people::{AuditTopic, Permission, Permissions},
-    webhooks::{Sink, Webhook},
 };
 
 use AuditTopic::{Access, Catalog, Customers, Exports, Money, Orders, Prices, Settings, SignIns, Stock};
 use Permission::{CatalogRead, CustomersRead, OrdersRead, PromotionsRead, StockRead};
 
-use crate::access::auth::Caller;
+use crate::{
+    access::auth::Caller,
+    kinds::{Sink, Webhook},
+};
 
 /// Agents and their settings have other topics too, but decide who earns.
 const MONEY_SUBJECTS: [AuditSubject; 4] = [
@@ -103,12 +105,14 @@ fn is_wider_webhook(event: &DocumentEvent, caller: Caller) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use agora_domain::{ClaimId, Uid, people::ReportScope, shop::SalesDrop};
+    use crate::kinds::SalesDrop;
+    use agora_domain::{ClaimId, Uid, people::ReportScope};
 
     use super::*;
 
     #[test]
     fn a_client_with_a_report_scope_is_not_notified_of_invoices_or_drops() {
+        agora_domain::document::kinds::set_further_kinds(&[crate::kinds::KINDS]);
         for kind in [InvoiceCounter::KIND.number, SalesDrop::KIND.number] {
             let removed = DocumentEvent::Removed { kind, version: 2, event_type: "a.b.deleted".into() };
             let change = Change::Document(Uid(1), Box::new(removed));

@@ -1,9 +1,15 @@
 //! The codes with which customers prove telephone numbers. Each node derives them, and none stores them.
 
 use agora_actors::ReadView;
-use agora_domain::{Document, Uid, buyers::SmsChallenge, messages::Notification};
+use agora_domain::{Document, Uid};
 
-use crate::{keyring::RingKey, request::seal::number, response::problem::ApiResult, state::ApiState};
+use crate::{
+    keyring::RingKey,
+    kinds::{Notification, SmsChallenge},
+    request::seal::number,
+    response::problem::ApiResult,
+    state::ApiState,
+};
 
 /// The hash has a key, because anybody can try all numbers.
 pub fn number_hash(api: &ApiState, phone: &str) -> String {

@@ -7,9 +7,10 @@ use aes_gcm::{
     AesGcm, KeyInit,
     aead::{Aead, consts::U12},
 };
-use agora_domain::keyring::{KeyStage, KeyringState, SecretCipher};
 use base64::{Engine, engine::general_purpose::STANDARD};
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
+
+use crate::kinds::{KeyStage, KeyringState, SecretCipher};
 
 const SM4_PREFIX: &str = "sm4:";
 const ID_CHARS: usize = 12;

@@ -16,11 +16,7 @@ use std::{
 };
 
 use agora_actors::ReadView;
-use agora_domain::{
-    document::DocumentBody,
-    keyring::{KeyStage, KeyringState, SecretCipher},
-    time::DAY_MS,
-};
+use agora_domain::{document::DocumentBody, time::DAY_MS};
 use parking_lot::RwLock;
 
 use self::set::KeyOrigins;
@@ -28,6 +24,7 @@ pub use self::{
     key::{KeyUse, RingKey, key_id},
     set::KeySet,
 };
+use crate::kinds::{KeyStage, KeyringState, SecretCipher};
 
 /// Time after a change for which responses from before it may be stored, in milliseconds.
 const RETRIES_MS: i64 = 2 * DAY_MS;

@@ -2,9 +2,8 @@
 
 use std::{cmp::Reverse, sync::Arc};
 
-use agora_domain::keyring::{KeyStage, KeyringState};
-
 use super::key::{RingKey, key_id};
+use crate::kinds::{KeyStage, KeyringState};
 
 #[derive(Clone, Default)]
 pub(super) struct KeyOrigins {

@@ -10,7 +10,7 @@ use std::{
 };
 
 use agora_actors::ReadView;
-use agora_domain::{AUDIT_LEVEL, document::DocumentOperation, people::Credential, shop::Export};
+use agora_domain::{AUDIT_LEVEL, document::DocumentOperation, people::Credential};
 use agora_files::export::TableFormat;
 use axum::body::Body;
 use bytes::Bytes;
@@ -27,6 +27,7 @@ use crate::{
     access::revocation,
     documents::{json_text, write_unkeyed},
     endpoint::Call,
+    kinds::Export,
     request::query::Query,
     response::{
         problem::{ApiResult, Code, Problem},

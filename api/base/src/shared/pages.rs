@@ -9,10 +9,12 @@ use agora_domain::{
     content::{LegalRole, Page},
     document::{DocumentId, ListKey},
     id::PrefixedId,
-    shop::{FIXED_PAGES, Redirect, WebLink},
+    shop::WebLink,
 };
 use agora_storage::Result;
 use agora_views::text::plain_spellings;
+
+use crate::kinds::{FIXED_PAGES, Redirect};
 
 /// Maximum number of categories whose names are compared.
 const CATEGORIES_MAX: usize = 1_000;

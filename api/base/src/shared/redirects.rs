@@ -1,9 +1,8 @@
 //! Reads the redirects that the merchant has entered.
 
 use agora_actors::ReadView;
-use agora_domain::shop::Redirect;
 
-use crate::response::problem::ApiResult;
+use crate::{kinds::Redirect, response::problem::ApiResult};
 
 /// Returns the `to` of the redirect with this `from`.
 ///

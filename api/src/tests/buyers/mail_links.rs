@@ -1,11 +1,11 @@
 //! Promise: a link by e-mail works once, for the reader of its mailbox, and gives a stranger nothing.
 
-use agora_api_base::access::tickets;
-use agora_api_people::privacy::OldGuests;
-use agora_domain::{
-    messages::{Notification, Scene},
-    time::DAY_MS,
+use agora_api_base::{
+    access::tickets,
+    kinds::{Notification, Scene},
 };
+use agora_api_people::privacy::OldGuests;
+use agora_domain::time::DAY_MS;
 use futures_util::future::join_all;
 
 use super::*;

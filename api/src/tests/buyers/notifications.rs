@@ -7,14 +7,10 @@ use std::time::Duration;
 
 use agora_api_base::{
     documents::own_writes::{accepted, write_once},
+    kinds::{Addressee, Notification, Scene},
     response::time::Time,
 };
-use agora_domain::{
-    AccountId, Command,
-    calls::FAILURES_MAX,
-    id::PrefixedId,
-    messages::{Addressee, Medium, Notification, Scene},
-};
+use agora_domain::{AccountId, Command, calls::FAILURES_MAX, id::PrefixedId, messages::Medium};
 
 use super::{
     super::{

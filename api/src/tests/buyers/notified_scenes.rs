@@ -1,12 +1,14 @@
 //! The messages about cases, disputes and failures, those by SMS and WeChat, and the details of an order's.
 
-use agora_api_base::documents::own_writes::{accepted, write_once};
+use agora_api_base::{
+    documents::own_writes::{accepted, write_once},
+    kinds::{Sink, SinkAction, Webhook, WebhookAction},
+};
 use agora_domain::{
     Command,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
     id::PrefixedId,
     time::Timestamp,
-    webhooks::{Sink, SinkAction, Webhook, WebhookAction},
 };
 use agora_fake_providers::FakeMessageServices;
 

@@ -2,14 +2,11 @@
 
 use std::time::Duration;
 
-use agora_api_base::documents::own_writes::{accepted, write_once};
-use agora_domain::{
-    Command,
-    buyers::Customer,
-    document::DocumentId,
-    messages::{Medium, Notification, RestockAction, RestockRequest, Scene},
-    time::Timestamp,
+use agora_api_base::{
+    documents::own_writes::{accepted, write_once},
+    kinds::{Notification, RestockAction, RestockRequest, Scene},
 };
+use agora_domain::{Command, buyers::Customer, document::DocumentId, messages::Medium, time::Timestamp};
 
 use super::{
     super::{

@@ -6,11 +6,10 @@ use agora_api_base::{
     config::ApiConfig,
     documents::own_writes::{accepted, write_once},
 };
-use agora_api_reports::upload_facts;
+use agora_api_reports::{ReportExport, ReportExportAction, upload_facts};
 use agora_domain::{
     Command,
     document::{DocumentBody, DocumentOperation, DocumentRequest},
-    shop::{ReportExport, ReportExportAction},
     time::Timestamp,
 };
 use agora_fake_providers::FakeBucket;

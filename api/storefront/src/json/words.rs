@@ -18,11 +18,11 @@ use agora_api_base::{
         schema::{about, list, merge, object, one_of, or_null, string},
     },
 };
-use agora_domain::{content::ShopWords, people::Permission, shop::ShopLanguage};
+use agora_domain::{people::Permission, shop::ShopLanguage};
 use http::Method;
 use serde_json::{Value, json};
 
-use crate::texts;
+use crate::{shop_words::ShopWords, texts};
 
 const PATH: &str = "/api/v2/words/{language}";
 /// Maximum length of a replacement, in characters.

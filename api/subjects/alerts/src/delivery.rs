@@ -1,7 +1,7 @@
 //! Makes the message about some alerts, and sends it through a channel or to PagerDuty (Events API v2).
 //! It contains the steps of the runbook, because the console may be down.
 
-use agora_api_base::{config::ApiConfig, parts::Part, state::ApiState};
+use agora_api_base::{config::ApiConfig, kinds::Scene, parts::Part, state::ApiState};
 use agora_api_notifications::{
     Variables,
     channels::{self, SEND_TIMEOUT},
@@ -9,7 +9,7 @@ use agora_api_notifications::{
 };
 use agora_connectors::{OutgoingMessage, TargetClient, TargetRules};
 use agora_domain::{
-    messages::{ChannelService, Medium, Scene},
+    messages::{ChannelService, Medium},
     time::Timestamp,
 };
 use http::header::CONTENT_TYPE;

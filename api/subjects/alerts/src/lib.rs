@@ -17,6 +17,7 @@ mod routes;
 mod rules;
 mod settings;
 mod signals;
+mod silence;
 #[cfg(test)]
 mod tests;
 
@@ -25,6 +26,7 @@ use agora_api_base::{
     response::{descriptions::described, schema::union},
     subject::{Chapter, Subject},
 };
+use agora_domain::document::DocumentRules;
 use serde_json::Value;
 
 pub use self::{
@@ -33,10 +35,13 @@ pub use self::{
 };
 
 pub const SUBJECT: Subject = Subject {
+    kinds: KINDS,
     write_metrics: signals::write_metrics,
     chapter: Chapter { title: "Operation", tags: &[] },
     ..Subject::new(endpoints, schemas)
 };
+
+static KINDS: &[DocumentRules] = &[DocumentRules::of::<silence::AlertSilence>()];
 
 fn endpoints() -> Vec<Endpoint> {
     [routes::endpoints(), settings::endpoints()].concat()

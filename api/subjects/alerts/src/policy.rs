@@ -3,13 +3,21 @@
 use std::collections::BTreeMap;
 
 use agora_actors::ReadView;
-use agora_api_base::{response::problem::ApiResult, shared::settings::settings_in, state::ApiState, vault::KeyVault};
+use agora_api_base::{
+    kinds::{AlertLevel, AlertRouting, NotificationChannel, Scene},
+    response::problem::ApiResult,
+    shared::settings::settings_in,
+    state::ApiState,
+    vault::KeyVault,
+};
 use agora_api_notifications::channels;
 use agora_domain::{
     document::{DocumentBody, DocumentId},
-    messages::{Medium, NotificationChannel, Scene},
-    shop::{AlertLevel, AlertRouting, AlertSilence, ShopLanguage},
+    messages::Medium,
+    shop::ShopLanguage,
 };
+
+use crate::silence::AlertSilence;
 
 #[derive(Default)]
 pub struct AlertPolicy {

@@ -2,7 +2,8 @@
 
 use std::sync::LazyLock;
 
-use agora_domain::{shop::AlertLevel, time::TimeSpan};
+use agora_api_base::kinds::AlertLevel;
+use agora_domain::time::TimeSpan;
 
 pub const LEVELS: &[&str] = &["P1", "P2", "P3", "P4"];
 

@@ -13,6 +13,7 @@ use agora_api_base::{
         json_text,
     },
     endpoint::{Call, Endpoint, written_document},
+    kinds::{AlertRoute, AlertRouting, NotificationChannel},
     request::headers::Reading,
     response::{
         page,
@@ -28,10 +29,9 @@ use agora_domain::{
     command::NAME_CHARS_MAX,
     document::{DocumentBody, DocumentId, DocumentOperation, ListKey},
     id::PrefixedId,
-    messages::{Medium, NotificationChannel},
+    messages::Medium,
     people::Permission,
     pricing::RuleCheck,
-    shop::{AlertRoute, AlertRouting, AlertSilence},
     time::{DAY_MS, TimeSpan, Timestamp},
 };
 use http::Method;
@@ -41,6 +41,7 @@ use crate::{
     delivery::PagerDutyClient,
     policy::lineage_text,
     rules::{LEVELS, RULE_NAMES},
+    silence::AlertSilence,
 };
 
 const ROUTING: &str = "/api/v2/cluster/alert-routing";

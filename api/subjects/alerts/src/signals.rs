@@ -1,8 +1,8 @@
 //! The metrics that exist for alerts. They already leave out what is expected, so Prometheus needs no
 //! knowledge of restarts and upgrades.
 
-use agora_api_base::{prometheus::MetricsPage, state::ApiState};
-use agora_domain::{AUDIT_LEVEL, shop::SalesDrop};
+use agora_api_base::{kinds::SalesDrop, prometheus::MetricsPage, state::ApiState};
+use agora_domain::AUDIT_LEVEL;
 use agora_raft::{Health, MemberStatus, Role, Status};
 
 use crate::board::{QUIET, board_of};

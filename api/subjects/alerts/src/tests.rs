@@ -2,10 +2,8 @@
 
 use std::sync::Arc;
 
-use agora_domain::{
-    shop::{AlertLevel, AlertSilence},
-    time::Timestamp,
-};
+use agora_api_base::kinds::AlertLevel;
+use agora_domain::time::Timestamp;
 
 use crate::{
     board::AlertBoard,
@@ -15,6 +13,7 @@ use crate::{
     policy::{AlertPolicy, AlertReceiver, AlertTarget},
     promql::{Promql, read_page},
     rules::{AlertRule, RULES},
+    silence::AlertSilence,
 };
 
 const GUARD: &str = "agora_disk_guard 1";

@@ -12,6 +12,7 @@ use agora_api_base::{
         },
     },
     endpoint::{Call, Endpoint},
+    kinds::Redirect,
     response::{
         problem::ApiResult,
         reply::Reply,
@@ -19,7 +20,7 @@ use agora_api_base::{
     },
     shared::redirects::redirect_target,
 };
-use agora_domain::{Document, document::ListKey, people::Permission, shop::Redirect};
+use agora_domain::{Document, document::ListKey, people::Permission};
 use serde_json::Value;
 
 const ALL: &str = "/api/v2/redirects";

@@ -21,11 +21,18 @@ use agora_api_base::{
     state::ApiState,
     subject::{Chapter, Subject},
 };
+use agora_domain::document::DocumentRules;
 use serde_json::Value;
 
 pub use self::acme::challenge_router;
 
-pub const SUBJECT: Subject = Subject { chapter: CHAPTER, start, write_metrics, ..Subject::new(endpoints, schemas) };
+pub const SUBJECT: Subject =
+    Subject { kinds: KINDS, chapter: CHAPTER, start, write_metrics, ..Subject::new(endpoints, schemas) };
+
+static KINDS: &[DocumentRules] = &[
+    DocumentRules::of::<backups::feed_retention::kind::FeedRetention>(),
+    DocumentRules::of::<acme::certificate::PublicCertificate>(),
+];
 
 const CHAPTER: Chapter = Chapter {
     title: "Operation",

@@ -3,12 +3,11 @@
 use std::collections::BTreeMap;
 
 use agora_actors::ReadView;
-use agora_api_base::response::problem::ApiResult;
+use agora_api_base::{kinds::Redirect, response::problem::ApiResult};
 use agora_domain::{
     catalogue::{Category, Product, slug_of},
     document::ListKey,
     id::PrefixedId,
-    shop::Redirect,
 };
 
 /// Returns the targets by [`Redirect::from`], without the addresses for which a redirect is stored.

@@ -7,6 +7,7 @@ use agora_api_base::{
     access::auth::Access,
     documents::{json_text, write_unkeyed},
     endpoint::{Call, Endpoint},
+    kinds::Redirect,
     request::parameters,
     response::{
         problem::{ApiResult, FieldError, Problem, Success},
@@ -15,7 +16,7 @@ use agora_api_base::{
     },
     shared::{pages::ShopPages, redirects::redirect_target},
 };
-use agora_domain::{AUDIT_LEVEL, Uid, document::DocumentOperation, people::Permission, shop::Redirect};
+use agora_domain::{AUDIT_LEVEL, Uid, document::DocumentOperation, people::Permission};
 use agora_files::{RedirectFileError, RedirectRow, TextEncoding, read_redirects};
 use futures_util::future::join_all;
 use http::Method;

@@ -1,12 +1,11 @@
 //! Whether the money that a message asks for is still due.
 
 use agora_actors::ReadView;
-use agora_api_base::response::problem::ApiResult;
-use agora_domain::{
-    Order, OrderStatus,
-    messages::{Notification, Scene},
-    order::PaymentMethod,
+use agora_api_base::{
+    kinds::{Notification, Scene},
+    response::problem::ApiResult,
 };
+use agora_domain::{Order, OrderStatus, order::PaymentMethod};
 
 pub const NOT_DUE: &str = "the order no longer waits for this payment";
 

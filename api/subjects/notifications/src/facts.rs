@@ -3,6 +3,7 @@
 use agora_actors::ReadView;
 use agora_api_base::{
     access::{mail_links, order_tokens::order_token, sms_codes::code_in},
+    kinds::{Audience, Notification, NotificationChannel, NotificationStatus, OpsProblem, SalesDrop, Scene},
     response::problem::ApiResult,
     state::ApiState,
 };
@@ -15,11 +16,10 @@ use agora_domain::{
     fulfilment::{CarrierCode, Shipment, TrackingNo},
     id::PrefixedId,
     invoices::{Invoice, InvoiceCounter, InvoiceSettings},
-    messages::{Audience, Notification, NotificationChannel, NotificationStatus, OpsProblem, Scene},
     order::Cause,
     payments::{Reconciliation, Refund, RefundCause, Reversal},
     pricing::Bill,
-    shop::{OrderNumbering, SalesDrop, ShopLanguage},
+    shop::{OrderNumbering, ShopLanguage},
     stock::StockAlert,
     time::Timestamp,
 };

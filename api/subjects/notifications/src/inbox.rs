@@ -6,6 +6,7 @@ use agora_api_base::{
     access::auth::{Access, Caller, Principal},
     documents::{json_text, merged_page, write_unkeyed},
     endpoint::{Call, Endpoint, written_document},
+    kinds::{MessageRecipient, Notification, NotificationChannel, RecipientAction},
     request::{body::parse, check::Check, fields::Whole, headers::Reading, language::Language},
     response::{
         page,
@@ -18,7 +19,7 @@ use agora_api_base::{
 use agora_domain::{
     AccountId, Command, Document, KeyRef, OrderId,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
-    messages::{Medium, MessageRecipient, Notification, NotificationChannel, RecipientAction},
+    messages::Medium,
     people::Permission,
     shop::ShopLanguage,
 };

@@ -5,6 +5,7 @@ use agora_api_base::{
     access::auth::{Access, Caller},
     documents::{find, path_id, sorted_page},
     endpoint::{Call, Endpoint},
+    kinds::{Audience, Notification, NotificationChannel, NotificationStatus, Scene},
     request::headers::Reading,
     response::{
         page,
@@ -18,7 +19,7 @@ use agora_domain::{
     AccountId, Document, OrderId,
     document::{DocumentBody, DocumentId, ListKey},
     id::PrefixedId,
-    messages::{Audience, ChannelService, Medium, Notification, NotificationChannel, NotificationStatus, Scene},
+    messages::{ChannelService, Medium},
     people::Permission,
     shop::ShopLanguage,
 };

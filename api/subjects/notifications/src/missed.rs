@@ -1,12 +1,12 @@
 //! Decides which messages their recipients have missed, and can still use.
 
 use agora_actors::ReadView;
-use agora_api_base::{response::problem::ApiResult, state::ApiState};
-use agora_domain::{
-    Uid,
-    id::PrefixedId,
-    messages::{Audience, Notification, NotificationStatus, Scene},
+use agora_api_base::{
+    kinds::{Audience, Notification, NotificationStatus, Scene},
+    response::problem::ApiResult,
+    state::ApiState,
 };
+use agora_domain::{Uid, id::PrefixedId};
 
 use crate::demands::is_needless;
 

@@ -1,14 +1,13 @@
 //! Where and in which language a message reaches its recipient, as the rows have it now.
 
 use agora_actors::ReadView;
-use agora_api_base::{response::problem::ApiResult, state::ApiState};
+use agora_api_base::{
+    kinds::{MessageRecipient, Notification, NotificationChannel},
+    response::problem::ApiResult,
+    state::ApiState,
+};
 use agora_domain::{
-    buyers::Customer,
-    document::DocumentId,
-    id::PrefixedId,
-    messages::{Medium, MessageRecipient, Notification, NotificationChannel},
-    people::Staff,
-    shop::ShopLanguage,
+    buyers::Customer, document::DocumentId, id::PrefixedId, messages::Medium, people::Staff, shop::ShopLanguage,
 };
 
 use crate::channels;

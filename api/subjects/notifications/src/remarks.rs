@@ -1,8 +1,8 @@
 //! Sentences that relate a buyer's e-mail to earlier ones.
 
+use agora_api_base::kinds::{Notification, Scene};
 use agora_domain::{
     Order,
-    messages::{Notification, Scene},
     order::Part,
     shop::{OrderNumbering, ShopLanguage},
 };

@@ -9,6 +9,7 @@ use agora_api_base::{
     access::auth::Access,
     documents::{find, path_id},
     endpoint::{Call, Endpoint, written_document},
+    kinds::{Notification, NotificationChannel, NotificationStatus, Scene},
     request::{
         body::{Nothing, parse, parse_or_empty},
         check::Check,
@@ -26,7 +27,6 @@ use agora_domain::{
     calls::CallAttempts,
     document::{DocumentBody, DocumentId, DocumentRequest},
     id::PrefixedId,
-    messages::{Notification, NotificationChannel, NotificationStatus, Scene},
     people::Permission,
     time::Timestamp,
 };

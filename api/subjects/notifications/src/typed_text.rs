@@ -2,12 +2,8 @@
 //!
 //! A name or a street can be any text, so the shop would otherwise deliver a stranger's message.
 
-use agora_domain::{
-    Order,
-    buyers::Customer,
-    messages::{Medium, Notification, Scene},
-    shop::ShopLanguage,
-};
+use agora_api_base::kinds::{Notification, Scene};
+use agora_domain::{Order, buyers::Customer, messages::Medium, shop::ShopLanguage};
 
 use crate::templates::{Variables, default_text};
 

@@ -5,6 +5,7 @@ use agora_api_base::{
     access::{auth::Principal, contact_data::masked_email, guest_accounts::GuestMove, identity::read},
     documents::json_text,
     endpoint::{Call, Endpoint},
+    kinds::{Addressee, Notification, Scene},
     request::{body::parse, check::Check},
     response::{
         problem::{ApiResult, Code, FieldError, Problem},
@@ -17,7 +18,6 @@ use agora_domain::{
     AccountId, Command,
     buyers::{Customer, CustomerAction, PasswordReset},
     id::PrefixedId,
-    messages::{Addressee, Notification, Scene},
     people::Permission,
     time::Timestamp,
 };

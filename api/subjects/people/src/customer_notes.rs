@@ -1,5 +1,7 @@
 //! `/customers/{id}/notes`: what staff write down about a customer.
 
+pub mod kind;
+
 use agora_actors::Consistency;
 use agora_api_base::{
     access::{
@@ -18,7 +20,6 @@ use agora_api_base::{
 };
 use agora_domain::{
     AccountId, Command,
-    buyers::CustomerNote,
     command::TEXT_CHARS_MAX,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
     id::PrefixedId,
@@ -27,6 +28,8 @@ use agora_domain::{
 use http::Method;
 use serde::Deserialize;
 use serde_json::{Value, json};
+
+use self::kind::CustomerNote;
 
 const OF_CUSTOMER: &str = "/api/v2/customers/{account_id}/notes";
 const ONE: &str = "/api/v2/customers/notes/{customer_note_id}";

@@ -7,6 +7,7 @@ use agora_api_base::{
         identity::{read, read_session},
     },
     endpoint::{Call, Endpoint},
+    kinds::Scene,
     request::{
         body::{Nothing, parse_or_empty},
         headers::Reading,
@@ -22,7 +23,6 @@ use agora_domain::{
     buyers::{Customer, CustomerAction, CustomerStatus},
     document::DocumentRequest,
     id::PrefixedId,
-    messages::Scene,
     people::Permission,
     time::Timestamp,
 };

@@ -37,10 +37,24 @@ use agora_api_base::{
     state::ApiState,
     subject::{Chapter, Subject},
 };
+use agora_domain::document::DocumentRules;
 use serde_json::Value;
 
-pub const SUBJECT: Subject =
-    Subject { chapter: CHAPTER, start: privacy::start, write_metrics, ..Subject::new(endpoints, schemas) };
+pub const SUBJECT: Subject = Subject {
+    kinds: KINDS,
+    chapter: CHAPTER,
+    start: privacy::start,
+    write_metrics,
+    ..Subject::new(endpoints, schemas)
+};
+
+static KINDS: &[DocumentRules] = &[
+    DocumentRules::of::<identities::sms_count::SmsCount>(),
+    DocumentRules::of::<second_factor::kind::SecondFactor>(),
+    DocumentRules::of::<oidc::identity_provider::IdentityProvider>(),
+    DocumentRules::of::<customer_notes::kind::CustomerNote>(),
+    DocumentRules::of::<privacy::settings::PrivacySettings>(),
+];
 
 const CHAPTER: Chapter = Chapter {
     title: "People and keys",

@@ -11,6 +11,7 @@ use agora_api_base::{
     access::mail_links::{RESET_MS, sends_mail},
     config::ApiConfig,
     documents::{json_text, own_writes::write_once},
+    kinds::{Addressee, Notification, Scene},
     parts::Part,
     response::{
         problem::{ApiResult, Code, Problem, Success},
@@ -22,7 +23,6 @@ use agora_domain::{
     Command, Document, Uid,
     buyers::Customer,
     document::{DocumentBody, DocumentOperation, DocumentRequest},
-    messages::{Addressee, Notification, Scene},
 };
 use parking_lot::Mutex;
 use serde_json::json;

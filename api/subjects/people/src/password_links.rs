@@ -9,6 +9,7 @@ use agora_api_base::{
     },
     documents::json_text,
     endpoint::{Call, Endpoint, written_document},
+    kinds::{Addressee, MessageRecipient, Scene},
     request::{body::parse, check::Check, fields::present},
     response::{
         problem::{ApiResult, Code, Success},
@@ -21,7 +22,6 @@ use agora_domain::{
     AccountId, Command, Document, Uid,
     buyers::{Cart, Customer, CustomerAction, CustomerIdentity, Registration},
     document::{DocumentBody, DocumentOperation, DocumentRequest},
-    messages::{Addressee, MessageRecipient, Scene},
     people::{Staff, StaffAction},
     shop::CheckoutSettings,
     typed::with_ascii_domain,

@@ -14,6 +14,7 @@ use agora_api_base::{
     },
     documents::{self, DocumentView, FieldChanges, change, json_text},
     endpoint::{Call, Endpoint, odd_answer},
+    kinds::{Addressee, Scene},
     request::{
         body::{Nothing, parse, parse_or_empty},
         check::Check,
@@ -33,7 +34,6 @@ use agora_domain::{
     command::NAME_CHARS_MAX,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     id::PrefixedId,
-    messages::{Addressee, Scene},
     people::{Actor, ApiKey, EMAIL_CHARS_MAX, Permission, Role, Staff, StaffAction, StaffStatus},
 };
 use http::Method;

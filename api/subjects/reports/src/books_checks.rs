@@ -10,13 +10,14 @@ use agora_api_base::{
         json_text,
         own_writes::{accepted, write_once},
     },
+    kinds::{BooksCheck, BooksOutcome},
     response::{problem::ApiResult, time::ShopZone},
     shared::settings::settings_in,
     state::ApiState,
 };
 use agora_domain::{
     AUDIT_LEVEL, Command, Currency,
-    books::{BooksCheck, BooksDifference, BooksOutcome, BooksResult, BooksRule},
+    books::{BooksDifference, BooksResult, BooksRule},
     document::{DocumentBody, DocumentOperation, DocumentRequest, ListKey, TERMS_LEVEL},
     ledger::LedgerAccount,
     time::HOUR_MS,

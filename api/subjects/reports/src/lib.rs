@@ -27,11 +27,24 @@ use agora_api_base::{
     state::ApiState,
     subject::{Chapter, Subject},
 };
+use agora_domain::document::DocumentRules;
 use serde_json::Value;
 
-pub use self::{drops::check_drops, parquet::upload_facts};
+pub use self::{
+    drops::check_drops,
+    parquet::{
+        report_export::{ReportExport, ReportExportAction},
+        upload_facts,
+    },
+};
 
-pub const SUBJECT: Subject = Subject { start, write_metrics, chapter: CHAPTER, ..Subject::new(endpoints, schemas) };
+pub const SUBJECT: Subject =
+    Subject { kinds: KINDS, start, write_metrics, chapter: CHAPTER, ..Subject::new(endpoints, schemas) };
+
+static KINDS: &[DocumentRules] = &[
+    DocumentRules::of::<visits::settings::VisitSettings>(),
+    DocumentRules::of::<parquet::report_export::ReportExport>(),
+];
 
 fn start(api: &ApiState) {
     facts::start(api);

@@ -10,6 +10,7 @@ use agora_api_base::{
     access::auth::Access,
     config::ApiConfig,
     endpoint::{Call, Endpoint, disk_guard::disk_warning},
+    kinds::{BackupChange, Webhook},
     parts::Part,
     request::{
         cursor::{now_ms, now_s},
@@ -35,9 +36,7 @@ use agora_domain::{
     id::PrefixedId,
     payments::{CreditStatus, Refund, RefundStatus, Reversal, WalletCredit},
     people::Permission,
-    shop::BackupChange,
     time::{DAY_MS, HOUR_MS, MINUTE_MS, Timestamp},
-    webhooks::Webhook,
 };
 use agora_views::ShopTables;
 use serde::Serialize;

@@ -10,6 +10,7 @@ use agora_actors::{ReadView, ShopRules};
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
+    kinds::NotificationChannel,
     request::headers::Reading,
     response::{
         page::{self, PageView},
@@ -24,7 +25,7 @@ use agora_domain::{
     Uid,
     catalogue::ProductStatus,
     document::{DocumentBody, DocumentId},
-    messages::{Medium, NotificationChannel},
+    messages::Medium,
     people::Permission,
 };
 use agora_views::ShopTables;

@@ -5,6 +5,7 @@ use agora_api_base::{
     access::auth::Access,
     documents::{self, json_text, only_document},
     endpoint::{Call, Endpoint, written_document},
+    kinds::SkuCost,
     request::{
         body::parse,
         check::Check,
@@ -19,7 +20,7 @@ use agora_api_base::{
         time::Time,
     },
 };
-use agora_domain::{Document, SkuId, document::DocumentOperation, id::PrefixedId, people::Permission, stock::SkuCost};
+use agora_domain::{Document, SkuId, document::DocumentOperation, id::PrefixedId, people::Permission};
 use http::Method;
 use serde::Deserialize;
 use serde_json::{Value, json};

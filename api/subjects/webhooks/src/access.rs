@@ -4,13 +4,13 @@ use agora_actors::ReadView;
 use agora_api_base::{
     documents,
     endpoint::Call,
+    kinds::Webhook,
     response::problem::{ApiResult, Code, Problem},
 };
 use agora_domain::{
     Document,
     document::{DocumentBody, DocumentId},
     people::Permission,
-    webhooks::Webhook,
 };
 
 /// Returns a webhook that a request names. Its permissions never change, so the check also holds for a

@@ -13,6 +13,7 @@ use std::{
 use agora_actors::ReadView;
 use agora_api_base::{
     config::ApiConfig,
+    kinds::{ParkedDelivery, Webhook},
     parts::Part,
     prometheus::MetricsPage,
     response::problem::{ApiResult, Problem},
@@ -20,12 +21,7 @@ use agora_api_base::{
     vault::KeyVault,
 };
 use agora_connectors::{ProviderKeys, TargetClient, TargetRules, WebhookSecret};
-use agora_domain::{
-    EventId, Uid,
-    document::DocumentId,
-    id::PrefixedId,
-    webhooks::{ParkedDelivery, Webhook},
-};
+use agora_domain::{EventId, Uid, document::DocumentId, id::PrefixedId};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::{

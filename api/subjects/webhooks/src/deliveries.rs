@@ -9,6 +9,7 @@ use agora_api_base::{
     access::{auth::Access, revocation},
     documents::{self, DocumentView, path_id},
     endpoint::{Call, Endpoint},
+    kinds::{ParkedDelivery, ParkedStatus, WaitingEvent, Webhook, WebhookFault},
     request::{
         body::{Nothing, parse, parse_or_empty},
         cursor::{Cursor, now_s},
@@ -31,7 +32,6 @@ use agora_domain::{
     document::{DocumentBody, DocumentId, DocumentOperation},
     id::PrefixedId,
     people::Permission,
-    webhooks::{ParkedDelivery, ParkedStatus, WaitingEvent, Webhook, WebhookFault},
 };
 use http::Method;
 use serde::Deserialize;

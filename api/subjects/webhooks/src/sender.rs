@@ -5,14 +5,12 @@ use std::{collections::BTreeMap, time::Duration};
 use agora_actors::ReadView;
 use agora_api_base::{
     access::managers::has_manager,
+    kinds::{Webhook, WebhookFault},
     response::{problem::ApiResult, text::Trace, time::pause_ms},
     state::ApiState,
 };
 use agora_connectors::{TargetClient, WebhookSecret};
-use agora_domain::{
-    time::Timestamp,
-    webhooks::{Webhook, WebhookFault},
-};
+use agora_domain::time::Timestamp;
 use serde_json::Value;
 use tokio::time::{Instant, timeout, timeout_at};
 

@@ -7,6 +7,7 @@ use agora_api_base::{
         code_masks::mask_for_staff,
         readers::may_read,
     },
+    kinds::{ParkedDelivery, WaitingEvent, Webhook},
     response::{
         problem::{ApiResult, Problem},
         text::Trace,
@@ -20,7 +21,6 @@ use agora_domain::{
     document::{DocumentBody, DocumentId},
     id::PrefixedId,
     people::{Permission, Permissions, Staff},
-    webhooks::{ParkedDelivery, WaitingEvent, Webhook},
 };
 use serde_json::{Value, json};
 

@@ -5,6 +5,7 @@ use agora_api_base::{
     access::auth::Access,
     documents::{self, DocumentView, json_text, path_id, show_written},
     endpoint::{Call, Endpoint, written_document},
+    kinds::{Webhook, WebhookAction, WebhookChange, WebhookReplay, WebhookStatus},
     request::{
         body::{Nothing, parse, parse_or_empty},
         check::Check,
@@ -30,7 +31,6 @@ use agora_domain::{
     id::PrefixedId,
     people::{Permission, Role},
     time::Timestamp,
-    webhooks::{Webhook, WebhookAction, WebhookChange, WebhookReplay, WebhookStatus},
 };
 use http::Method;
 use serde::{Deserialize, Serialize};

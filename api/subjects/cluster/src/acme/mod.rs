@@ -4,6 +4,7 @@
 //! node answers challenges and takes the certificate ([`serving`]).
 
 mod authority;
+pub mod certificate;
 mod renewal;
 mod routes;
 mod serving;

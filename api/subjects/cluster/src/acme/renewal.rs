@@ -9,7 +9,6 @@ use agora_api_base::{config::AcmeConfig, response::problem::ApiResult, state::Ap
 use agora_domain::{
     AUDIT_LEVEL,
     document::DocumentBody,
-    shop::{IssuedCertificate, PublicCertificate},
     time::{MINUTE_MS, Timestamp},
 };
 use instant_acme::{
@@ -21,6 +20,7 @@ use tokio::time::timeout;
 
 use super::{
     authority::AcmeClient,
+    certificate::{IssuedCertificate, PublicCertificate},
     stored::{ACCOUNT, BINDING_ID, CERTIFICATE_KEY, ORDER_KEY, StoredCertificate},
 };
 

@@ -20,15 +20,14 @@ use agora_api_base::{
     },
     state::ApiState,
 };
-use agora_domain::{
-    AUDIT_LEVEL,
-    people::Permission,
-    shop::{CertificateAction, PublicCertificate},
-};
+use agora_domain::{AUDIT_LEVEL, people::Permission};
 use http::Method;
 use serde_json::{Value, json};
 
-use super::stored::{StoredCertificate, command, content};
+use super::{
+    certificate::{CertificateAction, PublicCertificate},
+    stored::{StoredCertificate, command, content},
+};
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![

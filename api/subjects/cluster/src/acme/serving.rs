@@ -4,12 +4,15 @@ use std::time::Duration;
 
 use agora_actors::{Consistency, JobResult};
 use agora_api_base::{config::AcmeConfig, response::problem::ApiResult, state::ApiState};
-use agora_domain::{document::DocumentBody, shop::PublicCertificate};
+use agora_domain::document::DocumentBody;
 use axum::{Router, extract::Path, routing::get};
 use http::{StatusCode, header::CACHE_CONTROL};
 use tokio::time::Instant;
 
-use super::stored::{CERTIFICATE_KEY, StoredCertificate, content};
+use super::{
+    certificate::PublicCertificate,
+    stored::{CERTIFICATE_KEY, StoredCertificate, content},
+};
 
 pub fn start(api: &ApiState, config: &AcmeConfig) {
     // A restarted node needs the certificate for its first connection. The job reports any error.

@@ -17,9 +17,10 @@ use agora_connectors::ProviderKeys;
 use agora_domain::{
     Command, Document,
     document::{DocumentBody, DocumentOperation, DocumentRequest, state::version_before},
-    shop::{CertificateAction, PublicCertificate},
 };
 use tokio::time::Instant;
+
+use super::certificate::{CertificateAction, PublicCertificate};
 
 /// The names in [`StoredCertificate::keys`].
 pub const ACCOUNT: &str = "account";

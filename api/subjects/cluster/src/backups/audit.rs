@@ -10,6 +10,7 @@ use agora_api_base::{
         write_unkeyed,
     },
     endpoint::Call,
+    kinds::BackupChange,
     response::{
         problem::{ApiResult, Problem},
         reply::Reply,
@@ -21,7 +22,6 @@ use agora_domain::{
     AUDIT_LEVEL, Command,
     document::{DocumentBody, DocumentOperation, DocumentRequest},
     people::{Actor, Requester},
-    shop::BackupChange,
     time::Timestamp,
 };
 use tokio::time::{Instant, timeout};

@@ -1,5 +1,7 @@
 //! `/cluster/feed-retention`: the time for which the nodes keep events, and the state of their archive.
 
+pub mod kind;
+
 use std::time::Duration;
 
 use agora_actors::ReadView;
@@ -24,7 +26,6 @@ use agora_api_base::{
 use agora_domain::{
     document::{DocumentBody, DocumentOperation},
     people::Permission,
-    shop::FeedRetention,
     time::{DAY_MS, TimeSpan},
 };
 use http::Method;
@@ -32,6 +33,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
+use self::kind::FeedRetention;
 use super::{
     feed_trimmer::{FeedTrimmer, SERVICE, TrimProgress, settings},
     state::{BackupTask, NodeBackups, blocking, problem},

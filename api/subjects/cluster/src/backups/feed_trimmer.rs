@@ -9,6 +9,7 @@ use agora_actors::{Job, JobResult, ReadView, read::TrimLimits};
 use agora_api_base::{
     config::ApiConfig,
     documents::row_steps::run,
+    kinds::{ParkedDelivery, ParkedStatus, Sink, Webhook, WebhookStatus},
     parts::Part,
     response::problem::{ApiResult, Code, Problem},
     state::ApiState,
@@ -18,15 +19,14 @@ use agora_domain::{
     feed_cursor::FeedCursor,
     id::PrefixedId,
     invoices::InvoiceSettings,
-    shop::FeedRetention,
     time::DAY_MS,
-    webhooks::{ParkedDelivery, ParkedStatus, Sink, Webhook, WebhookStatus},
 };
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::state::{NodeBackups, problem};
+use crate::backups::feed_retention::kind::FeedRetention;
 
 /// The name under which the leader reports its progress.
 pub const SERVICE: &str = "feed retention";

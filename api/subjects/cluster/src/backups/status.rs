@@ -6,6 +6,7 @@ use agora_api_base::{
     access::auth::Access,
     config::BackupPlace,
     endpoint::{Call, Endpoint},
+    kinds::BackupChange,
     prometheus::MetricsPage,
     request::{
         body::{Nothing, parse, parse_or_empty},
@@ -21,7 +22,7 @@ use agora_api_base::{
     state::ApiState,
 };
 use agora_backup::{DrillReport, RestorePoint, RestoreTarget};
-use agora_domain::{AUDIT_LEVEL, people::Permission, shop::BackupChange};
+use agora_domain::{AUDIT_LEVEL, people::Permission};
 use http::Method;
 use serde::Deserialize;
 use serde_json::{Value, json};

@@ -9,13 +9,13 @@ use std::sync::Arc;
 use agora_actors::ReadView;
 use agora_api_base::{
     documents::row_steps::{EVENTS_AT_ONCE, StepResult, run},
+    kinds::KeyStage,
     response::problem::ApiResult,
     state::ApiState,
     vault::KeyVault,
 };
 use agora_domain::{
-    Change, Command, DocumentEvent, document::DocumentRules, feed_cursor::FeedCursor, keyring::KeyStage,
-    transaction::StoredAnswer,
+    Change, Command, DocumentEvent, document::DocumentRules, feed_cursor::FeedCursor, transaction::StoredAnswer,
 };
 use agora_storage::Result;
 

@@ -7,10 +7,11 @@ use agora_api_base::{
     access::auth::{Keys, Principal},
     config::ApiConfig,
     keyring::Keyring,
+    kinds::KeyringState,
     parts::Part,
     state::ApiState,
 };
-use agora_domain::{document::DocumentBody, keyring::KeyringState};
+use agora_domain::document::DocumentBody;
 use futures_util::future::join_all;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};

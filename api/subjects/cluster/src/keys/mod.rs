@@ -7,8 +7,7 @@ mod renewal;
 mod routes;
 mod steps;
 
-use agora_api_base::{prometheus::MetricsPage, state::ApiState};
-use agora_domain::keyring::KeyStage;
+use agora_api_base::{kinds::KeyStage, prometheus::MetricsPage, state::ApiState};
 
 pub use self::routes::{endpoints, schemas};
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use agora_api_base::{
     documents::own_writes::{accepted, write_once},
+    kinds::KeyStage,
     response::problem::{ApiResult, Code},
     state::ApiState,
     vault::KeyVault,
@@ -12,7 +13,6 @@ use agora_api_base::{
 use agora_domain::{
     AUDIT_LEVEL, Command, Document,
     document::{DocumentOperation, DocumentRequest, DocumentRules, all_kinds},
-    keyring::KeyStage,
 };
 use tokio::time::{Instant, sleep, timeout};
 

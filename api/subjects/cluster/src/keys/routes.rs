@@ -5,6 +5,7 @@ use std::time::Duration;
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
+    kinds::{KeyStage, SecretCipher},
     request::body::{Nothing, parse, parse_or_empty},
     response::{
         problem::{ApiResult, Problem, Success, WasApplied},
@@ -12,11 +13,7 @@ use agora_api_base::{
         schema::{body, boolean, count, list, object, of, one_of, or_null, string, time},
     },
 };
-use agora_domain::{
-    AUDIT_LEVEL,
-    keyring::{KeyStage, SecretCipher},
-    people::Permission,
-};
+use agora_domain::{AUDIT_LEVEL, people::Permission};
 use http::Method;
 use serde::Deserialize;
 use serde_json::{Value, json};

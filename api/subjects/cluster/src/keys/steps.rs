@@ -7,13 +7,13 @@ use agora_api_base::{
     access::identity::read,
     documents::json_text,
     keyring::KeySet,
+    kinds::{KeyStage, KeyringKey, KeyringState},
     response::problem::{ApiResult, Code, Problem},
     state::ApiState,
 };
 use agora_domain::{
     Command,
     document::{DocumentBody, DocumentOperation, DocumentRequest},
-    keyring::{KeyStage, KeyringKey, KeyringState},
     time::Timestamp,
 };
 

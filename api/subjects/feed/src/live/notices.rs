@@ -4,6 +4,7 @@ use std::borrow::Cow;
 
 use agora_actors::FeedItem;
 use agora_api_base::{
+    kinds::Notification,
     request::language::Language,
     response::{
         text::{Text, Trace},
@@ -16,7 +17,7 @@ use agora_domain::{
     aftersales::Aftersale,
     document::{DocumentBody, DocumentId},
     fulfilment::Shipment,
-    messages::{Medium, Notification},
+    messages::Medium,
     payments::{Payment, Refund},
 };
 use serde_json::{Value, json};

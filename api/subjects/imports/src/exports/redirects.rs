@@ -4,6 +4,7 @@ use std::io;
 
 use agora_api_base::{
     endpoint::Call,
+    kinds::Redirect,
     request::headers::Reading,
     response::{
         download::{download, table_format},
@@ -11,7 +12,7 @@ use agora_api_base::{
         reply::Reply,
     },
 };
-use agora_domain::{document::ListKey, id::PrefixedId, shop::Redirect};
+use agora_domain::{document::ListKey, id::PrefixedId};
 use agora_files::export::{TableColumn, TableWriter};
 
 use crate::former_addresses::former_addresses;

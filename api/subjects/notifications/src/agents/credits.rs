@@ -7,13 +7,15 @@
 use std::collections::HashMap;
 
 use agora_actors::ReadView;
-use agora_api_base::response::problem::ApiResult;
+use agora_api_base::{
+    kinds::{Notification, Scene},
+    response::problem::ApiResult,
+};
 use agora_domain::{
     Uid,
     agents::{Agent, AgentBalance, BalanceCause, BalanceEntry},
     document::DocumentId,
     id::PrefixedId,
-    messages::{Notification, Scene},
     time::Timestamp,
 };
 

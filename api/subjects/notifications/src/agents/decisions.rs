@@ -1,9 +1,9 @@
 //! `withdrawal.reviewed` and `agent.reviewed`. Their `detail` has the decision and its reason, because
 //! a retry or a new application replaces both.
 
+use agora_api_base::kinds::{Notification, NotificationStatus};
 use agora_domain::{
     agents::{Withdrawal, WithdrawalChannel, WithdrawalStatus},
-    messages::{Notification, NotificationStatus},
     shop::ShopLanguage,
 };
 

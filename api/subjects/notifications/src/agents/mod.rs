@@ -6,13 +6,15 @@ pub mod credits;
 pub mod decisions;
 
 use agora_actors::{FeedItem, ReadView};
-use agora_api_base::response::problem::ApiResult;
+use agora_api_base::{
+    kinds::{Notification, Scene},
+    response::problem::ApiResult,
+};
 use agora_domain::{
     DocumentEvent, Uid,
     agents::{Agent, AgentStatus, BalanceCause, BalanceEntry, Withdrawal, WithdrawalStatus},
     document::{DocumentId, state::parse_body},
     id::PrefixedId,
-    messages::{Notification, Scene},
 };
 
 use self::credits::CreditPeriods;

@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 
 use agora_api_base::{
+    kinds::{ChannelStatus, NotificationChannel, Scene},
     request::{body::pointer_step, check::Check, fields::present},
     response::problem::ApiResult,
 };
 use agora_connectors::{MessageClient, ProviderKeys, sms_number};
 use agora_domain::{
     command::NAME_CHARS_MAX,
-    messages::{ChannelService, ChannelStatus, Medium, NotificationChannel, Scene},
+    messages::{ChannelService, Medium},
 };
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};

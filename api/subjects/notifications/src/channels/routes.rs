@@ -7,6 +7,7 @@ use agora_api_base::{
     access::auth::Access,
     documents::{self, DocumentView, json_text, path_id},
     endpoint::{Call, Endpoint, written_document},
+    kinds::{Audience, ChannelAction, NotificationChannel, Scene},
     request::{
         body::{Nothing, parse, parse_or_empty},
         check::Check,
@@ -27,7 +28,7 @@ use agora_domain::{
     Command, Document,
     command::NAME_CHARS_MAX,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
-    messages::{Audience, ChannelAction, ChannelService, Medium, NotificationChannel, Scene},
+    messages::{ChannelService, Medium},
     people::{Permission, Role, Staff, StaffStatus},
     shop::ShopLanguage,
 };

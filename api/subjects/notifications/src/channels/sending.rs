@@ -3,13 +3,12 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use agora_actors::ReadView;
-use agora_api_base::{config::ApiConfig, parts::Part, response::problem::ApiResult, state::ApiState, vault::KeyVault};
-use agora_connectors::{MessageClient, MessageNetwork, OutgoingMessage, SendFailure};
-use agora_domain::{
-    Uid,
-    document::ListKey,
-    messages::{ChannelService, NotificationChannel},
+use agora_api_base::{
+    config::ApiConfig, kinds::NotificationChannel, parts::Part, response::problem::ApiResult, state::ApiState,
+    vault::KeyVault,
 };
+use agora_connectors::{MessageClient, MessageNetwork, OutgoingMessage, SendFailure};
+use agora_domain::{Uid, document::ListKey, messages::ChannelService};
 use parking_lot::Mutex;
 use tokio::time::{Instant, timeout, timeout_at};
 

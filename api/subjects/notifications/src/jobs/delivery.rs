@@ -1,14 +1,12 @@
 //! The notifications of one occasion: one for each channel that carries it, and each recipient there.
 
 use agora_actors::{FeedItem, ReadView};
-use agora_api_base::response::problem::ApiResult;
+use agora_api_base::{
+    kinds::{MessageRecipient, Notification, NotificationChannel, NotificationStatus, OpsProblem, Scene},
+    response::problem::ApiResult,
+};
 use agora_domain::{
-    Uid,
-    buyers::Customer,
-    calls::CallAttempts,
-    document::DocumentId,
-    messages::{Medium, MessageRecipient, Notification, NotificationChannel, NotificationStatus, OpsProblem, Scene},
-    shop::ShopLanguage,
+    Uid, buyers::Customer, calls::CallAttempts, document::DocumentId, messages::Medium, shop::ShopLanguage,
 };
 
 use super::occasions::Occasion;

@@ -13,16 +13,14 @@ use agora_actors::{FeedItem, FeedReader, ReadView};
 use agora_api_base::{
     config::ApiConfig,
     documents::own_writes::{accepted, write_once},
+    kinds::{Notification, NotificationChannel},
     parts::Part,
     response::problem::{ApiResult, Problem},
     state::ApiState,
 };
 use agora_api_feed::events::event_id;
 use agora_domain::{
-    AUDIT_LEVEL, Change, Command, Uid,
-    document::DocumentBody,
-    feed_cursor::FeedCursor,
-    messages::{Medium, Notification, NotificationChannel},
+    AUDIT_LEVEL, Change, Command, Uid, document::DocumentBody, feed_cursor::FeedCursor, messages::Medium,
 };
 use tokio::time::Instant;
 

@@ -1,7 +1,10 @@
 //! What an event announces, whoever is to hear of it.
 
 use agora_actors::{FeedItem, ReadView};
-use agora_api_base::response::problem::ApiResult;
+use agora_api_base::{
+    kinds::{Notification, NotificationStatus, OpsProblem, Scene},
+    response::problem::ApiResult,
+};
 use agora_api_feed::events::event_id;
 use agora_domain::{
     Change, DocumentEvent, Order, OrderEvent, OrderStatus, Uid,
@@ -11,7 +14,7 @@ use agora_domain::{
     document::{DocumentBody, DocumentId, DocumentRules, ListKey, state::parse_body},
     fulfilment::{Shipment, ShippingReport},
     id::PrefixedId,
-    messages::{Medium, Notification, NotificationStatus, OpsProblem, Scene},
+    messages::Medium,
     order::{Part, PaymentMethod},
     payments::{Payment, Reconciliation, ReconciliationStatus, Refund, RefundCause, Reversal},
     time::Timestamp,

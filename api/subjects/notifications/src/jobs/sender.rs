@@ -12,16 +12,18 @@ use agora_actors::{
     BoxFuture, ReadView,
     external::{CallFailure, CallRefusal, CallResult, Connector, LaneConfig},
 };
-use agora_api_base::{response::problem::ApiResult, state::ApiState};
+use agora_api_base::{
+    kinds::{MessageRecipient, Notification, NotificationAction, NotificationChannel, RecipientAction, Scene},
+    response::problem::ApiResult,
+    state::ApiState,
+};
 use agora_connectors::{MessageClient, OutgoingMessage, SendFailure};
 use agora_domain::{
     Command, Document, Uid,
     calls::FAILURES_MAX,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, to_json},
     id::PrefixedId,
-    messages::{
-        Medium, MessageRecipient, Notification, NotificationAction, NotificationChannel, RecipientAction, Scene,
-    },
+    messages::Medium,
     shop::ShopLanguage,
 };
 

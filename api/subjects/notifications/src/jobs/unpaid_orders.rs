@@ -10,8 +10,13 @@ use std::collections::{HashMap, HashSet};
 
 use agora_actors::ReadView;
 use agora_api_base::{
-    config::ApiConfig, parts::Part, prometheus::MetricsPage, response::problem::ApiResult,
-    shared::wechat_apps::sign_in_settings, state::ApiState,
+    config::ApiConfig,
+    kinds::{Notification, Scene},
+    parts::Part,
+    prometheus::MetricsPage,
+    response::problem::ApiResult,
+    shared::wechat_apps::sign_in_settings,
+    state::ApiState,
 };
 use agora_domain::{
     Order, OrderId, Uid,
@@ -19,7 +24,7 @@ use agora_domain::{
     calls::CallAttempts,
     country::mobile_number,
     document::{DocumentBody, DocumentOperation, DocumentRequest},
-    messages::{Medium, Notification, Scene},
+    messages::Medium,
     time::{DAY_MS, MINUTE_MS, Timestamp},
 };
 use parking_lot::Mutex;

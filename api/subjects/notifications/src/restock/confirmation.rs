@@ -3,17 +3,12 @@
 
 use agora_actors::ReadView;
 use agora_api_base::{
+    kinds::{Notification, RestockRequest, RestockStatus, Scene},
     request::seal::{number, seal},
     response::problem::ApiResult,
     state::ApiState,
 };
-use agora_domain::{
-    Uid,
-    buyers::Customer,
-    messages::{Medium, Notification, RestockRequest, RestockStatus, Scene},
-    shop::ShopLanguage,
-    time::DAY_MS,
-};
+use agora_domain::{Uid, buyers::Customer, messages::Medium, shop::ShopLanguage, time::DAY_MS};
 
 use crate::templates::Variables;
 

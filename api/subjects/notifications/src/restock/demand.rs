@@ -6,6 +6,7 @@ use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
+    kinds::RestockRequest,
     request::headers::Reading,
     response::{
         problem::{ApiResult, Problem, Success},
@@ -14,7 +15,7 @@ use agora_api_base::{
         time::Time,
     },
 };
-use agora_domain::{SkuId, id::PrefixedId, messages::RestockRequest, people::Permission};
+use agora_domain::{SkuId, id::PrefixedId, people::Permission};
 use serde_json::{Value, json};
 
 use super::rows::next_awaited;

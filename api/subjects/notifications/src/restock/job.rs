@@ -10,13 +10,16 @@ use std::{collections::BTreeMap, time::Duration};
 
 use agora_actors::ReadView;
 use agora_api_base::{
-    access::mail_links::announces_stock, documents::own_writes::write_once, response::problem::ApiResult,
+    access::mail_links::announces_stock,
+    documents::own_writes::write_once,
+    kinds::{Notification, NotificationStatus, RestockAction, RestockRequest, Scene},
+    response::problem::ApiResult,
     state::ApiState,
 };
 use agora_domain::{
     Answer, Command, SkuId,
     document::{DocumentId, DocumentRequest},
-    messages::{Medium, Notification, NotificationStatus, RestockAction, RestockRequest, Scene},
+    messages::Medium,
     time::Timestamp,
 };
 use tokio::time::{Instant, sleep};

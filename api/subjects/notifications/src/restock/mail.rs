@@ -2,6 +2,7 @@
 
 use agora_actors::ReadView;
 use agora_api_base::{
+    kinds::{Notification, RestockAction, RestockRequest, RestockStatus},
     request::seal::{number, open, seal},
     response::problem::ApiResult,
     state::ApiState,
@@ -11,7 +12,6 @@ use agora_domain::{
     buyers::Customer,
     document::{DocumentId, DocumentRequest},
     id::PrefixedId,
-    messages::{Notification, RestockAction, RestockRequest, RestockStatus},
     shop::ShopLanguage,
 };
 

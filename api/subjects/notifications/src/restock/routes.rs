@@ -11,6 +11,7 @@ use agora_api_base::{
     config::ApiConfig,
     documents::{json_text, write_unkeyed},
     endpoint::{Call, Endpoint},
+    kinds::{RestockAction, RestockRequest, RestockStatus},
     parts::Part,
     request::{body::parse, check::Check},
     response::{
@@ -25,7 +26,6 @@ use agora_domain::{
     buyers::Customer,
     document::{AUDIT_LEVEL, DocumentBody, DocumentOperation, ListKey},
     id::PrefixedId,
-    messages::{RestockAction, RestockRequest, RestockStatus},
     time::Timestamp,
 };
 use serde::Deserialize;

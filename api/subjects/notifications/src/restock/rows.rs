@@ -1,12 +1,11 @@
 //! The SKUs that buyers wait for, and whether they can be ordered.
 
 use agora_actors::{GuestPricing, ListedVariant, ReadView};
-use agora_api_base::{response::problem::ApiResult, state::ApiState};
+use agora_api_base::{kinds::RestockRequest, response::problem::ApiResult, state::ApiState};
 use agora_domain::{
     SkuId,
     catalogue::{Product, ProductStatus},
     id::PrefixedId,
-    messages::RestockRequest,
 };
 
 /// Returns the first SKU after this one for which somebody waits.

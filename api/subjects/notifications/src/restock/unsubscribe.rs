@@ -5,6 +5,7 @@ use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
+    kinds::RestockRequest,
     response::{
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
@@ -13,7 +14,7 @@ use agora_api_base::{
     shared::settings::settings_in,
     state::ApiState,
 };
-use agora_domain::{Uid, messages::RestockRequest};
+use agora_domain::Uid;
 use http::header::REFRESH;
 use serde_json::{Value, json};
 

@@ -6,10 +6,8 @@
 
 use std::{collections::HashMap, sync::LazyLock};
 
-use agora_domain::{
-    messages::{Audience, Medium, NotificationTemplate, Scene, has_link_variable},
-    shop::ShopLanguage,
-};
+use agora_api_base::kinds::{Audience, NotificationTemplate, Scene, has_link_variable};
+use agora_domain::{messages::Medium, shop::ShopLanguage};
 
 /// The texts of each section and key.
 pub(super) type TextFile = HashMap<(&'static str, &'static str), Vec<&'static str>>;

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use agora_actors::ReadView;
 use agora_api_base::{
+    kinds::{NotificationTemplate, Scene},
     response::{
         problem::{ApiResult, FIELD_ERRORS_MAX, FieldError, Problem},
         schema::{body, one_of, or_null, text},
@@ -11,7 +12,7 @@ use agora_api_base::{
     state::ApiState,
 };
 use agora_domain::{
-    messages::{Medium, NotificationTemplate, Scene},
+    messages::Medium,
     pricing::{CheckedRule, RuleCheck},
     shop::ShopLanguage,
 };

@@ -1,9 +1,7 @@
 //! The blocks of an e-mail. Its text and its HTML are made from the same ones, so they say the same.
 
-use agora_domain::{
-    Money,
-    messages::{Audience, Scene},
-};
+use agora_api_base::kinds::{Audience, Scene};
+use agora_domain::Money;
 
 use super::{
     defaults::default_text,

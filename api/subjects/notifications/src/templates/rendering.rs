@@ -4,14 +4,12 @@ use std::collections::BTreeMap;
 
 use agora_actors::ReadView;
 use agora_api_base::{
+    kinds::{NotificationTemplate, Scene, TemplateText},
     response::problem::{ApiResult, Code, Problem},
     state::ApiState,
 };
 use agora_connectors::OutgoingMessage;
-use agora_domain::{
-    messages::{Medium, NotificationTemplate, Scene, TemplateText},
-    shop::ShopLanguage,
-};
+use agora_domain::{messages::Medium, shop::ShopLanguage};
 
 use super::{
     defaults::default_template,

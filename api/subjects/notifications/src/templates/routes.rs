@@ -5,6 +5,9 @@ use agora_api_base::{
     access::auth::Access,
     documents::{self, DocumentView, json_text, path_id, show_written},
     endpoint::{Call, Endpoint, written_document},
+    kinds::{
+        Audience, LINK_VARIABLE, NotificationChannel, NotificationTemplate, Scene, has_link_variable, scene_variables,
+    },
     request::{
         body::parse,
         headers::{self, Reading},
@@ -20,10 +23,7 @@ use agora_api_base::{
 use agora_domain::{
     Command,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
-    messages::{
-        Audience, LINK_VARIABLE, Medium, NotificationChannel, NotificationTemplate, Scene, has_link_variable,
-        scene_variables,
-    },
+    messages::Medium,
     people::Permission,
     shop::ShopLanguage,
 };

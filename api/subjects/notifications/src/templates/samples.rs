@@ -1,13 +1,8 @@
 //! Invented facts for previews and test messages. They never contain a customer's data or a token.
 
+use agora_api_base::kinds::{Audience, Scene};
 use agora_domain::{
-    Currency, Money,
-    address::Address,
-    aftersales::CaseStatus,
-    country::Country,
-    messages::{Audience, Scene},
-    shop::ShopLanguage,
-    time::DAY_MS,
+    Currency, Money, address::Address, aftersales::CaseStatus, country::Country, shop::ShopLanguage, time::DAY_MS,
 };
 
 use super::{

@@ -9,6 +9,7 @@ use agora_actors::ReadView;
 use agora_api_base::{
     config::ApiConfig,
     endpoint::Call,
+    kinds::NotificationChannel,
     parts::Part,
     request::{body::parse, headers::Reading},
     response::{
@@ -20,7 +21,7 @@ use agora_connectors::SendFailure;
 use agora_domain::{
     document::DocumentId,
     id::PrefixedId,
-    messages::{Medium, NotificationChannel},
+    messages::Medium,
     people::{Staff, StaffStatus, email_key},
 };
 use parking_lot::Mutex;

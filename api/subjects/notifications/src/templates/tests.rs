@@ -2,13 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use agora_api_base::response::time::ShopZone;
+use agora_api_base::{
+    kinds::{Audience, NotificationTemplate, Scene, TemplateText, scene_variables},
+    response::time::ShopZone,
+};
 use agora_domain::{
     Money,
     aftersales::CaseStatus,
     content::LookColours,
     media::{MediaFile, MediaType},
-    messages::{Audience, Medium, NotificationTemplate, Scene, TemplateText, scene_variables},
+    messages::Medium,
     people::Role,
     pricing::CheckedRule,
     shop::ShopLanguage::{self, Chinese, English, German},

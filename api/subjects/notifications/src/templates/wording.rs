@@ -2,6 +2,7 @@
 
 use agora_actors::ReadView;
 use agora_api_base::{
+    kinds::{NotificationChannel, TemplateText},
     response::{formats::LocalFormats, price::price_text, problem::ApiResult, time::ShopZone},
     shared::settings::settings_in,
     state::ApiState,
@@ -9,11 +10,10 @@ use agora_api_base::{
 use agora_domain::{
     Currency, Money,
     aftersales::CaseStatus,
-    content::Page,
-    content::{LookColours, ShopLook},
+    content::{LookColours, Page, ShopLook},
     document::DocumentBody,
     media::MediaFile,
-    messages::{ChannelService, Medium, NotificationChannel, TemplateText},
+    messages::{ChannelService, Medium},
     pricing::TradeSettings,
     shop::ShopLanguage,
 };

@@ -5,6 +5,7 @@ use agora_api_base::{
     access::auth::Access,
     documents::{self, DocumentView},
     endpoint::{Call, Endpoint, written_document},
+    kinds::BooksCheck,
     prometheus::MetricsPage,
     request::body::{Nothing, parse_or_empty},
     response::{
@@ -16,7 +17,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     Command,
-    books::{BooksCheck, BooksRule},
+    books::BooksRule,
     document::{DocumentId, ListKey},
     people::Permission,
 };

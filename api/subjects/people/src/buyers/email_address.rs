@@ -14,6 +14,7 @@ use agora_api_base::{
         person::session_ended,
     },
     endpoint::{Call, Endpoint, written_document},
+    kinds::{Addressee, Notification, Scene},
     request::{
         body::{Nothing, parse, parse_or_empty},
         check::Check,
@@ -29,7 +30,6 @@ use agora_domain::{
     Command, Document,
     buyers::{Customer, CustomerAction},
     document::DocumentRequest,
-    messages::{Addressee, Notification, Scene},
 };
 use http::Method;
 use serde::Deserialize;

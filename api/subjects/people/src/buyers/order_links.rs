@@ -9,6 +9,7 @@ use agora_api_base::{
         order_tokens::order_token,
     },
     endpoint::{Call, Endpoint},
+    kinds::{Notification, Scene},
     request::{
         body::{Nothing, parse, parse_or_empty},
         check::Check,
@@ -25,7 +26,6 @@ use agora_domain::{
     AccountId, Command, Order, OrderId,
     buyers::{Customer, CustomerStatus, Registration},
     id::PrefixedId,
-    messages::{Notification, Scene},
     people::Permission,
     shop::bare_number,
 };

@@ -8,6 +8,7 @@ use agora_api_base::{
         person::session_ended,
     },
     endpoint::{Call, Endpoint, written_document},
+    kinds::Scene,
     request::{body::parse, check::Check},
     response::{
         problem::{ApiResult, Code, Problem, Success},
@@ -22,7 +23,6 @@ use agora_domain::{
     buyers::{BuyerRequest, Customer, CustomerAction, Registration},
     command::NAME_CHARS_MAX,
     id::PrefixedId,
-    messages::Scene,
     typed::with_ascii_domain,
 };
 use http::Method;

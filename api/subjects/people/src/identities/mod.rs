@@ -8,6 +8,7 @@ mod owners;
 mod routes;
 mod settings;
 mod sms;
+pub mod sms_count;
 mod wechat;
 
 use agora_api_base::{endpoint::Endpoint, response::schema};

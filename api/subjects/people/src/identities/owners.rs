@@ -8,6 +8,7 @@ use agora_api_base::{
     },
     documents::json_text,
     endpoint::{Call, written_document},
+    kinds::MessageRecipient,
     response::problem::{ApiResult, Code, Problem},
     shared::buyers::language::{accepted_language, remember_language},
 };
@@ -16,7 +17,6 @@ use agora_domain::{
     buyers::{BuyerRequest, Customer, CustomerAction, CustomerIdentity, CustomerStatus, IdentityKind, ProvenIdentity},
     country::{Country, mobile_number},
     document::{DocumentBody, DocumentOperation, DocumentRequest},
-    messages::MessageRecipient,
     shop::ShopLanguage,
 };
 

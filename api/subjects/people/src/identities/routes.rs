@@ -4,6 +4,7 @@ use agora_actors::Consistency;
 use agora_api_base::{
     access::{auth::Access, identity::read},
     endpoint::{Call, Endpoint},
+    kinds::SmsChallenge,
     request::{body::parse, check::Check},
     response::{
         problem::{ApiResult, Code, Problem, Success},
@@ -17,7 +18,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     AUDIT_LEVEL,
-    buyers::{ProvenIdentity, SmsChallenge, WechatAppKind},
+    buyers::{ProvenIdentity, WechatAppKind},
     command::NAME_CHARS_MAX,
 };
 use serde::Deserialize;

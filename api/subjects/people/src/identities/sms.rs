@@ -12,6 +12,7 @@ use agora_api_base::{
     documents::{json_text, write_unkeyed},
     endpoint::Call,
     keyring::RingKey,
+    kinds::{Notification, NotificationChannel, NotificationTemplate, Scene, SmsChallenge, SmsChallengeAction},
     request::{check::Check, cursor::now_s},
     response::{
         problem::{ApiResult, Code, Details, Problem},
@@ -22,16 +23,19 @@ use agora_api_base::{
 };
 use agora_domain::{
     Command, Uid,
-    buyers::{CountedSms, IdentityKind, ProvenIdentity, SmsChallenge, SmsChallengeAction, SmsCount},
+    buyers::{IdentityKind, ProvenIdentity},
     country::{Country, mobile_number},
     document::{DocumentBody, DocumentOperation, DocumentRequest},
-    messages::{ChannelService, Medium, Notification, NotificationChannel, NotificationTemplate, Scene},
+    messages::{ChannelService, Medium},
     shop::ShopLanguage,
     typed::plain_code,
 };
 use serde_json::json;
 
-use super::owners::has_account;
+use super::{
+    owners::has_account,
+    sms_count::{CountedSms, SmsCount},
+};
 use crate::session_steps::{cookie_value, named_cookie};
 
 /// Name and path of the cookie of a browser that has signed in with a number.

@@ -1,4 +1,5 @@
 //! Signing in of staff at an identity provider.
 
+pub mod identity_provider;
 pub mod providers;
 pub mod visits;

@@ -28,11 +28,12 @@ use agora_domain::{
     command::NAME_CHARS_MAX,
     document::{DocumentId, DocumentOperation, ListKey},
     id::PrefixedId,
-    people::{IdentityProvider, Permission},
+    people::Permission,
 };
 use http::Method;
 use serde_json::{Value, json};
 
+use super::identity_provider::IdentityProvider;
 use crate::staff_secrets::encrypt;
 
 const PATH: &str = "/api/v2/identity-providers";

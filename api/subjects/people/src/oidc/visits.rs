@@ -27,13 +27,16 @@ use agora_domain::{
     Document,
     document::{DocumentBody, DocumentId},
     id::PrefixedId,
-    people::{Actor, IdentityProvider, Staff, StaffAction, StaffIdentity},
+    people::{Actor, Staff, StaffAction, StaffIdentity},
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::providers::{self, IdentityNetwork};
+use super::{
+    identity_provider::IdentityProvider,
+    providers::{self, IdentityNetwork},
+};
 use crate::{
     second_factor::{confirm_member, demand_code, perform_on},
     session_steps::{begin, cookie_value, named_cookie},

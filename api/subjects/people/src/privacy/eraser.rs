@@ -23,7 +23,7 @@ use agora_domain::{
     invoices::Invoice,
     media::MediaFile,
     people::Actor,
-    privacy::{Erasure, ErasureStatus, PrivacySettings},
+    privacy::{Erasure, ErasureStatus},
     time::{DAY_MS, Timestamp},
 };
 
@@ -32,6 +32,7 @@ use super::{
     kinds::personal_data,
     obstacles::{disputable_until_ms, first_obstacle},
     scope::{ErasureScope, invoice_year, year_at},
+    settings::PrivacySettings,
 };
 
 /// Maximum number of erasures for which the feed is read once.

@@ -8,6 +8,7 @@ use std::{
 use agora_actors::ReadView;
 use agora_api_base::{
     endpoint::Call,
+    kinds::{MessageRecipient, Notification, RestockRequest},
     response::{
         download::download_file,
         money::MoneyView,
@@ -24,13 +25,12 @@ use agora_domain::{
     aftersales::Aftersale,
     agents::{AgentDelivery, Withdrawal},
     annotation::AnnotatedKind,
-    buyers::{Cart, Customer, CustomerIdentity, CustomerNote, CustomerSession, PastOrder, PastOrderList},
+    buyers::{Cart, Customer, CustomerIdentity, CustomerSession, PastOrder, PastOrderList},
     document::{DocumentBody, ListKey},
     fulfilment::Shipment,
     id::PrefixedId,
     invoices::{Invoice, OrderBilling},
     media::MediaFile,
-    messages::{MessageRecipient, Notification, RestockRequest},
     order::Part,
     payments::{Payment, Refund},
     people::SessionDocument,
@@ -41,6 +41,7 @@ use serde_json::{Value, json};
 use tokio::runtime::Handle;
 
 use super::holdings::{ITEMS_MAX, OwnAccount, ids_in, orders_of};
+use crate::customer_notes::kind::CustomerNote;
 
 const PROFILE: &str = "registration email new_email email_verified phone language status level addresses accepts_marketing accepts_sms_marketing";
 const PAST_ORDER: &str = "source number email name phone placed_at payment_status shipping_status lines currency \

@@ -13,6 +13,7 @@ mod old_guests;
 mod orders;
 mod routes;
 mod scope;
+pub mod settings;
 
 use std::time::Duration;
 

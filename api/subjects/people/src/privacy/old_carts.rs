@@ -9,11 +9,11 @@ use agora_api_base::{
 };
 use agora_domain::{
     AUDIT_LEVEL, Change, Command, DocumentEvent, buyers::Cart, catalogue::ImportPart, document::DocumentBody,
-    feed_cursor::FeedCursor, people::Actor, privacy::PrivacySettings, rewrite::RewrittenEntity, time::DAY_MS,
+    feed_cursor::FeedCursor, people::Actor, rewrite::RewrittenEntity, time::DAY_MS,
 };
 use agora_storage::Result;
 
-use super::scope::redact_content;
+use super::{scope::redact_content, settings::PrivacySettings};
 
 const CONSUMER: &str = "old_carts";
 /// Number of log entries after which the position is stored. An idle shop writes nothing.

@@ -20,7 +20,7 @@ use agora_domain::{
     document::{DocumentBody, DocumentOperation, DocumentRequest},
     invoices::OrderBilling,
     people::Actor,
-    privacy::{Erasure, PrivacySettings},
+    privacy::Erasure,
     shop::CheckoutSettings,
     time::{DAY_MS, Timestamp},
 };
@@ -29,6 +29,7 @@ use super::{
     eraser::ERASURES_MAX,
     holdings::orders_of,
     obstacles::{disputable_until_ms, first_obstacle},
+    settings::PrivacySettings,
 };
 use crate::mails::action_on;
 

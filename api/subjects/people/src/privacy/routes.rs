@@ -31,14 +31,14 @@ use agora_domain::{
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     id::PrefixedId,
     people::Permission,
-    privacy::{Erasure, PrivacySettings},
+    privacy::Erasure,
     time::Timestamp,
 };
 use http::Method;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::{export, holdings::OwnAccount, obstacles::first_obstacle};
+use super::{export, holdings::OwnAccount, obstacles::first_obstacle, settings::PrivacySettings};
 use crate::{customer_actions::ensure_customer, session_steps::confirm_customer};
 
 const SETTINGS: &str = "/api/v2/config/privacy";

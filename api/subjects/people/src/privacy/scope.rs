@@ -9,6 +9,7 @@ use std::{
 };
 
 use agora_actors::ReadView;
+use agora_api_base::kinds::MessageRecipient;
 use agora_domain::{
     AccountEvent, AccountId, Change, ClaimEvent, ClaimId, Document, DocumentEvent, Order, OrderId, Rejection, Uid,
     buyers::{Cart, Customer, CustomerIdentity, PastOrder},
@@ -18,7 +19,6 @@ use agora_domain::{
     fact::Fact,
     invoices::{Invoice, OrderBilling},
     media::MediaFile,
-    messages::MessageRecipient,
     order::Part,
     people::{Actor, email_key},
     privacy::Erasure,
@@ -45,7 +45,7 @@ pub struct ErasureScope {
     pub ids: BTreeSet<Uid>,
     /// Whether something was found that has earlier events, so that the feed must be read again.
     pub has_late_finds: bool,
-    /// See [`agora_domain::privacy::PrivacySettings::first_kept_year`].
+    /// See [`super::settings::PrivacySettings::first_kept_year`].
     first_kept_year: u32,
     /// Every address that the accounts have had, and whether it was verified.
     emails: BTreeMap<String, bool>,

@@ -18,13 +18,14 @@ use agora_api_base::{
 use agora_domain::{
     Uid,
     document::DocumentId,
-    people::{Actor, SecondFactor, Staff, StaffAction},
+    people::{Actor, Staff, StaffAction},
 };
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::{
     codes::{new_recovery_codes, new_seed, seed_uri, step_of},
+    kind::SecondFactor,
     steps::{perform_on, set_factor, use_code, write_member, wrong_code},
 };
 use crate::{

@@ -2,6 +2,7 @@
 
 mod challenge;
 mod codes;
+pub mod kind;
 pub mod routes;
 mod steps;
 

@@ -31,7 +31,7 @@ use agora_domain::{
     Uid,
     document::{DocumentBody, DocumentOperation},
     id::PrefixedId,
-    people::{Permission, SecondFactor, SecondFactorAction, Staff, StaffSettings},
+    people::{Permission, Staff, StaffSettings},
 };
 use http::Method;
 use serde_json::{Value, json};
@@ -39,6 +39,7 @@ use serde_json::{Value, json};
 use super::{
     challenge::{challenge, verify},
     codes::{new_recovery_codes, new_seed},
+    kind::{SecondFactor, SecondFactorAction},
     steps::{confirm_member, factor_of, set_factor, write_member},
 };
 use crate::{session_steps::begin, staff::check_role};

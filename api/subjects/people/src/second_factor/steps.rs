@@ -16,11 +16,14 @@ use agora_api_base::{
 use agora_domain::{
     AUDIT_LEVEL, Command, Document, Uid,
     document::{DocumentBody, DocumentOperation, DocumentRequest},
-    people::{Credential, FactorProof, SecondFactor, SecondFactorAction, Session, Staff, StaffAction},
+    people::{Credential, Session, Staff, StaffAction},
 };
 use serde::Deserialize;
 
-use super::codes::{recovery_hash, step_of};
+use super::{
+    codes::{recovery_hash, step_of},
+    kind::{FactorProof, SecondFactor, SecondFactorAction},
+};
 use crate::{
     mails::{action_on, busy_account},
     session_steps::{RECENT_MS, check_current_password},

@@ -10,6 +10,7 @@ use agora_api_base::{
         json_text,
         own_writes::{accepted, write_once},
     },
+    kinds::{DropEnd, DropMetric, SalesDrop},
     response::{
         problem::{ApiResult, Problem},
         time::ShopZone,
@@ -21,7 +22,7 @@ use agora_domain::{
     AUDIT_LEVEL, Command, Uid,
     document::{DocumentBody, DocumentOperation, DocumentRequest, ListKey},
     id::PrefixedId,
-    shop::{DropEnd, DropMetric, OpeningSettings, SalesDrop},
+    shop::OpeningSettings,
     time::Timestamp,
 };
 use agora_facts::{FactDetail, FactError, FactKind, FactScan, FactSeries, FactStore, SalesChannel};

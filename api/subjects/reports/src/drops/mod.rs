@@ -7,6 +7,7 @@ use agora_api_base::{
     access::auth::Access,
     documents::{self, DocumentView, path_id},
     endpoint::{Call, Endpoint},
+    kinds::SalesDrop,
     request::{headers::Reading, parameters::switch},
     response::{
         descriptions::described,
@@ -16,7 +17,7 @@ use agora_api_base::{
         schema::{count, object, one_of, or_null, string, time},
     },
 };
-use agora_domain::{document::ListKey, people::Permission, shop::SalesDrop};
+use agora_domain::{document::ListKey, people::Permission};
 use serde_json::{Value, json};
 
 pub use self::job::{check_drops, start};

@@ -3,7 +3,7 @@
 //! A drop must be both large and improbable. The first condition protects large shops, whose ordinary
 //! swings are all significant, and the second one nights and small shops.
 
-use agora_domain::shop::DropMetric;
+use agora_api_base::kinds::DropMetric;
 
 use crate::range::HOUR_MS;
 

@@ -13,10 +13,12 @@ use agora_api_base::{
     vault::KeyVault,
 };
 use agora_connectors::{OutletError, ProviderKeys, TargetClient, TargetRules};
-use agora_domain::{Uid, bucket::BucketTarget, people::Permission, shop::ReportExport, time::Timestamp};
+use agora_domain::{Uid, bucket::BucketTarget, people::Permission, time::Timestamp};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
+
+use super::report_export::ReportExport;
 
 const SERVICE: &str = "report-export";
 const SECRET: &str = "secret";

@@ -2,6 +2,7 @@
 
 mod board;
 mod download;
+pub mod report_export;
 mod settings;
 mod upload;
 

@@ -26,13 +26,15 @@ use agora_domain::{
     Command,
     document::{DocumentBody, DocumentOperation},
     people::{Permission, Role},
-    shop::ReportExport,
 };
 use agora_media::bucket::BucketWriter;
 use http::Method;
 use serde_json::{Value, json};
 
-use super::board::{STATES, UploadBoard, ask_leader, clearance, lineage};
+use super::{
+    board::{STATES, UploadBoard, ask_leader, clearance, lineage},
+    report_export::ReportExport,
+};
 
 const PATH: &str = "/api/v2/config/report-export";
 const SECRET_BYTES_MAX: usize = 1_024;

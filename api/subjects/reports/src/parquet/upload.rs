@@ -24,7 +24,6 @@ use agora_domain::{
     bucket::BucketTarget,
     document::{DocumentBody, DocumentOperation, DocumentRequest},
     feed_cursor::FeedCursor,
-    shop::{ReportExport, ReportExportAction},
     time::{MINUTE_MS, Timestamp},
 };
 use agora_facts::{FactError, FactSeries, write_categories, write_products};
@@ -34,6 +33,7 @@ use tokio::time::{Instant, sleep};
 use super::{
     board::{self, ClearedBucket, UploadBoard, UploadRun, clearance},
     download::CatalogueWriter,
+    report_export::{ReportExport, ReportExportAction},
 };
 use crate::{
     facts::fact_store,

@@ -9,6 +9,7 @@ use agora_actors::{
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
+    kinds::SkuCost,
     request::{as_of, headers::Reading, parameters::with_default},
     response::{
         money::MoneyView,
@@ -23,7 +24,6 @@ use agora_domain::{
     document::DocumentId,
     people::Permission,
     sku::LocationId,
-    stock::SkuCost,
 };
 use agora_facts::{FactDetail, FactRow, FactSeries};
 use agora_views::id_hash::IdMap;

@@ -1,5 +1,6 @@
 //! `POST /visits`, which counts visitors without a cookie, and `/config/visits`, which turns that off.
 
+pub mod settings;
 pub mod sketch;
 pub mod tally;
 
@@ -18,9 +19,11 @@ use agora_api_base::{
         schema::{about, boolean, object, union},
     },
 };
-use agora_domain::{document::DocumentBody, people::Permission, shop::VisitSettings};
+use agora_domain::{document::DocumentBody, people::Permission};
 use http::{Method, header::USER_AGENT};
 use serde_json::{Value, json};
+
+use self::settings::VisitSettings;
 
 const SETTINGS: &str = "/api/v2/config/visits";
 /// Parts of the user agents of programs, in lower case. Most crawlers name their web page.

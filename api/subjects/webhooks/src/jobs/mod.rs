@@ -11,12 +11,15 @@ use std::{
     time::Duration,
 };
 
-use agora_api_base::{response::problem::ApiResult, state::ApiState};
+use agora_api_base::{
+    kinds::{ParkedStatus, Webhook, WebhookAction},
+    response::problem::ApiResult,
+    state::ApiState,
+};
 use agora_domain::{
     Uid,
     document::{DocumentId, ListKey},
     id::PrefixedId,
-    webhooks::{ParkedStatus, Webhook, WebhookAction},
 };
 use parking_lot::Mutex;
 use tokio::{

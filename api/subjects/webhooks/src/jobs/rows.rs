@@ -8,6 +8,7 @@ use agora_api_base::{
         json_text,
         own_writes::{accepted, write_once},
     },
+    kinds::{ParkedDelivery, ParkedStatus, Webhook, WebhookReplay},
     response::problem::ApiResult,
     state::ApiState,
 };
@@ -17,7 +18,6 @@ use agora_domain::{
     feed_cursor::FeedCursor,
     id::PrefixedId,
     time::Timestamp,
-    webhooks::{ParkedDelivery, ParkedStatus, Webhook, WebhookReplay},
 };
 use tokio::time::Instant;
 

@@ -4,12 +4,12 @@
 
 use std::{future::pending, sync::Arc, time::Duration};
 
-use agora_api_base::{response::problem::ApiResult, state::ApiState};
-use agora_domain::{
-    Uid,
-    time::Timestamp,
-    webhooks::{WaitingEvent, Webhook, WebhookAction, WebhookStatus},
+use agora_api_base::{
+    kinds::{WaitingEvent, Webhook, WebhookAction, WebhookStatus},
+    response::problem::ApiResult,
+    state::ApiState,
 };
+use agora_domain::{Uid, time::Timestamp};
 use tokio::{
     task::{JoinSet, yield_now},
     time::sleep,

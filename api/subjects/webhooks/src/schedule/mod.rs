@@ -11,11 +11,8 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use agora_domain::{
-    EventId, Uid,
-    time::Timestamp,
-    webhooks::{ParkedDelivery, ParkedStatus, WaitingEvent, WebhookFault},
-};
+use agora_api_base::kinds::{ParkedDelivery, ParkedStatus, WaitingEvent, WebhookFault};
+use agora_domain::{EventId, Uid, time::Timestamp};
 use serde::{Deserialize, Serialize};
 
 pub use source::{EventSource, READ_EVENTS_MAX, SKIPPED_ENTRIES_MAX, SourceMark};

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use agora_domain::{EventId, webhooks::WaitingEvent};
+use agora_api_base::kinds::WaitingEvent;
+use agora_domain::EventId;
 
 /// Maximum number of events that hold the cursor. A large entry, which is read whole, can exceed it.
 const WINDOW_EVENTS_MAX: usize = 1_024;

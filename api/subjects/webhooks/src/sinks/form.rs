@@ -7,15 +7,12 @@ use agora_api_base::{
         form::{FieldType, FormField, STATUSES, optional, preset, required},
         reader::{Form, RuleReader},
     },
+    kinds::{Sink, WebhookStatus},
     response::problem::ApiResult,
     shared::bucket::bucket_fields,
 };
 use agora_api_feed::events::TypeFilter;
-use agora_domain::{
-    people::Permission,
-    pricing::CheckedRule,
-    webhooks::{Sink, WebhookStatus},
-};
+use agora_domain::{people::Permission, pricing::CheckedRule};
 use serde_json::{Value, json};
 
 use crate::webhooks::{INDEX_MAX, TYPES_MAX};

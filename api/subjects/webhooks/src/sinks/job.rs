@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use agora_api_base::{response::problem::ApiResult, state::ApiState};
+use agora_api_base::{kinds::Sink, response::problem::ApiResult, state::ApiState};
 use agora_connectors::OutletFault;
 use agora_domain::{
     Uid,
@@ -10,7 +10,6 @@ use agora_domain::{
     feed_cursor::FeedCursor,
     id::PrefixedId,
     time::Timestamp,
-    webhooks::Sink,
 };
 use tokio::{
     task::JoinSet,

@@ -4,17 +4,15 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use agora_actors::ReadView;
 use agora_api_base::{
-    config::ApiConfig, parts::Part, prometheus::MetricsPage, response::problem::ApiResult, state::ApiState,
+    config::ApiConfig,
+    kinds::{Sink, WebhookStatus},
+    parts::Part,
+    prometheus::MetricsPage,
+    response::problem::ApiResult,
+    state::ApiState,
 };
 use agora_connectors::{OutletError, OutletFault};
-use agora_domain::{
-    Uid,
-    document::DocumentId,
-    feed_cursor::FeedCursor,
-    id::PrefixedId,
-    time::Timestamp,
-    webhooks::{Sink, WebhookStatus},
-};
+use agora_domain::{Uid, document::DocumentId, feed_cursor::FeedCursor, id::PrefixedId, time::Timestamp};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::{sync::Notify, time::Instant};

@@ -11,6 +11,7 @@ use agora_api_base::{
         json_text, path_id, show_written,
     },
     endpoint::{Call, Endpoint, written_document},
+    kinds::{Sink, SinkAction, WebhookFault},
     request::{
         body::{Nothing, parse_or_empty},
         check::Check,
@@ -29,7 +30,6 @@ use agora_domain::{
     document::{DocumentBody, DocumentId, DocumentOperation, ListKey},
     id::PrefixedId,
     people::{Permission, Permissions, Role},
-    webhooks::{Sink, SinkAction, WebhookFault},
 };
 use agora_media::bucket::BucketWriter;
 use http::Method;

@@ -3,16 +3,14 @@
 use agora_actors::ReadView;
 use agora_api_base::{
     access::managers::has_manager,
+    kinds::{Sink, WebhookFault},
     response::{problem::ApiResult, text::Trace, time::Time},
     state::ApiState,
 };
 use agora_api_feed::events::TypeFilter;
 use agora_brokers::{Broker, BrokerNetwork, connect_kafka, connect_nats};
 use agora_connectors::{OutletError, OutletFault};
-use agora_domain::{
-    document::DocumentId,
-    webhooks::{Sink, WebhookFault},
-};
+use agora_domain::document::DocumentId;
 use agora_media::bucket::BucketWriter;
 
 use super::batch::SinkBatch;

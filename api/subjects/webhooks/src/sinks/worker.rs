@@ -2,14 +2,13 @@
 
 use std::{future::pending, time::Duration};
 
-use agora_api_base::{response::problem::ApiResult, state::ApiState};
-use agora_connectors::OutletError;
-use agora_domain::{
-    Uid,
-    document::DocumentId,
-    time::Timestamp,
-    webhooks::{Sink, SinkAction, WebhookStatus},
+use agora_api_base::{
+    kinds::{Sink, SinkAction, WebhookStatus},
+    response::problem::ApiResult,
+    state::ApiState,
 };
+use agora_connectors::OutletError;
+use agora_domain::{Uid, document::DocumentId, time::Timestamp};
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::{

@@ -1,0 +1,59 @@
+//! The services that deliver messages.
+
+use serde::{Deserialize, Serialize};
+
+use super::medium::Medium;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "UPPERCASE")]
+pub enum ChannelService {
+    Smtp,
+    Aliyun,
+    /// A gateway for SMS that receives signed requests.
+    Webhook,
+    Wechat,
+    Dingtalk,
+    Wecom,
+    Slack,
+    /// Sends nothing, and succeeds.
+    Preview,
+}
+
+impl ChannelService {
+    pub const ALL: [Self; 8] = [
+        Self::Smtp,
+        Self::Aliyun,
+        Self::Webhook,
+        Self::Wechat,
+        Self::Dingtalk,
+        Self::Wecom,
+        Self::Slack,
+        Self::Preview,
+    ];
+
+    /// Returns the name that the API uses.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Smtp => "SMTP",
+            Self::Aliyun => "ALIYUN",
+            Self::Webhook => "WEBHOOK",
+            Self::Wechat => "WECHAT",
+            Self::Dingtalk => "DINGTALK",
+            Self::Wecom => "WECOM",
+            Self::Slack => "SLACK",
+            Self::Preview => "PREVIEW",
+        }
+    }
+
+    pub fn media(self) -> &'static [Medium] {
+        match self {
+            Self::Smtp => &[Medium::Email],
+            Self::Aliyun | Self::Webhook => &[Medium::Sms],
+            Self::Wechat => &[Medium::Wechat],
+            Self::Dingtalk => &[Medium::Dingtalk],
+            Self::Wecom => &[Medium::Wecom],
+            Self::Slack => &[Medium::Slack],
+            Self::Preview => &[Medium::Email, Medium::Sms],
+        }
+    }
+}

@@ -1,0 +1,114 @@
+//! The merchant's account at a service that delivers messages, and the scenes that it carries.
+//!
+//! Invariant: a medium that reaches buyers has at most one active channel.
+
+use std::collections::BTreeMap;
+
+use agora_domain::{
+    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListLimit, TERMS_LEVEL},
+    messages::{ChannelService, Medium},
+    people::{AuditTopic, Permission},
+};
+use serde::{Deserialize, Serialize};
+
+use super::scene::{Audience, Scene};
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct NotificationChannel {
+    pub medium: Medium,
+    pub service: ChannelService,
+    pub name: String,
+    pub status: ChannelStatus,
+    /// The history in which it was created or last resumed, as 32 hexadecimal digits.
+    pub lineage: String,
+    /// Scenes for buyers and staff. Use [`Self::carries`], which also knows the others.
+    pub scenes: Vec<Scene>,
+    /// The e-mail addresses or phone numbers that get the scenes for staff.
+    pub staff_recipients: Vec<String>,
+    /// The fields of the service that are not secret, such as its host.
+    pub settings: BTreeMap<String, String>,
+    /// The secret fields, encrypted with a key that only the nodes' configuration has.
+    pub encrypted_keys: String,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "UPPERCASE")]
+pub enum ChannelStatus {
+    #[default]
+    Active,
+    Disabled,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ChannelAction {
+    /// Lets the channel send in the history of a restored shop.
+    Resume { lineage: String },
+}
+
+impl NotificationChannel {
+    /// Maximum number of channels of a shop.
+    pub const CHANNELS_MAX: usize = 50;
+    pub const STAFF_RECIPIENTS_MAX: usize = 20;
+
+    pub fn lineage_text(lineage: u128) -> String {
+        format!("{lineage:032x}")
+    }
+
+    /// Whether a channel of this medium can deliver to an audience.
+    pub fn reaches(medium: Medium, audience: Audience) -> bool {
+        match medium {
+            Medium::Email => audience != Audience::Phone,
+            Medium::Sms => audience != Audience::Mailbox,
+            Medium::Wechat => audience == Audience::Buyer,
+            Medium::Dingtalk | Medium::Wecom | Medium::Slack => audience == Audience::Staff,
+            Medium::Inbox => false,
+        }
+    }
+
+    /// Whether it sends the messages of a scene. Those about access cannot be turned off.
+    pub fn carries(&self, scene: Scene) -> bool {
+        let audience = scene.audience();
+        Self::reaches(self.medium, audience) && (audience.is_about_access() || self.scenes.contains(&scene))
+    }
+
+    /// Whether it is active in this history. A restored copy of a shop has another one.
+    pub fn may_send(&self, lineage: u128) -> bool {
+        self.status == ChannelStatus::Active && self.lineage == Self::lineage_text(lineage)
+    }
+}
+
+impl DocumentBody for NotificationChannel {
+    const KIND: DocumentKind = DocumentKind {
+        number: 55,
+        name: "notification_channel",
+        id_prefix: "nch_",
+        event_prefix: "notifications.channel",
+        event_verbs: &["created", "changed", "resumed", "deleted"],
+        read_permission: Permission::NotificationsRead,
+        audit_topic: AuditTopic::Settings,
+        level: AUDIT_LEVEL,
+        additions: &[
+            ("settings/connections", TERMS_LEVEL),
+            ("settings/token_url", TERMS_LEVEL),
+            ("scenes=aftersale.requested", TERMS_LEVEL),
+        ],
+        personal_data: None,
+    };
+    const SECRETS: &'static [&'static str] = &["encrypted_keys"];
+    const ENCRYPTED: &'static [&'static str] = &["/encrypted_keys"];
+    const LIMIT: Option<ListLimit> = Some(ListLimit::of_all("the number of channels", Self::CHANNELS_MAX));
+    type Action = ChannelAction;
+
+    fn perform(self, action: ChannelAction) -> Result<(Self, &'static str), CodedRefusal> {
+        let ChannelAction::Resume { lineage } = action;
+        Ok((Self { lineage, ..self }, "resumed"))
+    }
+
+    /// An active channel that reaches buyers claims the name of its medium.
+    fn code(&self) -> Option<&str> {
+        (self.status == ChannelStatus::Active && Self::reaches(self.medium, Audience::Buyer))
+            .then(|| self.medium.as_str())
+    }
+}

@@ -1,0 +1,65 @@
+//! The kinds of documents that this crate or several subjects need, and no crate below the API.
+
+mod alert_routing;
+mod backup_change;
+mod books_check;
+mod channel;
+mod export;
+mod keyring;
+mod notification;
+mod parked_delivery;
+mod recipient;
+mod redirect;
+mod restock_request;
+mod sales_drop;
+mod scene;
+mod sink;
+mod sku_cost;
+mod sms_challenge;
+mod template;
+mod template_text;
+mod webhook;
+
+use agora_domain::document::DocumentRules;
+
+pub use self::{
+    alert_routing::{AlertLevel, AlertRoute, AlertRouting, PagerDutyRoute},
+    backup_change::BackupChange,
+    books_check::{BooksCheck, BooksOutcome, BooksStatus},
+    channel::{ChannelAction, ChannelStatus, NotificationChannel},
+    export::Export,
+    keyring::{KeyStage, KeyringKey, KeyringState, SecretCipher},
+    notification::{Addressee, Notification, NotificationAction, NotificationStatus, OpsProblem},
+    parked_delivery::{ParkedDelivery, ParkedStatus, WaitingEvent},
+    recipient::{MessageRecipient, RecipientAction},
+    redirect::{FIXED_PAGES, REDIRECT_HOPS_MAX, Redirect},
+    restock_request::{RestockAction, RestockRequest, RestockStatus},
+    sales_drop::{DropEnd, DropMetric, SalesDrop},
+    scene::{Audience, Scene},
+    sink::{Sink, SinkAction},
+    sku_cost::SkuCost,
+    sms_challenge::{SmsChallenge, SmsChallengeAction},
+    template::NotificationTemplate,
+    template_text::{LINK_VARIABLE, TemplateText, has_link_variable, scene_variables},
+    webhook::{WEBHOOKS_MAX, Webhook, WebhookAction, WebhookChange, WebhookFault, WebhookReplay, WebhookStatus},
+};
+
+pub(crate) static KINDS: &[DocumentRules] = &[
+    DocumentRules::of::<BooksCheck>(),
+    DocumentRules::of::<Export>(),
+    DocumentRules::of::<BackupChange>(),
+    DocumentRules::of::<Redirect>(),
+    DocumentRules::of::<Webhook>(),
+    DocumentRules::of::<ParkedDelivery>(),
+    DocumentRules::of::<Sink>(),
+    DocumentRules::of::<Notification>(),
+    DocumentRules::of::<NotificationChannel>(),
+    DocumentRules::of::<NotificationTemplate>(),
+    DocumentRules::of::<MessageRecipient>(),
+    DocumentRules::of::<RestockRequest>(),
+    DocumentRules::of::<SmsChallenge>(),
+    DocumentRules::of::<SalesDrop>(),
+    DocumentRules::of::<SkuCost>(),
+    DocumentRules::of::<KeyringState>(),
+    DocumentRules::of::<AlertRouting>(),
+];

@@ -1,0 +1,216 @@
+//! The occasions on which the shop sends a message.
+
+use agora_domain::document::{AUDIT_LEVEL, TERMS_LEVEL};
+use serde::{Deserialize, Serialize};
+
+/// Who receives the messages of a scene.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Audience {
+    /// A guest or a customer, who may be an agent.
+    Buyer,
+    Staff,
+    /// The owner of an e-mail address. Such a message concerns access to an account or an order, so it
+    /// is sent only by e-mail, and cannot be turned off.
+    Mailbox,
+    /// The owner of a telephone number. Such a message opens an account, so it is sent only by SMS.
+    /// The settings of sign-in turn it on, not the channel.
+    Phone,
+}
+
+impl Audience {
+    /// Whether its messages give access to an account or an order. No channel can turn those off.
+    pub fn is_about_access(self) -> bool {
+        matches!(self, Self::Mailbox | Self::Phone)
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Scene {
+    #[serde(rename = "order.confirmed")]
+    OrderConfirmed,
+    #[serde(rename = "order.bank_details")]
+    OrderBankDetails,
+    #[serde(rename = "order.reminder")]
+    OrderReminder,
+    #[serde(rename = "order.paid")]
+    OrderPaid,
+    #[serde(rename = "order.shipped")]
+    OrderShipped,
+    #[serde(rename = "order.completed")]
+    OrderCompleted,
+    #[serde(rename = "order.cancelled")]
+    OrderCancelled,
+    #[serde(rename = "refund.succeeded")]
+    RefundSucceeded,
+    #[serde(rename = "aftersale.updated")]
+    AftersaleUpdated,
+    #[serde(rename = "stock.back")]
+    StockBack,
+    #[serde(rename = "commission.credited")]
+    CommissionCredited,
+    #[serde(rename = "balance.corrected")]
+    BalanceCorrected,
+    #[serde(rename = "withdrawal.reviewed")]
+    WithdrawalReviewed,
+    #[serde(rename = "agent.reviewed")]
+    AgentReviewed,
+    #[serde(rename = "order.new")]
+    OrderNew,
+    #[serde(rename = "stock.low")]
+    StockLow,
+    #[serde(rename = "aftersale.requested")]
+    AftersaleRequested,
+    #[serde(rename = "dispute.opened")]
+    DisputeOpened,
+    #[serde(rename = "withdrawal.requested")]
+    WithdrawalRequested,
+    #[serde(rename = "agent.applied")]
+    AgentApplied,
+    #[serde(rename = "ops.alert")]
+    OpsAlert,
+    #[serde(rename = "auth.password_reset")]
+    PasswordReset,
+    #[serde(rename = "auth.invitation")]
+    Invitation,
+    #[serde(rename = "auth.verify_email")]
+    VerifyEmail,
+    #[serde(rename = "auth.change_email")]
+    ChangeEmail,
+    #[serde(rename = "auth.email_changed")]
+    EmailChanged,
+    #[serde(rename = "order.link")]
+    OrderLink,
+    #[serde(rename = "order.payment_link")]
+    PaymentLink,
+    #[serde(rename = "stock.confirm")]
+    StockConfirm,
+    #[serde(rename = "auth.code")]
+    SignInCode,
+}
+
+impl Scene {
+    pub const ALL: [Self; 30] = [
+        Self::OrderConfirmed,
+        Self::OrderBankDetails,
+        Self::OrderReminder,
+        Self::OrderPaid,
+        Self::OrderShipped,
+        Self::OrderCompleted,
+        Self::OrderCancelled,
+        Self::RefundSucceeded,
+        Self::AftersaleUpdated,
+        Self::StockBack,
+        Self::CommissionCredited,
+        Self::BalanceCorrected,
+        Self::WithdrawalReviewed,
+        Self::AgentReviewed,
+        Self::OrderNew,
+        Self::StockLow,
+        Self::AftersaleRequested,
+        Self::DisputeOpened,
+        Self::WithdrawalRequested,
+        Self::AgentApplied,
+        Self::OpsAlert,
+        Self::PasswordReset,
+        Self::Invitation,
+        Self::VerifyEmail,
+        Self::ChangeEmail,
+        Self::EmailChanged,
+        Self::OrderLink,
+        Self::PaymentLink,
+        Self::StockConfirm,
+        Self::SignInCode,
+    ];
+
+    /// Returns the name that the API uses.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::OrderConfirmed => "order.confirmed",
+            Self::OrderBankDetails => "order.bank_details",
+            Self::OrderReminder => "order.reminder",
+            Self::OrderPaid => "order.paid",
+            Self::OrderShipped => "order.shipped",
+            Self::OrderCompleted => "order.completed",
+            Self::OrderCancelled => "order.cancelled",
+            Self::RefundSucceeded => "refund.succeeded",
+            Self::AftersaleUpdated => "aftersale.updated",
+            Self::StockBack => "stock.back",
+            Self::CommissionCredited => "commission.credited",
+            Self::BalanceCorrected => "balance.corrected",
+            Self::WithdrawalReviewed => "withdrawal.reviewed",
+            Self::AgentReviewed => "agent.reviewed",
+            Self::OrderNew => "order.new",
+            Self::StockLow => "stock.low",
+            Self::AftersaleRequested => "aftersale.requested",
+            Self::DisputeOpened => "dispute.opened",
+            Self::WithdrawalRequested => "withdrawal.requested",
+            Self::AgentApplied => "agent.applied",
+            Self::OpsAlert => "ops.alert",
+            Self::PasswordReset => "auth.password_reset",
+            Self::Invitation => "auth.invitation",
+            Self::VerifyEmail => "auth.verify_email",
+            Self::ChangeEmail => "auth.change_email",
+            Self::EmailChanged => "auth.email_changed",
+            Self::OrderLink => "order.link",
+            Self::PaymentLink => "order.payment_link",
+            Self::StockConfirm => "stock.confirm",
+            Self::SignInCode => "auth.code",
+        }
+    }
+
+    pub fn find(name: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|scene| scene.as_str() == name)
+    }
+
+    /// Returns the feature level from which messages, channels and templates can have it.
+    pub fn level(self) -> u32 {
+        if matches!(self, Self::AftersaleRequested | Self::StockConfirm) { TERMS_LEVEL } else { AUDIT_LEVEL }
+    }
+
+    pub fn is_about_agents(self) -> bool {
+        matches!(
+            self,
+            Self::CommissionCredited
+                | Self::BalanceCorrected
+                | Self::WithdrawalReviewed
+                | Self::AgentReviewed
+                | Self::WithdrawalRequested
+                | Self::AgentApplied
+        )
+    }
+
+    pub fn audience(self) -> Audience {
+        match self {
+            Self::OrderConfirmed
+            | Self::OrderBankDetails
+            | Self::OrderReminder
+            | Self::OrderPaid
+            | Self::OrderShipped
+            | Self::OrderCompleted
+            | Self::OrderCancelled
+            | Self::RefundSucceeded
+            | Self::AftersaleUpdated
+            | Self::StockBack
+            | Self::CommissionCredited
+            | Self::BalanceCorrected
+            | Self::WithdrawalReviewed
+            | Self::AgentReviewed => Audience::Buyer,
+            Self::OrderNew
+            | Self::StockLow
+            | Self::AftersaleRequested
+            | Self::DisputeOpened
+            | Self::WithdrawalRequested
+            | Self::AgentApplied
+            | Self::OpsAlert => Audience::Staff,
+            Self::PasswordReset
+            | Self::Invitation
+            | Self::VerifyEmail
+            | Self::ChangeEmail
+            | Self::EmailChanged
+            | Self::OrderLink
+            | Self::PaymentLink
+            | Self::StockConfirm => Audience::Mailbox,
+            Self::SignInCode => Audience::Phone,
+        }
+    }
+}

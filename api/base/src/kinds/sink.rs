@@ -1,0 +1,193 @@
+//! A broker or a bucket to which events are sent in batches.
+//!
+//! Deliveries do not change this document. Their position is a [`agora_domain::feed_cursor::FeedCursor`].
+
+use agora_domain::{
+    bucket::{BucketTarget, check_word},
+    command::NAME_CHARS_MAX,
+    document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListKey, ListLimit},
+    people::{AuditTopic, Permission},
+    pricing::{CheckedRule, RuleCheck, RuleFault},
+    time::Timestamp,
+    webhooks::{KafkaAuth, KafkaTarget, NatsAuth, NatsTarget, host_and_port},
+};
+use serde::{Deserialize, Serialize};
+
+use super::webhook::{WebhookFault, WebhookStatus};
+
+/// Exactly one of `nats`, `kafka` and `s3` is present. The fields after `from_index` are set by the shop.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Sink {
+    pub name: String,
+    /// Event types and patterns, as they were given.
+    pub types: Vec<String>,
+    pub status: WebhookStatus,
+    pub nats: Option<NatsTarget>,
+    pub kafka: Option<KafkaTarget>,
+    pub s3: Option<BucketTarget>,
+    /// Minimum interval between objects in a bucket, unless they are full.
+    pub batch_seconds: u64,
+    /// The password, token or secret key, encrypted with the secret of the nodes.
+    pub secret: Option<String>,
+    /// It receives only the events that a client with these permissions may read.
+    #[serde(default)]
+    pub permissions: Vec<Permission>,
+    /// The first log index whose events are sent.
+    #[serde(default)]
+    pub from_index: u64,
+    /// The id of the member of staff or of the key that answers for the target, or `shop`.
+    #[serde(default)]
+    pub managed_by: String,
+    /// The history in which it may send, as 32 hex digits.
+    #[serde(default)]
+    pub lineage: String,
+    /// Whether the target has yet to learn that the history has changed.
+    #[serde(default)]
+    pub announces_restore: bool,
+    pub disabled_reason: Option<WebhookFault>,
+    pub failing_since: Option<Timestamp>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum SinkAction {
+    Resume { lineage: String, by: String },
+    FinishAnnouncement,
+    Fail { since: Timestamp },
+    Recover,
+    Disable(WebhookFault),
+}
+
+impl Sink {
+    /// Maximum number of sinks in a shop. The leader reads the feed for each.
+    pub const SINKS_MAX: usize = 20;
+    pub const SERVERS_MAX: usize = 10;
+
+    /// Whether the secret goes to the same servers in the same way.
+    pub fn has_servers_of(&self, other: &Self) -> bool {
+        let servers = |sink: &Self| {
+            (
+                sink.nats.as_ref().map(|nats| (nats.servers.clone(), nats.tls, nats.auth)),
+                sink.kafka.as_ref().map(|kafka| (kafka.servers.clone(), kafka.tls, kafka.auth)),
+                sink.s3.as_ref().map(|s3| s3.endpoint.clone()),
+            )
+        };
+        servers(self) == servers(other)
+    }
+
+    /// Returns `self` with the fields that the shop has set in `before`. The client `by` manages the sink
+    /// if it has changed the target.
+    pub fn following(self, before: Self, by: String) -> Self {
+        let is_moved = (&self.nats, &self.kafka, &self.s3) != (&before.nats, &before.kafka, &before.s3);
+        Self {
+            managed_by: if is_moved { by } else { before.managed_by },
+            failing_since: before.failing_since.filter(|_| self.status == before.status),
+            lineage: before.lineage,
+            announces_restore: before.announces_restore,
+            disabled_reason: before.disabled_reason,
+            ..self
+        }
+    }
+}
+
+fn check_broker(check: &mut RuleCheck, at: &str, servers: &[String], username: Option<&str>, needs_username: bool) {
+    if !(1..=Sink::SERVERS_MAX).contains(&servers.len()) {
+        let message = format!("must have 1 to {} items", Sink::SERVERS_MAX);
+        check.add(format_args!("{at}/servers"), "WRONG_LENGTH", message);
+    }
+    for (row, server) in servers.iter().enumerate() {
+        let message = "must be a host and a port, such as broker.example.com:9092";
+        check.require(host_and_port(server).is_some(), format_args!("{at}/servers/{row}"), message);
+    }
+    match username {
+        Some(username) => check.line(format_args!("{at}/username"), username, NAME_CHARS_MAX),
+        None if needs_username => check.add(format_args!("{at}/username"), "REQUIRED", "is required"),
+        None => {}
+    }
+}
+
+impl CheckedRule for Sink {
+    fn faults(&self) -> Vec<RuleFault> {
+        let mut check = RuleCheck::default();
+        check.line("/name", &self.name, NAME_CHARS_MAX);
+        let targets = [self.nats.is_some(), self.kafka.is_some(), self.s3.is_some()];
+        let has_one = targets.into_iter().filter(|is_given| *is_given).count() == 1;
+        check.require(has_one, "", "must have exactly one of nats, kafka and s3");
+        let mut needs_secret = self.s3.is_some();
+        if let Some(nats) = &self.nats {
+            check_broker(&mut check, "/nats", &nats.servers, nats.username.as_deref(), nats.auth == NatsAuth::Password);
+            // An empty token is invalid, and `$` begins the subjects of the server itself.
+            for token in nats.subject_prefix.splitn(4, '.') {
+                check_word(&mut check, "/nats/subject_prefix", token, "-_");
+            }
+            needs_secret |= nats.auth != NatsAuth::None;
+        }
+        if let Some(kafka) = &self.kafka {
+            let signs_in = kafka.auth != KafkaAuth::None;
+            check_broker(&mut check, "/kafka", &kafka.servers, kafka.username.as_deref(), signs_in);
+            check_word(&mut check, "/kafka/topic", &kafka.topic, "-._");
+            needs_secret |= signs_in;
+        }
+        if let Some(s3) = &self.s3 {
+            s3.check("/s3", &mut check);
+        }
+        if needs_secret && self.secret.is_none() {
+            check.add("/secret", "REQUIRED", "is required");
+        }
+        check.0
+    }
+}
+
+impl DocumentBody for Sink {
+    const KIND: DocumentKind = DocumentKind {
+        number: 93,
+        name: "sink",
+        id_prefix: "snk_",
+        event_prefix: "shop.sink",
+        event_verbs: &["created", "changed", "resumed", "failing", "recovered", "disabled", "deleted"],
+        read_permission: Permission::WebhooksRead,
+        audit_topic: AuditTopic::Access,
+        level: AUDIT_LEVEL,
+        additions: &[],
+        personal_data: None,
+    };
+    const IS_BOOKKEEPING: bool = true;
+    const SECRETS: &'static [&'static str] = &["secret"];
+    const ENCRYPTED: &'static [&'static str] = &["/secret"];
+    const LIMIT: Option<ListLimit> = Some(ListLimit::of_all("the number of sinks", Self::SINKS_MAX));
+    type Action = SinkAction;
+
+    fn perform(mut self, action: SinkAction) -> Result<(Self, &'static str), CodedRefusal> {
+        let verb = match action {
+            SinkAction::Resume { lineage, by } => {
+                self.announces_restore |= lineage != self.lineage;
+                (self.lineage, self.managed_by) = (lineage, by);
+                self.failing_since = self.failing_since.filter(|_| self.status == WebhookStatus::Active);
+                (self.status, self.disabled_reason) = (WebhookStatus::Active, None);
+                "resumed"
+            }
+            SinkAction::FinishAnnouncement => {
+                self.announces_restore = false;
+                "changed"
+            }
+            SinkAction::Fail { since } => {
+                self.failing_since = Some(since);
+                "failing"
+            }
+            SinkAction::Recover => {
+                self.failing_since = None;
+                "recovered"
+            }
+            SinkAction::Disable(fault) => {
+                (self.status, self.disabled_reason) = (WebhookStatus::Disabled, Some(fault));
+                "disabled"
+            }
+        };
+        Ok((self, verb))
+    }
+
+    fn list_keys(&self) -> Vec<ListKey> {
+        vec![ListKey::ALL]
+    }
+}

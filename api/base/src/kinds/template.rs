@@ -1,0 +1,189 @@
+//! A shop's own text for one scene, medium and language. It replaces the default text.
+//!
+//! Invariant: no template can remove the link from an e-mail, or make a link part of another address.
+
+use std::collections::BTreeMap;
+
+use agora_domain::{
+    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction, TERMS_LEVEL},
+    messages::Medium,
+    people::{AuditTopic, Permission},
+    pricing::{CheckedRule, RuleCheck, RuleFault},
+    shop::ShopLanguage,
+};
+use serde::{Deserialize, Serialize};
+
+use super::{
+    scene::{Audience, Scene},
+    template_text::{LINK_VARIABLE, TemplateText, has_link_variable, scene_variables},
+};
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct NotificationTemplate {
+    /// See [`Self::code_of`].
+    pub code: String,
+    pub scene: Scene,
+    pub medium: Medium,
+    pub language: ShopLanguage,
+    pub subject: String,
+    pub body: String,
+    /// The template that Aliyun or WeChat has approved.
+    pub provider_template_id: Option<String>,
+    /// A template for each field of the provider's template.
+    pub parameters: BTreeMap<String, String>,
+}
+
+impl NotificationTemplate {
+    /// Maximum length of the subject, of a parameter and of the provider's id, in characters.
+    pub const LINE_CHARS_MAX: usize = 200;
+    /// Maximum length of the body, in characters.
+    pub const BODY_CHARS_MAX: usize = 4_000;
+    /// Maximum number of parameters.
+    pub const PARAMETERS_MAX: usize = 20;
+    /// Maximum length of the name of a parameter, in bytes.
+    const NAME_BYTES_MAX: usize = 40;
+
+    /// Returns a template without texts.
+    pub fn empty(scene: Scene, medium: Medium, language: ShopLanguage) -> Self {
+        Self {
+            code: Self::code_of(scene, medium, language),
+            scene,
+            medium,
+            language,
+            subject: String::new(),
+            body: String::new(),
+            provider_template_id: None,
+            parameters: BTreeMap::new(),
+        }
+    }
+
+    pub fn code_of(scene: Scene, medium: Medium, language: ShopLanguage) -> String {
+        format!("{}/{}/{}", scene.as_str(), medium.as_str(), language.tag())
+    }
+
+    /// Returns the media for which a scene has templates.
+    pub fn media_of(scene: Scene) -> &'static [Medium] {
+        match scene.audience() {
+            Audience::Buyer => &[Medium::Email, Medium::Sms, Medium::Wechat, Medium::Inbox],
+            Audience::Staff => {
+                &[Medium::Email, Medium::Sms, Medium::Dingtalk, Medium::Wecom, Medium::Slack, Medium::Inbox]
+            }
+            Audience::Mailbox => &[Medium::Email],
+            Audience::Phone => &[Medium::Sms],
+        }
+    }
+
+    pub fn has_subject(medium: Medium) -> bool {
+        !matches!(medium, Medium::Sms | Medium::Wechat)
+    }
+
+    fn check_text(&self, check: &mut RuleCheck, at: &str, text: &str, is_body: bool) {
+        let chars_max = if is_body { Self::BODY_CHARS_MAX } else { Self::LINE_CHARS_MAX };
+        let chars = text.chars().count();
+        if chars > chars_max {
+            check.add(at, "WRONG_LENGTH", format_args!("must have at most {chars_max} characters, has {chars}"));
+            return;
+        }
+        let is_plain = text.chars().all(|sign| !sign.is_control() || (is_body && matches!(sign, '\n' | '\t')));
+        check.require(is_plain, at, if is_body { "must have no control characters" } else { "must be one line" });
+        let has_address = text.contains("://") || text.to_ascii_lowercase().contains("www.");
+        if self.scene.audience() == Audience::Mailbox {
+            check.require(!has_address, at, "must have no web address, because it could be mistaken for the button");
+        } else if self.scene.audience() == Audience::Phone {
+            // A telephone also makes a link of a bare domain.
+            let continues_host = |rest: &str| rest.starts_with(|next: char| next.is_alphabetic() || next == '{');
+            let is_safe = !has_address && !text.split('.').skip(1).any(continues_host);
+            check.require(is_safe, at, "must have no web address, because it could receive the code");
+        }
+        let mut known = scene_variables(self.scene);
+        known.extend((is_body && has_link_variable(self.scene, self.medium)).then_some(LINK_VARIABLE));
+        let list = known.join(", ");
+        let Some(parsed) = TemplateText::parse(text) else {
+            check.add(at, "INVALID", format_args!("has unclosed braces: write {{{{variable}}}} with one of {list}"));
+            return;
+        };
+        if let Some((name, _)) = parsed.variables.iter().find(|(name, _)| !known.contains(name)) {
+            let is_button = *name == LINK_VARIABLE && self.medium == Medium::Email;
+            let advice = if is_button { "; each e-mail has its link as a button" } else { "" };
+            check.add(at, "INVALID", format_args!("has the unknown variable {name}: use one of {list}{advice}"));
+        } else {
+            check.require(parsed.keeps_link_apart(), at, "must have a space or a line break on each side of {{link}}");
+        }
+    }
+
+    fn check_provider(&self, check: &mut RuleCheck) {
+        let (at, count) = ("/provider_template_id", self.parameters.len());
+        if let Some(id) = &self.provider_template_id {
+            check.line(at, id, Self::LINE_CHARS_MAX);
+            check.require(matches!(self.medium, Medium::Sms | Medium::Wechat), at, "is only for SMS and WECHAT");
+        } else if self.medium == Medium::Wechat || count > 0 {
+            check.add(at, "REQUIRED", "is required for WECHAT, and with parameters");
+        }
+        if count > Self::PARAMETERS_MAX {
+            let message = format!("must have at most {}, has {count}", Self::PARAMETERS_MAX);
+            check.add("/parameters", "TOO_MANY", message);
+        } else if count == 0 && self.medium == Medium::Wechat {
+            check.add("/parameters", "REQUIRED", "must have the fields of WeChat's template, such as thing1");
+        }
+        for (name, text) in self.parameters.iter().take(Self::PARAMETERS_MAX) {
+            let is_word = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
+            if is_word && (1..=Self::NAME_BYTES_MAX).contains(&name.len()) {
+                self.check_text(check, &format!("/parameters/{name}"), text, false);
+            } else {
+                let message = format!("must have names of 1 to {} letters, digits and _", Self::NAME_BYTES_MAX);
+                check.add("/parameters", "INVALID", message);
+            }
+        }
+    }
+}
+
+impl CheckedRule for NotificationTemplate {
+    fn faults(&self) -> Vec<RuleFault> {
+        let mut check = RuleCheck::default();
+        let media = Self::media_of(self.scene);
+        let names = media.iter().map(|medium| medium.as_str()).collect::<Vec<_>>().join(", ");
+        check.require(media.contains(&self.medium), "/medium", format_args!("must be one of {names} for this scene"));
+        let texts = [
+            ("/subject", &self.subject, Self::has_subject(self.medium), false),
+            ("/body", &self.body, self.medium != Medium::Wechat, true),
+        ];
+        for (at, text, is_used, is_body) in texts {
+            if is_used && text.trim().is_empty() {
+                check.add(at, "REQUIRED", "must not be empty");
+            }
+            check.require(is_used || text.is_empty(), at, format_args!("is not used by {}", self.medium.as_str()));
+            self.check_text(&mut check, at, text, is_body);
+        }
+        if self.scene == Scene::SignInCode {
+            let has_code = |text: &String| {
+                TemplateText::parse(text).is_some_and(|text| text.variables.iter().any(|(name, _)| *name == "code"))
+            };
+            check.require(has_code(&self.body), "/body", "must contain {{code}}");
+            let is_sent = self.provider_template_id.is_none() || self.parameters.values().any(has_code);
+            check.require(is_sent, "/parameters", "must contain {{code}}");
+        }
+        self.check_provider(&mut check);
+        check.0
+    }
+}
+
+impl DocumentBody for NotificationTemplate {
+    const KIND: DocumentKind = DocumentKind {
+        number: 56,
+        name: "notification_template",
+        id_prefix: "ntp_",
+        event_prefix: "notifications.template",
+        event_verbs: &["created", "changed", "deleted"],
+        read_permission: Permission::NotificationsRead,
+        audit_topic: AuditTopic::Settings,
+        level: AUDIT_LEVEL,
+        additions: &[("scene=stock.confirm", TERMS_LEVEL), ("scene=aftersale.requested", TERMS_LEVEL)],
+        personal_data: None,
+    };
+    type Action = NoAction;
+
+    fn code(&self) -> Option<&str> {
+        Some(&self.code)
+    }
+}

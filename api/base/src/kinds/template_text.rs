@@ -1,0 +1,112 @@
+//! The syntax of templates, and the variables of each scene. `{{name}}` is the only construct.
+
+use agora_domain::messages::Medium;
+
+use super::scene::Scene;
+
+/// The variable for the main link, which can contain a token.
+pub const LINK_VARIABLE: &str = "link";
+
+/// A text that is split at its variables.
+#[derive(Debug, PartialEq, Eq)]
+pub struct TemplateText<'a> {
+    /// The text before the first variable.
+    pub start: &'a str,
+    /// The name of each variable, and the text that follows it.
+    pub variables: Vec<(&'a str, &'a str)>,
+}
+
+impl<'a> TemplateText<'a> {
+    /// Returns `None` if a pair of braces has no counterpart.
+    pub fn parse(text: &'a str) -> Option<Self> {
+        let mut parts = text.split("{{");
+        let start = parts.next().filter(|start| !start.contains("}}"))?;
+        let split = |part: &'a str| {
+            let (name, after) = part.split_once("}}").filter(|(_, after)| !after.contains("}}"))?;
+            Some((name.trim_matches(' '), after))
+        };
+        Some(Self { start, variables: parts.map(split).collect::<Option<_>>()? })
+    }
+
+    /// Whether the link is a word of its own wherever it occurs. Otherwise its token could become
+    /// part of another address.
+    pub fn keeps_link_apart(&self) -> bool {
+        let mut is_after_gap = self.start.is_empty() || self.start.ends_with([' ', '\n']);
+        for (at, (name, after)) in self.variables.iter().enumerate() {
+            let is_before_gap = after.starts_with([' ', '\n']) || (after.is_empty() && at + 1 == self.variables.len());
+            if *name == LINK_VARIABLE && !(is_after_gap && is_before_gap) {
+                return false;
+            }
+            is_after_gap = after.ends_with([' ', '\n']);
+        }
+        true
+    }
+}
+
+/// Returns the variables of a scene, without [`LINK_VARIABLE`].
+pub fn scene_variables(scene: Scene) -> Vec<&'static str> {
+    let (has_order, own): (bool, &[&'static str]) = match scene {
+        Scene::OrderConfirmed | Scene::OrderCompleted | Scene::OrderNew => (true, &["name"]),
+        Scene::OrderBankDetails | Scene::OrderReminder => {
+            (true, &["name", "amount", "deadline", "bank_details", "reference"])
+        }
+        Scene::OrderPaid => (true, &["name", "amount"]),
+        Scene::OrderShipped => (true, &["name", "carrier", "tracking_no"]),
+        Scene::OrderCancelled => (true, &["name", "note"]),
+        Scene::RefundSucceeded => (true, &["name", "amount", "note"]),
+        Scene::AftersaleUpdated => (true, &["name", "case_no", "status", "deadline", "note"]),
+        Scene::AftersaleRequested => (true, &["name", "case_no", "product", "deadline"]),
+        Scene::DisputeOpened => (true, &["name", "amount", "deadline", "note"]),
+        Scene::OrderLink => (true, &["name"]),
+        Scene::PaymentLink => (true, &["name", "amount", "deadline"]),
+        Scene::StockConfirm => (false, &[]),
+        Scene::SignInCode => (false, &["code"]),
+        Scene::StockBack => (false, &["name", "product"]),
+        Scene::CommissionCredited => (false, &["name", "amount", "balance"]),
+        Scene::BalanceCorrected => (false, &["name", "amount", "balance", "owed", "note"]),
+        Scene::WithdrawalReviewed => (false, &["name", "amount", "payout", "status", "progress", "outcome", "note"]),
+        Scene::AgentReviewed => (false, &["name", "status", "outcome", "note"]),
+        Scene::WithdrawalRequested => (false, &["name", "amount"]),
+        Scene::AgentApplied => (false, &["name"]),
+        Scene::StockLow => (false, &["product", "sku", "available"]),
+        Scene::OpsAlert => (false, &["title", "note"]),
+        Scene::PasswordReset | Scene::Invitation | Scene::VerifyEmail | Scene::ChangeEmail | Scene::EmailChanged => {
+            (false, &["name", "email"])
+        }
+    };
+    let of_order = ["order_no", "order_date", "order_total", "items"].into_iter().filter(|_| has_order);
+    std::iter::once("shop_name").chain(own.iter().copied()).chain(of_order).collect()
+}
+
+/// Whether the body of a template places the link. The other media have it outside the template.
+pub fn has_link_variable(scene: Scene, medium: Medium) -> bool {
+    match medium {
+        Medium::Sms | Medium::Dingtalk | Medium::Wecom | Medium::Slack => scene != Scene::SignInCode,
+        Medium::Email | Medium::Wechat | Medium::Inbox => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn braces_come_in_pairs() {
+        let parsed = TemplateText::parse("a {x} {{ b }}{{c}}!").unwrap();
+        assert_eq!(parsed, TemplateText { start: "a {x} ", variables: vec![("b", ""), ("c", "!")] });
+        for text in ["{{a", "{{a}", "a}}", "{{a}} b}}", "{{a {{b}}"] {
+            assert_eq!(TemplateText::parse(text), None, "{text}");
+        }
+    }
+
+    #[test]
+    fn the_link_is_never_part_of_a_word() {
+        let is_apart = |text: &str| TemplateText::parse(text).unwrap().keeps_link_apart();
+        for text in ["{{link}}", "See {{link}} now", "{{name}}\n{{link}}\n", "{{name}}!"] {
+            assert!(is_apart(text), "{text}");
+        }
+        for text in ["https://a.example/?{{link}}", " {{name}}{{link}}", "{{link}}{{name}}", "{{link}}@a.example"] {
+            assert!(!is_apart(text), "{text}");
+        }
+    }
+}

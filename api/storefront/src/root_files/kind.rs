@@ -1,0 +1,64 @@
+//! Small texts at the root of the shop's domain, by which services such as WeChat verify its owner.
+
+use std::collections::BTreeSet;
+
+use agora_api_base::kinds::FIXED_PAGES;
+use agora_domain::{
+    document::{DocumentBody, DocumentKind, NoAction, TERMS_LEVEL},
+    pricing::{CheckedRule, RuleCheck, RuleFault},
+};
+use serde::{Deserialize, Serialize};
+
+/// Maximum size of one file, in bytes.
+const TEXT_BYTES_MAX: usize = 2_000;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct RootFiles {
+    pub files: Vec<RootFile>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct RootFile {
+    pub name: String,
+    pub text: String,
+}
+
+impl RootFiles {
+    pub const FILES_MAX: usize = 20;
+
+    /// Whether a file can have this name. No page of the shop has such a name.
+    pub fn is_name(name: &str) -> bool {
+        let Some((stem, "txt" | "html" | "xml")) = name.split_once('.') else { return false };
+        let is_plain = stem.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_'));
+        let is_taken = FIXED_PAGES.iter().any(|page| page.strip_prefix('/') == Some(name));
+        !stem.is_empty() && is_plain && !is_taken
+    }
+}
+
+impl CheckedRule for RootFiles {
+    fn faults(&self) -> Vec<RuleFault> {
+        let mut check = RuleCheck::default();
+        let mut names = BTreeSet::new();
+        for (row, file) in check.list("/files", &self.files, Self::FILES_MAX) {
+            let at = format!("/files/{row}/name");
+            check.label(&at, &file.name);
+            check.require(Self::is_name(&file.name), &at, "must be a free file name that ends in .txt, .html or .xml");
+            check.unique(&at, &file.name, &mut names);
+
+            let fits = file.text.len() <= TEXT_BYTES_MAX;
+            check.require(fits, format!("/files/{row}/text"), format!("must have at most {TEXT_BYTES_MAX} bytes"));
+        }
+        check.0
+    }
+}
+
+impl DocumentBody for RootFiles {
+    const KIND: DocumentKind = DocumentKind::settings(130, "root_files", "rtf_", "shop.root_files", TERMS_LEVEL);
+    type Action = NoAction;
+
+    fn initial() -> Option<Self> {
+        Some(Self::default())
+    }
+}

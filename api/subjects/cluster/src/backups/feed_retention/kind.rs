@@ -1,0 +1,27 @@
+//! The time for which events stay on the nodes before they move to the backup store.
+
+use agora_domain::{
+    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction},
+    people::Permission,
+    time::TimeSpan,
+};
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct FeedRetention {
+    /// `None` moves nothing.
+    pub keep: Option<TimeSpan>,
+}
+
+impl DocumentBody for FeedRetention {
+    const KIND: DocumentKind = DocumentKind {
+        read_permission: Permission::ClusterRead,
+        ..DocumentKind::settings(141, "feed_retention", "frt_", "shop.feed_retention", AUDIT_LEVEL)
+    };
+    type Action = NoAction;
+
+    fn initial() -> Option<Self> {
+        Some(Self::default())
+    }
+}

@@ -1,0 +1,41 @@
+//! A server at which staff sign in by OIDC.
+
+use agora_domain::{
+    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, ListLimit, NoAction},
+    people::{AuditTopic, Permission, Staff},
+};
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct IdentityProvider {
+    pub name: String,
+    /// Never changes, so that the secret reaches no other server.
+    pub issuer: String,
+    pub client_id: String,
+    pub encrypted_secret: String,
+}
+
+impl IdentityProvider {
+    /// Maximum number of providers of a shop. A member can have an account at each.
+    pub const COUNT_MAX: usize = Staff::IDENTITIES_MAX;
+}
+
+impl DocumentBody for IdentityProvider {
+    const KIND: DocumentKind = DocumentKind {
+        number: 106,
+        name: "identity_provider",
+        id_prefix: "idp_",
+        event_prefix: "people.identity_provider",
+        event_verbs: &["created", "changed", "deleted"],
+        read_permission: Permission::StaffRead,
+        audit_topic: AuditTopic::Access,
+        level: AUDIT_LEVEL,
+        additions: &[],
+        personal_data: None,
+    };
+    const SECRETS: &'static [&'static str] = &["encrypted_secret"];
+    const ENCRYPTED: &'static [&'static str] = &["/encrypted_secret"];
+    const LIMIT: Option<ListLimit> = Some(ListLimit::of_all("the number of identity providers", Self::COUNT_MAX));
+    type Action = NoAction;
+}
