@@ -46,7 +46,6 @@ mod events;
 mod identities;
 mod latest_movements;
 mod ledger;
-mod losses;
 mod order_movements;
 mod order_numbers;
 mod other_account;
@@ -62,8 +61,6 @@ mod shared;
 mod shipping_manifest;
 mod translations;
 mod unbilled_parcels;
-mod underpriced;
-mod waived_shipping;
 mod wechat_allowance;
 mod worth;
 
@@ -77,12 +74,10 @@ pub use books::BooksScan;
 pub use entities::StoredEntity;
 pub use events::{EventLookup, FoundEvents};
 pub use ledger::PlacedPosting;
-pub use losses::LOSS_ORDERS_MAX;
 pub(crate) use other_account::OtherAccount;
 pub use past::{PastError, PastStock, ShopPast};
 pub(crate) use reservations::{HeldReservation, ReservationsInUse};
 pub(crate) use unbilled_parcels::ParcelMove;
-pub use underpriced::UnderpricedLine;
 pub use worth::{CurrencySums, SaleWorth, UnvaluedGoods};
 
 /// Maximum page size.

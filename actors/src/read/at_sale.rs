@@ -12,7 +12,7 @@ use agora_apply::{
     schema,
 };
 use agora_domain::{
-    Order, SkuId, Uid,
+    Money, Order, SkuId, Uid,
     catalogue::{Category, Product},
     document::DocumentBody,
     id::PrefixedId,
@@ -24,10 +24,13 @@ use agora_storage::{Keyspace, Result};
 use super::{ReadView, SCAN_MAX};
 use crate::{quote::Supply, rules::ShopRules};
 
+/// Maximum number of changes of a SKU that are read to find an earlier price.
+const SKU_CHANGES_MAX: usize = 1_000;
+
 impl ReadView {
     /// Returns the promotions, price lists and shipping fees of an order's bill as they were then, and no
     /// other rules. A bill names a list only by its code, so one that got another is missing.
-    pub(crate) fn rules_at_sale(&self, order: &Order, present: &RuleSet) -> Result<RuleSet> {
+    pub fn rules_at_sale(&self, order: &Order, present: &RuleSet) -> Result<RuleSet> {
         let mut then = RuleSet::new(present.currency, present.rounding);
         let Some(bill) = order.bill() else { return Ok(then) };
         let dates = order.terms_dates();
@@ -158,5 +161,22 @@ impl ReadView {
         let Some(before) = next.transpose()? else { return Ok(false) };
         let Before::WrittenAt(written) = before else { return Ok(true) };
         Ok(written > self.archived_through()? || kept::content(&self.view, id, written)?.is_some())
+    }
+
+    /// Returns the price that a SKU had after the entry `index`, or the present one if the audit trail
+    /// shows no later change.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn price_as_of(&self, sku: SkuId, index: u64) -> Result<Option<Money>> {
+        let list = AuditList::Object(sku.0);
+        let (from, to) = (list.key(index + 1, 0), list.key(u64::MAX, 0));
+        let later = self.view.scan(Keyspace::Index, Bound::Included(&from), Bound::Included(&to), false);
+        for row in later.take(SKU_CHANGES_MAX) {
+            if let Before::Terms(terms) = schema::decode::<Before>(&row?.1)? {
+                return Ok(Some(terms.price));
+            }
+        }
+        Ok(self.sku(sku)?.map(|stored| stored.terms.price))
     }
 }

@@ -40,7 +40,7 @@ impl ReadView {
     }
 
     /// Returns the fee for sending the gifts of such a sale, or 0 if no method charges for it.
-    pub(super) fn gift_parcel_minor(&self, sale: &Order, rules: &RuleSet) -> Result<Option<i64>> {
+    pub fn gift_parcel_minor(&self, sale: &Order, rules: &RuleSet) -> Result<Option<i64>> {
         let mut gifts = Vec::new();
         for line in sale.bill().into_iter().flat_map(|bill| &bill.lines).filter(|line| line.gift) {
             gifts.extend(self.stored_article(line.sku)?.map(|article| (article, line.quantity)));
@@ -86,6 +86,35 @@ impl ReadView {
     fn is_sold_without_parcel(&self, sale: &Order) -> Result<bool> {
         Ok(sale.bill().is_none_or(|bill| bill.shipping.is_none())
             && !has_parcel(&self.purchased_articles(sale, false, |_| 0)?))
+    }
+
+    /// With `weighs_contents`, a bundle weighs at least as much as its components. `omitted` returns the
+    /// units of a line that do not count.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn purchased_articles(
+        &self,
+        order: &Order,
+        weighs_contents: bool,
+        omitted: impl Fn(u32) -> u32,
+    ) -> Result<Vec<(Article, u32)>> {
+        let (bundles, mut lines) = (order.bundles(), Vec::new());
+        for (line_id, line) in (1_u32..).zip(order.lines.iter()) {
+            let is_gift = order.bill().is_some_and(|bill| bill.lines[line_id as usize - 1].gift);
+            let Some(mut article) = self.stored_article(line.sku)?.filter(|_| !is_gift) else { continue };
+            if let Some(policy) = bundles.get(&line.sku).filter(|_| weighs_contents) {
+                let mut contents_g = 0_u32;
+                for component in &policy.bundle {
+                    let unit_g = self.stored_article(component.sku_id)?.map_or(0, |one| one.facts.weight_g);
+                    contents_g = contents_g.saturating_add(unit_g.saturating_mul(component.quantity));
+                }
+                let facts = Arc::make_mut(&mut article.facts);
+                facts.weight_g = facts.weight_g.max(contents_g);
+            }
+            lines.push((article, line.quantity.saturating_sub(omitted(line_id))));
+        }
+        Ok(lines)
     }
 }
 

@@ -16,6 +16,7 @@ mod reports;
 mod sales;
 mod search;
 mod spending;
+mod underpriced;
 mod unvalued;
 mod visits;
 mod warning_list;

@@ -3,9 +3,11 @@
 //! The table of orders names the changed ones, and each request calculates their outcome from the
 //! rows. So the totals are always the sums of all pages.
 
+mod purchases;
+
 use std::{cmp::Reverse, collections::BTreeMap, ops::Range};
 
-use agora_actors::{ReadView, read::LOSS_ORDERS_MAX, spawn_blocking};
+use agora_actors::{ReadView, spawn_blocking};
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
@@ -32,6 +34,7 @@ use agora_views::{ShopTables, orders::first_id_at};
 use serde::Serialize;
 use serde_json::{Value, json};
 
+use self::purchases::LOSS_ORDERS_MAX;
 use crate::{
     period::{self, CALCULATIONS},
     unvalued::{self, UnvaluedGoodsView},
@@ -201,7 +204,7 @@ async fn report(call: Call) -> ApiResult<Reply> {
     let calculation = spawn_blocking(move || -> ApiResult<Reply> {
         let _permit = permit;
         let rules = call.api.shop.rules()?;
-        let (mut losses, has_read_all) = rows.losses(&changed, &(from_ms..to_ms), &rules)?;
+        let (mut losses, has_read_all) = purchases::losses(&rows, &changed, &(from_ms..to_ms), &rules)?;
         losses.sort_unstable_by_key(|loss| Reverse(sort_key(loss)));
         let rest =
             &losses[losses.partition_point(|loss| cursor.is_some_and(|cursor| sort_key(loss) >= cursor.after))..];

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use agora_actors::{OrderFilter, ReadView, read::UnderpricedLine};
+use agora_actors::{OrderFilter, ReadView};
 use agora_api_base::{
     access::auth::Access,
     config::ApiConfig,
@@ -51,6 +51,7 @@ use crate::{
         live::{BestSellerView, FunnelView, SalesFiguresView, SpanSales, TestSalesView},
         today::{self, SalesTodayView},
     },
+    underpriced::{UnderpricedLine, underpriced_orders},
 };
 
 pub fn endpoints() -> Vec<Endpoint> {
@@ -315,7 +316,7 @@ impl SearchedTasks {
 
         let mut debts = rows.agent_debts(None)?;
         debts.dedup_by_key(|debt| debt.agent_id);
-        let found = Self { agents_owing: debts.len(), underpriced: rows.underpriced_orders(api.shop.wall_ms())? };
+        let found = Self { agents_owing: debts.len(), underpriced: underpriced_orders(rows, api.shop.wall_ms())? };
 
         let agents = waiting::<Agent>(rows, ListKey::ALL, true)?.unwrap_or(0);
         let cost = (to_ship + agents).min(Self::ROWS_MAX) * Self::ROW_COST;

@@ -34,6 +34,8 @@ use AmountKind::{
     UsualPrice, Waived, WrittenOff,
 };
 
+use super::waived_shipping::{lost_free_shipping, waived_shipping};
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 enum AmountKind {
@@ -137,12 +139,12 @@ pub fn amounts_of(
                 let may_waive =
                     is_of_staff && (sets_lines(step) || step.sets_address() || has_just_left(&order, event.version));
                 let waived = if may_waive {
-                    rows.waived_shipping(&order, rules)?
+                    waived_shipping(rows, &order, rules)?
                 } else if is_of_case(record) {
                     // A case has the flag `THRESHOLD_LOST`, and its replacement may keep the threshold.
                     None
                 } else {
-                    rows.lost_free_shipping(&order, event.version, rules)?
+                    lost_free_shipping(rows, &order, event.version, rules)?
                 };
                 let mut amounts = of_order(rows, order, event.version, step)?;
                 amounts.extend(waived.map(|fee| (ShippingWaived, fee)));

@@ -7,6 +7,7 @@ mod amounts;
 mod coupons;
 mod differences;
 mod offers;
+mod waived_shipping;
 
 use std::net::IpAddr;
 

@@ -6,10 +6,9 @@
 
 use std::collections::{BTreeMap, btree_map::Entry};
 
+use agora_actors::{OrderFilter, ReadView, read::PAGE_MAX};
 use agora_domain::{Money, Order, OrderId, OrderStatus, SkuId, catalogue::VariantSale, time::DAY_MS};
 use agora_storage::Result;
-
-use super::{OrderFilter, PAGE_MAX, ReadView};
 
 /// Maximum number of pages that are read of each status. They have the oldest orders, which are shipped next.
 const PAGES_MAX: usize = 10;
@@ -77,32 +76,27 @@ impl UsualPrices<'_> {
     }
 }
 
-impl ReadView {
-    /// Returns the first suspect line of each order.
-    ///
-    /// # Errors
-    /// Storage errors.
-    pub fn underpriced_orders(&self, now_ms: i64) -> Result<Vec<UnderpricedLine>> {
-        // Tasks must stay readable while the archive of the feed is not.
-        let earlier_index = self.index_at(now_ms - DAY_MS).or_else(|_| self.archived_through())?;
-        let mut prices = UsualPrices { view: self, earlier_index, known: BTreeMap::new() };
+/// Returns the first suspect line of each order.
+pub fn underpriced_orders(rows: &ReadView, now_ms: i64) -> Result<Vec<UnderpricedLine>> {
+    // Tasks must stay readable while the archive of the feed is not.
+    let earlier_index = rows.index_at(now_ms - DAY_MS).or_else(|_| rows.archived_through())?;
+    let mut prices = UsualPrices { view: rows, earlier_index, known: BTreeMap::new() };
 
-        let mut found = Vec::new();
-        for status in OrderStatus::TO_SHIP {
-            let mut after = None;
-            for _ in 0..PAGES_MAX {
-                let (page, last) =
-                    self.orders(OrderFilter { account: None, status: Some(status) }, after, false, PAGE_MAX)?;
-                // The prices of a replacement are only surcharges.
-                for order in page.items.iter().filter(|order| order.replaces().is_none()) {
-                    found.extend(prices.first_suspect(order)?);
-                }
-                if !page.more {
-                    break;
-                }
-                after = last;
+    let mut found = Vec::new();
+    for status in OrderStatus::TO_SHIP {
+        let mut after = None;
+        for _ in 0..PAGES_MAX {
+            let (page, last) =
+                rows.orders(OrderFilter { account: None, status: Some(status) }, after, false, PAGE_MAX)?;
+            // The prices of a replacement are only surcharges.
+            for order in page.items.iter().filter(|order| order.replaces().is_none()) {
+                found.extend(prices.first_suspect(order)?);
             }
+            if !page.more {
+                break;
+            }
+            after = last;
         }
-        Ok(found)
     }
+    Ok(found)
 }

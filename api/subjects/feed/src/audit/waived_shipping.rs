@@ -1,0 +1,69 @@
+//! The part of a delivery's fee that its order has not charged. The real delivery and the billed one
+//! are both valued by the present rules, so a later change of a fee is no difference between them.
+
+use std::sync::Arc;
+
+use agora_actors::ReadView;
+use agora_domain::{Money, Order, aftersales::has_lost_free_shipping, pricing::RuleSet};
+use agora_storage::Result;
+
+/// Returns the fee for an order's destination and contents, less the fee for those that were
+/// billed. A replacement travels on the fee of the first order. The amount is 0 if no method
+/// charges for the destination, so that the fee is unknown.
+pub fn waived_shipping(rows: &ReadView, order: &Order, rules: &RuleSet) -> Result<Option<Money>> {
+    if rules.shipping_methods.is_empty() {
+        return Ok(None);
+    }
+    let originals = order.replaces().map_or(Ok(Vec::new()), |case| rows.order_with_originals(case.order))?;
+    let sale = originals.last().map_or(order, Arc::as_ref);
+    let currency = sale.total.currency;
+    let home = (rules.trade.country.as_str(), None);
+    let place = order.address().map_or(home, |to| (to.country.as_str(), to.region.as_deref()));
+    let contents = rows.purchased_articles(order, true, |_| 0)?;
+    if !contents.is_empty() && contents.iter().all(|(article, _)| !article.needs_shipping()) {
+        return Ok(rows.gift_parcel_minor(order, rules)?.map(|minor| Money::new(minor, currency)));
+    }
+    let Some((bill, shipping)) = sale.bill().and_then(|bill| Some((bill, bill.shipping.as_ref()?))) else {
+        let minor = rules.delivery_fee_minor(None, &contents, sale.total, place).unwrap_or(0);
+        return Ok(Some(Money::new(minor, currency)));
+    };
+    let billed_place = (bill.country.as_str(), bill.region.as_deref());
+    let goods_minor = bill.lines.iter().filter(|line| !line.gift).map(|line| line.total_minor).sum();
+    // An order that has paid a fee had not reached the amount for free shipping.
+    let goods = Money::new(if shipping.fee_minor == 0 { goods_minor } else { 0 }, currency);
+    let real = rules.delivery_fee_minor(Some(shipping.method), &contents, goods, place);
+    let waived = if shipping.fee_minor == 0 && rules.is_pick_up(shipping.method, billed_place) {
+        real.filter(|minor| *minor > 0 && order.was_shipped() && order.address().is_some())
+    } else if let Some(real) = real {
+        let stated = rows.purchased_articles(sale, false, |_| 0)?;
+        let billed = rules.delivery_fee_minor(Some(shipping.method), &stated, goods, billed_place);
+        Some(real.saturating_sub(billed.unwrap_or(shipping.fee_minor))).filter(|minor| *minor > 0)
+    } else {
+        (place.0 != billed_place.0).then_some(0)
+    };
+    Ok(waived.map(|minor| Money::new(minor, currency)))
+}
+
+/// Returns the fee that the rest of an order would have cost at the sale, if the refund or removal
+/// that has led to `version` has taken it below the threshold of its free shipping.
+pub fn lost_free_shipping(rows: &ReadView, order: &Order, version: u64, present: &RuleSet) -> Result<Option<Money>> {
+    let Some((bill, shipping)) = order.bill().and_then(|bill| Some((bill, bill.shipping.as_ref()?))) else {
+        return Ok(None);
+    };
+    let has_unsold = (1..).zip(order.lines.iter()).any(|(line_id, _)| order.unsold_quantity(line_id) > 0);
+    if !has_unsold || order.status().is_cancelled() {
+        return Ok(None);
+    }
+    let rules = rows.rules_at_sale(order, present)?;
+    let is_lost = |version| has_lost_free_shipping(&Arc::new(order.clone().at_version(version)), &rules);
+    if !is_lost(version) || is_lost(version - 1) {
+        return Ok(None);
+    }
+    let billed_place = (bill.country.as_str(), bill.region.as_deref());
+    let place = order.address().map_or(billed_place, |to| (to.country.as_str(), to.region.as_deref()));
+    let kept = rows.purchased_articles(order, false, |line_id| order.unsold_quantity(line_id))?;
+    let currency = order.total.currency;
+    let fee = rules.delivery_fee_minor(Some(shipping.method), &kept, Money::new(0, currency), place);
+    let lost = fee.map(|minor| minor.saturating_sub(shipping.fee_minor - shipping.discount_minor));
+    Ok(lost.filter(|minor| *minor > 0).map(|minor| Money::new(minor, currency)))
+}
