@@ -148,6 +148,11 @@ impl Shop {
         self.inner.node.world.clock.wall_ms()
     }
 
+    /// Returns the time of this node's clock, in seconds since the Unix epoch.
+    pub fn wall_s(&self) -> u64 {
+        u64::try_from(self.wall_ms() / 1_000).unwrap_or(0)
+    }
+
     /// Starts the worker that calls an external service. It stops with the shop.
     ///
     /// # Panics

@@ -84,10 +84,16 @@ impl ApiState {
         let seed = [node.to_le_bytes().as_slice(), &born.to_le_bytes(), config.admin_key.as_bytes()].concat();
         let both = |key: &String, next: &Option<String>| [key].into_iter().chain(next).cloned().collect::<Vec<_>>();
         let (shop_keys, journal) = (both(&config.shop_key, &config.next_shop_key), shop.cluster().journal().clone());
+        let clock = shop.clone();
         Self(Arc::new(ApiParts {
             keys: Keys::new(&shop_keys, &both(&config.admin_key, &config.next_admin_key)),
             tokens: TokenKeys::new(&config.keyring),
-            cursors: CursorKey::new(&config.keyring, &shop_keys, move || journal.feature_level() >= AUDIT_LEVEL),
+            cursors: CursorKey::new(
+                &config.keyring,
+                &shop_keys,
+                move || journal.feature_level() >= AUDIT_LEVEL,
+                move || clock.wall_s(),
+            ),
             bodies: BodyBudget::default(),
             buyers_bodies: BodyBudget::default(),
             metrics: HttpMetrics::new(config.polls_max),

@@ -6,10 +6,7 @@ use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
-    request::{
-        cursor::{Cursor, now_s},
-        headers::Reading,
-    },
+    request::{cursor::Cursor, headers::Reading},
     response::{
         page::{self, PageView},
         problem::{ApiResult, Problem, Success},
@@ -159,7 +156,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
         }
     }
     let next = last.filter(|_| !letters.is_empty()).map(|last| Cursor { after: last.0, index: view.index() });
-    let next_cursor = next.map(|next| call.api.cursors.seal(call.route(), next, now_s()));
+    let next_cursor = next.map(|next| call.api.cursors.seal(call.route(), next));
     let body = PageView { data, has_more: next_cursor.is_some(), next_cursor, as_of_index: view.index() };
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
 }

@@ -10,7 +10,6 @@ use agora_api_base::{
     },
     keyring::key_id,
     kinds::{Addressee, Notification, NotificationChannel, Scene},
-    request::cursor::now_s,
     vault::KeyVault,
 };
 use agora_domain::{
@@ -379,6 +378,9 @@ async fn cursors_and_idempotency_keys_outlive_a_shop_key_and_its_sockets_do_not(
         bench.send(with(next.clone(), "next")).await.expect(200);
         assert_eq!(bench.send(with(create.clone(), "next")).await.expect(201), created);
         assert_eq!(tickets::recheck(api, &api.shop.read_local().unwrap(), caller).is_ok(), status == 200);
-        assert_eq!(tickets::redeem(api, &tickets::issue(api, caller, now_s()).unwrap()).await.is_ok(), status == 200);
+        assert_eq!(
+            tickets::redeem(api, &tickets::issue(api, caller, api.shop.wall_s()).unwrap()).await.is_ok(),
+            status == 200
+        );
     }
 }

@@ -11,7 +11,6 @@ use agora_api_base::{
     },
     documents::own_writes::write_once,
     kinds::{Notification, Scene},
-    request::cursor::{now_ms, now_s},
 };
 use agora_api_feed::events::TypeFilter;
 use agora_domain::{
@@ -319,10 +318,10 @@ async fn a_ticket_works_once_for_half_a_minute_in_its_own_shop() {
     let shop = LiveShop::open(ApiConfig::default()).await;
     let elsewhere = Bench::with(ApiConfig { keyring: crate::Keyring::of("another"), ..ApiConfig::default() }).await;
     let (state, guest) = (&shop.served.bench.state, Caller::buyer(Principal::GuestOrder(OrderId(Uid(1)))));
-    let used = tickets::issue(state, guest, now_s()).unwrap();
+    let used = tickets::issue(state, guest, state.shop.wall_s()).unwrap();
     shop.connect(&format!("/api/v2/ws?ticket={used}")).await.unwrap();
-    let expired = tickets::issue(state, guest, now_s() - tickets::TICKET_S).unwrap();
-    let foreign = tickets::issue(&elsewhere.state, guest, now_s()).unwrap();
+    let expired = tickets::issue(state, guest, state.shop.wall_s() - tickets::TICKET_S).unwrap();
+    let foreign = tickets::issue(&elsewhere.state, guest, state.shop.wall_s()).unwrap();
     for ticket in [used.as_str(), &expired, &foreign, SHOP_KEY, "wt_", ""] {
         assert_eq!(shop.connect(&format!("/api/v2/ws?ticket={ticket}")).await.unwrap_err(), 401, "{ticket}");
     }
@@ -387,7 +386,7 @@ async fn customers_and_staff_learn_of_their_own_notifications() {
     let mut clerk = shop.socket(&shop.staff_token("WAREHOUSE").await, "mode=hints&types=order.*").await;
     let state = &shop.served.bench.state;
     let customer_id = Some(AccountId::parse_prefixed(&own).unwrap());
-    let in_inbox = |scene| Notification::new(scene, Medium::Inbox, 7, now_ms());
+    let in_inbox = |scene| Notification::new(scene, Medium::Inbox, 7, shop.served.bench.state.shop.wall_ms());
     let notifications = [Notification { customer_id, ..in_inbox(Scene::OrderPaid) }, in_inbox(Scene::StockLow)];
     for (notification, socket) in notifications.into_iter().zip([&mut ada, &mut clerk]) {
         let (key, requester) = (KeyRef { hash: state.new_trace(), fingerprint: 1 }, Requester::of(Actor::Timer));
@@ -409,7 +408,9 @@ async fn the_hints_of_the_console_include_the_bookkeeping_that_its_pages_show() 
     let shop = LiveShop::open(ApiConfig::default()).await;
     let mut socket = shop.socket(SHOP_KEY, &format!("mode=hints&types={types}")).await;
     let state = &shop.served.bench.state;
-    let command = Command::Document(Notification::new(Scene::StockLow, Medium::Inbox, 7, now_ms()).create());
+    let command = Command::Document(
+        Notification::new(Scene::StockLow, Medium::Inbox, 7, shop.served.bench.state.shop.wall_ms()).create(),
+    );
     state.shop.submit(write_once(state, command), Instant::now() + PATIENCE).await.unwrap();
     socket.until(|frame| frame["data"]["kinds"].to_string().contains(r#""notification""#)).await;
 }

@@ -1,7 +1,13 @@
 //! Signing in, sessions, staff and the keys of programs.
 
-use agora_api_base::access::auth::Access;
-use agora_domain::people::{Permission, Role};
+use agora_api_base::{
+    access::{auth::Access, tickets, tokens::ACCESS_TOKEN_S},
+    response::problem::Code,
+};
+use agora_domain::{
+    document::DocumentBody,
+    people::{Permission, Role, SESSION_MS, Session},
+};
 
 use super::*;
 use crate::FirstOwner;
@@ -265,4 +271,30 @@ async fn every_role_may_do_what_the_table_says_and_nothing_else() {
         }
     }
     assert!(refused > 100, "{refused}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_ticket_a_token_and_a_session_expire_by_the_clock_of_the_shop() {
+    let (world, clock) = reconciliations::shiftable_world();
+    let bench = Bench::in_world(ApiConfig::default(), world).await;
+    let (_, password) = bench.staff("ada@example.com", "OWNER").await;
+    let (token, signed_in) = bench.sign_in("ada@example.com", &password).await;
+    let me = |token: &str| with(get("/api/v2/me"), token);
+    let new_ticket =
+        async || text(&bench.send(with(post("/api/v2/ws/ticket", json!({})), &token)).await.json()["ticket"]);
+
+    let old_ticket = new_ticket().await;
+    clock.leap(&bench, 61_000).await;
+    assert_eq!(tickets::redeem(&bench.state, &old_ticket).await.unwrap_err().code, Code::TokenExpired);
+    tickets::redeem(&bench.state, &new_ticket().await).await.unwrap();
+
+    clock.leap(&bench, ACCESS_TOKEN_S as i64 * 1_000).await;
+    bench.send(me(&token)).await.problem(401, "TOKEN_EXPIRED");
+    let refreshed = bench.send(with_cookie(REFRESH, &cookie(&signed_in))).await;
+    bench.send(me(&text(&refreshed.expect(200)["access_token"]))).await.expect(200);
+
+    clock.leap(&bench, SESSION_MS + 61_000).await;
+    let removals = format!("/api/v2/changes?types={}", Session::KIND.event_type("deleted"));
+    bench.until(&removals, |page| page["data"][0].is_object()).await;
+    bench.send(with_cookie(REFRESH, &cookie(&refreshed))).await.expect(401);
 }

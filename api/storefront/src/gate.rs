@@ -4,7 +4,7 @@ use std::{net::IpAddr, time::Duration};
 
 use agora_api_base::{
     access::shop_pass::{self, PASS_COOKIE_START},
-    request::{body, cursor::now_s, query::Query},
+    request::{body, query::Query},
     response::problem::ApiResult,
     state::ApiState,
     web,
@@ -65,7 +65,7 @@ pub async fn knock(api: &ApiState, visit: &Visit, form: Option<Body>, network: O
     if !is_right {
         return Ok(Knock::WrongPassword);
     }
-    let pass = shop_pass::issue(api, opening, now_s() + PASSWORD_PASS_S);
+    let pass = shop_pass::issue(api, opening, api.shop.wall_s() + PASSWORD_PASS_S);
     Ok(admitted(visit, &visit.requested(), &pass, PASSWORD_PASS_S))
 }
 

@@ -47,7 +47,13 @@ impl OwnFrame {
         let mut frame = Self {
             look: rows.look.clone(),
             legal_links: legal.iter().map(ShownLink::of_page).collect(),
-            price_note: PriceNote::new(look, is_set_up, rows.offers.rules.pricing.set(), shipping_page),
+            price_note: PriceNote::new(
+                look,
+                is_set_up,
+                rows.offers.rules.pricing.set(),
+                shipping_page,
+                rows.api.shop.wall_ms(),
+            ),
             ..Self::default()
         };
         if let Some(look) = look {

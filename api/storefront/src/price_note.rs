@@ -1,7 +1,6 @@
 //! The note on tax and shipping beside prices. It follows the shop's rules, so it claims no tax and no
 //! fee that the shop does not charge.
 
-use agora_api_base::request::cursor::now_ms;
 use agora_domain::{
     content::{LookText, ShopLook},
     id::PrefixedId,
@@ -24,7 +23,13 @@ pub struct PriceNote {
 impl PriceNote {
     /// Returns `None` if prices have no note. Germany requires one (Preisangabenverordnung), but a shop
     /// that was upgraded gets it only with its first look or its set-up.
-    pub fn new(look: Option<&ShopLook>, is_set_up: bool, set: &RuleSet, shipping_page: Option<String>) -> Option<Self> {
+    pub fn new(
+        look: Option<&ShopLook>,
+        is_set_up: bool,
+        set: &RuleSet,
+        shipping_page: Option<String>,
+        now_ms: i64,
+    ) -> Option<Self> {
         let (country, is_included) = (set.trade.country.as_str(), set.trade.prices_include_tax);
         let by_default = country == "DE" && (look.is_some() || is_set_up);
         if !look.and_then(|look| look.price_note).unwrap_or(by_default) {
@@ -32,7 +37,7 @@ impl PriceNote {
         }
         let is_charged = |class: &TaxClass| {
             if is_included {
-                set.tax.rate_ppm(&class.code, country, None, now_ms()) > 0
+                set.tax.rate_ppm(&class.code, country, None, now_ms) > 0
             } else {
                 class.rates.iter().any(|rate| rate.rate_ppm > 0)
             }

@@ -26,7 +26,6 @@ use crate::{
         person::{Person, person_of},
         tokens::pay_token_is_valid,
     },
-    request::cursor::now_s,
     response::problem::{ApiResult, Code, Problem},
     state::ApiState,
 };
@@ -48,7 +47,7 @@ pub async fn admit(api: &ApiState, access: Access, rules: AccessRules, headers: 
         Bearer::Token(token) => token,
     };
     if let Some(order) = api.tokens.payers.open(token) {
-        return payer(OrderId(order), rules);
+        return payer(api, OrderId(order), rules);
     }
     check_rules(access, rules, of_token(api, token).await?)
 }
@@ -90,8 +89,8 @@ pub async fn identify(api: &ApiState, headers: &HeaderMap) -> ApiResult<Caller> 
 }
 
 /// Admits the holder of a pay token as the guest of its order, but only where it reads or pays.
-fn payer(order: OrderId, rules: AccessRules) -> ApiResult<Caller> {
-    if !pay_token_is_valid(order) {
+fn payer(api: &ApiState, order: OrderId, rules: AccessRules) -> ApiResult<Caller> {
+    if !pay_token_is_valid(order, api.shop.wall_ms()) {
         return Err(unauthenticated("the link to pay has expired: request the link of the order"));
     }
     if rules.open_to != Some(OpenTo::AlsoPayToken) {
@@ -127,7 +126,7 @@ async fn of_token(api: &ApiState, token: &str) -> ApiResult<Caller> {
     let given = blake3::hash(secret.as_bytes());
     let stored = key.as_ref().and_then(|key| blake3::Hash::from_hex(&key.secret_hash).ok());
     let is_right = stored.unwrap_or(blake3::Hash::from_bytes([0; 32])) == given;
-    program_caller(id.uid(), &key.filter(|_| is_right).ok_or_else(unknown_key)?)
+    program_caller(api, id.uid(), &key.filter(|_| is_right).ok_or_else(unknown_key)?)
 }
 
 pub(super) fn staff_caller(session: Uid, (id, staff): &(Uid, Staff)) -> Caller {
@@ -154,8 +153,8 @@ pub(super) fn customer_caller(view: &ReadView, session: Uid, (id, customer): &(U
 
 /// # Errors
 /// 401 if the key has expired.
-pub(super) fn program_caller(id: Uid, key: &ApiKey) -> ApiResult<Caller> {
-    if key.expires_at.is_some_and(|at| at.ms() / 1_000 <= now_s() as i64) {
+pub(super) fn program_caller(api: &ApiState, id: Uid, key: &ApiKey) -> ApiResult<Caller> {
+    if key.expires_at.is_some_and(|at| at.ms() / 1_000 <= api.shop.wall_s() as i64) {
         return Err(unauthenticated("the key has expired: create a new one"));
     }
     let (permissions, has_report_scope) = (key.granted(), key.report_scope.is_some());
@@ -182,7 +181,7 @@ fn key_parts(token: &str) -> Option<(DocumentId<ApiKey>, &str)> {
 /// a person.
 async fn signed_in<P: Person>(api: &ApiState, token: &str) -> ApiResult<Option<(Uid, (Uid, P))>> {
     let Some(access) = api.tokens.of(P::AUDIENCE).access(token) else { return Ok(None) };
-    if access.expires_s <= now_s() {
+    if access.expires_s <= api.shop.wall_s() {
         return Err(Problem::new(Code::TokenExpired, "the access token has expired: refresh the session"));
     }
     person_of(&read_session(api, access.index).await?, access.session).map(|person| Some((access.session, person)))

@@ -22,10 +22,7 @@ use crate::{
     },
     config::ApiConfig,
     parts::Part,
-    request::{
-        cursor::now_s,
-        seal::{self, number},
-    },
+    request::seal::{self, number},
     response::problem::{ApiResult, Code, Problem},
     state::ApiState,
 };
@@ -85,7 +82,7 @@ pub async fn redeem(api: &ApiState, ticket: &str) -> ApiResult<Caller> {
     let bytes = ticket.strip_prefix(PREFIX).and_then(|sealed| api.tokens.open(PURPOSE, sealed));
     let bytes = bytes.filter(|bytes| bytes.len() == TICKET_BYTES);
     let bytes = bytes.ok_or_else(|| unauthenticated("the ticket is not one of this shop"))?;
-    let (expires_s, now_s) = (number::<8>(&bytes, 17) as u64, now_s());
+    let (expires_s, now_s) = (number::<8>(&bytes, 17) as u64, api.shop.wall_s());
     if expires_s <= now_s {
         return Err(Problem::new(Code::TokenExpired, "the ticket has expired: request a new one"));
     }
@@ -119,7 +116,7 @@ fn holder_of(caller: Caller) -> ApiResult<(u8, Uid)> {
 fn caller_of(api: &ApiState, view: &ReadView, kind: u8, id: Uid) -> ApiResult<Caller> {
     match kind {
         SHOP_KEY => api.keys.shop_caller(id.0 as u32).ok_or_else(unknown_key),
-        API_KEY => program_caller(id, &view.content::<ApiKey>(id)?.ok_or_else(unknown_key)?),
+        API_KEY => program_caller(api, id, &view.content::<ApiKey>(id)?.ok_or_else(unknown_key)?),
         STAFF_SESSION => Ok(staff_caller(id, &person_of(view, id)?)),
         CUSTOMER_SESSION => customer_caller(view, id, &person_of(view, id)?),
         GUEST_ORDER => order_caller(view, OrderId(id)),

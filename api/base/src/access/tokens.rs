@@ -11,10 +11,7 @@ use agora_domain::{OrderId, Uid, time::DAY_MS};
 
 use crate::{
     keyring::{KeyUse, Keyring},
-    request::{
-        cursor::now_ms,
-        seal::{number, open, seal},
-    },
+    request::seal::{number, open, seal},
 };
 
 /// Lifetime of an access token, in seconds.
@@ -90,8 +87,8 @@ impl GuestKey {
 }
 
 /// Staff see pay tokens, so these must not outlast a job for long.
-pub fn pay_token_is_valid(order: OrderId) -> bool {
-    now_ms() < order.0.time_ms() + PAY_TOKEN_MS
+pub fn pay_token_is_valid(order: OrderId, now_ms: i64) -> bool {
+    now_ms < order.0.time_ms() + PAY_TOKEN_MS
 }
 
 /// Makes the tokens of one [`Audience`].

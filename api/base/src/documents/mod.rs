@@ -30,7 +30,7 @@ use crate::{
     request::{
         body::parse,
         check::Check,
-        cursor::{Cursor, now_s},
+        cursor::Cursor,
         headers::{self, Expected, Reading},
         query::Query,
     },
@@ -288,7 +288,7 @@ pub async fn merged_page<T: DocumentBody, V: Serialize>(
         last = Some(document.id);
     }
     let next = last.filter(|_| has_more).map(|last| Cursor { after: last.0, index: view.index() });
-    let next_cursor = next.map(|next| call.api.cursors.seal(&name, next, now_s()));
+    let next_cursor = next.map(|next| call.api.cursors.seal(&name, next));
     let body = PageView { data, has_more, next_cursor, as_of_index: view.index() };
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
 }

@@ -29,7 +29,7 @@ use crate::{
     long_work::{WorkTurn, pace},
     request::{
         body::{self, BodyBudget},
-        cursor::{Cursor, now_s},
+        cursor::Cursor,
         fingerprint::{fingerprint, with_annotation},
         headers::{self, Freshness, Reading},
         language::Language,
@@ -180,7 +180,7 @@ impl Call {
     /// 400 and 410, see [`crate::request::cursor::CursorKey::open`].
     pub fn cursor(&self, query: &Query<'_>, list: &str) -> ApiResult<Option<Cursor>> {
         let given = query.get("cursor").filter(|text| !text.is_empty());
-        given.map(|text| self.api.cursors.open(list, text, now_s())).transpose()
+        given.map(|text| self.api.cursors.open(list, text)).transpose()
     }
 
     /// Receives the request body, without a byte-order mark. An empty body is accepted here; the

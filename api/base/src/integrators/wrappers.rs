@@ -21,13 +21,7 @@ use super::{
 use crate::{
     access::identity,
     endpoint::{Call, Endpoint, Handler},
-    request::{
-        as_of,
-        body::fields_if_any,
-        check::Check,
-        cursor::{Cursor, now_s},
-        headers::Reading,
-    },
+    request::{as_of, body::fields_if_any, check::Check, cursor::Cursor, headers::Reading},
     response::{
         page::{CountView, CountedPageView, PageView, is_counted},
         problem::{ApiResult, Code, FieldError, Problem, Success, WasApplied},
@@ -306,7 +300,7 @@ async fn list(
     let has_more = found.len() > limit;
     found.truncate(limit);
     let last = found.last().filter(|_| has_more);
-    let next_cursor = last.map(|last| call.api.cursors.seal(&list_name, Cursor { after: last.0, index }, now_s()));
+    let next_cursor = last.map(|last| call.api.cursors.seal(&list_name, Cursor { after: last.0, index }));
     let mut data = Vec::new();
     for object in found {
         let mut reading = call.for_reading();

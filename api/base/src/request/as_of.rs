@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use crate::{
     endpoint::{Call, Endpoint},
-    request::{cursor::now_ms, headers::Reading, parameters, query::Query},
+    request::{headers::Reading, parameters},
     response::{
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
@@ -72,22 +72,22 @@ pub fn requested(call: &Call, view: &ReadView) -> ApiResult<Option<AsOf>> {
     if !is_given(call)? {
         return Ok(None);
     }
-    read(&call.query()?, view, &ShopZone::named(settings_in(view, &call.api.shop)?.time_zone.as_deref()))
+    read(call, view, &ShopZone::named(settings_in(view, &call.api.shop)?.time_zone.as_deref()))
 }
 
 /// Returns `None` if the query has no `as_of`.
 ///
 /// # Errors
 /// Those of [`parse`].
-pub fn read(query: &Query<'_>, view: &ReadView, zone: &ShopZone) -> ApiResult<Option<AsOf>> {
-    query.given("as_of").map(|text| parse(text, view, zone)).transpose()
+pub fn read(call: &Call, view: &ReadView, zone: &ShopZone) -> ApiResult<Option<AsOf>> {
+    call.query()?.given("as_of").map(|text| parse(text, view, zone, call.api.shop.wall_ms())).transpose()
 }
 
 /// Parses a log index, a time, or a day, which means its end. Today means now.
 ///
 /// # Errors
 /// 400 for any other text, for an index after that of `view`, and for the future.
-pub fn parse(text: &str, view: &ReadView, zone: &ShopZone) -> ApiResult<AsOf> {
+pub fn parse(text: &str, view: &ReadView, zone: &ShopZone, now_ms: i64) -> ApiResult<AsOf> {
     let invalid = |code: &'static str, message: String| Problem::invalid(FieldError::parameter("as_of", code, message));
     if let Ok(index) = text.parse::<u64>() {
         if index > view.index() {
@@ -100,7 +100,7 @@ pub fn parse(text: &str, view: &ReadView, zone: &ShopZone) -> ApiResult<AsOf> {
         let message = "as_of must be a log index, a day such as 2026-11-20, or a time in RFC 3339";
         return Err(invalid("INVALID", message.to_owned()));
     };
-    let present_ms = now_ms().max(view.state().log_time_ms);
+    let present_ms = now_ms.max(view.state().log_time_ms);
     if first_ms > present_ms {
         return Err(invalid("OUT_OF_RANGE", "as_of must not be in the future".to_owned()));
     }

@@ -6,8 +6,6 @@
 //! [`crate::request::seal`] makes the text. A cursor gives no access, so its key comes from the first
 //! key of the keyring and survives every change. Release 0.7 derives it from the shop's key.
 
-use std::time::{SystemTime, UNIX_EPOCH};
-
 use crate::{
     keyring::{KeyUse, Keyring},
     request::seal::{self, number},
@@ -20,21 +18,12 @@ const VERSION: u8 = 1;
 const BODY_BYTES: usize = 1 + 8 + 16 + 8 + 8;
 const RANK_BYTES: usize = 8;
 
-/// The clock of the operating system, in seconds. Jobs use the shop's clock instead.
-pub fn now_s() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |age| age.as_secs())
-}
-
-/// Returns the time of this node, in milliseconds since the Unix epoch.
-pub fn now_ms() -> i64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |age| age.as_millis().try_into().unwrap_or(i64::MAX))
-}
-
 /// The key that authenticates cursors.
 pub struct CursorKey {
     keyring: Keyring,
     of_shop_keys: Vec<[u8; 32]>,
     is_upgraded: Box<dyn Fn() -> bool + Send + Sync>,
+    now_s: Box<dyn Fn() -> u64 + Send + Sync>,
 }
 
 /// The position after a page.
@@ -53,10 +42,16 @@ impl CursorKey {
         keyring: &Keyring,
         shop_keys: &[String],
         is_upgraded: impl Fn() -> bool + Send + Sync + 'static,
+        now_s: impl Fn() -> u64 + Send + Sync + 'static,
     ) -> Self {
         let of_shop_keys =
             shop_keys.iter().map(|key| blake3::derive_key("agora-api 2026 page cursors", key.as_bytes()));
-        Self { keyring: keyring.clone(), of_shop_keys: of_shop_keys.collect(), is_upgraded: Box::new(is_upgraded) }
+        Self {
+            keyring: keyring.clone(),
+            of_shop_keys: of_shop_keys.collect(),
+            is_upgraded: Box::new(is_upgraded),
+            now_s: Box::new(now_s),
+        }
     }
 
     fn lasting(&self) -> [u8; 32] {
@@ -64,19 +59,19 @@ impl CursorKey {
     }
 
     /// Encodes a cursor as text. `list` identifies the list and its filters.
-    pub fn seal(&self, list: &str, cursor: Cursor, now_s: u64) -> String {
-        self.seal_ranked(list, cursor, None, now_s)
+    pub fn seal(&self, list: &str, cursor: Cursor) -> String {
+        self.seal_ranked(list, cursor, None)
     }
 
     /// Encodes a cursor with the `rank` of the last item, for a list in which that item can move.
     /// Release 0.7 cannot read a cursor with a rank.
-    pub fn seal_ranked(&self, list: &str, cursor: Cursor, rank: Option<i64>, now_s: u64) -> String {
+    pub fn seal_ranked(&self, list: &str, cursor: Cursor, rank: Option<i64>) -> String {
         let mut bytes = Vec::with_capacity(BODY_BYTES + RANK_BYTES + 16);
         bytes.push(VERSION);
         bytes.extend_from_slice(&list_hash(list));
         bytes.extend_from_slice(&cursor.after.to_be_bytes());
         bytes.extend_from_slice(&cursor.index.to_be_bytes());
-        bytes.extend_from_slice(&now_s.to_be_bytes());
+        bytes.extend_from_slice(&(self.now_s)().to_be_bytes());
         bytes.extend(rank.into_iter().flat_map(i64::to_be_bytes));
         seal::seal(&if (self.is_upgraded)() { self.lasting() } else { self.of_shop_keys[0] }, bytes)
     }
@@ -85,15 +80,15 @@ impl CursorKey {
     ///
     /// # Errors
     /// 400 for a text that is not a cursor of this list, 410 for a cursor that is too old.
-    pub fn open(&self, list: &str, text: &str, now_s: u64) -> ApiResult<Cursor> {
-        self.open_ranked(list, text, now_s).map(|(cursor, _)| cursor)
+    pub fn open(&self, list: &str, text: &str) -> ApiResult<Cursor> {
+        self.open_ranked(list, text).map(|(cursor, _)| cursor)
     }
 
     /// Decodes the text of a cursor, and its rank if it has one.
     ///
     /// # Errors
     /// Those of [`Self::open`].
-    pub fn open_ranked(&self, list: &str, text: &str, now_s: u64) -> ApiResult<(Cursor, Option<i64>)> {
+    pub fn open_ranked(&self, list: &str, text: &str) -> ApiResult<(Cursor, Option<i64>)> {
         let body = [self.lasting()]
             .iter()
             .chain(&self.of_shop_keys)
@@ -105,7 +100,7 @@ impl CursorKey {
                 Problem::invalid(FieldError::parameter("cursor", "INVALID", message))
             })?;
         let made_s = number::<8>(&body, 33) as u64;
-        if now_s.saturating_sub(made_s) > CURSOR_TTL_S {
+        if (self.now_s)().saturating_sub(made_s) > CURSOR_TTL_S {
             return Err(Problem::new(
                 Code::CursorExpired,
                 "the cursor is older than 24 hours: start again without one",
@@ -132,7 +127,11 @@ mod tests {
     const NOW: u64 = 1_763_600_000;
 
     fn key_of(shop_key: &str) -> CursorKey {
-        CursorKey::new(&Keyring::of("peer"), &[shop_key.to_owned()], || false)
+        key_at(shop_key, NOW)
+    }
+
+    fn key_at(shop_key: &str, now_s: u64) -> CursorKey {
+        CursorKey::new(&Keyring::of("peer"), &[shop_key.to_owned()], || false, move || now_s)
     }
 
     #[test]
@@ -140,8 +139,9 @@ mod tests {
         let key = key_of("shop");
         for after in [0, 1, u128::MAX, 0x0123_4567_89ab_cdef_0011_2233_4455_6677] {
             let cursor = Cursor { after, index: 120_331 };
-            let text = key.seal("orders", cursor, NOW);
-            assert_eq!(key.open("orders", &text, NOW + CURSOR_TTL_S).map_err(|problem| problem.code), Ok(cursor));
+            let text = key.seal("orders", cursor);
+            let later = key_at("shop", NOW + CURSOR_TTL_S);
+            assert_eq!(later.open("orders", &text).map_err(|problem| problem.code), Ok(cursor));
         }
     }
 
@@ -149,37 +149,37 @@ mod tests {
     fn a_rank_reads_back() {
         let (key, cursor) = (key_of("shop"), Cursor { after: 7, index: 9 });
         for rank in [None, Some(i64::MIN), Some(0), Some(i64::MAX)] {
-            let text = key.seal_ranked("products", cursor, rank, NOW);
-            assert_eq!(key.open_ranked("products", &text, NOW).map_err(|problem| problem.code), Ok((cursor, rank)));
+            let text = key.seal_ranked("products", cursor, rank);
+            assert_eq!(key.open_ranked("products", &text).map_err(|problem| problem.code), Ok((cursor, rank)));
         }
     }
 
     #[test]
     fn a_changed_cursor_is_refused_whichever_bit_was_changed() {
         let key = key_of("shop");
-        let text = key.seal("orders", Cursor { after: 7, index: 9 }, NOW);
+        let text = key.seal("orders", Cursor { after: 7, index: 9 });
         let bytes = URL_SAFE_NO_PAD.decode(&text).unwrap();
         for bit in 0..bytes.len() * 8 {
             let mut changed = bytes.clone();
             changed[bit / 8] ^= 1 << (bit % 8);
-            let problem = key.open("orders", &URL_SAFE_NO_PAD.encode(changed), NOW).unwrap_err();
+            let problem = key.open("orders", &URL_SAFE_NO_PAD.encode(changed)).unwrap_err();
             assert_eq!(problem.code, Code::ValidationFailed, "bit {bit}");
         }
         for cut in 0..bytes.len() {
-            assert!(key.open("orders", &URL_SAFE_NO_PAD.encode(&bytes[..cut]), NOW).is_err(), "cut at {cut}");
+            assert!(key.open("orders", &URL_SAFE_NO_PAD.encode(&bytes[..cut])).is_err(), "cut at {cut}");
         }
     }
 
     #[test]
     fn a_cursor_of_another_list_another_shop_or_another_day_is_refused() {
         let key = key_of("shop");
-        let text = key.seal("orders", Cursor { after: 7, index: 9 }, NOW);
-        let code = |list, key: &CursorKey, text: &str, now| key.open(list, text, now).unwrap_err().code;
-        assert_eq!(code("skus", &key, &text, NOW), Code::ValidationFailed);
-        assert_eq!(code("orders", &key_of("other"), &text, NOW), Code::ValidationFailed);
-        assert_eq!(code("orders", &key, &text, NOW + CURSOR_TTL_S + 1), Code::CursorExpired);
+        let text = key.seal("orders", Cursor { after: 7, index: 9 });
+        let code = |list, key: &CursorKey, text: &str| key.open(list, text).unwrap_err().code;
+        assert_eq!(code("skus", &key, &text), Code::ValidationFailed);
+        assert_eq!(code("orders", &key_of("other"), &text), Code::ValidationFailed);
+        assert_eq!(code("orders", &key_at("shop", NOW + CURSOR_TTL_S + 1), &text), Code::CursorExpired);
         for text in ["", "=", "%%%", "元"] {
-            assert_eq!(code("orders", &key, text, NOW), Code::ValidationFailed, "{text}");
+            assert_eq!(code("orders", &key, text), Code::ValidationFailed, "{text}");
         }
     }
 }

@@ -22,7 +22,7 @@ use crate::{
         json_text, only_document,
     },
     endpoint::{Call, Endpoint, written_document},
-    request::{cursor::now_s, headers::Reading},
+    request::headers::Reading,
     response::{
         problem::{ApiResult, Problem, Success},
         reply::Reply,
@@ -128,7 +128,7 @@ async fn change(mut call: Call) -> ApiResult<Reply> {
 async fn preview(call: Call) -> ApiResult<Reply> {
     let rows = call.view(Reading::One).await?;
     let opening: OpeningSettings = rows.content(OpeningSettings::KIND.only_id())?.unwrap_or_default();
-    let expires_s = now_s() + PREVIEW_S;
+    let expires_s = call.api.shop.wall_s() + PREVIEW_S;
     let token = shop_pass::issue(&call.api, &opening, expires_s);
     let path = format!("/?preview_token={token}");
     let body = json!({"path": path, "token": token, "expires_at": Timestamp::from_s(expires_s)});

@@ -9,7 +9,7 @@ use agora_views::{
     products::{Facet, ListScope, ProductMatches, ProductQuery, ProductSorting},
 };
 
-use crate::{request::cursor::now_ms, response::problem::ApiResult};
+use crate::response::problem::ApiResult;
 
 /// Number of variants that are priced before the tables are released for their follower and other lists.
 const CHUNK_VARIANTS: usize = 2_000;
@@ -48,7 +48,7 @@ impl ProductSearch {
         let (sorting, _) = self.sorting;
         if self.selection.needs_listings(sorting) {
             let rows = shop.read_local()?;
-            let pricing = || GuestPricing::new(Arc::clone(rules), &rows, now_ms());
+            let pricing = || GuestPricing::new(Arc::clone(rules), &rows, shop.wall_ms());
             if sorting == ProductSorting::Price
                 && let Some((id, None)) = self.after
             {

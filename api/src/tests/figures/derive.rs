@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use agora_api_base::{
     documents::own_writes::write_once,
-    request::cursor::now_ms,
     response::{schema::merge, time::Time},
 };
 use agora_domain::{
@@ -350,9 +349,10 @@ async fn a_surplus_payment_is_no_sale_and_its_refund_no_return() {
 async fn a_kept_deposit_is_other_income_before_and_after_the_balance() {
     for (kinds, amounts) in [(&["DEPOSIT"][..], [0; 5]), (&["DEPOSIT", "BALANCE"][..], [1_000, 0, 1_000, 0, 0])] {
         let books = Books::open().await;
+        let now_ms = books.bench.state.shop.wall_ms();
         let presale = json!({
             "code": "PRE", "type": "PRESALE", "deposit_minor": 250, "worth_minor": 250, "missed": "FORFEIT_ALWAYS",
-            "balance_starts_at": Time(now_ms() - 60_000), "balance_ends_at": Time(now_ms() + 3_600_000),
+            "balance_starts_at": Time(now_ms - 60_000), "balance_ends_at": Time(now_ms + 3_600_000),
         });
         create(&books.bench, "/api/v2/promotions", presale).await;
         let order_no = books.place(1, json!({})).await;
@@ -614,7 +614,7 @@ async fn random_steps_equal_the_ledger_wherever_the_reader_begins() {
                 let presale = json!({
                     "code": "PRE", "type": "PRESALE", "deposit_minor": 200, "worth_minor": 300,
                     "missed": dice.pick(&["FORFEIT_ALWAYS", "REFUND"]),
-                    "balance_starts_at": Time(now_ms() - 60_000), "balance_ends_at": Time(now_ms() + 3_600_000),
+                    "balance_starts_at": Time(books.bench.state.shop.wall_ms() - 60_000), "balance_ends_at": Time(books.bench.state.shop.wall_ms() + 3_600_000),
                 });
                 create(&books.bench, "/api/v2/promotions", presale).await;
             }

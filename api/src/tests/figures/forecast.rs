@@ -2,9 +2,10 @@
 
 use std::{sync::Arc, time::Duration};
 
-use agora_api_base::{config::ApiConfig, request::cursor::now_ms, response::time::ShopZone};
+use agora_api_base::{config::ApiConfig, response::time::ShopZone};
 use agora_api_reports::check_drops;
 use agora_domain::time::{DAY_MS, MINUTE_MS};
+use agora_raft::Clock;
 use http::Method;
 use serde_json::{Value, json};
 
@@ -31,8 +32,8 @@ impl LeapingShop {
     /// Opens at noon three weeks ago, with 100 units of tea.
     pub(super) async fn open() -> Self {
         let (world, clock) = shiftable_world();
-        let opened_ms = zone().day_start(now_ms(), -21) + DAY_MS / 2 + MINUTE_MS;
-        clock.skip(opened_ms - now_ms());
+        let opened_ms = zone().day_start(clock.wall_ms(), -21) + DAY_MS / 2 + MINUTE_MS;
+        clock.skip(opened_ms - clock.wall_ms());
         let mut config = ApiConfig::default();
         config.notifications.preview = true;
         let bench = Bench::in_world(config, world).await;

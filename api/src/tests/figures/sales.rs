@@ -1,6 +1,6 @@
 //! The reports of sales and tax, their drills and their files.
 
-use agora_api_base::{request::cursor::now_ms, response::time::ShopZone};
+use agora_api_base::response::time::ShopZone;
 use http::Method;
 use serde_json::{Value, json};
 
@@ -508,7 +508,7 @@ async fn a_range_a_place_or_a_currency_that_cannot_be_meant_is_rejected_with_its
 async fn today_has_the_figures_of_the_report_of_sales() {
     let shop = TeaShop::start().await;
     let utc = ShopZone::named(None);
-    let ago = |minutes: i64| utc.written(now_ms() - minutes * 60_000, "%Y-%m-%dT%H:%M:%SZ");
+    let ago = |minutes: i64| utc.written(shop.bench.state.shop.wall_ms() - minutes * 60_000, "%Y-%m-%dT%H:%M:%SZ");
     past_order(&shop.bench, &ago(30), "CNY", 7).await;
     past_order(&shop.bench, &ago(61), "CNY", 80).await;
     let today = report(&shop.bench, "live").await["today"].clone();

@@ -9,7 +9,7 @@ mod timers;
 
 use std::time::Duration;
 
-use agora_api_base::{request::cursor::now_ms, response::time::Time};
+use agora_api_base::response::time::Time;
 use agora_domain::{AccountId, Currency, id::PrefixedId, quota::QuotaKey};
 
 use super::*;
@@ -279,13 +279,17 @@ async fn buyers_see_no_notes_tags_or_reasons_for_holds() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_presale_takes_its_deposit_once_and_only_staff_can_return_it() {
     let sale = Sale::start().await;
+    let now_ms = sale.bench.state.shop.wall_ms();
     let presale = json!({
         "code": "PRE", "type": "PRESALE", "deposit_minor": 1_000, "worth_minor": 2_000, "missed": "FORFEIT",
-        "balance_starts_at": Time(now_ms() + 2_000), "balance_ends_at": Time(now_ms() + 3_600_000),
+        "balance_starts_at": Time(now_ms + 2_000), "balance_ends_at": Time(now_ms + 3_600_000),
     });
     sale.create("promotions", presale).await;
     let by_transfer = sale.place(json!({"payment_provider": "bank_transfer"})).await;
-    assert!(text(&by_transfer["expire_time"]) < text(&json!(Time(now_ms() + 7_200_000))), "{by_transfer}");
+    assert!(
+        text(&by_transfer["expire_time"]) < text(&json!(Time(sale.bench.state.shop.wall_ms() + 7_200_000))),
+        "{by_transfer}"
+    );
     let mut orders = Vec::new();
     for _ in 0..3 {
         let order = sale.place(json!({"payment_provider": "balance"})).await;

@@ -9,9 +9,10 @@ fn transfer(minor: i64, reference: &str) -> Value {
 impl Sale {
     /// Starts a presale with a deposit of 1,000, whose balance can be paid at once.
     async fn open_presale(&self, missed: &str) {
+        let now_ms = self.bench.state.shop.wall_ms();
         let presale = json!({
             "code": "PRE", "type": "PRESALE", "deposit_minor": 1_000, "worth_minor": 1_000, "missed": missed,
-            "balance_starts_at": Time(now_ms() - 60_000), "balance_ends_at": Time(now_ms() + 3_600_000),
+            "balance_starts_at": Time(now_ms - 60_000), "balance_ends_at": Time(now_ms + 3_600_000),
         });
         self.create("promotions", presale).await;
     }

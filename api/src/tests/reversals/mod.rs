@@ -10,7 +10,7 @@ pub mod upgrading;
 mod uploads;
 mod won_after_lost;
 
-use agora_api_base::{request::cursor::now_ms, response::time::Time};
+use agora_api_base::response::time::Time;
 use agora_fake_providers::{Brand, Callback};
 
 use super::{provider_bench::ProviderBench, *};
@@ -106,9 +106,10 @@ impl<'a> Sale<'a> {
 
 /// Sells every SKU for a deposit of 10.00 and the balance.
 async fn start_presale(shop: &Bench) {
+    let now_ms = shop.state.shop.wall_ms();
     let presale = json!({
         "code": "PRE", "type": "PRESALE", "deposit_minor": 1_000, "worth_minor": 1_000, "missed": "FORFEIT",
-        "balance_starts_at": Time(now_ms()), "balance_ends_at": Time(now_ms() + 3_600_000),
+        "balance_starts_at": Time(now_ms), "balance_ends_at": Time(now_ms + 3_600_000),
     });
     shop.write(post("/api/v2/promotions", presale)).await.expect(201);
 }

@@ -17,11 +17,7 @@ use agora_api_base::{
     },
     endpoint::{Call, Endpoint},
     long_work::WorkTurn,
-    request::{
-        cursor::{Cursor, now_s},
-        headers::Reading,
-        query::Query,
-    },
+    request::{cursor::Cursor, headers::Reading, query::Query},
     response::{
         page::{CountView, CountedPageView, PageView, is_counted},
         problem::{ApiResult, Code, Problem},
@@ -221,7 +217,7 @@ async fn products(call: Call) -> ApiResult<Reply> {
     let text = query.search_text()?.unwrap_or_default();
     let choice = ListChoice::of_query(&query, text.trim())?;
     let list = format!("storefront {:?} {:?}", category.map(|id| id.to_string()), choice.parameters());
-    let cursor = query.given("cursor").map(|text| call.api.cursors.open_ranked(&list, text, now_s())).transpose()?;
+    let cursor = query.given("cursor").map(|text| call.api.cursors.open_ranked(&list, text)).transpose()?;
     let has_properties = query.read_switch("properties", "the values to filter by")?;
     let mut search = choice.search_after(cursor.map(|(cursor, key)| (Uid(cursor.after), key)), limit);
     search.within.get_or_insert_default().is_browsed = has_properties;
@@ -240,7 +236,7 @@ async fn products(call: Call) -> ApiResult<Reply> {
             (TilePage::of_newest(rows.newest(category, after, limit)?, after), true)
         };
         let next_cursor = page.next.map(|(last, key)| {
-            api.cursors.seal_ranked(&list, Cursor { after: last.uid().0, index: rows.index() }, key, now_s())
+            api.cursors.seal_ranked(&list, Cursor { after: last.uid().0, index: rows.index() }, key)
         });
         let data = page.tiles.iter().map(|tile| shown.tile(tile)).collect();
         let properties =

@@ -7,7 +7,7 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     request::{
         check::Check,
-        cursor::{Cursor, now_s},
+        cursor::Cursor,
         fields::{nullable, present, required},
         headers::Reading,
         query::Query,
@@ -310,7 +310,7 @@ async fn tree(call: Call) -> ApiResult<Reply> {
         has_more,
         next_cursor: last
             .filter(|_| has_more)
-            .map(|after| call.api.cursors.seal(&name, Cursor { after, index: view.index() }, now_s())),
+            .map(|after| call.api.cursors.seal(&name, Cursor { after, index: view.index() })),
         as_of_index: view.index(),
     };
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))

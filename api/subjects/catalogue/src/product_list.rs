@@ -7,12 +7,7 @@ use agora_actors::{GuestPricing, ReadView, spawn_blocking};
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
-    request::{
-        cursor::{Cursor, now_ms, now_s},
-        headers::Reading,
-        parameters,
-        query::Query,
-    },
+    request::{cursor::Cursor, headers::Reading, parameters, query::Query},
     response::{
         page::{self, CountView, CountedPageView, PageView, is_counted},
         problem::{ApiResult, Code, FieldError, Problem, Success},
@@ -202,7 +197,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let page = spawn_blocking(move || {
         let next = selected.ids.last().filter(|_| selected.has_more).map(|id| id.uid().0);
         let mut data = Vec::with_capacity(selected.ids.len());
-        let pricing = GuestPricing::new(api.shop.rules()?, &rows, now_ms())?;
+        let pricing = GuestPricing::new(api.shop.rules()?, &rows, api.shop.wall_ms())?;
         for id in selected.ids {
             let document = rows.document(id)?;
             data.extend(document.map(|document| ProductView::read(&rows, &pricing, &document)).transpose()?);
@@ -210,7 +205,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
         let page = PageView {
             data,
             has_more: selected.has_more,
-            next_cursor: next.map(|after| api.cursors.seal(&name, Cursor { after, index }, now_s())),
+            next_cursor: next.map(|after| api.cursors.seal(&name, Cursor { after, index })),
             as_of_index: index,
         };
         let body = CountedPageView { page, count: selected.count.filter(|_| is_counted) };

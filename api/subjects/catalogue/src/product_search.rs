@@ -6,11 +6,7 @@ use agora_actors::{GuestPricing, Shop, ShopRules, spawn_blocking};
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
-    request::{
-        cursor::{Cursor, now_ms, now_s},
-        headers::Reading,
-        parameters,
-    },
+    request::{cursor::Cursor, headers::Reading, parameters},
     response::{
         money::MoneyView,
         page::{self, CountView, CountedPageView, PageView, is_counted},
@@ -192,7 +188,7 @@ async fn run(search: ProductSearch, call: &Call) -> ApiResult<(FoundPage, u64)> 
             let (products, ids) = (&tables.products, &matches.page.ids);
             if !search.selection.needs_listings(search.sorting.0) {
                 let rows = shop.read_local()?;
-                let pricing = GuestPricing::new(rules, &rows, now_ms())?;
+                let pricing = GuestPricing::new(rules, &rows, shop.wall_ms())?;
                 products.refresh_listings(ids, &tables.skus, &rows, pricing)?;
             }
             let data = ids.iter().filter_map(|id| products.get(Uid(*id))).map(FoundProductView::from).collect();
@@ -234,7 +230,7 @@ async fn search(call: Call) -> ApiResult<Reply> {
     let selection = ProductQuery { text, category, price_minor, is_available };
     let name = format!("products {selection:?} {sorting:?}");
     let cursor = query.get("cursor").filter(|text| !text.is_empty());
-    let cursor = cursor.map(|text| call.api.cursors.open_ranked(&name, text, now_s())).transpose()?;
+    let cursor = cursor.map(|text| call.api.cursors.open_ranked(&name, text)).transpose()?;
     let rows = call.view_from(Reading::Many, cursor.map_or(0, |(cursor, _)| cursor.index)).await?;
     let after = cursor.map(|(cursor, key)| (Uid(cursor.after), key));
     let (has_facets, is_upgraded) = (!facets.is_empty(), rows.state().feature_level >= AUDIT_LEVEL);
@@ -245,7 +241,7 @@ async fn search(call: Call) -> ApiResult<Reply> {
         data,
         has_more: next.is_some(),
         next_cursor: next.map(|(Uid(after), key)| {
-            call.api.cursors.seal_ranked(&name, Cursor { after, index }, key.filter(|_| is_upgraded), now_s())
+            call.api.cursors.seal_ranked(&name, Cursor { after, index }, key.filter(|_| is_upgraded))
         }),
         as_of_index: index,
     };

@@ -9,7 +9,6 @@ use agora_api_base::{
         as_of,
         body::{Nothing, parse, parse_or_empty},
         check::Check,
-        cursor::now_ms,
         headers::{self, Expected, NO_VERSION, Reading},
         parameters,
     },
@@ -386,7 +385,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
     let shop = call.api.shop.clone();
     // A product can have hundreds of variants, and the threads of requests also decide orders.
     let reply = spawn_blocking(move || -> ApiResult<Reply> {
-        let pricing = GuestPricing::new(shop.rules()?, &view, now_ms())?;
+        let pricing = GuestPricing::new(shop.rules()?, &view, shop.wall_ms())?;
         let reply = Reply::json(Success::Ok, &ProductView::read(&view, &pricing, &document)?).version(document.version);
         Ok(reply.read(view.index(), view.staleness()))
     });

@@ -10,7 +10,7 @@ use agora_api_base::{
         as_of,
         body::parse,
         check::Check,
-        cursor::{Cursor, now_s},
+        cursor::Cursor,
         fields::present,
         headers::{self, Expected, NO_VERSION, Reading},
     },
@@ -221,7 +221,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let body = PageView {
         data: page.items.iter().map(|sku| stored(&view, sku)).collect::<ApiResult<_>>()?,
         has_more: page.more,
-        next_cursor: last.map(|after| call.api.cursors.seal(LIST, Cursor { after, index: view.index() }, now_s())),
+        next_cursor: last.map(|after| call.api.cursors.seal(LIST, Cursor { after, index: view.index() })),
         as_of_index: view.index(),
     };
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))

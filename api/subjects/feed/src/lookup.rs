@@ -4,11 +4,7 @@ use agora_actors::{ReadView, read::EventLookup, spawn_blocking};
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
-    request::{
-        cursor::{Cursor, now_s},
-        headers::Reading,
-        parameters,
-    },
+    request::{cursor::Cursor, headers::Reading, parameters},
     response::{
         page::{self, PageView},
         problem::{ApiResult, Problem, Success},
@@ -104,7 +100,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
             body.has_more = found.next.is_some();
             body.next_cursor = found.next.map(|(index, sub)| {
                 let next = Cursor { after: u128::from(index) << 32 | u128::from(sub), index: rows.index() };
-                call.api.cursors.seal(&name, next, now_s())
+                call.api.cursors.seal(&name, next)
             });
         }
         Ok(Reply::json(Success::Ok, &body).read(rows.index(), rows.staleness()))

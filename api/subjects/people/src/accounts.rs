@@ -8,7 +8,7 @@ use agora_api_base::{
     request::{
         body::parse,
         check::Check,
-        cursor::{Cursor, now_s},
+        cursor::Cursor,
         headers::{self, Reading},
         parameters,
         query::Query,
@@ -189,7 +189,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let body = PageView {
         data: page.items.iter().map(|account| AccountView::new(account, account.index)).collect(),
         has_more: page.more,
-        next_cursor: last.map(|after| call.api.cursors.seal(LIST, Cursor { after, index: view.index() }, now_s())),
+        next_cursor: last.map(|after| call.api.cursors.seal(LIST, Cursor { after, index: view.index() })),
         as_of_index: view.index(),
     };
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
@@ -201,8 +201,7 @@ async fn search(call: &Call, query: &Query<'_>, selection: Arc<AccountSelection>
     let rows = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
     let after = cursor.map(|cursor| AccountId(Uid(cursor.after)));
     let found = selection.page(call, rows.index(), after, limit).await?;
-    let seal =
-        |after: AccountId| call.api.cursors.seal(&name, Cursor { after: after.0.0, index: found.index }, now_s());
+    let seal = |after: AccountId| call.api.cursors.seal(&name, Cursor { after: after.0.0, index: found.index });
     let body = PageView {
         data: found.accounts.iter().map(|(account, _)| AccountView::new(account, account.index)).collect(),
         has_more: found.next.is_some(),

@@ -4,7 +4,7 @@ use agora_api_base::{
     access::{auth::Principal, identity::KEY_PREFIX},
     documents::{self, DocumentView, json_text},
     endpoint::{Call, Endpoint, odd_answer},
-    request::{body::parse, check::Check, cursor::now_s, fields::present},
+    request::{body::parse, check::Check, fields::present},
     response::{
         page,
         problem::{ApiResult, Code, Problem, Success},
@@ -121,7 +121,7 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
         check.wrong(format_args!("/permissions"), "REQUIRED", format_args!("must have at least one permission"));
     }
     let expires_at = given.expires_at.and_then(|at| check.timestamp(format_args!("/expires_at"), &at));
-    if expires_at.is_some_and(|at| at.ms() / 1_000 <= now_s() as i64) {
+    if expires_at.is_some_and(|at| at.ms() / 1_000 <= call.api.shop.wall_s() as i64) {
         check.wrong(format_args!("/expires_at"), "OUT_OF_RANGE", format_args!("must be in the future"));
     }
     let account_id = match given.account_id {

@@ -14,7 +14,7 @@ use agora_api_base::{
     request::{
         body::{Nothing, parse, parse_or_empty},
         check::Check,
-        cursor::{Cursor, now_s},
+        cursor::Cursor,
         fields::{nullable, present},
         headers::Reading,
         parameters,
@@ -352,8 +352,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let rows = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
     let after = cursor.map(|cursor| AccountId(Uid(cursor.after)));
     let found = selection.page(&call, rows.index(), after, limit).await?;
-    let seal =
-        |after: AccountId| call.api.cursors.seal(&name, Cursor { after: after.0.0, index: found.index }, now_s());
+    let seal = |after: AccountId| call.api.cursors.seal(&name, Cursor { after: after.0.0, index: found.index });
     let page = PageView {
         data: found
             .accounts

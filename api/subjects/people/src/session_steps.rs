@@ -18,7 +18,6 @@ use agora_api_base::{
     request::{
         body::{Nothing, parse},
         check::{Check, PASSWORD_CHARS_MAX},
-        cursor::now_s,
     },
     response::{
         problem::{ApiResult, Code, Details, FieldError, Problem, Success},
@@ -118,7 +117,7 @@ impl Credentials {
         };
         let account = account_mark(call, code, person.as_ref());
         let browser = cookie_value(call, browser_cookie(P::AUDIENCE))
-            .and_then(|text| call.api.tokens.browser(text, account, now_s()));
+            .and_then(|text| call.api.tokens.browser(text, account, call.api.shop.wall_s()));
         let source = browser.map_or(PasswordSource::Network(call.network), PasswordSource::Browser);
         let attempt = PasswordAttempt { account, source };
         let is_right = has_password(call, attempt, id, person.as_ref(), self.password).await?;
@@ -172,7 +171,7 @@ pub async fn begin_with_codes<P: DescribedPerson>(
     recovery_codes: Vec<String>,
 ) -> ApiResult<Reply> {
     call.act_as(P::actor(id));
-    let now = Timestamp::from_s(now_s());
+    let now = Timestamp::from_s(call.api.shop.wall_s());
     let client = call.headers.get(USER_AGENT).and_then(|value| value.to_str().ok()).unwrap_or_default();
     let state = SessionState {
         status: SessionStatus::Active,
@@ -218,12 +217,13 @@ async fn continued<P: DescribedPerson>(
         return Err(unauthenticated("an old copy of the session was used, so the session was ended: sign in again"));
     }
     let view = read(&call.api, Consistency::Local, None).await?;
-    let access = AccessToken { session: document.id, index: written.index, expires_s: now_s() + ACCESS_TOKEN_S };
+    let access =
+        AccessToken { session: document.id, index: written.index, expires_s: call.api.shop.wall_s() + ACCESS_TOKEN_S };
     let refresh = RefreshToken { session: document.id, index: written.index, generation: state.generation };
     let keys = call.api.tokens.of(P::AUDIENCE);
     let account = account_mark(call, person.code().unwrap_or_default(), Some(&person));
     call.api.part::<WrongPasswords>().signed_in(account, call.network);
-    let browser = call.api.tokens.browser_text(account, document.id.0, now_s() + KNOWN_FOR.as_secs());
+    let browser = call.api.tokens.browser_text(account, document.id.0, call.api.shop.wall_s() + KNOWN_FOR.as_secs());
     let name = browser_cookie(P::AUDIENCE);
     let browser = named_cookie(call, (name, cookie_place(P::AUDIENCE).1), &browser, KNOWN_FOR.as_secs().cast_signed());
     let person = person.describe(id, call, &view)?;
@@ -278,7 +278,8 @@ pub async fn refresh<P: DescribedPerson>(mut call: Call) -> ApiResult<Reply> {
     let token = refresh_token(&mut call, P::AUDIENCE).await?;
     let (id, person) = person_of::<P>(&read_session(&call.api, token.index).await?, token.session)?;
     call.act_as(P::actor(id));
-    let action = SessionAction::Refresh { generation: token.generation, now: Timestamp::from_s(now_s()) };
+    let action =
+        SessionAction::Refresh { generation: token.generation, now: Timestamp::from_s(call.api.shop.wall_s()) };
     let operation = DocumentOperation::Perform(json_text(&action));
     let written = write_unkeyed::<P::Session>(&call, Some(token.session), None, operation).await;
     let written = written.map_err(|problem| if problem.code == Code::NotFound { session_ended() } else { problem })?;

@@ -14,7 +14,6 @@ use agora_api_base::{
     request::{
         body::{parse, parse_or_empty},
         check::Check,
-        cursor::now_ms,
         headers::Reading,
         parameters,
     },
@@ -130,7 +129,7 @@ struct CouponRevocationBody {
 /// Shows a coupon with its current status. The reason of a revocation is for staff only.
 fn show(call: &Call, document: &Document) -> ApiResult<Value> {
     let mut coupon = call.api.shop.rules()?.extended(document.read()?);
-    coupon.status = coupon.status_at(now_ms());
+    coupon.status = coupon.status_at(call.api.shop.wall_ms());
     coupon.revoke_reason.take_if(|_| call.caller.account.is_some());
     Ok(json!(DocumentView::with(coupon, document, document.index)))
 }

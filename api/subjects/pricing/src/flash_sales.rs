@@ -14,7 +14,7 @@ use agora_api_base::{
         path_id,
     },
     endpoint::{Call, Endpoint, written_document},
-    request::{body::parse_or_empty, cursor::now_ms},
+    request::body::parse_or_empty,
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
@@ -129,7 +129,7 @@ async fn join_queue(mut call: Call) -> ApiResult<Reply> {
         "admitted_at": place.admitted_at,
         "expires_at": place.expires_at,
         // The client's own clock may be wrong.
-        "wait_ms": (from_ms - now_ms()).max(0),
+        "wait_ms": (from_ms - call.api.shop.wall_ms()).max(0),
     });
     Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
 }

@@ -14,7 +14,7 @@ use agora_api_base::{
         },
     },
     endpoint::{Call, Endpoint},
-    request::{check::Check, cursor::now_ms, headers::Reading},
+    request::{check::Check, headers::Reading},
     response::{
         money::MoneyView,
         problem::{ApiResult, Problem, Success},
@@ -220,10 +220,11 @@ impl CatalogueTree for StoredTree<'_> {
 async fn list_conflicts(call: Call) -> ApiResult<Reply> {
     let rows = call.view(Reading::One).await?;
     let rules = call.api.shop.rules()?;
+    let now_ms = call.api.shop.wall_ms();
     // All pairs are compared, which takes too long for a thread that serves requests.
     let compare = spawn_blocking(move || {
         let tree = StoredTree { rows: &rows, error: OnceCell::new() };
-        let body = json!({"data": conflicts(&rules.pricing, &tree, now_ms())});
+        let body = json!({"data": conflicts(&rules.pricing, &tree, now_ms)});
         tree.error.into_inner().map_or(Ok(()), Err)?;
         Ok(Reply::json(Success::Ok, &body).read(rows.index(), rows.staleness()))
     });

@@ -6,7 +6,7 @@ use agora_actors::{QuoteOptions, ReadView, Shop};
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
     endpoint::{Call, Endpoint},
-    request::{body, check::Check, cursor::now_ms, headers::Reading},
+    request::{body, check::Check, headers::Reading},
     response::{
         money::MoneyView,
         problem::{ApiResult, Problem, Success},
@@ -68,7 +68,8 @@ pub fn schemas() -> Value {
 async fn quote(mut call: Call) -> ApiResult<Reply> {
     let purchase = requested_purchase(&mut call).await?;
     let view = call.view(Reading::One).await?;
-    let options = QuoteOptions { now_ms: now_ms(), simulation: None, for_visitor: call.caller.is_buyer() };
+    let options =
+        QuoteOptions { now_ms: call.api.shop.wall_ms(), simulation: None, for_visitor: call.caller.is_buyer() };
     call.price_basket(purchase.items.len(), move |call| quote_reply(&call.api.shop, &view, &purchase, &options)).await
 }
 
@@ -135,7 +136,7 @@ pub fn shipping_options(
     let methods = rules.pricing.set().shipping_methods.iter().filter(|(_, method)| method.status == RuleStatus::Active);
     let purchases: Vec<Purchase> =
         methods.clone().map(|(id, _)| Purchase { shipping_method: Some(*id), ..purchase.clone() }).collect();
-    let options = &QuoteOptions { now_ms: now_ms(), simulation: None, for_visitor };
+    let options = &QuoteOptions { now_ms: shop.wall_ms(), simulation: None, for_visitor };
     let quotes = shop.quote_each(view, &purchases, options)?;
     let mut options = BTreeMap::new();
     for ((id, method), quote) in methods.zip(quotes) {

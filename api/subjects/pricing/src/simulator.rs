@@ -7,7 +7,7 @@ use agora_actors::{QuoteOptions, ReadView, Simulation};
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
-    request::{body::parse, check::Check, cursor::now_ms, headers::Reading},
+    request::{body::parse, check::Check, headers::Reading},
     response::{
         problem::{ApiResult, Problem},
         reply::Reply,
@@ -106,7 +106,7 @@ async fn simulate(mut call: Call) -> ApiResult<Reply> {
     let customer = given.customer.unwrap_or_default();
     let simulation = customer.into_simulation(&mut check, rules);
     let options = QuoteOptions {
-        now_ms: at.map_or_else(now_ms, Timestamp::ms),
+        now_ms: at.map_or_else(|| shop.wall_ms(), Timestamp::ms),
         simulation: Some(simulation),
         for_visitor: false,
     };

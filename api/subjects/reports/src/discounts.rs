@@ -17,10 +17,7 @@ use agora_actors::{
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
-    request::{
-        cursor::{Cursor, now_s},
-        headers::Reading,
-    },
+    request::{cursor::Cursor, headers::Reading},
     response::{
         money::MoneyView,
         page::{self, PageView},
@@ -254,7 +251,7 @@ async fn report(call: Call) -> ApiResult<Reply> {
         }
         let (has_more, as_of_index) = (rest.len() > limit, tables_index.min(rows.index()));
         let next = has_more.then(|| Cursor { after: rest[limit - 1].id.0.0, index: rows.index() });
-        let next_cursor = next.map(|next| call.api.cursors.seal(&name, next, now_s()));
+        let next_cursor = next.map(|next| call.api.cursors.seal(&name, next));
         let page = PageView { data, has_more, next_cursor, as_of_index };
         let body = DiscountReportView { from: Time(from_ms), to: Time(to_ms), totals, complete, page };
         Ok(Reply::json(Success::Ok, &body).read(as_of_index, rows.staleness()))

@@ -11,10 +11,7 @@ use agora_actors::{ReadView, spawn_blocking};
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
-    request::{
-        cursor::{Cursor, now_s},
-        headers::Reading,
-    },
+    request::{cursor::Cursor, headers::Reading},
     response::{
         money::MoneyView,
         page::{self, PageView},
@@ -211,7 +208,7 @@ async fn report(call: Call) -> ApiResult<Reply> {
         let data: ApiResult<Vec<_>> = rest.iter().take(limit).map(|loss| describe(&call, &rows, loss)).collect();
         let (has_more, as_of_index) = (rest.len() > limit, tables_index.min(rows.index()));
         let next = has_more.then(|| Cursor { after: sort_key(&rest[limit - 1]), index: rows.index() });
-        let next_cursor = next.map(|next| call.api.cursors.seal(&name, next, now_s()));
+        let next_cursor = next.map(|next| call.api.cursors.seal(&name, next));
         let body = LossReportView {
             from: Time(from_ms),
             to: Time(to_ms),

@@ -233,7 +233,7 @@ impl ReportRange {
             interval,
             compared: comparison.map(|comparison| ComparedRange::new(&zone, &edges, interval, comparison)),
             edges,
-            as_of: as_of::read(query, rows, &zone)?.map(|as_of| as_of.index),
+            as_of: as_of::read(call, rows, &zone)?.map(|as_of| as_of.index),
             currency: query.read_given("currency", "a code of three letters, such as USD", |text| {
                 text.to_ascii_uppercase().parse().ok()
             })?,

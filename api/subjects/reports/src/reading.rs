@@ -66,6 +66,8 @@ pub struct FactReading {
     pub as_of: u64,
     /// Log time of `as_of`.
     pub as_of_ms: i64,
+    /// The time of the node's clock when the reading was opened.
+    pub now_ms: i64,
     pub progress: FactProgress,
     pub zone: ShopZone,
     pub shop_currency: Currency,
@@ -147,6 +149,7 @@ impl FactReading {
         Ok(Self {
             store,
             as_of: index,
+            now_ms: call.api.shop.wall_ms(),
             as_of_ms: if as_of.is_some() { as_of::log_time(&rows, index)? } else { progress.time_ms },
             progress,
             zone: ShopZone::named(settings.time_zone.as_deref()),

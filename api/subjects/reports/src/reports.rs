@@ -13,7 +13,6 @@ use agora_api_base::{
     kinds::{BackupChange, Webhook},
     parts::Part,
     request::{
-        cursor::{now_ms, now_s},
         headers::{self, Reading},
         parameters,
     },
@@ -357,8 +356,9 @@ async fn tasks(call: Call) -> ApiResult<Reply> {
     let (aftersales_to_review, aftersales_to_inspect) = (cases(CaseStatus::Requested)?, cases(CaseStatus::Received)?);
     let (has_payments, has_customers) = (call.may(Permission::PaymentsRead), call.may(Permission::CustomersRead));
     let lineage = call.api.lineage().filter(|_| has_agents);
-    let restore =
-        rows.latest::<BackupChange>(BackupChange::RESTORES)?.filter(|(id, _)| now_ms() < id.time_ms() + DAY_MS);
+    let restore = rows
+        .latest::<BackupChange>(BackupChange::RESTORES)?
+        .filter(|(id, _)| call.api.shop.wall_ms() < id.time_ms() + DAY_MS);
     let body = TasksView {
         to_ship,
         to_ship_since,
@@ -374,7 +374,7 @@ async fn tasks(call: Call) -> ApiResult<Reply> {
         to_refund,
         aftersales_to_review,
         aftersales_to_inspect,
-        aftersales_overdue: if has_orders { rows.overdue_cases(now_ms())? } else { None },
+        aftersales_overdue: if has_orders { rows.overdue_cases(call.api.shop.wall_ms())? } else { None },
         aftersales_unpaid: if has_orders { rows.unpaid_exchanges()? } else { None },
         reversals_to_review: waiting::<Reversal>(&rows, Reversal::TO_REVIEW, has_payments)?,
         refunds_to_approve: waiting::<Refund>(&rows, Refund::with_status(RefundStatus::Requested), has_payments)?,
@@ -507,7 +507,7 @@ async fn live(call: Call) -> ApiResult<Reply> {
     let settings = settings_in(&rows, &call.api.shop)?;
     let zone = ShopZone::named(settings.time_zone.as_deref());
     let currency = settings.currency.unwrap_or(Currency::CNY);
-    let now_ms = i64::try_from(now_s()).unwrap_or(i64::MAX / 1_000) * 1_000;
+    let now_ms = call.api.shop.wall_ms() / 1_000 * 1_000;
     let (steps, earlier) = (span.steps(&zone, now_ms, 0), span.steps(&zone, now_ms, 7));
     let period = (span_name, steps.first().copied(), currency);
     let buyers_today = crate::cohorts::buyers_today(&call).await;

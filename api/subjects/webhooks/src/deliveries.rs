@@ -12,7 +12,7 @@ use agora_api_base::{
     kinds::{ParkedDelivery, ParkedStatus, WaitingEvent, Webhook, WebhookFault},
     request::{
         body::{Nothing, parse, parse_or_empty},
-        cursor::{Cursor, now_s},
+        cursor::Cursor,
         headers::Reading,
     },
     response::{
@@ -169,7 +169,7 @@ async fn attempts(call: Call) -> ApiResult<Reply> {
     let (has_more, mut data) = (reply.attempts.len() > limit, reply.attempts);
     data.truncate(limit);
     let next = data.last().filter(|_| has_more).map(|last| Cursor { after: last.number.into(), index: view.index() });
-    let next_cursor = next.map(|next| call.api.cursors.seal(&name, next, now_s()));
+    let next_cursor = next.map(|next| call.api.cursors.seal(&name, next));
     let mut body = json!(PageView { data, has_more, next_cursor, as_of_index: view.index() });
     body["progress"] = json!(reply.progress);
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))

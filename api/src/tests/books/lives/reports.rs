@@ -49,11 +49,7 @@ impl RandomShop {
 
         self.bench.wait_for_tables();
         let week = self.report("live?span=week").await;
-        let last_s = week["at"].as_array().unwrap().last().and_then(Value::as_i64).unwrap();
-        // The span follows the real clock, and the paused one may have passed midnight.
-        if self.rows().state().log_time_ms < (last_s + week["step_s"].as_i64().unwrap()) * 1_000 {
-            assert_eq!(minor(&week["figures"]["revenue"]), reported.all.total_sales(), "the live revenue");
-        }
+        assert_eq!(minor(&week["figures"]["revenue"]), reported.all.total_sales(), "the live revenue");
 
         assert_eq!(self.violated_rules().await, [""; 0]);
     }

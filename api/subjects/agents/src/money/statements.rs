@@ -8,11 +8,7 @@ use agora_api_base::{
     access::auth::Access,
     documents,
     endpoint::{Call, Endpoint},
-    request::{
-        cursor::{Cursor, now_s},
-        headers::Reading,
-        parameters,
-    },
+    request::{cursor::Cursor, headers::Reading, parameters},
     response::{
         download::{download, table_format},
         money::MoneyView,
@@ -177,7 +173,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
         data.push(BalanceEntryView::new(&view, entry, &document)?);
     }
     let next = last.filter(|_| has_more).map(|last| Cursor { after: last.0, index: view.index() });
-    let next_cursor = next.map(|next| call.api.cursors.seal(&list, next, now_s()));
+    let next_cursor = next.map(|next| call.api.cursors.seal(&list, next));
     let mut body = json!(PageView { data, has_more, next_cursor, as_of_index: view.index() });
     for (name, sum) in statement.sums() {
         body[name] = json!(MoneyView::from(sum));

@@ -4,12 +4,7 @@ use agora_actors::{OrderFilter, QuoteOptions};
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
     endpoint::{Call, Endpoint, odd_answer},
-    request::{
-        body::parse,
-        check::Check,
-        cursor::{Cursor, now_ms, now_s},
-        headers::Reading,
-    },
+    request::{body::parse, check::Check, cursor::Cursor, headers::Reading},
     response::{
         money::Amount,
         page::PageView,
@@ -132,7 +127,8 @@ async fn quote(mut call: Call) -> ApiResult<Reply> {
     let rejected = |rejection: Rejection| Box::new(Problem::from(&rejection));
     purchase.account = Some(agent.customer_id);
     let view = call.view(Reading::One).await?;
-    let options = QuoteOptions { now_ms: now_ms(), simulation: None, for_visitor: call.caller.is_buyer() };
+    let options =
+        QuoteOptions { now_ms: call.api.shop.wall_ms(), simulation: None, for_visitor: call.caller.is_buyer() };
     let pricing = call.price_basket(purchase.items.len(), move |call| {
         let quote = call.api.shop.quote_restocks(&view, &[purchase], &options)?.swap_remove(0).map_err(rejected)?;
         Ok(Reply::json(Success::Ok, &QuoteView::of(&quote, view.index())).read(view.index(), view.staleness()))
@@ -167,7 +163,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let body = PageView {
         data: orders.collect(),
         has_more: page.more,
-        next_cursor: next.map(|next| call.api.cursors.seal(&name, next, now_s())),
+        next_cursor: next.map(|next| call.api.cursors.seal(&name, next)),
         as_of_index: view.index(),
     };
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))

@@ -19,12 +19,7 @@ use agora_actors::{
 use agora_api_base::{
     access::{auth::Access, readers::subjects_of},
     endpoint::{Call, Endpoint},
-    request::{
-        cursor::{Cursor, now_s},
-        headers::Reading,
-        parameters,
-        query::Query,
-    },
+    request::{cursor::Cursor, headers::Reading, parameters, query::Query},
     response::{
         page::{self, PageView},
         problem::{ApiResult, FieldError, Problem, Success},
@@ -214,7 +209,7 @@ async fn records(call: Call) -> ApiResult<Reply> {
         let mut names = ActorNames::new(&rows, call.caller);
         let data: ApiResult<Vec<_>> = page.items.iter().map(|one| describe(&call, &rows, &mut names, one)).collect();
         let next = Cursor { after: u128::from(next.0) << 32 | u128::from(next.1), index: rows.index() };
-        let next_cursor = page.more.then(|| call.api.cursors.seal(&name, next, now_s()));
+        let next_cursor = page.more.then(|| call.api.cursors.seal(&name, next));
         let body = PageView { data: data?, has_more: page.more, next_cursor, as_of_index: rows.index() };
         Ok(Reply::json(Success::Ok, &body).read(rows.index(), rows.staleness()))
     });

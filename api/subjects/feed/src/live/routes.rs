@@ -9,7 +9,7 @@ use agora_api_base::{
         tickets::{self, TICKET_S},
     },
     endpoint::{Call, Endpoint},
-    request::{cursor::now_s, parameters, query::Query},
+    request::{parameters, query::Query},
     response::{
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
@@ -87,7 +87,7 @@ pub fn schemas() -> Value {
 }
 
 async fn create_ticket(call: Call) -> ApiResult<Reply> {
-    let ticket = tickets::issue(&call.api, call.caller, now_s())?;
+    let ticket = tickets::issue(&call.api, call.caller, call.api.shop.wall_s())?;
     Ok(Reply::json(Success::Ok, &json!({"ticket": ticket, "expires_in": TICKET_S})))
 }
 

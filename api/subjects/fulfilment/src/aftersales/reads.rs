@@ -7,10 +7,7 @@ use agora_api_base::{
     access::auth::Principal,
     documents::{find, merged_page, path_id},
     endpoint::Call,
-    request::{
-        cursor::now_ms,
-        headers::{self, Reading},
-    },
+    request::headers::{self, Reading},
     response::{
         problem::{ApiResult, Problem, Success},
         reply::Reply,
@@ -84,7 +81,7 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
             && (statuses.is_empty() || statuses.contains(&case.status))
             && (types.is_empty() || types.contains(&case.kind))
             && !(only_flagged && case.flags.is_empty())
-            && (!only_overdue || case.is_overdue(&view.aftersale_settings()?, now_ms()))
+            && (!only_overdue || case.is_overdue(&view.aftersale_settings()?, call.api.shop.wall_ms()))
             && (!only_unpaid || view.awaits_surcharge(&case)?);
         is_selected.then(|| show(&call, view, case, document)).transpose()
     })

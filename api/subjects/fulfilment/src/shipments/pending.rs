@@ -4,12 +4,7 @@
 use agora_actors::{OrderFilter, ReadView};
 use agora_api_base::{
     endpoint::Call,
-    request::{
-        cursor::{Cursor, now_s},
-        headers::Reading,
-        parameters,
-        query::LIMIT_MAX,
-    },
+    request::{cursor::Cursor, headers::Reading, parameters, query::LIMIT_MAX},
     response::{
         page::{self, PageView},
         problem::{ApiResult, Success},
@@ -144,7 +139,7 @@ async fn respond(call: &Call, hours: u16) -> ApiResult<Reply> {
             });
         }
     }
-    let next_cursor = last.filter(|_| has_more).map(|last| call.api.cursors.seal(call.route(), last, now_s()));
+    let next_cursor = last.filter(|_| has_more).map(|last| call.api.cursors.seal(call.route(), last));
     let body = PageView { data, has_more, next_cursor, as_of_index: rows.index() };
     Ok(Reply::json(Success::Ok, &body).read(rows.index(), rows.staleness()))
 }

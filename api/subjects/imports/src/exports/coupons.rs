@@ -4,7 +4,7 @@ use std::io;
 
 use agora_api_base::{
     endpoint::Call,
-    request::{cursor::now_ms, headers::Reading},
+    request::headers::Reading,
     response::{
         download::{download, table_format},
         problem::ApiResult,
@@ -36,7 +36,7 @@ pub async fn export(call: Call) -> ApiResult<Reply> {
         }
         None => ListKey::ALL,
     };
-    let (masks, now_ms) = (call.code_masks()?, now_ms());
+    let (masks, now_ms) = (call.code_masks()?, call.api.shop.wall_ms());
     let rules = call.api.shop.rules()?;
     download(&call, rows, "coupons", format, move |rows, output| {
         let mut file = TableWriter::begin(output, format, "Coupons", COLUMNS)?;

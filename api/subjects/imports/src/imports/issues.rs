@@ -12,10 +12,7 @@ use agora_api_base::{
         path_id,
     },
     endpoint::Call,
-    request::{
-        cursor::{Cursor, now_s},
-        headers::Reading,
-    },
+    request::{cursor::Cursor, headers::Reading},
     response::{
         page::PageView,
         problem::{ApiResult, Problem, Success},
@@ -221,7 +218,7 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
     let skip = cursor.map_or(0, |cursor| cursor.after);
     let (data, has_more) = page(&view, id.uid(), usize::try_from(skip).unwrap_or(usize::MAX), limit)?;
     let after = skip + data.len() as u128;
-    let next_cursor = has_more.then(|| call.api.cursors.seal(&name, Cursor { after, index: view.index() }, now_s()));
+    let next_cursor = has_more.then(|| call.api.cursors.seal(&name, Cursor { after, index: view.index() }));
     let body = PageView { data, has_more, next_cursor, as_of_index: view.index() };
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
 }

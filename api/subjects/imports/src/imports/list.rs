@@ -3,10 +3,7 @@
 use agora_api_base::{
     documents::DocumentView,
     endpoint::Call,
-    request::{
-        cursor::{Cursor, now_s},
-        headers::Reading,
-    },
+    request::{cursor::Cursor, headers::Reading},
     response::{
         page::PageView,
         problem::{ApiResult, Success},
@@ -36,7 +33,7 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
     let body = PageView {
         data,
         has_more,
-        next_cursor: last.map(|after| call.api.cursors.seal(PATH, Cursor { after, index: view.index() }, now_s())),
+        next_cursor: last.map(|after| call.api.cursors.seal(PATH, Cursor { after, index: view.index() })),
         as_of_index: view.index(),
     };
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))

@@ -4,7 +4,6 @@
 use agora_actors::{Quote, QuoteOptions, ReadView};
 use agora_api_base::{
     endpoint::Call,
-    request::cursor::now_ms,
     response::problem::{ApiResult, Problem},
     shared::buyers::cart_access::guest_with,
 };
@@ -48,7 +47,8 @@ pub fn is_for_sale(call: &Call, view: &ReadView, sku: &Sku) -> ApiResult<bool> {
 }
 
 fn quote_now(call: &Call, view: &ReadView, purchase: &Purchase) -> ApiResult<Result<Quote, Rejection>> {
-    let options = QuoteOptions { now_ms: now_ms(), simulation: None, for_visitor: call.caller.is_buyer() };
+    let options =
+        QuoteOptions { now_ms: call.api.shop.wall_ms(), simulation: None, for_visitor: call.caller.is_buyer() };
     call.api.shop.quote(view, purchase, &options).map_err(Problem::storage)
 }
 

@@ -11,12 +11,7 @@ use agora_actors::{OrderFilter, ReadView};
 use agora_api_base::{
     access::{auth::Caller, guest_accounts::GuestAccounts},
     endpoint::Call,
-    request::{
-        cursor::{Cursor, now_s},
-        headers::Reading,
-        parameters,
-        query::Query,
-    },
+    request::{cursor::Cursor, headers::Reading, parameters, query::Query},
     response::{
         page::{CountedPageView, PageView, is_counted},
         problem::{ApiResult, Code, FieldError, Problem, Success},
@@ -322,7 +317,7 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
     }
     let seal = |after: OrderId| {
         let cursor = Cursor { after: after.0.0, index: found.index };
-        call.api.cursors.seal(&selection.name, cursor, now_s())
+        call.api.cursors.seal(&selection.name, cursor)
     };
     let page =
         PageView { data, has_more: found.next.is_some(), next_cursor: found.next.map(seal), as_of_index: found.index };

@@ -6,7 +6,7 @@ use agora_actors::{QuoteOptions, ReadView};
 use agora_api_base::{
     access::{auth::Access, order_tokens::order_token, tokens::pay_token_is_valid},
     endpoint::{Call, Endpoint, odd_answer},
-    request::{body::parse, check::Check, cursor::now_ms, fields::Whole, headers::Reading},
+    request::{body::parse, check::Check, fields::Whole, headers::Reading},
     response::{
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
@@ -200,7 +200,7 @@ async fn quote(mut call: Call) -> ApiResult<Reply> {
     let (purchase, terms, _) = read(&call, &bytes)?;
     call.check_guesses(&purchase.coupon_codes).await?;
     let view = call.view(Reading::One).await?;
-    let options = QuoteOptions { now_ms: now_ms(), simulation: None, for_visitor: false };
+    let options = QuoteOptions { now_ms: call.api.shop.wall_ms(), simulation: None, for_visitor: false };
     let quote = call.api.shop.quote(&view, &Purchase { manual: Some(terms), ..purchase }, &options)?;
     let mut quote = quote.map_err(|rejection| Box::new(Problem::from(&rejection)))?;
     let waived = Money::new(quote.priced.waived_minor, quote.priced.bill.currency);
@@ -232,7 +232,8 @@ async fn order_link(call: Call) -> ApiResult<Reply> {
 fn url_for_staff(call: &Call, view: &ReadView, order: &Order) -> ApiResult<Option<String>> {
     let id = order.id;
     let token = if approval_rules(call, view)?.needs_second_person() {
-        (order.manual_terms().is_some() && pay_token_is_valid(id)).then(|| call.api.tokens.payers.token(id.0))
+        (order.manual_terms().is_some() && pay_token_is_valid(id, call.api.shop.wall_ms()))
+            .then(|| call.api.tokens.payers.token(id.0))
     } else {
         Some(order_token(&call.api, view, id)?)
     };

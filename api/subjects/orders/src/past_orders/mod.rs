@@ -8,12 +8,7 @@ use agora_api_base::{
     access::auth::{Access, Caller},
     documents::{self, DocumentView, forms::routes, path_id},
     endpoint::{Call, Endpoint},
-    request::{
-        cursor::{Cursor, now_s},
-        headers::Reading,
-        parameters,
-        query::Query,
-    },
+    request::{cursor::Cursor, headers::Reading, parameters, query::Query},
     response::{
         page::PageView,
         problem::{ApiResult, Problem, Success},
@@ -106,7 +101,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let rows = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
     let filter = PastOrderFilter::new(call.caller, customer, text.as_deref());
     let found = filter.find(&rows, cursor.map(|cursor| cursor.after), limit)?;
-    let seal = |after| call.api.cursors.seal(&name, Cursor { after, index: rows.index() }, now_s());
+    let seal = |after| call.api.cursors.seal(&name, Cursor { after, index: rows.index() });
     let body = PageView {
         data: found.orders.into_iter().map(|(document, order)| view(call.caller, &document, order)).collect(),
         has_more: found.next.is_some(),

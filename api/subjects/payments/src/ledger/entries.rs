@@ -3,10 +3,7 @@
 use agora_actors::{ReadView, read::PlacedPosting};
 use agora_api_base::{
     endpoint::Call,
-    request::{
-        cursor::{Cursor, now_s},
-        headers::Reading,
-    },
+    request::{cursor::Cursor, headers::Reading},
     response::{
         page::PageView,
         problem::{ApiResult, Success},
@@ -172,7 +169,7 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
         }
     }
     let next = Cursor { after: u128::from(last.0) << 32 | u128::from(last.1), index: view.index() };
-    let next_cursor = has_more.then(|| call.api.cursors.seal(&name, next, now_s()));
+    let next_cursor = has_more.then(|| call.api.cursors.seal(&name, next));
     let body = PageView { data, has_more, next_cursor, as_of_index: view.index() };
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
 }

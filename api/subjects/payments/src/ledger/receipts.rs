@@ -6,11 +6,7 @@ use agora_actors::{ReadView, read::PlacedPosting};
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
-    request::{
-        cursor::{Cursor, now_s},
-        headers::Reading,
-        parameters,
-    },
+    request::{cursor::Cursor, headers::Reading, parameters},
     response::{
         download::{download, table_format},
         money::MoneyView,
@@ -199,7 +195,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
         }
     }
     let next = Cursor { after: u128::from(last.0) << 32 | u128::from(last.1), index: view.index() };
-    let next_cursor = has_more.then(|| call.api.cursors.seal(&name, next, now_s()));
+    let next_cursor = has_more.then(|| call.api.cursors.seal(&name, next));
     let body = PageView { data, has_more, next_cursor, as_of_index: view.index() };
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
 }

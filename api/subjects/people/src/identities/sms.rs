@@ -13,7 +13,7 @@ use agora_api_base::{
     endpoint::Call,
     keyring::RingKey,
     kinds::{Notification, NotificationChannel, NotificationTemplate, Scene, SmsChallenge, SmsChallengeAction},
-    request::{check::Check, cursor::now_s},
+    request::check::Check,
     response::{
         problem::{ApiResult, Code, Details, Problem},
         time::ShopZone,
@@ -96,13 +96,13 @@ fn number_mark(call: &Call, phone: &str) -> u128 {
 
 /// Returns the cookie with which a browser gets the reserved codes of a number that it has proved.
 pub fn known_browser_cookie(call: &Call, phone: &str) -> String {
-    let token = call.api.tokens.browser_text(number_mark(call, phone), 0, now_s() + KNOWN_FOR_S);
+    let token = call.api.tokens.browser_text(number_mark(call, phone), 0, call.api.shop.wall_s() + KNOWN_FOR_S);
     named_cookie(call, BROWSER_COOKIE, &token, KNOWN_FOR_S.cast_signed())
 }
 
 fn is_known_browser(call: &Call, phone: &str) -> bool {
     let token = cookie_value(call, BROWSER_COOKIE.0);
-    token.and_then(|token| call.api.tokens.browser(token, number_mark(call, phone), now_s())).is_some()
+    token.and_then(|token| call.api.tokens.browser(token, number_mark(call, phone), call.api.shop.wall_s())).is_some()
 }
 
 /// The hash differs for each number, so it links no two people.

@@ -214,7 +214,7 @@ impl StepReport {
             body["compared"] = json!({"totals": show(&earlier.totals), "periods": periods});
         }
         if self.sources.has_durations && !reader.is_past && reader.reading.scope.is_empty() {
-            body["waiting"] = waiting::read(&reader.reading.rows, range.currency)?;
+            body["waiting"] = waiting::read(&reader.reading.rows, range.currency, reader.reading.now_ms)?;
         }
         Ok(body)
     }

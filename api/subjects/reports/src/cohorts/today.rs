@@ -8,7 +8,7 @@ use agora_api_base::{
     config::ApiConfig,
     endpoint::Call,
     parts::Part,
-    request::{cursor::now_ms, headers::Reading},
+    request::headers::Reading,
     response::{
         problem::ApiResult,
         schema::{about, object},
@@ -128,7 +128,7 @@ pub fn today_schema() -> Value {
 }
 
 fn sum_today(api: &ApiState, reading: &FactReading) -> ApiResult<Value> {
-    let now_ms = now_ms();
+    let now_ms = api.shop.wall_ms();
     let edges @ [from_ms, to_ms] = [0, 1].map(|days| reading.zone.day_start(now_ms, days));
     let known = &api.part::<KnownDay>().0;
     let mut day = known.lock().clone();

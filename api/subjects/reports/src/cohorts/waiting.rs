@@ -1,12 +1,9 @@
 //! The orders that wait for their first parcel, which no percentile of finished ones shows.
 
 use agora_actors::{OrderFilter, ReadView, read::PAGE_MAX};
-use agora_api_base::{
-    request::cursor::now_ms,
-    response::{
-        problem::ApiResult,
-        schema::{about, boolean, count, maybe_count, object},
-    },
+use agora_api_base::response::{
+    problem::ApiResult,
+    schema::{about, boolean, count, maybe_count, object},
 };
 use agora_domain::{Currency, OrderStatus};
 use serde_json::{Value, json};
@@ -24,8 +21,8 @@ pub fn schema() -> Value {
     about(fields, "The present state, whatever the range is. Missing with `as_of` or a scope.")
 }
 
-pub fn read(rows: &ReadView, currency: Option<Currency>) -> ApiResult<Value> {
-    let (mut minutes, mut exact, now_ms) = (Vec::new(), true, now_ms());
+pub fn read(rows: &ReadView, currency: Option<Currency>, now_ms: i64) -> ApiResult<Value> {
+    let (mut minutes, mut exact) = (Vec::new(), true);
     for status in [OrderStatus::Paid, OrderStatus::Confirmed] {
         let (filter, mut after) = (OrderFilter { account: None, status: Some(status) }, None);
         for number in 1..=PAGES_MAX {

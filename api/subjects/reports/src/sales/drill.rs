@@ -3,10 +3,7 @@
 use agora_api_base::{
     access::auth::Caller,
     endpoint::Call,
-    request::{
-        cursor::{Cursor, now_s},
-        headers::Reading,
-    },
+    request::{cursor::Cursor, headers::Reading},
     response::{problem::ApiResult, reply::Reply},
 };
 use agora_domain::Uid;
@@ -113,7 +110,7 @@ pub async fn drill(call: Call) -> ApiResult<Reply> {
     let sorted_by = nonzero.filter(|at| !METRICS[*at].needs_orders()).or_else(|| metrics::position("net_sales"));
     let (list, limit, format) =
         (format!("drill {} {nonzero:?} {token}", level.0), query.limit()?, file_format(&query)?);
-    let cursor = query.given("cursor").map(|text| call.api.cursors.open_ranked(&list, text, now_s())).transpose()?;
+    let cursor = query.given("cursor").map(|text| call.api.cursors.open_ranked(&list, text)).transpose()?;
     let after = cursor.map(|(cursor, time_ms)| (time_ms.unwrap_or(0), cursor.index, Uid(cursor.after)));
     let (edges, as_of) = (vec![cell.from_ms, cell.to_ms], Some(cell.as_of));
     let request = SalesRequest {
@@ -137,7 +134,7 @@ pub async fn drill(call: Call) -> ApiResult<Reply> {
     let read = move |reading: &FactReading| page(reading, (&cell, &request), caller, level, after, limit);
     let ((view, next), reading) = read_facts(&call, rows, as_of, read).await?;
     let next_cursor = next.map(|(time_ms, index, order)| {
-        call.api.cursors.seal_ranked(&list, Cursor { after: order.0, index }, Some(time_ms), now_s())
+        call.api.cursors.seal_ranked(&list, Cursor { after: order.0, index }, Some(time_ms))
     });
     Ok(reading.json(&DrillView { has_more: next_cursor.is_some(), next_cursor, ..view }))
 }

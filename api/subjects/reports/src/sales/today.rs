@@ -11,7 +11,6 @@ use agora_api_base::{
     config::ApiConfig,
     endpoint::Call,
     parts::Part,
-    request::cursor::now_ms,
     response::{
         problem::ApiResult,
         schema::{boolean, currency, object, of, string, time},
@@ -209,7 +208,7 @@ pub async fn read<R: Send + 'static>(
 ) -> ApiResult<(SalesTodayView, R)> {
     let (reading, api) = (FactReading::open(call, rows, None, PATIENCE).await?, call.api.clone());
     let sum = move |reading: &FactReading| -> ApiResult<(SalesTodayView, R)> {
-        Ok((sum_today(reading, api.part::<OpenQuarter>(), now_ms().max(reading.as_of_ms))?, more(reading)?))
+        Ok((sum_today(reading, api.part::<OpenQuarter>(), api.shop.wall_ms().max(reading.as_of_ms))?, more(reading)?))
     };
     Ok(reading.run(&SLOT, sum).await?.0)
 }

@@ -8,12 +8,7 @@ use agora_api_base::{
     access::auth::Access,
     documents,
     endpoint::{Call, Endpoint},
-    request::{
-        as_of,
-        cursor::{Cursor, now_s},
-        headers::Reading,
-        parameters,
-    },
+    request::{as_of, cursor::Cursor, headers::Reading, parameters},
     response::{
         money::MoneyView,
         page::{self, CountView, CountedPageView, PageView, is_counted},
@@ -252,7 +247,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let mut page = PageView {
         data,
         has_more: next.is_some(),
-        next_cursor: next.map(|after| call.api.cursors.seal(&name, Cursor { after, index }, now_s())),
+        next_cursor: next.map(|after| call.api.cursors.seal(&name, Cursor { after, index })),
         as_of_index: index,
     };
     if let Some(at) = at {

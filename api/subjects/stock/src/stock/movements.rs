@@ -4,12 +4,7 @@ use agora_actors::{Movement, ReadView};
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
-    request::{
-        cursor::{Cursor, now_s},
-        headers::Reading,
-        parameters,
-        query::Query,
-    },
+    request::{cursor::Cursor, headers::Reading, parameters, query::Query},
     response::{
         page::{self, PageView},
         problem::{ApiResult, Success},
@@ -229,7 +224,7 @@ async fn movements(call: Call) -> ApiResult<Reply> {
     let last = after.filter(|_| more).map(|(index, sub)| u128::from(index) << 32 | u128::from(sub));
     let body = PageView {
         has_more: more,
-        next_cursor: last.map(|after| call.api.cursors.seal(&list, Cursor { after, index: rows.index() }, now_s())),
+        next_cursor: last.map(|after| call.api.cursors.seal(&list, Cursor { after, index: rows.index() })),
         data,
         as_of_index: rows.index(),
     };
