@@ -20,6 +20,7 @@ pub mod prometheus;
 pub mod request;
 pub mod response;
 pub mod shared;
+pub mod slots;
 pub mod state;
 pub mod subject;
 pub mod vault;

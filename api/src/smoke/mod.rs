@@ -12,10 +12,8 @@ use std::{sync::Arc, time::Duration};
 
 use agora_api_base::{
     access::auth::{Caller, Principal},
-    config::ApiConfig,
     documents::own_writes::write_once,
     endpoint::{Call, Endpoint, disk_guard::check_room},
-    parts::Part,
     request::{
         body::{Nothing, parse},
         headers::Reading,
@@ -25,6 +23,7 @@ use agora_api_base::{
         reply::Reply,
         schema::{about, boolean, count, list, object, one_of, string},
     },
+    slots::WorkSlots,
 };
 use agora_api_providers::registry::is_connected;
 use agora_domain::{
@@ -34,7 +33,7 @@ use agora_domain::{
 };
 use http::Method;
 use serde_json::{Value, json};
-use tokio::{sync::Mutex, time::Instant};
+use tokio::time::Instant;
 
 pub use self::buyer::invented_deliveries;
 use self::{
@@ -45,15 +44,8 @@ use self::{
 /// Maximum time for the reports to reach the rows.
 const REPORT_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Locked during a test.
-#[derive(Default)]
-struct SmokeTurn(Arc<Mutex<()>>);
-
-impl Part for SmokeTurn {
-    fn new(_: &ApiConfig) -> Self {
-        Self::default()
-    }
-}
+/// Taken during a test.
+const TURN: WorkSlots = WorkSlots::new(1);
 
 pub fn endpoint(assemble: Assemble) -> Endpoint {
     Endpoint::act(Method::POST, "/api/v2/cluster/smoke", "runSmokeTest", move |call| run(call, assemble))
@@ -82,7 +74,7 @@ pub fn schemas() -> Value {
 
 async fn run(mut call: Call, assemble: Assemble) -> ApiResult<Reply> {
     let Nothing {} = parse(&call.body().await?)?;
-    let turn = Arc::clone(&call.api.part::<SmokeTurn>().0).try_lock_owned().map_err(|_| {
+    let turn = TURN.try_take(&call.api).ok_or_else(|| {
         Problem::new(Code::RateLimited, "this node is running another smoke test").after(Duration::from_secs(5))
     })?;
     let (mut steps, api) = (SmokeSteps::begin(), call.api.clone());

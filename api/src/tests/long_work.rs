@@ -2,7 +2,10 @@
 
 use std::{thread, time::Duration};
 
-use agora_api_base::long_work::{WorkTurn, in_turns};
+use agora_api_base::{
+    long_work::{WorkTurn, in_turns},
+    slots::WorkSlots,
+};
 use futures_util::{
     FutureExt, StreamExt,
     future::{join_all, select_all},
@@ -226,4 +229,20 @@ async fn the_checkout_of_a_large_cart_waits_if_its_network_is_beyond_its_share()
         assert_eq!(rejected["errors"][0]["pointer"], "/email");
         assert_eq!(began.elapsed() >= Duration::from_millis(5), waits, "{address}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_shop_and_each_kind_of_work_has_its_own_slots() {
+    const UPLOADS: WorkSlots = WorkSlots::new(1);
+    const REPORTS: WorkSlots = WorkSlots::new(1);
+    let bench = Bench::without_jobs().await;
+    let other = Bench::without_jobs().await;
+
+    let permit = UPLOADS.take(&bench.state).await;
+    assert!(UPLOADS.try_take(&bench.state).is_none());
+    assert!(REPORTS.try_take(&bench.state).is_some());
+    assert!(UPLOADS.try_take(&other.state).is_some());
+
+    drop(permit);
+    assert!(UPLOADS.try_take(&bench.state).is_some());
 }

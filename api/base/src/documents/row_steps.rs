@@ -7,13 +7,12 @@ use agora_domain::{
     Command, KeyRef,
     people::{Actor, Requester},
 };
-use tokio::{sync::Mutex, time::Instant};
+use tokio::time::Instant;
 
 use crate::{
-    config::ApiConfig,
     documents::own_writes::accepted,
-    parts::Part,
     response::problem::{ApiResult, Problem},
+    slots::WorkSlots,
     state::ApiState,
 };
 
@@ -27,13 +26,7 @@ pub type StepResult = ApiResult<(Option<Command>, bool)>;
 
 /// Lets one step run at a time. A rewrite is refused if another one has followed its view, so the
 /// frequent trims of the feed would otherwise never let an erasure finish.
-struct StepTurn(Mutex<()>);
-
-impl Part for StepTurn {
-    fn new(_: &ApiConfig) -> Self {
-        Self(Mutex::new(()))
-    }
-}
+const STEP_TURN: WorkSlots = WorkSlots::new(1);
 
 /// Repeats a step until it is done. Returns the state, and whether anything was written.
 ///
@@ -59,7 +52,7 @@ pub async fn run_as<S: Send + 'static>(
 ) -> ApiResult<(S, bool)> {
     let mut has_written = false;
     loop {
-        let turn = api.part::<StepTurn>().0.lock().await;
+        let turn = STEP_TURN.take(api).await;
         let view = api.shop.read_local()?;
         let work = api.shop.run_blocking(move || step(&mut state, &view).map(|result| (state, result)));
         let (returned, (command, is_done)) = work.await.map_err(Problem::storage)??;

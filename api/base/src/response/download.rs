@@ -17,10 +17,7 @@ use bytes::Bytes;
 use futures_util::{future::BoxFuture, stream::unfold};
 use tokio::{
     runtime::Handle,
-    sync::{
-        Semaphore, SemaphorePermit,
-        mpsc::{self, error::TrySendError},
-    },
+    sync::mpsc::{self, error::TrySendError},
 };
 
 use crate::{
@@ -34,6 +31,7 @@ use crate::{
         reply::Reply,
     },
     shared::approvals::approval_rules,
+    slots::{SlotPermit, WorkSlots},
     state::ApiState,
 };
 
@@ -47,9 +45,9 @@ const TIME_MAX: Duration = Duration::from_secs(1_800);
 const RECORD_TIME_MAX: Duration = Duration::from_secs(3);
 
 /// Tables that are sent at the same time. Most of them wait for their clients.
-static DOWNLOADS: Semaphore = Semaphore::const_new(16);
+const DOWNLOADS: WorkSlots = WorkSlots::new(16);
 /// Tables that are made at the same time. Each needs a processor, which orders need too.
-static TURNS: Semaphore = Semaphore::const_new(2);
+const TURNS: WorkSlots = WorkSlots::new(2);
 
 /// Returns the format that the parameters `format` and `bom` ask for. Without them, it is CSV with a
 /// byte-order mark, as Excel needs it.
@@ -75,7 +73,7 @@ pub fn table_format(query: &Query<'_>) -> ApiResult<TableFormat> {
 /// Receives a table and sends it to the client in parts.
 pub struct TableOutput {
     /// One of [`TURNS`], except while the client is slower than this node.
-    turn: Option<SemaphorePermit<'static>>,
+    turn: Option<SlotPermit>,
     parts: mpsc::Sender<io::Result<Bytes>>,
     part: Vec<u8>,
     until: Instant,
@@ -122,7 +120,7 @@ impl Write for TableOutput {
 
 impl TableOutput {
     fn take_turn(&mut self) {
-        self.turn = Handle::current().block_on(TURNS.acquire()).ok();
+        self.turn = Some(Handle::current().block_on(TURNS.take(&self.api)));
     }
 }
 
@@ -174,7 +172,7 @@ pub async fn download_file(
     content_type: &'static str,
     write: impl FnOnce(&ReadView, TableOutput) -> io::Result<()> + Send + 'static,
 ) -> ApiResult<Reply> {
-    let permit = DOWNLOADS.try_acquire().map_err(|_| {
+    let permit = DOWNLOADS.try_take(&call.api).ok_or_else(|| {
         let detail = "too many tables are being exported: repeat the request";
         Problem::new(Code::Overloaded, detail).after(Duration::from_secs(5))
     })?;

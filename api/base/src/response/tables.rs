@@ -7,12 +7,12 @@ use std::time::Duration;
 
 use agora_actors::{ReadError, spawn_blocking};
 use agora_views::{ShopTables, ViewExtent};
-use tokio::sync::Semaphore;
 
 use crate::{
     endpoint::Call,
     request::headers::{self, Reading},
     response::problem::{ApiResult, Code, Problem},
+    slots::WorkSlots,
     state::ApiState,
 };
 
@@ -30,9 +30,9 @@ const MIN_INDEX_PATIENCE: Duration = Duration::from_secs(1);
 const SOON: Duration = Duration::from_secs(1);
 
 /// Reads of the tables that run at the same time. Each of them needs a processor.
-static READERS: Semaphore = Semaphore::const_new(2);
+const READERS: WorkSlots = WorkSlots::new(2);
 /// Reads of the catalogue, which must not wait behind the long passes of staff.
-static CATALOGUE_READERS: Semaphore = Semaphore::const_new(2);
+const CATALOGUE_READERS: WorkSlots = WorkSlots::new(2);
 
 /// Waits until the tables contain everything up to `index`, unless that takes too long. Returns the
 /// index that they have reached, or 0 if they are still being built.
@@ -81,8 +81,8 @@ impl Call {
             return Err(ReadError::MinIndexNotReached { applied: reached }.into());
         }
         let api = self.api.clone();
-        let readers = if extent == ViewExtent::Catalogue { &CATALOGUE_READERS } else { &READERS };
-        let permit = readers.acquire().await.map_err(Problem::storage)?;
+        let readers = if extent == ViewExtent::Catalogue { CATALOGUE_READERS } else { READERS };
+        let permit = readers.take(&api).await;
         let result = spawn_blocking(move || {
             let _permit = permit;
             api.tables.read_in(extent, |tables, index| (read(tables), index))

@@ -20,6 +20,7 @@ use agora_api_base::{
         reply::Reply,
         schema::{body, string},
     },
+    slots::WorkSlots,
     state::ApiState,
 };
 use agora_domain::{
@@ -30,7 +31,7 @@ use agora_domain::{
 };
 use serde::Deserialize;
 use serde_json::{Value, json};
-use tokio::{sync::Mutex, time::Instant};
+use tokio::time::Instant;
 
 use crate::{
     first_owner::{create_first_owner, owner},
@@ -44,7 +45,7 @@ use crate::{
 const STAFF_MAX: usize = 100;
 
 /// Makes a second use of the link wait until the first has created its owner.
-static ONE_CLAIM: Mutex<()> = Mutex::const_new(());
+const ONE_CLAIM: WorkSlots = WorkSlots::new(1);
 
 pub(crate) fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -109,7 +110,7 @@ async fn claim(mut call: Call) -> ApiResult<Reply> {
     let email = check.email(format_args!("/email"), given.email.trim());
     let password = check.password(format_args!("/password"), &given.password);
     let (email, password) = check.done(email.zip(password))?;
-    let _turn = ONE_CLAIM.lock().await;
+    let _turn = ONE_CLAIM.take(&call.api).await;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let expected = token(&call.api, &view)?;
     // Hashes are compared in constant time.

@@ -18,6 +18,7 @@ use agora_api_base::{
         reply::Reply,
         schema::{about, body, boolean, count, hex, id, object, one_of, string, text, time, union},
     },
+    slots::WorkSlots,
 };
 use agora_domain::{
     Command,
@@ -29,7 +30,6 @@ use agora_media::{download::URL_CHARS_MAX, picture::media_type};
 use http::Method;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use tokio::sync::Semaphore;
 
 use crate::{
     intake::{receive, store, store_from_url},
@@ -39,7 +39,7 @@ use crate::{
 const PATH: &str = "/api/v2/files";
 const ONE: &str = "/api/v2/files/{file_id}";
 /// Uploads whose picture may be in memory at the same time.
-static UPLOADS: Semaphore = Semaphore::const_new(16);
+const UPLOADS: WorkSlots = WorkSlots::new(16);
 
 pub fn endpoints() -> Vec<Endpoint> {
     let own = vec![
@@ -113,7 +113,7 @@ struct PictureAddress {
 async fn upload(mut call: Call) -> ApiResult<Reply> {
     let name = call.query()?.get("name").unwrap_or_default().to_owned();
     let name = file_name(&name, |code, message| FieldError::parameter("name", code, message))?;
-    let _permit = UPLOADS.try_acquire().map_err(|_| {
+    let _permit = UPLOADS.try_take(&call.api).ok_or_else(|| {
         let detail = "too many pictures are being uploaded: repeat the request";
         Problem::new(Code::Overloaded, detail).after(Duration::from_secs(2))
     })?;

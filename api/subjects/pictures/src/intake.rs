@@ -8,6 +8,7 @@ use agora_api_base::{
     documents::{self, json_text},
     endpoint::{Call, odd_answer, written_document},
     response::problem::{ApiResult, Code, FieldError, Problem, WasApplied},
+    slots::WorkSlots,
     state::ApiState,
 };
 use agora_domain::{
@@ -22,7 +23,7 @@ use agora_media::{
     worker::NotScaled,
 };
 use bytes::Bytes;
-use tokio::{sync::Semaphore, time::Instant};
+use tokio::time::Instant;
 
 use crate::{
     members::{NamedPicture, offer, others},
@@ -31,7 +32,7 @@ use crate::{
 };
 
 /// Downloads in progress at the same time.
-static DOWNLOADS: Semaphore = Semaphore::const_new(8);
+const DOWNLOADS: WorkSlots = WorkSlots::new(8);
 /// Maximum time for receiving a picture. That is enough for the largest one at 1 Mbit/s.
 const UPLOAD_TIMEOUT: Duration = Duration::from_secs(90);
 /// Maximum size of a smaller copy, in bytes.
@@ -100,7 +101,7 @@ pub async fn store_from_url(
 }
 
 async fn fetch(api: &ApiState, url: &str) -> ApiResult<Bytes> {
-    let _permit = DOWNLOADS.try_acquire().map_err(|_| {
+    let _permit = DOWNLOADS.try_take(api).ok_or_else(|| {
         let detail = "too many pictures are being downloaded: repeat the request";
         Problem::new(Code::Overloaded, detail).after(Duration::from_secs(2))
     })?;

@@ -216,7 +216,7 @@ async fn report(call: Call) -> ApiResult<Reply> {
     let rows = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
     let Range { start: from_ms, end: to_ms } = period::read(&call, &query, &rows)?;
     // Taken first, because the candidates can need 32 MB.
-    let permit = CALCULATIONS.acquire().await.map_err(Problem::storage)?;
+    let permit = CALCULATIONS.take(&call.api).await;
     let find = move |tables: &ShopTables| {
         let first = first_id_at(from_ms);
         (candidates(tables, first..first_id_at(to_ms)), tables.orders.complete_from() <= first)

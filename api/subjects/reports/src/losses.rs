@@ -197,7 +197,7 @@ async fn report(call: Call) -> ApiResult<Reply> {
         (tables.orders.changed_in(&(from_ms..to_ms), LOSS_ORDERS_MAX + 1), has_all_orders)
     };
     let ((changed, has_all_orders), tables_index) = call.tables(rows.index(), find).await?;
-    let permit = CALCULATIONS.acquire().await.map_err(Problem::storage)?;
+    let permit = CALCULATIONS.take(&call.api).await;
     let calculation = spawn_blocking(move || -> ApiResult<Reply> {
         let _permit = permit;
         let rules = call.api.shop.rules()?;

@@ -8,16 +8,16 @@ use agora_api_base::{
     request::{parameters::like, query::Query},
     response::{problem::ApiResult, time::ShopZone},
     shared::settings::settings_in,
+    slots::WorkSlots,
 };
 use agora_domain::time::Timestamp;
 use serde_json::Value;
-use tokio::sync::Semaphore;
 
 /// Length of a period without `from`, in days.
 const DEFAULT_DAYS: i32 = 30;
 
 /// Reports that are calculated at the same time. Each of them needs a processor.
-pub static CALCULATIONS: Semaphore = Semaphore::const_new(2);
+pub const CALCULATIONS: WorkSlots = WorkSlots::new(2);
 
 pub fn parameter(name: &str) -> Option<Value> {
     match name {

@@ -32,6 +32,7 @@ use agora_api_base::{
         time::{ShopZone, Time},
     },
     shared::settings::settings_in,
+    slots::{SlotPermit, WorkSlots},
 };
 use agora_domain::{Currency, stock::SkuPolicies};
 use agora_facts::{FactDetail, FactError, FactProgress, FactRow, FactScan, FactSeries, FactSieve, FactStore, FactSums};
@@ -39,7 +40,6 @@ use agora_files::export::TableFormat;
 use agora_storage::codec;
 use serde::Serialize;
 use serde_json::{Value, json};
-use tokio::sync::Semaphore;
 
 use self::known_places::NodePlaces;
 pub use self::{
@@ -91,9 +91,9 @@ pub async fn read_facts<R: Send + 'static>(
     read: impl FnOnce(&FactReading) -> ApiResult<R> + Send + 'static,
 ) -> ApiResult<(R, FactReading)> {
     // Agents have a slot of their own, so that they cannot make the staff wait.
-    static OF_AGENTS: Semaphore = Semaphore::const_new(1);
-    let slots = if call.caller.is_buyer() { &OF_AGENTS } else { &CALCULATIONS };
-    FactReading::open(call, rows, as_of, PATIENCE).await?.run(slots, read).await
+    const OF_AGENTS: WorkSlots = WorkSlots::new(1);
+    let slots = if call.caller.is_buyer() { OF_AGENTS } else { CALCULATIONS };
+    FactReading::open(call, rows, as_of, PATIENCE).await?.run(slots.take(&call.api).await, read).await
 }
 
 /// Returns the key of drill tokens. An index means nothing in another lineage, so that has another key.
@@ -164,13 +164,12 @@ impl FactReading {
         })
     }
 
-    /// Calls `read` on a thread for long work, as soon as one of the slots is free.
+    /// Calls `read` on a thread for long work, which keeps the slot.
     pub async fn run<R: Send + 'static>(
         self,
-        slots: &'static Semaphore,
+        permit: SlotPermit,
         read: impl FnOnce(&Self) -> ApiResult<R> + Send + 'static,
     ) -> ApiResult<(R, Self)> {
-        let permit = slots.acquire().await.map_err(Problem::storage)?;
         let calculation = spawn_blocking(move || {
             let _permit = permit;
             read(&self).map(|result| (result, self))

@@ -49,7 +49,7 @@ async fn report(call: Call) -> ApiResult<Reply> {
         (ids, tables.orders.complete_from() == 0)
     };
     let ((ids, has_all_orders), tables_index) = call.tables(rows.index(), find).await?;
-    let permit = CALCULATIONS.acquire().await.map_err(Problem::storage)?;
+    let permit = CALCULATIONS.take(&call.api).await;
     let calculation = spawn_blocking(move || -> ApiResult<Reply> {
         let _permit = permit;
         let mut sums = CurrencySums::default();

@@ -14,6 +14,7 @@ use agora_api_base::{
         reply::Reply,
         schema::{hex, object, string},
     },
+    slots::WorkSlots,
 };
 use agora_api_pictures::{
     intake::{receive, smaller_copy, store},
@@ -21,14 +22,13 @@ use agora_api_pictures::{
 };
 use agora_domain::{FULFILMENT_LEVEL, KeyRef, OrderId, document::CodedRefusal, media::MediaFile};
 use serde_json::{Value, json};
-use tokio::sync::{Mutex, Semaphore};
 
 use super::reads::own_orders;
 
 /// Received photos that may wait for the decoder. A slow upload holds no permit.
-static UPLOADS: Semaphore = Semaphore::const_new(16);
+const UPLOADS: WorkSlots = WorkSlots::new(16);
 /// Held from counting an order's photos until the new one is stored.
-static STORING: Mutex<()> = Mutex::const_new(());
+const STORING: WorkSlots = WorkSlots::new(1);
 
 pub fn schemas() -> Value {
     json!({"CasePhoto": object([("hash", hex(64)), ("url", string())])})
@@ -39,13 +39,13 @@ pub async fn upload(mut call: Call) -> ApiResult<Reply> {
     let order = call.order_in_query()?.ok_or_else(|| Problem::invalid(missing()))?;
     check_order(&call, order).await?;
     let original = receive(&mut call).await?;
-    let _permit = UPLOADS.try_acquire().map_err(|_| {
+    let _permit = UPLOADS.try_take(&call.api).ok_or_else(|| {
         Problem::new(Code::Overloaded, "too many photos are being uploaded: repeat the request")
             .after(Duration::from_secs(2))
     })?;
     let photo = smaller_copy(&call.api, original).await?;
     let hash = blake3::hash(&photo).to_hex().to_string();
-    let _turn = STORING.lock().await;
+    let _turn = STORING.take(&call.api).await;
     check_room(&call, order, &hash).await?;
     // The hash makes the request idempotent. Under a reused key, the bytes would be stored without a
     // file that counts towards the limit.

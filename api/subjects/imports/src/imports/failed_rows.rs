@@ -40,11 +40,11 @@ pub async fn failed_rows(call: Call) -> ApiResult<Reply> {
     if errors.0.is_empty() {
         return Err(Problem::new(Code::NotFound, "no row of this import has failed"));
     }
-    let _permit = packed::permit()?;
+    let _permit = packed::permit(&call.api)?;
     let file = stored_file(&call.api, &import).await?;
     let gone = || Problem::new(Code::NotFound, "the file of this import was deleted: its problems are still listed");
     let (file, answers) = file.zip(answers_of(&import)).ok_or_else(gone)?;
-    let (_, table) = file.read(&call.api.shop, answers, move |packed, file| table(packed, &file, errors)).await?;
+    let (_, table) = file.read(&call.api, answers, move |packed, file| table(packed, &file, errors)).await?;
     let table = table.map_err(|error| Problem::new(Code::Internal, error.to_string()))?;
     Ok(Reply::text(table, "text/csv; charset=utf-8").saved_as("failed-rows.csv"))
 }

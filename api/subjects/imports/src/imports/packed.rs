@@ -8,16 +8,16 @@ use std::{
     time::Duration,
 };
 
-use agora_actors::Shop;
 use agora_api_base::{
     endpoint::Call,
     response::problem::{ApiResult, Code, FieldError, Problem},
+    slots::{SlotPermit, WorkSlots},
+    state::ApiState,
 };
 use agora_files::{FileError, ImportAnswers, ReadFile};
 use axum::body::Body;
 use flate2::{Compression, read::DeflateDecoder, write::DeflateEncoder};
 use futures_util::{StreamExt, stream::BoxStream};
-use tokio::sync::{Semaphore, SemaphorePermit};
 
 /// Maximum size of a file, in bytes. That of workbooks is smaller, see [`agora_files`].
 const FILE_BYTES_MAX: u64 = 256 * 1024 * 1024;
@@ -27,9 +27,9 @@ const PACKED_BYTES_MAX: usize = 64 * 1024 * 1024;
 const FILE_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Files that are in memory at the same time because of requests.
-static FILES: Semaphore = Semaphore::const_new(4);
+const FILES: WorkSlots = WorkSlots::new(4);
 /// Files that are read at the same time. Each needs processor time, and memory for its contents.
-static READERS: Semaphore = Semaphore::const_new(2);
+const READERS: WorkSlots = WorkSlots::new(2);
 
 pub struct PackedFile {
     bytes: Vec<u8>,
@@ -42,8 +42,8 @@ pub struct PackedFile {
 ///
 /// # Errors
 /// 503 when there are too many.
-pub fn permit() -> ApiResult<SemaphorePermit<'static>> {
-    FILES.try_acquire().map_err(|_| {
+pub fn permit(api: &ApiState) -> ApiResult<SlotPermit> {
+    FILES.try_take(api).ok_or_else(|| {
         let detail = "too many files are being read: repeat the request";
         Problem::new(Code::Overloaded, detail).after(Duration::from_secs(2))
     })
@@ -120,11 +120,11 @@ impl PackedFile {
     /// 400 for a file that cannot be imported.
     pub async fn read<T: Send + 'static>(
         self,
-        shop: &Shop,
+        api: &ApiState,
         answers: ImportAnswers,
         then: impl FnOnce(&Self, ReadFile) -> T + Send + 'static,
     ) -> ApiResult<(Self, T)> {
-        run_reader(shop, move || {
+        run_reader(api, move || {
             let file = agora_files::read(&|| Ok(self.open()), &answers)?;
             let result = then(&self, file);
             Ok((self, result))
@@ -137,8 +137,8 @@ impl PackedFile {
     ///
     /// # Errors
     /// 400 for a file that cannot be imported.
-    pub async fn into_contents(self, shop: &Shop, answers: ImportAnswers) -> ApiResult<ReadFile> {
-        run_reader(shop, move || {
+    pub async fn into_contents(self, api: &ApiState, answers: ImportAnswers) -> ApiResult<ReadFile> {
+        run_reader(api, move || {
             let reader = thread::Builder::new().spawn(move || agora_files::read(&|| Ok(self.open()), &answers))?;
             reader.join().unwrap_or_else(|panic| resume_unwind(panic))
         })
@@ -147,11 +147,11 @@ impl PackedFile {
 }
 
 async fn run_reader<T: Send + 'static>(
-    shop: &Shop,
+    api: &ApiState,
     read: impl FnOnce() -> Result<T, FileError> + Send + 'static,
 ) -> ApiResult<T> {
-    let permit = READERS.acquire().await;
-    let read = shop.run_blocking(move || {
+    let permit = READERS.take(api).await;
+    let read = api.shop.run_blocking(move || {
         let _permit = permit;
         read()
     });

@@ -109,12 +109,12 @@ pub async fn preview(mut call: Call) -> ApiResult<Reply> {
     })?;
     let (mut answers, listed) = (answers(&query)?, listed.unwrap_or(LISTED_DEFAULT));
     let update_prices = switch(&query, "update_prices")?;
-    let _permit = packed::permit()?;
+    let _permit = packed::permit(&call.api)?;
     add_settings(&call, &mut answers).await?;
     let file = packed::receive(&mut call).await?;
     let (shop, given, caller) = (call.api.shop.clone(), answers.clone(), call.caller);
     let rules = call.api.shop.rules()?;
-    let read = file.read(&call.api.shop, answers, move |packed, file| -> ApiResult<Contents> {
+    let read = file.read(&call.api, answers, move |packed, file| -> ApiResult<Contents> {
         let (mut file, _) = tables::complete(&shop, packed, file, given, update_prices)?;
         access::check_may_write(caller, file.kind)?;
         if access::has_records(file.kind) {

@@ -94,7 +94,7 @@ pub async fn start(mut call: Call) -> ApiResult<Reply> {
     let mut answers = preview::answers(&query)?;
     let (update_prices, pictures) = (switch(&query, "update_prices")?, switch(&query, "pictures")?.unwrap_or(false));
     let file_name: String = query.get("name").unwrap_or_default().trim().chars().take(FILE_NAME_CHARS_MAX).collect();
-    let _permit = packed::permit()?;
+    let _permit = packed::permit(&call.api)?;
     preview::add_settings(&call, &mut answers).await?;
     let file = packed::receive(&mut call).await?;
     let rows = read(&call.api, Consistency::Linearizable, None).await?;
@@ -108,11 +108,10 @@ pub async fn start(mut call: Call) -> ApiResult<Reply> {
     // A leader of an older release would read the file differently, and cannot store all its goods.
     call.require_level(AUDIT_LEVEL)?;
     let (shop, given) = (call.api.shop.clone(), answers.clone());
-    let planned =
-        file.read(&call.api.shop, answers, move |packed, file| -> ApiResult<(FilePlan, Option<ImportTable>)> {
-            let (file, table) = tables::complete(&shop, packed, file, given.clone(), update_prices)?;
-            Ok((FilePlan::of(&file, &given, pictures), table))
-        });
+    let planned = file.read(&call.api, answers, move |packed, file| -> ApiResult<(FilePlan, Option<ImportTable>)> {
+        let (file, table) = tables::complete(&shop, packed, file, given.clone(), update_prices)?;
+        Ok((FilePlan::of(&file, &given, pictures), table))
+    });
     let (file, planned) = planned.await?;
     let (plan, table) = planned?;
     access::check_may_write(call.caller, plan.kind)?;

@@ -154,7 +154,7 @@ async fn load(api: &ApiState, import: &Import) -> Result<ReadFile, StoppedImport
     let answers = answers_of(import).ok_or_else(unreadable)?;
     let file = stored_file(api, import).await?;
     let file = file.ok_or_else(|| StoppedImport::Failed("the file has expired: start the import again".to_owned()))?;
-    match file.into_contents(&api.shop, answers).await {
+    match file.into_contents(api, answers).await {
         Ok(mut file) => {
             let rules = api.shop.rules()?;
             products::check_tax_classes(&mut file, &rules);

@@ -11,12 +11,12 @@ use agora_api_base::{
         reply::Reply,
         time::{ShopZone, time_zone_name},
     },
+    slots::WorkSlots,
 };
 use agora_domain::{
     Command,
     payments::{Reconciliation, ReconciliationRequest, StatementSource},
 };
-use tokio::sync::Semaphore;
 
 use super::{
     comparer::{Comparer, deadline, latest_view},
@@ -27,7 +27,7 @@ const FILE_BYTES_MAX: usize = 64 * 1_024 * 1_024;
 /// Maximum time for receiving a file, and for waiting until there is room for it.
 const UPLOAD_TIMEOUT: Duration = Duration::from_secs(300);
 /// Uploads that may be in memory at the same time.
-static UPLOADS: Semaphore = Semaphore::const_new(2);
+const UPLOADS: WorkSlots = WorkSlots::new(2);
 
 pub async fn upload(mut call: Call) -> ApiResult<Reply> {
     let zone = call.query()?.read_given("time_zone", "a time zone such as Europe/Berlin", time_zone_name)?;
@@ -36,7 +36,7 @@ pub async fn upload(mut call: Call) -> ApiResult<Reply> {
     if period.date.is_none() {
         return Err(Problem::new(Code::InvalidTransition, "a window has no file: start a reconciliation with a date"));
     }
-    let permit = tokio::time::timeout(UPLOAD_TIMEOUT, UPLOADS.acquire()).await;
+    let permit = tokio::time::timeout(UPLOAD_TIMEOUT, UPLOADS.take(&call.api)).await;
     let permit =
         permit.map_err(|_| Problem::new(Code::Overloaded, "other files are being compared: repeat the request"))?;
     let file = call.file(FILE_BYTES_MAX, UPLOAD_TIMEOUT, &BodyBudget::default()).await?;

@@ -13,13 +13,13 @@ use agora_api_base::{
         problem::ApiResult,
         schema::{about, object},
     },
+    slots::WorkSlots,
     state::ApiState,
 };
 use agora_domain::{AccountId, Uid};
 use agora_facts::{FactDetail, FactKind, FactSeries};
 use parking_lot::Mutex;
 use serde_json::Value;
-use tokio::sync::Semaphore;
 
 use super::{
     definitions::{TODAY, VISITOR_SOURCES, from_carts},
@@ -38,7 +38,7 @@ const EXACT_BUYERS_MAX: usize = 100_000;
 const PATIENCE: Duration = Duration::from_secs(1);
 
 /// Live figures do not wait behind long reports.
-static SLOT: Semaphore = Semaphore::const_new(1);
+const SLOT: WorkSlots = WorkSlots::new(1);
 
 /// What earlier requests have summed of a day.
 #[derive(Clone, Default)]
@@ -165,7 +165,7 @@ pub async fn buyers_today(call: &Call) -> Option<Value> {
     let (rows, api) = (call.view(Reading::Many).await.ok()?, call.api.clone());
     let reading = FactReading::open(call, rows, None, PATIENCE).await.ok().filter(|it| it.progress.is_built)?;
     let sum = move |reading: &FactReading| sum_today(&api, reading);
-    Some(reading.run(&SLOT, sum).await.ok()?.0)
+    Some(reading.run(SLOT.take(&call.api).await, sum).await.ok()?.0)
 }
 
 #[cfg(test)]

@@ -16,12 +16,12 @@ use agora_api_base::{
         schema::{boolean, currency, object, of, string, time},
         text::Text,
     },
+    slots::WorkSlots,
 };
 use agora_domain::Currency;
 use agora_facts::{FactDetail, FactSeries, FactSums};
 use serde::Serialize;
 use serde_json::{Value, json};
-use tokio::sync::Semaphore;
 
 use super::metrics::{MetricSet, SalesMetricsView};
 use crate::{
@@ -35,7 +35,7 @@ const BUSY_LINES: i64 = 50_000;
 const PATIENCE: Duration = Duration::from_secs(1);
 
 /// Live figures do not wait behind long reports.
-static SLOT: Semaphore = Semaphore::const_new(1);
+const SLOT: WorkSlots = WorkSlots::new(1);
 
 #[derive(Clone, Default)]
 struct SumsByCurrency(BTreeMap<Currency, FactSums>);
@@ -210,5 +210,5 @@ pub async fn read<R: Send + 'static>(
     let sum = move |reading: &FactReading| -> ApiResult<(SalesTodayView, R)> {
         Ok((sum_today(reading, api.part::<OpenQuarter>(), api.shop.wall_ms().max(reading.as_of_ms))?, more(reading)?))
     };
-    Ok(reading.run(&SLOT, sum).await?.0)
+    Ok(reading.run(SLOT.take(&call.api).await, sum).await?.0)
 }
