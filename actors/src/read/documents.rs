@@ -3,12 +3,17 @@
 //! Generic methods are compiled for each kind in each crate that calls them, so they leave reading
 //! and decoding rows to methods that are not generic.
 
+use std::sync::Arc;
+
 use agora_domain::{
     AccountId, Claim, Document, Kind, Order, Sku, SkuId, Uid,
     annotation::{AnnotatedKind, Annotation},
     buyers::Customer,
     catalogue::{Category, Handling, PRODUCT_OLD_SKUS, PRODUCT_OLD_SLUGS, PRODUCT_SKUS, Product},
-    document::{DocumentBody, DocumentId, DocumentKind, DocumentList, ListKey},
+    document::{
+        DocumentBody, DocumentId, DocumentKind, DocumentList, ListKey,
+        state::{UnreadableBody, parse_body},
+    },
     id::PrefixedId,
     people::Credential,
     shop::ShopLanguage,
@@ -31,7 +36,9 @@ impl ReadView {
         self.document_of_kind(T::KIND.number, id.uid())
     }
 
-    pub(crate) fn document_of_kind(&self, kind: u16, id: Uid) -> Result<Option<Document>> {
+    /// # Errors
+    /// Storage errors.
+    pub fn document_of_kind(&self, kind: u16, id: Uid) -> Result<Option<Document>> {
         let document: Option<Document> = self.entity(Kind::Document, id.0)?;
         Ok(document.filter(|document| document.kind == kind))
     }
@@ -41,8 +48,15 @@ impl ReadView {
     /// # Errors
     /// Storage errors, and a content that cannot be parsed.
     pub fn content<T: DocumentBody>(&self, id: Uid) -> Result<Option<T>> {
-        let content = self.document::<T>(id.into())?.map(|document| document.read());
-        content.transpose().map_err(|error| Error::corrupt(error.to_string()))
+        let Some(body) = self.body_of(T::KIND.number, id)? else { return Ok(None) };
+        match parse_body(id, &body) {
+            Ok(content) => Ok(Some(content)),
+            Err(error) => Err(corrupt(error)),
+        }
+    }
+
+    fn body_of(&self, kind: u16, id: Uid) -> Result<Option<Arc<str>>> {
+        Ok(self.document_of_kind(kind, id)?.map(|document| document.body))
     }
 
     /// Returns the only document of a kind, or a page of those in [`ListKey::ALL`].
@@ -235,8 +249,17 @@ impl ReadView {
         newest_first: bool,
     ) -> impl Iterator<Item = Result<DocumentId<T>>> + '_ {
         let list = DocumentList { kind: T::KIND.number, key };
-        let ids = sorted_documents_in(self.view.as_ref(), list, after.map(PrefixedId::uid), newest_first);
-        ids.map(|id| id.map(DocumentId::from))
+        self.ids_in_list(list, after.map(PrefixedId::uid), newest_first).map(|id| id.map(DocumentId::from))
+    }
+
+    /// Returns ids like [`Self::document_ids`], for code that knows only the number of the kind.
+    pub fn ids_in_list(
+        &self,
+        list: DocumentList,
+        after: Option<Uid>,
+        newest_first: bool,
+    ) -> impl Iterator<Item = Result<Uid>> + '_ {
+        sorted_documents_in(self.view.as_ref(), list, after, newest_first)
     }
 
     /// Returns the ids of the documents in a list from the key `from` up to, but without, `to`. The
@@ -275,4 +298,8 @@ impl ReadView {
         }
         Ok(RowPage { items, more: false })
     }
+}
+
+fn corrupt(error: UnreadableBody) -> Error {
+    Error::corrupt(error.to_string())
 }

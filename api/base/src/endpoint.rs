@@ -88,6 +88,17 @@ impl Endpoint {
         F: Fn(Call) -> R + Send + Sync + 'static,
         R: Future<Output = ApiResult<Reply>> + Send + 'static,
     {
+        Self::with_handler(method, path, access, operation, Arc::new(move |call| Box::pin(handler(call))))
+    }
+
+    #[inline(never)]
+    fn with_handler(
+        method: Method,
+        path: &'static str,
+        access: Access,
+        operation: &'static str,
+        handler: Handler,
+    ) -> Self {
         Self {
             method,
             path,
@@ -109,7 +120,7 @@ impl Endpoint {
             gives_pdf: false,
             is_packed: false,
             further_errors: &[],
-            handler: Arc::new(move |call| Box::pin(handler(call))),
+            handler,
         }
     }
 

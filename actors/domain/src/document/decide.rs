@@ -71,7 +71,7 @@ pub fn decide(
     let missing = || Err(CodedRefusal::not_found(kind.name, &rules.id_text(id)).into());
     let broken = |what: &str| Err(DocumentRefusal::Broken(format!("{} {}: {what}", kind.name, rules.id_text(id))));
     let removed = || Ok(Some(NextBody { event_type: kind.event_type("deleted"), content: None }));
-    let unreadable = |error: serde_json::Error| UnreadableBody { kind: kind.name, id, reason: error.to_string() };
+    let unreadable = |error| UnreadableBody::new(kind.name, id, error);
 
     let previous = match document {
         Some(document) if document.kind != kind.number => return missing(),

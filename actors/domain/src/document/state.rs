@@ -41,6 +41,12 @@ pub struct UnreadableBody {
     pub reason: String,
 }
 
+impl UnreadableBody {
+    pub(super) fn new(kind: &'static str, id: Uid, error: serde_json::Error) -> Self {
+        Self { kind, id, reason: error.to_string() }
+    }
+}
+
 impl Document {
     /// Parses the content.
     ///
@@ -48,10 +54,13 @@ impl Document {
     /// [`UnreadableBody`], also if the document is of another kind.
     pub fn read<T: DocumentBody>(&self) -> Result<T, UnreadableBody> {
         if self.kind != T::KIND.number {
-            let reason = format!("it is a document of kind {}", self.kind);
-            return Err(UnreadableBody { kind: T::KIND.name, id: self.id, reason });
+            return Err(self.of_other_kind(T::KIND.name));
         }
         parse_body(self.id, &self.body)
+    }
+
+    fn of_other_kind(&self, expected: &'static str) -> UnreadableBody {
+        UnreadableBody { kind: expected, id: self.id, reason: format!("it is a document of kind {}", self.kind) }
     }
 }
 
@@ -60,8 +69,7 @@ impl Document {
 /// # Errors
 /// [`UnreadableBody`]
 pub fn parse_body<T: DocumentBody>(id: Uid, body: &str) -> Result<T, UnreadableBody> {
-    let unreadable = |error: serde_json::Error| UnreadableBody { kind: T::KIND.name, id, reason: error.to_string() };
-    T::parse(body).map_err(unreadable)
+    T::parse(body).map_err(|error| UnreadableBody::new(T::KIND.name, id, error))
 }
 
 /// Returns the version that the next change must follow. The content that a document of

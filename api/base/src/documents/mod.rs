@@ -4,6 +4,8 @@
 //! Each resource builds its endpoints with these functions, in a file of its own. `T` is the kind of
 //! document, `B` the request body. A body has only the fields that a client may set, and is checked
 //! before the shop receives the request. The response contains the content as it is stored.
+//!
+//! A generic function is compiled for each kind, so it leaves its work to one that is not generic.
 
 pub mod forms;
 pub mod only_document;
@@ -12,17 +14,21 @@ pub mod row_steps;
 
 use std::collections::BTreeSet;
 
-use agora_actors::{Consistency, ReadView, Written};
+use agora_actors::{BoxFuture, Consistency, ReadView, Written};
 use agora_domain::{
     Answer, Command, Document, KeyRef, Uid,
     document::{
-        DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey, hide_secrets, state::version_before,
+        DocumentBody, DocumentId, DocumentKind, DocumentList, DocumentOperation, DocumentRequest, ListKey,
+        hide_secrets, state::version_before,
     },
     id::PrefixedId,
 };
 use http::Method;
 use serde::{Serialize, Serializer, de::DeserializeOwned, ser::Error};
-use serde_json::{Map, Value, json};
+use serde_json::{
+    Map, Value, json,
+    value::{RawValue, to_raw_value},
+};
 
 use crate::{
     access::auth::Access,
@@ -54,9 +60,13 @@ pub fn schemas() -> Value {
 }
 
 /// Returns the schema of a kind of document with these fields.
-pub fn schema<T: DocumentBody>(mut fields: Value) -> Value {
+pub fn schema<T: DocumentBody>(fields: Value) -> Value {
+    with_metadata(T::KIND.id_prefix, fields)
+}
+
+fn with_metadata(id_prefix: &str, mut fields: Value) -> Value {
     let metadata = object([
-        ("id", id(T::KIND.id_prefix)),
+        ("id", id(id_prefix)),
         ("version", count()),
         ("log_index", count()),
         ("created_at", time()),
@@ -85,7 +95,12 @@ pub fn preview_schema<T: DocumentBody>(fields: &Value) -> Value {
 /// # Errors
 /// 404 if it does not exist.
 pub fn find<T: DocumentBody>(view: &ReadView, id: DocumentId<T>) -> ApiResult<Document> {
-    view.document(id)?.ok_or_else(|| Problem::not_found(T::KIND.name, id.to_string()))
+    find_of_kind(view, &T::KIND, id.uid())
+}
+
+fn find_of_kind(view: &ReadView, kind: &DocumentKind, id: Uid) -> ApiResult<Document> {
+    view.document_of_kind(kind.number, id)?
+        .ok_or_else(|| Problem::not_found(kind.name, format!("{}{id}", kind.id_prefix)))
 }
 
 /// A document in a response: the fields of its content, and its metadata.
@@ -139,8 +154,8 @@ impl<T: DocumentBody> Serialize for WithoutSecrets<T> {
 }
 
 #[derive(Serialize)]
-struct DeletedView<T: DocumentBody> {
-    id: Text<DocumentId<T>>,
+struct DeletedView {
+    id: String,
     deleted: bool,
     log_index: u64,
 }
@@ -233,7 +248,7 @@ pub fn list_as<T: DocumentBody, V: Serialize + 'static>(
 pub async fn page<T: DocumentBody, V: Serialize>(
     call: &Call,
     key: ListKey,
-    show: impl Fn(&ReadView, &Document) -> ApiResult<Option<V>>,
+    show: impl Fn(&ReadView, &Document) -> ApiResult<Option<V>> + Sync,
 ) -> ApiResult<Reply> {
     sorted_page::<T, V>(call, key, false, show).await
 }
@@ -246,7 +261,7 @@ pub async fn sorted_page<T: DocumentBody, V: Serialize>(
     call: &Call,
     key: ListKey,
     newest_first: bool,
-    show: impl Fn(&ReadView, &Document) -> ApiResult<Option<V>>,
+    show: impl Fn(&ReadView, &Document) -> ApiResult<Option<V>> + Sync,
 ) -> ApiResult<Reply> {
     merged_page::<T, V>(call, &[key], newest_first, show).await
 }
@@ -259,50 +274,81 @@ pub async fn merged_page<T: DocumentBody, V: Serialize>(
     call: &Call,
     keys: &[ListKey],
     newest_first: bool,
-    show: impl Fn(&ReadView, &Document) -> ApiResult<Option<V>>,
+    show: impl Fn(&ReadView, &Document) -> ApiResult<Option<V>> + Sync,
 ) -> ApiResult<Reply> {
-    let query = call.query()?;
-    let limit = query.limit()?;
-    let name = keys.iter().fold(call.route().to_owned(), |name, key| format!("{name} {} {}", key.list, key.value));
-    let cursor = call.cursor(&query, &name)?;
-    let view = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
-    let mut last = cursor.map(|cursor| Uid(cursor.after));
-    let (mut data, mut has_more) = (Vec::new(), false);
-    let ids = |key: &ListKey| view.document_ids::<T>(*key, last.map(DocumentId::from), newest_first).peekable();
-    let mut lists: Vec<_> = BTreeSet::from_iter(keys).into_iter().map(ids).collect();
-    let rank = |id: &DocumentId<T>| if newest_first { !id.uid().0 } else { id.uid().0 };
-    let merged = std::iter::from_fn(|| {
-        // An error has no rank, so it comes first.
-        let ranked = lists.iter_mut().filter_map(|list| Some((list.peek()?.as_ref().ok().map(rank), list)));
-        ranked.min_by_key(|(rank, _)| *rank)?.1.next()
-    });
-    for (read, id) in merged.enumerate() {
-        has_more = data.len() == limit || read == PAGE_READS_MAX;
-        if has_more {
-            break;
+    let as_json = |item: V| to_raw_value(&item).expect("an answer is made of text, numbers and lists");
+    let show = |view: &ReadView, document: &Document| Ok(show(view, document)?.map(as_json));
+    page_of_kind(call, &T::KIND, keys, newest_first, &show).await
+}
+
+type ShowItem<'a> = dyn Fn(&ReadView, &Document) -> ApiResult<Option<Box<RawValue>>> + Sync + 'a;
+
+fn page_of_kind<'a>(
+    call: &'a Call,
+    kind: &'a DocumentKind,
+    keys: &'a [ListKey],
+    newest_first: bool,
+    show: &'a ShowItem<'a>,
+) -> BoxFuture<'a, ApiResult<Reply>> {
+    Box::pin(async move {
+        let query = call.query()?;
+        let limit = query.limit()?;
+        let name = keys.iter().fold(call.route().to_owned(), |name, key| format!("{name} {} {}", key.list, key.value));
+        let cursor = call.cursor(&query, &name)?;
+        let view = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
+        let mut last = cursor.map(|cursor| Uid(cursor.after));
+        let (mut data, mut has_more) = (Vec::new(), false);
+        let ids = |key: &ListKey| {
+            view.ids_in_list(DocumentList { kind: kind.number, key: *key }, last, newest_first).peekable()
+        };
+        let mut lists: Vec<_> = BTreeSet::from_iter(keys).into_iter().map(ids).collect();
+        let rank = |id: &Uid| if newest_first { !id.0 } else { id.0 };
+        let merged = std::iter::from_fn(|| {
+            // An error has no rank, so it comes first.
+            let ranked = lists.iter_mut().filter_map(|list| Some((list.peek()?.as_ref().ok().map(rank), list)));
+            ranked.min_by_key(|(rank, _)| *rank)?.1.next()
+        });
+        for (read, id) in merged.enumerate() {
+            has_more = data.len() == limit || read == PAGE_READS_MAX;
+            if has_more {
+                break;
+            }
+            let id = id?;
+            let document = view.document_of_kind(kind.number, id)?;
+            let document =
+                document.ok_or_else(|| Problem::storage(format!("an index names {id}, which has no row")))?;
+            data.extend(show(&view, &document)?);
+            last = Some(document.id);
         }
-        let id = id?;
-        let document = view.document(id)?;
-        let document = document.ok_or_else(|| Problem::storage(format!("an index names {id}, which has no row")))?;
-        data.extend(show(&view, &document)?);
-        last = Some(document.id);
-    }
-    let next = last.filter(|_| has_more).map(|last| Cursor { after: last.0, index: view.index() });
-    let next_cursor = next.map(|next| call.api.cursors.seal(&name, next));
-    let body = PageView { data, has_more, next_cursor, as_of_index: view.index() };
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+        let next = last.filter(|_| has_more).map(|last| Cursor { after: last.0, index: view.index() });
+        let next_cursor = next.map(|next| call.api.cursors.seal(&name, next));
+        let body = PageView { data, has_more, next_cursor, as_of_index: view.index() };
+        Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    })
 }
 
 /// `GET …/{…_id}`: returns a document.
 pub fn read<T: DocumentBody>(path: &'static str, operation: &'static str) -> Endpoint {
-    Endpoint::get(path, Access::Shop, operation, async |call: Call| {
-        let id = path_id::<T>(&call)?;
+    read_of_kind(path, operation, &T::KIND, path_uid::<T>, |document| {
+        Ok(Reply::json(Success::Ok, &DocumentView::<T>::new(document, document.index)?))
+    })
+}
+
+fn read_of_kind(
+    path: &'static str,
+    operation: &'static str,
+    kind: &'static DocumentKind,
+    id_in_path: fn(&Call) -> ApiResult<Uid>,
+    show: fn(&Document) -> ApiResult<Reply>,
+) -> Endpoint {
+    Endpoint::get(path, Access::Shop, operation, move |call: Call| async move {
+        let id = id_in_path(&call)?;
         let view = call.view(Reading::One).await?;
-        let document = find(&view, id)?;
+        let document = find_of_kind(&view, kind, id)?;
         let reply = if headers::has_already(&call.headers, document.version) {
             Reply::not_modified(document.version)
         } else {
-            Reply::json(Success::Ok, &DocumentView::<T>::new(&document, document.index)?).version(document.version)
+            show(&document)?.version(document.version)
         };
         Ok(reply.read(view.index(), view.staleness()))
     })
@@ -342,11 +388,21 @@ pub fn perform<T: DocumentBody, B: DeserializeOwned + 'static>(
 /// `DELETE …/{…_id}`: removes a document. Requires `If-Match`, so that nobody deletes what another
 /// one has just changed.
 pub fn delete<T: DocumentBody>(path: &'static str, operation: &'static str) -> Endpoint {
-    let endpoint = Endpoint::write(Method::DELETE, path, operation, async |call: Call| {
-        let (id, expected) = (path_id::<T>(&call)?, headers::if_match(&call.headers)?);
-        let written = change::<T>(&call, id, Some(&expected), DocumentOperation::Remove).await?;
+    delete_of_kind(path, operation, &T::KIND, path_uid::<T>)
+}
+
+fn delete_of_kind(
+    path: &'static str,
+    operation: &'static str,
+    kind: &'static DocumentKind,
+    id_in_path: fn(&Call) -> ApiResult<Uid>,
+) -> Endpoint {
+    let endpoint = Endpoint::write(Method::DELETE, path, operation, move |call: Call| async move {
+        let id = id_in_path(&call)?;
+        let expected = headers::if_match(&call.headers)?;
+        let written = change_of_kind(&call, None, kind.number, id, Some(&expected), DocumentOperation::Remove).await?;
         let Answer::DocumentRemoved(id) = &written.answer else { return Err(odd_answer(&written)) };
-        let body = DeletedView::<T> { id: Text((*id).into()), deleted: true, log_index: written.index };
+        let body = DeletedView { id: format!("{}{id}", kind.id_prefix), deleted: true, log_index: written.index };
         Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
     });
     endpoint.versioned().gives("Deleted")
@@ -360,6 +416,10 @@ pub fn path_id<T: DocumentBody>(call: &Call) -> ApiResult<DocumentId<T>> {
     call.id(&format!("{}_id", T::KIND.name))
 }
 
+fn path_uid<T: DocumentBody>(call: &Call) -> ApiResult<Uid> {
+    path_id::<T>(call).map(PrefixedId::uid)
+}
+
 /// Submits a change of one document.
 ///
 /// # Errors
@@ -370,7 +430,7 @@ pub async fn change<T: DocumentBody>(
     expected: Option<&Expected>,
     operation: DocumentOperation,
 ) -> ApiResult<Written> {
-    change_under(call, None, id, expected, operation).await
+    change_of_kind(call, None, T::KIND.number, id.uid(), expected, operation).await
 }
 
 /// Submits a change like [`change`], under `key` if there is one.
@@ -384,21 +444,34 @@ pub async fn change_under<T: DocumentBody>(
     expected: Option<&Expected>,
     operation: DocumentOperation,
 ) -> ApiResult<Written> {
-    let if_version = expected.map(Expected::fingerprint);
-    let mut request = DocumentRequest { kind: T::KIND.number, id: Some(id.uid()), if_version, operation };
-    // The fingerprint contains the header and not the version that it selects, because a retry may
-    // find a newer one.
-    let key = key.map_or_else(|| call.key(&Command::Document(request.clone())), Ok)?;
-    request.if_version = match expected {
-        None | Some(Expected::Any) => None,
-        Some(Expected::Version(version)) => Some(*version),
-        Some(list @ Expected::OneOf(_)) => {
-            let view = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
-            let current = view.document(id)?;
-            Some(list.choose(version_before(current.as_ref(), T::KIND.number, id.uid())))
-        }
-    };
-    call.write_under(key, Command::Document(request)).await
+    change_of_kind(call, key, T::KIND.number, id.uid(), expected, operation).await
+}
+
+fn change_of_kind<'a>(
+    call: &'a Call,
+    key: Option<KeyRef>,
+    kind: u16,
+    id: Uid,
+    expected: Option<&'a Expected>,
+    operation: DocumentOperation,
+) -> BoxFuture<'a, ApiResult<Written>> {
+    Box::pin(async move {
+        let if_version = expected.map(Expected::fingerprint);
+        let mut request = DocumentRequest { kind, id: Some(id), if_version, operation };
+        // The fingerprint contains the header and not the version that it selects, because a retry may
+        // find a newer one.
+        let key = key.map_or_else(|| call.key(&Command::Document(request.clone())), Ok)?;
+        request.if_version = match expected {
+            None | Some(Expected::Any) => None,
+            Some(Expected::Version(version)) => Some(*version),
+            Some(list @ Expected::OneOf(_)) => {
+                let view = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
+                let current = view.document_of_kind(kind, id)?;
+                Some(list.choose(version_before(current.as_ref(), kind, id)))
+            }
+        };
+        call.write_under(key, Command::Document(request)).await
+    })
 }
 
 /// Returns the response to a write of one document.

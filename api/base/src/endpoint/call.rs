@@ -1,4 +1,6 @@
 //! A request as its handler sees it: the caller, the parameters and the body, and its reads and writes.
+//!
+//! An `async fn` is compiled again in every crate that awaits it, so the large ones return boxed futures.
 
 use std::{
     net::IpAddr,
@@ -6,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use agora_actors::{Consistency, ReadView, WriteError, WriteRequest, Written};
+use agora_actors::{BoxFuture, Consistency, ReadView, WriteError, WriteRequest, Written};
 use agora_domain::{
     AUDIT_LEVEL, Answer, Command, Document, KeyRef, Uid,
     annotation::AnnotationChange,
@@ -190,6 +192,17 @@ impl Call {
     /// 415 when the body is compressed, is UTF-16 or is not declared as JSON, and all errors of
     /// [`body::receive`].
     pub async fn body(&mut self) -> ApiResult<Bytes> {
+        match self.received.take() {
+            Some(bytes) => Ok(bytes),
+            None => self.receive_boxed().await,
+        }
+    }
+
+    fn receive_boxed(&mut self) -> BoxFuture<'_, ApiResult<Bytes>> {
+        Box::pin(self.receive())
+    }
+
+    async fn receive(&mut self) -> ApiResult<Bytes> {
         if let Some(bytes) = self.received.take() {
             return Ok(bytes);
         }
@@ -231,7 +244,7 @@ impl Call {
 
     /// Receives the body like [`Self::body`], and keeps it for the handler.
     pub(crate) async fn peek_body(&mut self) -> ApiResult<&[u8]> {
-        let bytes = self.body().await?;
+        let bytes = self.receive().await?;
         Ok(&self.received.insert(bytes)[..])
     }
 
@@ -340,18 +353,33 @@ impl Call {
     ///
     /// # Errors
     /// 415 when the body is compressed, and all errors of [`body::receive`].
-    pub async fn file(&mut self, bytes_max: usize, timeout: Duration, budget: &BodyBudget) -> ApiResult<Bytes> {
-        let body = self.stream()?;
-        let length = body.size_hint().exact();
-        body::receive(body, length, bytes_max, timeout, budget).await
+    pub fn file<'a>(
+        &'a mut self,
+        bytes_max: usize,
+        timeout: Duration,
+        budget: &'a BodyBudget,
+    ) -> BoxFuture<'a, ApiResult<Bytes>> {
+        Box::pin(async move {
+            let body = self.stream()?;
+            let length = body.size_hint().exact();
+            body::receive(body, length, bytes_max, timeout, budget).await
+        })
     }
 
     /// Submits a command to the shop under the request's idempotency key.
     ///
     /// # Errors
     /// Every rejection and every error of the shop, including an unknown outcome.
-    pub async fn write(&self, command: Command) -> ApiResult<Written> {
-        self.write_under(self.key(&command)?, command).await
+    pub fn write(&self, command: Command) -> BoxFuture<'_, ApiResult<Written>> {
+        Box::pin(self.write_unboxed(command))
+    }
+
+    /// Writes like [`Self::write`] without allocating the future, for placing an order.
+    ///
+    /// # Errors
+    /// The same as [`Self::write`].
+    pub async fn write_unboxed(&self, command: Command) -> ApiResult<Written> {
+        self.submit(self.key(&command)?, self.annotated(command)).await
     }
 
     /// Returns the request's idempotency key, with the fingerprint of `command`.
@@ -406,21 +434,24 @@ impl Call {
     ///
     /// # Errors
     /// The same as [`Self::write`].
-    pub async fn write_once(&self, command: Command) -> ApiResult<Written> {
+    pub fn write_once(&self, command: Command) -> BoxFuture<'_, ApiResult<Written>> {
         let key = KeyRef { hash: self.api.new_trace(), fingerprint: fingerprint(&command) };
-        self.submit(key, command).await
+        Box::pin(self.submit(key, command))
     }
 
     /// Submits a command under a key whose fingerprint may be that of another command.
     ///
     /// # Errors
     /// The same as [`Self::write`].
-    pub async fn write_under(&self, key: KeyRef, command: Command) -> ApiResult<Written> {
-        let command = match self.annotation.clone() {
+    pub fn write_under(&self, key: KeyRef, command: Command) -> BoxFuture<'_, ApiResult<Written>> {
+        Box::pin(self.submit(key, self.annotated(command)))
+    }
+
+    fn annotated(&self, command: Command) -> Command {
+        match self.annotation.clone() {
             Some(change) => Command::Annotated { command: Box::new(command), change },
             None => command,
-        };
-        self.submit(key, command).await
+        }
     }
 
     async fn submit(&self, key: KeyRef, command: Command) -> ApiResult<Written> {
@@ -462,8 +493,8 @@ impl Call {
     ///
     /// # Errors
     /// 400 for invalid headers, 503 when this node cannot provide such a view.
-    pub async fn view(&self, reading: Reading) -> ApiResult<ReadView> {
-        self.view_from(reading, 0).await
+    pub fn view(&self, reading: Reading) -> BoxFuture<'_, ApiResult<ReadView>> {
+        self.view_from(reading, 0)
     }
 
     /// Returns a view like [`Self::view`] that also contains all entries up to `index`, such as the
@@ -471,15 +502,17 @@ impl Call {
     ///
     /// # Errors
     /// The same as [`Self::view`].
-    pub async fn view_from(&self, reading: Reading, index: u64) -> ApiResult<ReadView> {
-        if let Some(shared) = self.extensions.get::<Arc<ReadView>>().filter(|shared| shared.index() >= index) {
-            return Ok(shared.share());
-        }
-        let Freshness { consistency, min_index } = headers::freshness(&self.headers, reading)?;
-        let wanted = min_index.unwrap_or(0).max(index);
-        let min_index = (wanted > 0).then_some(wanted);
-        let deadline = Instant::now() + Duration::from_millis(self.api.config.read_timeout_ms);
-        Ok(self.api.shop.read(consistency, min_index, deadline).await?)
+    pub fn view_from(&self, reading: Reading, index: u64) -> BoxFuture<'_, ApiResult<ReadView>> {
+        Box::pin(async move {
+            if let Some(shared) = self.extensions.get::<Arc<ReadView>>().filter(|shared| shared.index() >= index) {
+                return Ok(shared.share());
+            }
+            let Freshness { consistency, min_index } = headers::freshness(&self.headers, reading)?;
+            let wanted = min_index.unwrap_or(0).max(index);
+            let min_index = (wanted > 0).then_some(wanted);
+            let deadline = Instant::now() + Duration::from_millis(self.api.config.read_timeout_ms);
+            Ok(self.api.shop.read(consistency, min_index, deadline).await?)
+        })
     }
 }
 

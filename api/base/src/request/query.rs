@@ -228,9 +228,11 @@ impl<'a> Query<'a> {
         read: impl FnOnce(&str) -> Option<T>,
     ) -> ApiResult<Option<T>> {
         let Some(text) = self.get(name) else { return Ok(None) };
-        read(text).map(Some).ok_or_else(|| {
-            Problem::invalid(FieldError::parameter(name, "INVALID", format!("{name} must be {must_be}")))
-        })
+        read(text).map(Some).ok_or_else(|| Self::invalid(name, must_be))
+    }
+
+    fn invalid(name: &'static str, must_be: &str) -> Box<Problem> {
+        Problem::invalid(FieldError::parameter(name, "INVALID", format!("{name} must be {must_be}")))
     }
 
     /// Returns the parameter `q`, a search text.

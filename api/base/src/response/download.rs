@@ -172,33 +172,47 @@ pub async fn download_file(
     content_type: &'static str,
     write: impl FnOnce(&ReadView, TableOutput) -> io::Result<()> + Send + 'static,
 ) -> ApiResult<Reply> {
-    let permit = DOWNLOADS.try_take(&call.api).ok_or_else(|| {
-        let detail = "too many tables are being exported: repeat the request";
-        Problem::new(Code::Overloaded, detail).after(Duration::from_secs(5))
-    })?;
-    record(call, &rows, file_name.clone()).await?;
-    let (parts, received) = mpsc::channel(CHUNKS_MAX);
-    let mut output = TableOutput {
-        turn: None,
-        parts: parts.clone(),
-        part: Vec::new(),
-        until: Instant::now() + TIME_MAX,
-        api: call.api.clone(),
-        credential: call.caller.credential,
-    };
-    let (index, staleness) = (rows.index(), rows.staleness());
-    let of_thread = file_name.clone();
-    tokio::task::spawn_blocking(move || {
-        let _permit = permit;
-        output.take_turn();
-        if let Err(error) = write(&rows, output) {
-            if error.kind() != io::ErrorKind::BrokenPipe {
-                tracing::warn!(event = "export_failed", file = of_thread, %error, "an export is incomplete; closing its connection");
+    send_file(call, rows, file_name, content_type, Box::new(write)).await
+}
+
+type WriteDownload = Box<dyn FnOnce(&ReadView, TableOutput) -> io::Result<()> + Send>;
+
+fn send_file<'a>(
+    call: &'a Call,
+    rows: ReadView,
+    file_name: String,
+    content_type: &'static str,
+    write: WriteDownload,
+) -> BoxFuture<'a, ApiResult<Reply>> {
+    Box::pin(async move {
+        let permit = DOWNLOADS.try_take(&call.api).ok_or_else(|| {
+            let detail = "too many tables are being exported: repeat the request";
+            Problem::new(Code::Overloaded, detail).after(Duration::from_secs(5))
+        })?;
+        record(call, &rows, file_name.clone()).await?;
+        let (parts, received) = mpsc::channel(CHUNKS_MAX);
+        let mut output = TableOutput {
+            turn: None,
+            parts: parts.clone(),
+            part: Vec::new(),
+            until: Instant::now() + TIME_MAX,
+            api: call.api.clone(),
+            credential: call.caller.credential,
+        };
+        let (index, staleness) = (rows.index(), rows.staleness());
+        let of_thread = file_name.clone();
+        tokio::task::spawn_blocking(move || {
+            let _permit = permit;
+            output.take_turn();
+            if let Err(error) = write(&rows, output) {
+                if error.kind() != io::ErrorKind::BrokenPipe {
+                    tracing::warn!(event = "export_failed", file = of_thread, %error, "an export is incomplete; closing its connection");
+                }
+                // The client may be gone.
+                let _ = parts.blocking_send(Err(error));
             }
-            // The client may be gone.
-            let _ = parts.blocking_send(Err(error));
-        }
-    });
-    let parts = unfold(received, async |mut received| received.recv().await.map(|part| (part, received)));
-    Ok(Reply::stream(Body::from_stream(parts), content_type).saved_as(file_name).read(index, staleness))
+        });
+        let parts = unfold(received, async |mut received| received.recv().await.map(|part| (part, received)));
+        Ok(Reply::stream(Body::from_stream(parts), content_type).saved_as(file_name).read(index, staleness))
+    })
 }

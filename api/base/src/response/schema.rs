@@ -44,9 +44,14 @@ pub fn list_of(items: Value, min: usize, max: usize) -> Value {
 /// An object in a response. All fields are required unless their name ends in `?`. A later release
 /// may send more fields, which clients ignore.
 pub fn object<'a>(fields: impl IntoIterator<Item = (&'a str, Value)>) -> Value {
+    let mut fields = fields.into_iter();
+    object_of(&mut || fields.next())
+}
+
+fn object_of<'a>(next_field: &mut dyn FnMut() -> Option<(&'a str, Value)>) -> Value {
     let mut properties = Map::new();
     let mut required = Vec::new();
-    for (name, schema) in fields {
+    while let Some((name, schema)) = next_field() {
         match name.strip_suffix('?') {
             Some(name) => {
                 properties.insert(name.to_owned(), schema);

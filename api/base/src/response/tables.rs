@@ -5,14 +5,14 @@
 
 use std::time::Duration;
 
-use agora_actors::{ReadError, spawn_blocking};
+use agora_actors::{BoxFuture, ReadError, spawn_blocking};
 use agora_views::{ShopTables, ViewExtent};
 
 use crate::{
     endpoint::Call,
     request::headers::{self, Reading},
     response::problem::{ApiResult, Code, Problem},
-    slots::WorkSlots,
+    slots::{SlotPermit, WorkSlots},
     state::ApiState,
 };
 
@@ -75,14 +75,8 @@ impl Call {
         index: u64,
         read: impl FnOnce(&ShopTables) -> R + Send + 'static,
     ) -> ApiResult<(R, u64)> {
-        let min_index = headers::freshness(&self.headers, Reading::Many)?.min_index.unwrap_or(0);
-        let reached = catch_up(&self.api, extent, index, min_index).await;
-        if reached > 0 && reached < min_index {
-            return Err(ReadError::MinIndexNotReached { applied: reached }.into());
-        }
+        let permit = self.wait_for_tables(extent, index).await?;
         let api = self.api.clone();
-        let readers = if extent == ViewExtent::Catalogue { CATALOGUE_READERS } else { READERS };
-        let permit = readers.take(&api).await;
         let result = spawn_blocking(move || {
             let _permit = permit;
             api.tables.read_in(extent, |tables, index| (read(tables), index))
@@ -92,6 +86,19 @@ impl Call {
         result.ok_or_else(|| {
             let detail = "this node is still preparing its lists and reports: repeat the request";
             Problem::new(Code::Syncing, detail).after(SOON)
+        })
+    }
+
+    fn wait_for_tables(&self, extent: ViewExtent, index: u64) -> BoxFuture<'_, ApiResult<SlotPermit>> {
+        Box::pin(async move {
+            let min_index = headers::freshness(&self.headers, Reading::Many)?.min_index.unwrap_or(0);
+            let reached = catch_up(&self.api, extent, index, min_index).await;
+            if reached > 0 && reached < min_index {
+                return Err(ReadError::MinIndexNotReached { applied: reached }.into());
+            }
+
+            let readers = if extent == ViewExtent::Catalogue { CATALOGUE_READERS } else { READERS };
+            Ok(readers.take(&self.api).await)
         })
     }
 }

@@ -330,7 +330,10 @@ impl Problem {
 
     /// 500 for a read that failed because of the storage, such as a broken disk.
     pub fn storage(error: impl std::fmt::Display) -> Box<Self> {
-        let error = error.to_string();
+        Self::of_storage(error.to_string())
+    }
+
+    fn of_storage(error: String) -> Box<Self> {
         // Many readers pass on only the text of an error.
         if error.contains(agora_actors::read::ARCHIVE_UNAVAILABLE) {
             return Self::new(Code::ArchiveUnavailable, error);

@@ -150,7 +150,7 @@ async fn place(mut call: Call) -> ApiResult<Reply> {
             Command::Purchase(PurchaseRequest::PlaceWithAgent { purchase, agent, reservation })
         }
     };
-    let written = call.write(billed(&call.api, command, billing)).await?;
+    let written = call.write_unboxed(billed(&call.api, command, billing)).await?;
     let Answer::Order { order, .. } = &written.answer else { return Err(odd_answer(&written)) };
     let reply = show_written(&call, Success::Created, &written)?;
     Ok(reply.at(format!("{ORDERS}/{}", order.id.0)))

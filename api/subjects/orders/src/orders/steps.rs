@@ -1,5 +1,7 @@
 //! `POST /orders/{no}/…`: the steps of an order that has been placed.
 
+use std::sync::Arc;
+
 use agora_api_base::{
     access::{auth::Principal, permissions::OpenTo},
     endpoint::{Call, Endpoint},
@@ -82,7 +84,7 @@ fn staff_step(path: &'static str, operation: &'static str, action: StaffOrderAct
 fn step<B: DeserializeOwned + 'static>(
     path: &'static str,
     operation: &'static str,
-    read: impl Fn(B, OrderId) -> ApiResult<Command> + Clone + Send + Sync + 'static,
+    read: impl Fn(B, OrderId) -> ApiResult<Command> + Send + Sync + 'static,
 ) -> Endpoint {
     raw_step(path, operation, move |body, order| read(parse_or_empty(body)?, order))
 }
@@ -90,8 +92,15 @@ fn step<B: DeserializeOwned + 'static>(
 fn raw_step(
     path: &'static str,
     operation: &'static str,
-    read: impl Fn(&[u8], OrderId) -> ApiResult<Command> + Clone + Send + Sync + 'static,
+    read: impl Fn(&[u8], OrderId) -> ApiResult<Command> + Send + Sync + 'static,
 ) -> Endpoint {
+    step_endpoint(path, operation, Arc::new(read))
+}
+
+type ReadOrderStep = dyn Fn(&[u8], OrderId) -> ApiResult<Command> + Send + Sync;
+
+/// Not generic, so that all steps share the code of one handler.
+fn step_endpoint(path: &'static str, operation: &'static str, read: Arc<ReadOrderStep>) -> Endpoint {
     Endpoint::write(Method::POST, path, operation, move |mut call: Call| {
         let read = read.clone();
         async move {
