@@ -2,7 +2,8 @@
 //! in, and programs have keys. The console and the storefront are served beside it.
 //!
 //! This crate only assembles: [`resources`] lists the subjects, each of which is a crate in
-//! `subjects/`, and [`serve`] accepts the connections. `base/` has what all subjects use.
+//! `subjects/`, and [`serve`] accepts the connections. `base/` has what all subjects use. The smoke test
+//! and the checks of the configuration are here, because they use several subjects.
 //!
 //! **Invariants.** A response reports success (2xx), a definite rejection or error (4xx, and 5xx
 //! with `applied: false`), or that the outcome is unknown. Only health probes, signing in, new carts,
@@ -15,7 +16,6 @@ mod lanes;
 mod metrics;
 mod openapi;
 mod parameters;
-mod rehearsals;
 mod resources;
 mod scheme;
 mod serve;
@@ -52,6 +52,7 @@ pub use agora_api_people::{
     new_shop::prepare_new_shop,
     passwords::{hash_password, is_password_hash},
 };
+pub use agora_api_pricing::rehearsals::{Rehearsal, RehearsalBoard, RehearsalRequest, RehearsalStatus};
 pub use agora_api_storefront::cdn::set_cdn;
 pub use agora_connectors::{
     ALIPAY_URL, ALIYUN_SMS_URL, KUAIDI100_URL, OutboundClient, SF_URL, STRIPE_URL, WECHAT_MESSAGES_URL, WECHAT_URL,
@@ -64,7 +65,6 @@ pub use agora_media::{
 };
 pub use configuration::{ConfigFile, ConfigFinding, ReloadOutcome, attach_config};
 pub use metrics::process::free_memory_bytes;
-pub use rehearsals::{Rehearsal, RehearsalBoard, RehearsalRequest, RehearsalStatus};
 pub use resources::{invented_event, limitable_endpoints, router, set_kinds, start};
 pub use serve::serve;
 pub use smoke::invented_deliveries;

@@ -15,7 +15,7 @@ use agora_api_storefront::Storefront;
 use agora_domain::document::kinds::{has_further_kinds, set_further_kinds};
 use serde_json::Value;
 
-use crate::{configuration, lanes, metrics, openapi, rehearsals, smoke};
+use crate::{configuration, lanes, metrics, openapi, smoke};
 
 /// In the order of the API reference.
 const SUBJECTS: &[Subject] = &[
@@ -25,7 +25,6 @@ const SUBJECTS: &[Subject] = &[
     agora_api_storefront::SUBJECT,
     agora_api_stock::SUBJECT,
     agora_api_pricing::SUBJECT,
-    rehearsals::SUBJECT,
     agora_api_orders::SUBJECT,
     agora_api_payments::SUBJECT,
     agora_api_invoices::SUBJECT,

@@ -32,7 +32,7 @@ use crate::{
     endpoint::Endpoint,
     request::body,
     response::{descriptions::described, money, problem, schema::union},
-    shared::{bill_views, items, opening, order_status, postal_address, settings, setup, setup_proposal},
+    shared::{bill_views, items, opening, order_status, postal_address, settings},
     subject::{Chapter, Subject},
 };
 
@@ -52,14 +52,7 @@ const CHAPTER: Chapter = Chapter {
 };
 
 fn endpoints() -> Vec<Endpoint> {
-    [
-        settings::endpoints(),
-        setup::endpoints(),
-        setup_proposal::endpoints(),
-        opening::endpoints(),
-        integrators::endpoints(),
-    ]
-    .concat()
+    [settings::endpoints(), opening::endpoints(), integrators::endpoints()].concat()
 }
 
 fn schemas() -> Value {
@@ -73,8 +66,6 @@ fn schemas() -> Value {
         postal_address::schemas(),
         problem::schemas(),
         settings::schemas(),
-        setup::schemas(),
-        setup_proposal::schemas(),
         opening::schemas(),
     ]);
     described(schemas, include_str!("descriptions.txt"))

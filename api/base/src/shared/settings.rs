@@ -51,7 +51,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 /// The host of `public_url` receives the links that reset passwords, also those of owners.
-pub(super) fn check_may_set_public_url(call: &Call) -> ApiResult<()> {
+pub fn check_may_set_public_url(call: &Call) -> ApiResult<()> {
     if call.may(Permission::StaffWrite) {
         return Ok(());
     }

@@ -1,12 +1,16 @@
 //! The rules by which the shop sells: promotions, coupons, flash sales, shipping, tax, and the
-//! policies of SKUs. Quotes and the simulator apply them.
+//! policies of SKUs. Quotes and the simulator apply them, and the setup gives a new shop its first ones.
 
 mod batches;
 mod config;
 mod coupons;
 mod flash_sales;
+mod flat_fee;
 mod promotions;
 pub mod quotes;
+pub mod rehearsals;
+mod setup;
+mod setup_proposal;
 mod shipping;
 mod simulator;
 mod sku_policies;
@@ -19,7 +23,7 @@ use agora_api_base::{
 };
 use serde_json::Value;
 
-pub const SUBJECT: Subject = Subject { chapter: CHAPTER, ..Subject::new(endpoints, schemas) };
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, start: rehearsals::start, ..Subject::new(endpoints, schemas) };
 
 const CHAPTER: Chapter = Chapter {
     title: "Pricing",
@@ -45,6 +49,9 @@ fn endpoints() -> Vec<Endpoint> {
         shipping::endpoints(),
         config::endpoints(),
         sku_policies::endpoints(),
+        rehearsals::endpoints(),
+        setup::endpoints(),
+        setup_proposal::endpoints(),
     ]
     .concat()
 }
@@ -60,6 +67,9 @@ fn schemas() -> Value {
         shipping::schemas(),
         config::schemas(),
         sku_policies::schemas(),
+        rehearsals::schemas::schemas(),
+        setup::schemas(),
+        setup_proposal::schemas(),
     ]);
     described(schemas, include_str!("descriptions.txt"))
 }

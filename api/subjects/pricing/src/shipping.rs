@@ -19,7 +19,6 @@ use agora_api_base::{
         reply::Reply,
         schema::merge,
     },
-    shared::flat_fee,
 };
 use agora_domain::{
     Command, Currency,
@@ -30,6 +29,8 @@ use agora_domain::{
 };
 use http::Method;
 use serde_json::{Value, json};
+
+use crate::flat_fee;
 
 const TEMPLATES: &str = "/api/v2/shipping-templates";
 const TEMPLATE: &str = "/api/v2/shipping-templates/{shipping_template_id}";

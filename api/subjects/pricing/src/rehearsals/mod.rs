@@ -4,7 +4,7 @@
 //! the copy of the shop is a process.
 
 mod board;
-mod schemas;
+pub(crate) mod schemas;
 
 use std::{cmp::Reverse, sync::Arc, time::Duration};
 
@@ -23,7 +23,6 @@ use agora_api_base::{
         reply::Reply,
     },
     state::ApiState,
-    subject::{Chapter, Subject},
 };
 use agora_domain::{
     Uid,
@@ -47,19 +46,16 @@ use self::{
     schemas::{AT_ONCE_MAX, BUYERS_MAX, SECONDS_MAX},
 };
 
-pub const SUBJECT: Subject =
-    Subject { chapter: Chapter { title: "Pricing", tags: &[] }, start, ..Subject::new(endpoints, schemas::schemas) };
-
 const SERVICE: &str = "rehearsals";
 /// Time after which a member counts as having no rehearsals.
 const MEMBER_TIMEOUT: Duration = Duration::from_secs(3);
 
-fn start(api: &ApiState) {
+pub(crate) fn start(api: &ApiState) {
     let board = api.part::<RehearsalBoard>().clone();
     api.shop.serve_as_leader(SERVICE, Arc::new(move |query: &[u8], _: i64| board.answer(query)));
 }
 
-fn endpoints() -> Vec<Endpoint> {
+pub(crate) fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, "/api/v2/flash-sales/{flash_sale_id}/rehearse", "rehearseFlashSale", rehearse)
             .needs(Permission::PromotionsWrite)

@@ -2,6 +2,22 @@
 
 use std::sync::LazyLock;
 
+use agora_api_base::{
+    access::auth::Access,
+    documents::forms::{
+        form::{FieldType, FormField, SchemaPurpose, form_schema, optional, required},
+        reader::RuleReader,
+        write::RuleWrite,
+    },
+    endpoint::{Call, Endpoint, written_document},
+    request::headers::Reading,
+    response::{
+        problem::{ApiResult, Success},
+        reply::Reply,
+        schema::{boolean, count, list, object, one_of, or_null, string, time},
+    },
+    shared::settings::{check_may_set_public_url, settings_in},
+};
 use agora_domain::{
     Command, Currency,
     command::{NAME_CHARS_MAX, TEXT_CHARS_MAX},
@@ -17,25 +33,7 @@ use agora_domain::{
 use http::Method;
 use serde_json::{Value, json};
 
-use crate::{
-    access::auth::Access,
-    documents::forms::{
-        form::{FieldType, FormField, SchemaPurpose, form_schema, optional, required},
-        reader::RuleReader,
-        write::RuleWrite,
-    },
-    endpoint::{Call, Endpoint, written_document},
-    request::headers::Reading,
-    response::{
-        problem::{ApiResult, Success},
-        reply::Reply,
-        schema::{boolean, count, list, object, one_of, or_null, string, time},
-    },
-    shared::{
-        flat_fee,
-        settings::{check_may_set_public_url, settings_in},
-    },
-};
+use crate::flat_fee;
 
 const PATH: &str = "/api/v2/setup";
 

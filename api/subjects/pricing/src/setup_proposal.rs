@@ -5,16 +5,7 @@
 //! (May 2024), with Louisiana's increase as the Tax Foundation reports it (February 2025). The shipping
 //! fees are round numbers and no carrier's prices.
 
-use agora_domain::{
-    Currency,
-    order::PaymentMethod,
-    people::Permission,
-    pricing::{country_of_region, is_known_country},
-    shop::ShopLanguage,
-};
-use serde_json::{Value, json};
-
-use crate::{
+use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
     request::parameters::like,
@@ -24,6 +15,14 @@ use crate::{
         schema::{boolean, count, list, object, one_of, or_null, string},
     },
 };
+use agora_domain::{
+    Currency,
+    order::PaymentMethod,
+    people::Permission,
+    pricing::{country_of_region, is_known_country},
+    shop::ShopLanguage,
+};
+use serde_json::{Value, json};
 
 /// Country, currency, time zone of the largest city, standard rate in parts per million, and shipping
 /// fee in whole units.
@@ -210,25 +209,5 @@ fn shipping_name(language: ShopLanguage) -> &'static str {
         ShopLanguage::French => "Livraison standard",
         ShopLanguage::Spanish => "Envío estándar",
         ShopLanguage::Japanese => "通常配送",
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::response::time::time_zone_name;
-
-    #[test]
-    fn the_tables_name_only_places_currencies_and_zones_that_exist() {
-        for (country, currency, zone, ..) in COUNTRIES {
-            assert!(is_known_country(country) && currency.parse().is_ok_and(Currency::is_iso), "{country}");
-            assert!(time_zone_name(zone).is_some(), "{zone}");
-        }
-        assert!(US_ZONES.iter().all(|(zone, _)| time_zone_name(zone).is_some()));
-        let us = proposal("US", None);
-        let listed = us["tax_regions"].as_array().unwrap().iter().map(|one| one["region"].as_str().unwrap());
-        let mut states: Vec<&str> = listed.filter(|code| country_of_region(code).is_some()).collect();
-        states.dedup();
-        assert_eq!(states.len(), 51);
     }
 }

@@ -1,12 +1,11 @@
 //! The fields of a flat shipping fee, for a setup and for a new shipping method.
 
-use agora_domain::{command::NAME_CHARS_MAX, pricing::RuleCheck, shop::FlatFee};
-use serde_json::Value;
-
-use crate::documents::forms::{
+use agora_api_base::documents::forms::{
     form::{FieldType, FormField, optional, required},
     reader::RuleReader,
 };
+use agora_domain::{command::NAME_CHARS_MAX, pricing::RuleCheck, shop::FlatFee};
+use serde_json::Value;
 
 pub fn fields() -> Vec<FormField> {
     vec![
