@@ -1,7 +1,7 @@
 //! Setting up a shop.
 
 use agora_api_base::response::schema::merge;
-use agora_domain::document::AUDIT_LEVEL;
+use agora_domain::{Currency, document::AUDIT_LEVEL, pricing::country_of_region};
 
 use super::{
     rules::{check_fields, check_invalid},
@@ -237,4 +237,25 @@ async fn declined_defaults_are_not_offered_again_and_can_be_taken_later() {
     bench.write(post(DEFAULTS, json!({"take": all}))).await.expect(200);
     assert!(off(&bench).await.is_empty());
     assert_eq!(bench.send(get(SETUP)).await.expect(200)["set_up_at"], Value::Null);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn proposals_name_only_places_currencies_and_zones_that_exist() {
+    let bench = Bench::without_jobs().await;
+    let propose = async |query: &str| bench.send(get(&format!("{SETUP}/proposal?{query}"))).await.expect(200);
+    let lines = include_str!("../../subjects/pricing/src/setup_places.txt").lines();
+    for code in lines.filter(|line| !line.starts_with('#')).filter_map(|line| line.split(' ').next()) {
+        let query = match country_of_region(code) {
+            Some(country) => format!("country={country}&region={code}"),
+            None => format!("country={code}"),
+        };
+        let proposal = propose(&query).await;
+        assert!(text(&proposal["currency"]).parse().is_ok_and(Currency::is_iso), "{proposal}");
+        assert!(crate::time_zone_name(&text(&proposal["time_zone"])).is_some(), "{proposal}");
+    }
+
+    let us = propose("country=US").await;
+    let mut states: Vec<_> = us["tax_regions"].as_array().unwrap().iter().map(|one| text(&one["region"])).collect();
+    states.dedup();
+    assert!(states.is_sorted() && states.len() == 51, "{states:?}");
 }
