@@ -39,6 +39,12 @@ impl PageLink {
         let versions: Vec<_> = links.iter().map(|link| format!("{} {}", link.page_id, link.page_version)).collect();
         Uid::hash_of(versions.join(" ").as_bytes()).to_string()
     }
+
+    /// Whether a buyer has accepted these versions of the terms. Without any, there is nothing to accept,
+    /// so hiding a page never stops the shop.
+    pub fn are_accepted(links: &[Self], revision: Option<&str>) -> bool {
+        links.is_empty() || revision == Some(Self::revision(links).as_str())
+    }
 }
 
 impl DocumentBody for PageLink {

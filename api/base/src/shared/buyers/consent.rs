@@ -14,8 +14,7 @@ impl Call {
         Ok(self.caller.is_buyer() && self.api.shop.rules()?.checkout.consent == Some(ConsentMode::Checkbox))
     }
 
-    /// Checks that `accepted` is the revision of the published terms. Without any, there is nothing to
-    /// accept, so hiding a page never stops the shop.
+    /// Checks that `accepted` is the revision of the published terms.
     ///
     /// # Errors
     /// 422 if it is missing or another one.
@@ -24,7 +23,7 @@ impl Call {
             return Ok(());
         }
         let pages = view.pages_with(&LegalRole::ACCEPTED)?;
-        if pages.is_empty() || accepted == Some(PageLink::revision(&pages).as_str()) {
+        if PageLink::are_accepted(&pages, accepted) {
             return Ok(());
         }
         let detail = if accepted.is_some() {

@@ -23,14 +23,14 @@ use agora_domain::{
     invoices::Invoice,
     media::MediaFile,
     people::Actor,
-    privacy::{Erasure, ErasureStatus},
+    privacy::{Erasure, ErasureStatus, disputable_until_ms},
     time::{DAY_MS, Timestamp},
 };
 
 use super::{
     holdings::{ids_in, orders_of},
     kinds::personal_data,
-    obstacles::{disputable_until_ms, first_obstacle},
+    obstacles::first_obstacle,
     scope::{ErasureScope, invoice_year, year_at},
     settings::PrivacySettings,
 };

@@ -1,17 +1,16 @@
-//! Open business, for which the shop still needs a customer's data or owes the customer money.
+//! Finds a customer's [`OpenBusiness`], and explains it.
 
 use agora_actors::ReadView;
 use agora_api_base::response::problem::{ApiResult, Code, Details, Problem};
 use agora_domain::{
-    AccountId, Order, OrderId, OrderStatus,
-    aftersales::{Aftersale, CaseStatus},
-    agents::{Agent, AgentBalance, AgentStatus, AgentStock, Commission, CommissionStatus},
+    AccountId, Order, OrderId,
+    aftersales::Aftersale,
+    agents::{Agent, AgentBalance, AgentStock, Commission},
     buyers::Customer,
     document::{DocumentBody, ListKey},
     id::PrefixedId,
-    order::PaymentMethod,
-    payments::{CreditStatus, Payment, Refund, RefundStatus, Reversal, WalletCredit},
-    time::DAY_MS,
+    payments::{CreditStatus, Payment, Refund, Reversal, WalletCredit},
+    privacy::OpenBusiness,
 };
 use serde_json::json;
 
@@ -61,16 +60,9 @@ pub fn first_obstacle(view: &ReadView, own: OwnAccount) -> ApiResult<Option<Obst
     Ok(cause.map(|cause| Obstacle { cause, account, order: None }))
 }
 
-/// Returns the time until which the shop may have to prove a delivery to the buyer's bank.
-pub fn disputable_until_ms(order: &Order, days: u32) -> Option<i64> {
-    let is_by_card = order.receipts().any(|(_, receipt)| receipt.method == PaymentMethod::Stripe);
-    let shipped = order.steps.iter().find(|step| step.status.is_shipped())?;
-    (is_by_card && !order.status().is_cancelled()).then(|| shipped.at_ms + i64::from(days) * DAY_MS)
-}
-
-fn any<T: DocumentBody>(view: &ReadView, key: ListKey, is_open: impl Fn(T) -> bool) -> ApiResult<bool> {
+fn any<T: DocumentBody>(view: &ReadView, key: ListKey, is_open: impl Fn(&T) -> bool) -> ApiResult<bool> {
     for id in ids_in::<T>(view, key)? {
-        if view.content(id)?.is_some_and(&is_open) {
+        if view.content(id)?.as_ref().is_some_and(&is_open) {
             return Ok(true);
         }
     }
@@ -78,37 +70,26 @@ fn any<T: DocumentBody>(view: &ReadView, key: ListKey, is_open: impl Fn(T) -> bo
 }
 
 fn of_order(view: &ReadView, order: &Order) -> ApiResult<Option<Cause>> {
-    use CaseStatus::{Cancelled, Closed, Refunded, Rejected, ReplacementShipped};
-    let is_finished = match order.status() {
-        OrderStatus::Completed => order.amount_due().is_none(),
-        status => matches!(status, OrderStatus::Closed | OrderStatus::Cancelled | OrderStatus::Refunded),
-    };
-    let is_open =
-        |case: Aftersale| !matches!(case.status, Refunded | ReplacementShipped | Rejected | Cancelled | Closed);
-    let is_owed = |refund: Refund| !matches!(refund.status, RefundStatus::Succeeded | RefundStatus::Rejected);
     let checks = [
-        (CASE, any(view, Aftersale::of_order(order.id), is_open)?),
-        (REFUND, any(view, Refund::of_order(order.id), is_owed)?),
-        (ORDER, !is_finished),
-        (PAYMENT, any(view, Payment::of_order(order.id), |payment: Payment| payment.status.is_open())?),
-        (PAYMENT, any(view, Reversal::of_order(order.id), |reversal: Reversal| reversal.status.is_undecided())?),
+        (CASE, any(view, Aftersale::of_order(order.id), Aftersale::prevents_erasure)?),
+        (REFUND, any(view, Refund::of_order(order.id), Refund::prevents_erasure)?),
+        (ORDER, order.prevents_erasure()),
+        (PAYMENT, any(view, Payment::of_order(order.id), Payment::prevents_erasure)?),
+        (PAYMENT, any(view, Reversal::of_order(order.id), Reversal::prevents_erasure)?),
     ];
     Ok(checks.into_iter().find_map(|(cause, applies)| applies.then_some(cause)))
 }
 
 fn of_account(view: &ReadView, id: AccountId) -> ApiResult<Option<Cause>> {
-    if view.account(id)?.is_some_and(|account| account.wallets.values().any(|wallet| wallet.balance_minor != 0))
-        || any(view, CreditStatus::Requested.list(), |credit: WalletCredit| credit.account_id == id)?
+    if view.account(id)?.is_some_and(|account| account.prevents_erasure())
+        || any(view, CreditStatus::Requested.list(), |credit: &WalletCredit| credit.account_id == id)?
     {
         return Ok(Some(WALLET));
     }
     let Some(agent) = view.content::<Customer>(id.0)?.and_then(|customer| customer.agent_id) else { return Ok(None) };
-    let status = view.content::<Agent>(agent.uid())?.map(|agent| agent.status);
-    let has_money = |own: AgentBalance| [own.available_minor, own.withdrawing_minor, own.owed_minor] != [0; 3];
-    let is_coming = |own: Commission| matches!(own.status, CommissionStatus::Pending | CommissionStatus::Frozen);
-    let is_open = matches!(status, Some(AgentStatus::Active | AgentStatus::Applied))
-        || any(view, AgentBalance::of_agent(agent.uid()), has_money)?
-        || any(view, AgentStock::list(agent, None), |stock: AgentStock| stock.on_hand != 0)?
-        || any(view, Commission::of_agent(agent), is_coming)?;
+    let is_open = view.content::<Agent>(agent.uid())?.is_some_and(|agent| agent.prevents_erasure())
+        || any(view, AgentBalance::of_agent(agent.uid()), AgentBalance::prevents_erasure)?
+        || any(view, AgentStock::list(agent, None), AgentStock::prevents_erasure)?
+        || any(view, Commission::of_agent(agent), Commission::prevents_erasure)?;
     Ok(is_open.then_some(AGENT))
 }

@@ -20,17 +20,12 @@ use agora_domain::{
     document::{DocumentBody, DocumentOperation, DocumentRequest},
     invoices::OrderBilling,
     people::Actor,
-    privacy::Erasure,
+    privacy::{Erasure, disputable_until_ms},
     shop::CheckoutSettings,
     time::{DAY_MS, Timestamp},
 };
 
-use super::{
-    eraser::ERASURES_MAX,
-    holdings::orders_of,
-    obstacles::{disputable_until_ms, first_obstacle},
-    settings::PrivacySettings,
-};
+use super::{eraser::ERASURES_MAX, holdings::orders_of, obstacles::first_obstacle, settings::PrivacySettings};
 use crate::mails::action_on;
 
 /// Maximum number of customers that one step reads, and so of guests in one transaction.
