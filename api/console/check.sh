@@ -8,10 +8,11 @@
 # non-zero code if anything fails. The program agora-fake-providers must be next to the node: `cargo build
 # --workspace` makes both.
 #
-# With a number in AGORA_TURN, it runs a quarter of the test files: four numbers in a row run all.
+# With a number in AGORA_TURN, it runs a quarter of the test files: four numbers in a row run all. Every turn
+# has the walk through a whole sale and return, and AGORA_TURN=sale has only that.
 set -euo pipefail
 
-[[ "${AGORA_TURN:-0}" =~ ^[0-9]+$ ]] || { echo "AGORA_TURN must be a number, not $AGORA_TURN" >&2; exit 1; }
+[[ "${AGORA_TURN:-0}" =~ ^([0-9]+|sale)$ ]] || { echo "AGORA_TURN must be a number or 'sale', not $AGORA_TURN" >&2; exit 1; }
 
 here=$(cd "$(dirname "$0")" && pwd)
 agora=$(realpath "${AGORA_NODE:-$here/../../target/debug/agora}")
@@ -98,16 +99,27 @@ read -r AGORA_EMAIL AGORA_PASSWORD < <(node -p 'const { owner } = JSON.parse(req
 AGORA_NODES=$(node -p 'JSON.stringify(JSON.parse(require("fs").readFileSync(0)).nodes)' <"$work/cluster.json")
 AGORA_KEY=$(node -p 'JSON.parse(require("fs").readFileSync(0)).shop_key' <"$work/cluster.json")
 export AGORA="http://127.0.0.1:$port" AGORA_NODE="$agora" AGORA_EMAIL AGORA_PASSWORD AGORA_KEY AGORA_NODES AGORA_PROVIDERS
+
+run_tests() { node --test --test-concurrency=1 "$@"; }
+
+# Node also succeeds if no test has the name.
+sale_and_return() {
+    local name='an order arrives in two parcels, one item is returned, one exchanged, and the stock adds up'
+    run_tests --test-reporter=tap --test-name-pattern="$name" tests/fulfilment.test.mjs | tee "$work/sale.log"
+    grep -qE "^ *ok [0-9]+ - $name\$" "$work/sale.log" || { echo "error: no test is named '$name'" >&2; exit 1; }
+}
+
 if [[ -z "${AGORA_TURN:-}" ]]; then
     npm test
+elif [[ "$AGORA_TURN" == sale ]]; then
+    sale_and_return
 else
-    # The quarters take about equally long.
+    # The quarters take about equally long. Tests share the shop, so the sale keeps its place in their order.
     case $((10#$AGORA_TURN % 4)) in
-    0) quarter=(tests/[a-c]*.test.mjs) ;;
-    1) quarter=(tests/[d-o]*.test.mjs) ;;
-    2) quarter=(tests/p*.test.mjs) ;;
-    3) quarter=(tests/[q-z]*.test.mjs) ;;
+    0) run_tests tests/[a-c]*.test.mjs; sale_and_return ;;
+    1) run_tests tests/[d-o]*.test.mjs ;;
+    2) sale_and_return; run_tests tests/p*.test.mjs ;;
+    3) sale_and_return; run_tests tests/[q-z]*.test.mjs ;;
     esac
-    node --test --test-concurrency=1 "${quarter[@]}"
     ((10#$AGORA_TURN % 4 == 0)) || npm run test:last
 fi
