@@ -33,7 +33,6 @@ mod fields;
 mod formats;
 mod further_headers;
 mod html;
-mod html_structure;
 mod joined_sheets;
 mod json_lines;
 mod moments;

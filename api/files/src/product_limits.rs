@@ -14,8 +14,7 @@ use agora_domain::{
 use crate::{
     catalogue::{ImportedProduct, ImportedVariant},
     escape::shorten,
-    html::plain_text,
-    html_structure::markdown_of,
+    html::{markdown_of, plain_text},
     problem::ProblemCode,
     shelf::{CODE_OPTION, PROPERTY_CHARS_MAX, Shelf, fit_text, one_line},
     table::CellPlace,
