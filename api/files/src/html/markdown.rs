@@ -5,7 +5,7 @@
 
 use agora_domain::markdown::{destination, is_link, literal, to_plain};
 
-use crate::html::decode_references;
+use super::reader::{BLOCKS, BOXES, HtmlTag, HtmlToken, read};
 
 /// Maximum number of elements that contain each other. Deeper ones keep only their text.
 const DEPTH_MAX: usize = 48;
@@ -16,42 +16,19 @@ const SPAN_MAX: usize = 30;
 /// Maximum number of cells of a table, with those that spans cover. A larger one becomes paragraphs.
 const CELLS_MAX: usize = 5_000;
 
-/// Elements that only begin a paragraph.
-const BOXES: [&str; 17] = [
-    "p",
-    "div",
-    "section",
-    "article",
-    "center",
-    "figure",
-    "figcaption",
-    "caption",
-    "dl",
-    "dt",
-    "dd",
-    "details",
-    "summary",
-    "header",
-    "footer",
-    "aside",
-    "address",
-];
-const BLOCKS: [&str; 16] =
-    ["h1", "h2", "h3", "h4", "h5", "h6", "ul", "ol", "li", "blockquote", "pre", "hr", "table", "tr", "td", "th"];
 const SPANS: [&str; 9] = ["strong", "b", "em", "i", "del", "s", "strike", "code", "a"];
 /// Elements whose content is at another address.
 const EMBEDDED: [&str; 6] = ["img", "iframe", "video", "audio", "source", "embed"];
-const UNSHOWN: [&str; 4] = ["script", "style", "template", "title"];
 /// Control characters that stand for the marks of emphasis until a paragraph is complete.
 const MARKS: [(char, &str); 3] = [('\u{1}', "*"), ('\u{2}', "~~"), ('\u{3}', "**")];
 
 /// An element, or without a name a text.
 #[derive(Default)]
-struct HtmlNode<'a> {
+struct HtmlNode {
     name: String,
-    /// The attributes of an element.
-    source: &'a str,
-    children: Vec<HtmlNode<'a>>,
+    attributes: Vec<(String, String)>,
+    content: String,
+    children: Vec<HtmlNode>,
 }
 
 /// Returns `None` if plain text can show all that the HTML has. With `keeps_lines`, its own line
@@ -62,91 +39,68 @@ pub fn markdown_of(html: &str, keeps_lines: bool) -> Option<String> {
 }
 
 /// Returns `None` for HTML without structure.
-fn parse(html: &str) -> Option<Vec<HtmlNode<'_>>> {
-    let lower = html.to_ascii_lowercase();
-    let after = |from: usize, end: &str| lower[from..].find(end).map_or(html.len(), |at| from + at + end.len());
-    let begins_tag =
-        |at: &usize| lower[at + 1..].starts_with(|one: char| one.is_ascii_alphabetic() || "/!".contains(one));
-    let (mut open, mut at, mut paragraphs, mut has_structure) = (vec![HtmlNode::default()], 0, 0, false);
-    while at < html.len() {
-        let start = lower[at..].match_indices('<').map(|(found, _)| at + found).find(begins_tag).unwrap_or(html.len());
-        add(&mut open, HtmlNode { source: &html[at..start], ..HtmlNode::default() });
-        if start == html.len() || html[start..].starts_with("<!--") {
-            at = after(start, "-->");
-            continue;
+fn parse(html: &str) -> Option<Vec<HtmlNode>> {
+    let mut open = vec![HtmlNode::default()];
+    let mut paragraphs = 0;
+    let mut has_structure = false;
+    read(html, &mut |token| match token {
+        HtmlToken::Text(content) => add(&mut open, HtmlNode { content, ..HtmlNode::default() }),
+        HtmlToken::End(name) => close(&mut open, &[&name], if name == "table" { &[] } else { &["table"] }),
+        HtmlToken::Start(HtmlTag { name, attributes }) => {
+            let node = HtmlNode { name, attributes, ..HtmlNode::default() };
+            paragraphs += usize::from(node.name == "p");
+            has_structure |= node.is(&BLOCKS) || node.is(&SPANS) || node.is(&EMBEDDED);
+            begin(&mut open, node);
         }
-        let end = start + tag_length(&html[start..]);
-        at = (end + 1).min(html.len());
-        let is_end = html[start..].starts_with("</");
-        let tag = html[start + 1..end].trim_start_matches('/');
-        let (name, source) = tag.split_at(tag.find(|one: char| one.is_whitespace() || one == '/').unwrap_or(tag.len()));
-        let name = name.to_ascii_lowercase();
-        let is = |names: &[&str]| names.contains(&name.as_str());
-        if is_end {
-            close(&mut open, &[&name], if name == "table" { &[] } else { &["table"] });
-            continue;
-        }
-        paragraphs += usize::from(name == "p");
-        has_structure |= is(&BLOCKS) || is(&SPANS) || is(&EMBEDDED);
-        match name.as_str() {
-            "li" => close(&mut open, &["li"], &["ul", "ol", "table"]),
-            "td" | "th" => close(&mut open, &["td", "th"], &["table"]),
-            "tr" => close(&mut open, &["tr"], &["table"]),
-            "p" | "a" => close(&mut open, &[&name], &BLOCKS),
-            _ => {}
-        }
-        let indents = ["ul", "ol", "blockquote"];
-        let depth = open.iter().filter(|node| indents.contains(&node.name.as_str())).count();
-        let has_room = open.len() < DEPTH_MAX && !(is(&indents) && depth == INDENTS_MAX);
-        if is(&UNSHOWN) {
-            at = after(after(at, &format!("</{name}")), ">");
-        } else if is(&EMBEDDED) || is(&["br", "hr"]) || (!has_room && (is(&BOXES) || is(&BLOCKS))) {
-            add(&mut open, HtmlNode { name, source, children: Vec::new() });
-        } else if has_room && (is(&BOXES) || is(&BLOCKS) || is(&SPANS)) {
-            open.push(HtmlNode { name, source, children: Vec::new() });
-        }
-    }
+    });
+
     close_from(&mut open, 1);
     open.pop().map(|root| root.children).filter(|_| has_structure || paragraphs > 1)
 }
 
-/// Returns the position of the `>` that ends a tag, or else the length of the text.
-fn tag_length(text: &str) -> usize {
-    let (mut quote, mut before) = (None, ' ');
-    for (at, letter) in text.char_indices() {
-        match quote {
-            None if letter == '>' => return at,
-            None if before == '=' && matches!(letter, '"' | '\'') => quote = Some(letter),
-            Some(open) if open == letter => quote = None,
-            _ => {}
-        }
-        before = if letter.is_whitespace() { before } else { letter };
+/// Opens an element, after closing those that cannot contain it.
+fn begin(open: &mut Vec<HtmlNode>, node: HtmlNode) {
+    match node.name.as_str() {
+        "li" => close(open, &["li"], &["ul", "ol", "table"]),
+        "td" | "th" => close(open, &["td", "th"], &["table"]),
+        "tr" => close(open, &["tr"], &["table"]),
+        "p" | "a" => close(open, &[&node.name], &BLOCKS),
+        _ => {}
     }
-    text.len()
+
+    let indents = ["ul", "ol", "blockquote"];
+    let depth = open.iter().filter(|outer| outer.is(&indents)).count();
+    let has_room = open.len() < DEPTH_MAX && !(node.is(&indents) && depth == INDENTS_MAX);
+    let is_block = node.is(&BOXES) || node.is(&BLOCKS);
+    if node.is(&EMBEDDED) || node.is(&["br", "hr"]) || (is_block && !has_room) {
+        add(open, node);
+    } else if has_room && (is_block || node.is(&SPANS)) {
+        open.push(node);
+    }
 }
 
-fn add<'a>(open: &mut [HtmlNode<'a>], node: HtmlNode<'a>) {
+fn add(open: &mut [HtmlNode], node: HtmlNode) {
     if let Some(parent) = open.last_mut() {
         parent.children.push(node);
     }
 }
 
 /// Closes the innermost element with one of the `names`, unless one of the `barriers` is open in it.
-fn close(open: &mut Vec<HtmlNode<'_>>, names: &[&str], barriers: &[&str]) {
+fn close(open: &mut Vec<HtmlNode>, names: &[&str], barriers: &[&str]) {
     let found = open.iter().rposition(|node| node.is(names) || node.is(barriers));
     if let Some(at) = found.filter(|at| *at > 0 && open[*at].is(names)) {
         close_from(open, at);
     }
 }
 
-fn close_from(open: &mut Vec<HtmlNode<'_>>, at: usize) {
+fn close_from(open: &mut Vec<HtmlNode>, at: usize) {
     while open.len() > at {
         let node = open.pop().unwrap_or_default();
         add(open, node);
     }
 }
 
-impl HtmlNode<'_> {
+impl HtmlNode {
     fn is(&self, names: &[&str]) -> bool {
         names.contains(&self.name.as_str())
     }
@@ -156,19 +110,8 @@ impl HtmlNode<'_> {
     }
 
     fn attribute(&self, wanted: &str) -> Option<String> {
-        let mut rest = self.source;
-        loop {
-            let (names, value) = rest.split_once('=')?;
-            let value = value.trim_start();
-            let (value, after) = match value.chars().next()? {
-                quote @ ('"' | '\'') => value[1..].split_once(quote)?,
-                _ => value.split_once(char::is_whitespace).unwrap_or((value, "")),
-            };
-            if names.split_whitespace().next_back().is_some_and(|name| name.eq_ignore_ascii_case(wanted)) {
-                return Some(decode_references(value.trim())).filter(|value| !value.is_empty());
-            }
-            rest = after;
-        }
+        let (_, value) = self.attributes.iter().find(|(name, _)| name == wanted)?;
+        (!value.is_empty()).then(|| value.clone())
     }
 
     fn address(&self, attribute: &str) -> Option<String> {
@@ -188,7 +131,7 @@ impl HtmlNode<'_> {
     /// Returns the text with its own blanks and line breaks.
     fn text(&self) -> String {
         match self.name.as_str() {
-            "" => decode_references(self.source).replace(|one: char| one.is_control() && !"\n\t".contains(one), ""),
+            "" => self.content.replace(|one: char| one.is_control() && !"\n\t".contains(one), ""),
             "br" => "\n".to_owned(),
             _ => self.children.iter().map(Self::text).collect(),
         }
@@ -200,8 +143,8 @@ struct MarkdownWriter {
 }
 
 impl MarkdownWriter {
-    fn blocks(&self, nodes: &[HtmlNode<'_>]) -> Vec<String> {
-        let is_block = |node: &HtmlNode<'_>| node.has(&BOXES) || node.has(&BLOCKS);
+    fn blocks(&self, nodes: &[HtmlNode]) -> Vec<String> {
+        let is_block = |node: &HtmlNode| node.has(&BOXES) || node.has(&BLOCKS);
         let mut blocks = Vec::new();
         for run in nodes.chunk_by(|one, next| !is_block(one) && !is_block(next)) {
             match run {
@@ -213,7 +156,7 @@ impl MarkdownWriter {
         blocks
     }
 
-    fn block(&self, node: &HtmlNode<'_>) -> Vec<String> {
+    fn block(&self, node: &HtmlNode) -> Vec<String> {
         let block = match node.name.as_str() {
             "h1" | "h2" | "h3" | "h4" | "h5" | "h6" => match self.one_line(node) {
                 text if text.is_empty() => text,
@@ -231,7 +174,7 @@ impl MarkdownWriter {
         vec![block]
     }
 
-    fn list(&self, node: &HtmlNode<'_>) -> String {
+    fn list(&self, node: &HtmlNode) -> String {
         let mut items: Vec<String> = Vec::new();
         for child in &node.children {
             for (at, block) in self.blocks(std::slice::from_ref(child)).into_iter().enumerate() {
@@ -251,7 +194,7 @@ impl MarkdownWriter {
     }
 
     /// The first row becomes the head. A table that only arranges its content becomes paragraphs.
-    fn table(&self, node: &HtmlNode<'_>) -> Vec<String> {
+    fn table(&self, node: &HtmlNode) -> Vec<String> {
         if node.children.iter().any(|child| child.has(&["table", "ul", "ol"])) {
             return self.blocks(&node.children);
         }
@@ -295,12 +238,12 @@ impl MarkdownWriter {
         blocks
     }
 
-    fn one_line(&self, node: &HtmlNode<'_>) -> String {
+    fn one_line(&self, node: &HtmlNode) -> String {
         with_marks(&words(&self.spans(std::slice::from_ref(node))))
     }
 
     /// Returns lines with [`MARKS`], whose blanks are not yet reduced.
-    fn spans(&self, nodes: &[HtmlNode<'_>]) -> String {
+    fn spans(&self, nodes: &[HtmlNode]) -> String {
         let mut text = String::new();
         for node in nodes {
             let inner = self.spans(&node.children);

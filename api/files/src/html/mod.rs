@@ -2,6 +2,8 @@
 
 mod markdown;
 mod plain;
+mod reader;
 
 pub use markdown::markdown_of;
-pub use plain::{decode_references, html_of, plain_lines, plain_text};
+pub use plain::{html_of, plain_lines, plain_text};
+pub use reader::decode_references;

@@ -1,78 +1,6 @@
 //! Plain text from descriptions that other shops keep as HTML.
 
-/// Maximum length of a reference such as `&ndash;`, in bytes.
-const REFERENCE_BYTES_MAX: usize = 34;
-
-/// Elements that begin on a new line.
-const BLOCKS: [&str; 29] = [
-    "p",
-    "br",
-    "div",
-    "li",
-    "ul",
-    "ol",
-    "tr",
-    "table",
-    "h1",
-    "h2",
-    "h3",
-    "h4",
-    "h5",
-    "h6",
-    "section",
-    "article",
-    "blockquote",
-    "hr",
-    "dl",
-    "dt",
-    "pre",
-    "caption",
-    "figcaption",
-    "details",
-    "summary",
-    "header",
-    "footer",
-    "aside",
-    "address",
-];
-
-/// Returns the character that a reference such as `&amp;` at the beginning of `text` stands for, and
-/// the length of the reference.
-fn reference(text: &str) -> Option<(String, usize)> {
-    let end = text.bytes().take(REFERENCE_BYTES_MAX).position(|byte| byte == b';')?;
-    let name = &text[1..end];
-    let letter = match name.strip_prefix('#') {
-        Some(number) => {
-            let code = match number.strip_prefix(['x', 'X']) {
-                Some(hex) => u32::from_str_radix(hex, 16).ok()?,
-                None => number.parse().ok()?,
-            };
-            char::from_u32(code).filter(|letter| !letter.is_control() || *letter == '\n')?.to_string()
-        }
-        None if name == "nbsp" => " ".to_owned(),
-        None if name.bytes().all(|byte| byte.is_ascii_alphanumeric()) => {
-            let written = &text[..=end];
-            Some(html_escape::decode_html_entities(written)).filter(|letter| letter != written)?.into_owned()
-        }
-        None => return None,
-    };
-    Some((letter, end + 1))
-}
-
-/// Replaces references such as `&amp;` by their characters.
-pub fn decode_references(text: &str) -> String {
-    let mut decoded = String::with_capacity(text.len());
-    let mut rest = text;
-    while let Some(at) = rest.find('&') {
-        decoded.push_str(&rest[..at]);
-        rest = &rest[at..];
-        let (letter, length) = reference(rest).unwrap_or_else(|| ("&".to_owned(), 1));
-        decoded.push_str(&letter);
-        rest = &rest[length..];
-    }
-    decoded.push_str(rest);
-    decoded
-}
+use super::reader::{BLOCKS, BOXES, HtmlToken, decode_references, read};
 
 /// Returns the text of an HTML fragment: without tags, scripts and styles, with one line for each
 /// paragraph. A text without tags keeps its line breaks.
@@ -93,41 +21,18 @@ fn text_of(html: &str, keeps_lines: bool) -> String {
     if !has_tags {
         return decode_references(html).trim().to_owned();
     }
+
     let mut text = String::with_capacity(html.len());
-    let mut rest = html;
-    while let Some(at) = rest.find('<') {
-        push_words(&mut text, &rest[..at], keeps_lines);
-        rest = &rest[at..];
-        let is_tag = rest[1..].starts_with(|first: char| first.is_ascii_alphabetic() || "/!".contains(first));
-        if !is_tag {
-            text.push('<');
-            rest = &rest[1..];
-            continue;
-        }
-        if let Some(comment) = rest.strip_prefix("<!--") {
-            rest = comment.find("-->").map_or("", |end| &comment[end + 3..]);
-            continue;
-        }
-        let (tag, after) = rest[1..].split_once('>').unwrap_or((&rest[1..], ""));
-        rest = after;
-        let is_end = tag.starts_with('/');
-        let name = tag.trim_start_matches('/');
-        let name =
-            name.split(|letter: char| !letter.is_ascii_alphanumeric()).next().unwrap_or_default().to_ascii_lowercase();
-        if !is_end && matches!(name.as_str(), "script" | "style") {
-            let mut ends = rest.match_indices("</").map(|(at, _)| &rest[at..]);
-            let is_own = |end: &&str| end.get(2..2 + name.len()).is_some_and(|own| own.eq_ignore_ascii_case(&name));
-            rest = ends.find(is_own).unwrap_or_default();
-        } else if matches!(name.as_str(), "td" | "th" | "dd") {
-            push_words(&mut text, " ", false);
-        } else if BLOCKS.contains(&name.as_str()) {
-            end_line(&mut text);
-            if name == "li" && !is_end {
+    read(html, &mut |token| match token {
+        HtmlToken::Text(words) => push_words(&mut text, &words, keeps_lines),
+        HtmlToken::End(name) => separate(&mut text, &name),
+        HtmlToken::Start(tag) => {
+            separate(&mut text, &tag.name);
+            if tag.name == "li" {
                 text.push_str("• ");
             }
         }
-    }
-    push_words(&mut text, rest, keeps_lines);
+    });
     text.trim().to_owned()
 }
 
@@ -135,6 +40,15 @@ fn text_of(html: &str, keeps_lines: bool) -> String {
 pub fn html_of(text: &str) -> String {
     let escaped = text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
     escaped.lines().collect::<Vec<_>>().join("<br>")
+}
+
+/// Appends the blank or the line break at either end of an element.
+fn separate(text: &mut String, element: &str) {
+    if matches!(element, "td" | "th" | "dd") {
+        push_words(text, " ", false);
+    } else if element == "br" || BOXES.contains(&element) || BLOCKS.contains(&element) {
+        end_line(text);
+    }
 }
 
 fn end_line(text: &mut String) {
@@ -145,8 +59,8 @@ fn end_line(text: &mut String) {
 }
 
 /// Appends a text. Unless `keeps_lines`, its line breaks are only blanks.
-fn push_words(text: &mut String, html: &str, keeps_lines: bool) {
-    for letter in decode_references(html).chars() {
+fn push_words(text: &mut String, words: &str, keeps_lines: bool) {
+    for letter in words.chars() {
         if keeps_lines && letter == '\n' && !text.ends_with("• ") {
             end_line(text);
         } else if !letter.is_whitespace() {
@@ -176,6 +90,20 @@ mod tests {
             assert!(plain_text(html).starts_with('茶') && !plain_text(html).contains('a'), "{html}");
         }
         assert_eq!(plain_text(&"<style></STYLE>a".repeat(20_000)).len(), 20_000);
+    }
+
+    #[test]
+    fn attributes_and_titles_are_no_text() {
+        assert_eq!(plain_text("<title>Shop</title><a title='1 > 0'>tea</a>"), "tea");
+        for attribute in ["a ", "a=b ", "a=\"b\" ", "a='&amp;'", "/"] {
+            assert_eq!(plain_text(&format!("<p {}>tea", attribute.repeat(100_000))), "tea");
+        }
+    }
+
+    #[test]
+    fn only_whole_references_to_visible_characters_are_decoded() {
+        let text = "?a=1&region=2 &notable; &#1; &#0; &#99999999999;";
+        assert_eq!(plain_text(&format!("<p>{text} &amp;lt;")), format!("{text} &lt;"));
     }
 
     #[test]
