@@ -108,7 +108,7 @@ pub fn invoice_file_name(invoice: &Invoice) -> String {
 /// Writes a ZIP archive with one PDF for each document.
 ///
 /// # Errors
-/// A document or the output fails, or the archive would have more than 65,535 files or 4 GiB.
+/// A document or the output fails, or the archive would have more than 65,535 files.
 pub fn invoice_archive(
     invoices: impl Iterator<Item = io::Result<Invoice>>,
     fonts: &FontFiles,

@@ -125,7 +125,12 @@ fn wrong_and_edited_files_are_refused() {
     check(Wechat, WECHAT.repeat(2), "INCOMPLETE");
     check(Wechat, WECHAT.replace("商户退款单号", "备注"), "WRONG_FILE");
     check(Alipay, zip(&[("a.csv", ALIPAY), ("b.csv", ALIPAY)]), "WRONG_FILE");
-    check(Alipay, zip(&[("a.csv", ALIPAY), ("a.csv", ALIPAY)]), "INCOMPLETE");
+    // The writer refuses a name that it has already.
+    let mut same_names = zip(&[("a.csv", ALIPAY), ("b.csv", ALIPAY)]);
+    while let Some(at) = same_names.windows(5).position(|name| name == b"b.csv") {
+        same_names[at] = b'a';
+    }
+    check(Alipay, same_names, "INCOMPLETE");
     check(Stripe, STRIPE.replace('.', ""), "WRONG_FILE");
 }
 
