@@ -25,6 +25,7 @@ mod standard_webhooks;
 mod stripe;
 mod targets;
 mod wechat;
+mod x509;
 
 pub use accounts::{connect, key_faults, key_fields};
 pub use address_scope::AddressScope;
@@ -52,3 +53,4 @@ pub use standard_webhooks::WebhookSecret;
 pub use stripe::STRIPE_URL;
 pub use targets::{TargetClient, TargetRules};
 pub use wechat::WECHAT_URL;
+pub use x509::Validity;

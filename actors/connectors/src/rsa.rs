@@ -2,16 +2,18 @@
 //! the forms in which keys are pasted.
 
 use base64::{Engine, prelude::BASE64_STANDARD};
-use jiff::{civil::DateTime, tz::Offset};
 use num_bigint::BigUint;
 use ring::{
     digest::{SHA1_FOR_LEGACY_USE_ONLY, SHA1_OUTPUT_LEN, digest},
     rand::{SystemRandom, generate},
     signature::{RSA_PKCS1_2048_8192_SHA256, RSA_PKCS1_SHA256, RsaKeyPair, UnparsedPublicKey},
 };
-use yasna::{parse_der, tags::TAG_UTCTIME};
+use yasna::parse_der;
 
-use crate::formats::upper_hex;
+use crate::{
+    formats::upper_hex,
+    x509::{CertificateFields, elements, integer},
+};
 
 const MODULUS_BYTES_MIN: usize = 256;
 
@@ -101,19 +103,12 @@ impl RsaCertificate {
         blocks(text)?.iter().map(|der| Self::from_der(der)).collect()
     }
 
-    /// See RFC 5280, section 4.1.
     fn from_der(der: &[u8]) -> Option<Self> {
-        let fields = elements(elements(der)?.first()?)?;
-        // The optional version precedes the serial number.
-        let first = fields.iter().position(|field| integer(field).is_some())?;
-        let [serial, _algorithm, _issuer, validity, _subject, key, ..] = &fields[first..] else { return None };
-        let end = parse_der(elements(validity)?.get(1)?, |end| end.read_tagged_der()).ok()?;
-        let century = if end.tag() == TAG_UTCTIME { "20" } else { "" };
-        let end = DateTime::strptime("%Y%m%d%H%M%SZ", [century.as_bytes(), end.value()].concat()).ok()?;
+        let fields = CertificateFields::read(der)?;
         Some(Self {
-            serial: upper_hex(&integer(serial)?),
-            expires_ms: Offset::UTC.to_timestamp(end).ok()?.as_millisecond(),
-            key: RsaVerifier::from_key_info(key)?,
+            serial: upper_hex(&integer(&fields.serial)?),
+            expires_ms: fields.validity.until_s * 1_000,
+            key: RsaVerifier::from_key_info(&fields.key_info)?,
         })
     }
 }
@@ -135,17 +130,6 @@ fn blocks(text: &str) -> Option<Vec<Vec<u8>>> {
     let contents: Vec<&str> = text.split("-----").skip(2).step_by(4).collect();
     let contents = if contents.is_empty() { vec![text.as_str()] } else { contents };
     contents.iter().map(|content| BASE64_STANDARD.decode(content).ok()).collect()
-}
-
-/// Splits a DER sequence into its elements.
-fn elements(der: &[u8]) -> Option<Vec<Vec<u8>>> {
-    parse_der(der, |sequence| sequence.collect_sequence_of(|element| element.read_der())).ok()
-}
-
-/// Returns the bytes of a DER integer, without leading zeros.
-fn integer(der: &[u8]) -> Option<Vec<u8>> {
-    let (bytes, _) = parse_der(der, |integer| integer.read_bigint_bytes()).ok()?;
-    Some(bytes.into_iter().skip_while(|byte| *byte == 0).collect())
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use agora_connectors::Validity;
 use jiff::Timestamp;
 use rustls::{
     RootCertStore,
@@ -14,8 +15,6 @@ use rustls::{
         pem::{self, PemObject},
     },
 };
-
-use super::validity::Validity;
 
 /// Maximum size of a file. A list of all public CAs has a quarter of it.
 const PEM_BYTES_MAX: u64 = 1024 * 1024;

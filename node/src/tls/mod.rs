@@ -12,7 +12,6 @@ mod peers;
 mod public;
 mod reload;
 mod trust;
-mod validity;
 
 use std::sync::Arc;
 

@@ -6,12 +6,13 @@ use std::{
 };
 
 use agora_api::PublicPort;
+use agora_connectors::Validity;
 use rustls::{
     ServerConfig,
     pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject},
 };
 
-use super::{trust, validity::Validity};
+use super::trust;
 
 #[derive(Default)]
 pub struct PublicTls(RwLock<Option<Arc<PresentedCertificate>>>);

@@ -3,6 +3,7 @@
 use std::{
     path::Path,
     sync::{Arc, LazyLock},
+    time::Duration,
 };
 
 use rustls::{
@@ -63,7 +64,9 @@ pub fn peers(own: &KeyedCertificate, roots: RootCertStore) -> Result<(ServerConf
     let clients = clients.map_err(|error| Error::General(error.to_string()))?;
     let servers = Arc::new(NodeVerifier(roots));
     let (first, intermediates) = own.chain.split_first().ok_or(Error::NoCertificatesPresented)?;
-    let at = own.validity.time.nearest(UnixTime::now());
+    let valid = own.validity.time;
+    let nearest_s = UnixTime::now().as_secs().cast_signed().min(valid.until_s).max(valid.from_s);
+    let at = UnixTime::since_unix_epoch(Duration::from_secs(nearest_s.try_into().unwrap_or(0)));
     clients.verify_client_cert(first, intermediates, at)?;
     servers.verify(first, intermediates, at)?;
     let server = ServerConfig::builder_with_provider(PROVIDER.clone())
