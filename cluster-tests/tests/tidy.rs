@@ -26,7 +26,8 @@ const ONE_WAY: &[(&str, &str, &[&str])] = &[
     ("actors/connectors", "agora-connectors", &["agora-domain", "agora-fake-providers"]),
     ("actors/connectors/brokers", "agora-brokers", &["agora-domain", "agora-connectors"]),
     // Converts files of other shops, with pure functions.
-    ("api/files", "agora-files", &["agora-domain"]),
+    ("api/files", "agora-files", &["agora-domain", "agora-tables"]),
+    ("api/tables", "agora-tables", &["agora-domain"]),
     ("actors/views", "agora-views", &["agora-domain", "agora-raft", "agora-storage", "agora-actors"]),
     ("actors/facts", "agora-facts", &["agora-domain", "agora-raft", "agora-storage", "agora-actors"]),
     ("actors/media", "agora-media", &["agora-domain", "agora-connectors", "agora-fake-providers"]),
@@ -118,6 +119,7 @@ const BELOW_API: &[&str] = &[
     "agora-views",
     "agora-facts",
     "agora-files",
+    "agora-tables",
     "agora-connectors",
     "agora-brokers",
     "agora-media",

@@ -27,7 +27,6 @@ mod dates;
 mod delimited;
 mod encoding;
 mod error;
-mod escape;
 pub mod export;
 mod fields;
 mod formats;
@@ -61,6 +60,7 @@ mod zip;
 
 use std::io::{self, Read};
 
+use agora_tables::escape;
 pub use amount::{BadDecimalMark, DecimalMark};
 pub use assignment::{AssignedColumn, PlainTable};
 pub use catalogue::{

@@ -11,7 +11,7 @@ use std::{
 
 use agora_actors::ReadView;
 use agora_domain::{AUDIT_LEVEL, document::DocumentOperation, people::Credential};
-use agora_files::export::TableFormat;
+use agora_tables::TableFormat;
 use axum::body::Body;
 use bytes::Bytes;
 use futures_util::{future::BoxFuture, stream::unfold};

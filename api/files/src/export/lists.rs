@@ -9,8 +9,8 @@ use agora_domain::{
     Money, SkuId,
     catalogue::{PriceList, PriceListStatus},
 };
+use agora_tables::{TableColumn, TableFormat, TableWriter};
 
-use super::{TableColumn, TableFormat, TableWriter};
 use crate::escape::join_list;
 
 const STOCK_COLUMNS: &[TableColumn] = &[

@@ -6,8 +6,8 @@ use std::{
 };
 
 use agora_domain::{Currency, catalogue::CategoryStatus, markdown::to_exported_html};
+use agora_tables::{TableColumn, TableFormat, TableWriter};
 
-use super::{TableColumn, TableFormat, TableWriter};
 use crate::{
     catalogue::{ImportedCategory, ImportedProduct, ImportedVariant, Visibility},
     escape::{category_levels, join_list, join_pair},

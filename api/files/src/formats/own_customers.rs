@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use agora_domain::{Currency, Money, address::Address, buyers::ADDRESSES_MAX};
+use agora_tables::address_cells;
 
 use crate::{
     amount::{DecimalMark, parse_decimal},
     contacts::{FieldColumns, FieldRow},
     delimited::Record,
     escape::{split_pair, unescape_code},
-    export::address_cells,
     fields::{AddressPart, ColumnField},
     problem::ProblemCode,
     records::{ImportedAddress, ImportedCustomer},

@@ -13,6 +13,7 @@ use agora_domain::{
     invoices::{Invoice, InvoiceLine, InvoiceLineType, InvoiceParty, InvoiceType},
     shop::ShopLanguage,
 };
+use agora_tables::ArchiveWriter;
 
 use super::{
     font_files::FontFiles,
@@ -21,7 +22,6 @@ use super::{
     standard_fonts::Font::{self, Latin, LatinBold},
     words::{ITEM, ORDER, QUANTITY, local_day},
 };
-use crate::export::archive::ArchiveWriter;
 
 /// A text in the order of [`ShopLanguage::ALL`].
 type InvoiceWord = [&'static str; ShopLanguage::ALL.len()];

@@ -1,10 +1,10 @@
 //! Each provider's file as it is downloaded, and the ways in which it can be the wrong one.
 
 use PaymentMethod::{Alipay, Stripe, Wechat};
+use agora_tables::ArchiveWriter;
 use encoding_rs::GBK;
 
 use super::*;
-use crate::export::archive::ArchiveWriter;
 
 const WECHAT: &str = "\u{feff}\
 交易时间,商户号,微信订单号,商户订单号,交易状态,货币种类,微信退款单号,商户退款单号,退款金额,商品名称,手续费,订单金额,申请退款金额\r

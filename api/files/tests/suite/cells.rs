@@ -2,9 +2,10 @@
 
 use agora_files::{
     ImportAnswers, ProblemCode, ReadFile,
-    export::{ProductFile, ProductLayout, TableFormat},
+    export::{ProductFile, ProductLayout},
     read_bytes,
 };
+use agora_tables::TableFormat;
 use serde_json::{Value, json};
 
 fn read(bytes: impl AsRef<[u8]>) -> ReadFile {

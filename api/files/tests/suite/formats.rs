@@ -3,9 +3,10 @@
 
 use agora_files::{
     ImportAnswers, ImportKind, PriceAudience, PriceTag, ProblemCode, ReadFile,
-    export::{PriceFile, PriceRow, ProductFile, ProductLayout, StockFile, StockRow, TableFormat},
+    export::{PriceFile, PriceRow, ProductFile, ProductLayout, StockFile, StockRow},
     read_bytes,
 };
+use agora_tables::TableFormat;
 
 use crate::containers::archive;
 

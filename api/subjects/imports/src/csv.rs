@@ -1,5 +1,5 @@
 //! Rows of imported files as CSV (RFC 4180). Their cells stay as they are, also apostrophes that another
-//! program has added. Exports are written by [`agora_files::export`].
+//! program has added. Exports are written by [`agora_tables`].
 
 /// Tells spreadsheets that the text is UTF-8.
 const BYTE_ORDER_MARK: char = '\u{feff}';

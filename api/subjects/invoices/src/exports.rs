@@ -20,10 +20,8 @@ use agora_domain::{
     invoices::{FapiaoHolder, FapiaoKind, Invoice, InvoiceType, OrderBilling, RateTotal},
     people::Permission,
 };
-use agora_files::{
-    export::{TableColumn, TableWriter},
-    papers::invoice_archive,
-};
+use agora_files::papers::invoice_archive;
+use agora_tables::{TableColumn, TableWriter};
 
 use crate::{
     access::{check_sees_buyers, sees_buyers},

@@ -14,7 +14,7 @@ use agora_api_base::{
 };
 use agora_domain::Currency;
 pub use agora_domain::time::{DAY_MS, HOUR_MS};
-use agora_files::export::TableFormat;
+use agora_tables::TableFormat;
 use serde_json::Value;
 
 use crate::period;

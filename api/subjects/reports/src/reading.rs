@@ -36,8 +36,8 @@ use agora_api_base::{
 };
 use agora_domain::{Currency, stock::SkuPolicies};
 use agora_facts::{FactDetail, FactError, FactProgress, FactRow, FactScan, FactSeries, FactSieve, FactStore, FactSums};
-use agora_files::export::TableFormat;
 use agora_storage::codec;
+use agora_tables::TableFormat;
 use serde::Serialize;
 use serde_json::{Value, json};
 

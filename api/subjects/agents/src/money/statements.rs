@@ -25,7 +25,7 @@ use agora_domain::{
     agents::{BalanceEntry, BalanceTotals},
     id::PrefixedId,
 };
-use agora_files::export::{TableColumn, TableWriter};
+use agora_tables::{TableColumn, TableWriter};
 use serde_json::{Value, json};
 
 use super::balances::{self, BalanceEntryView, ChosenBalance, fee_and_payout, for_agents, money_fields, shop_zone};

@@ -30,8 +30,9 @@ use agora_domain::{
 use agora_files::{
     ImportedCategory, ImportedPolicy, ImportedProduct, ImportedSafety, ImportedVariant, PriceTag, Visibility,
     category_levels, category_path,
-    export::{PriceFile, PriceRow, ProductFile, ProductLayout, StockFile, StockRow, TableFormat},
+    export::{PriceFile, PriceRow, ProductFile, ProductLayout, StockFile, StockRow},
 };
+use agora_tables::TableFormat;
 
 /// Number of SKUs that are read at once.
 const PAGE: usize = 200;

@@ -17,7 +17,7 @@ use agora_domain::{
     id::PrefixedId,
     pricing::{Coupon, CouponBatch, CouponStatus},
 };
-use agora_files::export::{TableColumn, TableWriter};
+use agora_tables::{TableColumn, TableWriter};
 
 const COLUMNS: &[TableColumn] = &[TableColumn::code("code"), TableColumn::text("note")];
 /// The note beside a masked code. Its row remains, so that nobody takes the file for complete.

@@ -14,10 +14,8 @@ use agora_api_base::{
     shared::settings::settings_in,
 };
 use agora_domain::{Account, AccountKind, Currency, Money, address::Address, buyers::Customer};
-use agora_files::{
-    export::{TableColumn, TableWriter, address_cells},
-    join_list,
-};
+use agora_files::join_list;
+use agora_tables::{TableColumn, TableWriter, address_cells};
 use agora_views::ShopTables;
 use serde_json::json;
 use tokio::runtime::Handle;

@@ -13,7 +13,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::{document::ListKey, id::PrefixedId};
-use agora_files::export::{TableColumn, TableWriter};
+use agora_tables::{TableColumn, TableWriter};
 
 use crate::former_addresses::former_addresses;
 

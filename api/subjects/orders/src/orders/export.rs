@@ -24,7 +24,7 @@ use agora_domain::{
     people::Permission,
     pricing::{Bill, BillLine},
 };
-use agora_files::export::{ADDRESS_COLUMNS, TableColumn, TableWriter, address_cells};
+use agora_tables::{ADDRESS_COLUMNS, TableColumn, TableWriter, address_cells};
 use agora_views::{OrderQuery, orders::OrderEntry};
 
 use super::{

@@ -15,7 +15,7 @@ use agora_domain::{
     buyers::{PastLine, PastOrder},
     time::Timestamp,
 };
-use agora_files::export::{ADDRESS_COLUMNS, TableColumn, TableWriter, address_cells};
+use agora_tables::{ADDRESS_COLUMNS, TableColumn, TableWriter, address_cells};
 use serde_json::json;
 
 /// Maximum number of orders that are read at once.

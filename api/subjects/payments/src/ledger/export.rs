@@ -15,7 +15,7 @@ use agora_domain::{
     document::{DocumentId, DocumentRules},
     ledger::LedgerAccount,
 };
-use agora_files::export::{TableColumn, TableWriter};
+use agora_tables::{TableColumn, TableWriter};
 
 use super::{chart, entries::PostingSelection};
 

@@ -26,7 +26,7 @@ use agora_domain::{
     payments::Payment,
     people::Permission,
 };
-use agora_files::export::{TableColumn, TableWriter};
+use agora_tables::{TableColumn, TableWriter};
 use serde::Serialize;
 use serde_json::{Value, json};
 

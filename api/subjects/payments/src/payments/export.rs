@@ -12,7 +12,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::{Money, id::PrefixedId, payments::Payment};
-use agora_files::export::{TableColumn, TableWriter};
+use agora_tables::{TableColumn, TableWriter};
 
 use super::{list::PaymentSelection, view::StoredPayment};
 

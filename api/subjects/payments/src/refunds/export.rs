@@ -12,7 +12,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::payments::{Payout, Refund, RefundStatus};
-use agora_files::export::{TableColumn, TableWriter};
+use agora_tables::{TableColumn, TableWriter};
 use serde_json::json;
 
 use super::reads::RefundSelection;

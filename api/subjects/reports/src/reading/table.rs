@@ -4,7 +4,7 @@ use std::io::{self, Write};
 
 use agora_api_base::{request::language::Language, response::time::ShopZone};
 use agora_domain::{Currency, Money};
-use agora_files::export::{ColumnKind, TableColumn, TableFormat, TableWriter};
+use agora_tables::{ColumnKind, TableColumn, TableFormat, TableWriter};
 
 use crate::range::ReportInterval;
 

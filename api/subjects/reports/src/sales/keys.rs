@@ -15,7 +15,7 @@ use agora_domain::{
     pricing::{CouponBatch, MANUAL_CODE, Promotion, canonical_place, country_of_region, is_known_country},
 };
 use agora_facts::SalesChannel;
-use agora_files::export::ColumnKind;
+use agora_tables::ColumnKind;
 use serde::Serialize;
 use serde_json::Value;
 

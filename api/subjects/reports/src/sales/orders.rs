@@ -13,7 +13,7 @@ use agora_domain::{
     people::Permission,
 };
 use agora_facts::{FactDetail, FactKind, FactSeries, FactSums, SalesChannel};
-use agora_files::export::ColumnKind;
+use agora_tables::ColumnKind;
 use serde::Serialize;
 
 use super::{

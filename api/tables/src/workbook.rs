@@ -187,7 +187,6 @@ fn push_column(text: &mut String, at: usize) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{workbook::Workbook, zip::Archive};
 
     #[test]
     fn a_long_table_continues_on_the_next_sheet() {
@@ -199,11 +198,21 @@ mod tests {
             writer.row(&[format!("000{number}"), number.to_string()]).unwrap();
         }
         writer.finish().unwrap();
-        let workbook = Workbook::read(&Archive::read(bytes.as_slice()).unwrap()).unwrap();
-        let rows = |sheet| workbook.rows(sheet).map(|row| row.cells.join("=")).collect::<Vec<_>>();
-        assert_eq!(workbook.sheets.len(), 3);
-        assert_eq!(rows(0), ["SKU=Stock", "0001=1", "0002=2"]);
-        assert_eq!(rows(2), ["SKU=Stock", "0005=5"]);
+
+        let mut archive = zip::ZipArchive::new(io::Cursor::new(bytes)).unwrap();
+        let mut part = |name: &str| io::read_to_string(archive.by_name(&format!("xl/{name}")).unwrap()).unwrap();
+        assert_eq!(part("workbook.xml").matches("<sheet ").count(), 3);
+        for (number, cells) in [(1, "SKU Stock 0001 1 0002 2"), (3, "SKU Stock 0005 5")] {
+            let name = format!("worksheets/sheet{number}.xml");
+            let link = format!(r#"Id="r{number}" Type="{OFFICE}/worksheet" Target="{name}""#);
+            assert!(part("workbook.xml").contains(&format!(r#"r:id="r{number}""#)));
+            assert!(part("_rels/workbook.xml.rels").contains(&link));
+
+            let sheet = part(&name);
+            let texts = sheet.split(['<', '>']).step_by(2).filter(|text| !text.trim().is_empty());
+            assert_eq!(Vec::from_iter(texts).join(" "), cells);
+            assert!(sheet.contains(r#"<sheetData><row r="1">"#) && sheet.ends_with("</sheetData></worksheet>"));
+        }
     }
 
     #[test]
