@@ -27,6 +27,7 @@ const ONE_WAY: &[(&str, &str, &[&str])] = &[
     ("actors/connectors/brokers", "agora-brokers", &["agora-domain", "agora-connectors"]),
     // Converts files of other shops, with pure functions.
     ("api/files", "agora-files", &["agora-domain", "agora-tables"]),
+    ("api/papers", "agora-papers", &["agora-domain", "agora-tables"]),
     ("api/tables", "agora-tables", &["agora-domain"]),
     ("actors/views", "agora-views", &["agora-domain", "agora-raft", "agora-storage", "agora-actors"]),
     ("actors/facts", "agora-facts", &["agora-domain", "agora-raft", "agora-storage", "agora-actors"]),
@@ -118,7 +119,6 @@ const BELOW_API: &[&str] = &[
     "agora-actors",
     "agora-views",
     "agora-facts",
-    "agora-files",
     "agora-tables",
     "agora-connectors",
     "agora-brokers",
@@ -128,13 +128,14 @@ const BELOW_API: &[&str] = &[
     "agora-api-base",
 ];
 
-/// The subjects that use other subjects.
+/// The subjects that use other subjects, the importers or the papers.
 const BETWEEN_SUBJECTS: &[(&str, &[&str])] = &[
-    ("agora-api-payments", &["agora-api-providers"]),
+    ("agora-api-payments", &["agora-files", "agora-api-providers"]),
     ("agora-api-storefront", &["agora-api-content", "agora-api-objectives", "agora-api-providers"]),
     ("agora-api-orders", &["agora-api-pricing", "agora-api-providers"]),
-    ("agora-api-fulfilment", &["agora-api-orders", "agora-api-pictures", "agora-api-providers"]),
-    ("agora-api-imports", &["agora-api-catalogue", "agora-api-orders", "agora-api-pictures"]),
+    ("agora-api-fulfilment", &["agora-papers", "agora-api-orders", "agora-api-pictures", "agora-api-providers"]),
+    ("agora-api-imports", &["agora-files", "agora-api-catalogue", "agora-api-orders", "agora-api-pictures"]),
+    ("agora-api-invoices", &["agora-papers"]),
     ("agora-api-people", &["agora-api-imports", "agora-api-pictures"]),
     ("agora-api-feed", &["agora-api-orders", "agora-api-stock"]),
     ("agora-api-cluster", &["agora-api-pictures"]),
@@ -152,7 +153,7 @@ type Crate = (&'static str, &'static str, Vec<&'static str>);
 static CRATES: LazyLock<Vec<Crate>> = LazyLock::new(|| {
     let mut crates: Vec<Crate> =
         ONE_WAY.iter().map(|(folder, name, allowed)| (*folder, *name, allowed.to_vec())).collect();
-    let mut of_root = [BELOW_API, &["agora-apply", "agora-fake-providers"]].concat();
+    let mut of_root = [BELOW_API, &["agora-apply", "agora-fake-providers", "agora-files"]].concat();
     for folder in members() {
         if folder.starts_with("api/") && ONE_WAY.iter().all(|(listed, ..)| *listed != folder) {
             let name: &str = format!("agora-api-{}", folder.rsplit('/').next().expect("a name")).leak();

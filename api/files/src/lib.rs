@@ -5,7 +5,6 @@
 //! questions for everything that the file leaves open. It writes nothing, and does no I/O besides
 //! reading the file. [`export`] writes files that can be read again without a change.
 //! [`read_statement`] reads the daily files of payment providers, by rules of its own.
-//! [`papers`] writes labels and packing slips.
 //!
 //! Reading order: [`container`] (the type of a file), [`source`] (bytes to rows, the format, what numbers
 //! mean), [`formats`] (one module for each format), [`shelf`] and [`contacts`] (cells to values).
@@ -37,7 +36,6 @@ mod json_lines;
 mod moments;
 mod number_format;
 mod paired_tables;
-pub mod papers;
 mod price_lists;
 mod problem;
 mod product_limits;

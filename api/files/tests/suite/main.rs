@@ -7,7 +7,6 @@ mod customers;
 mod formats;
 mod languages;
 mod misreads;
-mod papers;
 mod platforms;
 mod prestashop;
 mod records;

@@ -285,7 +285,7 @@ async fn papers_with_characters_that_no_font_has_say_so() {
 
 #[tokio::test]
 async fn papers_have_the_language_of_the_shop_and_the_fonts_of_the_node() {
-    let font_dirs = vec![concat!(env!("CARGO_MANIFEST_DIR"), "/files/tests/fonts").into()];
+    let font_dirs = vec![concat!(env!("CARGO_MANIFEST_DIR"), "/papers/tests/fonts").into()];
     let bench = Bench::with(ApiConfig { font_dirs, ..ApiConfig::default() }).await;
     let depot = Depot::on(bench, FakeCarriers::start()).await;
     let id = depot.ship(&depot.order().await, "manual", None).await;

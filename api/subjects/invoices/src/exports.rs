@@ -20,7 +20,7 @@ use agora_domain::{
     invoices::{FapiaoHolder, FapiaoKind, Invoice, InvoiceType, OrderBilling, RateTotal},
     people::Permission,
 };
-use agora_files::papers::invoice_archive;
+use agora_papers::invoice_archive;
 use agora_tables::{TableColumn, TableWriter};
 
 use crate::{

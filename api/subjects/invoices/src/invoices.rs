@@ -30,7 +30,7 @@ use agora_domain::{
     invoices::{BillingDetails, Invoice, InvoiceType, invoice_refusal, valid_invoice},
     people::Permission,
 };
-use agora_files::papers::{FontFiles, invoice_file_name, invoice_pdf};
+use agora_papers::{FontFiles, invoice_file_name, invoice_pdf};
 use http::Method;
 use serde::Deserialize;
 use serde_json::{Value, json};

@@ -14,7 +14,7 @@ use agora_domain::{
     document::DocumentId,
     fulfilment::{CarrierService, Shipment, Tracking, TrackingNo},
 };
-use agora_files::papers::ParcelPapers;
+use agora_papers::ParcelPapers;
 use serde_json::json;
 use tokio::time::{sleep, timeout};
 

@@ -19,7 +19,7 @@ use agora_domain::{
     Order, OrderId, SkuId, catalogue::Product, fulfilment::Tracking, id::PrefixedId, order::LineUnits,
     people::Permission, sku::LocationId, stock::units_of,
 };
-use agora_files::papers::{ParcelPapers, PickedLine, PickingList, packing_slips, picking_list};
+use agora_papers::{ParcelPapers, PickedLine, PickingList, packing_slips, picking_list};
 use serde_json::Value;
 
 use super::{

@@ -19,7 +19,7 @@ use agora_domain::{
     sku::LocationId,
     stock::{Location, LocationPlace},
 };
-use agora_files::papers::{PackedLine, ParcelPapers};
+use agora_papers::{PackedLine, ParcelPapers};
 
 /// # Errors
 /// Storage errors.

@@ -23,7 +23,7 @@ use agora_domain::{
     people::Permission,
     shop::ShopLanguage,
 };
-use agora_files::papers::{FontFiles, PrintedPapers, labels, packing_slips};
+use agora_papers::{FontFiles, PrintedPapers, labels, packing_slips};
 use http::Method;
 use serde_json::Value;
 use tokio::time::timeout;

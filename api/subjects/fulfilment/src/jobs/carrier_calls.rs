@@ -17,7 +17,7 @@ use agora_domain::{
     document::{AUDIT_LEVEL, DocumentId, ListKey},
     fulfilment::{CarrierAccount, CarrierCall, CarrierResult, CarrierService, Shipment, TrackingReport},
 };
-use agora_files::papers::ParcelPapers;
+use agora_papers::ParcelPapers;
 use futures_util::future::BoxFuture;
 use tokio::time::sleep;
 

@@ -3,7 +3,8 @@
 use std::{fs, path::Path, sync::Arc, thread};
 
 use agora_domain::{Money, address::Address, fulfilment::Tracking, shop::ShopLanguage};
-use agora_files::papers::{FontFiles, PackedLine, ParcelPapers, PrintedPapers, labels, packing_slips};
+
+use crate::{FontFiles, PackedLine, ParcelPapers, PrintedPapers, labels, packing_slips};
 
 const FONTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fonts");
 

@@ -11,6 +11,8 @@ mod picking;
 mod runs;
 mod sheets;
 mod standard_fonts;
+#[cfg(test)]
+mod tests;
 mod words;
 mod wrapping;
 
