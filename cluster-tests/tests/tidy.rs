@@ -38,7 +38,12 @@ const ONE_WAY: &[(&str, &str, &[&str])] = &[
         &["agora-domain", "agora-apply", "agora-raft", "agora-storage", "agora-actors", "agora-media"],
     ),
     ("api/embed", "agora-embed", &[]),
-    ("node/load", "agora-load", &["agora-apply", "agora-raft", "agora-storage", "agora-actors", "agora-connectors"]),
+    ("node/client", "agora-client", &["agora-raft"]),
+    (
+        "node/load",
+        "agora-load",
+        &["agora-client", "agora-apply", "agora-raft", "agora-storage", "agora-actors", "agora-connectors"],
+    ),
     (
         "node",
         "agora-node",
@@ -52,6 +57,7 @@ const ONE_WAY: &[(&str, &str, &[&str])] = &[
             "agora-connectors",
             "agora-api",
             "agora-files",
+            "agora-client",
             "agora-load",
         ],
     ),

@@ -2,8 +2,8 @@
 
 use std::{path::Path, time::Duration};
 
-use agora_load::{
-    client::Client,
+use agora_client::{
+    Client,
     http_port::{HttpPort, TlsClient},
 };
 use anyhow::{Context, anyhow, bail};

@@ -2,8 +2,8 @@
 
 use std::{io::IsTerminal, time::Duration};
 
+use agora_client::table::{figures, render, words};
 use agora_domain::{Currency, Money};
-use agora_load::table::{figures, render, words};
 use serde_json::Value;
 
 use crate::{

@@ -7,8 +7,8 @@
 
 use std::time::Duration;
 
-use agora_load::{
-    client::{Answer, Client},
+use agora_client::{
+    Answer, Client,
     table::{self, Column, figures, words},
 };
 use anyhow::{anyhow, bail};

@@ -5,8 +5,8 @@
 use std::{path::Path, time::Duration};
 
 use agora_api::{BackupConfig, BackupPlace, backups_view, open_library};
-use agora_load::{
-    client::Answer,
+use agora_client::{
+    Answer,
     table::{self, Column, figures, grouped, words},
 };
 use anyhow::{Context, bail, ensure};

@@ -3,8 +3,8 @@
 use std::{env, fs, sync::mpsc, thread, time::Duration};
 
 use agora_api::{BackupPlace, ConfigFinding, open_library};
-use agora_load::{
-    client::Client,
+use agora_client::{
+    Client,
     table::{self, words},
 };
 use anyhow::{Context, ensure};

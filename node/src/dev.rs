@@ -12,7 +12,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use agora_load::client::Client;
+use agora_client::Client;
 use anyhow::{Context, bail, ensure};
 use serde::{Deserialize, Serialize};
 

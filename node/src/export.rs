@@ -10,7 +10,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use agora_load::client::Client;
+use agora_client::Client;
 use anyhow::{Context, ensure};
 
 use crate::{
@@ -40,7 +40,7 @@ pub async fn run(args: &ExportArgs) -> anyhow::Result<()> {
         return output.flush().context("cannot write to standard output");
     };
     let bytes = save(&client, &path, target).await?;
-    let bytes = agora_load::table::grouped(bytes);
+    let bytes = agora_client::table::grouped(bytes);
     diagnostics::say(&format!("{} written, {bytes} bytes", target.display()));
     Ok(())
 }

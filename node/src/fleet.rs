@@ -14,7 +14,7 @@ use std::{
     time::Duration,
 };
 
-use agora_load::client::Client;
+use agora_client::Client;
 use anyhow::{Context, bail, ensure};
 use http::Method;
 use tokio::{

@@ -3,7 +3,7 @@
 use std::{fs, io, time::Duration};
 
 use agora_api::{ConfiguredKeys, Keyring};
-use agora_load::table::{self, words};
+use agora_client::table::{self, words};
 use anyhow::Context;
 use http::Method;
 use serde_json::{Value, json};

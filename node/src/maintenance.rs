@@ -1,10 +1,10 @@
 //! `agora maintenance …`: begins, plans and ends maintenance windows.
 
-use agora_domain::{shop::MaintenanceWindow, time::Timestamp};
-use agora_load::{
-    client::Answer,
+use agora_client::{
+    Answer,
     table::{self, words},
 };
+use agora_domain::{shop::MaintenanceWindow, time::Timestamp};
 use anyhow::{Context, bail, ensure};
 use http::Method;
 use serde::Deserialize;

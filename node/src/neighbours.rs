@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use agora_load::client::Client;
+use agora_client::Client;
 use agora_raft::Member;
 use serde_json::Value;
 use tokio::{net::TcpStream, time::timeout};

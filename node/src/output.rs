@@ -5,7 +5,7 @@
 
 use std::io::{self, Write};
 
-use agora_load::{client::Answer, table};
+use agora_client::{Answer, table};
 use anyhow::Context;
 use serde_json::Value;
 

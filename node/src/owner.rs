@@ -1,6 +1,6 @@
 //! `agora owner reset-password`: lets an owner into the console again, with the shop's key.
 
-use agora_load::client::Client;
+use agora_client::Client;
 use anyhow::{Context, bail};
 use serde_json::{Value, json};
 

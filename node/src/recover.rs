@@ -14,7 +14,7 @@ use std::{path::PathBuf, sync::Arc};
 use agora_api::BackupPlace;
 use agora_apply::{ApplyFailure, Machine};
 use agora_backup::{InheritedTail, LineageOrigin};
-use agora_load::table::grouped;
+use agora_client::table::grouped;
 use agora_raft::{FOUNDED_GENERATION, Member, Payload, log_end, read_log, succeeds, survivor, voters_of};
 use agora_storage::{
     Disk, FileDisk, Keyspace, LogPosition, LogStore, OpenedRows, Rows, StateHeader, codec,

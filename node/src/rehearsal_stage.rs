@@ -13,11 +13,11 @@ use std::{
 };
 
 use agora_apply::{FEATURE_LEVEL, Machine, TransactionResult};
+use agora_client::Client;
 use agora_connectors::MockProvider;
 use agora_domain::{Change, ClaimEvent, Transaction, Uid, transaction::Outcome};
 use agora_load::{
     Cluster,
-    client::Client,
     rush::{self, RushPlan},
 };
 use agora_raft::{FOUNDED_GENERATION, found_node, founding_members};

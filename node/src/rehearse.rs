@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use agora_domain::Money;
-use agora_load::{
-    client::Client,
+use agora_client::{
+    Client,
     table::{figures, render, words},
 };
+use agora_domain::Money;
 use anyhow::{Context, bail};
 use http::Method;
 use serde_json::{Value, json};

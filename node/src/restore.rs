@@ -23,7 +23,7 @@ use agora_apply::FEATURE_LEVEL;
 use agora_backup::{
     ArchiveError, BackupSource, FileCounts, LineageOrigin, RenumberedRows, RestorePoint, RestoreTarget,
 };
-use agora_load::table::grouped;
+use agora_client::table::grouped;
 use agora_raft::{FOUNDED_GENERATION, Member, Restore, found_node, voters_of};
 use agora_storage::{Disk, FileDisk, LogPosition, OpenedRows, Rows, backup::Successor};
 use anyhow::{Context, bail, ensure};

@@ -5,7 +5,7 @@
 
 use std::time::{Duration, Instant};
 
-use agora_load::client::{Answer, Client};
+use agora_client::{Answer, Client};
 use agora_raft::promoted_lineage;
 use agora_storage::Disk;
 use anyhow::{Context, ensure};

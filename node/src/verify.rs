@@ -4,7 +4,7 @@
 //! from the rows. If the two differ, a row was lost, changed on disk, or written without a log
 //! entry.
 
-use agora_load::table::grouped;
+use agora_client::table::grouped;
 use agora_storage::{Disk, FileDisk, OpenedRows, Rows, scrub};
 use anyhow::{Context, bail};
 use serde_json::json;

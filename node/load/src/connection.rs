@@ -2,16 +2,14 @@
 
 use std::time::Duration;
 
+use agora_client::http_port::HttpPort;
 use agora_raft::NetStream;
 use tokio::{
     io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt},
     time::timeout,
 };
 
-use crate::{
-    http_port::HttpPort,
-    response::{self, ANSWER_BYTES_MAX, Head},
-};
+use crate::response::{self, ANSWER_BYTES_MAX, Head};
 
 /// Maximum time to wait for a connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);

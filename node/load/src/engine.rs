@@ -451,7 +451,8 @@ mod tests {
     };
 
     use super::*;
-    use crate::{connection::Tcp, http_port::HttpPort};
+    use crate::connection::Tcp;
+    use agora_client::http_port::HttpPort;
 
     /// Repeats a request the given number of times.
     struct Again(u64);

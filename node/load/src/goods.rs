@@ -6,15 +6,12 @@ use std::{
     time::Duration,
 };
 
+use agora_client::{Answer, Client, http_port::HttpPort};
 use anyhow::{Context, ensure};
 use serde_json::json;
 use tokio::task::LocalSet;
 
-use crate::{
-    client::{Answer, Client},
-    http_port::HttpPort,
-    ids::Ids,
-};
+use crate::ids::Ids;
 
 /// Maximum number of SKUs, and of customers, that one run may create.
 pub const MADE_MAX: usize = 10_000_000;

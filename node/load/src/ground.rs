@@ -2,17 +2,16 @@
 
 use std::time::Duration;
 
+use agora_client::{Client, http_port::HttpPort};
 use anyhow::{Context, ensure};
 use tokio::time::Instant;
 
 use crate::{
     args::{Distribution, Goods, Load, On},
     book::{Book, Series},
-    client::Client,
     console::Console,
     dice::Choice,
     goods::{self, MADE_MAX, Setup},
-    http_port::HttpPort,
     ids::Ids,
     nodes::Reading,
     scenario::basket::Basket,

@@ -12,15 +12,12 @@
 //! their runs.
 //!
 //! The program starts the nodes, or finds them, and passes their addresses and keys as a
-//! [`Cluster`]. The HTTP [`client`] and the [`table`]s are public because other commands of the
-//! program use them as well.
+//! [`Cluster`].
 //!
 //! Deliberately absent: configuration files, processes and signals.
 
-pub mod address;
 pub mod args;
 pub mod book;
-pub mod client;
 mod connection;
 mod console;
 mod dice;
@@ -29,7 +26,6 @@ pub mod fill;
 mod goods;
 mod ground;
 mod histogram;
-pub mod http_port;
 mod ids;
 mod nodes;
 mod periods;
@@ -41,7 +37,6 @@ mod response;
 mod run;
 pub mod rush;
 mod scenario;
-pub mod table;
 mod telemetry;
 
 pub use console::Console;

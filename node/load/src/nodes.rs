@@ -3,7 +3,9 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use crate::{client::Client, http_port::HttpPort, telemetry};
+use agora_client::{Client, http_port::HttpPort};
+
+use crate::telemetry;
 
 /// Timeout for the metrics of one node.
 const TIMEOUT: Duration = Duration::from_secs(2);

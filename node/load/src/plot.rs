@@ -5,9 +5,10 @@
 
 use std::{fmt::Write, fs, path::Path};
 
+use agora_client::table;
 use anyhow::{Context, ensure};
 
-use crate::{recorder::Point, report::Report, table};
+use crate::{recorder::Point, report::Report};
 
 const WIDTH: f64 = 880.0;
 const HEIGHT: f64 = 860.0;

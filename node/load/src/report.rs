@@ -1,12 +1,12 @@
 //! The report of one run: tables for people, and one line of JSON for programs.
 
+use agora_client::table;
 use serde::Serialize;
 
 use crate::{
     histogram::Histogram,
     nodes::{NodeUse, Used},
     recorder::{Point, Recorder},
-    table,
 };
 
 /// Stages of a write within a node, in order.

@@ -4,7 +4,7 @@
 //! their throughput. It therefore allocates nothing per request and copies the parts that never
 //! change.
 
-use crate::http_port::HttpPort;
+use agora_client::http_port::HttpPort;
 
 /// Builds the requests of one connection.
 pub struct Request {

@@ -4,6 +4,7 @@
 
 use std::{io::IsTerminal, rc::Rc, time::Duration};
 
+use agora_client::table;
 use anyhow::{Context, bail, ensure};
 use tokio::time::{Instant, sleep, sleep_until};
 
@@ -23,7 +24,6 @@ use crate::{
         Prepared, agents, callbacks, flash, guests, live, marketplace, mixed, orders, overload, pages, pay, payments,
         reads, reports::LiveWatcher,
     },
-    table,
 };
 
 /// Maximum duration of a run, and of its warm-up, in seconds.

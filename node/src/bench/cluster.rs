@@ -3,7 +3,7 @@
 use std::{fs, net::TcpListener, path::Path};
 
 use agora_api::KeyUse;
-use agora_load::http_port::HttpPort;
+use agora_client::http_port::HttpPort;
 use agora_storage::twin;
 use anyhow::{Context, ensure};
 use tempfile::TempDir;

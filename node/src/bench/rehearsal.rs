@@ -1,10 +1,12 @@
 //! `agora bench rehearsal`: rehearses flash sales on three nodes, then lets the same buyers buy them there.
 
+use agora_client::{
+    Client,
+    table::{figures, render, words},
+};
 use agora_load::{
     Cluster,
-    client::Client,
     rush::{self, RushPlan},
-    table::{figures, render, words},
 };
 use anyhow::{Context, anyhow, ensure};
 use serde_json::{Value, json};

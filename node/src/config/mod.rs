@@ -30,8 +30,8 @@ use std::{
 
 pub use acme::AcmeSettings;
 use agora_api::{BackupConfig, FirstOwner, LimitsConfig, NotificationsConfig, ServiceUrls};
+pub use agora_client::address::{Address, BadAddress};
 use agora_domain::shop::GeneralSettings;
-pub use agora_load::address::{Address, BadAddress};
 pub use media::MediaSettings;
 use reader::ConfigReader;
 pub use telemetry::{IngestAddress, LogFileSettings, TelemetrySettings};

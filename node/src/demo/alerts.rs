@@ -1,6 +1,6 @@
 //! A silence in the demo shop, so that the page of alerts has one to show.
 
-use agora_load::client::Client;
+use agora_client::Client;
 use serde_json::json;
 
 /// A failure is ignored, because the shop works without it.

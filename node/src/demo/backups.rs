@@ -1,6 +1,6 @@
 //! A backup and a drill of the demo shop, so that their page has something to show.
 
-use agora_load::client::Client;
+use agora_client::Client;
 use serde_json::json;
 
 /// Failures are ignored: the shop works without backups, and their page gives the reason.

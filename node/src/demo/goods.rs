@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use agora_load::client::Client;
+use agora_client::Client;
 use anyhow::Context;
 use bytes::Bytes;
 use http::Method;

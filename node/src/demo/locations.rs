@@ -1,6 +1,6 @@
 //! The warehouses of the demo shop, and transfers between them.
 
-use agora_load::client::Client;
+use agora_client::Client;
 use serde_json::{Value, json};
 
 /// Code of a popular SKU that runs out at the default location. Restock advice moves its units from Chengdu.

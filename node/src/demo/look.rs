@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use agora_load::client::Client;
+use agora_client::Client;
 use serde_json::{Value, json};
 
 use super::goods::upload;

@@ -1,6 +1,6 @@
 //! A planned maintenance window of the demo shop, for its status page and its console.
 
-use agora_load::client::Client;
+use agora_client::Client;
 use http::Method;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::json;

@@ -29,7 +29,7 @@ use std::{
     time::Duration,
 };
 
-use agora_load::client::Client;
+use agora_client::Client;
 use anyhow::Context;
 use futures_util::future::{try_join, try_join3};
 use http::Method;

@@ -10,7 +10,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use agora_load::{client::Client, table::grouped};
+use agora_client::{Client, table::grouped};
 use anyhow::{Context, bail, ensure};
 use futures_util::future::try_join_all;
 use serde_json::{Value, json};

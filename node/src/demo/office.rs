@@ -1,6 +1,6 @@
 //! The paperwork of the demo shop: invoices, a credit note, a request for a 发票, an order by telephone, and an erasure.
 
-use agora_load::client::Client;
+use agora_client::Client;
 use anyhow::Context;
 use serde_json::json;
 

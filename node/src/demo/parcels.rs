@@ -1,7 +1,7 @@
 //! Orders of the demo shop that are shipped in tracked parcels, their after-sales cases, and
 //! orders that are changed before their shipment.
 
-use agora_load::client::Client;
+use agora_client::Client;
 use serde_json::{Value, json};
 
 use super::sales::{address, take_steps};

@@ -5,10 +5,8 @@
 
 use std::ops::Range;
 
-use agora_load::{
-    Dice,
-    client::{Answer, Client},
-};
+use agora_client::{Answer, Client};
+use agora_load::Dice;
 use anyhow::Context;
 use futures_util::future::try_join_all;
 use jiff::Timestamp;

@@ -1,7 +1,7 @@
 //! Orders of the demo shop that are paid through the mock provider, their refunds, a dispute, and a
 //! credit that waits for approval.
 
-use agora_load::client::Client;
+use agora_client::Client;
 use http::Method;
 use serde_json::{Value, json};
 

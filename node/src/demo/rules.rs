@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use agora_load::client::Client;
+use agora_client::Client;
 use anyhow::Context;
 use serde_json::{Value, json};
 

@@ -1,6 +1,6 @@
 //! The customers of the demo shop, and their orders.
 
-use agora_load::client::Client;
+use agora_client::Client;
 use anyhow::anyhow;
 use serde_json::{Value, json};
 use tokio::task::JoinSet;

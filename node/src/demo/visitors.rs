@@ -1,6 +1,6 @@
 //! Today's visitors of the demo shop, and their carts.
 
-use agora_load::client::Client;
+use agora_client::Client;
 use http::Method;
 use serde_json::json;
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use agora_load::table::{self, figures, words};
+use agora_client::table::{self, figures, words};
 use anyhow::ensure;
 use http::Method;
 use serde_json::{Value, json};

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use agora_load::{client::Client, http_port::HttpPort};
+use agora_client::{Client, http_port::HttpPort};
 use anyhow::ensure;
 use futures_util::future::join_all;
 use serde_json::Value;

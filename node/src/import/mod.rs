@@ -8,8 +8,8 @@ pub mod upload;
 
 use std::{fs::File, io, path::Path, time::Duration};
 
+use agora_client::{Client, http_port::HttpPort};
 use agora_files::{FileReport, ImportAnswers, ImportKind, ReadFile, TableMode};
-use agora_load::{client::Client, http_port::HttpPort};
 use anyhow::{Context, bail};
 use serde::Serialize;
 use serde_json::Value;

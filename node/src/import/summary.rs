@@ -1,10 +1,10 @@
 //! What a file contains, and what is wrong with it, as text for people.
 
+use agora_client::table::{self, Column, figures, grouped, words};
 use agora_files::{
     ColumnField, Effect, ImportKind, PlainTable, PriceTag, Question, QuestionId, ReadFile, RowProblem, Severity,
     TableMode,
 };
-use agora_load::table::{self, Column, figures, grouped, words};
 use serde_json::Value;
 
 use super::upload::Uploaded;

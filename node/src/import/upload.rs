@@ -6,12 +6,9 @@ use std::{
     time::{Duration, Instant},
 };
 
+use agora_client::{Answer, Client, http_port::HttpPort};
 use agora_domain::catalogue::ImportStatus;
 use agora_files::{AmountUnit, ReadFile};
-use agora_load::{
-    client::{Answer, Client},
-    http_port::HttpPort,
-};
 use anyhow::{Context, anyhow, bail};
 use bytes::Bytes;
 use serde::Serialize;

@@ -3,7 +3,7 @@
 
 use std::{path::Path, sync::Arc};
 
-use agora_load::http_port::{PlainFallback, TlsClient};
+use agora_client::http_port::{PlainFallback, TlsClient};
 use rustls::{RootCertStore, pki_types::ServerName};
 
 use super::{files::PemFile, trust};

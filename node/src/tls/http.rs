@@ -3,7 +3,7 @@
 use std::{io, sync::Arc};
 
 use agora_api::Https;
-use agora_load::http_port::TlsClient;
+use agora_client::http_port::TlsClient;
 use agora_raft::{BoxFuture, NetStream};
 use rustls::{ServerConfig, server::Acceptor};
 use tokio::net::TcpStream;

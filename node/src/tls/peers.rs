@@ -12,7 +12,7 @@ use std::{
 };
 
 use agora_api::HANDSHAKE;
-use agora_load::http_port::{PlainFallback, TlsClient, explained};
+use agora_client::http_port::{PlainFallback, TlsClient, explained};
 use agora_raft::{BoxFuture, Net, NetListener, NetStream};
 use rustls::ServerConfig;
 use tokio::{

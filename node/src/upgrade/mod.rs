@@ -13,8 +13,8 @@ mod watch;
 
 use std::time::Duration;
 
-use agora_load::{
-    client::{Answer, Client},
+use agora_client::{
+    Answer, Client,
     table::{self, Column, figures, words},
 };
 use anyhow::bail;

@@ -4,7 +4,7 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use agora_load::{client::Client, http_port::HttpPort};
+use agora_client::{Client, http_port::HttpPort};
 use anyhow::{Context, ensure};
 use futures_util::future::join_all;
 use http::Method;

@@ -15,7 +15,7 @@ use std::{
     time::Duration,
 };
 
-use agora_load::client::Client;
+use agora_client::Client;
 use anyhow::{Context, bail, ensure};
 use http::Method;
 use serde_json::{Value, json};

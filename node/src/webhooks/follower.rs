@@ -2,7 +2,7 @@
 
 use std::{collections::VecDeque, mem::take, time::Duration};
 
-use agora_load::client::{Client, ResponseChunks};
+use agora_client::{Client, ResponseChunks};
 use anyhow::{Context, anyhow, bail, ensure};
 use serde_json::Value;
 use tokio::time::sleep;

@@ -8,7 +8,7 @@ mod forwarder;
 
 use std::time::Duration;
 
-use agora_load::client::Client;
+use agora_client::Client;
 use anyhow::{Context, ensure};
 use http::Method;
 use serde_json::{Value, json};

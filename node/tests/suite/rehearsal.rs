@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use agora_load::{address::Address, client::Client};
+use agora_client::{Client, address::Address};
 use http::Method;
 use rustix::process::{Pid, Signal, getpriority_pgrp, kill_process};
 use serde_json::{Value, json};

@@ -19,6 +19,7 @@ use std::{
 };
 
 use agora_apply::{Machine, TransactionResult};
+use agora_client::table::grouped;
 use agora_raft::{FOUNDED_GENERATION, Member, found_node, founding_members};
 use agora_storage::{Disk, FileDisk, LogPosition, RowOptions, Rows, twin};
 use anyhow::{Context, bail, ensure};
@@ -28,7 +29,7 @@ use self::{
     entries::{Entries, TERM, fence},
     progress::Progress,
 };
-use crate::{args::FillArgs, book::Book, console::Console, goods::MADE_MAX, table::grouped, telemetry};
+use crate::{args::FillArgs, book::Book, console::Console, goods::MADE_MAX, telemetry};
 
 /// Maximum number of orders in a filled shop.
 const ORDERS_MAX: u64 = 1_000_000_000;

@@ -5,7 +5,9 @@ use std::{
     time::{Duration, Instant},
 };
 
-use crate::{console::Console, table::grouped};
+use agora_client::table::grouped;
+
+use crate::console::Console;
 
 /// Length of the bar in characters.
 const BAR_WIDTH: u64 = 30;

@@ -206,7 +206,7 @@ mod tests {
     use tokio::io::{AsyncWriteExt, duplex};
 
     use super::*;
-    use crate::address::Address;
+    use agora_client::address::Address;
 
     /// gatling/gatling#2077: response times omitted the wait before a request got through.
     #[tokio::test(start_paused = true)]

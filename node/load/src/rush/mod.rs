@@ -8,6 +8,7 @@ mod tally;
 
 use std::{cell::RefCell, convert::Infallible, time::Duration};
 
+use agora_client::Client;
 use anyhow::anyhow;
 use futures_util::future::{join_all, try_join_all};
 use serde_json::Value;
@@ -18,7 +19,7 @@ use self::{
     buyer::RushBuyer,
     tally::{Miss, RushTally},
 };
-use crate::{client::Client, ground::Cluster};
+use crate::ground::Cluster;
 
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 const ACTORS: &str = "/api/v2/cluster/actors?limit=10";

@@ -2,6 +2,7 @@
 
 use std::{cell::Cell, rc::Rc, time::Duration};
 
+use agora_client::Client;
 use anyhow::{Context, ensure};
 use serde_json::{Value, json};
 use tokio::{
@@ -12,7 +13,6 @@ use tokio::{
 use super::{Prepared, basket::Basket, micros_since, orders::placed, pay, text_after};
 use crate::{
     args::AgentsArgs,
-    client::Client,
     engine::{Script, Verdict},
     ground::Ground,
     histogram::Histogram,

@@ -6,6 +6,7 @@ use std::{
     rc::Rc,
 };
 
+use agora_client::Client;
 use agora_connectors::MockProvider;
 use anyhow::{Context, ensure};
 use jiff::Timestamp;
@@ -14,7 +15,6 @@ use serde_json::{Value, json};
 use super::{Prepared, agents::booked, pages::create, pay::paid, payments::offer_mock};
 use crate::{
     args::CallbacksArgs,
-    client::Client,
     dice::Dice,
     engine::{Script, Verdict},
     goods::{Task, run_all},

@@ -5,6 +5,7 @@
 
 use std::{cell::RefCell, rc::Rc, time::Duration};
 
+use agora_client::{Client, http_port::HttpPort};
 use agora_raft::NetStream;
 use anyhow::{Context, ensure};
 use futures_util::StreamExt;
@@ -19,10 +20,8 @@ use tokio_tungstenite::{WebSocketStream, client_async_with_config, tungstenite::
 use super::{Prepared, alerts, micros_since, pay, side_work::SideJobs, text_after};
 use crate::{
     args::{Goods, LiveArgs, SideWork},
-    client::Client,
     ground::Ground,
     histogram::Histogram,
-    http_port::HttpPort,
     telemetry,
 };
 

@@ -16,6 +16,7 @@
 
 use std::{cell::RefCell, rc::Rc, time::Duration};
 
+use agora_client::{http_port::HttpPort, table};
 use anyhow::{Context, ensure};
 use serde::Serialize;
 use tokio::time::{Instant, sleep};
@@ -27,13 +28,12 @@ use crate::{
     console::Console,
     engine::{self, CONNECTIONS_MAX, DRAIN_TIMEOUT, START_MARGIN, Schedule, Script, Shared, Verdict, wait},
     ground::Ground,
-    http_port::HttpPort,
     nodes::Used,
     plot,
     recorder::{Count, Point, Recorder},
     report::{Quantiles, Report, Subject, title},
     request::Request,
-    response, table, telemetry,
+    response, telemetry,
 };
 
 /// Default warm-up in seconds, in which the connections are opened.

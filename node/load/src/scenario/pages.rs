@@ -4,6 +4,7 @@
 
 use std::{rc::Rc, time::Duration};
 
+use agora_client::Client;
 use anyhow::{Context, ensure};
 use futures_util::future::try_join_all;
 use serde_json::{Value, json};
@@ -11,7 +12,6 @@ use serde_json::{Value, json};
 use super::{Prepared, reads::read};
 use crate::{
     args::PagesArgs,
-    client::Client,
     dice::Dice,
     engine::{Script, Verdict},
     ground::Ground,

@@ -2,13 +2,14 @@
 
 use std::{cell::RefCell, rc::Rc, time::Duration};
 
+use agora_client::Client;
 use anyhow::{Context, ensure};
 use tokio::{
     task::{JoinHandle, spawn_local},
     time::{Instant, sleep, sleep_until},
 };
 
-use crate::{client::Client, ground::Ground, histogram::Histogram};
+use crate::{ground::Ground, histogram::Histogram};
 
 /// As in the console.
 const INTERVAL: Duration = Duration::from_secs(2);

@@ -2,6 +2,7 @@
 
 use std::{cell::RefCell, net::Ipv4Addr, rc::Rc, time::Duration};
 
+use agora_client::Client;
 use anyhow::{Context, ensure};
 use bytes::Bytes;
 use http_body_util::{BodyExt, Empty, Limited};
@@ -16,9 +17,7 @@ use tokio::{
 };
 
 use super::{micros_since, pages::create, reports::LiveWatcher, text_after};
-use crate::{
-    args::SideWork, client::Client, engine::wait, ground::Ground, histogram::Histogram, response::ANSWER_BYTES_MAX,
-};
+use crate::{args::SideWork, engine::wait, ground::Ground, histogram::Histogram, response::ANSWER_BYTES_MAX};
 
 const BACKUP_TIMEOUT: Duration = Duration::from_secs(3_600);
 /// Time after the load within which a short run must have its first message.

@@ -4,13 +4,13 @@
 
 use std::cell::RefCell;
 
+use agora_client::Client;
 use anyhow::{Context, ensure};
 use serde_json::{Value, json};
 
 use super::{agents::booked, pages::create, payments::offer_mock};
 use crate::{
     args::GuestArgs,
-    client::Client,
     goods::{SETUP_TIMEOUT, Task, run_all},
     ground::Ground,
 };

@@ -163,7 +163,6 @@ impl fmt::Debug for HttpPort {
 }
 
 /// Tests name nodes by their address.
-#[cfg(test)]
 impl std::str::FromStr for HttpPort {
     type Err = crate::address::BadAddress;
 
