@@ -6,53 +6,23 @@
 //!
 //! Deliberately absent: any knowledge of commerce, and any state besides configuration files.
 
-mod access;
-mod actors;
-mod admin;
-mod alerts;
 mod allocator;
-mod audit;
-mod backup;
-mod backup_texts;
 mod bench;
-mod certificate;
 mod cli;
 mod config;
-mod configure;
 mod demo;
-mod dev;
 mod diagnosis;
-mod diagnostics;
-mod export;
-mod fence;
-mod fleet;
-mod guard;
-mod help_files;
 mod import;
-mod init;
-mod keys;
-mod limits;
-mod local_copy;
 mod logs;
-mod maintenance;
-mod media;
-mod neighbours;
-mod new_shop;
-mod opened_backup;
-mod output;
-mod owner;
-mod recover;
+mod operation;
+mod recovery;
 mod rehearsal;
-mod rehearsal_stage;
-mod rehearse;
-mod reload;
-mod restore;
-mod signals;
-mod standby;
+mod running;
+mod setup;
 mod start;
+mod terminal;
 mod tls;
 mod upgrade;
-mod verify;
 mod webhooks;
 
 use std::{ffi::OsString, future::Future, process::ExitCode};
@@ -78,51 +48,55 @@ pub fn main_of(words: impl IntoIterator<Item = OsString>) -> ExitCode {
     agora_api::set_kinds();
     let done = match Cli::parse_from(words).command {
         CliCommand::Run(args) => {
-            new_shop::configure(&args).and_then(|node| start::run(&node, standby::finish_promotion))
+            setup::new_shop::configure(&args).and_then(|node| start::run(&node, recovery::standby::finish_promotion))
         }
-        CliCommand::Start(args) => start::run(&args, standby::finish_promotion),
-        CliCommand::Init(args) => init::run(&args),
-        CliCommand::Certificate(args) => certificate::run(&args),
-        CliCommand::Dev(args) => on_one_thread(dev::run(&args)),
-        CliCommand::Cluster(command) => on_one_thread(admin::cluster(&command)),
+        CliCommand::Start(args) => start::run(&args, recovery::standby::finish_promotion),
+        CliCommand::Init(args) => setup::init::run(&args),
+        CliCommand::Certificate(args) => setup::certificate::run(&args),
+        CliCommand::Dev(args) => on_one_thread(setup::dev::run(&args)),
+        CliCommand::Cluster(command) => on_one_thread(operation::admin::cluster(&command)),
         CliCommand::Upgrade(args) => on_one_thread(upgrade::upgrade(&args)),
-        CliCommand::Actors(command) => on_one_thread(actors::run(&command)),
-        CliCommand::Config(command) => on_one_thread(configure::run(&command)),
-        CliCommand::Keys(command) => on_one_thread(keys::run(&command)),
-        CliCommand::Maintenance(command) => on_one_thread(maintenance::run(&command)),
+        CliCommand::Actors(command) => on_one_thread(operation::actors::run(&command)),
+        CliCommand::Config(command) => on_one_thread(operation::configure::run(&command)),
+        CliCommand::Keys(command) => on_one_thread(operation::keys::run(&command)),
+        CliCommand::Maintenance(command) => on_one_thread(operation::maintenance::run(&command)),
         CliCommand::Doctor(access) => on_one_thread(diagnosis::doctor::run(&access)),
         CliCommand::Smoke(args) => on_one_thread(diagnosis::smoke::run(&args)),
         CliCommand::SupportBundle(args) => on_one_thread(diagnosis::bundle::run(&args)),
         CliCommand::Import(args) => on_one_thread(import::run(&args)),
-        CliCommand::Export(args) => on_one_thread(export::run(&args)),
+        CliCommand::Export(args) => on_one_thread(operation::export::run(&args)),
         CliCommand::Webhooks(command) => on_one_thread(webhooks::run(&command)),
-        CliCommand::Owner(cli::OwnerCommand::ResetPassword(args)) => on_one_thread(owner::reset_password(&args)),
+        CliCommand::Owner(cli::OwnerCommand::ResetPassword(args)) => {
+            on_one_thread(operation::owner::reset_password(&args))
+        }
         CliCommand::DemoData(args) => on_one_thread(demo::more::run(&args)),
-        CliCommand::Backup(BackupCommand::Restore(args)) => restore::run(&args),
-        CliCommand::Backup(BackupCommand::Online(command)) => backup::run(&command),
-        CliCommand::Standby(StandbyCommand::Promote(args)) => on_one_thread(standby::promote(&args)),
-        CliCommand::Alerts(command) => on_one_thread(alerts::run(&command)),
-        CliCommand::Recover(args) => recover::run(&args),
-        CliCommand::Snapshot(command) => on_one_thread(backup::snapshot(&command)),
-        CliCommand::Verify(args) => verify::run(&args),
-        CliCommand::Audit(command) if audit::reads_files(&command) => audit::run_on_files(&command),
-        CliCommand::Audit(command) => on_one_thread(audit::run_on_node(&command)),
-        CliCommand::Completions { shell } => help_files::print_completions(shell),
-        CliCommand::ManualPages { dir } => help_files::write_manual_pages(&dir),
-        CliCommand::Rehearse(args) => on_one_thread(rehearse::run(&args)),
-        CliCommand::RehearsalStage { data_dir } => on_one_thread(rehearsal_stage::run(&data_dir)),
-        CliCommand::DecodePicture => media::decode(),
+        CliCommand::Backup(BackupCommand::Restore(args)) => recovery::restore::run(&args),
+        CliCommand::Backup(BackupCommand::Online(command)) => recovery::backup::run(&command),
+        CliCommand::Standby(StandbyCommand::Promote(args)) => on_one_thread(recovery::standby::promote(&args)),
+        CliCommand::Alerts(command) => on_one_thread(operation::alerts::run(&command)),
+        CliCommand::Recover(args) => recovery::recover::run(&args),
+        CliCommand::Snapshot(command) => on_one_thread(recovery::backup::snapshot(&command)),
+        CliCommand::Verify(args) => recovery::verify::run(&args),
+        CliCommand::Audit(command) if operation::audit::reads_files(&command) => {
+            operation::audit::run_on_files(&command)
+        }
+        CliCommand::Audit(command) => on_one_thread(operation::audit::run_on_node(&command)),
+        CliCommand::Completions { shell } => terminal::help_files::print_completions(shell),
+        CliCommand::ManualPages { dir } => terminal::help_files::write_manual_pages(&dir),
+        CliCommand::Rehearse(args) => on_one_thread(rehearsal::command::run(&args)),
+        CliCommand::RehearsalStage { data_dir } => on_one_thread(rehearsal::stage::run(&data_dir)),
+        CliCommand::DecodePicture => running::media::decode(),
         CliCommand::Bench(BenchCommand::Rehearsal(args)) => on_one_thread(bench::rehearsal::run(&args)),
         CliCommand::Bench(BenchCommand::Fill(args)) => bench::fill::run(&args),
         CliCommand::Bench(BenchCommand::Measure(command)) => on_one_thread(bench::run(*command)),
     };
     match done {
         Ok(()) => {
-            diagnostics::flush();
+            terminal::stderr::flush();
             ExitCode::SUCCESS
         }
         Err(error) => {
-            diagnostics::say(&format!("agora: {}", explain(&error)));
+            terminal::stderr::say(&format!("agora: {}", explain(&error)));
             if error.is::<config::ConfigError>() { ExitCode::from(EXIT_CONFIG) } else { ExitCode::FAILURE }
         }
     }

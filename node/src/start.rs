@@ -27,16 +27,19 @@ use tokio::{
 };
 
 use crate::{
-    allocator, backup,
+    allocator,
     cli::StartArgs,
     config::{Address, Config},
-    diagnostics, fence,
-    guard::InspectedFile,
-    keys,
-    limits::OpenFiles,
-    logs, media, new_shop, rehearsal,
-    reload::RunningConfig,
-    signals::{Signal, Signals},
+    logs,
+    operation::keys,
+    recovery::backup,
+    rehearsal,
+    running::{fence, guard::InspectedFile, limits::OpenFiles, media, reload::RunningConfig},
+    setup::new_shop,
+    terminal::{
+        signals::{Signal, Signals},
+        stderr,
+    },
     tls::NodeTls,
 };
 
@@ -327,10 +330,10 @@ pub fn abort_on_panic() {
             process::abort();
         });
         if limit.is_ok() {
-            diagnostics::flush();
+            stderr::flush();
             report(panic);
             logs::panicked(panic);
-            diagnostics::say(
+            stderr::say(
                 "agora: this node met a bug and stops; the other nodes go on; please report the lines above, then start it again",
             );
         }
@@ -432,7 +435,7 @@ fn api_config(config: &Config) -> anyhow::Result<ApiConfig> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::init::{Plan, Secrets};
+    use crate::setup::init::{Plan, Secrets};
 
     fn config() -> Config {
         let drafts = Plan::new(3).drafts(&Secrets::fresh().unwrap()).unwrap();

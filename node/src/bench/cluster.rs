@@ -11,9 +11,11 @@ use tokio::{process::Command, time::timeout};
 
 use crate::{
     config::keys::Setting,
-    diagnostics,
-    fleet::{self, Fleet, NodePlace},
-    init::{self, Plan, Secrets},
+    setup::{
+        fleet::{self, Fleet, NodePlace},
+        init::{self, Plan, Secrets},
+    },
+    terminal::stderr,
 };
 
 /// Number of nodes that a benchmark starts.
@@ -58,7 +60,7 @@ impl OwnCluster {
             }
         }
         let (places, config) = fleet::places(dir.path(), NODES)?;
-        let mock_key = *crate::keys::keyring(&config)?.keys().in_use().derived(KeyUse::MockProvider);
+        let mock_key = *crate::operation::keys::keyring(&config)?.keys().in_use().derived(KeyUse::MockProvider);
         let mut fleet = program.map_or_else(|| Fleet::start(&places), |program| Fleet::start_with(program, &places))?;
         if let Err(error) = fleet.ready(&places).await {
             fleet.stop().await;
@@ -89,7 +91,7 @@ impl OwnCluster {
     pub async fn stop(self) {
         self.fleet.stop().await;
         if let Err(error) = self.dir.close() {
-            diagnostics::say(&format!("agora: cannot remove the temporary directory: {error}"));
+            stderr::say(&format!("agora: cannot remove the temporary directory: {error}"));
         }
     }
 }

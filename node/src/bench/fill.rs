@@ -12,8 +12,9 @@ use super::{
 use crate::{
     cli::FillCommand,
     config::{Config, keys::Setting},
-    init::{self, Secrets},
-    neighbours, start,
+    recovery::neighbours,
+    setup::init::{self, Secrets},
+    start,
 };
 
 /// Runs `agora bench fill`.

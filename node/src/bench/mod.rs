@@ -17,11 +17,12 @@ use anyhow::{bail, ensure};
 use self::cluster::OwnCluster;
 pub use self::cluster::free_ports;
 use crate::{
-    access::{self, KeyOf},
     cli::MeasureCommand,
     config::keys::Setting,
-    diagnostics, init, limits, output,
-    signals::Signals,
+    operation::access::{self, KeyOf},
+    running::limits,
+    setup::init,
+    terminal::{output, signals::Signals, stderr},
 };
 
 /// Time to pay in a benchmark that waits for orders to expire, in milliseconds.
@@ -109,7 +110,7 @@ fn settings_for(scenario: &Scenario) -> anyhow::Result<Vec<Setting>> {
 
 /// Returns functions that write to the standard streams of this process.
 fn console(json: bool) -> Console {
-    Console { print: |text| output::print(text).map(drop), say: diagnostics::say, push: diagnostics::push, json }
+    Console { print: |text| output::print(text).map(drop), say: stderr::say, push: stderr::push, json }
 }
 
 #[cfg(test)]

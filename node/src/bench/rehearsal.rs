@@ -13,12 +13,15 @@ use serde_json::{Value, json};
 
 use super::cluster::OwnCluster;
 use crate::{
-    access::TIMEOUT,
     cli::RehearsalBenchArgs,
-    diagnostics, limits,
-    output::{print, text},
-    rehearse,
-    signals::Signals,
+    operation::access::TIMEOUT,
+    rehearsal,
+    running::limits,
+    terminal::{
+        output::{print, text},
+        signals::Signals,
+        stderr,
+    },
 };
 
 const SECONDS: u64 = 600;
@@ -61,12 +64,10 @@ async fn measure(args: &RehearsalBenchArgs, cluster: &Cluster) -> anyhow::Result
     for round in 1..=args.rounds {
         let plan = create_sale(&shop, args, &format!("SALE-{round}"), &method).await?;
         let request = json!({"buyers": args.buyers, "at_once": args.at_once, "seconds": SECONDS});
-        let rehearsed = rehearse::complete(&shop, &plan.sale_id, &request).await?["report"].take();
+        let rehearsed = rehearsal::command::complete(&shop, &plan.sale_id, &request).await?["report"].take();
         let real = rush::run(&plan, cluster, &drop).await?;
         let [first, second] = [&rehearsed, &real].map(|report| &report["sold_out_ms"]);
-        diagnostics::say(&format!(
-            "round {round}: sold out after {first} ms in the rehearsal, {second} ms in the shop"
-        ));
+        stderr::say(&format!("round {round}: sold out after {first} ms in the rehearsal, {second} ms in the shop"));
         rounds.push([rehearsed, real]);
     }
     Ok(rounds)

@@ -5,7 +5,7 @@ use std::path::Path;
 use agora_domain::shop::Rounding;
 
 use super::*;
-use crate::init::{self, Plan};
+use crate::setup::init::{self, Plan};
 
 const STRONG_A: &str = "sk_live_0123456789abcdefghijklmnopqrstuv";
 const STRONG_B: &str = "sk_admin_0123456789abcdefghijklmnopqrstu";

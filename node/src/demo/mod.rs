@@ -37,7 +37,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use self::goods::DemoGoods;
-use crate::{config::Address, init};
+use crate::{config::Address, setup::init};
 
 const CURRENCY: &str = "CNY";
 const NOTE: &str = "demo.json";

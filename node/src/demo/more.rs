@@ -20,10 +20,13 @@ use super::{
     sales::{CUSTOMERS, steps, take_steps},
 };
 use crate::{
-    access::{self, KeyOf},
     cli::DemoDataArgs,
-    diagnostics, init,
-    output::{list, print},
+    operation::access::{self, KeyOf},
+    setup::init,
+    terminal::{
+        output::{list, print},
+        stderr,
+    },
 };
 
 /// Number of orders in one request.
@@ -143,7 +146,7 @@ impl DemoRun {
                     reported.set(Instant::now());
                     let rate = done.get() as f64 / begun.elapsed().as_secs_f64();
                     let [done, count] = [done.get(), count].map(|number| grouped(number as u64));
-                    diagnostics::say(&format!("{done} of {count} {what}, {rate:.0} per second"));
+                    stderr::say(&format!("{done} of {count} {what}, {rate:.0} per second"));
                 }
             }
             anyhow::Ok(())

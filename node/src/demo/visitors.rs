@@ -5,7 +5,7 @@ use http::Method;
 use serde_json::json;
 
 use super::{DEADLINE, past_orders::name_of, sales::address_of};
-use crate::{config::Address, output::list};
+use crate::{config::Address, terminal::output::list};
 
 const VISITORS: usize = 60;
 /// Number of visitors who look at a second page.

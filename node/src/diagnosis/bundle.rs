@@ -12,7 +12,13 @@ use super::{
     doctor,
     survey::{ALERTS, CONFIG, Survey},
 };
-use crate::{cli::BundleArgs, config::Config, diagnostics, init::write_new, logs, output::print};
+use crate::{
+    cli::BundleArgs,
+    config::Config,
+    logs,
+    setup::init::write_new,
+    terminal::{output::print, stderr},
+};
 
 /// The name of each part, its path, and its fields whose texts are kept.
 const PARTS: [(&str, &str, &str); 7] = [
@@ -33,7 +39,7 @@ pub async fn run(args: &BundleArgs) -> anyhow::Result<()> {
     let config = args.access.config.as_deref().map(Config::load);
     let survey = match Survey::take(&args.access).await {
         Err(error) if config.is_some() => {
-            diagnostics::say(&format!("agora: {error:#}"));
+            stderr::say(&format!("agora: {error:#}"));
             Survey::default()
         }
         survey => survey?,

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use super::survey::{ALERTS, CONFIG, Survey};
 use crate::{
     cli::ClusterAccess,
-    output::{counted, list, print, text},
+    terminal::output::{counted, list, print, text},
 };
 
 const ERROR: &str = "error";

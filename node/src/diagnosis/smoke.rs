@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::survey::Survey;
 use crate::{
     cli::SmokeArgs,
-    output::{counted, list, print, text},
+    terminal::output::{counted, list, print, text},
 };
 
 const TEST_TIMEOUT: Duration = Duration::from_secs(90);

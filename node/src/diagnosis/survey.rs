@@ -8,9 +8,9 @@ use futures_util::future::join_all;
 use serde_json::Value;
 
 use crate::{
-    access::{address, resolve_admin},
     cli::ClusterAccess,
-    output::{list, text},
+    operation::access::{address, resolve_admin},
+    terminal::output::{list, text},
 };
 
 pub const ALERTS: &str = "/api/v2/cluster/alerts";

@@ -15,9 +15,9 @@ use serde::Serialize;
 use serde_json::Value;
 
 use crate::{
-    access::{self, KeyOf},
     cli::ImportArgs,
-    output::{list, print, text},
+    operation::access::{self, KeyOf},
+    terminal::output::{list, print, text},
 };
 
 /// Time limit of the request for the shop's settings. Without a response, the file is shown all the

@@ -16,8 +16,10 @@ use serde_json::Value;
 
 use crate::{
     cli::ImportArgs,
-    diagnostics,
-    output::{list, text},
+    terminal::{
+        output::{list, text},
+        stderr,
+    },
 };
 
 /// Time limit for sending the file, including retries.
@@ -201,7 +203,7 @@ async fn wait(client: &Client, id: &str) -> anyhow::Result<Value> {
         }
         if reported.elapsed() >= PROGRESS_INTERVAL {
             reported = Instant::now();
-            diagnostics::say(&format!("{} of {} imported", import["done"], import["total"]));
+            stderr::say(&format!("{} of {} imported", import["done"], import["total"]));
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }

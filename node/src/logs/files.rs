@@ -11,7 +11,7 @@ use jiff::Timestamp;
 use parking_lot::Mutex;
 
 use super::rotation::{LogDirectory, RotatingLog};
-use crate::diagnostics::{self, FLUSH_TIMEOUT, Queue};
+use crate::terminal::stderr::{self, FLUSH_TIMEOUT, Queue};
 
 /// Time without a line after which an empty write rotates and deletes the files that are due.
 const SILENCE_MAX: Duration = Duration::from_secs(3_600);
@@ -34,7 +34,7 @@ pub fn are_on() -> bool {
 }
 
 pub fn push(line: &[u8]) {
-    if are_on() { QUEUE.push(line) } else { diagnostics::push(line) }
+    if are_on() { QUEUE.push(line) } else { stderr::push(line) }
 }
 
 pub fn flush() {
@@ -56,7 +56,7 @@ fn write_lines() {
         failed = failed.filter(|(second, _)| *second == now_s);
         let written = log.as_mut().filter(|_| failed.is_none()).map(|log| log.write(&line, now_s));
         if is_new && !matches!(written, Some(Ok(()))) {
-            diagnostics::push(&line);
+            stderr::push(&line);
         }
         if let Some(Err(error)) = written {
             failed = Some((now_s, line));

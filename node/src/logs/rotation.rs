@@ -14,7 +14,7 @@ use std::{
 use flate2::{Compression, write::GzEncoder};
 use jiff::{Timestamp, civil::Date, tz::TimeZone};
 
-use crate::{config::LogFileSettings, diagnostics::write_line};
+use crate::{config::LogFileSettings, terminal::stderr::write_line};
 
 const FILE_MODE: u32 = 0o640;
 

@@ -14,7 +14,7 @@ use serde_json::Value;
 
 use crate::{
     config::Config,
-    init::{Plan, Secrets},
+    setup::init::{Plan, Secrets},
 };
 
 #[test]

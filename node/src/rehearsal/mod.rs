@@ -7,8 +7,10 @@
 //! The child begins with the priority of the node, because a lower one distorts its times. It gets
 //! the lowest as soon as the [`guard`] notices a real buyer.
 
+pub mod command;
 mod copy;
 mod guard;
+pub mod stage;
 
 use std::{
     fs, io,

@@ -18,11 +18,13 @@ use super::{
     rollout::Rollout,
 };
 use crate::{
-    access::{TIMEOUT, connect, resolve_admin},
     cli::UpgradeArgs,
     config::Config,
-    output::{list, print, text},
-    signals::Signals,
+    operation::access::{TIMEOUT, connect, resolve_admin},
+    terminal::{
+        output::{list, print, text},
+        signals::Signals,
+    },
 };
 
 /// The future is boxed, because it is large and deeply nested.

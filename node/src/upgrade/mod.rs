@@ -24,10 +24,12 @@ use tokio::time::{Instant, sleep};
 
 use self::nodes::STATE;
 use crate::{
-    access::{TIMEOUT, resolve_admin},
     cli::UpgradeArgs,
-    diagnostics,
-    output::{list, show, text},
+    operation::access::{TIMEOUT, resolve_admin},
+    terminal::{
+        output::{list, show, text},
+        stderr,
+    },
 };
 
 const FINISH: &str = "/api/v2/cluster/upgrade/finish";
@@ -74,13 +76,11 @@ pub async fn finish_after_start(client: &Client) -> anyhow::Result<()> {
         let answer = client.send(Method::POST, FINISH, None, Some(&json!({}))).await?;
         if answer.status != StatusCode::CONFLICT.as_u16() {
             answer.success()?;
-            diagnostics::say(&format!(
-                "agora: upgraded from feature level {level}; older releases now refuse this data"
-            ));
+            stderr::say(&format!("agora: upgraded from feature level {level}; older releases now refuse this data"));
             return Ok(());
         }
         if Instant::now() >= deadline {
-            diagnostics::say(&format!("agora: continuing at feature level {level}: {}", answer.complaint()));
+            stderr::say(&format!("agora: continuing at feature level {level}: {}", answer.complaint()));
             return Ok(());
         }
         sleep(Duration::from_millis(100)).await;

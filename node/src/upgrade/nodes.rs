@@ -13,10 +13,10 @@ use tokio::time::{Instant, sleep};
 
 use super::{progress::RolloutNode, thresholds::PROBE_ROUTE};
 use crate::{
-    access::{self, TIMEOUT},
     config::Config,
-    init,
-    output::{list, text},
+    operation::access::{self, TIMEOUT},
+    setup::init,
+    terminal::output::{list, text},
 };
 
 /// The state of an upgrade: feature levels and releases.

@@ -14,10 +14,10 @@ use super::{
     watch::StepWatch,
 };
 use crate::{
-    access::TIMEOUT,
     cli::UpgradeArgs,
     config::{Config, previous},
-    diagnostics::say,
+    operation::access::TIMEOUT,
+    terminal::stderr::say,
 };
 
 /// Shares of its usual traffic that a switched voter receives, in percent.

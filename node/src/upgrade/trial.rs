@@ -26,11 +26,11 @@ use tokio::{
 
 use super::nodes::{NodeClients, POLL, STATUS, member, number};
 use crate::{
-    access,
     cli::UpgradeArgs,
     config::{Address, Config},
-    fleet, init,
-    output::{list, text},
+    operation::access,
+    setup::{fleet, init},
+    terminal::output::{list, text},
 };
 
 const MEMBERS: &str = "/api/v2/cluster/members";

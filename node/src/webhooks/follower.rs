@@ -7,7 +7,7 @@ use anyhow::{Context, anyhow, bail, ensure};
 use serde_json::Value;
 use tokio::time::sleep;
 
-use crate::diagnostics;
+use crate::terminal::stderr;
 
 const EVENT_STREAM: &str = "text/event-stream";
 /// Pause before each attempt to connect again.
@@ -56,7 +56,7 @@ impl<'a> EventFollower<'a> {
     }
 
     async fn resume(&mut self) -> anyhow::Result<()> {
-        diagnostics::say("connection lost; connecting again");
+        stderr::say("connection lost; connecting again");
         self.parser = StreamParser::default();
         self.chunks = loop {
             sleep(PAUSE).await;
@@ -66,7 +66,7 @@ impl<'a> EventFollower<'a> {
                 Ok(Err(_)) | Err(_) => {}
             }
         };
-        diagnostics::say(&format!("connected; continuing after log index {}", self.after));
+        stderr::say(&format!("connected; continuing after log index {}", self.after));
         Ok(())
     }
 }

@@ -15,10 +15,9 @@ use serde_json::{Value, json};
 
 use self::{follower::EventFollower, forwarder::Forwarder};
 use crate::{
-    access::{self, KeyOf},
     cli::{ClusterAccess, ListenArgs, TestEventArgs, WebhooksCommand},
-    output,
-    signals::Signals,
+    operation::access::{self, KeyOf},
+    terminal::{output, signals::Signals},
 };
 
 /// Deadline of a test in which the shop waits for the receiver.

@@ -1,0 +1,398 @@
+//! `agora cluster …`: shows a cluster and changes its members, over HTTP, through any node.
+//!
+//! Responses are printed as a table, or unchanged with `--json`. Every change is safe to repeat,
+//! and the node that receives it finds the leader itself. Two commands send requests to several
+//! nodes: `status` searches for a node that sees a quorum, and `address` informs every node,
+//! because without a leader the nodes do not reliably inform each other.
+
+use std::time::Duration;
+
+use agora_client::{
+    Answer, Client,
+    table::{self, Column, figures, words},
+};
+use anyhow::{anyhow, bail};
+use http::Method;
+use serde_json::{Value, json};
+use tokio::task::JoinSet;
+
+use crate::{
+    cli::{ClusterAccess, ClusterCommand},
+    operation::access::{TIMEOUT, address, connect, resolve_admin},
+    setup::init,
+    terminal::output::{list, show, text},
+    upgrade,
+};
+
+/// Timeout of the status requests to all nodes, which follow a response without a quorum.
+const LOOK_TIMEOUT: Duration = Duration::from_secs(2);
+/// Number of hex digits of a digest in a table. The JSON contains all of them.
+const DIGEST_CHARS: usize = 12;
+
+/// Runs `agora cluster …`.
+pub async fn cluster(command: &ClusterCommand) -> anyhow::Result<()> {
+    match command {
+        ClusterCommand::Status { access } => {
+            let status = status(access).await?;
+            show(access, &status, status_text)?;
+            Voters::of(&status.body).check()
+        }
+        ClusterCommand::Members { access } => {
+            let members = connect(access, TIMEOUT)?.get("/api/v2/cluster/members").await?;
+            show(access, &members, members_text)
+        }
+        ClusterCommand::Add { id, peer, http, access } => {
+            let body = json!({"id": id, "peer": address(peer)?.to_string(), "http": address(http)?.to_string()});
+            let answer = change(access, Method::POST, "/api/v2/cluster/members", Some(body)).await?;
+            show(access, &answer, |answer| added_text(*id, answer))
+        }
+        ClusterCommand::Address { id, peer, http, access } => {
+            let mut body = json!({"peer": address(peer)?.to_string()});
+            if let Some(http) = http {
+                body["http"] = address(http)?.to_string().into();
+            }
+            correct(access, *id, &body).await
+        }
+        ClusterCommand::Promote { id, access } => {
+            let answer =
+                change(access, Method::POST, &format!("/api/v2/cluster/members/{id}/promote"), Some(json!({}))).await?;
+            show(access, &answer, |_| format!("node {id} is a voter\n"))
+        }
+        ClusterCommand::Remove { id, access } => {
+            let answer = change(access, Method::DELETE, &format!("/api/v2/cluster/members/{id}"), None).await?;
+            show(access, &answer, |_| format!("node {id} is removed; stop it, and never use its id again\n"))
+        }
+        ClusterCommand::Upgrade(args) => upgrade::upgrade(args).await,
+        ClusterCommand::Transfer { to, access } => {
+            let to = match to {
+                Some(to) => Some(*to),
+                // The target is chosen here, so that a retry does not transfer leadership a second
+                // time.
+                None => successor(&connect(access, TIMEOUT)?.get("/api/v2/cluster/status").await?.body),
+            };
+            let body = to.map_or_else(|| json!({}), |to| json!({"to": to}));
+            let answer = change(access, Method::POST, "/api/v2/cluster/leader/transfer", Some(body)).await?;
+            show(access, &answer, |answer| format!("node {} leads\n", text(answer, "leader")))
+        }
+    }
+}
+
+/// Sends a request to every node separately, and returns one result per node.
+async fn each(
+    access: &ClusterAccess,
+    deadline: Duration,
+    method: Method,
+    path: &str,
+    body: Option<&Value>,
+) -> anyhow::Result<Vec<anyhow::Result<Answer>>> {
+    let (endpoints, key) = resolve_admin(access)?;
+    let mut asks = JoinSet::new();
+    for endpoint in endpoints {
+        let client = Client::new(vec![endpoint], Some(&key), deadline)?;
+        let (method, path, body) = (method.clone(), path.to_owned(), body.cloned());
+        asks.spawn(async move { client.send(method, &path, None, body.as_ref()).await });
+    }
+    Ok(asks.join_all().await)
+}
+
+/// Returns the status from a node that sees a quorum, if there is one: an isolated node knows
+/// little about the others.
+async fn status(access: &ClusterAccess) -> anyhow::Result<Answer> {
+    const PATH: &str = "/api/v2/cluster/status";
+    let first = connect(access, TIMEOUT)?.get(PATH).await?;
+    if Voters::of(&first.body).check().is_ok() {
+        return Ok(first);
+    }
+    let all = each(access, LOOK_TIMEOUT, Method::GET, PATH, None).await?;
+    let mut all = all.into_iter().filter_map(|answer| answer.ok()?.success().ok());
+    Ok(all.find(|status| Voters::of(&status.body).check().is_ok()).unwrap_or(first))
+}
+
+/// Returns the voter that should become the leader: the healthy follower with the highest applied
+/// index.
+fn successor(status: &Value) -> Option<u64> {
+    let leader = status.get("leader");
+    let fit = |member: &&Value| {
+        text(member, "role") == "follower" && text(member, "health") == "ok" && member.get("id") != leader
+    };
+    let applied = |member: &&Value| member.get("applied_index").and_then(Value::as_u64);
+    list(status, "members").iter().filter(fit).max_by_key(applied)?.get("id")?.as_u64()
+}
+
+/// Sends the address of a member to every node.
+async fn correct(access: &ClusterAccess, id: u64, body: &Value) -> anyhow::Result<()> {
+    let path = format!("/api/v2/cluster/members/{id}/address");
+    let answers = each(access, TIMEOUT, Method::PUT, &path, Some(body)).await?;
+    let asked = answers.len();
+    let (mut taken, mut failures) = (Vec::new(), Vec::new());
+    for answer in answers {
+        match answer.and_then(Answer::success) {
+            Ok(answer) => taken.push(answer),
+            Err(error) => failures.push(format!("{error:#}")),
+        }
+    }
+    // The shown response is the most informative one: of a node that replicated the address, else
+    // of a node that knows a leader.
+    let is_replicated = |answer: &&Answer| answer.body.get("replicated") == Some(&Value::Bool(true));
+    let has_leader = |answer: &&Answer| answer.body.get("leader").is_some_and(Value::is_u64);
+    let best = taken.iter().find(is_replicated).or_else(|| taken.iter().find(has_leader)).or(taken.first());
+    let Some(best) = best else { bail!("no node accepted the address: {}", failures.join("; ")) };
+    show(access, best, |answer| corrected_text(answer, body, taken.len(), asked))
+}
+
+/// Describes how far a corrected address is known.
+fn corrected_text(answer: &Value, body: &Value, taken: usize, asked: usize) -> String {
+    let (id, peer, wanted) = (text(answer, "id"), text(answer, "peer"), text(body, "peer"));
+    let is_replicated = answer.get("replicated") == Some(&Value::Bool(true));
+    match text(answer, "leader").as_str() {
+        _ if is_replicated => format!("node {id} is at {wanted}\n"),
+        "-" => {
+            format!(
+                "{taken} of {asked} nodes use {wanted} for node {id}; the others receive it when there is a leader\n"
+            )
+        }
+        _ if peer != wanted => {
+            format!("node {id} still responds at {peer}; {wanted} is used as soon as the node responds there\n")
+        }
+        _ => format!("{taken} of {asked} nodes use {wanted} for node {id}; the others receive it soon\n"),
+    }
+}
+
+/// Sends a change of the cluster with a new idempotency key.
+async fn change(access: &ClusterAccess, method: Method, path: &str, body: Option<Value>) -> anyhow::Result<Answer> {
+    let key = init::random_hex(16)?;
+    connect(access, TIMEOUT)?.send(method, path, Some(&key), body.as_ref()).await?.success()
+}
+
+/// Formats the table of `cluster status`, with a summary in the last line.
+fn status_text(status: &Value) -> String {
+    const COLUMNS: [Column; 11] = [
+        words("NODE"),
+        words("ADDR"),
+        words("ROLE"),
+        figures("TERM"),
+        figures("COMMIT"),
+        figures("APPLIED"),
+        figures("LAG"),
+        words("VERSION"),
+        words("HEALTH"),
+        figures("HEARD, MS AGO"),
+        words("DIGEST"),
+    ];
+    let members = list(status, "members");
+    let rows: Vec<Vec<String>> = members
+        .iter()
+        .map(|member| {
+            vec![
+                node_name(member),
+                text(member, "http"),
+                text(member, "role"),
+                text(member, "term"),
+                text(member, "commit_index"),
+                text(member, "applied_index"),
+                if text(member, "role") == "leader" { "-".to_owned() } else { text(member, "lag") },
+                text(member, "version"),
+                text(member, "health"),
+                text(member, "heard_ms"),
+                digest(member),
+            ]
+        })
+        .collect();
+    let Voters { leader, all, ok, answering, needed } = Voters::of(status);
+    let leader = match leader {
+        Some(leader) if answering < needed => format!("NO QUORUM, last leader n{leader}"),
+        Some(leader) => format!("leader n{leader}"),
+        None if answering < needed => "NO QUORUM".to_owned(),
+        None => "no leader".to_owned(),
+    };
+    let disks = disks_text(status);
+    format!("{}{disks}{leader} · {ok} of {all} voters ok, {needed} needed\n", table::render(&COLUMNS, &rows))
+}
+
+/// Returns a line for each member that is short of disk space.
+fn disks_text(status: &Value) -> String {
+    let line = |member: &Value| {
+        let state = member["disk"]["state"].as_str().filter(|state| *state != "ok")?;
+        let free_mib = table::grouped(member["disk"]["free_bytes"].as_u64()? >> 20);
+        Some(format!("disk of {}: {state}, {free_mib} MiB free\n", node_name(member)))
+    };
+    let guard =
+        if status["disk_guard"] == true { "DISK GUARD: new writes are refused until space is freed\n" } else { "" };
+    list(status, "members").iter().filter_map(line).collect::<String>() + guard
+}
+
+/// Numbers of voters in a status.
+struct Voters {
+    /// The last known leader.
+    leader: Option<u64>,
+    all: usize,
+    /// Voters whose health is `ok`.
+    ok: usize,
+    /// Voters that can vote and store entries, whatever else is wrong with them.
+    answering: usize,
+    needed: usize,
+}
+
+impl Voters {
+    fn of(status: &Value) -> Voters {
+        let healths: Vec<String> = list(status, "members")
+            .iter()
+            .filter(|member| text(member, "role") != "learner")
+            .map(|member| text(member, "health"))
+            .collect();
+        let count = |is_counted: fn(&str) -> bool| healths.iter().filter(|health| is_counted(health)).count();
+        Voters {
+            leader: status.get("leader").and_then(Value::as_u64),
+            all: healths.len(),
+            ok: count(|health| health == "ok"),
+            answering: count(|health| !matches!(health, "unreachable" | "diverged")),
+            needed: healths.len() / 2 + 1,
+        }
+    }
+
+    /// Returns an error if there is no quorum or no leader.
+    fn check(&self) -> anyhow::Result<()> {
+        let Voters { leader, all, answering, needed, .. } = self;
+        match leader {
+            _ if answering < needed => {
+                Err(anyhow!("no quorum: {answering} of {all} voters answer, {needed} are needed"))
+            }
+            None => Err(anyhow!("no leader: {answering} of {all} voters answer, and they elect one within seconds")),
+            Some(_) => Ok(()),
+        }
+    }
+}
+
+/// Describes the result of adding a node. The command is safe to repeat, so the node may already be
+/// a voter.
+fn added_text(id: u64, answer: &Value) -> String {
+    let is_it = |member: &&Value| member.get("id").and_then(Value::as_u64) == Some(id);
+    match list(answer, "members").iter().find(is_it).map(|member| text(member, "role")) {
+        Some(role) if role != "learner" => format!("node {id} is a voter already; nothing was changed\n"),
+        _ => format!(
+            "node {id} is a learner; unless it is a standby, give it a vote when it has caught up: agora cluster promote {id}\n"
+        ),
+    }
+}
+
+/// Formats the name of a node, such as `n12345`. Digits of a name are not grouped.
+fn node_name(member: &Value) -> String {
+    member.get("id").and_then(Value::as_u64).map_or_else(|| "-".to_owned(), |id| format!("n{id}"))
+}
+
+/// Formats the digest at a member's last checkpoint with the index of that checkpoint, because
+/// digests are only comparable at equal indexes.
+fn digest(member: &Value) -> String {
+    let start: String = text(member, "digest").chars().take(DIGEST_CHARS).collect();
+    match member.pointer("/checkpoint/index").and_then(Value::as_u64) {
+        Some(index) => format!("{start}@{index}"),
+        None => start,
+    }
+}
+
+fn members_text(answer: &Value) -> String {
+    const COLUMNS: [Column; 4] = [words("NODE"), words("ROLE"), words("PEER"), words("HTTP")];
+    let rows: Vec<Vec<String>> = list(answer, "members")
+        .iter()
+        .map(|member| vec![node_name(member), text(member, "role"), text(member, "peer"), text(member, "http")])
+        .collect();
+    table::render(&COLUMNS, &rows)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_status_is_a_table_and_a_sum() {
+        let member = |id: u64, role: &str, applied: Value, health: &str| {
+            json!({
+                "id": id, "http": format!("10.0.0.{id}:8081"), "role": role, "term": 3, "commit_index": 120_331,
+                "applied_index": applied, "lag": 0, "version": "0.1.0", "health": health,
+                "heard_ms": id * 120 - 120, "digest": "0123456789abcdef0123456789abcdef",
+                "checkpoint": {"index": 120_000},
+            })
+        };
+        let status = json!({
+            "leader": 1,
+            "members": [
+                member(1, "leader", json!(120_331), "ok"),
+                member(2, "follower", json!(120_329), "ok"),
+                member(3, "follower", Value::Null, "unreachable"),
+            ],
+        });
+        let expected = "\
+NODE  ADDR           ROLE      TERM   COMMIT  APPLIED  LAG  VERSION  HEALTH       HEARD, MS AGO  DIGEST
+n1    10.0.0.1:8081  leader       3  120 331  120 331    -  0.1.0    ok                       0  0123456789ab@120000
+n2    10.0.0.2:8081  follower     3  120 331  120 329    0  0.1.0    ok                     120  0123456789ab@120000
+n3    10.0.0.3:8081  follower     3  120 331        -    0  0.1.0    unreachable            240  0123456789ab@120000
+leader n1 · 2 of 3 voters ok, 2 needed
+";
+        assert_eq!(status_text(&status), expected);
+        let lonely = json!({"leader": 1, "members": [member(1, "leader", json!(1), "unreachable"), status["members"][2], status["members"][1]]});
+        assert!(status_text(&lonely).ends_with("\nNO QUORUM, last leader n1 · 1 of 3 voters ok, 2 needed\n"));
+    }
+
+    #[track_caller]
+    fn check_quorum(leader: Option<u64>, healths: [&str; 3], expected: Result<(), &str>) {
+        let members = healths.map(|health| json!({"role": "follower", "health": health}));
+        let learner = json!({"role": "learner", "health": "ok"});
+        let [first, second, third] = members;
+        let status = json!({"leader": leader, "members": [first, second, third, learner]});
+        assert_eq!(Voters::of(&status).check().map_err(|error| error.to_string()), expected.map_err(str::to_owned));
+    }
+
+    #[test]
+    fn a_status_without_a_quorum_is_a_failure() {
+        check_quorum(Some(1), ["ok", "ok", "unreachable"], Ok(()));
+        // A node with a wrong clock still votes.
+        check_quorum(Some(1), ["ok", "clock_off", "unreachable"], Ok(()));
+        check_quorum(
+            Some(1),
+            ["ok", "unreachable", "unreachable"],
+            Err("no quorum: 1 of 3 voters answer, 2 are needed"),
+        );
+        check_quorum(
+            None,
+            ["ok", "ok", "ok"],
+            Err("no leader: 3 of 3 voters answer, and they elect one within seconds"),
+        );
+    }
+
+    #[test]
+    fn leadership_goes_to_the_healthy_voter_that_is_furthest() {
+        let member = |id: u64, role: &str, health: &str, applied: u64| json!({"id": id, "role": role, "health": health, "applied_index": applied});
+        let members = json!([
+            member(1, "leader", "ok", 9),
+            member(2, "follower", "ok", 7),
+            member(3, "follower", "ok", 8),
+            member(4, "follower", "unreachable", 9),
+            member(5, "learner", "ok", 9),
+        ]);
+        assert_eq!(successor(&json!({"leader": 1, "members": members})), Some(3));
+        assert_eq!(successor(&json!({"leader": 1, "members": [members[0]]})), None);
+    }
+
+    #[test]
+    fn a_corrected_address_says_who_uses_it() {
+        let body = json!({"peer": "new:1"});
+        let told = |peer: &str, replicated: bool, leader: Value| {
+            let answer = json!({"id": 3, "peer": peer, "replicated": replicated, "leader": leader});
+            corrected_text(&answer, &body, 2, 3)
+        };
+        assert_eq!(told("new:1", true, json!(1)), "node 3 is at new:1\n");
+        assert!(
+            told("new:1", false, Value::Null)
+                .starts_with("2 of 3 nodes use new:1 for node 3; the others receive it when")
+        );
+        assert!(told("old:1", false, json!(1)).starts_with("node 3 still responds at old:1; new:1 is used"));
+    }
+
+    #[test]
+    fn adding_again_says_what_the_node_is_and_names_are_not_figures() {
+        let answer = json!({"members": [{"id": 2, "role": "follower"}, {"id": 12_345, "role": "learner"}]});
+        assert_eq!(added_text(2, &answer), "node 2 is a voter already; nothing was changed\n");
+        assert!(added_text(12_345, &answer).starts_with("node 12345 is a learner; "));
+        assert!(members_text(&answer).contains("\nn12345  learner"));
+    }
+}

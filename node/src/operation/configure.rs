@@ -1,0 +1,179 @@
+//! `agora config`: checks, shows and reloads the configuration of a node.
+
+use std::{env, fs, sync::mpsc, thread, time::Duration};
+
+use agora_api::{BackupPlace, ConfigFinding, open_library};
+use agora_client::{
+    Client,
+    table::{self, words},
+};
+use anyhow::{Context, ensure};
+use http::Method;
+use serde_json::{Value, json};
+
+use crate::{
+    cli::{ClusterAccess, ConfigCheckArgs, ConfigCommand},
+    config::{
+        Config, ConfigError,
+        operation::{PRODUCTION, PROFILES},
+        previous,
+        values::is_default,
+    },
+    operation::access::{TIMEOUT, connect, resolve_admin},
+    recovery::backup::why_not_writable,
+    running::guard::{HostFacts, InspectedFile, weak_settings},
+    terminal::output::{list, print, text},
+};
+
+const PATH: &str = "/api/v2/cluster/config";
+/// Longer than the commands of several secrets may take.
+const RELOAD_TIMEOUT: Duration = Duration::from_secs(60);
+/// Time within which the store of backups must respond.
+const STORE_TIMEOUT: Duration = Duration::from_secs(5);
+/// Variables of the systems that Agora replaces, each with the reason why it is ignored.
+const FORMER_VARIABLES: [(&str, &str); 7] = [
+    ("DB_PASSWORD", "there is no separate database"),
+    ("JWT_SECRET", "tokens are signed with keys.peer"),
+    ("ADMIN_JWT_SECRET", "tokens are signed with keys.peer"),
+    ("CORS_ORIGINS", "the sites are in http.cors_origins"),
+    ("ENABLE_DEBUG_ROUTES", "there are no such routes"),
+    ("ENABLE_TEST_ROUTES", "there are no such routes"),
+    ("ENABLE_X_OPENID_AUTH", "no header replaces a sign-in"),
+];
+
+pub async fn run(command: &ConfigCommand) -> anyhow::Result<()> {
+    match command {
+        ConfigCommand::Check(args) => check(args).await,
+        ConfigCommand::Show { running, changed, access } => show(access, *running, *changed).await,
+        ConfigCommand::Reload(access) => reload(access).await,
+    }
+}
+
+/// Only the first node is asked, because another one would answer with its own configuration.
+async fn of_running_node(access: &ClusterAccess) -> anyhow::Result<Value> {
+    let client = connect(access, TIMEOUT)?.first_only();
+    Ok(client.get(PATH).await?.body)
+}
+
+async fn check(args: &ConfigCheckArgs) -> anyhow::Result<()> {
+    let path = args.access.config.as_deref().context("no file to check: give --config n1.toml")?;
+    let file = InspectedFile::read(path);
+    let mut is_production = args.profile.as_deref().map_or(file.is_production(), |profile| profile == PRODUCTION);
+    let mut problems = file.loaded.as_ref().err().cloned().unwrap_or_default();
+    if args.release.is_some() {
+        let table: toml::Table = fs::read_to_string(path).unwrap_or_default().parse().unwrap_or_default();
+        problems.extend(previous::problems(&table, &file.values));
+    }
+    let mut findings =
+        Vec::from_iter(problems.into_iter().map(|problem| ConfigFinding::new(ConfigFinding::FILE, problem)));
+    if args.running && file.loaded.is_ok() {
+        let mut node = of_running_node(&args.access).await?;
+        is_production |= args.profile.is_none() && node["profile"] == PRODUCTION;
+        findings.extend(serde_json::from_value::<Vec<ConfigFinding>>(node["findings"].take())?);
+    } else if is_production {
+        findings.extend(file.host().iter().flat_map(HostFacts::findings));
+    }
+    if is_production {
+        let weak = weak_settings(&file.values);
+        findings.retain(|finding| !weak.contains(finding));
+        findings.extend(weak);
+    }
+    let advice = file.loaded.iter().flat_map(|(config, _)| advice(config, is_production));
+    findings.extend(advice.map(|message| ConfigFinding::new(ConfigFinding::ADVICE, message)));
+
+    let profile = PROFILES[usize::from(is_production)];
+    let views = Vec::from_iter(findings.iter().map(|finding| finding.view(is_production)));
+    let (errors, warnings): (Vec<_>, Vec<_>) =
+        findings.into_iter().partition(|finding| finding.is_error(is_production));
+    if args.access.json {
+        print(&format!("{}\n", json!({"ok": errors.is_empty(), "profile": profile, "findings": views})))?;
+    } else {
+        for warning in warnings {
+            print(&format!("warning: {}\n", warning.message))?;
+        }
+        if errors.is_empty() {
+            let rest = if is_production && !args.running { "; --running also checks the shop's data" } else { "" };
+            print(&format!("{} is valid for the profile {profile}{rest}\n", path.display()))?;
+        }
+    }
+    let problems = Vec::from_iter(errors.into_iter().map(|error| error.message));
+    if problems.is_empty() { Ok(()) } else { Err(ConfigError::new(path, problems).into()) }
+}
+
+fn advice(config: &Config, is_production: bool) -> Vec<String> {
+    let former = FORMER_VARIABLES.iter().filter(|(name, _)| env::var_os(name).is_some());
+    let mut advice = config.warnings.clone();
+    advice.extend(former.map(|(name, reason)| format!("{name} (environment) is not needed: {reason}")));
+    if is_production && matches!(config.backup.place, BackupPlace::Node) {
+        advice.push("backup.store is node, so no backup is made by itself: choose directory or s3".to_owned());
+    }
+    let (backup, (sender, receiver)) = (config.backup.clone(), mpsc::channel());
+    // A file server that does not respond blocks its thread permanently.
+    thread::spawn(move || {
+        sender.send(match &backup.place {
+            BackupPlace::Bucket(_) => open_library(&backup).list().err().map(|error| error.to_string()),
+            BackupPlace::Node | BackupPlace::Directory => backup.dir.as_deref().and_then(why_not_writable),
+        })
+    });
+    let failure =
+        receiver.recv_timeout(STORE_TIMEOUT).unwrap_or_else(|_| Some(format!("no response within {STORE_TIMEOUT:?}")));
+    advice.extend(failure.map(|reason| format!("the store of backups cannot be used ({reason}): check [backup]")));
+    advice
+}
+
+async fn show(access: &ClusterAccess, is_running: bool, only_changed: bool) -> anyhow::Result<()> {
+    let mut shown = match &access.config {
+        Some(path) if !is_running && access.endpoints.is_empty() => json!({"values": Config::load(path)?.values}),
+        _ => of_running_node(access).await?,
+    };
+    if only_changed && let Some(values) = shown["values"].as_array_mut() {
+        values.retain(|value| !is_default(&text(value, "key"), &text(value, "value")));
+    }
+    if access.json {
+        return print(&format!("{shown}\n")).map(drop);
+    }
+    let row = |value: &Value| {
+        let key = text(value, "key");
+        let otherwise = if key.starts_with("keys.") { "keys reload" } else { "restart" };
+        let change = if value["reloadable"] == true { "reload" } else { otherwise };
+        vec![key, text(value, "source"), change.to_owned(), text(value, "value").replace('\n', " ")]
+    };
+    let rows = Vec::from_iter(list(&shown, "values").iter().map(row));
+    print(&(table::render(&["KEY", "SOURCE", "CHANGED BY", "VALUE"].map(words), &rows) + &remarks(&shown))).map(drop)
+}
+
+fn remarks(answer: &Value) -> String {
+    let mut lines = String::new();
+    for (field, label) in [
+        ("applied", "applied"),
+        ("needs_restart", "needs a restart"),
+        ("warnings", "warning"),
+        ("reload_problems", "the last reload was refused"),
+    ] {
+        lines.extend(list(answer, field).iter().filter_map(Value::as_str).map(|item| format!("  {label}: {item}\n")));
+    }
+    lines
+}
+
+async fn reload(access: &ClusterAccess) -> anyhow::Result<()> {
+    let (mut endpoints, key) = resolve_admin(access)?;
+    if access.endpoints.is_empty() && env::var("AGORA_ENDPOINTS").unwrap_or_default().trim().is_empty() {
+        endpoints.truncate(1);
+    }
+    let mut failures = Vec::new();
+    for endpoint in endpoints {
+        let client = Client::new(vec![endpoint], Some(&key), RELOAD_TIMEOUT)?.patient();
+        let answer = client.send(Method::POST, &format!("{PATH}/reload"), None, Some(&json!({}))).await;
+        let shown = match answer.and_then(|answer| answer.success()) {
+            Ok(answer) if access.json => format!("{}\n", answer.body),
+            Ok(answer) => format!("node {} has read its file\n{}", answer.body["node"], remarks(&answer.body)),
+            Err(error) => {
+                failures.push(format!("{error:#}"));
+                continue;
+            }
+        };
+        print(&shown)?;
+    }
+    ensure!(failures.is_empty(), "{}", failures.join("\n"));
+    Ok(())
+}

@@ -1,0 +1,143 @@
+//! `agora keys`, and the keyring with which a node starts.
+
+use std::{fs, io, time::Duration};
+
+use agora_api::{ConfiguredKeys, Keyring};
+use agora_client::table::{self, words};
+use anyhow::Context;
+use http::Method;
+use serde_json::{Value, json};
+
+use crate::{
+    cli::KeysCommand,
+    config::{Config, Secret},
+    operation::access::connect,
+    setup::init::{random_hex, write_new},
+    terminal::output::{list, print, show, text},
+};
+
+const PATH: &str = "/api/v2/cluster/keys";
+/// The file in the data directory with the keys that a restore has brought.
+const INHERITANCE: &str = "keyring";
+/// Longer than the members may take to read their configurations.
+const STEP_TIMEOUT: Duration = Duration::from_secs(60);
+
+pub fn configured(config: &Config) -> ConfiguredKeys {
+    let next = &config.next_keys;
+    let both = |key: &Secret, next: &Option<Secret>| {
+        [key].into_iter().chain(next).map(|key| key.reveal().to_owned()).collect()
+    };
+    let peer = [config.peer_secret].into_iter().chain(next.peer).map(|key| blake3::Hash::from(key).to_string());
+    ConfiguredKeys {
+        shop: both(&config.shop_key, &next.shop),
+        admin: both(&config.admin_key, &next.admin),
+        peer: peer.collect(),
+    }
+}
+
+pub fn keyring(config: &Config) -> anyhow::Result<Keyring> {
+    let path = config.data_dir.join(INHERITANCE);
+    let inheritance = match fs::read_to_string(&path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
+        read => read.with_context(|| format!("cannot read {}", path.display()))?,
+    };
+    Ok(Keyring::new(configured(config).peer, &inheritance))
+}
+
+/// Gives a restored node the keys of its backup, a result of [`Keyring::export`].
+pub fn inherit(config: &Config, exported: &[u8]) -> anyhow::Result<()> {
+    let path = config.data_dir.join(INHERITANCE);
+    if path.exists() {
+        fs::remove_file(&path).with_context(|| format!("cannot replace {}", path.display()))?;
+    }
+    write_new(&[(path, Keyring::inheritance(&configured(config).peer[0], exported))])?;
+    Ok(fs::File::open(&config.data_dir)?.sync_all()?)
+}
+
+pub async fn run(command: &KeysCommand) -> anyhow::Result<()> {
+    let (access, step, body) = match command {
+        KeysCommand::Generate => return print(&format!("{}\n", random_hex(32)?)).map(drop),
+        KeysCommand::List(access) => {
+            return show(access, &connect(access, STEP_TIMEOUT)?.patient().get(PATH).await?, keyring_text);
+        }
+        KeysCommand::Reload(access) => (access, "reload", json!({})),
+        KeysCommand::Install(access) => (access, "install", json!({})),
+        KeysCommand::Use { key_id, access } => (access, "use", json!({"key_id": key_id})),
+        KeysCommand::Retire { key_id, revoke, access } => {
+            (access, "retire", json!({"key_id": key_id, "revoke": revoke}))
+        }
+        KeysCommand::Cipher { cipher, access } => {
+            (access, "cipher", json!({"cipher": cipher.to_uppercase().replace('-', "_")}))
+        }
+    };
+    let client = connect(access, STEP_TIMEOUT)?.patient();
+    let answer = client.send(Method::POST, &format!("{PATH}/{step}"), None, Some(&body)).await?.success()?;
+    show(access, &answer, keyring_text)
+}
+
+fn keyring_text(keyring: &Value) -> String {
+    let ids =
+        |object: &Value, name: &str| list(object, name).iter().filter_map(Value::as_str).collect::<Vec<_>>().join(" ");
+    let key = |key: &Value| ["key_id", "status", "since"].map(|name| text(key, name)).to_vec();
+    let node = |node: &Value| {
+        let keys = ["peer_keys", "shop_keys", "admin_keys"].map(|name| ids(node, name));
+        [format!("n{}", node["node"]), text(node, "key_in_use")].into_iter().chain(keys).collect::<Vec<_>>()
+    };
+    let (keys, nodes, secrets) = (list(keyring, "keys"), list(keyring, "nodes"), &keyring["secrets"]);
+    let counts = match secrets {
+        Value::Null => "being checked".to_owned(),
+        _ => format!(
+            "{}, {} to encrypt again, {} unreadable",
+            secrets["stored"], secrets["pending"], secrets["unreadable"]
+        ),
+    };
+    let mut lines = vec![
+        table::render(&["KEY", "STATUS", "SINCE"].map(words), &keys.iter().map(key).collect::<Vec<_>>()),
+        table::render(
+            &["NODE", "USES", "PEER", "SHOP", "ADMIN"].map(words),
+            &nodes.iter().map(node).collect::<Vec<_>>(),
+        ),
+        format!("stored secrets ({}): {counts}", text(keyring, "cipher")),
+    ];
+    if keyring["history_pending"] == true {
+        lines.push("the secrets in the audit trail are being encrypted again".to_owned());
+    }
+    lines.extend(list(secrets, "unreadable_in").iter().filter_map(Value::as_str).map(|id| format!("unreadable: {id}")));
+    lines.extend(nodes.iter().filter_map(|node| node["problem"].as_str().map(str::to_owned)));
+    lines.extend(keyring["next_step"].as_str().map(|step| format!("next: {step}")));
+    lines.join("\n") + "\n"
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::setup::init::{Plan, Secrets};
+
+    fn fresh_file() -> String {
+        Plan::new(1).drafts(&Secrets::fresh().unwrap()).unwrap()[0].render()
+    }
+
+    #[test]
+    fn a_restored_node_has_the_keys_of_its_backup_and_stores_them_encrypted() {
+        let dir = tempfile::tempdir().unwrap();
+        let [old, new] =
+            [(); 2].map(|()| Config::parse(&dir.path().join("n1.toml"), &fresh_file(), &|_| None).unwrap());
+        let before = keyring(&old).unwrap();
+        fs::create_dir_all(&new.data_dir).unwrap();
+        inherit(&new, &before.export()).unwrap();
+        assert_eq!(keyring(&new).unwrap().keys().in_use().id, before.keys().in_use().id);
+        assert!(!fs::read_to_string(new.data_dir.join(INHERITANCE)).unwrap().contains(&configured(&old).peer[0]));
+    }
+
+    #[test]
+    fn a_next_key_must_be_strong_and_of_one_kind() {
+        let (file, key) = (fresh_file(), random_hex(32).unwrap());
+        for (value, expected) in
+            [(key.as_str(), "keys.next_shop is also a key of another kind"), ("weak", "`agora keys generate`")]
+        {
+            let env = |name: &str| name.starts_with("AGORA_NEXT_").then(|| value.to_owned());
+            let error = Config::parse("n1.toml".as_ref(), &file, &env).unwrap_err();
+            assert!(error.problems().len() == 3 && error.to_string().contains(expected), "{error}");
+        }
+    }
+}

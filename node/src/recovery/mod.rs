@@ -1,0 +1,11 @@
+//! Backups, and the commands that check or bring back a shop after a loss.
+
+pub mod backup;
+pub mod backup_texts;
+pub mod local_copy;
+pub mod neighbours;
+pub mod opened_backup;
+pub mod recover;
+pub mod restore;
+pub mod standby;
+pub mod verify;

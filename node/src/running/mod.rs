@@ -1,0 +1,7 @@
+//! The parts of a running node that belong to its process. [`crate::start`] connects them.
+
+pub mod fence;
+pub mod guard;
+pub mod limits;
+pub mod media;
+pub mod reload;
