@@ -146,7 +146,7 @@ const BETWEEN_SUBJECTS: &[(&str, &[&str])] = &[
     ("agora-api-feed", &["agora-api-orders", "agora-api-stock"]),
     ("agora-api-cluster", &["agora-api-pictures"]),
     ("agora-api-graphql", &["agora-api-feed"]),
-    ("agora-api-agents", &["agora-api-orders", "agora-api-providers"]),
+    ("agora-api-agents", &["agora-api-orders"]),
     ("agora-api-alerts", &["agora-api-notifications"]),
     ("agora-api-webhooks", &["agora-api-feed"]),
     ("agora-api-notifications", &["agora-api-feed", "agora-api-orders"]),
