@@ -3,7 +3,7 @@
 use clap::{Args, Subcommand};
 
 use super::ClusterAccess;
-use crate::config::{operation::PROFILES, previous::RELEASE};
+use crate::config::{operation::PROFILES, previous::RELEASES};
 
 #[derive(Debug, Subcommand)]
 pub enum ConfigCommand {
@@ -33,7 +33,7 @@ pub struct ConfigCheckArgs {
     #[arg(long)]
     pub running: bool,
     /// Also check that this earlier release can read the file, before a rollback
-    #[arg(long, value_parser = [RELEASE])]
+    #[arg(long, value_parser = RELEASES)]
     pub release: Option<String>,
     #[command(flatten)]
     pub access: ClusterAccess,

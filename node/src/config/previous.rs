@@ -1,11 +1,13 @@
-//! The parts of a file that would keep the previous release from starting after a rollback.
+//! The parts of a file that would keep an earlier release from starting after a rollback.
 
 use super::values::{EffectiveValue, EffectiveValues, ValueSource};
 
-pub const RELEASE: &str = "0.7";
+/// The releases for which a file can be checked, oldest first.
+pub const RELEASES: [&str; 2] = ["0.7", "0.8"];
+/// The sections and keys that each of the [`RELEASES`] adds to those before it.
+const ADDED: [&[(&str, &str)]; RELEASES.len()] = [KNOWN_IN_0_7, NEW_IN_0_8];
 
-/// The sections of [`RELEASE`], each with its keys.
-const KNOWN: [(&str, &str); 16] = [
+const KNOWN_IN_0_7: &[(&str, &str)] = &[
     ("node", "id data_dir worker_threads"),
     ("cluster", "name lineage members"),
     (
@@ -36,22 +38,49 @@ const KNOWN: [(&str, &str); 16] = [
     ("log", "format level"),
 ];
 
-pub fn problems(table: &toml::Table, values: &EffectiveValues) -> Vec<String> {
+const NEW_IN_0_8: &[(&str, &str)] = &[
+    ("node", "profile"),
+    ("http", "stop_delay_ms cdn_url"),
+    ("acme", "domains email directory eab_key_id eab_hmac_key"),
+    ("keys", "next_shop next_admin next_peer"),
+    ("limits", "cart_kib_per_day sockets_max sockets_per_client sockets_per_address endpoints sku_orders_per_minute"),
+    ("storage", "free_bytes_min free_bytes_warning report_file_rows"),
+    ("backup", "key old_keys store bucket endpoint addressing region prefix key_id secret archive_interval_ms copy"),
+    ("media", "addressing"),
+    ("webhooks", "private_networks"),
+    ("papers", "font_dir"),
+    ("payments", "calls_max"),
+    ("notifications", "private_networks preview aliyun_url mini_program_url"),
+    ("outbound", "proxy ca_file"),
+    ("log", "access slow_ms dir file_bytes_max files_max retention_days"),
+    ("traces", "url headers sample_one_in"),
+    ("errors", "dsn environment"),
+];
+
+/// Finds none for a release that is not among the [`RELEASES`].
+pub fn problems(release: &str, table: &toml::Table, values: &EffectiveValues) -> Vec<String> {
+    let Some(last) = RELEASES.iter().position(|known| *known == release) else { return Vec::new() };
+    let sections = ADDED[..=last].concat();
+
     let mut problems = Vec::new();
     for (section, keys) in table {
-        let Some((_, known)) = KNOWN.iter().find(|(known, _)| known == section) else {
-            problems.push(format!("release {RELEASE} does not know the section [{section}]: remove it"));
+        let lists = sections.iter().filter(|(known, _)| known == section);
+        let known = Vec::from_iter(lists.flat_map(|(_, names)| names.split(' ')));
+        if known.is_empty() {
+            problems.push(format!("release {release} does not know the section [{section}]: remove it"));
             continue;
-        };
+        }
         for name in keys.as_table().into_iter().flat_map(toml::Table::keys) {
-            if !known.split(' ').any(|known| known == name) {
-                problems.push(format!("release {RELEASE} does not know {section}.{name}: remove it"));
+            if !known.contains(&name.as_str()) {
+                problems.push(format!("release {release} does not know {section}.{name}: remove it"));
             }
         }
     }
+
+    let fetches_secrets = release != "0.7";
     for EffectiveValue { key, source, .. } in &values.0 {
-        if matches!(source, ValueSource::SecretFile | ValueSource::Command) {
-            problems.push(format!("release {RELEASE} cannot fetch {key}: give the secret itself"));
+        if !fetches_secrets && matches!(source, ValueSource::SecretFile | ValueSource::Command) {
+            problems.push(format!("release {release} cannot fetch {key}: give the secret itself"));
         }
     }
     problems

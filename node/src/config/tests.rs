@@ -523,7 +523,7 @@ fn a_cdn_is_one_secure_host() {
 
 #[test]
 fn keys_that_would_prevent_a_rollback_are_named() {
-    let problems = |text: String| previous::problems(&text.parse().unwrap(), &parse(&text).unwrap().values);
+    let problems = |text: String| previous::problems("0.7", &text.parse().unwrap(), &parse(&text).unwrap().values);
     assert_eq!(problems(good()), [""; 0]);
     assert_eq!(
         problems(good() + "[limits]\nproxies = ''\nendpoints = ''\n[papers]\n"),
@@ -532,4 +532,28 @@ fn keys_that_would_prevent_a_rollback_are_named() {
             "release 0.7 does not know the section [papers]: remove it"
         ]
     );
+}
+
+#[test]
+fn a_rollback_to_0_8_allows_its_keys_and_fetched_secrets() {
+    let fetching = good().replace(&format!("'{STRONG_A}'"), &format!("{{ command = ['echo', '{STRONG_A}'] }}"));
+    let values = Config::parse(Path::new("./n1.toml"), &fetching, &|_| None).unwrap().values;
+    let problems = |release: &str, text: &str| previous::problems(release, &text.parse().unwrap(), &values);
+
+    assert_eq!(problems("0.7", &fetching), ["release 0.7 cannot fetch keys.shop: give the secret itself"]);
+    assert_eq!(problems("0.8", &deploy_file().1), [""; 0], "the keys that are newer than 0.8");
+    assert_eq!(
+        problems("0.8", "[later]\n[limits]\nproxies = ''\nendpoints = ''\nlater = 1\n"),
+        [
+            "release 0.8 does not know the section [later]: remove it",
+            "release 0.8 does not know limits.later: remove it"
+        ]
+    );
+}
+
+#[test]
+fn the_keys_of_the_release_before_this_one_are_known() {
+    let minor: u32 = env!("CARGO_PKG_VERSION_MINOR").parse().unwrap();
+    let before = format!("{}.{}", env!("CARGO_PKG_VERSION_MAJOR"), minor.saturating_sub(1));
+    assert!(previous::RELEASES.contains(&before.as_str()), "add the keys of {before} to previous.rs");
 }

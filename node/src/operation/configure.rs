@@ -60,9 +60,9 @@ async fn check(args: &ConfigCheckArgs) -> anyhow::Result<()> {
     let file = InspectedFile::read(path);
     let mut is_production = args.profile.as_deref().map_or(file.is_production(), |profile| profile == PRODUCTION);
     let mut problems = file.loaded.as_ref().err().cloned().unwrap_or_default();
-    if args.release.is_some() {
+    if let Some(release) = &args.release {
         let table: toml::Table = fs::read_to_string(path).unwrap_or_default().parse().unwrap_or_default();
-        problems.extend(previous::problems(&table, &file.values));
+        problems.extend(previous::problems(release, &table, &file.values));
     }
     let mut findings =
         Vec::from_iter(problems.into_iter().map(|problem| ConfigFinding::new(ConfigFinding::FILE, problem)));

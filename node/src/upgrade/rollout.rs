@@ -60,11 +60,9 @@ impl Rollout<'_> {
 
     /// Checks that the old release would start with this host's configuration.
     fn check_file(&self) -> anyhow::Result<()> {
-        if self.progress.old_version.rsplit_once('.').is_none_or(|(release, _)| release != previous::RELEASE) {
-            return Ok(());
-        }
+        let Some((release, _patch)) = self.progress.old_version.rsplit_once('.') else { return Ok(()) };
         let table: toml::Table = fs::read_to_string(&self.config.path)?.parse()?;
-        let problems = previous::problems(&table, &self.config.values);
+        let problems = previous::problems(release, &table, &self.config.values);
         ensure!(problems.is_empty(), "to be able to go back, correct the file of each node: {}", problems.join("; "));
         Ok(())
     }
