@@ -418,15 +418,27 @@ mod tests {
         TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap().to_string().parse().unwrap()
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn a_node_that_hangs_costs_a_small_part_of_the_deadline() {
+        // While a blocking task runs, the paused clock does not jump to the next timer.
+        let (_running, ended) = std::sync::mpsc::channel::<()>();
+        tokio::task::spawn_blocking(move || ended.recv_timeout(Duration::from_secs(60)));
+
         // The kernel accepts connections even if the process hangs.
         let hanging = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let endpoints = vec![hanging.local_addr().unwrap().to_string().parse().unwrap(), node("200 OK").await];
         for method in [Method::GET, Method::DELETE] {
             let client = Client::new(endpoints.clone(), None, Duration::from_secs(10)).unwrap();
             let started = Instant::now();
-            assert_eq!(client.send(method, "/x", None, None).await.unwrap().status, 200);
+            let hang = async {
+                let (mut stream, _) = hanging.accept().await.unwrap();
+                stream.read_u8().await.unwrap();
+                tokio::time::advance(Duration::from_secs(2)).await;
+                stream
+            };
+
+            let (answer, _open) = tokio::join!(client.send(method, "/x", None, None), hang);
+            assert_eq!(answer.unwrap().status, 200);
             assert!(started.elapsed() < Duration::from_secs(3), "{:?}", started.elapsed());
         }
     }
