@@ -9,14 +9,16 @@ use tokio::{process::Command, time::timeout};
 
 use crate::BINARY;
 
-/// Timeout of a run of one second with its setup and its own nodes.
+/// Timeout of a short run with its setup and its own nodes.
 const TIMEOUT: Duration = Duration::from_secs(180);
 /// A small shop, because only the benchmark itself is tested.
 const SMALL: &str = "--connections 8 --accounts 5 --json";
 
 /// Runs the benchmark and returns its figures.
 async fn bench(words: &str, more: &[&Path]) -> Value {
-    run(&format!("{words} {SMALL}"), more).await
+    // A number of sessions takes as long as the machine needs.
+    let patience = if words.contains("--sessions") { " --seconds 120" } else { "" };
+    run(&format!("{words}{patience} {SMALL}"), more).await
 }
 
 async fn run(words: &str, more: &[&Path]) -> Value {
@@ -47,22 +49,24 @@ async fn every_scenario_counts_its_operations() {
     let config = cluster.config_path(1);
     let plot = cluster.root().join("plot.svg");
     let more = [Path::new("--config"), config.as_path(), Path::new("--plot"), plot.as_path()];
-    // Rows are written every two seconds, so only the first run is sure to have some.
+    // Rows are written every two seconds, so only the run of 400 orders at 100 a second is sure to have some.
     let mut row_bytes = 0.0;
     for (words, unit, ops) in [
-        ("orders --seconds 4 --warmup 0 --skus 20", "order", &["order"][..]),
-        ("orders --seconds 1 --warmup 0 --skus 20 --batch 10 --distribution zipf", "order", &["batch"]),
-        ("orders --seconds 1 --warmup 0 --skus 20 --rate 100 --on leader", "order", &["order"]),
-        ("pay --seconds 1 --warmup 0 --skus 20", "order", &["order", "payment"]),
-        ("reads --seconds 1 --warmup 0 --skus 20 --placed 20 --on follower", "request", &["read an order"]),
-        ("reads --seconds 1 --warmup 0 --skus 20 --what skus --consistency linearizable", "request", &["read a SKU"]),
-        ("reads --seconds 1 --warmup 0 --skus 20 --placed 20 --what lists", "request", &["list orders", "list SKUs"]),
+        ("orders --sessions 200 --skus 20", "order", &["order"][..]),
+        ("orders --sessions 30 --skus 20 --batch 10 --distribution zipf", "order", &["batch"]),
+        ("orders --sessions 400 --skus 20 --rate 100 --on leader", "order", &["order"]),
+        ("pay --sessions 100 --skus 20", "order", &["order", "payment"]),
+        ("reads --sessions 200 --skus 20 --placed 20 --on follower", "request", &["read an order"]),
+        ("reads --sessions 200 --skus 20 --what skus --consistency linearizable", "request", &["read a SKU"]),
+        ("reads --sessions 200 --skus 20 --placed 20 --what lists", "request", &["list orders", "list SKUs"]),
+        ("mixed --sessions 300 --skus 20 --placed 20 --rate 300", "request", &["read a SKU", "read an order", "order"]),
+        // An open loop that ends by time. Its reads wait for no disk and no other node.
         (
-            "mixed --seconds 1 --warmup 0 --skus 20 --placed 20 --rate 300",
+            "reads --seconds 3 --warmup 0 --skus 20 --what skus --consistency local --rate 10",
             "request",
-            &["read a SKU", "read an order", "order"],
+            &["read a SKU"],
         ),
-        ("marketplace --seconds 1 --warmup 0 --skus 20 --cart 3", "transaction", &["read a SKU", "order", "payment"]),
+        ("marketplace --sessions 300 --skus 20 --cart 3", "transaction", &["read a SKU", "order", "payment"]),
     ] {
         let figures = bench(words, &more).await;
         assert_eq!(figures["unit"], unit, "{words}");
@@ -125,7 +129,7 @@ async fn the_benchmark_turns_on_the_mock_provider_in_its_own_cluster() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_benchmark_of_agents_checks_the_ledger_and_measures_the_timers() {
     let _turn = Turn::idle();
-    let figures = bench("agents --complete --seconds 1 --warmup 0 --skus 20 --rate 50", &[]).await;
+    let figures = bench("agents --complete --sessions 50 --skus 20 --rate 50", &[]).await;
     let remarks = figures["remarks"].to_string();
     for expected in [r#"["commissions","#, r#"["delay of releases","p50 "#, r#"["delay of expiry","p50 "#] {
         assert!(remarks.contains(expected), "{remarks}");
@@ -136,7 +140,7 @@ async fn the_benchmark_of_agents_checks_the_ledger_and_measures_the_timers() {
 async fn the_benchmark_of_sockets_measures_frames_and_alerts() {
     let _turn = Turn::busy();
     let figures =
-        bench("live --seconds 1 --warmup 0 --skus 20 --rate 50 --sockets 10 --with webhook,reports,backups", &[]).await;
+        bench("live --sessions 50 --skus 20 --rate 50 --sockets 10 --with webhook,reports,backups", &[]).await;
     let remarks = figures["remarks"].to_string();
     for expected in [
         r#""10, of which 0 "#,

@@ -162,6 +162,10 @@ pub struct Load {
     /// Time to measure, in seconds
     #[arg(long, value_name = "S", default_value_t = 10)]
     pub seconds: u64,
+    /// End before --seconds when N sessions are complete, without a warm-up. A session is what
+    /// --rate counts, such as an order with its payment
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..), conflicts_with = "warmup")]
+    pub sessions: Option<u64>,
     /// Time before measuring starts, in seconds [default: 2, or 0 with --orders or --units, and in
     /// flash and callbacks]
     #[arg(long, value_name = "S")]

@@ -172,6 +172,8 @@ pub struct Shared {
     schedule: Option<Schedule>,
     /// Number of sessions taken from the schedule.
     taken: Cell<u64>,
+    /// Number of sessions that may still begin.
+    sessions_left: Cell<u64>,
     /// Start of the time in which sessions count; `until` is its end.
     from: Cell<Option<Instant>>,
     until: Cell<Option<Instant>>,
@@ -199,6 +201,7 @@ impl Shared {
         Rc::new(Shared {
             schedule,
             taken: Cell::new(0),
+            sessions_left: Cell::new(u64::MAX),
             from: Cell::new(None),
             until: Cell::new(None),
             stopped: Cell::new(false),
@@ -208,6 +211,11 @@ impl Shared {
             in_progress: RefCell::default(),
             recorder: RefCell::new(recorder),
         })
+    }
+
+    /// Lets the connections finish after this number of sessions in all.
+    pub fn end_after(&self, sessions: u64) {
+        self.sessions_left.set(sessions);
     }
 
     /// Skips sessions that could not begin within `patience` after they were due, instead of
@@ -291,6 +299,8 @@ impl Shared {
 
     /// Waits until a session may begin. Returns `None` if there are no further sessions.
     async fn begin(&self) -> Option<Session> {
+        self.sessions_left.set(self.sessions_left.get().checked_sub(1)?);
+
         let due = match &self.schedule {
             Some(schedule) => loop {
                 schedule.due.acquire().await.ok()?.forget();
@@ -581,6 +591,30 @@ mod tests {
             });
         };
         LocalSet::new().run_until(run).await;
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_number_of_sessions_is_completed_however_late() {
+        for rate in [None, Some(100.0)] {
+            let begun = Instant::now();
+            let end = begun + Duration::from_secs(60);
+            let schedule = rate.map(|rate| Schedule::new(begun, rate));
+            if let Some(schedule) = &schedule {
+                schedule.release(0, end);
+            }
+            let shared = Shared::new(Recorder::new(&["get"], 60), schedule);
+            shared.end_after(10);
+            shared.measure();
+
+            let run = async {
+                start(&shared, Stalls { from: begun, length: Duration::from_secs(20) }, lines(4, u64::MAX));
+                wait(end, || shared.is_done()).await;
+            };
+            LocalSet::new().run_until(run).await;
+
+            assert!(shared.is_done());
+            assert_eq!(shared.look(|recorder| recorder.in_time), Count { done: 10, refused: 0, errors: 0 });
+        }
     }
 
     #[test]

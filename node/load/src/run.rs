@@ -79,6 +79,7 @@ async fn measure(command: &Scenario, ground: &Ground) -> anyhow::Result<()> {
         Scenario::Mixed(args) => mixed::prepare(args, ground).await?,
         Scenario::Flash(args) => keep(flash::prepare(args, ground).await?, &mut sale),
         Scenario::Overload(args) if args.load.period.is_some() => bail!("overload has phases: leave out --period"),
+        Scenario::Overload(args) if args.load.sessions.is_some() => bail!("overload has phases: leave out --sessions"),
         Scenario::Overload(args) => return overload::run(args, ground).await,
         Scenario::Marketplace(args) => marketplace::prepare(args, ground).await?,
     };
@@ -117,7 +118,8 @@ fn keep<T>((prepared, check): (Prepared, T), place: &mut Option<T>) -> Prepared 
 async fn load_up(prepared: Prepared, ground: &Ground) -> anyhow::Result<(Rc<Shared>, f64, Used, Vec<PeriodFigures>)> {
     let load = &ground.load;
     let targets = ground.targets().await?;
-    let warmup = load.warmup.unwrap_or(if prepared.ends { 0 } else { WARMUP_DEFAULT_S });
+    let ends = prepared.ends || load.sessions.is_some();
+    let warmup = load.warmup.unwrap_or(if ends { 0 } else { WARMUP_DEFAULT_S });
     let lines = prepared.scripts.into_iter().enumerate().map(|(number, script)| {
         let request = Request::new(&targets, &ground.cluster.shop_key, &ground.run, number);
         (script, request)
@@ -126,6 +128,7 @@ async fn load_up(prepared: Prepared, ground: &Ground) -> anyhow::Result<(Rc<Shar
     let mut before = if warmup == 0 { Some(ground.read().await) } else { None };
     let schedule = prepared.rate.map(|rate| Schedule::new(Instant::now() + START_MARGIN, rate));
     let shared = Shared::new(Recorder::new(prepared.ops, load.seconds), schedule.clone());
+    shared.end_after(load.sessions.unwrap_or(u64::MAX));
     if before.is_some() {
         shared.measure();
     }
@@ -141,7 +144,7 @@ async fn load_up(prepared: Prepared, ground: &Ground) -> anyhow::Result<(Rc<Shar
     let mut periods = load.period.map(|seconds| PeriodLog::new(seconds, started, before.clone()));
     watch(&shared, ground, prepared.unit, &mut periods).await;
     let ended_by_itself = shared.is_done();
-    if prepared.ends {
+    if ends {
         // All requests that were sent count.
         let late = Instant::now() + DRAIN_TIMEOUT;
         shared.stop();
@@ -150,7 +153,7 @@ async fn load_up(prepared: Prepared, ground: &Ground) -> anyhow::Result<(Rc<Shar
     shared.seal();
     let ended = Instant::now();
     let after = ground.read().await;
-    if let Some(pacer) = pacer {
+    if let Some(pacer) = pacer.filter(|_| !ended_by_itself) {
         wait(Instant::now() + DRAIN_TIMEOUT, || pacer.is_finished() && shared.is_drained()).await;
     }
     shared.stop();

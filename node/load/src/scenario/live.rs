@@ -20,6 +20,7 @@ use tokio_tungstenite::{WebSocketStream, client_async_with_config, tungstenite::
 use super::{Prepared, alerts, micros_since, pay, side_work::SideJobs, text_after};
 use crate::{
     args::{Goods, LiveArgs, SideWork},
+    engine::wait,
     ground::Ground,
     histogram::Histogram,
     telemetry,
@@ -33,6 +34,8 @@ const OPEN_TIMEOUT: Duration = Duration::from_secs(10);
 const READ_BUFFER_BYTES: usize = 2_048;
 /// Time after the last order in which late frames are still counted.
 const LATE_FRAMES: Duration = Duration::from_secs(1);
+/// Maximum time that a short run waits for its first frame, after the load.
+const FIRST_FRAME_TIMEOUT: Duration = Duration::from_secs(30);
 /// Pause between the orders of the buyer that measures from its requests.
 const PROBE_PAUSE: Duration = Duration::from_millis(100);
 
@@ -138,6 +141,7 @@ impl OpenSockets {
         if let Ok(result) = self.probe.await {
             result.context("cannot measure from a request to its frame")?;
         }
+        wait(Instant::now() + FIRST_FRAME_TIMEOUT, || self.delays.borrow().count() > 0).await;
         sleep(LATE_FRAMES).await;
         let opened = self.readers.len();
         let closed = std::iter::from_fn(|| self.readers.try_join_next()).count();

@@ -9,7 +9,7 @@ use tokio::{
     time::{Instant, sleep, sleep_until},
 };
 
-use crate::{ground::Ground, histogram::Histogram};
+use crate::{engine::wait, ground::Ground, histogram::Histogram};
 
 /// As in the console.
 const INTERVAL: Duration = Duration::from_secs(2);
@@ -41,6 +41,8 @@ impl LiveWatcher {
 
     /// Returns the lines for the report, after the load.
     pub async fn remarks(self) -> anyhow::Result<Vec<(String, String)>> {
+        // A short run can end before the first response.
+        wait(Instant::now() + ASK_TIMEOUT, || self.delays.borrow()[0].count() > 0 || self.task.is_finished()).await;
         self.task.abort();
         if let Ok(result) = self.task.await {
             result.context("cannot watch the live figures")?;

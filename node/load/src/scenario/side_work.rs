@@ -52,7 +52,9 @@ impl SideJobs {
         }
         if with.contains(&SideWork::Backups) {
             let halfway = Duration::from_secs(ground.load.warmup.unwrap_or(0) + ground.load.seconds / 2);
-            jobs.backup = Some(spawn_local(back_up(ground.admin(BACKUP_TIMEOUT)?.patient(), halfway)));
+            // The length of a run with a number of sessions is not known.
+            let after = if ground.load.sessions.is_some() { Duration::ZERO } else { halfway };
+            jobs.backup = Some(spawn_local(back_up(ground.admin(BACKUP_TIMEOUT)?.patient(), after)));
         }
         Ok(jobs)
     }
