@@ -87,7 +87,7 @@ impl NewNotificationChannel {
         }
         let reached = Scene::ALL.into_iter().filter(|scene| NotificationChannel::reaches(medium, scene.audience()));
         let reached = reached.filter(|scene| scene.level() <= level);
-        let owner = owner.filter(|_| service == ChannelService::Smtp);
+        let owner = owner.filter(|_| service == ChannelService::Smtp && medium == Medium::Email);
         let fields = NotificationChannelPatch {
             name: Some(self.name),
             status: None,
