@@ -18,6 +18,16 @@ use serde_json::{Error, Number, Result, Value};
 
 /// Maximum nesting of arrays and objects, as in `serde_json`.
 const DEPTH_MAX: u8 = 127;
+/// A [`Value`] parses the text under this key as JSON, with a new limit of nesting. Repeated, that
+/// overflows the stack. So a client's JSON must not reach a `Value` through `serde_json`.
+const RAW_VALUE_KEY: &str = "$serde_json::private::RawValue";
+
+/// Fails for the same syntax as a [`Value`], and has no special key.
+#[derive(Deserialize)]
+#[serde(untagged)]
+enum AnyJson {
+    Any(IgnoredAny),
+}
 
 /// # Errors
 /// The text is no JSON, or no value of this type.
@@ -90,7 +100,7 @@ impl<'de> JsonReader<'de> {
 
     #[cold]
     fn malformed(&self) -> Error {
-        serde_json::from_str::<Value>(self.text).err().unwrap_or_else(|| Error::custom("unexpected value"))
+        serde_json::from_str::<AnyJson>(self.text).err().unwrap_or_else(|| Error::custom("unexpected value"))
     }
 
     #[cold]
@@ -148,7 +158,8 @@ impl<'de> JsonReader<'de> {
         }
 
         self.depth += 1;
-        Ok(Members { reader: self, count: 0, key_at: None, end: if bracket == b'{' { b'}' } else { b']' } })
+        let end = if bracket == b'{' { b'}' } else { b']' };
+        Ok(Members { reader: self, count: 0, key_at: None, end, is_untyped: false })
     }
 }
 
@@ -159,6 +170,8 @@ struct Members<'a, 'de> {
     key_at: Option<usize>,
     /// The closing bracket.
     end: u8,
+    /// Whether the object may become a [`Value`].
+    is_untyped: bool,
 }
 
 impl Members<'_, '_> {
@@ -181,7 +194,14 @@ impl Members<'_, '_> {
             self.reader.key_at = self.reader.at;
             self.key_at = Some(self.reader.at);
         }
+        if self.is_untyped && self.key().is_some_and(|key| key == RAW_VALUE_KEY) {
+            return Err(Error::custom(format_args!("the key {RAW_VALUE_KEY} is reserved: use another one")));
+        }
         Ok(true)
+    }
+
+    fn key(&self) -> Option<Cow<'_, str>> {
+        JsonReader::new(&self.reader.text[self.key_at?..]).string(&"a key").ok()
     }
 
     #[inline(never)]
@@ -196,10 +216,7 @@ impl Members<'_, '_> {
 
     #[cold]
     fn note_failure(&mut self) {
-        let step = match self.key_at {
-            Some(at) => JsonReader::new(&self.reader.text[at..]).delegate().unwrap_or_default(),
-            None => (self.count - 1).to_string(),
-        };
+        let step = self.key().map_or_else(|| (self.count - 1).to_string(), Cow::into_owned);
         self.reader.failed_at.push(step);
     }
 }
@@ -265,7 +282,7 @@ impl<'a, 'de> VariantReader<'a, 'de> {
             return Err(Error::invalid_type(Unexpected::UnitVariant, &"a variant with content"));
         }
 
-        let mut members = Members { reader: self.reader, count: 1, key_at: None, end: b'}' };
+        let mut members = Members { reader: self.reader, count: 1, key_at: None, end: b'}', is_untyped: false };
         members.colon()?;
         let content = read(members.reader)?;
         members.close()?;
@@ -310,7 +327,7 @@ impl<'de> Deserializer<'de> for &mut JsonReader<'de> {
         match self.peek() {
             Some(b'"') => self.deserialize_str(visitor),
             Some(b'[') => self.deserialize_seq(visitor),
-            Some(b'{') => self.deserialize_map(visitor),
+            Some(b'{') => visitor.visit_map(Members { is_untyped: true, ..self.open(b'{', &"an object")? }),
             Some(b'n') if self.skip_word("null") => visitor.visit_unit(),
             Some(b't') if self.skip_word("true") => visitor.visit_bool(true),
             Some(b'f') if self.skip_word("false") => visitor.visit_bool(false),

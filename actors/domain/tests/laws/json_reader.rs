@@ -62,6 +62,20 @@ fn nesting_has_the_same_limit() {
 }
 
 #[test]
+fn json_within_texts_does_not_overflow_the_stack() {
+    let mut text = "0".to_owned();
+    for _ in 0..250 {
+        let inner = text.replace('\\', r"\u005c").replace('"', r"\u0022");
+        text = format!(r#"{}{{"\u0024serde_json::private::RawValue":"{inner}"}}{}"#, "[".repeat(120), "]".repeat(120));
+    }
+
+    assert!(from_json::<Value>(&text).unwrap_err().to_string().contains("is reserved"));
+    assert!(from_json::<Sample>(&format!(r#"{{"ignored":{text},}}"#)).unwrap_err().is_syntax());
+    // The attributes of a product may have any name.
+    from_json::<BTreeMap<String, u8>>(r#"{"$serde_json::private::RawValue":1}"#).unwrap();
+}
+
+#[test]
 fn an_error_has_its_path() {
     for (right, wrong, path, message) in [
         ("255}", "256}", "shapes 2", "invalid value: integer `256`, expected u8"),

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use agora_domain::json_reader::JsonReader;
+use agora_domain::json_reader::{JsonReader, from_json};
 use bytes::{Bytes, BytesMut};
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use serde::Deserialize;
@@ -164,7 +164,7 @@ pub fn parse_or_empty<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> ApiResult<T> {
 /// are not parsed.
 pub fn fields_if_any(bytes: &[u8], quoted_names: &[&str]) -> Option<Map<String, Value>> {
     let text = std::str::from_utf8(bytes).ok().filter(|text| quoted_names.iter().any(|name| text.contains(*name)))?;
-    serde_json::from_str(text).ok()
+    from_json(text).ok()
 }
 
 #[derive(Debug, Deserialize)]
@@ -185,7 +185,7 @@ fn explain(reader: &JsonReader<'_>, error: &serde_json::Error) -> Box<Problem> {
     }
 
     let mut at: String = reader.error_path().map(pointer_step).collect();
-    let message = shown(strip_place(&text));
+    let message = shown(if is_number_range { strip_place(&text) } else { &text });
     if message.starts_with("unknown field") {
         return Problem::of_errors(Code::UnknownField, vec![FieldError::body(at, "UNKNOWN_FIELD", message)]);
     }

@@ -14,7 +14,7 @@ use agora_api_base::{
         schema::{about, object, open_object, or_null, string},
     },
 };
-use agora_domain::people::Permission;
+use agora_domain::{json_reader::from_json, people::Permission};
 use http::{HeaderMap, Method, header::ACCEPT};
 use serde_json::{Map, Value, json};
 
@@ -108,7 +108,7 @@ async fn get(call: Call, rest: RestApi) -> ApiResult<Reply> {
 }
 
 fn json_object(query: &Query<'_>, name: &'static str) -> ApiResult<Option<Map<String, Value>>> {
-    Ok(query.read_given(name, "a JSON object", |text| serde_json::from_str(text).ok())?.flatten())
+    Ok(query.read_given(name, "a JSON object", |text| from_json(text).ok())?.flatten())
 }
 
 async fn answer(call: &Arc<Call>, rest: RestApi, request: GraphRequest) -> ApiResult<Reply> {

@@ -16,7 +16,7 @@ use agora_api_feed::{
     from_hex,
     live::{self, LiveNews, LivePings, LiveSession, LiveSubscription, ResumePoint},
 };
-use agora_domain::{AccountId, id::PrefixedId};
+use agora_domain::{AccountId, id::PrefixedId, json_reader::from_json};
 use axum::extract::ws::{CloseFrame, Message, WebSocket};
 use futures_util::future::{TryFutureExt, pending, select_all};
 use serde::Deserialize;
@@ -156,7 +156,7 @@ impl GraphSocket {
     }
 
     async fn receive(&mut self, text: &str) -> Result<(), GraphClosing> {
-        let message = serde_json::from_str(text).map_err(|_| closing(4_400, "this is no message of the protocol"))?;
+        let message = from_json(text).map_err(|_| closing(4_400, "this is no message of the protocol"))?;
         match message {
             GraphMessage::ConnectionInit {} if self.is_acknowledged => {
                 return Err(closing(4_429, "send connection_init only once"));

@@ -133,7 +133,7 @@ impl CartCheckout<'_> {
 /// Adds the errors of a buyer's address to those of the billing data, so that the form shows both at once.
 fn with_address_errors(call: &Call, body: &[u8], problem: Box<Problem>) -> Box<Problem> {
     let mut check = Check::default();
-    let fields: Value = serde_json::from_slice(body).unwrap_or_default();
+    let fields: Value = parse(body).unwrap_or_default();
     if call.caller.is_buyer()
         && call.api.shop.rules().is_ok_and(|rules| rules.is_set_up)
         && let Ok(given) = serde_json::from_value::<AddressBody>(fields["address"].clone())
