@@ -1,7 +1,7 @@
 //! Deserialization of request fields for which the implementations derived by serde are too strict
 //! or too lenient.
 
-use std::fmt;
+use std::{fmt, marker::PhantomData};
 
 use serde::{Deserialize, Deserializer, de};
 
@@ -34,6 +34,29 @@ impl<'de> Deserialize<'de> for Whole {
         }
         deserializer.deserialize_any(Visitor)
     }
+}
+
+/// An object that may also be `[]`, which is how PHP writes an empty one. `F` is the field's type.
+pub fn object_or_empty<'de, D: Deserializer<'de>, T: Deserialize<'de> + Default, F: From<T>>(
+    deserializer: D,
+) -> Result<F, D::Error> {
+    struct Visitor<T>(PhantomData<T>);
+    impl<'de, T: Deserialize<'de> + Default> de::Visitor<'de> for Visitor<T> {
+        type Value = T;
+        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+            f.write_str("an object")
+        }
+        fn visit_map<A: de::MapAccess<'de>>(self, map: A) -> Result<T, A::Error> {
+            T::deserialize(de::value::MapAccessDeserializer::new(map))
+        }
+        fn visit_seq<A: de::SeqAccess<'de>>(self, mut items: A) -> Result<T, A::Error> {
+            match items.next_element::<de::IgnoredAny>()? {
+                None => Ok(T::default()),
+                Some(_) => Err(de::Error::invalid_type(de::Unexpected::Seq, &self)),
+            }
+        }
+    }
+    deserializer.deserialize_any(Visitor(PhantomData)).map(F::from)
 }
 
 /// A field that may be missing but not `null`. In a patch, `null` would mean to remove the value,

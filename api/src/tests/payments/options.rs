@@ -13,6 +13,7 @@ pub(super) async fn set_options(shop: &ProviderBench, options: Value) -> Got {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_scene_that_is_not_enabled_is_refused_without_a_call() {
     let shop = ProviderBench::start(Brand::Wechat).await;
+    set_options(&shop, json!([])).await.expect(200);
     for (options, pointer) in [
         (json!({"scenes": []}), "/options/scenes"),
         (json!({"scenes": ["CARD"]}), "/options/scenes"),

@@ -3,7 +3,10 @@
 use std::collections::BTreeMap;
 
 use agora_api_base::{
-    request::{check::Check, fields::present},
+    request::{
+        check::Check,
+        fields::{object_or_empty, present},
+    },
     response::problem::ApiResult,
     state::ApiState,
 };
@@ -40,7 +43,7 @@ pub struct NewProviderAccount<S> {
     #[serde(default)]
     status: ProviderStatus,
     keys: KeyChanges,
-    #[serde(default)]
+    #[serde(default, deserialize_with = "object_or_empty::<_, AccountOptions, _>")]
     options: AccountOptions,
 }
 
@@ -55,7 +58,10 @@ pub struct ProviderAccountPatch {
     status: Option<ProviderStatus>,
     #[serde(deserialize_with = "present")]
     keys: Option<KeyChanges>,
-    #[serde(deserialize_with = "present", skip_serializing_if = "Option::is_none")]
+    #[serde(
+        deserialize_with = "object_or_empty::<_, AccountOptionsPatch, _>",
+        skip_serializing_if = "Option::is_none"
+    )]
     options: Option<AccountOptionsPatch>,
 }
 
