@@ -294,7 +294,7 @@ async fn a_ticket_a_token_and_a_session_expire_by_the_clock_of_the_shop() {
     bench.send(me(&text(&refreshed.expect(200)["access_token"]))).await.expect(200);
 
     clock.leap(&bench, SESSION_MS + 61_000).await;
+    bench.send(with_cookie(REFRESH, &cookie(&refreshed))).await.expect(401);
     let removals = format!("/api/v2/changes?types={}", Session::KIND.event_type("deleted"));
     bench.until(&removals, |page| page["data"][0].is_object()).await;
-    bench.send(with_cookie(REFRESH, &cookie(&refreshed))).await.expect(401);
 }

@@ -3,7 +3,7 @@
 //! A line is `command => result`. A command without a name is decided, journalled and applied at
 //! once. With a name (`g1: reserve o1 1`) it is only decided, and `journal g1`, `drop g1` and
 //! `apply g1` continue its transaction. The committed state follows after `|`. If a transcript no
-//! longer holds, the test prints the new one. `contents` checks the stored form of documents.
+//! longer holds, the test prints the new one.
 
 mod documents;
 mod money;

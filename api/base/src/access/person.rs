@@ -108,6 +108,11 @@ impl Person for Customer {
 pub fn person_of<P: Person>(view: &ReadView, session: Uid) -> ApiResult<(Uid, P)> {
     let session: P::Session = view.content(session)?.ok_or_else(session_ended)?;
     let (id, state) = session.into_parts();
+    // After an outage or a restore, the timer that removes it may be behind.
+    if state.expires_at.ms() <= view.state().log_time_ms {
+        return Err(session_ended());
+    }
+
     let person: P = view.content(id)?.ok_or_else(session_ended)?;
     let is_current = state.status == SessionStatus::Active && state.sign_in_epoch == person.sign_in_epoch();
     if person.lacks_second_factor(view)? {
