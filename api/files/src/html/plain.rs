@@ -80,6 +80,7 @@ mod tests {
         let html = "<p>Soft \"washed\" linen,\n made to last.</p>\n<ul>\n<li>Machine wash, 30 &deg;C</li><li>A &amp; B</li></ul>";
         assert_eq!(plain_text(html), "Soft \"washed\" linen, made to last.\n• Machine wash, 30 °C\n• A & B");
         assert_eq!(plain_text("<details><summary>Care</summary>Wash</details>Dry"), "Care\nWash\nDry");
+        assert_eq!(plain_text("<svg><title/></svg>Linen"), "Linen");
         assert_eq!(plain_text("one<br/>two<BR>three"), "one\ntwo\nthree");
         assert_eq!(plain_text("a<script>alert('<p>')</script>b<style>p{}</style><!-- <p> -->c"), "abc");
     }

@@ -66,6 +66,8 @@ impl Callback<HtmlToken, ()> for UnfinishedTag {
             CallbackEvent::AttributeValue { value } => {
                 self.tag.attributes.push((take(&mut self.attribute), decode_references(text(value).trim())));
             }
+            // Such as the `<title/>` of an SVG, which no end tag follows.
+            CallbackEvent::CloseStartTag { self_closing: true } if UNSHOWN.contains(&self.tag.name.as_str()) => {}
             CallbackEvent::CloseStartTag { .. } => return Some(HtmlToken::Start(take(&mut self.tag))),
             CallbackEvent::EndTag { name } => return Some(HtmlToken::End(text(name))),
             CallbackEvent::String { value } => return Some(HtmlToken::Text(decode_references(&text(value)))),
