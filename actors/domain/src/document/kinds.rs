@@ -1,6 +1,6 @@
 //! The list of all kinds of documents: those of this crate, and those that the program adds at its start.
 
-use std::sync::{LazyLock, OnceLock};
+use std::sync::OnceLock;
 
 use serde_json::Value;
 
@@ -41,7 +41,8 @@ use crate::{
 };
 
 /// The kinds that crates below the API need. `actors/docs/recipes.md` has the steps to add a kind.
-static KINDS: &[DocumentRules] = &[
+// A `static` would also be compiled into the unit tests, with the parsers of all these kinds.
+const KINDS: &[DocumentRules] = &[
     DocumentRules::of::<Category>(),
     DocumentRules::of::<GeneralSettings>(),
     DocumentRules::of::<Location>(),
@@ -140,6 +141,7 @@ struct KindTable {
 }
 
 impl KindTable {
+    #[inline(never)]
     fn new(further: &[&'static [DocumentRules]]) -> Self {
         let mut by_number = Vec::new();
         for rules in further.iter().copied().flatten().chain(KINDS) {
@@ -156,8 +158,8 @@ impl KindTable {
 
     /// A shop without the API, as in the tests of lower crates, has only the kinds of this crate.
     fn current() -> &'static Self {
-        static OWN: LazyLock<KindTable> = LazyLock::new(|| KindTable::new(&[]));
-        ALL.get().unwrap_or_else(|| &OWN)
+        static OWN: OnceLock<KindTable> = OnceLock::new();
+        ALL.get().unwrap_or_else(|| OWN.get_or_init(|| Self::new(&[])))
     }
 }
 
