@@ -60,7 +60,9 @@ fn update(copy: &Path) -> Result<(), String> {
         hunks.extend(read_patch(plant.name)?);
     }
     let mut planted = plant(&hunks)?;
-    let files = files_of_repository()?;
+    let mut files = files_of_repository()?;
+    // Cargo finds the original above the copy. A copy of its script would not be executable.
+    files.retain(|file| !file.starts_with(".cargo/"));
     for file in &files {
         let bytes = match planted.remove(file) {
             Some(text) => text.into_bytes(),
