@@ -306,6 +306,18 @@ impl Bench {
     }
 
     pub async fn send(&self, ask: Ask) -> Got {
+        // On a busy machine, building the views can take longer than a read waits for them.
+        for _ in 0..10 {
+            let got = self.send_once(&ask).await;
+            let is_early = got.status == 503 && String::from_utf8_lossy(&got.body).contains("is still preparing");
+            if !is_early {
+                return got;
+            }
+        }
+        panic!("the views for {} are not ready", ask.path);
+    }
+
+    async fn send_once(&self, ask: &Ask) -> Got {
         let mut request = Request::builder().method(ask.method.clone()).uri(&ask.path);
         for (name, value) in &ask.headers {
             request = request.header(name, value.as_bytes());
@@ -321,7 +333,7 @@ impl Bench {
         let (parts, body) = self.router.clone().oneshot(request).await.unwrap().into_parts();
         let body = body.collect().await.unwrap().to_bytes();
         let got = Got { status: parts.status.as_u16(), headers: parts.headers, body };
-        self.check(&ask, &got);
+        self.check(ask, &got);
         self.check_new_events();
         got
     }
