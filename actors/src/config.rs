@@ -43,6 +43,7 @@ impl Default for ShopConfig {
                 further_languages: None,
                 public_url: None,
                 drop_alerts: None,
+                files_in_own_language: None,
             },
             live_entities_max: 100_000,
             hosts: 2,

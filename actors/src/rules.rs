@@ -5,7 +5,10 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::{Arc, OnceLock},
+    sync::{
+        Arc, OnceLock,
+        atomic::{AtomicU64, Ordering},
+    },
 };
 
 use agora_domain::{
@@ -21,7 +24,7 @@ use agora_domain::{
         Coupon, CouponBatch, FlashSale, PricingRules, Promotion, RuleSet, ShippingMethod, ShippingTemplate,
         TaxSettings, TradeSettings, UnitPrices,
     },
-    shop::{CheckoutSettings, GeneralSettings, OfferedLanguages, OpeningSettings, Rounding},
+    shop::{CheckoutSettings, GeneralSettings, LanguageFile, OfferedLanguages, OpeningSettings, Rounding},
     sku::LocationId,
     stock::{Location, SkuPolicies, SkuPolicy, StockSettings},
 };
@@ -53,6 +56,8 @@ const RULE_KINDS: &[u16] = &[
     Location::KIND.number,
     AgentSettings::KIND.number,
     ProviderAccount::KIND.number,
+    // Only for the lock, because the settings name languages.
+    LanguageFile::KIND.number,
 ];
 
 pub(crate) fn is_rule(kind: u16) -> bool {
@@ -120,6 +125,7 @@ pub(crate) struct AppliedRules {
     /// Locked while rules are read, so that only one request does this work.
     parsed: Mutex<Option<ParsedRules>>,
     changes: Mutex<RuleChanges>,
+    languages_index: AtomicU64,
 }
 
 struct ParsedRules {
@@ -152,12 +158,22 @@ impl AppliedRules {
         let rules: Vec<Uid> = rules.collect();
         if !rules.is_empty() {
             self.note(index, Some(rules));
+            let kind = LanguageFile::KIND.number;
+            let is_language = |change: &Change| matches!(change, Change::Document(_, event) if event.kind() == kind);
+            if changes.iter().any(is_language) {
+                self.languages_index.store(index, Ordering::Release);
+            }
         }
     }
 
     /// Notes that all rows were replaced by those at `index`, for example by a snapshot.
     pub(crate) fn replaced(&self, index: u64) {
         self.note(index, None);
+        self.languages_index.store(index, Ordering::Release);
+    }
+
+    pub(crate) fn languages_index(&self) -> u64 {
+        self.languages_index.load(Ordering::Acquire)
     }
 
     fn note(&self, index: u64, changed: Option<Vec<Uid>>) {

@@ -295,6 +295,11 @@ impl Shop {
         self.inner.node.hosts.rules.get(self.cluster().rows().as_ref())
     }
 
+    /// Returns the log index at which this node last saw the uploaded languages change. It takes no lock.
+    pub fn languages_index(&self) -> u64 {
+        self.inner.node.hosts.rules.languages_index()
+    }
+
     /// Prices a purchase with the code that prices orders, and writes nothing. The buyer counts as
     /// admitted to every flash sale.
     ///

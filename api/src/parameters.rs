@@ -67,7 +67,7 @@ pub fn request_headers() -> Map<String, Value> {
             true,
             like("\"v42\"", "The ETag of the version to change, a list of ETags, or * for any version."),
         ),
-        ("Accept-Language", false, like("en", "Language of `message` and `status_text`: zh or en. Default: zh.")),
+        ("Accept-Language", false, like("en", "Language of `message` and `status_text`. Default: zh-CN.")),
         ("Consistency", false, consistency),
         ("Max-Staleness", false, like("500ms", "Maximum age of the data of a `bounded` read, up to 1h. Default: 2s.")),
         ("Min-Index", false, about(count(), "The `X-Log-Index` of a write that the response must include.")),

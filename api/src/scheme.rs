@@ -4,7 +4,7 @@
 //! that speak plain HTTP are redirected, and other clients receive an explanation.
 
 use agora_api_base::{
-    request::language::Language,
+    request::language::request_language,
     response::{
         problem::{Code, Problem},
         reply::{Marks, refuse},
@@ -76,7 +76,7 @@ fn explain(api: &ApiState, request: &Request) -> Response {
     }
     let problem = Problem::new(Code::ValidationFailed, "this port speaks HTTPS only: use https:// in the address");
     let marks = Marks { trace: api.new_trace(), node: api.node, leader: api.leader() };
-    refuse(&problem, request.uri().path(), Language::of(headers), &marks)
+    refuse(&problem, request.uri().path(), &request_language(api, headers), &marks)
 }
 
 #[cfg(test)]

@@ -27,7 +27,9 @@ const ONE_WAY: &[(&str, &str, &[&str])] = &[
     ("actors/connectors/brokers", "agora-brokers", &["agora-domain", "agora-connectors"]),
     // Converts files of other shops, with pure functions.
     ("api/files", "agora-files", &["agora-domain", "agora-tables"]),
-    ("api/papers", "agora-papers", &["agora-domain", "agora-tables"]),
+    ("api/language", "agora-language", &["agora-domain"]),
+    ("api/texts", "agora-texts", &["agora-language"]),
+    ("api/papers", "agora-papers", &["agora-domain", "agora-language", "agora-tables", "agora-texts"]),
     ("api/tables", "agora-tables", &["agora-domain"]),
     ("actors/views", "agora-views", &["agora-domain", "agora-raft", "agora-storage", "agora-actors"]),
     ("actors/facts", "agora-facts", &["agora-domain", "agora-raft", "agora-storage", "agora-actors"]),
@@ -130,6 +132,8 @@ const BELOW_API: &[&str] = &[
     "agora-brokers",
     "agora-media",
     "agora-backup",
+    "agora-language",
+    "agora-texts",
     "agora-embed",
     "agora-api-base",
 ];
@@ -287,6 +291,8 @@ fn imports_point_one_way() {
                 assert!(allowed.contains(&used.as_str()), "{name} must not use {used}");
             }
         }
+        let has_texts = dependencies(&manifest, "dependencies").contains("agora-texts");
+        assert!(!has_texts || *folder == "api", "editing a text would rebuild {name}");
         assert!(!manifest.contains_key("target"), "{name} hides dependencies behind a target");
     }
 }

@@ -1,4 +1,4 @@
-# Generated from api/subjects/alerts/src/rules.txt.
+# Generated from api/subjects/alerts/src/rules.txt and api/texts/en/alerts.json.
 groups:
 - name: agora-alerts
   rules:

@@ -28,6 +28,7 @@ impl RuleRequest {
         match self {
             Self::ChangeTrade { trade, general } => required_level(trade).max(required_level(general)),
             Self::JoinQueue { .. } => SELLING_LEVEL,
+            Self::SetUp(setup) if setup.language.is_some_and(|one| one.released_position().is_none()) => TERMS_LEVEL,
             Self::SetUp(_) | Self::AddFlatFee(_) => AUDIT_LEVEL,
             Self::ReviewDefaults(_) => TERMS_LEVEL,
         }

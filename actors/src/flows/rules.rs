@@ -13,7 +13,7 @@ use agora_domain::{
     pricing::{FlashSale, Promotion, TradeSettings},
     quota::QuotaKey,
     rule_request::RuleRequest,
-    shop::GeneralSettings,
+    shop::{GeneralSettings, LanguageFile},
     sku::LocationId,
     stock::{Location, SkuPolicy},
 };
@@ -63,6 +63,9 @@ pub(super) async fn document(checkout: &Checkout<'_>, request: &DocumentRequest)
     if request.operation == DocumentOperation::Remove && request.kind == Location::KIND.number {
         check_never_stocked(checkout, id).await?;
     }
+    if request.operation == DocumentOperation::Remove && request.kind == LanguageFile::KIND.number {
+        check_language_unused(checkout, id)?;
+    }
     if let Some((_, promotion)) = written(&decided)? {
         check_batches(checkout, id, &promotion)?;
     }
@@ -99,6 +102,20 @@ async fn check_never_stocked(checkout: &Checkout<'_>, id: Uid) -> FlowResult<()>
     let Some(sku) = first.and_then(|(key, _)| schema::tail_id(&key)) else { return Ok(()) };
     let (id, sku) = (LocationId(id).to_string(), SkuId(Uid(sku)).to_string());
     Err(refuse(checkout, in_use(&id, &sku, format!("location {id} has or had stock of {sku}: leave it empty instead"))))
+}
+
+fn check_language_unused(checkout: &Checkout<'_>, id: Uid) -> FlowResult<()> {
+    let rows = ReadView::of(checkout.rows.as_ref())?;
+    let Some(LanguageFile { tag, name: Some(_), .. }) = rows.content(id)? else { return Ok(()) };
+
+    let is_offered = checkout.applied_rules()?.languages.all().any(|offered| offered == tag);
+    let child = rows.document_ids::<LanguageFile>(LanguageFile::children_of(tag), None, false).next().transpose()?;
+    let detail = match child {
+        _ if is_offered => format!("the shop offers {}: remove it from the settings first", tag.tag()),
+        Some(_) => format!("{} is the parent of another language: change that one first", tag.tag()),
+        None => return Ok(()),
+    };
+    Err(refuse(checkout, CodedRefusal::new(RefusalCode::InUse, detail, &json!({"reason": "LANGUAGE"}))))
 }
 
 /// Checks that a promotion with coupons does not become one for everybody.

@@ -35,10 +35,11 @@ pub(super) async fn set_up(checkout: &Checkout<'_>, setup: &ShopSetup) -> FlowRe
             currency: Some(setup.currency),
             time_zone: Some(setup.time_zone.clone()),
             language: Some(setup.language.or(chosen).unwrap_or_else(|| ShopLanguage::of_country(&setup.country))),
-            further_languages: before.further_languages.or_else(|| Some(vec![ShopLanguage::English])),
+            further_languages: before.further_languages.or_else(|| Some(vec![ShopLanguage::ENGLISH])),
             public_url: setup.public_url.clone().or(before.public_url),
             set_up_at: before.set_up_at.or(Some(Timestamp::clamped(checkout.now_ms))),
             defaults_level: (level >= TERMS_LEVEL).then_some(level).or(before.defaults_level),
+            files_in_own_language: before.files_in_own_language.or((level >= TERMS_LEVEL).then_some(true)),
             ..before
         };
         let mut others = Vec::new();

@@ -77,6 +77,8 @@ pub struct Endpoint {
     pub gives_pdf: bool,
     /// Whether JSON is compressed for a client that accepts it.
     pub is_packed: bool,
+    /// The size of a body that it accepts even if the configuration allows less, in bytes.
+    pub body_bytes_max: usize,
     /// Errors that other endpoints of its form do not return.
     pub further_errors: &'static [Code],
     handler: Handler,
@@ -119,6 +121,7 @@ impl Endpoint {
             may_accept: None,
             gives_pdf: false,
             is_packed: false,
+            body_bytes_max: 0,
             further_errors: &[],
             handler,
         }
@@ -278,6 +281,11 @@ impl Endpoint {
 
     pub fn gives_pdf(mut self) -> Self {
         self.gives_pdf = true;
+        self
+    }
+
+    pub fn takes_up_to(mut self, body_bytes_max: usize) -> Self {
+        self.body_bytes_max = body_bytes_max;
         self
     }
 

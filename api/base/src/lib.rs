@@ -14,6 +14,7 @@ pub mod https;
 pub mod integrators;
 pub mod keyring;
 pub mod kinds;
+mod languages;
 pub mod long_work;
 pub mod parts;
 pub mod prometheus;
@@ -23,6 +24,7 @@ pub mod shared;
 pub mod slots;
 pub mod state;
 pub mod subject;
+pub mod text_files;
 pub mod vault;
 pub mod web;
 

@@ -10,7 +10,8 @@ use std::{
 };
 
 use agora_actors::Shop;
-use agora_domain::AUDIT_LEVEL;
+use agora_domain::{AUDIT_LEVEL, document::TERMS_LEVEL, shop::ShopLanguage};
+use agora_language::Languages;
 use agora_raft::{Role, Status};
 use agora_views::{Follower, ShopTables};
 use http::Method;
@@ -20,6 +21,7 @@ use crate::{
     access::{auth::Keys, limits::RequestLimits, permissions::AccessRules, tokens::TokenKeys},
     config::ApiConfig,
     http_metrics::HttpMetrics,
+    languages::LanguageCache,
     parts::{Part, Parts},
     prometheus::{MetricsPage, SeriesFilter},
     request::{body::BodyBudget, cursor::CursorKey},
@@ -49,6 +51,7 @@ pub struct ApiParts {
     routes: Vec<RouteAccess>,
     write_metrics: fn(&ApiState, MetricsPage) -> String,
     parts: Parts,
+    languages: LanguageCache,
     lineage: OnceLock<u128>,
     /// True when the node is stopping: long polls then return early.
     pub stop: watch::Sender<bool>,
@@ -102,6 +105,7 @@ impl ApiState {
             routes,
             write_metrics,
             parts: Parts::default(),
+            languages: LanguageCache::default(),
             lineage: OnceLock::new(),
             stop: watch::Sender::new(false),
             trace_key: blake3::derive_key("agora-api 2026 trace ids", &seed),
@@ -116,6 +120,19 @@ impl ApiState {
     pub fn access_rules(&self, method: &Method, path: &str) -> AccessRules {
         let route = self.routes.iter().find(|route| route.0 == method && route.1 == path);
         route.map(|(.., rules)| *rules).unwrap_or_default()
+    }
+
+    /// Returns the built-in languages, and those that are uploaded in this node's rows.
+    pub fn languages(&self) -> Arc<Languages> {
+        self.languages.get(&self.shop)
+    }
+
+    /// Returns the languages that a write may name, because all nodes can read their tags.
+    pub fn storable_languages(&self) -> Vec<ShopLanguage> {
+        if self.shop.cluster().journal().feature_level() < TERMS_LEVEL {
+            return ShopLanguage::RELEASED.to_vec();
+        }
+        self.languages().ids().collect()
     }
 
     /// Returns the state of a subject.

@@ -4,6 +4,7 @@
 use std::{collections::BTreeMap, io::Write, ops::Range};
 
 use axum::{body::Body, response::Response};
+use bytes::Bytes;
 use flate2::{Compression, write::GzEncoder};
 use http::{
     HeaderMap, HeaderValue, Method, StatusCode,
@@ -94,28 +95,54 @@ pub fn prepare_file(path: &'static str, text: String) -> (EmbeddedFile, HeaderVa
 
 /// Responds to a request for an embedded file.
 pub fn serve_file(request: &HeaderMap, file: &EmbeddedFile, tag: &HeaderValue) -> Response {
-    let is_known = has_tag(request, tag);
-    let is_packed = !is_known && accepts_gzip(request) && file.gzip.len() < file.plain.len();
-    let mut response = match (is_known, is_packed) {
-        (true, _) => respond(StatusCode::NOT_MODIFIED, Body::empty()),
-        (_, true) => respond(StatusCode::OK, file.gzip.into()),
-        _ => respond(StatusCode::OK, file.plain.into()),
-    };
-    let headers = response.headers_mut();
-    headers.insert(CONTENT_TYPE, HeaderValue::from_static(content_type(file.path)));
-    headers.insert(ETAG, tag.clone());
-    // The browser asks each time whether its copy is current, so an upgrade is visible at once.
-    headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
-    if is_packed {
-        headers.insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
+    PackedFile {
+        content_type: content_type(file.path),
+        plain: file.plain.into(),
+        gzip: file.gzip.into(),
+        tag: tag.clone(),
     }
-    // Pictures in SVG can be opened as pages, too.
-    if !matches!(content_type(file.path), "text/html; charset=utf-8" | "image/svg+xml") {
-        for name in OF_PAGES {
-            headers.remove(name);
+    .serve(request)
+}
+
+pub(crate) struct PackedFile {
+    content_type: &'static str,
+    plain: Bytes,
+    gzip: Bytes,
+    tag: HeaderValue,
+}
+
+impl PackedFile {
+    pub(crate) fn json(text: String) -> Self {
+        let packed = gzip(&text, Compression::default());
+        let plain = Bytes::from(text);
+        let gzip = packed.map_or_else(|| plain.clone(), Bytes::from);
+        Self { content_type: "application/json", tag: entity_tag(&plain), plain, gzip }
+    }
+
+    pub(crate) fn serve(&self, request: &HeaderMap) -> Response {
+        let is_known = has_tag(request, &self.tag);
+        let is_packed = !is_known && accepts_gzip(request) && self.gzip.len() < self.plain.len();
+        let mut response = match (is_known, is_packed) {
+            (true, _) => respond(StatusCode::NOT_MODIFIED, Body::empty()),
+            (_, true) => respond(StatusCode::OK, self.gzip.clone().into()),
+            _ => respond(StatusCode::OK, self.plain.clone().into()),
+        };
+        let headers = response.headers_mut();
+        headers.insert(CONTENT_TYPE, HeaderValue::from_static(self.content_type));
+        headers.insert(ETAG, self.tag.clone());
+        // The browser asks each time whether its copy is current, so an upgrade is visible at once.
+        headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
+        if is_packed {
+            headers.insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
         }
+        // Pictures in SVG can be opened as pages, too.
+        if !matches!(self.content_type, "text/html; charset=utf-8" | "image/svg+xml") {
+            for name in OF_PAGES {
+                headers.remove(name);
+            }
+        }
+        response
     }
-    response
 }
 
 /// Responds with a text that was made for this request: 304 if the client already has it, compressed

@@ -200,7 +200,7 @@ const showFault = () =>
   requestAnimationFrame(() => /** @type {HTMLElement | null} */ (document.querySelector('[aria-invalid="true"]'))?.focus());
 
 /** Runs the write of a dialog, which stays open if it fails. @param {() => void} onClose */
-export function useWrite(onClose) {
+export function useWrite(onClose = () => {}) {
   const [busy, setBusy] = useState(false);
   const [problem, setProblem] = useState(/** @type {any} */ (null));
   /** @param {() => Promise<unknown>} write @param {string | ((result: any) => string)} [done] */

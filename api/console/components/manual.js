@@ -1,6 +1,6 @@
 // The panel with the merchant's manual. It is no dialog: the page beside it stays in use.
 
-import { lang, t } from '../lib/i18n.js';
+import { language, t } from '../lib/i18n.js';
 import { readTopics } from '../lib/manual.js';
 import { helpTopic, placeHref, placeOf } from '../lib/places.js';
 import { match, route } from '../lib/router.js';
@@ -13,7 +13,7 @@ import { Empty, Loading } from './state.js';
 export default function Manual() {
   const [topics, setTopics] = useState(/** @type {Topic[] | 'failed' | null} */ (null));
   const [attempt, setAttempt] = useState(0);
-  useEffect(() => void readTopics(lang.value).then(setTopics, () => setTopics('failed')), [attempt]);
+  useEffect(() => void readTopics(language().manual).then(setTopics, () => setTopics('failed')), [attempt]);
   const panel = useRef(/** @type {HTMLElement | null} */ (null));
   useLayoutEffect(() => panel.current?.focus({ preventScroll: true }), [helpTopic.value]);
   const close = () => {

@@ -235,7 +235,7 @@ export function Formatted({ text }) {
   if (!data || old) return html`<${Loading} rows=${3} />`;
   return html`
     <div class="stack">
-      ${data.fault && html`<${Banner} tone="warn" text=${fieldFault({ pointer: '', message: data.fault })} />`}
+      ${data.fault && html`<${Banner} tone="warn" text=${fieldFault({ message: data.fault })} />`}
       <div class="prose" dir="auto" onClick=${openBeside} dangerouslySetInnerHTML=${{ __html: data.html }} />
     </div>
   `;

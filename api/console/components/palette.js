@@ -1,7 +1,7 @@
 // The results of the command palette (Ctrl K): pages, orders, products, customers, actions and topics of the manual.
 
 import { get } from '../lib/api.js';
-import { lang, t } from '../lib/i18n.js';
+import { language, t } from '../lib/i18n.js';
 import { useShopLink } from '../lib/opening.js';
 import { shortNumber } from '../lib/orders.js';
 import { helpTopic, placeHref } from '../lib/places.js';
@@ -55,7 +55,10 @@ export default function PaletteResults({ places, text, input, onClose }) {
   const [at, setAt] = useState(0);
   const settings = may('settings:read') ? sections() : [];
   const [topics, setTopics] = useState(/** @type {import('../lib/manual.js').Topic[]} */ ([]));
-  useEffect(() => void import('../lib/manual.js').then(({ readTopics }) => readTopics(lang.value)).then(setTopics, () => {}), []);
+  useEffect(
+    () => void import('../lib/manual.js').then(({ readTopics }) => readTopics(language().manual)).then(setTopics, () => {}),
+    [],
+  );
   useEffect(() => {
     setAt(0);
     const wanted = text.trim();

@@ -1,7 +1,7 @@
 // The frame around every page: navigation, search, cluster status and user menu.
 
 import { heard, useResource } from '../lib/api.js';
-import { lang, languages, loadWords, setLang, t } from '../lib/i18n.js';
+import { lang, languagesWith, loadWords, setLang, t } from '../lib/i18n.js';
 import { useKeys } from '../lib/keys.js';
 import { addPass, useOpening, useShopLink } from '../lib/opening.js';
 import { helpTopic, menu, placeHref, placeOf, places } from '../lib/places.js';
@@ -316,7 +316,7 @@ function Person() {
         `
       }>
       <div class="head">${t('Language')}</div>
-      ${Object.entries(languages).map(([code, name]) => html`
+      ${languagesWith('console-start').map(({ tag: code, name }) => html`
         <${Item} icon=${lang.value === code ? 'check' : 'globe'} onClick=${() => setLang(code)}>
           ${name}
         <//>

@@ -4,7 +4,7 @@ import { get, send, useResource } from '../lib/api.js';
 import { download } from '../lib/browser.js';
 import { home } from '../lib/format.js';
 import { OWN_DELIVERY, UNTRACKED_CARRIERS } from '../lib/fulfilment.js';
-import { lang, t } from '../lib/i18n.js';
+import { isAtHome, t } from '../lib/i18n.js';
 import { shortNumber } from '../lib/orders.js';
 import { href } from '../lib/router.js';
 import { may } from '../lib/session.js';
@@ -29,7 +29,7 @@ export const usualCarrier = () => localStorage.getItem(CARRIER_KEY) || OWN_DELIV
 const useCarriers = () => useResource('/carriers').data?.data;
 
 /** @param {import('../types').Carrier} carrier */
-const nameOf = carrier => (lang.value === 'en' ? carrier.name : carrier.chinese_name);
+const nameOf = carrier => (isAtHome('CN') ? carrier.chinese_name : carrier.name);
 
 /** @param {{ code: string }} props */
 export function CarrierName({ code }) {

@@ -17,7 +17,7 @@ export function useShopLanguages() {
 }
 
 /** @param {string[]} codes */
-export const languageOptions = codes => codes.map(code => [code, shopLanguages[code]]);
+export const languageOptions = codes => codes.map(code => [code, shopLanguages[code] ?? code]);
 
 /** @param {string} status */
 export const translationBadge = status =>
@@ -58,7 +58,7 @@ function Language({ id, code }) {
   return html`
     <div class="line">
       <a lang=${code} href=${href(`/shop/translations/${id}/${code}`)}>
-        ${shopLanguages[code]}
+        ${shopLanguages[code] ?? code}
       </a>
       ${data ? html`<span class="end">${translationBadge(data.status)}</span>` : !error && html`<${Ghost} width=${30} />`}
     </div>

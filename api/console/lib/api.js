@@ -4,7 +4,7 @@
 
 import { uuid } from './browser.js';
 import { setClock } from './format.js';
-import { lang } from './i18n.js';
+import { lang, loadArea } from './i18n.js';
 import { authorize, renew, session } from './session.js';
 import { signal, useEffect, useRef, useState } from './ui.js';
 
@@ -27,7 +27,9 @@ export const warned = signal(/** @type {import('../types').Warning[]} */ ([]));
 
 /** The wording of errors, which a first visit does not need. @type {typeof import('./faults.js') | undefined} */
 let faults;
-export const loadFaults = async () => void (faults ??= await import('./faults.js'));
+export async function loadFaults() {
+  [faults] = await Promise.all([import('./faults.js'), loadArea(lang.value, 'errors')]);
+}
 
 /** @param {import('./faults.js').FieldError} error @param {unknown} [value] */
 const fieldFault = (error, value) => faults?.fieldFault(error, value) ?? error.message;

@@ -35,9 +35,9 @@ export function topicsOf(markdown) {
   });
 }
 
-/** @param {string} language */
-export async function readTopics(language) {
-  const reply = await fetch(new URL(`../manual/${language === 'zh-CN' ? language : 'en'}.md`, import.meta.url));
+/** @param {string} [name] the `manual` of a language */
+export async function readTopics(name = 'en') {
+  const reply = await fetch(new URL(`../manual/${name}.md`, import.meta.url));
   if (!reply.ok) throw new Error(`the manual answers with status ${reply.status}`);
   return topicsOf(await reply.text());
 }

@@ -1,7 +1,7 @@
 // Countries (ISO 3166-1) and their regions (ISO 3166-2). Browsers know the names of countries, but not of regions.
 
 import data from '../vendor/countries.js';
-import { lang } from './i18n.js';
+import { isAtHome, lang } from './i18n.js';
 
 const COUNTRIES = data.countries;
 export const EU = 'AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK'.split(' ');
@@ -29,9 +29,6 @@ export function countries() {
   const names = new Intl.DisplayNames(lang.value, { type: 'region' });
   return (named[lang.value] ??= byName(Object.keys(COUNTRIES).map(code => [code, names.of(code) ?? code])));
 }
-
-/** Whether the page is in the language of a country that has a script of its own. @param {string} country */
-const isAtHome = country => new Intl.Locale(lang.value).maximize().region === country;
 
 /** Returns the regions of a country. If there are none, their codes have to be typed. @param {string} country */
 export function regionsOf(country, isLocal = isAtHome(country)) {

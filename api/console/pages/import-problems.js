@@ -1,10 +1,10 @@
 // The problems of an import's rows, in the person's language. The API describes them in English, with
-// a code and an effect; other languages are built from these two. `tools/faults.mjs` checks that every
+// a code and an effect; other languages are built from these two. `tools/words.mjs` checks that every
 // code has a line here.
 
 import { get, getPages, useResource } from '../lib/api.js';
 import { number } from '../lib/format.js';
-import { lang, t } from '../lib/i18n.js';
+import { t, translationOf } from '../lib/i18n.js';
 import { html, useState } from '../lib/ui.js';
 import { Icon } from '../components/basic.js';
 import { Card, UnloadedCard } from '../components/page.js';
@@ -196,12 +196,13 @@ function Words({ of, starts }) {
   });
   // The message of a joined table is about row numbers that the console does not show.
   const hasMessage = of.code !== 'SHEET_JOINED';
+  const isTranslated = !!translationOf('Details in English');
   return html`
     <span class=${`line wrap ${of.severity === 'error' ? 'bad' : 'warn'}`}>
       <${Icon} name=${of.severity === 'error' ? 'circle-x' : 'triangle-alert'} size="s" />
-      <span>${hasMessage && lang.value === 'en' ? message : cause(of) + effect(of)}</span>
+      <span>${hasMessage && !isTranslated ? message : cause(of) + effect(of)}</span>
     </span>
-    ${hasMessage && lang.value !== 'en' && html`
+    ${hasMessage && isTranslated && html`
       <details class="tiny dim">
         <summary>${t('Details in English')}</summary>
         <span lang="en">${message}</span>

@@ -5,7 +5,7 @@
 import { get, Problem, refresh, send, sendFile, useList, useRefreshEvery, useResource } from '../lib/api.js';
 import { download } from '../lib/browser.js';
 import { money, number } from '../lib/format.js';
-import { lang, t } from '../lib/i18n.js';
+import { t, translationOf } from '../lib/i18n.js';
 import { go, href, route } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
@@ -552,7 +552,7 @@ const Levels = ({ title = t('Preview'), label = t('SKU'), name, count, rows }) =
 
 /** The question in the language of the console. @param {import('../types').ImportQuestion} question */
 const say = ({ id, text }) =>
-  lang.value === 'en'
+  !translationOf('What the columns mean')
     ? text
     : ({
         currency: t('Currency'),

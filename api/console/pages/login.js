@@ -1,5 +1,5 @@
 import { heard, useResource } from '../lib/api.js';
-import { lang, languages, setLang, t } from '../lib/i18n.js';
+import { lang, languagesWith, setLang, t } from '../lib/i18n.js';
 import { route } from '../lib/router.js';
 import { checkPasswordLink, createOwner, requestReset, setPasswordByLink, signIn } from '../lib/session.js';
 import { wantsTechnical } from '../lib/technical.js';
@@ -193,7 +193,7 @@ export default function Login({ content: Content = Steps }) {
         <footer class="line small faint">
           <span>${wantsTechnical() && heard.value.node && t('Served by node {n}', { n: heard.value.node })}</span>
           <span class="end">
-            ${Object.entries(languages).map(([key, name]) => html`
+            ${languagesWith('console-start').map(({ tag: key, name }) => html`
               <button
                 type="button"
                 class="btn"

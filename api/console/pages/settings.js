@@ -1,7 +1,8 @@
 import { send, useResource } from '../lib/api.js';
 import { allCurrencies } from '../lib/currencies.js';
 import { home, zone } from '../lib/format.js';
-import { comma, shopLanguages, t } from '../lib/i18n.js';
+import { allLanguages, comma, shopLanguages, t } from '../lib/i18n.js';
+import { href } from '../lib/router.js';
 import { may, session } from '../lib/session.js';
 import { html } from '../lib/ui.js';
 import { Time } from '../components/basic.js';
@@ -19,7 +20,7 @@ export default function Settings() {
 }
 
 /** @param {string | null} [code] */
-const languageName = code => (code ? shopLanguages[code] : t('That of the country'));
+const languageName = code => (code ? (shopLanguages[code] ?? code) : t('That of the country'));
 
 /** @param {{ settings: import('../types').Settings }} props */
 function General({ settings }) {
@@ -49,10 +50,11 @@ function General({ settings }) {
   });
   const { values, set, fault } = editor;
   /** @type {string[]} */
-  const further = values.further_languages ?? ['en', 'zh-CN'];
+  const further = values.further_languages ?? allLanguages.filter(one => one.offered_by_default).map(one => one.tag);
+  // A colleague may have added a language since this tab has read the list.
+  const codes = [...new Set([...Object.keys(shopLanguages), ...further])];
   /** @param {string} code @param {boolean} isOn */
-  const offer = (code, isOn) =>
-    set({ further_languages: Object.keys(shopLanguages).filter(one => (one === code ? isOn : further.includes(one))) });
+  const offer = (code, isOn) => set({ further_languages: codes.filter(one => (one === code ? isOn : further.includes(one))) });
   const zones = Intl.supportedValuesOf('timeZone');
   return html`
     <fieldset class="beside even bare" disabled=${!may('settings:write')}>
@@ -115,7 +117,9 @@ function General({ settings }) {
           />
         </div>
       <//>
-      <${Card} title=${t('Languages of the storefront')}>
+      <${Card}
+        title=${t('Languages of the storefront')}
+        foot=${may('catalog:read') && html`<a href=${href('/shop/words/languages')}>${t('Add a language')}</a>`}>
         <div class="grid-2" data-wide>
           <${Select}
             label=${t('Language of the shop')}

@@ -9,13 +9,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { test } from 'node:test';
-import { root, sourcesIn } from '../tools/sources.mjs';
+import { readTexts } from '../tools/sources.mjs';
 import { PHONE, assertAccessible, context, dialog, newProfile, open, page, said, visit } from './browser.mjs';
 
 const INPUTS_MAX = 25;
 const options = { skip: !process.env.AGORA_NODE && 'set AGORA_NODE to the program', timeout: 120_000 };
-const wordFiles = await Promise.all(sourcesIn('lib/zh-CN').map(file => import(new URL(file, root).href)));
-const chinese = Object.assign({}, ...wordFiles.map(file => file.default));
+const chinese = { ...readTexts('zh-CN', 'console-start'), ...readTexts('zh-CN', 'console') };
 
 const isFree = port =>
   new Promise(done => {

@@ -5,7 +5,7 @@
 
 import { readFileSync } from 'node:fs';
 import { topicsOf } from '../lib/manual.js';
-import { root, sourcesIn } from './sources.mjs';
+import { readTexts, root } from './sources.mjs';
 
 const WORDS_MAX = 120;
 
@@ -15,14 +15,14 @@ const routes = [...read('app.js').matchAll(/^ {2}\['(\/[^']*)'/gm)].map(([, path
 const places = [...read('lib/places.js').matchAll(/path: '([^']+)'([^}]*)/g)]
   .filter(([, , rest]) => !rest.includes('isTechnical'))
   .map(([, path]) => path);
-const translations = await Promise.all(sourcesIn('lib/zh-CN').map(file => import(new URL(file, root).href)));
+const translations = ['errors', 'console-start', 'console'].map(area => readTexts('zh-CN', area));
 /**
  * The Chinese label of each English one. The manual quotes the plural, and writes a placeholder as an ellipsis.
  * A text without a plural comes last, so that it wins.
  */
 const labels = new Map(
   translations
-    .flatMap(part => Object.entries(part.default))
+    .flatMap(part => Object.entries(part))
     .sort(([a], [b]) => b.includes('|') - a.includes('|'))
     .map(pair =>
       pair.map(text =>

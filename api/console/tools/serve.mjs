@@ -10,6 +10,7 @@ import { connect } from 'node:net';
 import { pipeline } from 'node:stream';
 import { extname, join, normalize } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { readTexts } from './sources.mjs';
 
 const { AGORA = 'http://127.0.0.1:8081', PORT = '8090' } = process.env;
 const root = fileURLToPath(new URL('../', import.meta.url));
@@ -25,11 +26,23 @@ const types = {
 const policy =
   "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; font-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
+/** Returns the node's texts, replaced by those of the files. @param {string} tag @param {string} area */
+async function withLocalTexts(tag, area) {
+  const reply = await fetch(new URL(`/console/texts/${tag}/${area}.json`, AGORA));
+  const { language, texts } = await reply.json();
+  return JSON.stringify({ language, texts: { ...texts, ...readTexts('en', area), ...readTexts(tag, area) } });
+}
+
 const server = createServer(async (request, reply) => {
   const path = normalize(decodeURIComponent(new URL(request.url ?? '/', 'http://local').pathname));
   const [, base, name] = /^\/(console|assets|api-docs(?=\/page\/))\/(.*)$/.exec(path) ?? [];
-  // Only a node has the module that the build makes, and the colours of a look.
-  if (!base || name.endsWith('vendor/countries.js') || name.startsWith('theme/')) {
+  const [, tag, area] = /\/console\/texts\/([\w-]+)\/([\w-]+)\.json$/.exec(path) ?? [];
+  if (area) {
+    const texts = await withLocalTexts(tag, area).catch(console.error);
+    return reply.writeHead(texts ? 200 : 502, { 'Content-Type': types['.json'], 'Cache-Control': 'no-store' }).end(texts);
+  }
+  // Only a node has the list of languages, the module that the build makes, and the colours of a look.
+  if (!base || name.endsWith('texts/languages.json') || name.endsWith('vendor/countries.js') || name.startsWith('theme/')) {
     const { method, headers } = request;
     const forwarded = send(new URL(request.url ?? '/', AGORA), { method, headers }, answer => {
       reply.writeHead(answer.statusCode ?? 502, answer.headers);

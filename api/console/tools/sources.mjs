@@ -1,8 +1,15 @@
 // Finds the source files of the console, for the other tools. Paths are relative to its folder.
 
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 
 export const root = new URL('../', import.meta.url);
+export const catalogue = new URL('../texts/', root);
+
+/** Returns a file of the catalogue, if it exists. @param {string} tag @param {string} area */
+export function readTexts(tag, area) {
+  const file = new URL(`${tag}/${area}.json`, catalogue);
+  return existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : undefined;
+}
 
 /** Returns the scripts and style sheets in some folders and below. @param {string[]} folders */
 export const sourcesIn = (...folders) =>

@@ -1,12 +1,10 @@
-// Lists texts without a Chinese translation, and translations that are unused or in the wrong file. For the
-// storefront, lists the texts and placeholders that any of its languages lacks.
+// Checks the catalogue in `api/texts` against the code: lists the texts that are missing, unused, in a file
+// twice, or have wrong placeholders or plural forms.
 //
 //   node tools/words.mjs
 
 import { readdirSync, readFileSync } from 'node:fs';
-import reference from '../../reference/page/zh-CN.js';
-import first from '../lib/zh-CN/first.js';
-import { root, sourcesIn, withImports } from './sources.mjs';
+import { catalogue, readTexts, root, sourcesIn, withImports } from './sources.mjs';
 
 /** Texts of the frame whose keys are computed. */
 const COMPUTED = ['System default', 'Light', 'Dark', ...['min', 'h', 'd'].flatMap(unit => [`{n} ${unit} ago`, `in {n} ${unit}`])];
@@ -26,52 +24,105 @@ function textsOf(files) {
   return used;
 }
 
-const used = textsOf(['app.js', ...sourcesIn('lib', 'components', 'pages')]);
-const early = textsOf(withImports('app.js', 'pages/login.js', 'pages/today.js'));
-const translations = await Promise.all(sourcesIn('lib/zh-CN').map(file => import(new URL(file, root).href)));
-const known = translations.flatMap(part => Object.keys(part.default));
-
-const read = (/** @type {string} */ file) => readFileSync(new URL(file, root), 'utf8');
-const placeholders = (/** @type {string} */ text) => String([...new Set(text.match(/\{\w*\}/g))].sort());
-/** Whether each form of a translation has the placeholders of the English plural. @param {string[]} pair */
-const fits = ([english, translation]) => {
-  const [wanted, forms] = [placeholders(english), translation.split('|')];
-  const isSingularRight = forms.length === 1 || [wanted, placeholders(english.split('|')[0])].includes(placeholders(forms[0]));
-  return isSingularRight && forms.length <= (english.includes('{n}') ? 2 : 1) && placeholders(forms.at(-1)) === wanted;
-};
-
-const ofScripts = [...textsOf([...sourcesIn('../storefront/buying'), 'lib/fulfilment.js']).keys()];
 /** Texts that buyers see in the console's components. */
 const OF_COMPONENTS = ['Decrease', 'Increase', 'Enter an amount such as 12.50', '{currency} allows up to {n} decimals'];
-const server = readdirSync(new URL('../storefront/src', root), { recursive: true })
-  .filter(name => name.endsWith('.rs'))
-  .map(name => read(`../storefront/src/${name}`).split('#[cfg(test)]')[0])
-  .join('');
-const ofServer = [...server.matchAll(/\.(?:say|fill)\(\s*"([^"]*)",\s*"([^"]*)"/g)].map(match => match.slice(1));
 
-/** Returns the faults of one language of the storefront, by kind. @param {string} file */
-async function storefrontFaults(file) {
-  const { default: texts } = await import(new URL(file, root).href);
-  const isChinese = file.endsWith('zh-CN.js');
-  const needed = [...new Set([...ofScripts, ...OF_COMPONENTS, ...(isChinese ? [] : ofServer.map(([english]) => english))])];
-  const pairs = [...Object.entries(texts), ...(isChinese ? ofServer : [])];
-  // The server reads the other files too, and knows neither comments nor escapes in the object.
-  const lines = isChinese ? [] : read(file).split('export default')[1].split('\n');
-  return [
-    [`missing in ${file}`, needed.filter(text => !texts[text])],
-    [`other placeholders in ${file}`, pairs.filter(pair => !fits(pair)).map(([english]) => english)],
-    [`not plain single quotes in ${file}`, lines.filter(line => /["`\\]|\/[/*]/.test(line))],
-  ];
+const read = (/** @type {string} */ file) => readFileSync(new URL(file, root), 'utf8');
+const keysOf = (/** @type {string[]} */ files) => [...textsOf(files).keys()];
+/** @param {string[]} files @param {RegExp} pattern */
+const matchesIn = (files, pattern) =>
+  files.flatMap(file => [...read(file).split('#[cfg(test)]')[0].matchAll(pattern)]).map(match => match[1]);
+const placeholders = (/** @type {string} */ text) => [...new Set(text.match(/\{\w*\}/g))].sort();
+
+/** @param {string} folder */
+const rustIn = folder =>
+  readdirSync(new URL(`../${folder}`, root), { recursive: true })
+    .filter(name => name.endsWith('.rs') && !name.endsWith('tests.rs'))
+    .map(name => `../${folder}/${name}`);
+/** Returns the keys that an English file has under names such as `order.paid.subject`. @param {string} area */
+const namedIn = area => Object.entries(readTexts('en', area)).flatMap(([name, keys]) => (name.includes(' ') ? [] : keys));
+/** Rust chooses some keys in tables and branches, so any literal counts that is translated. @param {string} area @param {string[]} files */
+const literalsOf = (area, files) =>
+  Object.keys(readTexts('zh-CN', area)).filter(key => files.some(file => read(file).includes(`"${key}"`)));
+
+const ofConsole = keysOf(['app.js', ...sourcesIn('lib', 'components', 'pages')]);
+const early = keysOf(withImports('app.js', 'pages/login.js', 'pages/today.js'));
+const sentences = readTexts('en', 'errors');
+
+/** The keys that the code uses, by area. */
+const needed = {
+  'console-start': early,
+  console: ofConsole.filter(key => !early.includes(key)),
+  errors: [
+    ...Object.values(sentences),
+    ...matchesIn(['../base/src/response/problem/codes.rs'], /\d{3},\s*"\w+",\s*"([^"]*)"/g),
+    ...matchesIn(['../base/src/shared/order_status.rs'], /=> "([a-z][^"]*)"/g),
+  ],
+  messages: namedIn('messages'),
+  outlines: namedIn('outlines'),
+  alerts: [
+    ...namedIn('alerts'),
+    ...literalsOf('alerts', ['../subjects/alerts/src/delivery.rs', '../subjects/notifications/src/facts.rs']),
+  ],
+  papers: [...literalsOf('papers', rustIn('papers/src')), ...matchesIn(rustIn('papers/src'), /(?:Papers, |\.say\()"([^"]*)"/g)],
+  reports: [
+    ...literalsOf('reports', rustIn('subjects/reports/src')),
+    ...matchesIn(rustIn('subjects/reports/src'), /(?:ReportColumn::\w+|StepFigure::new|metric)\([^"()]*"\w+", "([^"]*)"/g),
+  ],
+  reference: keysOf(sourcesIn('../reference/page')),
+  storefront: [
+    ...keysOf([...sourcesIn('../storefront/buying'), 'lib/fulfilment.js']),
+    ...OF_COMPONENTS,
+    ...matchesIn(rustIn('storefront/src'), /\.(?:say|fill)\(\s*"([^"]*)"/g),
+    ...matchesIn(sourcesIn('pages/shop/look'), /firstText\(look.shop, '([^']*)'/g),
+  ],
+};
+
+/** Whether a translation has each form of its language, with the right placeholders. @param {string} key @param {any} text @param {Record<string, number[]>} plurals */
+function fits(key, text, plurals) {
+  const agree = (/** @type {string} */ english, form = '') =>
+    form && !form.includes('|') && String(placeholders(english)) === String(placeholders(form));
+  if (typeof text === 'string') return agree(key, text);
+
+  const needsOther = Object.values(plurals).flat().length < 200;
+  const categories = [...Object.keys({ ...plurals, ...text }), ...(needsOther ? ['other'] : [])];
+  const isRight = (/** @type {string} */ name) =>
+    agree(key, text[name]) || (name === 'one' && agree(key.split('|')[0], text.one));
+  return key.includes('{n}') && categories.every(isRight);
 }
 
-const faults = Object.entries({
-  missing: [...used.keys()].filter(text => !known.includes(text)),
-  ...Object.fromEntries((await Promise.all(sourcesIn('../storefront/texts').map(storefrontFaults))).flat()),
-  'missing in the reference': [...textsOf(sourcesIn('../reference/page')).keys()].filter(text => !(text in reference)),
-  unused: known.filter(text => !used.has(text)),
-  twice: known.filter((text, at) => known.indexOf(text) !== at),
-  'move to first.js': known.filter(text => early.has(text) && !(text in first)),
-}).flatMap(([fault, texts]) => texts.map(text => `${fault}  ${JSON.stringify(text)}   ${used.get(text) ?? ''}`));
+/** A language may lack an area. Only one with a parent may lack a part of it. @param {string} tag @param {string} area */
+function faultsOf(tag, area) {
+  const texts = readTexts(tag, area);
+  if (!texts) return [];
+
+  const { parent, plurals } = readTexts(tag, 'language');
+  const keys = Object.keys(texts);
+  const used = new Set(needed[area]);
+  const written = matchesIn([`../texts/${tag}/${area}.json`], /^ {2}"((?:\\.|[^"\\])*)":/gm).sort();
+  return Object.entries({
+    missing: parent ? [] : [...used].filter(key => !Object.hasOwn(texts, key)),
+    // The reference also translates the titles in the OpenAPI document.
+    unused: area === 'reference' ? [] : keys.filter(key => !used.has(key)),
+    twice: written.filter((key, at) => key === written[at + 1]),
+    'wrong placeholders or forms': keys.filter(key => !fits(key, texts[key], plurals)),
+  }).flatMap(([fault, found]) => found.map(key => `${tag}/${area}.json: ${fault}  ${JSON.stringify(key)}`));
+}
+
+const tags = readdirSync(catalogue).filter(name => !['en', 'src'].includes(name) && !name.includes('.'));
+const problemCodes = matchesIn(['../files/src/problem.rs'], /enum ProblemCode \{([^}]*)/g)[0]
+  .match(/\w+/g)
+  .map(name => name.replace(/\B[A-Z]/g, '_$&').toUpperCase());
+
+const faults = [
+  ...tags.flatMap(tag => Object.keys(needed).flatMap(area => faultsOf(tag, area))),
+  ...Object.keys(sentences)
+    .filter(key => placeholders(sentences[key]).some(name => !key.includes(name)))
+    .map(key => `en/errors.json: a placeholder without a value  ${JSON.stringify(key)}`),
+  ...problemCodes
+    .filter(code => !read('pages/import-problems.js').includes(` ${code}: t(`))
+    .map(code => `pages/import-problems.js: missing  ${code}`),
+];
 for (const fault of faults) console.log(fault);
-console.log(`${used.size - faults.length} passed, ${faults.length} failed`);
+console.log(`${new Set(Object.values(needed).flat()).size} texts, ${faults.length} faults`);
 process.exitCode = faults.length ? 1 : 0;

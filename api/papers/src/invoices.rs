@@ -1,7 +1,5 @@
-//! The layout of an invoice or a credit note. It uses nothing but the document and the node's fonts.
-//!
-//! All texts but the English and Chinese ones were translated by a language model. The German credit
-//! note is no "Gutschrift", which § 14 UStG reserves for self-billing, and the Chinese invoice no 发票.
+//! The layout of an invoice or a credit note. It uses nothing but the document, its language and
+//! the node's fonts.
 
 use std::{
     collections::BTreeSet,
@@ -13,6 +11,7 @@ use agora_domain::{
     invoices::{Invoice, InvoiceLine, InvoiceLineType, InvoiceParty, InvoiceType},
     shop::ShopLanguage,
 };
+use agora_language::{Language, Languages, TextArea::Papers};
 use agora_tables::ArchiveWriter;
 
 use super::{
@@ -20,63 +19,9 @@ use super::{
     layouts::{office_paper, print_pages},
     sheets::Sheets,
     standard_fonts::Font::{self, Latin, LatinBold},
-    words::{ITEM, ORDER, QUANTITY, local_day},
+    words::local_day,
 };
 
-/// A text in the order of [`ShopLanguage::ALL`].
-type InvoiceWord = [&'static str; ShopLanguage::ALL.len()];
-
-const INVOICE: InvoiceWord = ["Invoice", "账单", "Rechnung", "Facture", "Factura", "請求書"];
-const CREDIT_NOTE: InvoiceWord =
-    ["Credit note", "贷项通知单", "Rechnungskorrektur", "Avoir", "Factura rectificativa", "返還請求書"];
-const CORRECTS: InvoiceWord = [
-    "Corrects invoice",
-    "更正账单",
-    "Korrigiert Rechnung",
-    "Corrige la facture",
-    "Rectifica la factura",
-    "訂正する請求書",
-];
-const CANCELS: InvoiceWord =
-    ["Cancels invoice", "冲销账单", "Storniert Rechnung", "Annule la facture", "Anula la factura", "取り消す請求書"];
-const ISSUED: InvoiceWord =
-    ["Date of issue", "开具日期", "Ausstellungsdatum", "Date d’émission", "Fecha de expedición", "発行日"];
-const SUPPLIED: InvoiceWord =
-    ["Date of supply", "发货日期", "Lieferdatum", "Date de livraison", "Fecha de la operación", "取引日"];
-const NOT_SUPPLIED: InvoiceWord =
-    ["not yet known", "待定", "steht noch nicht fest", "pas encore connue", "aún no se conoce", "未定"];
-/// An invoice for a prepayment says so, and has the day of its receipt: § 14 (4) no. 6 and (5) UStG.
-const PREPAID: InvoiceWord = [
-    "not yet supplied; this invoice is for a payment in advance",
-    "尚未发货，本账单为预付款账单",
-    "noch nicht geliefert; Rechnung über eine Vorauszahlung",
-    "pas encore livré ; facture d’un paiement anticipé",
-    "aún no entregado; factura de un pago anticipado",
-    "未出荷（前払いの請求書）",
-];
-const PAID: InvoiceWord =
-    ["Payment received", "收款日期", "Zahlung erhalten am", "Paiement reçu le", "Pago recibido el", "入金日"];
-const SELLER: InvoiceWord = ["Seller", "销售方", "Verkäufer", "Vendeur", "Vendedor", "発行者"];
-const BUYER: InvoiceWord = ["Bill to", "购买方", "Rechnungsempfänger", "Client", "Cliente", "請求先"];
-const TAX_NO: InvoiceWord = ["Tax number", "税号", "Steuernummer", "N° fiscal", "NIF", "登録番号"];
-const VAT_ID: InvoiceWord = ["VAT ID", "增值税号", "USt-IdNr.", "N° de TVA", "NIF-IVA", "VAT 番号"];
-const UNIT_PRICE: InvoiceWord = ["Net price", "不含税单价", "Nettopreis", "Prix HT", "Precio neto", "単価(税抜)"];
-const DISCOUNT: InvoiceWord = ["Discount", "折扣", "Rabatt", "Remise", "Descuento", "値引"];
-const RATE: InvoiceWord = ["Tax rate", "税率", "USt.-Satz", "Taux", "Tipo", "税率"];
-const NET: InvoiceWord = ["Net", "不含税金额", "Netto", "Total HT", "Base", "税抜金額"];
-const TAX: InvoiceWord = ["Tax", "税额", "USt.", "TVA", "IVA", "消費税"];
-const GROSS: InvoiceWord = ["Gross", "价税合计", "Brutto", "Total TTC", "Total", "税込金額"];
-const SUM: InvoiceWord = ["All rates", "合计", "Summe", "Somme", "Suma", "計"];
-const TOTAL: InvoiceWord = ["Total", "总金额", "Gesamtbetrag", "Total TTC", "Importe total", "合計金額"];
-const SHIPPING: InvoiceWord = ["Shipping", "运费", "Versand", "Livraison", "Envío", "送料"];
-const WITHHELD: InvoiceWord = [
-    "Free items that were kept",
-    "未退回的赠品",
-    "Behaltene Gratisartikel",
-    "Articles offerts conservés",
-    "Artículos gratuitos conservados",
-    "返品されていない特典商品",
-];
 const NO_FAPIAO: &str = "本单据不是税务发票。 This document is not a Chinese tax invoice (fapiao).";
 
 /// The font size of everything but the headings and the total.
@@ -87,8 +32,9 @@ const NAME_SHARE: f32 = 0.38;
 /// The shares of the width at which the columns of figures end.
 const FIGURE_ENDS: [f32; 5] = [0.47, 0.61, 0.73, 0.86, 1.0];
 
-pub fn invoice_pdf(invoice: &Invoice, fonts: &FontFiles) -> Vec<u8> {
-    let papers = print_pages(invoice.language, fonts, office_paper(&invoice.seller.country), &|sheets, language| {
+pub fn invoice_pdf(invoice: &Invoice, languages: &Languages, fonts: &FontFiles) -> Vec<u8> {
+    let language = languages.get(invoice.language);
+    let papers = print_pages(language, fonts, office_paper(&invoice.seller.country), &|sheets, language| {
         let mut layout = InvoiceLayout { sheets, invoice, language };
         layout.head();
         layout.lines();
@@ -111,6 +57,7 @@ pub fn invoice_file_name(invoice: &Invoice) -> String {
 /// A document or the output fails, or the archive would have more than 65,535 files.
 pub fn invoice_archive(
     invoices: impl Iterator<Item = io::Result<Invoice>>,
+    languages: &Languages,
     fonts: &FontFiles,
     output: impl Write,
 ) -> io::Result<()> {
@@ -121,23 +68,25 @@ pub fn invoice_archive(
         }
         let invoice = invoice?;
         archive.begin(&invoice_file_name(&invoice))?;
-        archive.write(&invoice_pdf(&invoice, fonts))?;
+        archive.write(&invoice_pdf(&invoice, languages, fonts))?;
     }
     archive.finish()
 }
 
-/// Takes a number such as `-1234.50`. Other currencies than the euro keep the point, as in Switzerland and Mexico.
-fn local_number(text: &str, language: ShopLanguage, is_euro: bool) -> String {
-    let (thousands, point) = match language {
-        ShopLanguage::English | ShopLanguage::Chinese | ShopLanguage::Japanese => (",", "."),
-        ShopLanguage::German | ShopLanguage::Spanish if is_euro => (".", ","),
-        ShopLanguage::French if is_euro => (" ", ","),
-        ShopLanguage::German | ShopLanguage::French | ShopLanguage::Spanish => (" ", "."),
+/// Takes a number such as `-1234.50`. Some languages keep the point beside other currencies than the euro,
+/// as in Switzerland and Mexico.
+fn local_number(text: &str, language: &Language, is_euro: bool) -> String {
+    let formats = &language.facts.formats;
+    let (thousands, point) = match formats.group {
+        _ if language.facts.point_without_euro && !is_euro => (' ', '.'),
+        // The standard fonts have no narrow space.
+        group if group.is_whitespace() => (' ', formats.decimal),
+        group => (group, formats.decimal),
     };
     let (first, end) = (usize::from(text.starts_with('-')), text.find('.').unwrap_or(text.len()));
-    let mut written = text.replace('.', point);
+    let mut written = text.replace('.', &point.to_string());
     for at in (first + 1..end).rev().skip(2).step_by(3) {
-        written.insert_str(at, thousands);
+        written.insert(at, thousands);
     }
     written
 }
@@ -161,16 +110,16 @@ fn unit_price(line: &InvoiceLine, currency: Currency) -> String {
 struct InvoiceLayout<'a, 'fonts> {
     sheets: &'a mut Sheets<'fonts>,
     invoice: &'a Invoice,
-    language: ShopLanguage,
+    language: &'a Language,
 }
 
-impl InvoiceLayout<'_, '_> {
-    fn say(&self, word: InvoiceWord) -> &'static str {
-        word[self.language as usize]
+impl<'a> InvoiceLayout<'a, '_> {
+    fn say(&self, key: &'static str) -> &'a str {
+        self.language.text(Papers, key)
     }
 
     fn title(&self) -> String {
-        let word = if self.invoice.kind == InvoiceType::Invoice { INVOICE } else { CREDIT_NOTE };
+        let word = if self.invoice.kind == InvoiceType::Invoice { "Invoice" } else { "Credit note" };
         format!("{} {}", self.say(word), self.invoice.number)
     }
 
@@ -194,7 +143,7 @@ impl InvoiceLayout<'_, '_> {
 
     fn party(&self, party: &InvoiceParty) -> String {
         let names = party.company.iter().chain([&party.name]).chain(&party.address_lines).cloned();
-        let ids = [(TAX_NO, &party.tax_no), (VAT_ID, &party.vat_id)];
+        let ids = [("Tax number", &party.tax_no), ("VAT ID", &party.vat_id)];
         let ids = ids.into_iter().filter_map(|(word, id)| Some(format!("{}: {}", self.say(word), id.as_ref()?)));
         names.chain(ids).collect::<Vec<_>>().join("\n")
     }
@@ -202,21 +151,26 @@ impl InvoiceLayout<'_, '_> {
     fn head(&mut self) {
         let (invoice, language) = (self.invoice, self.language);
         let corrected = invoice.corrects.as_ref().map(|of| {
-            let word = if of.is_cancelled { CANCELS } else { CORRECTS };
+            let word = if of.is_cancelled { "Cancels invoice" } else { "Corrects invoice" };
             (self.say(word), format!("{} ({})", of.number, local_day(&of.issued_on, language)))
         });
-        let pending = if invoice.paid_on.is_some() { PREPAID } else { NOT_SUPPLIED };
+        // An invoice for a prepayment says so, and has the day of its receipt: § 14 (4) no. 6 and (5) UStG.
+        let pending = if invoice.paid_on.is_some() {
+            "not yet supplied; this invoice is for a payment in advance"
+        } else {
+            "not yet known"
+        };
         let pending = (invoice.kind == InvoiceType::Invoice).then(|| self.say(pending).to_owned());
         let supplied = invoice.supplied_on.as_ref().map(|day| local_day(day, language));
         let facts = [
             corrected,
-            Some((self.say(ISSUED), local_day(&invoice.issued_on, language))),
-            supplied.or(pending).map(|day| (self.say(SUPPLIED), day)),
-            invoice.paid_on.as_ref().map(|day| (self.say(PAID), local_day(day, language))),
-            Some((ORDER.of(self.language), invoice.order_number.clone())),
+            Some((self.say("Date of issue"), local_day(&invoice.issued_on, language))),
+            supplied.or(pending).map(|day| (self.say("Date of supply"), day)),
+            invoice.paid_on.as_ref().map(|day| (self.say("Payment received"), local_day(day, language))),
+            Some((self.say("Order"), invoice.order_number.clone())),
         ];
         let (title, buyer, seller) = (self.title(), self.party(&invoice.buyer), self.party(&invoice.seller));
-        let headings = [(self.say(BUYER), 0.55), (self.say(SELLER), 0.45)];
+        let headings = [(self.say("Bill to"), 0.55), (self.say("Seller"), 0.45)];
         let sheets = &mut *self.sheets;
         sheets.begin_parcel(&invoice.buyer.country);
         sheets.fitted_text(&invoice.seller.name, LatinBold, 16.0, 42.0);
@@ -250,17 +204,18 @@ impl InvoiceLayout<'_, '_> {
     }
 
     fn lines(&mut self) {
-        let (invoice, language) = (self.invoice, self.language);
-        let headings = [QUANTITY.of(language), self.say(UNIT_PRICE), self.say(DISCOUNT), self.say(RATE), self.say(NET)];
+        let invoice = self.invoice;
+        let headings =
+            [self.say("Quantity"), self.say("Net price"), self.say("Discount"), self.say("Tax rate"), self.say("Net")];
         for (at, line) in invoice.lines.iter().enumerate() {
             let name = match line.kind {
                 InvoiceLineType::Item => format!("{}\n{}", line.name, line.sku_code),
-                InvoiceLineType::Shipping => format!("{}: {}", self.say(SHIPPING), line.name),
-                InvoiceLineType::Withheld => self.say(WITHHELD).to_owned(),
+                InvoiceLineType::Shipping => format!("{}: {}", self.say("Shipping"), line.name),
+                InvoiceLineType::Withheld => self.say("Free items that were kept").to_owned(),
             };
             if self.make_room(&name, NAME_SHARE) || at == 0 {
                 self.sheets.skip(20.0);
-                self.table_row(ITEM.of(language), headings, LatinBold);
+                self.table_row(self.say("Item"), headings, LatinBold);
                 self.sheets.rule();
             } else {
                 self.sheets.grey_rule();
@@ -287,7 +242,7 @@ impl InvoiceLayout<'_, '_> {
         self.make_room(&"-\n".repeat(invoice.rates.len() + 9), 1.0);
         self.sheets.rule();
         self.sheets.skip(10.0);
-        self.table_row(self.say(RATE), ["", "", self.say(NET), self.say(TAX), self.say(GROSS)], LatinBold);
+        self.table_row(self.say("Tax rate"), ["", "", self.say("Net"), self.say("Tax"), self.say("Gross")], LatinBold);
         for rate in &invoice.rates {
             let [net, tax, gross] = [rate.net_minor, rate.tax_minor, rate.gross_minor].map(|minor| self.signed(minor));
             self.table_row(&self.rate(rate.tax_rate_ppm), ["", "", &net, &tax, &gross], Latin);
@@ -295,12 +250,12 @@ impl InvoiceLayout<'_, '_> {
         self.sheets.grey_rule();
         let [net, tax, gross] =
             [invoice.net_minor, invoice.tax_minor, invoice.gross_minor].map(|minor| self.signed(minor));
-        self.table_row(self.say(SUM), ["", "", &net, &tax, &gross], Latin);
+        self.table_row(self.say("All rates"), ["", "", &net, &tax, &gross], Latin);
         self.sheets.rule();
-        let total = self.say(TOTAL);
+        let total = self.say("Total");
         self.sheets.figure(&format!("{gross} {}", invoice.currency), 1.0, LatinBold, TOTAL_SIZE);
         self.sheets.text(total, LatinBold, TOTAL_SIZE);
-        let is_chinese = invoice.seller.country == "CN" || invoice.language == ShopLanguage::Chinese;
+        let is_chinese = invoice.seller.country == "CN" || invoice.language == ShopLanguage::CHINESE;
         let notes = [invoice.exemption_note.as_deref(), is_chinese.then_some(NO_FAPIAO), invoice.footer.as_deref()];
         for note in notes.into_iter().flatten() {
             self.sheets.skip(14.0);
@@ -342,11 +297,12 @@ mod tests {
 
     #[test]
     fn amounts_and_days_are_written_as_their_readers_do() {
-        use ShopLanguage::{English, French, German};
-        assert_eq!(local_number("-1234567.50", German, true), "-1.234.567,50");
-        assert_eq!(local_number("-123.50", French, true), "-123,50");
-        assert_eq!(local_number("1234.50", German, false), "1 234.50");
-        assert_eq!(local_number("1000", English, false), "1,000");
-        assert_eq!([German, French].map(|language| local_day("2026-11-20", language)), ["20.11.2026", "20/11/2026"]);
+        let [english, french, german] = [ShopLanguage::ENGLISH, ShopLanguage::FRENCH, ShopLanguage::GERMAN]
+            .map(|id| agora_texts::install().get(id));
+        assert_eq!(local_number("-1234567.50", german, true), "-1.234.567,50");
+        assert_eq!(local_number("-123.50", french, true), "-123,50");
+        assert_eq!(local_number("1234.50", german, false), "1 234.50");
+        assert_eq!(local_number("1000", english, false), "1,000");
+        assert_eq!([german, french].map(|language| local_day("2026-11-20", language)), ["20.11.2026", "20/11/2026"]);
     }
 }

@@ -3,16 +3,14 @@
 use std::{collections::BTreeSet, path::PathBuf};
 
 use agora_domain::{Money, address::Address, fulfilment::Tracking, shop::ShopLanguage};
+use agora_language::{Language, Languages, TextArea::Papers};
 use harfrust::Script;
 
 use super::{
     font_files::{FontFiles, Style, han_forms},
     sheets::{PaperSize, Sheets},
     standard_fonts::Font::{Latin, LatinBold},
-    words::{
-        CASH_ON_DELIVERY, COLLECTED, FROM, GAPS, ITEM, NOTE, ORDER, PACKING_SLIP, PARCEL, QUANTITY, SHOP_DELIVERY, TO,
-        TOTAL, local_day,
-    },
+    words::local_day,
 };
 
 /// 100 × 150 mm, the usual size for thermal printers.
@@ -64,26 +62,21 @@ impl ParcelPapers {
         if self.short_no.is_ascii() { &self.short_no } else { &self.order_no }
     }
 
-    fn reference(&self, language: ShopLanguage) -> String {
-        let [order, parcel] = [ORDER.of(language), PARCEL.of(language)];
+    fn reference(&self, language: &Language) -> String {
+        let [order, parcel] = [language.text(Papers, "Order"), language.text(Papers, "Parcel")];
         format!("{order} {}\n{parcel} {} · {}", self.number(), self.position, local_day(&self.date, language))
     }
 
-    fn carrier(&self, language: ShopLanguage) -> &str {
-        match self.tracking.carrier.name(language == ShopLanguage::Chinese) {
-            "manual" if self.recipient.line1.is_empty() => COLLECTED.of(language),
-            "manual" => SHOP_DELIVERY.of(language),
+    fn carrier<'a>(&'a self, language: &'a Language) -> &'a str {
+        match self.tracking.carrier.name(language.id == ShopLanguage::CHINESE) {
+            "manual" if self.recipient.line1.is_empty() => language.text(Papers, "Collected in person"),
+            "manual" => language.text(Papers, "Shop delivery"),
             name => name,
         }
     }
 
-    fn amount_text(&self, amount: Money, language: ShopLanguage) -> String {
-        let has_comma = match language {
-            ShopLanguage::German | ShopLanguage::French => !["CH", "LI"].contains(&self.origin.as_str()),
-            ShopLanguage::Spanish => self.origin == "ES",
-            ShopLanguage::English | ShopLanguage::Chinese | ShopLanguage::Japanese => false,
-        };
-        amount.to_string().replace('.', if has_comma { "," } else { "." })
+    fn amount_text(&self, amount: Money, language: &Language) -> String {
+        amount.to_string().replace('.', &language.facts.amounts(&self.origin).decimal.to_string())
     }
 
     fn tracking_no(&self) -> Option<&str> {
@@ -97,28 +90,32 @@ pub fn office_paper(country: &str) -> PaperSize {
 }
 
 /// Returns one page per parcel. Without a tracking number, the barcode is that of the order.
-pub fn labels(parcels: &[ParcelPapers], language: ShopLanguage, fonts: &FontFiles) -> PrintedPapers {
+pub fn labels(parcels: &[ParcelPapers], language: &Language, fonts: &FontFiles) -> PrintedPapers {
     print(parcels, language, fonts, LABEL, label)
 }
 
 /// Each parcel begins a new page.
-pub fn packing_slips(parcels: &[ParcelPapers], language: ShopLanguage, fonts: &FontFiles) -> PrintedPapers {
+pub fn packing_slips(parcels: &[ParcelPapers], language: &Language, fonts: &FontFiles) -> PrintedPapers {
     print(parcels, language, fonts, office_paper(parcels.first().map_or("", |parcel| &parcel.origin)), packing_slip)
 }
 
 fn print(
     parcels: &[ParcelPapers],
-    language: ShopLanguage,
+    language: &Language,
     fonts: &FontFiles,
     size: PaperSize,
-    layout: fn(&mut Sheets, &ParcelPapers, ShopLanguage),
+    layout: fn(&mut Sheets, &ParcelPapers, &Language),
 ) -> PrintedPapers {
     print_pages(language, fonts, size, &|sheets, language| {
         let mut incomplete_orders = BTreeSet::new();
         for parcel in parcels {
             sheets.begin_parcel(&parcel.recipient.country);
             layout(sheets, parcel, language);
-            incomplete_orders.extend(sheets.note_gaps(GAPS.of(language)).then(|| parcel.order_no.clone()));
+            incomplete_orders.extend(
+                sheets
+                    .note_gaps(language.text(Papers, "? = not printable. Copy it from the order."))
+                    .then(|| parcel.order_no.clone()),
+            );
         }
         incomplete_orders
     })
@@ -126,17 +123,17 @@ fn print(
 
 /// `draw` returns [`PrintedPapers::incomplete_orders`]. It runs again after a font turns out to be damaged.
 pub(super) fn print_pages(
-    language: ShopLanguage,
+    language: &Language,
     fonts: &FontFiles,
     size: PaperSize,
-    draw: &dyn Fn(&mut Sheets, ShopLanguage) -> BTreeSet<String>,
+    draw: &dyn Fn(&mut Sheets, &Language) -> BTreeSet<String>,
 ) -> PrintedPapers {
     let with = |fonts: &FontFiles| -> Result<PrintedPapers, PathBuf> {
         let mut sheets = Sheets::new(size, fonts);
         let mut language = language;
         // None of the standard fonts is for Japanese.
-        if language == ShopLanguage::Japanese && !has_japanese(fonts) {
-            language = ShopLanguage::English;
+        if language.id == ShopLanguage::JAPANESE && !has_japanese(language, fonts) {
+            language = Languages::built_in().get(ShopLanguage::ENGLISH);
             sheets.missing_packages.extend(fonts.missing_package(Script::HAN));
         }
         let incomplete_orders = draw(&mut sheets, language);
@@ -159,13 +156,13 @@ pub(super) fn print_pages(
     PrintedPapers { damaged_fonts, missing_packages: BTreeSet::new(), ..papers }
 }
 
-fn has_japanese(fonts: &FontFiles) -> bool {
+fn has_japanese(japanese: &Language, fonts: &FontFiles) -> bool {
     let characters: Vec<char> =
-        [PACKING_SLIP, TO].iter().flat_map(|word| word.of(ShopLanguage::Japanese).chars()).collect();
+        ["Packing slip", "To"].iter().flat_map(|word| japanese.text(Papers, word).chars()).collect();
     fonts.find(&characters, Script::HAN, Style { is_bold: false, han_forms: han_forms("JP") }).is_some()
 }
 
-fn label(sheets: &mut Sheets, parcel: &ParcelPapers, language: ShopLanguage) {
+fn label(sheets: &mut Sheets, parcel: &ParcelPapers, language: &Language) {
     let number = parcel.tracking_no().unwrap_or(&parcel.order_no);
     // The carrier has the names and numbers of its own waybills.
     let shown = |address: &Address, other: &str| match parcel.tracking.waybill() {
@@ -178,37 +175,37 @@ fn label(sheets: &mut Sheets, parcel: &ParcelPapers, language: ShopLanguage) {
     sheets.fitted_text(number, LatinBold, 13.0, 17.0);
     sheets.fitted_text(&parcel.tracking.routing_code, LatinBold, 22.0, 29.0);
     sheets.rule();
-    sheets.text(&TO.of(language).to_uppercase(), Latin, 8.0);
+    sheets.text(&language.text(Papers, "To").to_uppercase(), Latin, 8.0);
     sheets.fitted_text(&shown(&parcel.recipient, &parcel.origin), LatinBold, 14.0, 112.0);
     sheets.rule();
-    sheets.text(&FROM.of(language).to_uppercase(), Latin, 8.0);
+    sheets.text(&language.text(Papers, "From").to_uppercase(), Latin, 8.0);
     sheets.fitted_text(&shown(&parcel.sender, &parcel.recipient.country), Latin, 9.0, 50.0);
     sheets.rule();
     if let Some(amount) = parcel.cash_on_delivery {
         let amount = parcel.amount_text(amount, language);
-        sheets.fitted_text(&format!("{} {amount}", CASH_ON_DELIVERY.of(language)), LatinBold, 14.0, 19.0);
+        sheets.fitted_text(&format!("{} {amount}", language.text(Papers, "Cash on delivery")), LatinBold, 14.0, 19.0);
     }
     sheets.text(&parcel.reference(language), Latin, 9.0);
 }
 
-fn packing_slip(sheets: &mut Sheets, parcel: &ParcelPapers, language: ShopLanguage) {
+fn packing_slip(sheets: &mut Sheets, parcel: &ParcelPapers, language: &Language) {
     let table_head = |sheets: &mut Sheets| {
         sheets.skip(20.0);
-        sheets.row(&columns(QUANTITY.of(language), ITEM.of(language), "SKU"), LatinBold, 9.0);
+        sheets.row(&columns(language.text(Papers, "Quantity"), language.text(Papers, "Item"), "SKU"), LatinBold, 9.0);
     };
     let reference = parcel.reference(language);
     // A slip that is printed before shipping names the shop only because no carrier is known yet.
-    let name = Some(parcel.carrier(language)).filter(|name| *name != SHOP_DELIVERY.of(language));
+    let name = Some(parcel.carrier(language)).filter(|name| *name != language.text(Papers, "Shop delivery"));
     let carrier = format!("{}\n{}", name.unwrap_or(""), parcel.tracking_no().unwrap_or(""));
     sheets.text(&parcel.sender.name, Latin, 12.0);
-    sheets.text(PACKING_SLIP.of(language), LatinBold, 22.0);
+    sheets.text(language.text(Papers, "Packing slip"), LatinBold, 22.0);
     sheets.skip(10.0);
     sheets.barcode(parcel.number(), 28.0);
     sheets.row(&[(&reference, 0.55), (&carrier, 0.45)], Latin, 10.0);
     sheets.skip(20.0);
     let (to, from) = (&parcel.recipient, &parcel.sender);
-    let heading = if to.name.is_empty() && to.line1.is_empty() { "" } else { TO.of(language) };
-    sheets.row(&[(heading, 0.55), (FROM.of(language), 0.45)], LatinBold, 9.0);
+    let heading = if to.name.is_empty() && to.line1.is_empty() { "" } else { language.text(Papers, "To") };
+    sheets.row(&[(heading, 0.55), (language.text(Papers, "From"), 0.45)], LatinBold, 9.0);
     sheets.row(&[(&address_text(to, &parcel.origin), 0.55), (&address_text(from, &to.country), 0.45)], Latin, 10.0);
     table_head(sheets);
     for line in &parcel.lines {
@@ -224,9 +221,10 @@ fn packing_slip(sheets: &mut Sheets, parcel: &ParcelPapers, language: ShopLangua
     }
     let total: u64 = parcel.lines.iter().map(|line| u64::from(line.quantity)).sum();
     sheets.rule();
-    sheets.row(&columns(&total.to_string(), TOTAL.of(language), ""), LatinBold, 10.0);
+    sheets.row(&columns(&total.to_string(), language.text(Papers, "Total in this parcel"), ""), LatinBold, 10.0);
     if !parcel.note.trim().is_empty() {
-        let note = format!("{}\n{}", NOTE.of(language), Vec::from_iter(parcel.note.lines()).join(" "));
+        let note =
+            format!("{}\n{}", language.text(Papers, "Buyer's note"), Vec::from_iter(parcel.note.lines()).join(" "));
         sheets.skip(20.0);
         if !sheets.has_room(&[(&note, 1.0)], 11.0) {
             sheets.begin_page();
@@ -271,6 +269,6 @@ mod tests {
             cash_on_delivery: None,
         };
         let expected = "Bestellung TEA-1042\nPaket 1 · 02.01.2026";
-        assert_eq!(parcel.reference(ShopLanguage::German), expected);
+        assert_eq!(parcel.reference(agora_texts::install().get(ShopLanguage::GERMAN)), expected);
     }
 }

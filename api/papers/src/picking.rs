@@ -2,14 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use agora_domain::shop::ShopLanguage;
+use agora_language::{Language, TextArea::Papers};
 
 use super::{
     font_files::FontFiles,
     layouts::{PrintedPapers, columns, office_paper, print_pages},
     sheets::Sheets,
     standard_fonts::Font::{Latin, LatinBold},
-    words::{BACKORDER, GAPS, ITEM, NOTHING_TO_SHIP, PICKING_LIST, QUANTITY, local_day},
+    words::local_day,
 };
 
 pub struct PickingList {
@@ -34,12 +34,12 @@ pub struct PickedLine {
 }
 
 /// Each location begins a new page.
-pub fn picking_list(list: &PickingList, language: ShopLanguage, fonts: &FontFiles) -> PrintedPapers {
+pub fn picking_list(list: &PickingList, language: &Language, fonts: &FontFiles) -> PrintedPapers {
     print_pages(language, fonts, office_paper(&list.country), &|sheets, language| {
         for (name, lines) in &list.locations {
             sheets.begin_parcel(&list.country);
             location(sheets, list, name, lines, language);
-            sheets.note_gaps(GAPS.of(language));
+            sheets.note_gaps(language.text(Papers, "? = not printable. Copy it from the order."));
         }
         BTreeSet::new()
     })
@@ -49,24 +49,28 @@ fn listed(orders: &[(String, u64)]) -> String {
     Vec::from_iter(orders.iter().map(|(number, units)| format!("{number} ({units})"))).join(", ")
 }
 
-fn location(sheets: &mut Sheets, list: &PickingList, name: &str, lines: &[PickedLine], language: ShopLanguage) {
+fn location(sheets: &mut Sheets, list: &PickingList, name: &str, lines: &[PickedLine], language: &Language) {
     let day = local_day(&list.date, language);
     let subtitle = if name.is_empty() { day } else { format!("{name} · {day}") };
     let head = |sheets: &mut Sheets| {
         sheets.text(&subtitle, Latin, 12.0);
         sheets.skip(20.0);
-        sheets.row(&columns(QUANTITY.of(language), ITEM.of(language), "SKU"), LatinBold, 9.0);
+        sheets.row(&columns(language.text(Papers, "Quantity"), language.text(Papers, "Item"), "SKU"), LatinBold, 9.0);
     };
-    sheets.text(PICKING_LIST.of(language), LatinBold, 22.0);
+    sheets.text(language.text(Papers, "Picking list"), LatinBold, 22.0);
     if !list.omitted.is_empty() {
-        sheets.text(&format!("{}: {}", NOTHING_TO_SHIP.of(language), list.omitted.join(", ")), LatinBold, 10.0);
+        sheets.text(
+            &format!("{}: {}", language.text(Papers, "Nothing to ship"), list.omitted.join(", ")),
+            LatinBold,
+            10.0,
+        );
     }
     head(sheets);
     for line in lines {
         let quantity = line.orders.iter().map(|(_, units)| units).sum::<u64>().to_string();
         let mut item = vec![line.name.clone(), line.options.clone(), listed(&line.orders)];
         if !line.awaited.is_empty() {
-            item.push(format!("{}: {}", BACKORDER.of(language), listed(&line.awaited)));
+            item.push(format!("{}: {}", language.text(Papers, "Backorder"), listed(&line.awaited)));
         }
         let item = item.join("\n");
         let cells = columns(&quantity, &item, &line.code);

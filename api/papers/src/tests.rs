@@ -3,6 +3,7 @@
 use std::{fs, path::Path, sync::Arc, thread};
 
 use agora_domain::{Money, address::Address, fulfilment::Tracking, shop::ShopLanguage};
+use agora_texts::install;
 
 use crate::{FontFiles, PackedLine, ParcelPapers, PrintedPapers, labels, packing_slips};
 
@@ -39,7 +40,7 @@ fn has(papers: &PrintedPapers, part: &str) -> bool {
 }
 
 fn label(name: &str, fonts: &FontFiles) -> PrintedPapers {
-    labels(&parcel(name, "US"), ShopLanguage::English, fonts)
+    labels(&parcel(name, "US"), install().get(ShopLanguage::ENGLISH), fonts)
 }
 
 #[test]
@@ -48,7 +49,7 @@ fn only_a_parcel_for_abroad_names_its_country() {
         let [parcel] = parcel("Ada", "DE");
         let parcels = [ParcelPapers { origin: origin.into(), sender: Address::default(), ..parcel }];
         for print in [labels, packing_slips] {
-            let papers = print(&parcels, ShopLanguage::German, &FontFiles::default());
+            let papers = print(&parcels, install().get(ShopLanguage::GERMAN), &FontFiles::default());
             assert_eq!(has(&papers, "GERMANY"), is_named, "{origin}");
         }
     }
@@ -59,16 +60,19 @@ fn a_slip_has_the_paper_of_its_country() {
     for (origin, size) in [("DE", "595.3 841.9]"), ("US", "612 792]")] {
         let [parcel] = parcel("Ada", origin);
         let parcels = [ParcelPapers { origin: origin.into(), ..parcel }];
-        assert!(has(&packing_slips(&parcels, ShopLanguage::English, &FontFiles::default()), size), "{origin}");
+        assert!(
+            has(&packing_slips(&parcels, install().get(ShopLanguage::ENGLISH), &FontFiles::default()), size),
+            "{origin}"
+        );
     }
 }
 
 #[test]
 fn cash_on_delivery_has_the_local_decimal_mark() {
     for (language, origin, expected) in [
-        (ShopLanguage::German, "DE", "95,90"),
-        (ShopLanguage::German, "CH", "95.90"),
-        (ShopLanguage::English, "DE", "95.90"),
+        (install().get(ShopLanguage::GERMAN), "DE", "95,90"),
+        (install().get(ShopLanguage::GERMAN), "CH", "95.90"),
+        (install().get(ShopLanguage::ENGLISH), "DE", "95.90"),
     ] {
         let [parcel] = parcel("Ada", "DE");
         let cash_on_delivery = Some(Money::new(9_590, "EUR".parse().unwrap()));
@@ -114,7 +118,7 @@ fn western_text_embeds_nothing_and_a_character_without_a_font_is_reported() {
 #[test]
 fn chinese_characters_have_the_forms_of_the_recipients_country() {
     for (country, face) in [("JP", "+NotoSansCJKjp"), ("CN", "+NotoSansCJKsc")] {
-        let papers = labels(&parcel("直", country), ShopLanguage::English, &fonts());
+        let papers = labels(&parcel("直", country), install().get(ShopLanguage::ENGLISH), &fonts());
         assert!(has(&papers, face) && has(&papers, "/CIDFontType0C"), "{country}");
     }
 }
@@ -123,10 +127,10 @@ fn chinese_characters_have_the_forms_of_the_recipients_country() {
 #[test]
 fn a_slip_has_the_sender_and_the_language_that_the_fonts_can_print() {
     let (parcel, none) = (parcel("Ada", "JP"), FontFiles::default());
-    let german = packing_slips(&parcel, ShopLanguage::German, &none);
+    let german = packing_slips(&parcel, install().get(ShopLanguage::GERMAN), &none);
     assert!(["Lieferschein", "Absender", "Teehaus", "Marktplatz 1"].iter().all(|text| has(&german, text)));
-    assert!(!has(&packing_slips(&parcel, ShopLanguage::Japanese, &fonts()), "Packing slip"));
-    let english = packing_slips(&parcel, ShopLanguage::Japanese, &none);
+    assert!(!has(&packing_slips(&parcel, install().get(ShopLanguage::JAPANESE), &fonts()), "Packing slip"));
+    let english = packing_slips(&parcel, install().get(ShopLanguage::JAPANESE), &none);
     assert!(has(&english, "Packing slip") && english.missing_packages.contains("fonts-noto-cjk"));
 }
 

@@ -2,7 +2,7 @@
 
 import { Icon } from '../../console/components/basic.js';
 import { Toasts } from '../../console/components/toast.js';
-import { addWords, lang, t } from '../../console/lib/i18n.js';
+import { chooseLanguage, selectArea, t } from '../../console/lib/i18n.js';
 import { html, render, signal, useLayoutEffect, useState } from '../../console/lib/ui.js';
 import { ErrorsPage } from './errors.js';
 import { EventTypePage, EventTypesPage } from './events.js';
@@ -10,7 +10,6 @@ import { Navigation } from './navigation.js';
 import { OperationPage } from './operation.js';
 import { ResourcePage, StartPage } from './overview.js';
 import { loadReference } from './reference.js';
-import chinese from './zh-CN.js';
 
 /** @typedef {import('./reference.js').Reference} Reference */
 
@@ -88,7 +87,8 @@ function App({ reference }) {
   `;
 }
 
-if (lang.value === 'zh-CN') addWords(chinese);
+await chooseLanguage('reference');
+await selectArea('reference');
 const shown = await loadReference().then(
   reference => html`<${App} reference=${reference} />`,
   error => html`

@@ -1,4 +1,4 @@
-// The steps of a merchant who writes a page and replaces a word of the storefront.
+// The steps of a merchant who writes a page, replaces a word of the storefront and adds a language.
 
 /** @param {import('./recorder.mjs').Recorder} tour */
 export async function pages(tour) {
@@ -20,4 +20,28 @@ export async function pages(tour) {
   await tour.call('replaceShopWords', { texts: { Cart: 'Einkaufskorb' } });
   await tour.call('getShopWords');
   await tour.call('listStorefrontTexts');
+
+  tour.ids.tag = 'nl';
+  await tour.call('uploadLanguage', {
+    tag: 'nl',
+    name: 'Nederlands',
+    formats: {
+      group: '.',
+      grouped_digits_min: 4,
+      decimal: ',',
+      symbol: 'BEFORE_WITH_SPACE',
+      time: '%d-%m-%Y, %H:%M',
+      colon: ': ',
+      comma: ', ',
+    },
+    plurals: { one: [1] },
+    texts: { storefront: { Cart: 'Winkelwagen', '{n} product|{n} products': { one: '{n} product', other: '{n} producten' } } },
+  });
+  await tour.call('listLanguages');
+  await tour.call('getLanguageTemplate');
+  // The whole template has thousands of texts.
+  const { response } = tour.examples.getLanguageTemplate;
+  const { Cart, Checkout } = response.texts.storefront;
+  response.texts = { storefront: { Cart, Checkout } };
+  await tour.call('deleteLanguage');
 }

@@ -40,6 +40,7 @@ mod invoices;
 mod keys;
 mod kinds;
 mod lanes;
+mod languages;
 mod limits;
 mod links;
 mod listed_prices;
@@ -426,7 +427,7 @@ impl Bench {
             assert!(fields.contains_key(name.as_str().unwrap()), "{name} is missing in {what}");
         }
         for (name, value) in fields {
-            match properties.get(name) {
+            match properties.get(name).or(schema.get("additionalProperties").filter(|other| other.is_object())) {
                 Some(schema) => self.conforms(schema, value, what),
                 None => assert_eq!(schema["additionalProperties"], true, "{name} is not in the document: {what}"),
             }

@@ -1,15 +1,13 @@
 //! Every no, as it is written.
 
 use agora_actors::{ReadError, WriteError};
-use agora_api_base::{
-    request::language::Language,
-    response::problem::{Code, Problem, WasApplied},
-};
+use agora_api_base::response::problem::{Code, Problem, WasApplied};
 use agora_domain::{
     AccountId, Currency, Money, OrderId, OrderStatus, Rejection, SkuEvent, SkuId, SkuTerms, Uid,
     document::{CodedRefusal, RefusalCode},
     entity::{At, Entity},
     rejection::{InvalidCoupon, Shortage},
+    shop::ShopLanguage,
 };
 use serde_json::{Value, json};
 
@@ -19,7 +17,8 @@ const B: &str = "00000000000000000000000002";
 #[track_caller]
 fn check(rejection: Rejection, status: u16, code: &str, detail: &str, details: Value) {
     let problem = Problem::rejected(&rejection, 7, 0xabc, false);
-    let body: Value = serde_json::from_slice(&problem.body("/here", 1, Language::English)).unwrap();
+    let body: Value =
+        serde_json::from_slice(&problem.body("/here", 1, agora_texts::install().get(ShopLanguage::ENGLISH))).unwrap();
     let title = body["title"].clone();
     assert_eq!(
         body,
@@ -240,7 +239,11 @@ fn codes_are_unique_and_their_statuses_are_what_their_kind_says() {
     for code in Code::ALL {
         assert!(seen.insert(code.as_str()), "{} is there twice", code.as_str());
         assert!(code.as_str().bytes().all(|byte| byte.is_ascii_uppercase() || byte == b'_'));
-        assert!(!code.message(Language::Chinese).is_ascii(), "{} has no message in Chinese", code.as_str());
+        assert!(
+            !code.message(agora_texts::install().get(ShopLanguage::CHINESE)).is_ascii(),
+            "{} has no message in Chinese",
+            code.as_str()
+        );
         let status = code.status().as_u16();
         assert!((400..=504).contains(&status) || (code.as_str(), status) == ("DISK_GUARD", 507));
         assert!(status < 500 || code.retryable(), "{} is a 5xx that is never worth a retry", code.as_str());
@@ -250,7 +253,9 @@ fn codes_are_unique_and_their_statuses_are_what_their_kind_says() {
 #[test]
 fn the_body_of_a_5xx_carries_trace_id_and_applied() {
     let problem = Box::<Problem>::from(WriteError::Unknown);
-    let body: Value = serde_json::from_slice(&problem.body("/here", 0x4bf9, Language::Chinese)).unwrap();
+    let body: Value =
+        serde_json::from_slice(&problem.body("/here", 0x4bf9, agora_texts::install().get(ShopLanguage::CHINESE)))
+            .unwrap();
     assert_eq!((&body["trace_id"], &body["applied"]), (&json!("00000000000000000000000000004bf9"), &json!("unknown")));
     assert_eq!(body["message"], "结果未知，请用同一幂等键重试");
 }

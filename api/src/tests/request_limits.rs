@@ -136,7 +136,10 @@ impl Samples {
                 items.resize(1, Value::Null);
                 self.place(&mut items[0], &schema["items"], rest, value);
             }
-            _ => self.place(&mut body[step], &schema["properties"][step], rest, value),
+            _ => {
+                let field = schema["properties"].get(step).unwrap_or(&schema["additionalProperties"]);
+                self.place(&mut body[step], field, rest, value);
+            }
         }
     }
 }

@@ -102,7 +102,7 @@ async fn a_category_has_a_text_and_a_picture_and_takes_its_translations_with_it(
     assert_eq!(read(&bench, "storefront/categories").await["data"][0]["description_html"], "<p><em>新鲜</em></p>");
     bench.write(ask(Method::DELETE, &path).header("if-match", "*")).await.expect(200);
     let rows = bench.state.shop.read_local().unwrap();
-    assert!(!rows.has_translations(agora_domain::shop::ShopLanguage::Chinese).unwrap());
+    assert!(!rows.has_translations(agora_domain::shop::ShopLanguage::CHINESE).unwrap());
     bench.write(translate(&id, 0, &json!({"name": "茶"}))).await.problem(404, "NOT_FOUND");
 }
 

@@ -125,8 +125,8 @@ function Request({ first, owed, earlier, reload, onSent }) {
   }
   const limits = [
     [t('Available'), available],
-    [t('Minimum'), min],
-    [t('Maximum'), max],
+    [t('Minimum per withdrawal'), min],
+    [t('Maximum per withdrawal'), max],
     [t('Left today'), left_today],
   ];
   return html`

@@ -42,7 +42,7 @@ export const sleep = ms => new Promise(done => setTimeout(done, ms));
 
 /** @param {string} method @param {string} path @param {Options} options */
 async function exchange(method, path, { body, token, key, index }) {
-  // The API has only English and Chinese, and its default is Chinese.
+  // Nodes of release 0.8 answer in Chinese unless they know one of the languages.
   const headers = new Headers({ 'Accept-Language': `${lang.value}, en` });
   const content = body instanceof Blob ? body : JSON.stringify(body);
   if (typeof content === 'string') headers.set('Content-Type', 'application/json');

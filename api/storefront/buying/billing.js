@@ -4,7 +4,7 @@ import { Icon } from '../../console/components/basic.js';
 import { Check, Select, Text } from '../../console/components/fields.js';
 import { download } from '../../console/lib/browser.js';
 import { money } from '../../console/lib/format.js';
-import { lang, t } from '../../console/lib/i18n.js';
+import { isAtHome, t } from '../../console/lib/i18n.js';
 import { addressText } from '../../console/lib/regions.js';
 import { html, useEffect, useState } from '../../console/lib/ui.js';
 import { AddressFields, addressIn } from './address.js';
@@ -114,8 +114,7 @@ const BillingFields = ({ form, offered, regions, home }) => html`
 `;
 
 /** Returns the fapiao that is selected at first. In Chinese, asking for an invoice means asking for one. @param {string} offered */
-const firstFapiao = offered =>
-  offered.includes('fapiao') && (lang.value === 'zh-CN' || !offered.includes('invoice')) ? 'PERSON' : '';
+const firstFapiao = offered => (offered.includes('fapiao') && (isAtHome('CN') || !offered.includes('invoice')) ? 'PERSON' : '');
 
 /** One line until the buyer ticks it. @param {{ form: Form, offered: string, regions: string, home: string }} props */
 export const CheckoutBilling = props => html`

@@ -3,7 +3,7 @@
 
 import { Check, Text } from '../../console/components/fields.js';
 import { clock, money, number } from '../../console/lib/format.js';
-import { lang, t } from '../../console/lib/i18n.js';
+import { language, t } from '../../console/lib/i18n.js';
 import { addressText } from '../../console/lib/regions.js';
 import { html, useEffect, useLayoutEffect, useRef, useState } from '../../console/lib/ui.js';
 import { AddressFields, PlaceFields, addressIn, reopen } from './address.js';
@@ -194,7 +194,7 @@ function Checkout({ saved, country: home, regions, countries, destinations, queu
   ];
   const isReady = quote && (payment || isFree) && !obstacle && !pricing.isBusy && (!needs_shipping || shipping_methods.length);
   // § 312j (3) BGB allows nothing else on the button than the words that oblige to pay.
-  const namesTotal = quote && lang.value !== 'de';
+  const namesTotal = quote && !language().plain_order_button;
 
   return html`
     <h1 class="big">${t('Checkout')}</h1>

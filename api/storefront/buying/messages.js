@@ -3,8 +3,8 @@
 import { Badge } from '../../console/components/basic.js';
 import { Select } from '../../console/components/fields.js';
 import { time } from '../../console/lib/format.js';
-import { shopLanguages, t } from '../../console/lib/i18n.js';
-import { html, signal } from '../../console/lib/ui.js';
+import { loadLanguages, shopLanguages, t } from '../../console/lib/i18n.js';
+import { html, signal, useEffect, useState } from '../../console/lib/ui.js';
 import { customer, get, send } from './api.js';
 import { Failure, link, useAction } from './page.js';
 import { Records } from './records.js';
@@ -41,6 +41,8 @@ const row = ({ title, text, link: target, is_read, created_at }) => html`
 export function Messages({ languages = '' }) {
   const { problem, run } = useAction();
   const offered = languages.split(' ');
+  const [names, setNames] = useState(shopLanguages);
+  useEffect(() => void loadLanguages().then(() => setNames(shopLanguages)), []);
   const language = offered.includes(customer.value.language) ? customer.value.language : offered[0];
   const choose = (/** @type {string} */ next) =>
     run(async () => void (customer.value = await send('PATCH', '/me/profile', { language: next })));
@@ -50,7 +52,7 @@ export function Messages({ languages = '' }) {
         <${Select}
           label=${t('Language of e-mails and messages')}
           value=${language}
-          options=${offered.map(code => [code, shopLanguages[code]])}
+          options=${offered.map(code => [code, names[code] ?? code])}
           onInput=${choose}
         />
         <${Failure} of=${problem} />

@@ -2,7 +2,7 @@
 
 import { Icon } from '../../console/components/basic.js';
 import { clock, home, zone } from '../../console/lib/format.js';
-import { addWords, lang, t } from '../../console/lib/i18n.js';
+import { selectArea, t } from '../../console/lib/i18n.js';
 import { orderPrefixes } from '../../console/lib/orders.js';
 import { html, render, useEffect, useRef, useState } from '../../console/lib/ui.js';
 import { Problem } from './api.js';
@@ -12,8 +12,7 @@ home.value = document.body.dataset.currency ?? '';
 // Buyers read deadlines in their own time zone.
 zone.value = new Intl.DateTimeFormat().resolvedOptions().timeZone;
 const ownWords = JSON.parse(document.querySelector('[data-words]')?.getAttribute('data-words') ?? '{}');
-const defaults = lang.value === 'en' ? Promise.resolve({ default: {} }) : import(`../texts/${lang.value}.js`);
-const translated = defaults.then(words => addWords({ ...words.default, ...ownWords }, lang.value));
+const translated = selectArea('storefront', ownWords);
 
 /**
  * Returns the `start` that `shop.js` calls. The element's data attributes become the props.

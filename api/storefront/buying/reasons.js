@@ -1,7 +1,7 @@
 // Rejections and warnings of the API in the words of a buyer.
 
 import { clock, deadline, money } from '../../console/lib/format.js';
-import { lang, languages, t } from '../../console/lib/i18n.js';
+import { lang, language, t } from '../../console/lib/i18n.js';
 import { customer } from './api.js';
 
 /** Explains a failed request. @param {import('./api.js').Problem} problem */
@@ -86,7 +86,7 @@ export function explain({ code, status, details, message, isTemporary }) {
   if (status === 401) return t('Your session has ended. Please sign in again.');
   if (status === 429) return t('Too many attempts. Please wait a minute.');
   if (isTemporary) return t('We can’t reach the shop. Please try again: nothing will be ordered or paid twice.');
-  const isReadable = !code || lang.value in languages;
+  const isReadable = !code || language().areas?.includes('errors');
   const other = isReadable ? message : t('This is not possible online at the moment. Please contact the shop.');
   return warningText({ ...details, code }) ?? other;
 }

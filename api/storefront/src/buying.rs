@@ -10,7 +10,6 @@ use agora_domain::{
     fulfilment::{CarrierCode, KNOWN_CARRIERS, TrackingNo},
     order::PaymentMethod,
     pricing::{FlashSale, RuleSet},
-    shop::ShopLanguage,
 };
 use maud::{Markup, html};
 use serde_json::{Value, json};
@@ -37,11 +36,11 @@ pub enum BuyingPage {
 
 pub fn page(visit: &Visit, which: BuyingPage, rows: &StoreRows) -> ApiResult<(PageHead, Markup)> {
     let (module, title) = match which {
-        BuyingPage::Cart => ("cart-page", visit.say("Cart", "购物车")),
-        BuyingPage::Checkout => ("checkout", visit.say("Checkout", "结算")),
-        BuyingPage::Order => ("order", visit.say("Your order", "您的订单")),
-        BuyingPage::Account => ("account", visit.say("Your account", "我的账户")),
-        BuyingPage::Agent => ("agent", visit.say("Agent portal", "代理中心")),
+        BuyingPage::Cart => ("cart-page", visit.say("Cart")),
+        BuyingPage::Checkout => ("checkout", visit.say("Checkout")),
+        BuyingPage::Order => ("order", visit.say("Your order")),
+        BuyingPage::Account => ("account", visit.say("Your account")),
+        BuyingPage::Agent => ("agent", visit.say("Agent portal")),
     };
     let rules = &rows.offers.rules;
     let is_order = which == BuyingPage::Order;
@@ -52,7 +51,7 @@ pub fn page(visit: &Visit, which: BuyingPage, rows: &StoreRows) -> ApiResult<(Pa
     let (has_transfers, has_cash) = (offers(PaymentMethod::BankTransfer), offers(PaymentMethod::CashOnDelivery));
     let has_payment = has_methods || which == BuyingPage::Checkout;
     let options = if has_payment { Some(rows.payment_options()?.to_string()) } else { None };
-    let languages = Vec::from_iter(visit.offered.all().map(ShopLanguage::tag)).join(" ");
+    let languages = Vec::from_iter(visit.offered.all().map(|language| language.tag().to_owned())).join(" ");
     let billing = if is_order || which == BuyingPage::Checkout { rows.billing_offer()? } else { None };
     let set = rules.pricing.set();
     let prefixes = rows.order_prefixes()?;
@@ -99,7 +98,7 @@ pub fn tell_me(variant: &ShownVariant) -> Markup {
 }
 
 fn needs_scripts(visit: &Visit) -> Markup {
-    html! { p.banner { (visit.say("Turn on JavaScript to order.", "请启用 JavaScript 后下单。")) } }
+    html! { p.banner { (visit.say("Turn on JavaScript to order.")) } }
 }
 
 /// Returns a JSON list with the names of each carrier and the address of a parcel, whose number is `NUMBER`.

@@ -65,11 +65,11 @@ fn form(visit: &Visit, path: &str, choice: &ListChoice<'_>, page: &TilePage) -> 
     // A chosen value that no found product has stays until its link removes it.
     let uncounted = choice.filters.iter().filter(|filter| counted(page, filter).is_none());
     kept.extend(uncounted.map(|filter| ("filter", filter.clone())));
-    let limits = [("price_min", visit.say("Minimum", "最低价")), ("price_max", visit.say("Maximum", "最高价"))];
+    let limits = [("price_min", visit.say("Minimum")), ("price_max", visit.say("Maximum"))];
     html! {
         details #filters.filters {
-            summary.btn { (visit.say("Filters", "筛选")) }
-            form action=(path) aria-label=(visit.say("Filters", "筛选")) {
+            summary.btn { (visit.say("Filters")) }
+            form action=(path) aria-label=(visit.say("Filters")) {
                 @for (name, value) in &kept { input type="hidden" name=(name) value=(value); }
                 @for (number, values) in page.properties.iter().enumerate() {
                     @let name = values.first().map_or("", |one| one.name.as_str());
@@ -87,13 +87,13 @@ fn form(visit: &Visit, path: &str, choice: &ListChoice<'_>, page: &TilePage) -> 
                     }
                 }
                 fieldset {
-                    legend { (visit.say("Price", "价格")) " (" (choice.currency.as_str()) ")" }
+                    legend { (visit.say("Price")) " (" (choice.currency.as_str()) ")" }
                     @for ((name, label), minor) in limits.iter().zip(choice.prices_minor) {
                         input.input name=(name) inputmode="decimal" maxlength="18" autocomplete="off"
                             value=[minor.map(|minor| choice.amount(minor))] aria-label=(label) placeholder=(label);
                     }
                 }
-                button.btn data-kind="main" { (visit.say("Show products", "查看商品")) }
+                button.btn data-kind="main" { (visit.say("Show products")) }
             }
         }
     }
@@ -123,12 +123,12 @@ fn chosen(visit: &Visit, path: &str, choice: &ListChoice<'_>, page: &TilePage) -
             @for (name, rest) in &links {
                 li {
                     a.btn rel="nofollow" dir="auto" href=(rest.link(visit, path, None))
-                        aria-label=(visit.fill("Remove {name}", "移除{name}", &[("name", name)])) { (name) " ×" }
+                        aria-label=(visit.fill("Remove {name}", &[("name", name)])) { (name) " ×" }
                 }
             }
             li {
                 a.btn data-kind="quiet" rel="nofollow" href=(choice.widened().link(visit, path, None)) {
-                    (visit.say("Remove all filters", "清除筛选"))
+                    (visit.say("Remove all filters"))
                 }
             }
         }

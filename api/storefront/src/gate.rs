@@ -100,7 +100,7 @@ pub fn frame(rows: &StoreRows) -> ApiResult<ShopFrame> {
 }
 
 pub fn page(visit: &Visit, opening: &OpeningSettings, is_wrong: bool) -> (PageHead, Markup) {
-    let title = visit.say("Opening soon", "即将开业");
+    let title = visit.say("Opening soon");
     let main = html! {
         div.empty.gate {
             h1 { (title) }
@@ -109,15 +109,15 @@ pub fn page(visit: &Visit, opening: &OpeningSettings, is_wrong: bool) -> (PageHe
                 form.stack method="post" {
                     @if is_wrong {
                         p #wrong.banner data-tone="bad" role="alert" {
-                            (visit.say("This password is wrong. Please try again.", "密码不正确，请重试。"))
+                            (visit.say("This password is wrong. Please try again."))
                         }
                     }
                     div.field {
-                        label for="password" { (visit.say("Password", "密码")) }
+                        label for="password" { (visit.say("Password")) }
                         input #password.input type="password" name="password" required autocomplete="off"
                             aria-describedby=[is_wrong.then_some("wrong")];
                     }
-                    button.btn data-kind="main" { (visit.say("Enter the shop", "进入商店")) }
+                    button.btn data-kind="main" { (visit.say("Enter the shop")) }
                 }
             }
         }

@@ -92,7 +92,7 @@ impl SectionView<'_> {
     fn button(&self, list: Option<String>) -> ApiResult<Markup> {
         let link = match &self.section.button {
             Some(entry) => ShownLink::of_entry(self.rows, entry)?,
-            None => list.map(|path| ShownLink::new(self.visit.say("See all products", "查看全部商品"), path)),
+            None => list.map(|path| ShownLink::new(self.visit.say("See all products"), path)),
         };
         let is_main = matches!(self.section.kind, SectionKind::Picture | SectionKind::Text);
         Ok(html! {
@@ -148,7 +148,7 @@ impl SectionView<'_> {
 
     fn products(&self) -> ApiResult<Markup> {
         let (visit, rows, section) = (self.visit, self.rows, self.section);
-        let (mut usual, mut list) = (visit.say("New in the shop", "新品上架").to_owned(), "/search".to_owned());
+        let (mut usual, mut list) = (visit.say("New in the shop").to_owned(), "/search".to_owned());
         let tiles = if section.product_ids.is_empty() {
             if let Some(id) = section.category_id {
                 let Some(category) = rows.category_path(id)?.and_then(|mut path| path.pop()) else {
@@ -159,7 +159,7 @@ impl SectionView<'_> {
             }
             rows.newest(section.category_id, None, section.tile_count())?.0
         } else {
-            visit.say("Our picks", "精选商品").clone_into(&mut usual);
+            visit.say("Our picks").clone_into(&mut usual);
             rows.tiles(section.product_ids.iter().map(|id| id.uid()))?
         };
         if tiles.is_empty() {
@@ -195,7 +195,7 @@ impl SectionView<'_> {
                 }
             }
         };
-        self.with_heading(visit.say("Categories", "分类"), None, &tiles)
+        self.with_heading(visit.say("Categories"), None, &tiles)
     }
 
     /// Returns the hash of the category's own picture, or else that of its newest product.

@@ -51,7 +51,7 @@ mod tests {
 
     #[test]
     fn a_browser_gets_the_best_language_that_the_shop_offers() {
-        let further = [ShopLanguage::English, ShopLanguage::Chinese, ShopLanguage::French];
+        let further = [ShopLanguage::ENGLISH, ShopLanguage::CHINESE, ShopLanguage::FRENCH];
         let offered = OfferedLanguages::new(None, Some(&further), "DE");
         for (wanted, expected) in [
             ("", "de"),

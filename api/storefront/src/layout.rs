@@ -14,7 +14,6 @@ use crate::{
     maintenance::MaintenanceNotice,
     own_frame::OwnFrame,
     rows::{CategoryId, CategoryLink, StoreRows},
-    texts::own_name,
     visit::Visit,
 };
 
@@ -115,18 +114,19 @@ impl PageHead {
 /// Returns a complete page.
 pub fn page(visit: &Visit, shop: &ShopFrame, head: &PageHead, main: &Markup) -> String {
     let look = shop.own.content();
+    let locale = visit.texts.facts.region(&visit.offered.country).map(|region| &region.locale);
     let page = html! {
         (DOCTYPE)
         html lang=(visit.language.tag()) {
             (meta(visit, shop, head))
-            body.store data-currency=[shop.currency] data-locale=[visit.formats.locale]
+            body.store data-currency=[shop.currency] data-locale=[locale] data-texts={ "v=" (visit.languages.version) }
                 data-typeface=[look.map(|look| look.typeface.as_str())]
                 data-corners=[look.map(|look| look.corners.as_str())] data-tiles=[look.map(|look| look.tiles.as_str())]
                 data-header=[look.map(|look| look.header_layout.as_str())] {
-                a.skip href="#main" { (visit.say("Skip to content", "跳到内容")) }
+                a.skip href="#main" { (visit.say("Skip to content")) }
                 @if shop.is_behind_gate {
                     p.gate-notice role="status" {
-                        (visit.say("This shop is not open to the public. Orders are real.", "商店未对公众开放，所下订单均为真实订单。"))
+                        (visit.say("This shop is not open to the public. Orders are real."))
                     }
                 }
                 @if let Some(notice) = &shop.maintenance {
@@ -173,7 +173,7 @@ fn meta(visit: &Visit, shop: &ShopFrame, head: &PageHead) -> Markup {
                 link rel="canonical" href=(canonical);
                 @if visit.offered.are_several() {
                     @for version in visit.versions() {
-                        link rel="alternate" hreflang=(version.map_or("x-default", ShopLanguage::tag))
+                        link rel="alternate" hreflang=(version.as_ref().map_or("x-default", ShopLanguage::tag))
                             href=(visit.complete(&head.path, &parameters, version));
                     }
                 }
@@ -226,7 +226,7 @@ fn header(visit: &Visit, shop: &ShopFrame, head: &PageHead) -> Markup {
                     }
                 }
                 @if shop.own.header_menu.is_empty() {
-                    nav aria-label=(visit.say("Categories", "分类")) {
+                    nav aria-label=(visit.say("Categories")) {
                         @for category in shop.categories.iter().take(MENU_MAX) {
                             a href=(visit.link(&category.path(), &[])) dir="auto"
                                 aria-current=[(head.category == Some(category.id)).then_some("page")] { (category.name) }
@@ -241,19 +241,19 @@ fn header(visit: &Visit, shop: &ShopFrame, head: &PageHead) -> Markup {
                     }
                     div.joined {
                         (icon("search"))
-                        @let search = visit.say("Search", "搜索");
+                        @let search = visit.say("Search");
                         input.input type="search" name="q" value=(head.search_text) maxlength="200" dir="auto"
                             autocomplete="off" aria-label=(search) placeholder=(search);
                     }
                 }
                 (language_choice(visit))
                 @if shop.takes_orders {
-                    a.tool href=(visit.link("/account", &[])) aria-label=(visit.say("Account", "我的账户")) {
+                    a.tool href=(visit.link("/account", &[])) aria-label=(visit.say("Account")) {
                         (icon("user"))
                     }
                     a.tool href=(visit.link("/cart", &[])) {
                         (icon("shopping-cart"))
-                        span.unseen { (visit.say("Cart", "购物车")) }
+                        span.unseen { (visit.say("Cart")) }
                         span #units.count {}
                     }
                 }
@@ -264,6 +264,10 @@ fn header(visit: &Visit, shop: &ShopFrame, head: &PageHead) -> Markup {
 
 /// A menu of the other languages, under the name of the current one.
 fn language_choice(visit: &Visit) -> Markup {
+    let own_name = |language| {
+        let facts = &visit.languages.get(language).facts;
+        facts.short_name.as_ref().unwrap_or(&facts.name)
+    };
     let others: Vec<ShopLanguage> = visit.offered.all().filter(|other| *other != visit.language).collect();
     let links = html! {
         @for other in &others {
@@ -275,7 +279,7 @@ fn language_choice(visit: &Visit) -> Markup {
         @if !others.is_empty() {
             details.language {
                 summary.btn data-kind="quiet" {
-                    span.unseen { (visit.say("Language", "语言")) " " }
+                    span.unseen { (visit.say("Language")) " " }
                     (own_name(visit.language))
                 }
                 div { (links) }

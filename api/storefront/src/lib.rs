@@ -10,7 +10,7 @@
 //! | module | subject |
 //! |---|---|
 //! | [`visit`] | the request: address, parameters, language |
-//! | [`language`], [`texts`], [`formats`] | the choice of a language, its texts, and how it writes amounts and times |
+//! | [`language`] | the choice of a language |
 //! | [`links`] | where other addresses lead |
 //! | [`rows`], [`offers`], [`finding`], [`memory`] | what pages show |
 //! | [`layout`], [`tiles`], [`price`], [`maintenance`] | what pages have in common |
@@ -54,7 +54,6 @@ mod shop_words;
 mod sitemap;
 mod status;
 mod terms;
-mod texts;
 mod theme;
 mod tiles;
 mod visit;
@@ -75,7 +74,7 @@ use agora_api_base::{
     },
     state::ApiState,
     subject::Subject,
-    web,
+    text_files, web,
 };
 use agora_domain::{AccountId, catalogue::slug_of, document::DocumentRules, id::PrefixedId};
 use agora_views::ViewExtent;
@@ -267,7 +266,7 @@ async fn answer(api: &ApiState, kind: StorePage, request: Request) -> Response {
         return refusal;
     }
     if kind == StorePage::Asset {
-        let file = assets::serve(&request);
+        let file = text_files::serve(api, &request).unwrap_or_else(|| assets::serve(&request));
         if file.status() != StatusCode::NOT_FOUND || !accepts_page(&request) {
             return file;
         }
@@ -282,7 +281,8 @@ async fn answer(api: &ApiState, kind: StorePage, request: Request) -> Response {
     };
     let counted = api.limits.count(Principal::Anyone, &parts.headers, &parts.extensions);
     // If the rules cannot be read, the page that says so is in English.
-    let mut visit = Visit::new(parts, api.shop.rules().map(|rules| rules.languages.clone()).unwrap_or_default());
+    let offered = api.shop.rules().map(|rules| rules.languages.clone()).unwrap_or_default();
+    let mut visit = Visit::new(parts, offered, api.languages());
     visit.cdn = cdn::origin(api);
     if kind == StorePage::Robots {
         let is_closed = api.shop.rules().is_ok_and(|rules| !rules.opening.is_open());
@@ -539,22 +539,14 @@ fn failed(api: &ApiState, visit: &Visit, problem: &Problem) -> Response {
     let _ = own_words::load(api, visit, None);
     let status = problem.code.status();
     let (title, advice) = match status {
-        StatusCode::URI_TOO_LONG => (
-            visit.say("This address is too long", "地址过长"),
-            visit.say("Search for fewer words.", "请缩短搜索内容。"),
-        ),
-        StatusCode::TOO_MANY_REQUESTS => (
-            visit.say("Too many pages in a short time", "访问过于频繁"),
-            visit.say("Please wait a moment, then load this page again.", "请稍候片刻，再刷新页面。"),
-        ),
-        StatusCode::INTERNAL_SERVER_ERROR => (
-            visit.say("Something went wrong", "出错了"),
-            visit.say("This is our fault. Please try again later.", "这是我们的问题，请稍后再试。"),
-        ),
-        _ => (
-            visit.say("The shop is busy", "商店暂时繁忙"),
-            visit.say("Please load this page again in a moment.", "请稍后刷新页面。"),
-        ),
+        StatusCode::URI_TOO_LONG => (visit.say("This address is too long"), visit.say("Search for fewer words.")),
+        StatusCode::TOO_MANY_REQUESTS => {
+            (visit.say("Too many pages in a short time"), visit.say("Please wait a moment, then load this page again."))
+        }
+        StatusCode::INTERNAL_SERVER_ERROR => {
+            (visit.say("Something went wrong"), visit.say("This is our fault. Please try again later."))
+        }
+        _ => (visit.say("The shop is busy"), visit.say("Please load this page again in a moment.")),
     };
     if status == StatusCode::INTERNAL_SERVER_ERROR {
         tracing::error!(detail = %problem.detail, "a page of the storefront failed");
@@ -577,7 +569,7 @@ fn respond(visit: &Visit, status: StatusCode, page: String) -> Response {
     let mut response = cached(web::serve_text(&visit.headers, status, "text/html; charset=utf-8", page));
     let headers = response.headers_mut();
     headers.insert(CONTENT_SECURITY_POLICY, web::storefront_policy(visit.cdn.as_deref(), visit.path() == "/agent"));
-    headers.insert(CONTENT_LANGUAGE, HeaderValue::from_static(visit.language.tag()));
+    headers.insert(CONTENT_LANGUAGE, HeaderValue::from_str(visit.language.tag()).expect("a tag is ASCII"));
     headers.insert(VARY, HeaderValue::from_static("accept-encoding, accept-language, authorization, cookie"));
     if let Some(cookie) = visit.new_cookie().and_then(|cookie| HeaderValue::try_from(cookie).ok()) {
         headers.insert(SET_COOKIE, cookie);

@@ -52,10 +52,10 @@ impl ListOrder {
 
     fn label(self, visit: &Visit) -> &str {
         match self {
-            Self::Relevance => visit.say("Best match", "最相关"),
-            Self::Newest => visit.say("Newest", "最新"),
-            Self::Cheapest => visit.say("Lowest price", "价格从低到高"),
-            Self::Dearest => visit.say("Highest price", "价格从高到低"),
+            Self::Relevance => visit.say("Best match"),
+            Self::Newest => visit.say("Newest"),
+            Self::Cheapest => visit.say("Lowest price"),
+            Self::Dearest => visit.say("Highest price"),
         }
     }
 }
@@ -202,14 +202,14 @@ impl<'a> ListChoice<'a> {
         let toggled = Self { only_available: !self.only_available, ..self.clone() };
         let sorted = |order: ListOrder| Self { order, ..self.clone() }.link(visit, path, None);
         html! {
-            nav.list-choice aria-label=(visit.say("Sort and filter", "排序与筛选")) {
+            nav.list-choice aria-label=(visit.say("Sort and filter")) {
                 @for order in ListOrder::offered(self.text) {
                     a rel="nofollow" href=(sorted(*order)) aria-current=[(*order == self.order).then_some("true")] {
                         (order.label(visit))
                     }
                 }
                 a.only rel="nofollow" href=(toggled.link(visit, path, None))
-                    aria-current=[self.only_available.then_some("true")] { (visit.say("Only available", "仅看有货")) }
+                    aria-current=[self.only_available.then_some("true")] { (visit.say("Only available")) }
             }
         }
     }

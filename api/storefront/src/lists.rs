@@ -22,19 +22,15 @@ pub fn home(visit: &Visit, shop: &ShopFrame, page: &TilePage) -> (PageHead, Mark
         @if shop.categories.len() > MENU_MAX || page.is_continued { (chips(visit, &shop.categories)) }
         section {
             div.shelf-head {
-                @if page.is_continued { h1 { (visit.say("All products", "全部商品")) } }
-                @else { h2 { (visit.say("New in the shop", "新品上架")) } }
+                @if page.is_continued { h1 { (visit.say("All products")) } }
+                @else { h2 { (visit.say("New in the shop")) } }
             }
             @if !page.tiles.is_empty() { (ListChoice::PLAIN.links(visit, "/search")) }
             (tile_page(visit, shop, page, "/", &ListChoice::PLAIN))
         }
     };
-    let description = visit.fill(
-        "{shop}: all products with prices and stock.",
-        "{shop}：全部商品、价格与库存。",
-        &[("shop", &shop.name)],
-    );
-    let title = page.is_continued.then(|| visit.say("All products", "全部商品").to_owned());
+    let description = visit.fill("{shop}: all products with prices and stock.", &[("shop", &shop.name)]);
+    let title = page.is_continued.then(|| visit.say("All products").to_owned());
     (PageHead { title, parameters: after(visit), ..PageHead::new("/", description) }, main)
 }
 
@@ -47,10 +43,7 @@ fn hero(visit: &Visit, shop: &ShopFrame, tiles: &[ProductTile]) -> Markup {
             div {
                 h1 dir="auto" { (shop.name) }
                 p {
-                    (visit.say(
-                        "Have a look at what is new. Prices and stock are always up to date.",
-                        "看看有什么新品。价格与库存实时更新。",
-                    ))
+                    (visit.say("Have a look at what is new. Prices and stock are always up to date."))
                 }
                 @if !shop.categories.is_empty() {
                     div.btn-row {
@@ -89,8 +82,8 @@ pub fn category(
     let counted = page.count.map(|count| counted(visit, count));
     let list = tile_page(visit, shop, page, &category.path(), choice);
     let main = html! {
-        nav.crumbs.small aria-label=(visit.say("Breadcrumbs", "位置")) {
-            a href=(visit.link("/", &[])) { (visit.say("Shop", "商店")) }
+        nav.crumbs.small aria-label=(visit.say("Breadcrumbs")) {
+            a href=(visit.link("/", &[])) { (visit.say("Shop")) }
             @for category in above {
                 (icon("chevron-right"))
                 a href=(visit.link(&category.path(), &[])) dir="auto" { (category.name) }
@@ -113,7 +106,6 @@ pub fn category(
     };
     let description = visit.fill(
         "{category} at {shop}: products with prices and stock.",
-        "{shop}的{category}：商品、价格与库存。",
         &[("category", &category.name), ("shop", &shop.name)],
     );
     let head = PageHead {
@@ -129,7 +121,7 @@ pub fn category(
 }
 
 fn counted(visit: &Visit, count: usize) -> String {
-    visit.fill("{n} product|{n} products", "{n} 件商品", &[("n", &count)])
+    visit.fill("{n} product|{n} products", &[("n", &count)])
 }
 
 pub fn search(
@@ -142,9 +134,9 @@ pub fn search(
     let text = choice.text;
     let counted = counted(visit, page.count.unwrap_or(0));
     let heading = if text.is_empty() {
-        visit.say("All products", "全部商品").to_owned()
+        visit.say("All products").to_owned()
     } else {
-        visit.fill("“{text}”", "“{text}”", &[("text", &text)])
+        visit.fill("“{text}”", &[("text", &text)])
     };
     let main = html! {
         section {
@@ -153,14 +145,14 @@ pub fn search(
                 span.faint { (counted) }
             }
             @if !is_exact {
-                p { (visit.say("Nothing matches exactly. These products come closest.", "没有完全匹配的商品，以下是最接近的结果。")) }
+                p { (visit.say("Nothing matches exactly. These products come closest.")) }
             }
             @if page.tiles.is_empty() && !choice.narrows() && !choice.only_available {
                 div.empty {
                     (icon("search"))
-                    h2 { (visit.say("No products found", "没有找到商品")) }
-                    p { (visit.say("Try fewer letters, or another word.", "请缩短关键词，或换一个词。")) }
-                    a.btn href=(visit.link("/", &[])) { (visit.say("See all products", "查看全部商品")) }
+                    h2 { (visit.say("No products found")) }
+                    p { (visit.say("Try fewer letters, or another word.")) }
+                    a.btn href=(visit.link("/", &[])) { (visit.say("See all products")) }
                 }
             } @else {
                 (filters::around(visit, "/search", choice, page, &tile_page(visit, shop, page, "/search", choice)))
@@ -181,29 +173,26 @@ pub fn search(
 
 /// Shown instead of a page that does not exist. `text` is what its address seems to be about.
 pub fn missing(visit: &Visit, shop: &ShopFrame, text: Option<&str>, page: &TilePage) -> (PageHead, Markup) {
-    let title = visit.say("This page does not exist", "页面不存在");
+    let title = visit.say("This page does not exist");
     let main = html! {
         div.empty {
             (icon("package"))
             h1 { (title) }
             p {
-                (visit.say(
-                    "The product may have sold out for good, or the address has changed.",
-                    "商品可能已下架，或地址已更改。",
-                ))
+                (visit.say("The product may have sold out for good, or the address has changed."))
             }
             div.btn-row {
                 @if let Some(text) = text {
                     a.btn data-kind="main" href=(visit.link("/search", &[("q", text)])) dir="auto" {
-                        (visit.fill("Search for “{text}”", "搜索“{text}”", &[("text", &text)]))
+                        (visit.fill("Search for “{text}”", &[("text", &text)]))
                     }
                 }
-                a.btn href=(visit.link("/", &[])) { (visit.say("See all products", "查看全部商品")) }
+                a.btn href=(visit.link("/", &[])) { (visit.say("See all products")) }
             }
         }
         @if !page.tiles.is_empty() {
             section {
-                div.shelf-head { h2 { (visit.say("New in the shop", "新品上架")) } }
+                div.shelf-head { h2 { (visit.say("New in the shop")) } }
                 (shelf(visit, shop, &page.tiles))
             }
         }
@@ -226,7 +215,7 @@ pub fn failure(title: &str, advice: &str) -> (PageHead, Markup) {
 fn chips(visit: &Visit, categories: &[CategoryLink]) -> Markup {
     html! {
         @if !categories.is_empty() {
-            ul.chips aria-label=(visit.say("Categories", "分类")) {
+            ul.chips aria-label=(visit.say("Categories")) {
                 @for category in categories {
                     li { a.btn href=(visit.link(&category.path(), &[])) dir="auto" { (category.name) } }
                 }
@@ -244,8 +233,8 @@ fn tile_page(visit: &Visit, shop: &ShopFrame, page: &TilePage, path: &str, choic
         @if page.tiles.is_empty() {
             div.empty {
                 (icon("package"))
-                @if choice.only_available || choice.narrows() { h2 { (visit.say("No products found", "没有找到商品")) } }
-                @else { h2 { (visit.say("There are no products here yet", "这里还没有商品")) } }
+                @if choice.only_available || choice.narrows() { h2 { (visit.say("No products found")) } }
+                @else { h2 { (visit.say("There are no products here yet")) } }
             }
         }
         (shelf(visit, shop, &page.tiles))
@@ -253,17 +242,17 @@ fn tile_page(visit: &Visit, shop: &ShopFrame, page: &TilePage, path: &str, choic
             p.more {
                 @if page.is_continued && (page.previous.is_some() || !has_previous) {
                     a.btn data-size="l" data-kind="quiet" href=(choice.link(visit, path, None)) {
-                        (visit.say("First page", "第一页"))
+                        (visit.say("First page"))
                     }
                 }
                 @if has_previous {
                     a.btn data-size="l" rel="prev" href=(choice.link(visit, path, page.previous)) {
-                        (visit.say("Previous page", "上一页"))
+                        (visit.say("Previous page"))
                     }
                 }
                 @if let Some(next) = next {
                     a.btn data-size="l" rel="next" href=(next) {
-                        (visit.say("Next page", "下一页"))
+                        (visit.say("Next page"))
                     }
                 }
             }

@@ -26,31 +26,18 @@ impl MaintenanceNotice {
         let (start_ms, end_ms) = (self.window.starts_at.ms(), self.window.ends_at.ms());
         let [start, end] = [start_ms, end_ms].map(|time_ms| visit.time(zone, time_ms));
         let headline = if self.now_ms < start_ms {
-            visit.fill(
-                "Planned maintenance: no new orders from {start} to {end}.",
-                "计划维护：{start} 至 {end} 暂停下单。",
-                &[("start", &start), ("end", &end)],
-            )
+            visit.fill("Planned maintenance: no new orders from {start} to {end}.", &[("start", &start), ("end", &end)])
         } else if self.now_ms < end_ms {
-            visit.fill(
-                "Maintenance: no new orders until about {end}.",
-                "维护中：暂停下单，预计 {end} 恢复。",
-                &[("end", &end)],
-            )
+            visit.fill("Maintenance: no new orders until about {end}.", &[("end", &end)])
         } else {
-            visit
-                .say(
-                    "Maintenance is taking longer than expected: no new orders yet.",
-                    "维护时间超出预期，暂时仍无法下单。",
-                )
-                .to_owned()
+            visit.say("Maintenance is taking longer than expected: no new orders yet.").to_owned()
         };
         html! {
             div #maintenance.gate-notice role="status" {
                 p {
                     strong { (headline) }
                     // The page of an outage must not promise this.
-                    @if takes_orders { " " (visit.say("You can still pay for existing orders.", "已下的订单仍可付款。")) }
+                    @if takes_orders { " " (visit.say("You can still pay for existing orders.")) }
                 }
                 p dir="auto" { (self.window.reason_in(visit.language.tag())) }
             }

@@ -37,7 +37,7 @@ type KeptPart = ([u64; 2], Arc<dyn Any + Send + Sync>, usize);
 
 #[derive(Default)]
 struct KeptParts {
-    parts: HashMap<(MemoryKey, Option<usize>), KeptPart>,
+    parts: HashMap<(MemoryKey, Option<ShopLanguage>), KeptPart>,
     bytes: usize,
 }
 
@@ -52,11 +52,10 @@ impl Part for PageMemory {
 /// Returns the part that is kept for a version, or else the result of `make`, which also estimates its bytes.
 pub fn remembered<T: Clone + Send + Sync + 'static>(
     api: &ApiState,
-    (key, language): (MemoryKey, Option<ShopLanguage>),
+    key: (MemoryKey, Option<ShopLanguage>),
     version: Option<PartVersion>,
     make: impl FnOnce() -> ApiResult<(T, usize)>,
 ) -> ApiResult<T> {
-    let key = (key, language.map(|language| language as usize));
     let lock = || api.part::<PageMemory>().0.lock().unwrap_or_else(PoisonError::into_inner);
     let is_current = |(stamps, ..): &&KeptPart| version.is_some_and(|version| version.stamps == *stamps);
     let kept = lock().parts.get(&key).filter(is_current).map(|(_, part, _)| Arc::clone(part));

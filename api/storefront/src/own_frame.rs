@@ -76,7 +76,7 @@ impl OwnFrame {
             (path.is_some() && link.address.as_deref() == path) || (category.is_some() && link.category == category)
         };
         html! {
-            nav.own-menu aria-label=(visit.say("Menu", "菜单")) {
+            nav.own-menu aria-label=(visit.say("Menu")) {
                 @for link in &self.header_menu {
                     @if link.children.is_empty() { (link.anchor(visit, is_current(link))) } @else {
                         details name="menu" {
@@ -95,7 +95,7 @@ impl OwnFrame {
     }
 
     pub fn footer(&self, visit: &Visit, name: &str) -> Markup {
-        let all_products = visit.say("All products", "全部商品");
+        let all_products = visit.say("All products");
         let Some(look) = self.content() else {
             return html! {
                 footer.wrap.foot {
@@ -116,7 +116,7 @@ impl OwnFrame {
                     }
                     @if self.footer_menu.is_empty() || self.footer_menu.iter().any(|link| link.children.is_empty()) {
                         div {
-                            h2 { (visit.say("Shop", "商店")) }
+                            h2 { (visit.say("Shop")) }
                             ul {
                                 @if self.footer_menu.is_empty() {
                                     li { a href=(visit.link("/search", &[])) { (all_products) } }
@@ -152,7 +152,7 @@ impl OwnFrame {
                 }
             }
             @if let Some(words) = self.price_note.as_ref().and_then(|note| note.words(visit, true)) {
-                p { (visit.say("Prices: ", "价格：")) (words) }
+                p { (visit.say("Prices: ")) (words) }
             }
         }
     }
@@ -163,7 +163,7 @@ fn contact_columns(visit: &Visit, contact: &LookContact) -> Markup {
     html! {
         @if contact.email.is_some() || contact.phone.is_some() || texts.iter().any(Option::is_some) {
             div.foot-contact {
-                h2 { (visit.say("Contact us", "联系我们")) }
+                h2 { (visit.say("Contact us")) }
                 ul {
                     @if let Some(email) = &contact.email {
                         li { a href={ "mailto:" (encoded(email).replace("%40", "@")) } { (email) } }
@@ -175,13 +175,13 @@ fn contact_columns(visit: &Visit, contact: &LookContact) -> Markup {
         }
         @if !contact.social_links.is_empty() || contact.wechat_picture.is_some() {
             div {
-                h2 { (visit.say("Follow us", "关注我们")) }
+                h2 { (visit.say("Follow us")) }
                 ul {
                     @for link in &contact.social_links { li { a href=(link) rel="me" { (network_name(link)) } } }
                     @if let Some(hash) = &contact.wechat_picture {
                         li {
                             img src={ "/media/" (hash) "/480" } width="120" height="120" loading="lazy"
-                                alt=(visit.say("Our QR code in WeChat", "微信二维码"));
+                                alt=(visit.say("Our QR code in WeChat"));
                         }
                     }
                 }

@@ -1,6 +1,9 @@
 //! Gives a visit the merchant's replacements for the texts of the storefront.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Mutex, PoisonError},
+};
 
 use agora_api_base::{config::ApiConfig, parts::Part, response::problem::ApiResult, state::ApiState};
 use agora_domain::shop::ShopLanguage;
@@ -14,7 +17,7 @@ type IndexedWords = (u64, Arc<ShopWords>);
 
 /// The words of each language that this node has read last.
 #[derive(Default)]
-struct ParsedWords([Mutex<Option<IndexedWords>>; ShopLanguage::ALL.len()]);
+struct ParsedWords(Mutex<BTreeMap<ShopLanguage, IndexedWords>>);
 
 impl Part for ParsedWords {
     fn new(_: &ApiConfig) -> Self {
@@ -26,15 +29,16 @@ impl Part for ParsedWords {
 pub fn load(api: &ApiState, visit: &Visit, rows: Option<&StoreRows>) -> ApiResult<()> {
     let id = ShopWords::id_of(visit.language).into();
     let stored = rows.map(|rows| rows.view().document::<ShopWords>(id)).transpose()?;
-    let mut known = api.part::<ParsedWords>().0[visit.language as usize].lock().unwrap_or_else(PoisonError::into_inner);
+    let mut known = api.part::<ParsedWords>().0.lock().unwrap_or_else(PoisonError::into_inner);
     match stored {
-        Some(None) => *known = None,
-        Some(Some(document)) if known.as_ref().is_none_or(|(index, _)| *index != document.index) => {
-            *known = Some((document.index, Arc::new(document.read()?)));
+        Some(None) => drop(known.remove(&visit.language)),
+        Some(Some(document)) if known.get(&visit.language).is_none_or(|(index, _)| *index != document.index) => {
+            known.retain(|language, _| visit.offered.all().any(|offered| offered == *language));
+            known.insert(visit.language, (document.index, Arc::new(document.read()?)));
         }
         _ => {}
     }
-    if let Some((_, words)) = known.as_ref() {
+    if let Some((_, words)) = known.get(&visit.language) {
         visit.words.get_or_init(|| Arc::clone(words));
     }
     Ok(())

@@ -1,7 +1,10 @@
 //! `/pages/{slug}`: a page that the merchant has written, and what scripts need of the legal ones.
 
 use agora_api_base::{response::problem::ApiResult, shared::markdown, state::ApiState};
-use agora_domain::content::{LegalRole, Page, PageLink};
+use agora_domain::{
+    Uid,
+    content::{LegalRole, Page, PageLink},
+};
 use maud::{Markup, PreEscaped, html};
 use serde_json::{Value, json};
 
@@ -23,7 +26,8 @@ pub fn written_page(
     slug: &str,
 ) -> ApiResult<Option<(PageHead, Markup)>> {
     let Some(document) = rows.view().document_by_code::<Page>(slug)? else { return Ok(None) };
-    let version = PartVersion { stamps: [document.index, visit.offered.own as u64], is_of_rows: true };
+    let own_language = Uid::hash_of(visit.offered.own.tag().as_bytes()).0 as u64;
+    let version = PartVersion { stamps: [document.index, own_language], is_of_rows: true };
     let written = remembered(api, (MemoryKey::Written(document.id), Some(visit.language)), Some(version), || {
         let page: Page = document.read()?;
         let written = page.is_published().then(|| rendered(visit, &page));

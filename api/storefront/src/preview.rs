@@ -106,7 +106,7 @@ async fn preview(mut call: Call, make: MakePage) -> ApiResult<Reply> {
     };
     let (response, links) = with_rows(&call, move |api, mut rows| {
         rows.look = Some(Arc::new(ShownLook::new(rows.view(), content)?)).filter(|look| !look.is_empty());
-        let visit = Visit::new(parts, rows.offers.rules.languages.clone());
+        let visit = Visit::new(parts, rows.offers.rules.languages.clone(), api.languages());
         let rows = rows.in_language(visit.language)?;
         Ok((make(api, &visit, &rows)?, links(&rows)?))
     })

@@ -54,16 +54,18 @@ impl PriceNote {
     }
 
     pub fn tax<'a>(&'a self, visit: &'a Visit) -> Option<&'a str> {
-        let usual = self.includes_tax.map(|is_included| {
-            if is_included { visit.say("incl. tax", "含税") } else { visit.say("plus tax", "不含税") }
-        });
+        let usual = self.includes_tax.map(
+            |is_included| {
+                if is_included { visit.say("incl. tax") } else { visit.say("plus tax") }
+            },
+        );
         text_in(self.tax_note.as_ref(), visit.language).or(usual)
     }
 
     /// Returns the whole note, or `None` if there is nothing to say.
     pub fn words(&self, visit: &Visit, is_shipped: bool) -> Option<Markup> {
         let (tax, has_fee) = (self.tax(visit), is_shipped && self.has_shipping_fees);
-        let shipping = visit.say("plus shipping", "运费另计");
+        let shipping = visit.say("plus shipping");
         (tax.is_some() || has_fee).then(|| {
             html! {
                 @if let Some(tax) = tax { (tax) @if has_fee { " · " } }

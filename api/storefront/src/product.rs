@@ -46,16 +46,16 @@ pub fn product_page(visit: &Visit, shop: &ShopFrame, view: &ProductPageContent<'
     let sold_out = chosen.filter(|variant| shop.takes_orders && variant.is_for_sale && variant.available_units == 0);
     let stock = match chosen {
         Some(variant) if variant.is_awaited && variant.available_units > 0 => {
-            visit.say("Order now, ships when it arrives", "可预订，到货后发出").to_owned()
+            visit.say("Order now, ships when it arrives").to_owned()
         }
         Some(variant) if variant.is_for_sale => stock_text(visit, variant.available_units),
-        _ => visit.say("Not for sale at the moment", "暂不出售").to_owned(),
+        _ => visit.say("Not for sale at the moment").to_owned(),
     };
     let path = product_path(&content.slug);
     let text = content.rendered_description("");
     let main = html! {
-        nav.crumbs.small aria-label=(visit.say("Breadcrumbs", "位置")) {
-            a href=(visit.link("/", &[])) { (visit.say("Shop", "商店")) }
+        nav.crumbs.small aria-label=(visit.say("Breadcrumbs")) {
+            a href=(visit.link("/", &[])) { (visit.say("Shop")) }
             @for category in categories {
                 (icon("chevron-right"))
                 a href=(visit.link(&category.path(), &[])) dir="auto" { (category.name) }
@@ -91,7 +91,7 @@ pub fn product_page(visit: &Visit, shop: &ShopFrame, view: &ProductPageContent<'
         }
         @if !related.is_empty() {
             section {
-                div.shelf-head { h2 { (visit.say("More like this", "相关商品")) } }
+                div.shelf-head { h2 { (visit.say("More like this")) } }
                 (shelf(visit, shop, related))
             }
         }
@@ -135,7 +135,7 @@ fn gallery(visit: &Visit, product: &ShownProduct, variant: Option<&ShownVariant>
                     @for (at, picture) in media.iter().enumerate() {
                         @let number = (at + 1).to_string();
                         a id={ "picture-" (number) } data-live aria-current=[(at == shown).then_some("true")]
-                            aria-label={ (visit.say("Picture ", "图片 ")) (number) }
+                            aria-label={ (visit.say("Picture ")) (number) }
                             href=(visit.link(path, &[("sku", &sku), ("picture", &number)])) {
                             img src=(picture_path(&picture.hash, 160)) alt="" width="80" height="80" loading="lazy";
                         }

@@ -37,12 +37,12 @@ pub fn is_taken(api: &ApiState, visit: &Visit) -> bool {
 pub async fn page(api: &ApiState, visit: &Visit, network: Option<IpAddr>) -> String {
     let shop = frame(api, visit, network).await.unwrap_or_else(|| ShopFrame::plain(api));
     let status = PublicStatus::read(api, shop.time_zone.as_deref());
-    let title = visit.say("Shop status", "商店运行状态");
+    let title = visit.say("Shop status");
     let summary = match status.status {
-        ServiceState::Operational => visit.say("Everything is working.", "所有服务运行正常。"),
-        ServiceState::Degraded => visit.say("Some services are disrupted.", "部分服务不稳定。"),
-        ServiceState::Maintenance => visit.say("Maintenance is in progress.", "正在进行维护。"),
-        ServiceState::Outage => visit.say("There is an outage. Please try again later.", "服务中断，请稍后再试。"),
+        ServiceState::Operational => visit.say("Everything is working."),
+        ServiceState::Degraded => visit.say("Some services are disrupted."),
+        ServiceState::Maintenance => visit.say("Maintenance is in progress."),
+        ServiceState::Outage => visit.say("There is an outage. Please try again later."),
     };
     let time = |ms: i64| time_text(visit, &shop, ms);
     let now_ms = api.shop.wall_ms();
@@ -62,22 +62,22 @@ pub async fn page(api: &ApiState, visit: &Visit, network: Option<IpAddr>) -> Str
         div.status-page {
             h1 { (title) }
             p.banner data-tone=(state_words(visit, status.status).1) { (summary) }
-            (maintenance(visit.say("Planned maintenance", "计划维护"), false))
-            h2 { (visit.say("The last 30 days", "最近 30 天")) }
+            (maintenance(visit.say("Planned maintenance"), false))
+            h2 { (visit.say("The last 30 days")) }
             @for service in &status.services { (service_row(visit, service)) }
-            @if !status.outages.is_empty() { h2 { (visit.say("Outages", "服务中断记录")) } }
+            @if !status.outages.is_empty() { h2 { (visit.say("Outages")) } }
             @for outage in &status.outages {
                 @let names = Vec::from_iter(outage.services.iter().map(|one| service_name(visit, *one)));
                 p {
                     b { (names.join(" · ")) }
                     small {
                         (time(outage.started_at.0)) " – "
-                        @if let Some(end) = outage.ended_at { (time(end.0)) } @else { (visit.say("ongoing", "仍在持续")) }
+                        @if let Some(end) = outage.ended_at { (time(end.0)) } @else { (visit.say("ongoing")) }
                     }
                 }
             }
-            (maintenance(visit.say("Completed maintenance", "已完成的维护"), true))
-            small { (visit.fill("As of {time}", "更新于 {time}", &[("time", &time(status.updated_at.0))])) }
+            (maintenance(visit.say("Completed maintenance"), true))
+            small { (visit.fill("As of {time}", &[("time", &time(status.updated_at.0))])) }
         }
         // Hides the search: a closed shop has this page too.
         span #closed hidden {}
@@ -114,7 +114,7 @@ fn service_row(visit: &Visit, service: &ServiceStatus) -> Markup {
             span.badge data-tone=(tone) { (state) }
             div aria-hidden="true" { @for day in &service.days { (day_bar(visit, day)) } }
             @if let Some(share) = service.availability {
-                small { (visit.fill("{percent}% available", "可用率 {percent}%", &[("percent", &percent(share))])) }
+                small { (visit.fill("{percent}% available", &[("percent", &percent(share))])) }
             }
         }
     }
@@ -128,20 +128,20 @@ fn day_bar(visit: &Visit, day: &ServiceDay) -> Markup {
 /// Returns the name of a state and its colour.
 fn state_words(visit: &Visit, state: ServiceState) -> (&str, &'static str) {
     match state {
-        ServiceState::Operational => (visit.say("Working", "正常"), "good"),
-        ServiceState::Degraded => (visit.say("Disrupted", "不稳定"), "warn"),
-        ServiceState::Maintenance => (visit.say("In maintenance", "维护中"), "info"),
-        ServiceState::Outage => (visit.say("Outage", "中断"), "bad"),
+        ServiceState::Operational => (visit.say("Working"), "good"),
+        ServiceState::Degraded => (visit.say("Disrupted"), "warn"),
+        ServiceState::Maintenance => (visit.say("In maintenance"), "info"),
+        ServiceState::Outage => (visit.say("Outage"), "bad"),
     }
 }
 
 fn service_name(visit: &Visit, service: ShopService) -> &str {
     match service {
-        ShopService::Shop => visit.say("Whole shop", "整个商店"),
-        ShopService::Products => visit.say("Product pages", "商品页面"),
-        ShopService::Search => visit.say("Product search", "商品搜索"),
-        ShopService::Orders => visit.say("Cart and orders", "购物车与订单"),
-        ShopService::Payments => visit.say("Payments", "支付"),
-        ShopService::Customers => visit.say("Customer accounts", "顾客账户"),
+        ShopService::Shop => visit.say("Whole shop"),
+        ShopService::Products => visit.say("Product pages"),
+        ShopService::Search => visit.say("Product search"),
+        ShopService::Orders => visit.say("Cart and orders"),
+        ShopService::Payments => visit.say("Payments"),
+        ShopService::Customers => visit.say("Customer accounts"),
     }
 }

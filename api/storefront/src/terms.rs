@@ -21,11 +21,11 @@ const LISTED_MAX: usize = 3;
 
 pub fn offer_label<'a>(visit: &'a Visit, offer: &ShownOffer) -> Option<&'a str> {
     if offer.flash_sale.is_some() {
-        Some(visit.say("Flash sale", "秒杀"))
+        Some(visit.say("Flash sale"))
     } else if offer.presale.is_some() {
-        Some(visit.say("Presale", "预售"))
+        Some(visit.say("Presale"))
     } else {
-        offer.regular_price.map(|_| visit.say("Sale", "特价"))
+        offer.regular_price.map(|_| visit.say("Sale"))
     }
 }
 
@@ -33,7 +33,7 @@ pub fn regular_price(visit: &Visit, shop: &ShopFrame, offer: &ShownOffer) -> Mar
     html! {
         @if let Some(price) = offer.regular_price {
             " " s {
-                span.unseen { (visit.say("instead of ", "原价 ")) }
+                span.unseen { (visit.say("instead of ")) }
                 (price_text(price, shop.currency, visit.formats))
             }
         }
@@ -47,7 +47,7 @@ pub fn price_note(visit: &Visit, shop: &ShopFrame, variant: &ShownVariant) -> Ma
         @if !offer.included.is_empty() { small.good.strong dir="auto" { (offer.included.join(" · ")) } }
         @if let Some(note) = &shop.own.price_note {
             @if let Some(words) = note.words(visit, !variant.handling.needs_no_shipping) { small { (words) } }
-        } @else if offer.is_before_tax { small { (visit.say("Any tax is added at checkout", "不含税，税费在结算时计算")) } }
+        } @else if offer.is_before_tax { small { (visit.say("Any tax is added at checkout")) } }
     }
 }
 
@@ -59,7 +59,7 @@ pub fn facts(visit: &Visit, shop: &ShopFrame, variant: &ShownVariant, rules: &Sh
     facts.extend(offer.presale.map(|payments| presale(visit, shop, variant, payments)));
     let cap = rules.policies.get(&variant.sku_id).and_then(|policy| policy.purchase_cap_per_user);
     facts.extend(cap.map(|cap| fact("user", &limit_text(visit, cap), "")));
-    let note = visit.say("applied in your cart when it qualifies", "满足条件时在购物车中自动生效");
+    let note = visit.say("applied in your cart when it qualifies");
     facts.extend(offer.further.iter().take(LISTED_MAX).map(|name| fact("tag", name, note)));
     let methods = set.shipping_methods.values().filter(|method| method.status == RuleStatus::Active);
     let methods = methods.filter(|_| !variant.handling.needs_no_shipping);
@@ -74,7 +74,7 @@ fn fact(symbol: &str, title: &str, note: &str) -> Markup {
 }
 
 fn limit_text(visit: &Visit, units: u64) -> String {
-    visit.fill("Limit {n} per customer", "每人限购 {n} 件", &[("n", &units)])
+    visit.fill("Limit {n} per customer", &[("n", &units)])
 }
 
 pub fn time_text(visit: &Visit, shop: &ShopFrame, time_ms: i64) -> String {
@@ -82,12 +82,12 @@ pub fn time_text(visit: &Visit, shop: &ShopFrame, time_ms: i64) -> String {
 }
 
 fn flash_sale(visit: &Visit, shop: &ShopFrame, sale: &FlashSale, units: u64) -> Markup {
-    let title = visit.fill("Flash sale: {n} left at this price", "秒杀：此价格仅剩 {n} 件", &[("n", &units)]);
+    let title = visit.fill("Flash sale: {n} left at this price", &[("n", &units)]);
     let end = sale.ends_at.map(|end| time_text(visit, shop, end.ms()));
     let notes = [
-        end.map(|end| visit.fill("Ends {end}", "{end} 结束", &[("end", &end)])),
+        end.map(|end| visit.fill("Ends {end}", &[("end", &end)])),
         sale.per_user_cap.map(|cap| limit_text(visit, cap)),
-        sale.queue.then(|| visit.say("Sign in to join the queue at checkout", "需登录，下单时排队").to_owned()),
+        sale.queue.then(|| visit.say("Sign in to join the queue at checkout").to_owned()),
     ];
     fact("zap", &title, &notes.into_iter().flatten().collect::<Vec<_>>().join(" · "))
 }
@@ -97,20 +97,13 @@ fn presale(visit: &Visit, shop: &ShopFrame, variant: &ShownVariant, payments: Bi
         .map(|minor| price_text(Money::new(minor, variant.price.currency), shop.currency, visit.formats));
     let [from, until] = [payments.balance_from_ms, payments.balance_until_ms].map(|time| time_text(visit, shop, time));
     let missed = match payments.missed {
-        MissedBalance::Forfeit => visit.say("you lose the deposit", "定金不退"),
-        MissedBalance::ForfeitAlways => {
-            visit.say("you lose the deposit, as you do if you cancel later", "定金不退，付清尾款后取消订单也不退定金")
-        }
-        MissedBalance::Refund => visit.say("the deposit is refunded", "退还定金"),
+        MissedBalance::Forfeit => visit.say("you lose the deposit"),
+        MissedBalance::ForfeitAlways => visit.say("you lose the deposit, as you do if you cancel later"),
+        MissedBalance::Refund => visit.say("the deposit is refunded"),
     };
-    let title = visit.fill(
-        "Presale: {deposit} now, {balance} later",
-        "预售：定金 {deposit}，尾款 {balance}",
-        &[("deposit", &deposit), ("balance", &balance)],
-    );
+    let title = visit.fill("Presale: {deposit} now, {balance} later", &[("deposit", &deposit), ("balance", &balance)]);
     let note = visit.fill(
         "Pay the balance between {from} and {until}; otherwise {missed}.",
-        "请于 {from} 至 {until} 支付尾款，逾期{missed}。",
         &[("from", &from), ("until", &until), ("missed", &missed)],
     );
     fact("tag", &title, &note)
@@ -125,10 +118,9 @@ fn delivery(visit: &Visit, shop: &ShopFrame, set: &RuleSet, method: &ShippingMet
     let note = match zone.free_over_minor.filter(|_| !zone.never_free).map(text) {
         Some(free) => visit.fill(
             "from {fee}; free for orders of {free} or more, depending on the address",
-            "运费 {fee} 起，满 {free} 包邮（部分地区除外）",
             &[("fee", &fee), ("free", &free)],
         ),
-        None => visit.fill("from {fee}", "运费 {fee} 起", &[("fee", &fee)]),
+        None => visit.fill("from {fee}", &[("fee", &fee)]),
     };
     Some(fact("truck", &method.name, &note))
 }

@@ -44,7 +44,7 @@ impl TilePage {
 
 /// Returns a list of products.
 pub fn shelf(visit: &Visit, shop: &ShopFrame, tiles: &[ProductTile]) -> Markup {
-    let (before, after) = visit.say("from {price}", "{price} 起").split_once("{price}").unwrap_or_default();
+    let (before, after) = visit.say("from {price}").split_once("{price}").unwrap_or_default();
     let tax = shop.own.price_note.as_ref().and_then(|note| note.tax(visit));
     html! {
         ul.shelf {
@@ -103,16 +103,12 @@ pub fn blank_picture(title: &str, id: Uid) -> Markup {
 
 /// Returns the available units, such as `2 left`, or that there are none.
 fn few_units(visit: &Visit, units: u64) -> String {
-    if units == 0 {
-        visit.say("Sold out", "已售罄").to_owned()
-    } else {
-        visit.fill("{n} left", "仅剩 {n} 件", &[("n", &units)])
-    }
+    if units == 0 { visit.say("Sold out").to_owned() } else { visit.fill("{n} left", &[("n", &units)]) }
 }
 
 /// Returns the availability of a variant in words.
 pub fn stock_text(visit: &Visit, units: u64) -> String {
-    if units > FEW_UNITS_MAX { visit.say("In stock", "有货").to_owned() } else { few_units(visit, units) }
+    if units > FEW_UNITS_MAX { visit.say("In stock").to_owned() } else { few_units(visit, units) }
 }
 
 /// Whether buyers should hurry.

@@ -5,19 +5,16 @@
 //! without cookies, and search engines find all languages.
 
 use std::{
-    fmt::{Display, Write},
+    fmt::Write,
     sync::{Arc, OnceLock},
 };
 
-use agora_api_base::{
-    request::query::Query,
-    response::{formats::LocalFormats, time::ShopZone},
-    web::shop_address,
-};
+use agora_api_base::{request::query::Query, response::time::ShopZone, web::shop_address};
 use agora_domain::shop::{OfferedLanguages, ShopLanguage, WebLink};
+use agora_language::{AmountFormat, Language, Languages, TextArea, TextValues};
 use http::{HeaderMap, Uri, request::Parts};
 
-use crate::{language, shop_words::ShopWords, texts};
+use crate::{language, shop_words::ShopWords};
 
 /// Parameters that pages know. Others, which advertisers add to links, are ignored.
 const PARAMETERS: &[&str] = &[
@@ -39,7 +36,9 @@ const PARAMETERS: &[&str] = &[
 pub struct Visit {
     pub language: ShopLanguage,
     pub offered: OfferedLanguages,
-    pub formats: LocalFormats,
+    pub languages: Arc<Languages>,
+    pub texts: Arc<Language>,
+    pub formats: AmountFormat,
     /// The merchant's replacements for texts, once they are loaded.
     pub words: OnceLock<Arc<ShopWords>>,
     /// `None` in a preview, because the console's policy allows no other host.
@@ -54,14 +53,17 @@ pub struct Visit {
 }
 
 impl Visit {
-    pub fn new(parts: Parts, offered: OfferedLanguages) -> Self {
+    pub fn new(parts: Parts, offered: OfferedLanguages, languages: Arc<Languages>) -> Self {
         let query = Query::of_probe(parts.uri.query(), PARAMETERS);
         let given = query.get("lang").and_then(|tag| offered.named(tag)).filter(|_| offered.are_several());
         let chosen = given.or_else(|| language::remembered(&parts.headers, &offered));
         let language = chosen.unwrap_or_else(|| language::accepted(&parts.headers, &offered));
+        let texts = Arc::clone(languages.get(language));
         Self {
             language,
-            formats: LocalFormats::new(language, &offered.country),
+            formats: texts.facts.amounts(&offered.country),
+            texts,
+            languages,
             words: OnceLock::new(),
             cdn: None,
             offered,
@@ -72,15 +74,18 @@ impl Visit {
         }
     }
 
-    /// Returns the text in the language of the page. Other languages than these are in [`texts`].
-    pub fn say(&self, english: &'static str, chinese: &'static str) -> &str {
-        let own = self.words.get().and_then(|words| words.texts.get(english));
-        own.map_or_else(|| texts::translated(self.language, english, chinese), String::as_str)
+    /// Returns the text in the language of the page.
+    pub fn say(&self, key: &'static str) -> &str {
+        self.own_words(key).unwrap_or_else(|| self.texts.text(TextArea::Storefront, key))
     }
 
     /// Returns a text with placeholders in the language of the page.
-    pub fn fill(&self, english: &'static str, chinese: &'static str, values: &[(&str, &dyn Display)]) -> String {
-        texts::filled(self.language, self.say(english, chinese), values)
+    pub fn fill(&self, key: &'static str, values: TextValues<'_>) -> String {
+        self.texts.fill_replaced(TextArea::Storefront, key, self.own_words(key), values)
+    }
+
+    fn own_words(&self, key: &str) -> Option<&str> {
+        self.words.get()?.texts.get(key).map(String::as_str)
     }
 
     /// Returns the value of `Set-Cookie`, if the address names another language than the cookie.
@@ -91,7 +96,7 @@ impl Visit {
     }
 
     /// Returns the language in the form of the parameter `lang`, if the address names it.
-    pub fn given_language(&self) -> Option<&'static str> {
+    pub fn given_language(&self) -> Option<&str> {
         self.is_language_given.then(|| self.language.code())
     }
 
@@ -109,7 +114,11 @@ impl Visit {
 
     /// Returns a time in the shop's time zone. The zone is named, because buyers may be in another one.
     pub fn time(&self, zone: Option<&str>, time_ms: i64) -> String {
-        format!("{} ({})", ShopZone::named(zone).written(time_ms, self.formats.time), zone.unwrap_or("UTC"))
+        format!(
+            "{} ({})",
+            ShopZone::named(zone).written(time_ms, &self.texts.facts.formats.time),
+            zone.unwrap_or("UTC")
+        )
     }
 
     pub fn path(&self) -> &str {
@@ -159,7 +168,7 @@ impl Visit {
 
 fn address(path: &str, parameters: &[(&str, &str)], language: Option<ShopLanguage>) -> String {
     let mut address = path.to_owned();
-    let language = language.map(|language| ("lang", language.code()));
+    let language = language.as_ref().map(|language| ("lang", language.code()));
     for (number, (name, value)) in parameters.iter().copied().chain(language).enumerate() {
         let separator = if number == 0 { '?' } else { '&' };
         // Writing to a string cannot fail.
@@ -192,18 +201,22 @@ mod tests {
         for (name, value) in headers {
             request = request.header(*name, *value);
         }
-        Visit::new(request.body(()).unwrap().into_parts().0, OfferedLanguages::new(None, None, "CN"))
+        Visit::new(
+            request.body(()).unwrap().into_parts().0,
+            OfferedLanguages::new(None, None, "CN"),
+            agora_texts::install().clone(),
+        )
     }
 
     #[test]
     fn links_keep_a_language_that_the_address_names() {
         let by_browser = visit("/", &[("accept-language", "en")]);
-        assert_eq!(by_browser.say("tea", "茶"), "tea");
+        assert_eq!(by_browser.say("Cart"), "Cart");
         assert_eq!(by_browser.link("/search", &[("q", "龙 &?")]), "/search?q=%E9%BE%99%20%26%3F");
         let by_address = visit("/p/x?utm_source=mail&sku=1&lang=zh", &[("accept-language", "en")]);
-        assert_eq!(by_address.say("tea", "茶"), "茶");
+        assert_eq!(by_address.say("Cart"), "购物车");
         assert_eq!(by_address.link("/", &[]), "/?lang=zh");
-        assert_eq!(by_address.translated(ShopLanguage::English), "/p/x?sku=1&lang=en");
+        assert_eq!(by_address.translated(ShopLanguage::ENGLISH), "/p/x?sku=1&lang=en");
         assert_eq!(visit("/?lang=fr", &[("accept-language", "en")]).link("/", &[]), "/");
     }
 
@@ -211,14 +224,14 @@ mod tests {
     fn a_link_to_another_language_stays_in_the_shop() {
         for path in ["//other.example/x", "///other.example/x"] {
             let page = visit(&format!("https://shop.example{path}"), &[]);
-            assert_eq!(page.translated(ShopLanguage::English), "/other.example/x?lang=en");
+            assert_eq!(page.translated(ShopLanguage::ENGLISH), "/other.example/x?lang=en");
         }
-        assert_eq!(visit("/p/%E8%8C%B6", &[]).translated(ShopLanguage::English), "/p/%E8%8C%B6?lang=en");
+        assert_eq!(visit("/p/%E8%8C%B6", &[]).translated(ShopLanguage::ENGLISH), "/p/%E8%8C%B6?lang=en");
     }
 
     #[test]
     fn complete_addresses_begin_with_the_host_that_the_client_sent() {
-        let home = |headers: &[(&str, &str)]| visit("/", headers).complete("/", &[], Some(ShopLanguage::English));
+        let home = |headers: &[(&str, &str)]| visit("/", headers).complete("/", &[], Some(ShopLanguage::ENGLISH));
         assert_eq!(home(&[("host", "shop.example:8081")]), "http://shop.example:8081/?lang=en");
         assert_eq!(home(&[("host", "shop.example"), ("x-forwarded-proto", "https")]), "https://shop.example/?lang=en");
         for host in ["", "a b", "x/<script>", "\u{e9}"] {

@@ -125,14 +125,36 @@ impl<W: Write> TableWriter<W> {
     ///
     /// # Errors
     /// When the output cannot be written.
-    pub fn begin(mut output: W, format: TableFormat, title: &'static str, columns: &[TableColumn]) -> io::Result<Self> {
+    pub fn begin(output: W, format: TableFormat, title: &'static str, columns: &[TableColumn]) -> io::Result<Self> {
+        let names: Vec<&str> = columns.iter().map(|column| column.name).collect();
+        Self::with_headings(output, format, title, columns, &names)
+    }
+
+    /// Begins a table whose first row is for people. NDJSON still has the names of the columns.
+    ///
+    /// # Errors
+    /// When the output cannot be written.
+    pub fn with_headings(
+        mut output: W,
+        format: TableFormat,
+        title: &'static str,
+        columns: &[TableColumn],
+        headings: &[&str],
+    ) -> io::Result<Self> {
         let sink = match format {
-            TableFormat::Xlsx => TableSink::Workbook(Box::new(WorkbookWriter::begin(output, title, columns)?)),
+            TableFormat::Xlsx => {
+                TableSink::Workbook(Box::new(WorkbookWriter::begin(output, title, columns, headings)?))
+            }
             TableFormat::Ndjson => TableSink::JsonLines(output),
             TableFormat::Csv { has_mark } => {
-                let names: Vec<&str> = columns.iter().map(|column| column.name).collect();
-                let mark = if has_mark { "\u{feff}" } else { "" };
-                write!(output, "{mark}{}\r\n", names.join(","))?;
+                let mut line = String::from(if has_mark { "\u{feff}" } else { "" });
+                for (at, heading) in headings.iter().enumerate() {
+                    if at > 0 {
+                        line.push(',');
+                    }
+                    push_cell(&mut line, heading, ColumnKind::Text);
+                }
+                write!(output, "{line}\r\n")?;
                 TableSink::Text(output)
             }
         };

@@ -50,6 +50,7 @@ pub struct WorkbookWriter<W> {
     archive: ArchiveWriter<W>,
     title: &'static str,
     columns: Vec<TableColumn>,
+    headings: Vec<String>,
     sheets: usize,
     /// Rows of the current sheet.
     rows: u32,
@@ -59,10 +60,19 @@ pub struct WorkbookWriter<W> {
 }
 
 impl<W: Write> WorkbookWriter<W> {
-    pub fn begin(output: W, title: &'static str, columns: &[TableColumn]) -> io::Result<Self> {
+    pub fn begin(output: W, title: &'static str, columns: &[TableColumn], headings: &[&str]) -> io::Result<Self> {
+        let headings = headings.iter().copied().map(str::to_owned).collect();
         let (archive, columns) = (ArchiveWriter::new(output), columns.to_vec());
-        let mut workbook =
-            Self { archive, title, columns, sheets: 0, rows: 0, rows_max: SHEET_ROWS_MAX, xml: String::new() };
+        let mut workbook = Self {
+            archive,
+            title,
+            columns,
+            headings,
+            sheets: 0,
+            rows: 0,
+            rows_max: SHEET_ROWS_MAX,
+            xml: String::new(),
+        };
         workbook.part("[Content_Types].xml", CONTENT_TYPES)?;
         let relationship =
             format!("<Relationship Id=\"r1\" Type=\"{OFFICE}/officeDocument\" Target=\"xl/workbook.xml\"/>");
@@ -97,8 +107,7 @@ impl<W: Write> WorkbookWriter<W> {
         }
         head.push_str("</cols><sheetData>");
         self.part(&format!("xl/worksheets/sheet{}.xml", self.sheets), &head)?;
-        let names: Vec<&str> = self.columns.iter().map(|column| column.name).collect();
-        self.write_row(&names, true)
+        self.write_row(&self.headings.clone(), true)
     }
 
     pub fn row<T: AsRef<str>>(&mut self, cells: &[T]) -> io::Result<()> {
@@ -192,7 +201,7 @@ mod tests {
     fn a_long_table_continues_on_the_next_sheet() {
         const COLUMNS: &[TableColumn] = &[TableColumn::code("SKU"), TableColumn::number("Stock")];
         let mut bytes = Vec::new();
-        let mut writer = WorkbookWriter::begin(&mut bytes, "Stock", COLUMNS).unwrap();
+        let mut writer = WorkbookWriter::begin(&mut bytes, "Stock", COLUMNS, &["SKU", "Stock"]).unwrap();
         writer.rows_max = 3;
         for number in 1..=5 {
             writer.row(&[format!("000{number}"), number.to_string()]).unwrap();
@@ -217,7 +226,7 @@ mod tests {
 
     #[test]
     fn a_time_is_a_date_of_the_spreadsheet() {
-        let mut writer = WorkbookWriter::begin(Vec::new(), "A", &[TableColumn::time("time")]).unwrap();
+        let mut writer = WorkbookWriter::begin(Vec::new(), "A", &[TableColumn::time("time")], &["time"]).unwrap();
         writer.row(&["1970-01-02 18:00:00"]).unwrap();
         assert_eq!(writer.xml, r#"<row r="2"><c r="A2" s="3"><v>25570.75</v></c></row>"#);
     }
@@ -225,7 +234,7 @@ mod tests {
     #[test]
     fn a_day_has_no_time_and_a_decimal_keeps_its_zeros() {
         let columns = [TableColumn::time("day"), TableColumn { name: "amount", kind: ColumnKind::Decimal }];
-        let mut writer = WorkbookWriter::begin(Vec::new(), "A", &columns).unwrap();
+        let mut writer = WorkbookWriter::begin(Vec::new(), "A", &columns, &["day", "amount"]).unwrap();
         writer.row(&["1970-01-02", "144.90"]).unwrap();
         assert_eq!(writer.xml, r#"<row r="2"><c r="A2" s="4"><v>25570</v></c><c r="B2" s="5"><v>144.90</v></c></row>"#);
     }

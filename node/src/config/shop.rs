@@ -50,6 +50,7 @@ fn general_settings(reader: &mut ConfigReader<'_>) -> Option<GeneralSettings> {
         further_languages: None,
         public_url: None,
         drop_alerts: None,
+        files_in_own_language: None,
     })
 }
 

@@ -15,7 +15,7 @@ use crate::{
     shop::ShopLanguage,
 };
 
-/// The list of the translations into a language. The value is the number of the language.
+/// The list of the translations into a language. The value is its released position, or a hash.
 const BY_LANGUAGE: u8 = 1;
 /// The list of the translations of a category. The value is its id.
 const BY_CATEGORY: u8 = 2;
@@ -51,7 +51,8 @@ impl Translation {
     }
 
     pub fn listed(language: ShopLanguage) -> ListKey {
-        ListKey { list: BY_LANGUAGE, value: language as u128 }
+        let value = language.released_position().map_or_else(|| Uid::hash_of(language.tag().as_bytes()).0, u128::from);
+        ListKey { list: BY_LANGUAGE, value }
     }
 
     pub fn of_category(category: Uid) -> ListKey {

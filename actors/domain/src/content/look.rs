@@ -56,7 +56,8 @@ pub struct LookText(pub BTreeMap<String, String>);
 
 impl LookText {
     pub const DEFAULT: &'static str = "default";
-    pub const VERSIONS_MAX: usize = ShopLanguage::ALL.len() + 1;
+    /// Room for the default, and for all built-in and uploaded languages.
+    pub const VERSIONS_MAX: usize = 50;
 
     pub fn in_language(&self, language: ShopLanguage) -> &str {
         self.0.get(language.tag()).or_else(|| self.0.get(Self::DEFAULT)).map_or("", String::as_str)

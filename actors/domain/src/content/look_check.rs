@@ -55,8 +55,8 @@ fn check_text(check: &mut RuleCheck, at: &str, text: Option<&LookText>, is_line:
     for (key, version) in versions {
         let at = format!("{at}/{}", key.replace('~', "~0").replace('/', "~1"));
         let count = version.trim().chars().count();
-        if key != LookText::DEFAULT && !ShopLanguage::TAGS.contains(&key.as_str()) {
-            check.add(at, "INVALID", format_args!("must be one of default, {}", ShopLanguage::TAGS.join(", ")));
+        if key != LookText::DEFAULT && ShopLanguage::parse(key).is_none() {
+            check.add(at, "INVALID", ShopLanguage::INVALID);
         } else if is_line {
             check.line(at, version, LINE_CHARS_MAX);
         } else if !(1..=TEXT_CHARS_MAX).contains(&count) {

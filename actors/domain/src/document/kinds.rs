@@ -33,7 +33,8 @@ use crate::{
     },
     privacy::{Erasure, Redaction},
     shop::{
-        CheckoutSettings, GeneralSettings, MaintenancePlan, OpeningSettings, OrderNumbering, QueuePlace, VisitCount,
+        CheckoutSettings, GeneralSettings, LanguageFile, MaintenancePlan, OpeningSettings, OrderNumbering, QueuePlace,
+        VisitCount,
     },
     stock::{
         AlertSettings, Location, Reservation, SafetyPolicy, SkuPolicy, StockAlert, StockCheck, StockSettings, Transfer,
@@ -111,6 +112,7 @@ const KINDS: &[DocumentRules] = &[
     DocumentRules::of::<Page>(),
     DocumentRules::of::<PageLink>(),
     DocumentRules::of::<Translation>(),
+    DocumentRules::of::<LanguageFile>(),
     DocumentRules::of::<OpeningSettings>(),
     DocumentRules::of::<MaintenancePlan>(),
     DocumentRules::of::<OrderNumbering>(),

@@ -78,6 +78,9 @@ pub struct GeneralSettings {
     /// Whether drops of sales are detected. By default they are in a shop that is set up or uses reports.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub drop_alerts: Option<bool>,
+    /// Whether files of reports have the shop's language instead of Chinese, if a request names none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub files_in_own_language: Option<bool>,
 }
 
 impl GeneralSettings {
@@ -100,6 +103,7 @@ impl GeneralSettings {
             set_up_at: self.set_up_at,
             defaults_level: self.defaults_level,
             drop_alerts: self.drop_alerts,
+            files_in_own_language: self.files_in_own_language,
         }
     }
 }
@@ -121,6 +125,7 @@ impl DocumentBody for GeneralSettings {
             ("further_languages", AUDIT_LEVEL),
             ("public_url", AUDIT_LEVEL),
             ("drop_alerts", AUDIT_LEVEL),
+            ("files_in_own_language", TERMS_LEVEL),
         ],
         personal_data: None,
     };

@@ -120,23 +120,24 @@ pub(super) fn commands() -> impl Iterator<Item = Command> {
         regions: vec!["CN".into()],
     };
     let modes = [OpeningMode::Open, OpeningMode::ComingSoon, OpeningMode::Password];
-    let setups = ShopLanguage::ALL.map(|language| {
-        Command::Rule(RuleRequest::SetUp(Box::new(ShopSetup {
-            name: Some("茶".into()),
-            country: "CN".into(),
-            currency: cny(0).currency,
-            time_zone: "Asia/Shanghai".into(),
-            language: Some(language),
-            public_url: None,
-            tax: Some(HomeTax { rate_ppm: 130_000, region: None, prices_include_tax: Some(true) }),
-            shipping: Some(fee.clone()),
-            payment: Some(ManualPayment { method: PaymentMethod::BankTransfer, bank_details: Some("1".into()) }),
-            opening: modes.get(language as usize).copied(),
-        })))
-    });
+    let setups =
+        ShopLanguage::RELEASED.into_iter().chain(ShopLanguage::parse("pl")).enumerate().map(|(at, language)| {
+            Command::Rule(RuleRequest::SetUp(Box::new(ShopSetup {
+                name: Some("茶".into()),
+                country: "CN".into(),
+                currency: cny(0).currency,
+                time_zone: "Asia/Shanghai".into(),
+                language: Some(language),
+                public_url: None,
+                tax: Some(HomeTax { rate_ppm: 130_000, region: None, prices_include_tax: Some(true) }),
+                shipping: Some(fee.clone()),
+                payment: Some(ManualPayment { method: PaymentMethod::BankTransfer, bank_details: Some("1".into()) }),
+                opening: modes.get(at).copied(),
+            })))
+        });
     commands
         .into_iter()
-        .chain(setups)
+        .chain(Vec::from_iter(setups))
         .chain([Command::Rule(RuleRequest::ReviewDefaults(vec!["four_eyes".into()]))])
         .chain([Command::Rule(RuleRequest::AddFlatFee(Box::new(fee)))])
         .chain(order_actions().map(|action| Command::OrderAction { order: ORDER, action }))

@@ -15,6 +15,7 @@ use agora_domain::{
     id::{BadId, PrefixedId},
     people::{Actor, Credential, Permission, ReportScope, Requester},
 };
+use agora_language::Language;
 use axum::body::{Body, HttpBody};
 use bytes::Bytes;
 use http::{HeaderMap, Method, Uri};
@@ -34,7 +35,6 @@ use crate::{
         cursor::Cursor,
         fingerprint::{fingerprint, with_annotation},
         headers::{self, Freshness, Reading},
-        language::Language,
         query::Query,
     },
     response::problem::{ApiResult, Code, Problem, WasApplied},
@@ -65,7 +65,7 @@ pub struct Call {
     pub network: Option<IpAddr>,
     pub trace: u128,
     /// Language of the `message` in problems.
-    pub language: Language,
+    pub language: Arc<Language>,
     /// When the request's head had been received.
     pub started: Instant,
     /// Time by which the outcome of a write must be known.
@@ -219,7 +219,8 @@ impl Call {
         let length = body.size_hint().exact();
         let timeout = Duration::from_millis(self.api.config.body_timeout_ms);
         let budget = if self.network.is_some() { &self.api.buyers_bodies } else { &self.api.bodies };
-        let bytes = body::receive(body, length, self.api.config.body_bytes_max, timeout, budget).await?;
+        let bytes_max = self.api.config.body_bytes_max.max(self.endpoint.body_bytes_max);
+        let bytes = body::receive(body, length, bytes_max, timeout, budget).await?;
         self.pace_parsing(&bytes, budget).await?;
         let bytes = body::plain(bytes)?;
         if let Some(kept) = self.extensions.get::<Arc<KeptBody>>() {
@@ -261,6 +262,7 @@ impl Call {
     pub(crate) fn for_reading(&self) -> Self {
         Self {
             api: self.api.clone(),
+            language: Arc::clone(&self.language),
             headers: self.headers.clone(),
             extensions: http::Extensions::new(),
             uri: self.uri.clone(),

@@ -8,6 +8,7 @@ use std::{collections::BTreeMap, pin::pin, sync::Arc, time::Duration};
 
 use agora_actors::{Consistency, network_of};
 use agora_domain::people::{Credential, Requester};
+use agora_language::Language;
 use axum::{
     Router,
     body::Body,
@@ -31,7 +32,7 @@ use crate::{
     },
     access_log::AccessEntry,
     http_metrics::RouteMetrics,
-    request::{headers, language::Language},
+    request::{headers, language::request_language},
     response::{
         problem::{ApiResult, Code, Details, FieldError, Problem},
         reply::{Marks, Reply, refuse, respond},
@@ -92,7 +93,7 @@ async fn nowhere(api: ApiState, request: Request, problem: Box<Problem>) -> Resp
         Err(refused) => refused,
     };
     entry.code = Some(problem.code);
-    let response = finish(&api, Err(problem), parts.uri.path(), trace, Language::of(&parts.headers));
+    let response = finish(&api, Err(problem), parts.uri.path(), trace, &request_language(&api, &parts.headers));
     entry.end(response.status());
     api.metrics.unmatched.observe(response.status(), started.elapsed());
     response
@@ -104,20 +105,21 @@ async fn answer(api: ApiState, measured: Arc<MeasuredEndpoint>, request: Request
     let mut entry = AccessEntry::begin(&api, endpoint.path, &request);
     let (parts, body) = request.into_parts();
     let trace = entry.trace;
-    let (language, uri) = (Language::of(&parts.headers), parts.uri.clone());
+    let language = request_language(&api, &parts.headers);
+    let uri = parts.uri.clone();
     let is_packed = endpoint.is_packed && crate::web::accepts_gzip(&parts.headers);
     let admitted = admitted(&api, endpoint, &parts).await;
     let allowance = admitted.as_ref().ok().and_then(|(_, allowance)| *allowance);
     let result = match admitted {
         Ok((caller, _)) => {
-            entry.span.around(pin!(run(&api, endpoint, caller, parts, body, (trace, language, started)))).await
+            entry.span.around(pin!(run(&api, endpoint, caller, parts, body, (trace, &language, started)))).await
         }
         Err(problem) => Err(problem),
     };
     let result = if is_packed { Box::pin(crate::web::pack(result)).await } else { result };
     entry.code = result.as_ref().err().map(|problem| problem.code);
     let is_early = result.as_ref().is_err_and(|problem| is_too_early(problem));
-    let mut response = finish(&api, result, uri.path(), trace, language);
+    let mut response = finish(&api, result, uri.path(), trace, &language);
     if let Some(allowance) = allowance {
         allowance.write(response.headers_mut());
     }
@@ -173,7 +175,7 @@ async fn run(
     caller: Caller,
     mut parts: http::request::Parts,
     body: Body,
-    (trace, language, started): (u128, Language, Instant),
+    (trace, language, started): (u128, &Arc<Language>, Instant),
 ) -> ApiResult<Reply> {
     let uri_bytes = parts.uri.path().len() + parts.uri.query().map_or(0, str::len);
     if uri_bytes > api.config.uri_bytes_max {
@@ -212,7 +214,7 @@ async fn run(
         address,
         network,
         trace,
-        language,
+        language: Arc::clone(language),
         started,
         deadline: started + Duration::from_millis(api.config.request_timeout_ms),
         headers: parts.headers,
@@ -279,7 +281,7 @@ async fn path_params(parts: &mut http::request::Parts) -> ApiResult<Vec<(String,
     Ok(params.iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect())
 }
 
-fn finish(api: &ApiState, result: ApiResult<Reply>, path: &str, trace: u128, language: Language) -> Response {
+fn finish(api: &ApiState, result: ApiResult<Reply>, path: &str, trace: u128, language: &Language) -> Response {
     let marks = Marks { trace, node: api.node, leader: api.leader() };
     match result {
         Ok(reply) => respond(reply, &marks),

@@ -172,7 +172,7 @@ mod tests {
         let waiting = RestockRequest {
             sku_id: SkuId(Uid(1)),
             email: "ada@example.com".into(),
-            language: ShopLanguage::English,
+            language: ShopLanguage::ENGLISH,
             status: RestockStatus::Waiting,
             expires_at: Timestamp::clamped(RestockRequest::LIFETIME_MS),
             ended_at: None,

@@ -78,6 +78,10 @@ impl NotificationTemplate {
         !matches!(medium, Medium::Sms | Medium::Wechat)
     }
 
+    pub fn has_web_address(text: &str) -> bool {
+        text.contains("://") || text.to_ascii_lowercase().contains("www.")
+    }
+
     fn check_text(&self, check: &mut RuleCheck, at: &str, text: &str, is_body: bool) {
         let chars_max = if is_body { Self::BODY_CHARS_MAX } else { Self::LINE_CHARS_MAX };
         let chars = text.chars().count();
@@ -87,7 +91,7 @@ impl NotificationTemplate {
         }
         let is_plain = text.chars().all(|sign| !sign.is_control() || (is_body && matches!(sign, '\n' | '\t')));
         check.require(is_plain, at, if is_body { "must have no control characters" } else { "must be one line" });
-        let has_address = text.contains("://") || text.to_ascii_lowercase().contains("www.");
+        let has_address = Self::has_web_address(text);
         if self.scene.audience() == Audience::Mailbox {
             check.require(!has_address, at, "must have no web address, because it could be mistaken for the button");
         } else if self.scene.audience() == Audience::Phone {

@@ -13,6 +13,7 @@ use agora_domain::{
     money::AMOUNT_MINOR_MAX,
     order::PaymentMethod,
     people::{EMAIL_CHARS_MAX, email_key},
+    shop::ShopLanguage,
     sku::LocationId,
     time::{TimeSpan, Timestamp},
 };
@@ -169,6 +170,14 @@ impl Check {
         let range = format_args!("must have {PASSWORD_CHARS_MIN} to {PASSWORD_CHARS_MAX} characters, has {chars}");
         self.wrong(at, "WRONG_LENGTH", range);
         None
+    }
+
+    /// Checks that a tag is one of `known`. Released endpoints differ in the `code` of this error.
+    pub fn language(&mut self, at: fmt::Arguments<'_>, code: &'static str, tag: &str, known: &[ShopLanguage]) {
+        let tags: Vec<&str> = known.iter().map(ShopLanguage::tag).collect();
+        if !tags.contains(&tag) {
+            self.wrong(at, code, format_args!("must be one of {}", tags.join(", ")));
+        }
     }
 
     pub fn currency(&mut self, at: fmt::Arguments<'_>, text: &str) -> Option<Currency> {

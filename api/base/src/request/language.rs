@@ -1,55 +1,33 @@
-//! The language of texts for people: `message` and `status_text`. Codes and details are never
+//! The language of texts for people, such as `message` and `status_text`. Codes and details are never
 //! translated.
 
+use std::sync::Arc;
+
+use agora_domain::shop::ShopLanguage;
+use agora_language::{Language, Languages};
 use http::{HeaderMap, header::ACCEPT_LANGUAGE};
 
-/// A supported language.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
-pub enum Language {
-    /// Default, because it is the language of the shops.
-    #[default]
-    Chinese,
-    English,
+use crate::state::ApiState;
+
+/// Maximum number of languages that are read of a request.
+const LANGUAGES_MAX: usize = 16;
+
+/// Returns the tags of `Accept-Language` without their weights, because clients list their preferred
+/// language first. The `*` that some libraries always send names no language.
+pub fn accepted_tags(headers: &HeaderMap) -> impl Iterator<Item = &str> {
+    let list = headers.get(ACCEPT_LANGUAGE).and_then(|value| value.to_str().ok());
+    let entries = list.into_iter().flat_map(|list| list.split(',')).take(LANGUAGES_MAX);
+    entries.filter_map(|entry| entry.split(';').next()).map(str::trim).filter(|tag| !matches!(*tag, "" | "*"))
 }
 
-impl Language {
-    /// Returns the first supported language of `Accept-Language`. Quality values are ignored,
-    /// because clients list their preferred language first.
-    pub fn of(headers: &HeaderMap) -> Self {
-        let Some(wanted) = headers.get(ACCEPT_LANGUAGE).and_then(|value| value.to_str().ok()) else {
-            return Self::default();
-        };
-        for tag in wanted.split(',') {
-            let tag = tag.trim_start();
-            let starts = |with: &str| tag.get(..2).is_some_and(|start| start.eq_ignore_ascii_case(with));
-            if starts("zh") {
-                return Self::Chinese;
-            }
-            if starts("en") {
-                return Self::English;
-            }
-        }
-        Self::default()
+/// Returns the first accepted language that the shop has, or else English. A request that names none
+/// gets the built-in Chinese, as in all releases.
+pub fn request_language(api: &ApiState, headers: &HeaderMap) -> Arc<Language> {
+    let mut tags = accepted_tags(headers).peekable();
+    if tags.peek().is_none() {
+        return Arc::clone(Languages::built_in().get(ShopLanguage::CHINESE));
     }
-}
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_first_language_that_is_spoken_wins() {
-        for (wanted, expected) in [
-            ("zh-CN, en", Language::Chinese),
-            ("en-GB;q=0.9, zh", Language::English),
-            ("de, EN;q=0.5", Language::English),
-            ("de", Language::Chinese),
-            ("", Language::Chinese),
-            ("元", Language::Chinese),
-        ] {
-            let mut headers = HeaderMap::new();
-            headers.insert(ACCEPT_LANGUAGE, http::HeaderValue::from_bytes(wanted.as_bytes()).unwrap());
-            assert_eq!(Language::of(&headers), expected, "{wanted}");
-        }
-    }
+    let languages = api.languages();
+    Arc::clone(languages.get(tags.find_map(|tag| languages.nearest(tag)).unwrap_or_default()))
 }

@@ -2,7 +2,6 @@
 
 pub mod descriptions;
 pub mod download;
-pub mod formats;
 pub mod money;
 pub mod page;
 pub mod price;

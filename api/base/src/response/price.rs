@@ -1,8 +1,7 @@
 //! Prices as buyers read them.
 
 use agora_domain::{Currency, Money};
-
-use crate::response::formats::{LocalFormats, SymbolPlace};
+use agora_language::{AmountFormat, SymbolPlace};
 
 /// Symbols of currencies. One that several currencies share is clear in a shop that uses one of them.
 const SYMBOLS: &[(&str, &str)] = &[
@@ -31,7 +30,7 @@ const SYMBOLS: &[(&str, &str)] = &[
 
 /// Returns a price such as `¥1,234.50` or `1.234,50 €`. A currency other than that of the shop is
 /// written as its code.
-pub fn price_text(price: Money, of_shop: Option<Currency>, formats: LocalFormats) -> String {
+pub fn price_text(price: Money, of_shop: Option<Currency>, formats: AmountFormat) -> String {
     let major = price.major().to_string();
     let (sign, digits) = major.strip_prefix('-').map_or(("", major.as_str()), |digits| ("\u{2212}", digits));
     let (whole, fraction) = digits.split_once('.').map_or((digits, None), |(whole, rest)| (whole, Some(rest)));
@@ -75,14 +74,14 @@ mod tests {
             ("JP", "JPY", 1_200, "¥1,200"),
         ] {
             let currency = code.parse::<Currency>().unwrap();
-            let formats = LocalFormats::new(ShopLanguage::of_country(country), country);
+            let formats = agora_texts::install().get(ShopLanguage::of_country(country)).facts.amounts(country);
             assert_eq!(price_text(Money::new(minor, currency), Some(currency), formats), expected);
         }
     }
 
     #[test]
     fn prices_have_the_symbol_of_the_shops_currency() {
-        let formats = LocalFormats::new(ShopLanguage::English, "DE");
+        let formats = agora_texts::install().get(ShopLanguage::ENGLISH).facts.amounts("DE");
         let currency = |code: &str| code.parse::<Currency>().unwrap();
         for (minor, code, expected) in [
             (6_800, "CNY", "¥68.00"),

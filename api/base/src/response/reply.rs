@@ -7,6 +7,7 @@
 
 use std::{borrow::Cow, time::Duration};
 
+use agora_language::Language;
 use axum::{body::Body, response::Response};
 use http::{
     HeaderMap, HeaderValue, StatusCode,
@@ -18,10 +19,7 @@ use http::{
 use serde::Serialize;
 
 use crate::{
-    request::{
-        headers::{etag, has_annotated},
-        language::Language,
-    },
+    request::headers::{etag, has_annotated},
     response::{
         problem::{ApiResult, Code, Details, Problem, Success},
         text::Trace,
@@ -297,7 +295,7 @@ fn retry_after(delay: Duration) -> HeaderValue {
 }
 
 /// Converts a problem to HTTP.
-pub fn refuse(problem: &Problem, instance: &str, language: Language, marks: &Marks) -> Response {
+pub fn refuse(problem: &Problem, instance: &str, language: &Language, marks: &Marks) -> Response {
     let mut response = response(problem.code.status(), problem.body(instance, marks.trace, language).into());
     let headers = response.headers_mut();
     headers.insert(CONTENT_TYPE, PROBLEM_JSON);

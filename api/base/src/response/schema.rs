@@ -122,6 +122,11 @@ pub fn boolean() -> Value {
     json!({"type": "boolean"})
 }
 
+/// A BCP 47 tag. Merchants add languages, so it is no enumeration.
+pub fn language() -> Value {
+    json!({"type": "string", "examples": ["en"]})
+}
+
 pub fn integer() -> Value {
     json!({"type": "integer"})
 }

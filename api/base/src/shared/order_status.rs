@@ -1,10 +1,11 @@
 //! The statuses of an order: their schema, their names for people, and the allowed transitions.
 
 use agora_domain::{Order, OrderStatus};
+use agora_language::{Language, TextArea};
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
-use crate::{request::language::Language, response::schema::one_of};
+use crate::response::schema::one_of;
 
 pub fn schemas() -> Value {
     json!({
@@ -22,28 +23,25 @@ impl Serialize for Transitions {
     }
 }
 
-pub fn status_text(status: OrderStatus, language: Language) -> &'static str {
-    let (chinese, english) = match status {
-        OrderStatus::Created => ("待支付", "awaiting payment"),
-        OrderStatus::Paying => ("支付中", "being paid"),
-        OrderStatus::Confirmed => ("待发货（货到付款）", "to be shipped, cash on delivery"),
-        OrderStatus::DepositPaid => ("已付定金", "deposit paid"),
-        OrderStatus::AwaitingBalance => ("待付尾款", "awaiting balance"),
-        OrderStatus::Paid => ("待发货", "to be shipped"),
-        OrderStatus::OnHold => ("已挂起", "on hold"),
-        OrderStatus::PartiallyShipped => ("部分发货", "partly shipped"),
-        OrderStatus::Shipped => ("已发货", "shipped"),
-        OrderStatus::Delivered => ("已签收", "delivered"),
-        OrderStatus::Completed => ("已完成", "completed"),
-        OrderStatus::Closed => ("交易关闭", "closed"),
-        OrderStatus::Refunding => ("退款中", "being refunded"),
-        OrderStatus::Refunded => ("已退款", "refunded"),
-        OrderStatus::Cancelled => ("已取消", "cancelled"),
+pub fn status_text(status: OrderStatus, language: &Language) -> &str {
+    let english = match status {
+        OrderStatus::Created => "awaiting payment",
+        OrderStatus::Paying => "being paid",
+        OrderStatus::Confirmed => "to be shipped, cash on delivery",
+        OrderStatus::DepositPaid => "deposit paid",
+        OrderStatus::AwaitingBalance => "awaiting balance",
+        OrderStatus::Paid => "to be shipped",
+        OrderStatus::OnHold => "on hold",
+        OrderStatus::PartiallyShipped => "partly shipped",
+        OrderStatus::Shipped => "shipped",
+        OrderStatus::Delivered => "delivered",
+        OrderStatus::Completed => "completed",
+        OrderStatus::Closed => "closed",
+        OrderStatus::Refunding => "being refunded",
+        OrderStatus::Refunded => "refunded",
+        OrderStatus::Cancelled => "cancelled",
     };
-    match language {
-        Language::Chinese => chinese,
-        Language::English => english,
-    }
+    language.text(TextArea::Errors, english)
 }
 
 pub fn payment_and_refund_status(order: &Order) -> (&'static str, &'static str) {

@@ -3,6 +3,8 @@
 //! A setting that was never set, or was set to `null`, has the default from the configuration of the
 //! node that responds.
 
+use std::collections::BTreeSet;
+
 use agora_actors::{ReadView, Shop};
 use agora_domain::{
     command::NAME_CHARS_MAX,
@@ -22,7 +24,7 @@ use crate::{
     },
     response::{
         problem::{ApiResult, Code, Problem},
-        schema::{body, boolean, count, label, object, one_of, or_null, string, text, time},
+        schema::{body, boolean, count, label, language, object, one_of, or_null, string, text, time},
     },
 };
 
@@ -34,7 +36,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         if given.public_url.is_some() {
             check_may_set_public_url(call)?;
         }
-        given.into_changes()
+        given.into_changes(&call.api.storable_languages())
     };
     vec![
         only_document::read_completed(PATH, "getSettings", complete)
@@ -63,7 +65,6 @@ pub fn schemas() -> Value {
     let rounding = || one_of(&Rounding::ALL.map(Rounding::as_str));
     let currency = || json!({"type": "string", "pattern": "^[A-Z]{3}$"});
     let time_zone = || json!({"type": "string", "examples": ["Asia/Shanghai"], "description": "IANA name."});
-    let language = || one_of(ShopLanguage::TAGS);
     let languages = || json!({"type": "array", "items": language()});
     let overtime = || {
         json!({
@@ -85,6 +86,7 @@ pub fn schemas() -> Value {
         ("further_languages?", or_null(languages())),
         ("public_url?", or_null(text(PUBLIC_URL_CHARS_MAX))),
         ("drop_alerts?", or_null(boolean())),
+        ("files_in_own_language?", or_null(boolean())),
     ]);
     patch["minProperties"] = 1.into();
     json!({
@@ -100,6 +102,7 @@ pub fn schemas() -> Value {
             ("set_up_at?", time()),
             ("defaults_level?", count()),
             ("drop_alerts?", boolean()),
+            ("files_in_own_language?", boolean()),
             ("version", count()),
             ("log_index", count()),
             ("updated_at", or_null(time())),
@@ -141,12 +144,14 @@ struct SettingsPatch {
     public_url: Option<Option<String>>,
     #[serde(default, deserialize_with = "nullable")]
     drop_alerts: Option<Option<bool>>,
+    #[serde(default, deserialize_with = "nullable")]
+    files_in_own_language: Option<Option<bool>>,
 }
 
 impl SettingsPatch {
     /// # Errors
     /// 400 with all errors of the body.
-    fn into_changes(self) -> ApiResult<FieldChanges> {
+    fn into_changes(self, known: &[ShopLanguage]) -> ApiResult<FieldChanges> {
         fn set<T, V: Serialize>(
             changes: &mut FieldChanges,
             name: &str,
@@ -170,12 +175,19 @@ impl SettingsPatch {
             let at = format_args!("/normal_order_overtime");
             check.time_span(at, &overtime, ORDER_OVERTIME_MIN, ORDER_OVERTIME_MAX)
         });
-        set(&mut changes, "language", self.language, |language| language);
+        set(&mut changes, "language", self.language, |language| {
+            check.language(format_args!("/language"), "WRONG_TYPE", language.tag(), known);
+            language
+        });
         set(&mut changes, "further_languages", self.further_languages, |given| {
-            ShopLanguage::ALL.into_iter().filter(|language| given.contains(language)).collect::<Vec<_>>()
+            for (row, language) in given.iter().enumerate() {
+                check.language(format_args!("/further_languages/{row}"), "WRONG_TYPE", language.tag(), known);
+            }
+            BTreeSet::from_iter(given)
         });
         set(&mut changes, "public_url", self.public_url, |url| check.public_url(&url));
         set(&mut changes, "drop_alerts", self.drop_alerts, |is_on| is_on);
+        set(&mut changes, "files_in_own_language", self.files_in_own_language, |is_on| is_on);
         changes.done(check)
     }
 }

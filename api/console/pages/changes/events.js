@@ -255,6 +255,7 @@ export const names = () =>
     ...edits('content.page', t('Page of the shop')),
     ...edits('content.page_link', t('Link to a page')),
     ...edits('content.words', t('Words of the shop')),
+    ...edits('content.language', t('Languages')),
     ...edits('shop.webhook', t('Webhook')),
     'shop.webhook.secret_rotated': t('Webhook secret replaced'),
     'shop.webhook.resumed': t('Webhook resumed'),

@@ -78,7 +78,7 @@ export default function MessagePage({ id }) {
               [t('Sent to'), customer_id ? html`<a href=${href(`/customers/${customer_id}`)}>${to}</a>` : to],
               message.order_no && [t('Order'), orderLink(message.order_no)],
               [t('Sent by'), channels.find(one => one.id === message.channel_id)?.name ?? mediumNames()[medium]],
-              [t('Language'), shopLanguages[language]],
+              [t('Language'), shopLanguages[language] ?? language],
               [
                 status === 'PENDING' ? t('Planned for') : t('When'),
                 html`<${Time} exact at=${status === 'PENDING' ? message.send_at : message.updated_at} />`,

@@ -44,7 +44,7 @@ export function Consent({ no }) {
         ${Object.entries(shown.page.translations ?? {}).map(
           ([code, texts]) =>
             texts?.body && html`
-              <h3>${shopLanguages[code]}</h3>
+              <h3>${shopLanguages[code] ?? code}</h3>
               <div lang=${code}>
                 <${Body} text=${texts.body} />
               </div>

@@ -76,7 +76,9 @@ export function check({ options, variants }) {
     if (kept(variants).every(one => one.options[at] === null))
       wrong.push([`/options/${at}/values`, t('Add a value, or remove this option')]);
   if (wrong.length)
-    throw new Problem(400, { errors: wrong.map(([pointer, message]) => ({ pointer, message, code: 'INVALID' })) });
+    throw new Problem(400, {
+      errors: wrong.map(([pointer, message]) => ({ pointer, message, key: message, values: {}, code: 'INVALID' })),
+    });
 }
 
 /**

@@ -1,7 +1,7 @@
 // The range, the comparison and the currency of a report. They are part of the address.
 
 import { home, time, today, zone } from '../../lib/format.js';
-import { lang, t } from '../../lib/i18n.js';
+import { t } from '../../lib/i18n.js';
 import { route } from '../../lib/router.js';
 
 const DAY_MS = 86_400_000;
@@ -44,8 +44,8 @@ const spanText = (first, last, timeZone = zone.value) => {
   if (text(first) === text(last)) return text(first);
   const isOneYear = time(first, { year: 'numeric', timeZone }) === time(last, { year: 'numeric', timeZone });
   // Chinese dates begin with the year, and English ones end with it.
-  const isChinese = lang.value === 'zh-CN';
-  return `${text(first, !isOneYear || isChinese)} – ${text(last, !isOneYear || !isChinese)}`;
+  const isYearFirst = text(first).startsWith(time(first, { year: 'numeric', timeZone }));
+  return `${text(first, !isOneYear || isYearFirst)} – ${text(last, !isOneYear || !isYearFirst)}`;
 };
 
 /** Returns the times of a report or of one of its periods in words. @param {{ from: string, to: string }} period */

@@ -1,6 +1,6 @@
 // The look of the shop: logo, colours, home page and footer.
 
-import { lang, t } from '../../lib/i18n.js';
+import { t } from '../../lib/i18n.js';
 import { logoPicture } from '../../lib/photos.js';
 import { route } from '../../lib/router.js';
 import { html, useEffect, useState } from '../../lib/ui.js';
@@ -104,7 +104,7 @@ function Footer({ look }) {
       lines=${2}
       ...${profiles}
       value=${profiles.value ?? []}
-      placeholder=${lang.value === 'zh-CN' ? 'https://weibo.com/…' : 'https://www.instagram.com/…'}
+      placeholder=${t('https://www.instagram.com/…')}
       help=${t('One address on each line.')}
       show=${(/** @type {string[]} */ links) => links.join('\n')}
       read=${(/** @type {string} */ text) => text.split(/\s+/).filter(Boolean)}

@@ -18,7 +18,7 @@ import { pageBadge, roleNames } from './page-words.js';
 
 const TEXTS = ['title', 'body', 'description'];
 /** The names of the fields of translations, such as `de.title`. Each is a field of its own, so two translators do not clash. */
-const TRANSLATED = Object.keys(shopLanguages).flatMap(code => TEXTS.map(name => `${code}.${name}`));
+const translatedNames = () => Object.keys(shopLanguages).flatMap(code => TEXTS.map(name => `${code}.${name}`));
 
 /** @param {any} page */
 function fieldsOf({
@@ -32,7 +32,7 @@ function fieldsOf({
   description = '',
 }) {
   const text = (/** @type {string[]} */ [code, name]) => translations?.[code]?.[name] ?? '';
-  const others = Object.fromEntries(TRANSLATED.map(name => [name, text(name.split('.'))]));
+  const others = Object.fromEntries(translatedNames().map(name => [name, text(name.split('.'))]));
   return { ...others, version, status, role, title, slug, body, description };
 }
 
@@ -85,7 +85,7 @@ function Editor({ page, outline, isGone, onDeleted, languages: { own, further } 
   const editor = useEditor(loaded, {
     path,
     fields: [
-      ...[...TEXTS, ...TRANSLATED].map(name => {
+      ...[...TEXTS, ...translatedNames()].map(name => {
         const [text, code] = name.split('.').reverse();
         const show = (/** @type {string} */ value) =>
           differingLines(value, [editor.values[name], /** @type {any} */ (loaded)[name]]);
@@ -110,12 +110,20 @@ function Editor({ page, outline, isGone, onDeleted, languages: { own, further } 
   const { field, values, problem } = editor;
   useLayoutEffect(() => void (outline && editor.set(outline)), []);
   useLayoutEffect(() => {
-    const name = [...TEXTS, ...TRANSLATED].find(one => editor.fault(`/${one}`));
+    const name = [...TEXTS, ...translatedNames()].find(one => editor.fault(`/${one}`));
     if (name) setLanguage(name.includes('.') ? name.split('.')[0] : own);
   }, [problem]);
   const prefix = language === own ? '' : `${language}.`;
   // A translation stays editable after its language is no longer offered.
-  const offered = [...new Set([own, ...further, ...TRANSLATED.filter(name => values[name]).map(name => name.split('.')[0])])];
+  const offered = [
+    ...new Set([
+      own,
+      ...further,
+      ...translatedNames()
+        .filter(name => values[name])
+        .map(name => name.split('.')[0]),
+    ]),
+  ];
   const text = (/** @type {string} */ name) => ({ ...field(prefix + name, labels[name]), key: prefix + name, lang: language });
   const isSlugTaken = problem instanceof Problem && problem.code === 'DUPLICATE_EXTERNAL_ID';
   const mayWrite = may('catalog:write');

@@ -115,13 +115,13 @@ function Edit({ old, onClose }) {
 }
 
 /** @param {RowProblem} problem */
-const reason = ({ code, message }) =>
+const reason = problem =>
   ({
     TOO_MANY_CELLS: t('This row has too many cells. Put addresses with commas in quotation marks.'),
     TEXT_DAMAGED: t('Some characters cannot be read. Choose another encoding.'),
     MISSING_PAGE: t('Imported, but the shop has no page at the new link.'),
     NOT_SAVED: t('This may not have been saved. Import the file again.'),
-  })[code] ?? fieldFault({ pointer: '', message });
+  })[problem.code] ?? fieldFault(problem);
 
 /** Returns each encoding, labelled with the same part of the file. @param {File} file */
 async function encodingOptions(file) {

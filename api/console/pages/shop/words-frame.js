@@ -1,4 +1,4 @@
-// The frame of the storefront's words and of the list of translations.
+// The frame of the storefront's words, translations and languages.
 
 import { t } from '../../lib/i18n.js';
 import { html } from '../../lib/ui.js';
@@ -7,6 +7,7 @@ import { Page, Tabs } from '../../components/page.js';
 const tabs = () => [
   ['/shop/words', t('Buttons and labels')],
   ['/shop/translations', t('Translations')],
+  ['/shop/words/languages', t('Languages')],
 ];
 
 /** @param {Omit<Parameters<typeof Page>[0], 'title'>} props */

@@ -124,7 +124,7 @@ fn all_schemas() -> Value {
 }
 
 fn language_of_pages(call: &Call) -> ApiResult<ShopLanguage> {
-    let given = call.query()?.read_given("lang", "a language such as de", ShopLanguage::of_tag)?;
+    let given = call.query()?.read_given("lang", "a language such as de", |tag| call.api.languages().nearest(tag))?;
     Ok(given.unwrap_or(crate::language::accepted(&call.headers, &call.api.shop.rules()?.languages)))
 }
 

@@ -4,7 +4,7 @@ use agora_api_base::{
     request::parameters::like,
     response::{
         problem::{ApiResult, Problem},
-        schema::{about, id, list, object, one_of, or_null, string},
+        schema::{self, about, id, list, object, one_of, or_null, string},
     },
     shared::markdown,
 };
@@ -23,7 +23,7 @@ use crate::page::consent;
 pub fn parameter(name: &str) -> Option<Value> {
     match name {
         "slug" => Some(like("about-us", "The slug of the page, or a former one.")),
-        "lang" => Some(about(one_of(ShopLanguage::TAGS), "The language of the texts. Default: by `Accept-Language`.")),
+        "lang" => Some(about(schema::language(), "The language of the texts. Default: by `Accept-Language`.")),
         _ => None,
     }
 }

@@ -8,7 +8,6 @@ use agora_domain::{
     document::DocumentId,
     markdown::render,
     pricing::FlashSale,
-    shop::ShopLanguage,
 };
 use agora_views::products::PropertyCount;
 use serde_json::{Value, json};
@@ -73,7 +72,7 @@ impl CatalogueJson<'_> {
             "country": set.trade.country,
             "time_zone": settings.time_zone.as_deref().unwrap_or("UTC"),
             "language": rules.languages.own.tag(),
-            "languages": Vec::from_iter(rules.languages.all().map(ShopLanguage::tag)),
+            "languages": Vec::from_iter(rules.languages.all()),
             "takes_orders": self.rows.takes_orders,
         })
     }

@@ -1,7 +1,5 @@
 //! `/words/{language}`: the texts of the storefront, and the merchant's replacements for them.
 
-use std::collections::BTreeSet;
-
 use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
@@ -15,18 +13,17 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{about, list, merge, object, one_of, or_null, string},
+        schema::{self, about, list, merge, object, or_null, string},
     },
 };
 use agora_domain::{people::Permission, shop::ShopLanguage};
+use agora_language::{CatalogueText, Languages, Plural, TextArea::Storefront, placeholders, text_fault};
 use http::Method;
 use serde_json::{Value, json};
 
-use crate::{shop_words::ShopWords, texts};
+use crate::shop_words::ShopWords;
 
 const PATH: &str = "/api/v2/words/{language}";
-/// Maximum length of a replacement, in characters.
-const REPLACEMENT_CHARS_MAX: usize = 1_000;
 
 pub fn endpoints() -> [Endpoint; 3] {
     let endpoints = [
@@ -46,7 +43,7 @@ pub fn endpoints() -> [Endpoint; 3] {
             .gives("StorefrontTexts"),
     ];
     let language =
-        |name: &str| (name == "language").then(|| about(one_of(ShopLanguage::TAGS), "A language of the storefront."));
+        |name: &str| (name == "language").then(|| about(schema::language(), "A language of the storefront."));
     endpoints.map(|endpoint| endpoint.describes(language))
 }
 
@@ -74,14 +71,16 @@ fn fields() -> Vec<FormField> {
 }
 
 fn language_of(call: &Call) -> ApiResult<ShopLanguage> {
-    ShopLanguage::of_tag(call.param("language"))
+    call.api
+        .languages()
+        .nearest(call.param("language"))
         .ok_or_else(|| Problem::not_found("language", call.param("language").chars().take(80).collect::<String>()))
 }
 
 /// Omits replacements for texts that an upgrade has removed, so that a client can send back what it has read.
 fn stored(rows: &ReadView, language: ShopLanguage) -> ApiResult<ShopWords> {
     let mut words: ShopWords = rows.content(ShopWords::id_of(language))?.unwrap_or_default();
-    words.texts.retain(|key, _| texts::is_key(key));
+    words.texts.retain(|key, _| Languages::is_key(Storefront, key));
     Ok(words)
 }
 
@@ -109,38 +108,22 @@ async fn all(call: Call) -> ApiResult<Reply> {
     let language = language_of(&call)?;
     let rows = call.view(Reading::One).await?;
     let own = stored(&rows, language)?.texts;
-    let item = |(key, default): (&str, &str)| {
+    let languages = call.api.languages();
+    let item = |key: &str| {
+        let default = match languages.get(language).find(Storefront, key) {
+            Some(text @ CatalogueText::Forms(_)) => [text.form(Plural::One), text.form(Plural::Other)].join("|"),
+            text => text.map_or(key, |text| text.form(Plural::Other)).to_owned(),
+        };
         let (replacement, names) = (own.get(key), placeholders(key));
         json!({"key": key, "default": default, "replacement": replacement, "placeholders": names})
     };
-    let data: Vec<Value> = texts::defaults(language).into_iter().map(item).collect();
+    let data: Vec<Value> = Languages::keys(Storefront).into_iter().map(item).collect();
     Ok(Reply::json(Success::Ok, &json!({"data": data})).read(rows.index(), rows.staleness()))
 }
 
-/// Returns the names in braces. A brace that is never closed counts as the empty name.
-fn placeholders(text: &str) -> BTreeSet<&str> {
-    text.split('{').skip(1).map(|part| part.split_once('}').unwrap_or_default().0).collect()
-}
-
 fn fault_of(key: &str, text: &str) -> Option<String> {
-    if !texts::is_key(key) {
+    if !Languages::is_key(Storefront, key) {
         return Some("is no text of the storefront: remove it".to_owned());
     }
-    if text.trim().is_empty() || text.chars().count() > REPLACEMENT_CHARS_MAX || text.contains(char::is_control) {
-        return Some(format!("must be one line of 1 to {REPLACEMENT_CHARS_MAX} characters"));
-    }
-    let wanted = placeholders(key);
-    let (singular, plural) = text.split_once('|').unwrap_or(("", text));
-    if text.matches('|').count() > usize::from(wanted.contains("n")) || (text.contains('|') && singular.is_empty()) {
-        return Some("must have | only between the singular and the plural of a text with {n}".to_owned());
-    }
-    if placeholders(plural) == wanted && placeholders(singular).is_subset(&wanted) {
-        return None;
-    }
-    let names: Vec<String> = wanted.iter().map(|name| format!("{{{name}}}")).collect();
-    Some(if names.is_empty() {
-        "must have no placeholder in braces".to_owned()
-    } else {
-        format!("must have exactly the placeholders {}", names.join(" "))
-    })
+    text_fault(key, text, Plural::Other)
 }

@@ -12,6 +12,7 @@ use agora_domain::{
     messages::{ChannelService, Medium},
     time::Timestamp,
 };
+use agora_language::TextArea::Alerts;
 use http::header::CONTENT_TYPE;
 use serde_json::{Value, json};
 use tokio::time::timeout;
@@ -74,14 +75,15 @@ fn rule_of(news: &AlertNews) -> &'static AlertRule {
 }
 
 fn headline(policy: &AlertPolicy, news: &AlertNews) -> String {
-    let state = match news.kind {
-        NoticeKind::Firing => ["", ""],
-        NoticeKind::Acknowledged => ["Acknowledged: ", "已确认："],
-        NoticeKind::Resolved => ["Resolved: ", "已恢复："],
-        NoticeKind::Undelivered => ["Delayed, already resolved: ", "补发，已恢复："],
+    let rule = rule_of(news);
+    let alert = format!("[{:?}] {} ({})", rule.level, rule.runbook(policy.language()).title, rule.name);
+    let key = match news.kind {
+        NoticeKind::Firing => return alert,
+        NoticeKind::Acknowledged => "Acknowledged: {alert}",
+        NoticeKind::Resolved => "Resolved: {alert}",
+        NoticeKind::Undelivered => "Delayed, already resolved: {alert}",
     };
-    let (rule, state) = (rule_of(news), state[usize::from(policy.is_chinese)]);
-    format!("{state}[{:?}] {} ({})", rule.level, rule.runbook(policy.is_chinese).title, rule.name)
+    policy.language().fill(Alerts, key, &[("alert", &alert)])
 }
 
 fn details(policy: &AlertPolicy, news: &AlertNews) -> String {
@@ -93,10 +95,9 @@ fn details(policy: &AlertPolicy, news: &AlertNews) -> String {
     if matches!(news.kind, NoticeKind::Acknowledged | NoticeKind::Resolved) {
         return lines.join("\n");
     }
-    let runbook = rule.runbook(policy.is_chinese);
-    let (since, cause) =
-        if policy.is_chinese { ("开始于 ", "可能原因：") } else { ("Since ", "Probable cause: ") };
-    lines.push(format!("{since}{}\n{cause}{}", Timestamp::clamped(news.since_ms), runbook.cause));
+    let runbook = rule.runbook(policy.language());
+    lines.push(policy.language().fill(Alerts, "Since {time}", &[("time", &Timestamp::clamped(news.since_ms))]));
+    lines.push(policy.language().fill(Alerts, "Probable cause: {cause}", &[("cause", &runbook.cause)]));
     lines.extend(runbook.steps.iter().enumerate().map(|(at, step)| format!("{}. {step}", at + 1)));
     lines.push(format!("{}{}", policy.public_url, rule.runbook_path()));
     lines.join("\n")
@@ -104,16 +105,13 @@ fn details(policy: &AlertPolicy, news: &AlertNews) -> String {
 
 /// Names the host of each node, those that the sender does not reach, and the sender.
 fn signature(api: &ApiState, policy: &AlertPolicy) -> String {
-    let (status, node, mut text) = (api.status(), api.node, String::new());
-    let (word, lost, sender) = if policy.is_chinese {
-        ("节点", "（连不上）", format!("由节点 {node} 发送"))
-    } else {
-        ("Node", " (not reached)", format!("Sent by node {node}"))
-    };
-    for member in members(&status) {
-        text += &format!("{word} {}: {}{}\n", member.id, member.peer_addr, if member.is_reached() { "" } else { lost });
+    let mut lines = Vec::new();
+    for member in members(&api.status()) {
+        let key = if member.is_reached() { "Node {node}: {host}" } else { "Node {node}: {host} (not reached)" };
+        lines.push(policy.language().fill(Alerts, key, &[("node", &member.id), ("host", &member.peer_addr)]));
     }
-    format!("{text}{sender}")
+    lines.push(policy.language().fill(Alerts, "Sent by node {node}", &[("node", &api.node)]));
+    lines.join("\n")
 }
 
 /// Every alert has its headline, and its details as far as these fit. Firing ones come first.
@@ -141,7 +139,7 @@ fn title_for_aliyun(policy: &AlertPolicy, news: &[AlertNews]) -> String {
     let first = news.iter().find(|one| one.kind == NoticeKind::Firing).unwrap_or(&news[0]);
     let title = headline(policy, first);
     match news.len() {
-        1 if first.rule == TEST_RULE => format!("{title} {}", rule_of(first).runbook(policy.is_chinese).cause),
+        1 if first.rule == TEST_RULE => format!("{title} {}", rule_of(first).runbook(policy.language()).cause),
         1 => title,
         count => format!("(1/{count}) {title}"),
     }

@@ -2,6 +2,8 @@
 
 use std::{env, fs, path::PathBuf};
 
+use agora_domain::shop::ShopLanguage;
+use agora_texts::install;
 use serde_json::json;
 
 use crate::{
@@ -9,7 +11,7 @@ use crate::{
     rules::{AlertRule, RULES},
 };
 
-const SOURCE: &str = "Generated from api/subjects/alerts/src/rules.txt.";
+const SOURCE: &str = "Generated from api/subjects/alerts/src/rules.txt and api/texts/en/alerts.json.";
 
 fn in_deploy(path: &str) -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../../deploy").join(path)
@@ -27,7 +29,7 @@ fn check(path: &str, text: &str) {
 fn the_rule_file_equals_the_table() {
     let mut text = format!("# {SOURCE}\ngroups:\n- name: agora-alerts\n  rules:\n");
     for rule in RULES.iter().filter(|rule| rule.condition != "never") {
-        let (mut condition, runbook) = (rule.condition.to_owned(), rule.runbook(false));
+        let (mut condition, runbook) = (rule.condition.to_owned(), rule.runbook(install().get(ShopLanguage::ENGLISH)));
         if !rule.is_per_node {
             condition = format!("max without (instance) ({condition})");
         }
@@ -64,7 +66,7 @@ fn the_runbooks_equal_the_table() {
          Add `--config /etc/agora/node.toml` to each `agora` command.\n"
     );
     for rule in RULES.iter() {
-        let runbook = rule.runbook(false);
+        let runbook = rule.runbook(install().get(ShopLanguage::ENGLISH));
         let wait = if rule.wait.ms == 0 { String::new() } else { format!(", after {}", rule.wait) };
         let more = rule.manual.map(|page| format!(" [More]({page})")).unwrap_or_default();
         text += &format!("\n## {}\n\n**{}** ({:?}{wait}).\n", rule.name, runbook.title, rule.level);
@@ -80,8 +82,14 @@ fn the_runbooks_equal_the_table() {
 fn every_rule_has_steps_in_both_languages_and_names_only_what_exists() {
     let alertmanager = fs::read_to_string(in_deploy("monitoring/alertmanager.yml")).unwrap();
     for rule in RULES.iter() {
-        let steps = [false, true].map(|is_chinese| rule.runbook(is_chinese).steps.len());
-        assert!(steps[0] > 0 && steps[0] == steps[1], "{}", rule.name);
+        let [english, chinese] =
+            [ShopLanguage::ENGLISH, ShopLanguage::CHINESE].map(|id| rule.runbook(install().get(id)));
+        assert!(english.title != chinese.title && english.cause != chinese.cause, "{}", rule.name);
+        assert!(
+            !english.steps.is_empty() && english.steps.iter().all(|step| !chinese.steps.contains(step)),
+            "{}",
+            rule.name
+        );
         if let Some(other) = rule.yields_to {
             assert!(AlertRule::find(other).unwrap().level <= rule.level, "{}", rule.name);
             assert!(alertmanager.contains(&format!("[yields_to={other}]")), "add {other} to alertmanager.yml");

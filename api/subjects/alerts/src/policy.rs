@@ -1,6 +1,6 @@
 //! The receivers and silences as this node's rows have them. A node keeps the last ones that it could read.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
 use agora_actors::ReadView;
 use agora_api_base::{
@@ -16,6 +16,7 @@ use agora_domain::{
     messages::Medium,
     shop::ShopLanguage,
 };
+use agora_language::{Language, Languages};
 
 use crate::silence::AlertSilence;
 
@@ -27,7 +28,8 @@ pub struct AlertPolicy {
     pub shop_name: String,
     /// Empty if the shop has none.
     pub public_url: String,
-    pub is_chinese: bool,
+    /// `None` until the rows have been read.
+    pub language: Option<Arc<Language>>,
 }
 
 pub struct AlertReceiver {
@@ -58,6 +60,10 @@ pub fn lineage_text(api: &ApiState) -> String {
 }
 
 impl AlertPolicy {
+    pub fn language(&self) -> &Language {
+        self.language.as_ref().unwrap_or(Languages::built_in().get(ShopLanguage::ENGLISH))
+    }
+
     pub fn read(api: &ApiState) -> ApiResult<Self> {
         let view = api.shop.read_local()?;
         let routing: AlertRouting = view.content(AlertRouting::KIND.only_id())?.unwrap_or_default();
@@ -68,7 +74,7 @@ impl AlertPolicy {
             disabled_rules: routing.disabled_rules,
             shop_name: settings.name.unwrap_or_else(|| "Agora".to_owned()),
             public_url: settings.public_url.unwrap_or_default(),
-            is_chinese: api.shop.rules()?.languages.own == ShopLanguage::Chinese,
+            language: Some(Arc::clone(api.languages().get(api.shop.rules()?.languages.own))),
         };
         for (id, channel) in channels::active(api, &view)? {
             let id = DocumentId::<NotificationChannel>::from(id).to_string();

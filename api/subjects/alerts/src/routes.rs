@@ -7,7 +7,6 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     request::{
         body::{Nothing, parse_or_empty},
-        language::Language,
         parameters,
     },
     response::{
@@ -17,7 +16,8 @@ use agora_api_base::{
         time::Time,
     },
 };
-use agora_domain::people::Permission;
+use agora_domain::{people::Permission, shop::ShopLanguage};
+use agora_language::Languages;
 use http::{Method, header::ACCEPT_LANGUAGE};
 use serde_json::{Value, json};
 use tokio::time::timeout;
@@ -58,7 +58,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .gives("AlertTest"),
         Endpoint::get("/api/v2/cluster/alert-rules", Access::Admin, "listAlertRules", rules)
             .needs(Permission::ClusterRead)
-            .about("Lists all rules with their runbooks, in English unless `Accept-Language` is Chinese.")
+            .about("Lists all rules with their runbooks, in the language of `Accept-Language`, or else in English.")
             .gives("AlertRuleList"),
     ]
 }
@@ -89,7 +89,8 @@ pub fn schemas() -> Value {
 
 fn rule_view(call: &Call, policy: &AlertPolicy, rule: &AlertRule, more: Value) -> Value {
     // Commands name no language, and are in English.
-    let runbook = rule.runbook(call.language == Language::Chinese && call.headers.contains_key(ACCEPT_LANGUAGE));
+    let english = Languages::built_in().get(ShopLanguage::ENGLISH);
+    let runbook = rule.runbook(if call.headers.contains_key(ACCEPT_LANGUAGE) { &call.language } else { english });
     let own = json!({
         "rule": rule.name, "level": rule.level, "title": runbook.title, "cause": runbook.cause,
         "advice": runbook.steps, "runbook_url": format!("{}{}", policy.public_url, rule.runbook_path()),

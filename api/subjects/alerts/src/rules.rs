@@ -4,6 +4,7 @@ use std::sync::LazyLock;
 
 use agora_api_base::kinds::AlertLevel;
 use agora_domain::time::TimeSpan;
+use agora_language::{Language, TextArea::Alerts};
 
 pub const LEVELS: &[&str] = &["P1", "P2", "P3", "P4"];
 
@@ -26,14 +27,12 @@ pub struct AlertRule {
     pub outlasts_restart: bool,
     pub yields_to: Option<&'static str>,
     pub manual: Option<&'static str>,
-    /// In English and in Chinese.
-    texts: [Runbook; 2],
 }
 
-pub struct Runbook {
-    pub title: &'static str,
-    pub cause: &'static str,
-    pub steps: Vec<&'static str>,
+pub struct Runbook<'a> {
+    pub title: &'a str,
+    pub cause: &'a str,
+    pub steps: Vec<&'a str>,
 }
 
 impl AlertRule {
@@ -42,11 +41,6 @@ impl AlertRule {
         let (name, head) = section.lines().next().and_then(|line| line.split_once("] ")).expect("a rule has a head");
         let words: Vec<&'static str> = head.split(' ').collect();
         let option = |start: &str| words.iter().copied().find_map(|word| word.strip_prefix(start));
-        let runbook = |language: &str| {
-            let mut lines = section.lines().filter_map(|line| line.strip_prefix(language));
-            let (title, cause) = lines.next().and_then(|line| line.split_once(" | ")).expect("a rule has a cause");
-            Runbook { title, cause, steps: lines.flat_map(|line| line.split(" | ")).collect() }
-        };
         Self {
             name,
             level: serde_json::from_value(words[0].into()).expect("a rule has a level"),
@@ -58,7 +52,6 @@ impl AlertRule {
             outlasts_restart: words.contains(&"lasting"),
             yields_to: option("yields="),
             manual: option("see="),
-            texts: [runbook("en: "), runbook("zh: ")],
         }
     }
 
@@ -66,8 +59,12 @@ impl AlertRule {
         RULES.iter().find(|rule| rule.name == name)
     }
 
-    pub fn runbook(&self, is_chinese: bool) -> &Runbook {
-        &self.texts[usize::from(is_chinese)]
+    pub fn runbook<'a>(&self, language: &'a Language) -> Runbook<'a> {
+        Runbook {
+            title: language.named(Alerts, self.name, "title"),
+            cause: language.named(Alerts, self.name, "cause"),
+            steps: language.paragraphs(Alerts, self.name, "steps"),
+        }
     }
 
     pub fn runbook_path(&self) -> String {

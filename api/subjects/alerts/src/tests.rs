@@ -35,6 +35,7 @@ struct Nodes {
 }
 
 fn policy() -> AlertPolicy {
+    agora_texts::install();
     let receiver = |name: &str, level: AlertLevel, minutes: u32| {
         let target = AlertTarget::PagerDuty { url: String::new(), key: Ok(String::new()) };
         (name.to_owned(), AlertReceiver { name: String::new(), routes: vec![(level, minutes)], target })
@@ -285,9 +286,12 @@ fn a_thousand_alerts_are_one_short_message() {
     let page: Vec<_> = (0..1_000).map(|at| format!("agora_lane_dead_letters{{dep=\"{at}\"}} 3")).collect();
     assert_eq!(nodes.run(8, [page.join("\n").as_str(); 3]), "0 to chat: Firing DeadLetters");
     assert_eq!(nodes.last[0].lines()[..2], ["+: 980", "dep=0: 3 calls"]);
-    for (rules, is_chinese) in RULES.chunks(10).flat_map(|rules| [(rules, false), (rules, true)]) {
+    for (rules, language) in RULES
+        .chunks(10)
+        .flat_map(|rules| agora_texts::install().all().iter().map(move |one| (rules, Some(one.clone()))))
+    {
         let news: Vec<_> = rules.iter().map(|rule| AlertNews { rule: rule.name, ..nodes.last[0].clone() }).collect();
-        let text = message(&AlertPolicy { is_chinese, ..policy() }, "Sent by node 1", &news).text;
+        let text = message(&AlertPolicy { language, ..policy() }, "Sent by node 1", &news).text;
         assert!(text.len() < 2_048 && text.contains(&rules[0].runbook_path()), "{text}");
         assert!(rules.iter().all(|rule| text.contains(rule.name)), "{text}");
     }

@@ -20,7 +20,6 @@ use agora_domain::{
     document::{CodedRefusal, DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
     id::PrefixedId,
     people::Permission,
-    shop::ShopLanguage,
 };
 use http::Method;
 use serde::Deserialize;
@@ -68,7 +67,7 @@ async fn duplicate(mut call: Call) -> ApiResult<Reply> {
     } else {
         let mut fields = copy_of(&rows, &documents::find(&rows, id)?.read()?)?;
         let keeps_title = title.is_none() || title == fields.title;
-        for language in ShopLanguage::ALL {
+        for language in call.api.storable_languages() {
             let Some(one) = rows.translation(id.uid(), language)? else { continue };
             // Buyers would otherwise see the original's title in this language.
             fields.translations.push(Translation { name: one.name.filter(|_| keeps_title), ..one });

@@ -24,7 +24,7 @@ use agora_api_base::{
         page,
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{about, object, of, one_of, or_null, string, union},
+        schema::{self, about, object, of, one_of, or_null, string, union},
     },
 };
 use agora_domain::{
@@ -75,7 +75,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 fn parameter(name: &str) -> Option<Value> {
     Some(match name {
         "object_id" => parameters::like("prd_01m7vzb9ad0000000100000005", "The id of a product or a category."),
-        "language" => about(one_of(ShopLanguage::TAGS), "The language of the translation."),
+        "language" => about(schema::language(), "The language of the translation."),
         "object" => about(one_of(&["product", "category"]), "What is listed. Default: `product`."),
         "status" => parameters::choices(STATUSES, "Selects by the state of the translation."),
         _ => return None,
@@ -84,7 +84,7 @@ fn parameter(name: &str) -> Option<Value> {
 
 pub fn schemas() -> Value {
     let mut schemas = replace::schemas::<Translation>("Translation", &fields());
-    let added = [string(), one_of(ShopLanguage::TAGS), one_of(STATUSES), of("OriginalTexts")];
+    let added = [string(), schema::language(), one_of(STATUSES), of("OriginalTexts")];
     for (name, schema) in IGNORED.into_iter().zip(added) {
         schemas["Translation"]["properties"][name] = schema;
     }
@@ -202,7 +202,7 @@ impl OriginalTexts {
 
 fn language_in(call: &Call) -> ApiResult<ShopLanguage> {
     let tag = call.param("language");
-    let language = ShopLanguage::ALL.into_iter().find(|language| language.tag() == tag);
+    let language = call.api.storable_languages().into_iter().find(|language| language.tag() == tag);
     language.ok_or_else(|| Problem::not_found("language", tag.chars().take(80).collect::<String>()))
 }
 

@@ -102,7 +102,7 @@ struct NewMaintenanceWindow {
 }
 
 impl NewMaintenanceWindow {
-    fn checked(self, name: &str, now: Timestamp) -> ApiResult<MaintenanceWindow> {
+    fn checked(self, name: &str, now: Timestamp, known: &[ShopLanguage]) -> ApiResult<MaintenanceWindow> {
         let is_plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
         if !is_plain || name.len() > NAME_BYTES_MAX {
             let message = format!("must have at most {NAME_BYTES_MAX} characters of A-Z a-z 0-9 - _");
@@ -111,11 +111,11 @@ impl NewMaintenanceWindow {
         let (mut check, mut translations) = (Check::default(), BTreeMap::new());
         let reason = check.label(format_args!("/reason"), self.reason.trim(), REASON_CHARS_MAX).unwrap_or_default();
         for (given, text) in &self.translations {
-            let Some(tag) = ShopLanguage::of_tag(given).map(ShopLanguage::tag) else {
-                let known = ShopLanguage::TAGS.join(", ");
-                check.wrong(format_args!("/translations"), "INVALID", format_args!("must be one of {known}"));
+            let Some(language) = ShopLanguage::nearest(given, known.iter().copied()) else {
+                check.language(format_args!("/translations"), "INVALID", given, known);
                 break;
             };
+            let tag = language.tag();
             let text = check.label(format_args!("/translations/{tag}"), text.trim(), REASON_CHARS_MAX);
             translations.insert(tag.to_owned(), text.unwrap_or_default());
         }
@@ -156,7 +156,11 @@ async fn notices(call: Call) -> ApiResult<Reply> {
 async fn set(mut call: Call) -> ApiResult<Reply> {
     let given: NewMaintenanceWindow = parse(&call.body().await?)?;
     let now = now(&call);
-    perform(&call, MaintenanceAction::Set { window: given.checked(call.param("name"), now)?, now }).await
+    perform(
+        &call,
+        MaintenanceAction::Set { window: given.checked(call.param("name"), now, &call.api.storable_languages())?, now },
+    )
+    .await
 }
 
 async fn end(call: Call) -> ApiResult<Reply> {

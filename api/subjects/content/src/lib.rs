@@ -1,5 +1,6 @@
-//! The storefront's content besides products: its look, its pages and its own words.
+//! The storefront's content besides products: its look, its pages and its languages.
 
+mod languages;
 mod look;
 mod pages;
 
@@ -16,13 +17,16 @@ pub const SUBJECT: Subject = Subject { chapter: CHAPTER, ..Subject::new(endpoint
 
 const CHAPTER: Chapter = Chapter {
     title: "Online shop",
-    tags: &[("pages", "Pages", "Pages that the merchant writes, and the legal pages.")],
+    tags: &[
+        ("pages", "Pages", "Pages that the merchant writes, and the legal pages."),
+        ("languages", "Languages", "Built-in and uploaded translations of the shop's own texts."),
+    ],
 };
 
 fn endpoints() -> Vec<Endpoint> {
-    [look::endpoints(), pages::endpoints()].concat()
+    [look::endpoints(), pages::endpoints(), languages::endpoints()].concat()
 }
 
 fn schemas() -> Value {
-    described(union([look::schemas(), pages::schemas()]), include_str!("descriptions.txt"))
+    described(union([look::schemas(), pages::schemas(), languages::schemas()]), include_str!("descriptions.txt"))
 }

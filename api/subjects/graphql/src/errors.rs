@@ -7,7 +7,7 @@ use agora_api_base::{
 use serde_json::{Value, json};
 
 pub fn error_of(call: &Call, problem: &Problem) -> Value {
-    let mut extensions = json!(problem.view("", call.trace, call.language));
+    let mut extensions = json!(problem.view("", call.trace, &call.language));
     if let Some(fields) = extensions.as_object_mut() {
         fields.retain(|name, _| !["type", "title", "detail", "instance"].contains(&name.as_str()));
     }

@@ -65,6 +65,11 @@ pub fn schemas() -> Value {
             ("code", about(one_of(&["INVALID", "DUPLICATE", "TOO_MANY_CELLS", "TEXT_DAMAGED", "NOT_SAVED", "MISSING_PAGE"]), "For programs.")),
             ("value", about(string(), "The address that has the problem.")),
             ("message", string()),
+            ("key", about(string(), "The message with `{placeholders}` for its values.")),
+            ("values", about(
+                json!({"type": "object", "additionalProperties": string()}),
+                "The text of each placeholder.",
+            )),
         ]),
     })
 }
@@ -84,6 +89,7 @@ struct RedirectProblem {
     row: u64,
     code: &'static str,
     value: String,
+    #[serde(flatten, serialize_with = "agora_language::write_with_key")]
     message: String,
 }
 

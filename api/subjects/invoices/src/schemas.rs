@@ -5,8 +5,8 @@ use agora_api_base::{
     response::{
         page,
         schema::{
-            body, boolean, count, currency, id, integer, label, list, object, of, one_of, or_null, order_no, string,
-            text,
+            self, body, boolean, count, currency, id, integer, label, list, object, of, one_of, or_null, order_no,
+            string, text,
         },
     },
 };
@@ -15,7 +15,6 @@ use agora_domain::{
     document::DocumentBody,
     invoices::{Invoice, InvoiceType},
     payments::Refund,
-    shop::ShopLanguage,
 };
 use serde_json::{Value, json};
 
@@ -46,7 +45,7 @@ pub fn of_invoices() -> Value {
         ("corrects", or_null(of("CorrectedInvoice"))),
         ("cancelled_by", maybe_text()),
         ("refund_id", or_null(id(Refund::KIND.id_prefix))),
-        ("language", one_of(ShopLanguage::TAGS)),
+        ("language", schema::language()),
         ("seller", of("InvoiceParty")),
         ("buyer?", of("InvoiceParty")),
         ("currency", currency()),

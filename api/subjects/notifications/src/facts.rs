@@ -23,6 +23,7 @@ use agora_domain::{
     stock::StockAlert,
     time::Timestamp,
 };
+use agora_language::{Language, TextArea};
 
 use crate::{
     agents::{credits, decisions},
@@ -41,6 +42,8 @@ pub fn facts(
     message: &Notification,
     language: ShopLanguage,
 ) -> ApiResult<Option<Variables>> {
+    let languages = api.languages();
+    let language = languages.get(language);
     let order = message.order_id.map_or(Ok(None), |id| view.order(id))?;
     // A message that is yet to be sent asks only for what is due now.
     let is_present = can_demand(message.scene) && message.status == NotificationStatus::Pending;
@@ -48,7 +51,7 @@ pub fn facts(
     let order = order.map(|order| order.at_version(version.unwrap_or(u64::MAX)));
     let customer = customer_of(view, message)?;
     let of_buyer = order.as_ref().filter(|_| customer.is_some());
-    let order = of_buyer.map_or(Ok(None), |order| view.translated_order(order, language))?.or(order);
+    let order = of_buyer.map_or(Ok(None), |order| view.translated_order(order, language.id))?.or(order);
     let mut facts = Variables::default();
     if let Some(account) = message.customer_id {
         facts.name = view.customer_name(account)?.unwrap_or_default();
@@ -59,8 +62,8 @@ pub fn facts(
         let signs_in = customer.as_ref().is_some_and(|buyer| buyer.has_credentials() || buyer.is_adopted());
         facts.link = Some(match &customer {
             None => console(&format!("/orders/{number}")),
-            Some(_) if signs_in => format!("/o/{number}?lang={}", language.code()),
-            Some(_) => format!("/o/{number}?lang={}#{}", language.code(), order_token(api, view, order.id)?),
+            Some(_) if signs_in => format!("/o/{number}?lang={}", language.id.code()),
+            Some(_) => format!("/o/{number}?lang={}#{}", language.id.code(), order_token(api, view, order.id)?),
         });
         facts.has_invoice = mentions_invoice(view, message.scene, order)?;
 
@@ -125,8 +128,8 @@ pub fn facts(
             ..facts
         }),
         Scene::OpsAlert => message.problem.map(|problem| alert(view, message, problem, language)).transpose()?,
-        Scene::StockConfirm => restock::confirmation::variables(api, message, language),
-        Scene::StockBack => restock::mail::variables(view, message, language)?,
+        Scene::StockConfirm => restock::confirmation::variables(api, message, language.id),
+        Scene::StockBack => restock::mail::variables(view, message, language.id)?,
         Scene::CommissionCredited => match about::<AgentBalance>(view, message)? {
             Some(balance) => credits::facts(view, message, &balance, to_portal(facts, language, "#commissions"))?,
             None => None,
@@ -161,12 +164,12 @@ fn console(page: &str) -> String {
     format!("/console/#{page}")
 }
 
-fn to_portal(facts: Variables, language: ShopLanguage, tab: &str) -> Variables {
-    Variables { link: Some(format!("/agent?lang={}{tab}", language.code())), ..facts }
+fn to_portal(facts: Variables, language: &Language, tab: &str) -> Variables {
+    Variables { link: Some(format!("/agent?lang={}{tab}", language.id.code())), ..facts }
 }
 
 /// Only a correction by staff has a reason of its own.
-fn with_entry(entry: BalanceEntry, language: ShopLanguage, facts: Variables) -> Variables {
+fn with_entry(entry: BalanceEntry, language: &Language, facts: Variables) -> Variables {
     let cause = match (entry.cause, entry.order_id) {
         (BalanceCause::SetOff, Some(_)) => "set_off_refund",
         (BalanceCause::SetOff, None) => "set_off_wallet",
@@ -278,15 +281,15 @@ fn with_refund(refund: Refund, order: Option<&Order>, facts: Variables) -> Varia
 }
 
 /// Returns `None` for a carrier that has only the name that staff have entered.
-fn carrier_name(carrier: &CarrierCode, language: ShopLanguage) -> Option<String> {
+fn carrier_name(carrier: &CarrierCode, language: &Language) -> Option<String> {
     if carrier.as_str() == "manual" {
         return Some(default_text(language, "words", "own_delivery").to_owned());
     }
-    carrier.known().map(|_| carrier.name(language == ShopLanguage::Chinese).to_owned())
+    carrier.known().map(|_| carrier.name(language.id == ShopLanguage::CHINESE).to_owned())
 }
 
 /// An order that was shipped as a whole may have no shipment.
-fn parcel(order: &Order, shipment: Option<Shipment>, language: ShopLanguage) -> MessageParcel {
+fn parcel(order: &Order, shipment: Option<Shipment>, language: &Language) -> MessageParcel {
     let Some(Shipment { lines, tracking, .. }) = shipment else {
         let details = order.shipping(order.steps.len()).cloned().unwrap_or_default();
         let contents = order.lines.iter().map(|line| (line.name.clone(), line.quantity)).collect();
@@ -344,68 +347,51 @@ fn with_case(message: &Notification, case: &Aftersale, mut facts: Variables) -> 
     })
 }
 
-/// The titles exist in the languages of the console.
-fn alert(view: &ReadView, message: &Notification, problem: OpsProblem, language: ShopLanguage) -> ApiResult<Variables> {
+fn alert(view: &ReadView, message: &Notification, problem: OpsProblem, language: &Language) -> ApiResult<Variables> {
     let id = message.about_id.clone().unwrap_or_default();
-    let (titles, page, note) = match problem {
-        OpsProblem::DeadLetter => (
-            ["A call to a payment provider or carrier has stopped", "对支付渠道或快递的调用已停止"],
-            "/lanes".to_owned(),
-            None,
-        ),
+    let (title, page, note) = match problem {
+        OpsProblem::DeadLetter => ("A call to a payment provider or carrier has stopped", "/lanes".to_owned(), None),
         OpsProblem::ImportFailed => (
-            ["An import has failed", "导入失败"],
+            "An import has failed",
             "/import".to_owned(),
             about::<Import>(view, message)?.and_then(|import| import.error),
         ),
         OpsProblem::ReconciliationFailed => (
-            ["A reconciliation has failed", "对账失败"],
+            "A reconciliation has failed",
             format!("/reconciliations/{id}"),
             about::<Reconciliation>(view, message)?.and_then(|run| run.last_error),
         ),
-        OpsProblem::BooksDiffer => (["The books do not add up", "账目自检发现差异"], format!("/books/{id}"), None),
-        OpsProblem::BooksCheckFailed => {
-            (["The books could not be checked", "账目自检失败"], format!("/books/{id}"), None)
-        }
+        OpsProblem::BooksDiffer => ("The books do not add up (inbox)", format!("/books/{id}"), None),
+        OpsProblem::BooksCheckFailed => ("The books could not be checked", format!("/books/{id}"), None),
         OpsProblem::CertificateFailing => {
-            (["The shop cannot get its HTTPS certificate", "无法获取 HTTPS 证书"], "/certificate".to_owned(), None)
+            ("The shop cannot get its HTTPS certificate", "/certificate".to_owned(), None)
         }
-        OpsProblem::WebhookFailing => {
-            (["A webhook keeps failing", "Webhook 持续失败"], format!("/webhooks/{id}"), Some(id))
+        OpsProblem::WebhookFailing => ("A webhook keeps failing", format!("/webhooks/{id}"), Some(id)),
+        OpsProblem::WebhookDisabled => ("A webhook was disabled", format!("/webhooks/{id}"), Some(id)),
+        OpsProblem::SinkFailing => ("A sink keeps failing", format!("/sinks/{id}"), Some(id)),
+        OpsProblem::SinkDisabled => ("A sink was disabled", format!("/sinks/{id}"), Some(id)),
+        OpsProblem::ReportExportFailing => ("The hourly upload keeps failing", "/parquet".to_owned(), None),
+        OpsProblem::SmsCodesLow => {
+            ("New numbers get no more sign-in codes today", "/settings/sign-in".to_owned(), None)
         }
-        OpsProblem::WebhookDisabled => {
-            (["A webhook was disabled", "Webhook 已停用"], format!("/webhooks/{id}"), Some(id))
+        OpsProblem::SmsCodesExhausted => {
+            ("All sign-in codes of today are used up", "/settings/sign-in".to_owned(), None)
         }
-        OpsProblem::SinkFailing => (["A sink keeps failing", "数据输出持续失败"], format!("/sinks/{id}"), Some(id)),
-        OpsProblem::SinkDisabled => (["A sink was disabled", "数据输出已停用"], format!("/sinks/{id}"), Some(id)),
-        OpsProblem::ReportExportFailing => {
-            (["The hourly upload keeps failing", "每小时数据上传持续失败"], "/parquet".to_owned(), None)
-        }
-        OpsProblem::SmsCodesLow => (
-            ["New numbers get no more sign-in codes today", "今日登录验证码额度不足，新号码已停发"],
-            "/settings/sign-in".to_owned(),
-            None,
-        ),
-        OpsProblem::SmsCodesExhausted => (
-            ["All sign-in codes of today are used up", "今日登录验证码额度已用完"],
-            "/settings/sign-in".to_owned(),
-            None,
-        ),
         OpsProblem::SalesDropped => {
             let provider = about::<SalesDrop>(view, message)?.and_then(|drop| drop.provider);
-            let titles = match provider {
-                None => ["Far fewer orders than usual", "订单远少于往常"],
-                Some(_) => ["Far more payments fail than usual", "支付失败远多于往常"],
+            let title = match provider {
+                None => "Far fewer orders than usual",
+                Some(_) => "Far more payments fail than usual",
             };
-            (titles, "/reports/drops".to_owned(), provider)
+            (title, "/reports/drops".to_owned(), provider)
         }
         OpsProblem::ChannelFailing => {
             let name = about::<NotificationChannel>(view, message)?.map(|channel| channel.name);
-            (["Messages cannot be sent", "消息无法发送"], "/notifications".to_owned(), name)
+            ("Messages cannot be sent", "/notifications".to_owned(), name)
         }
     };
     Ok(Variables {
-        title: titles[usize::from(language == ShopLanguage::Chinese)].to_owned(),
+        title: language.text(TextArea::Alerts, title).to_owned(),
         link: Some(console(&page)),
         note: note.unwrap_or_default(),
         ..Variables::default()

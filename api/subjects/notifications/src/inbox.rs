@@ -7,7 +7,7 @@ use agora_api_base::{
     documents::{json_text, merged_page, write_unkeyed},
     endpoint::{Call, Endpoint, written_document},
     kinds::{MessageRecipient, Notification, NotificationChannel, RecipientAction},
-    request::{body::parse, check::Check, fields::Whole, headers::Reading, language::Language},
+    request::{body::parse, check::Check, fields::Whole, headers::Reading},
     response::{
         page,
         problem::{ApiResult, Code, Success},
@@ -21,7 +21,6 @@ use agora_domain::{
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     messages::Medium,
     people::Permission,
-    shop::ShopLanguage,
 };
 use http::{Method, header::ACCEPT_LANGUAGE};
 use serde::Deserialize;
@@ -122,13 +121,11 @@ fn item(call: &Call, view: &ReadView, document: &Document) -> ApiResult<Option<V
         return Ok(None);
     }
     let is_chosen = matches!(call.caller.principal, Principal::Staff(_)) && call.headers.contains_key(ACCEPT_LANGUAGE);
-    let language = match is_chosen.then_some(call.language) {
-        Some(Language::Chinese) => ShopLanguage::Chinese,
-        Some(Language::English) => ShopLanguage::English,
-        None => {
-            let customer_id = message.customer_id.and(call.caller.account);
-            language_of(&call.api, view, &Notification { customer_id, ..message.clone() })?
-        }
+    let language = if is_chosen {
+        call.language.id
+    } else {
+        let customer_id = message.customer_id.and(call.caller.account);
+        language_of(&call.api, view, &Notification { customer_id, ..message.clone() })?
     };
     let Some(mut variables) = facts(&call.api, view, &message, language)? else { return Ok(None) };
     let mut link = variables.link.take();

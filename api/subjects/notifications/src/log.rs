@@ -11,7 +11,7 @@ use agora_api_base::{
         page,
         problem::{ApiResult, Code, Success},
         reply::Reply,
-        schema::{about, boolean, count, id, object, one_of, or_null, order_no, string, time},
+        schema::{self, about, boolean, count, id, object, one_of, or_null, order_no, string, time},
         time::Time,
     },
 };
@@ -21,7 +21,6 @@ use agora_domain::{
     id::PrefixedId,
     messages::{ChannelService, Medium},
     people::Permission,
-    shop::ShopLanguage,
 };
 use serde_json::{Value, json};
 
@@ -84,7 +83,7 @@ pub fn schemas() -> Value {
             ("customer_id", or_null(string())),
             ("staff_id", or_null(string())),
             ("recipient", or_null(string())),
-            ("language", one_of(ShopLanguage::TAGS)),
+            ("language", schema::language()),
             ("order_no", or_null(order_no())),
             ("about_id", or_null(string())),
             ("event_id", or_null(string())),

@@ -1,18 +1,15 @@
 //! Sentences that relate a buyer's e-mail to earlier ones.
 
 use agora_api_base::kinds::{Notification, Scene};
-use agora_domain::{
-    Order,
-    order::Part,
-    shop::{OrderNumbering, ShopLanguage},
-};
+use agora_domain::{Order, order::Part, shop::OrderNumbering};
+use agora_language::Language;
 
 use crate::{demands::can_demand, templates::default_text};
 
 /// The detail of a message that announces a parcel again.
 pub const NEW_NUMBER: &str = "NEW_NUMBER";
 
-pub fn remarks(message: &Notification, order: &Order, numbers: &OrderNumbering, language: ShopLanguage) -> Vec<String> {
+pub fn remarks(message: &Notification, order: &Order, numbers: &OrderNumbering, language: &Language) -> Vec<String> {
     let text = |key| default_text(language, "words", key);
     let naming = |key, other| text(key).replace("{{order_no}}", &numbers.number_of(other));
 

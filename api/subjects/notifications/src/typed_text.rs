@@ -3,7 +3,8 @@
 //! A name or a street can be any text, so the shop would otherwise deliver a stranger's message.
 
 use agora_api_base::kinds::{Notification, Scene};
-use agora_domain::{Order, buyers::Customer, messages::Medium, shop::ShopLanguage};
+use agora_domain::{Order, buyers::Customer, messages::Medium};
+use agora_language::Language;
 
 use crate::templates::{Variables, default_text};
 
@@ -27,7 +28,7 @@ pub fn may_quote(message: &Notification, recipient: &Customer, order: Option<&Or
     reaches_author || is_to_approved_agent || is_sent_by_staff || order.is_some_and(is_committed)
 }
 
-pub fn remove(facts: &mut Variables, medium: Medium, language: ShopLanguage) {
+pub fn remove(facts: &mut Variables, medium: Medium, language: &Language) {
     // A line without a value is left out, and an SMS may have only one.
     let name = if medium == Medium::Sms { default_text(language, "words", "customer") } else { "" };
     name.clone_into(&mut facts.name);

@@ -12,7 +12,7 @@ use agora_api_base::{
     access_log::AccessEntry,
     request::{
         headers::{self, Reading},
-        language::Language,
+        language::request_language,
     },
     response::{
         problem::{ApiResult, Code, Problem},
@@ -70,7 +70,7 @@ async fn answer(api: ApiState, request: Request, trace: u128) -> Response {
         }
         Err(problem) => {
             let marks = Marks { trace, node: api.node, leader: api.leader() };
-            refuse(&problem, parts.uri.path(), Language::of(&parts.headers), &marks)
+            refuse(&problem, parts.uri.path(), &request_language(&api, &parts.headers), &marks)
         }
     }
 }

@@ -178,7 +178,7 @@ pub fn read_promotion(
     rows: &ReadView,
     settings: &GeneralSettings,
 ) -> ApiResult<Option<Promotion>> {
-    RuleReader { check, root: at, rows, settings }.rule(&FORM, given, &Value::Null)
+    RuleReader { check, root: at, rows, settings, languages: &[] }.rule(&FORM, given, &Value::Null)
 }
 
 fn usage(rows: &ReadView, id: Uid, promotion: &Promotion) -> ApiResult<Value> {

@@ -14,7 +14,7 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{boolean, count, list, object, one_of, or_null, string, time},
+        schema::{self, boolean, count, list, object, one_of, or_null, string, time},
     },
     shared::settings::{check_may_set_public_url, settings_in},
 };
@@ -78,7 +78,7 @@ fn fields() -> Vec<FormField> {
         required("country", FieldType::Text("DE")),
         required("currency", FieldType::Currency),
         required("time_zone", FieldType::TimeZone),
-        optional("language", FieldType::Choice(ShopLanguage::TAGS)),
+        optional("language", FieldType::Language),
         optional("public_url", FieldType::Text("https://shop.example")),
         optional("tax", FieldType::Object(tax)),
         optional("shipping", FieldType::Object(flat_fee::fields())),
@@ -101,7 +101,7 @@ pub fn schemas() -> Value {
             ("country", string()),
             ("currency", string()),
             ("time_zone", string()),
-            ("language", one_of(ShopLanguage::TAGS)),
+            ("language", schema::language()),
             ("public_url", or_null(string())),
             ("set_up_at", or_null(time())),
             ("protections", list("Protection")),
@@ -154,7 +154,7 @@ fn given_setup(write: &RuleWrite) -> ApiResult<ShopSetup> {
         if currency.is_some_and(|currency| !Currency::is_iso(currency)) {
             reader.wrong("/currency", "INVALID", "must be a code of ISO 4217, such as CNY or EUR");
         }
-        let language = given["language"].as_str().and_then(ShopLanguage::of_tag);
+        let language = given["language"].as_str().and_then(ShopLanguage::parse);
         let public_url = text("public_url").map(|url| reader.check.public_url(&url));
         let tax = serde_json::from_value::<HomeTax>(given["tax"].clone()).ok();
         let region = tax.as_ref().and_then(|tax| tax.region.as_deref());

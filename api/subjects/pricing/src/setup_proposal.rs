@@ -7,7 +7,7 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{boolean, count, list, object, one_of, or_null, string},
+        schema::{self, boolean, count, list, object, one_of, or_null, string},
     },
 };
 use agora_domain::{
@@ -17,6 +17,7 @@ use agora_domain::{
     pricing::{country_of_region, is_known_country},
     shop::ShopLanguage,
 };
+use agora_language::{Languages, TextArea};
 use serde_json::{Value, json};
 
 /// A line of `setup_places.txt`.
@@ -65,7 +66,7 @@ pub fn schemas() -> Value {
     json!({
         "SetupProposal": object([
             ("country", string()),
-            ("language", one_of(ShopLanguage::TAGS)),
+            ("language", schema::language()),
             ("currency", or_null(string())),
             ("time_zone", or_null(string())),
             ("tax", or_null(tax)),
@@ -94,14 +95,16 @@ async fn read(call: Call) -> ApiResult<Reply> {
 }
 
 fn proposal(country: &str, region: Option<&str>) -> Value {
-    let language = ShopLanguage::of_country(country);
+    let languages = Languages::built_in();
+    let later = languages.all().iter().find(|language| language.facts.countries.iter().any(|code| code == country));
+    let language = later.unwrap_or(languages.get(ShopLanguage::of_country(country)));
     let (method, providers) = if country == "CN" {
         (PaymentMethod::CashOnDelivery, vec![PaymentMethod::Wechat, PaymentMethod::Alipay])
     } else {
         (PaymentMethod::BankTransfer, vec![PaymentMethod::Stripe])
     };
     let mut body = json!({
-        "country": country, "language": language, "currency": null, "time_zone": null, "tax": null, "shipping": null,
+        "country": country, "language": language.id, "currency": null, "time_zone": null, "tax": null, "shipping": null,
         "payment": {"method": method}, "providers": providers,
         "tax_regions": [], "tax_source": null, "tax_as_of": null, "tax_omits": [],
     });
@@ -112,7 +115,8 @@ fn proposal(country: &str, region: Option<&str>) -> Value {
     let unit_minor = 10_i64.pow(place.currency.parse::<Currency>().map_or(0, Currency::exponent));
     body["currency"] = json!(place.currency);
     body["time_zone"] = json!(place.time_zone);
-    body["shipping"] = json!({"name": shipping_name(language), "fee_minor": place.fee_units * unit_minor});
+    let name = language.named(TextArea::Messages, "words", "standard_shipping");
+    body["shipping"] = json!({"name": name, "fee_minor": place.fee_units * unit_minor});
 
     let (rate_ppm, source, as_of, omitted) = match country {
         "US" => (state.map(|state| state.rate_ppm), "Sales Tax Institute, Tax Foundation", "2025-02", 5),
@@ -128,15 +132,4 @@ fn proposal(country: &str, region: Option<&str>) -> Value {
     let states = places().filter(|place| place.code.split_once('-').is_some_and(|(of, _)| of == country));
     body["tax_regions"] = states.map(|state| json!({"region": state.code, "rate_ppm": state.rate_ppm})).collect();
     body
-}
-
-fn shipping_name(language: ShopLanguage) -> &'static str {
-    match language {
-        ShopLanguage::English => "Standard shipping",
-        ShopLanguage::Chinese => "快递",
-        ShopLanguage::German => "Standardversand",
-        ShopLanguage::French => "Livraison standard",
-        ShopLanguage::Spanish => "Envío estándar",
-        ShopLanguage::Japanese => "通常配送",
-    }
 }

@@ -21,7 +21,7 @@ use agora_api_base::{
     request::{
         as_of,
         headers::{self, Reading},
-        language::Language,
+        language::accepted_tags,
         seal,
     },
     response::{
@@ -36,6 +36,7 @@ use agora_api_base::{
 };
 use agora_domain::{Currency, stock::SkuPolicies};
 use agora_facts::{FactDetail, FactError, FactProgress, FactRow, FactScan, FactSeries, FactSieve, FactStore, FactSums};
+use agora_language::Language;
 use agora_storage::codec;
 use agora_tables::TableFormat;
 use serde::Serialize;
@@ -71,7 +72,7 @@ pub struct FactReading {
     pub progress: FactProgress,
     pub zone: ShopZone,
     pub shop_currency: Currency,
-    pub language: Language,
+    pub language: Arc<Language>,
     /// The caller's scope. Empty if the caller sees the whole shop.
     pub scope: RowSelection,
     policies: Arc<SkuPolicies>,
@@ -106,6 +107,15 @@ fn cell_key(call: &Call) -> [u8; 32] {
 /// Returns the cell of a token. It has no scope: that of the caller is added to every reading.
 pub fn open_cell(call: &Call, token: &str) -> Option<DrillCell> {
     codec::decode(&seal::open(&cell_key(call), token)?).ok()
+}
+
+fn language_of(call: &Call, has_own_files: bool) -> ApiResult<Arc<Language>> {
+    let is_file = call.query()?.given("format").is_some_and(|format| format != "json");
+    let names_language = accepted_tags(&call.headers).next().is_some();
+    if is_file && has_own_files && !names_language {
+        return Ok(Arc::clone(call.api.languages().get(call.api.shop.rules()?.languages.own)));
+    }
+    Ok(Arc::clone(&call.language))
 }
 
 fn not_ready() -> Box<Problem> {
@@ -154,7 +164,7 @@ impl FactReading {
             progress,
             zone: ShopZone::named(settings.time_zone.as_deref()),
             shop_currency: settings.currency.unwrap_or(Currency::CNY),
-            language: call.language,
+            language: language_of(call, settings.files_in_own_language == Some(true))?,
             scope: call.report_scope().map(RowSelection::of_scope).unwrap_or_default(),
             policies: Arc::clone(&call.api.shop.rules()?.policies),
             zone_name: settings.time_zone.unwrap_or_else(|| "UTC".to_owned()),
@@ -320,7 +330,7 @@ impl FactReading {
         }
         let warning = if self.has_lost_events() { "-may-be-incomplete" } else { "" };
         let (language, name) = (self.language, format!("{}{warning}", table.name));
-        download(call, self.rows, &name, format, move |_, output| table.write(output, format, language)).await
+        download(call, self.rows, &name, format, move |_, output| table.write(output, format, &language)).await
     }
 }
 

@@ -14,6 +14,7 @@ use agora_domain::{
     document::{DocumentBody, DocumentId},
     id::PrefixedId,
     money::AMOUNT_MINOR_MAX,
+    shop::ShopLanguage,
     sku::QUANTITY_UNITS_MAX,
 };
 use serde_json::{Value, json};
@@ -42,6 +43,10 @@ pub enum FieldType {
     Choice(&'static [&'static str]),
     Currency,
     TimeZone,
+    /// The tag of one of the shop's languages.
+    Language,
+    /// An object with these fields under the tag of each language.
+    ByLanguage(Vec<FormField>),
     /// One line of the length of a code, with an example.
     Line(&'static str),
     /// Any other text, with an example.
@@ -103,6 +108,14 @@ impl FieldType {
             Self::Name => schema::label(NAME_CHARS_MAX),
             Self::Choice(names) => schema::one_of(names),
             Self::Currency => schema::currency(),
+            Self::Language => schema::language(),
+            Self::ByLanguage(fields) => {
+                let texts = schema::or_null(schema::about(form_schema(fields, purpose), "The texts in this language."));
+                // Generated clients have a field for each language of release 0.8.
+                let released: Value =
+                    ShopLanguage::RELEASED.iter().map(|language| (language.tag(), texts.clone())).collect();
+                json!({"type": "object", "properties": released, "required": [], "additionalProperties": texts})
+            }
             Self::TimeZone => described("IANA name, such as Asia/Shanghai."),
             Self::Line(example) => {
                 json!({"type": "string", "minLength": 1, "maxLength": PRICE_CODE_CHARS_MAX, "examples": [example]})

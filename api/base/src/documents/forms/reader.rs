@@ -7,7 +7,7 @@ use agora_actors::ReadView;
 use agora_domain::{
     document::DocumentBody,
     pricing::{CheckedRule, RuleFault},
-    shop::GeneralSettings,
+    shop::{GeneralSettings, ShopLanguage},
 };
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
@@ -62,6 +62,7 @@ pub struct RuleReader<'a> {
     pub root: &'a str,
     pub rows: &'a ReadView,
     pub settings: &'a GeneralSettings,
+    pub languages: &'a [ShopLanguage],
 }
 
 impl RuleReader<'_> {
@@ -99,9 +100,7 @@ impl RuleReader<'_> {
         let Some(given) = given.as_object() else { return Ok(self.wrong_type(at, "an object")) };
         if let Some(unknown) = given.keys().find(|name| fields.iter().all(|field| field.name != *name)) {
             let names: Vec<&str> = fields.iter().map(|field| field.name).collect();
-            let at = format!("{}{at}{}", self.root, pointer_step(unknown));
-            let message = format!("unknown field, expected one of {}", names.join(", "));
-            return Err(Problem::of_errors(Code::UnknownField, vec![FieldError::body(at, "UNKNOWN_FIELD", message)]));
+            return Err(self.unknown_field(at, unknown, &names));
         }
         let mut content = Map::new();
         for field in fields {
@@ -140,6 +139,7 @@ impl RuleReader<'_> {
         let here = format_args!("{pointer}");
         Ok(match (accepts, given.as_str()) {
             (FieldType::Object(fields), _) => self.object(at, fields, given, stored)?,
+            (FieldType::ByLanguage(fields), _) => self.by_language(at, fields, given, stored)?,
             (FieldType::List(item), _) => self.list(at, item, given)?,
             (FieldType::ByCode(item, _), _) => self.by_code(at, item, given)?,
             (FieldType::Flag, _) if given.is_boolean() => given.clone(),
@@ -152,6 +152,10 @@ impl RuleReader<'_> {
             (FieldType::Code | FieldType::Name | FieldType::Line(_) | FieldType::Text(_), Some(_)) => given.clone(),
             (FieldType::Currency, Some(text)) => self.check.currency(here, text).map(|code| code.to_string()).into(),
             (FieldType::TimeZone, Some(text)) => self.check.time_zone(here, text).into(),
+            (FieldType::Language, Some(tag)) => {
+                self.check.language(here, "INVALID", tag, self.languages);
+                given.clone()
+            }
             (FieldType::Duration, Some(text)) => {
                 let span = time_span(text);
                 if span.is_none() {
@@ -206,6 +210,31 @@ impl RuleReader<'_> {
                 .insert(code.clone(), self.value(&format!("{at}{}", pointer_step(code)), item, given, &Value::Null)?);
         }
         Ok(content.into())
+    }
+
+    /// The texts of a removed language stay until a request removes them.
+    fn by_language(&mut self, at: &str, fields: &[FormField], given: &Value, stored: &Value) -> ApiResult<Value> {
+        let Some(given) = given.as_object() else { return Ok(self.wrong_type(at, "an object")) };
+        let tags: Vec<&str> = self.languages.iter().map(ShopLanguage::tag).collect();
+        let mut given = Vec::from_iter(given);
+        given.sort_by_key(|(tag, _)| ShopLanguage::parse(tag));
+
+        let mut content = stored.as_object().cloned().unwrap_or_default();
+        for (tag, texts) in given {
+            if content.remove(tag).is_none() && !tags.contains(&tag.as_str()) {
+                return Err(self.unknown_field(at, tag, &tags));
+            }
+            if !texts.is_null() {
+                content.insert(tag.clone(), self.object(&format!("{at}/{tag}"), fields, texts, &stored[tag])?);
+            }
+        }
+        Ok(content.into())
+    }
+
+    fn unknown_field(&self, at: &str, unknown: &str, names: &[&str]) -> Box<Problem> {
+        let at = format!("{}{at}{}", self.root, pointer_step(unknown));
+        let message = format!("unknown field, expected one of {}", names.join(", "));
+        Problem::of_errors(Code::UnknownField, vec![FieldError::body(at, "UNKNOWN_FIELD", message)])
     }
 
     fn wrong_type(&mut self, at: &str, expected: &str) -> Value {

@@ -7,7 +7,7 @@ use agora_actors::{Consistency, ReadView, WriteError, Written};
 use agora_domain::{
     AccountId, Command, Document, Uid,
     document::{DocumentBody, DocumentOperation, DocumentRequest, state::version_before},
-    shop::GeneralSettings,
+    shop::{GeneralSettings, ShopLanguage},
 };
 use serde_json::{Map, Value, json};
 
@@ -30,6 +30,7 @@ pub struct RuleWrite {
     pub given: Value,
     rows: ReadView,
     settings: GeneralSettings,
+    languages: Vec<ShopLanguage>,
     /// The rule and `If-Match`; `None` for a new rule.
     target: Option<(Uid, Expected)>,
 }
@@ -43,7 +44,7 @@ impl RuleWrite {
         given.sort_all_objects();
         let rows = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
         let settings = settings_in(&rows, &call.api.shop)?;
-        Ok(Self { given, rows, settings, target })
+        Ok(Self { given, rows, settings, languages: call.api.storable_languages(), target })
     }
 
     /// Runs `read` with a reader of the body.
@@ -52,7 +53,8 @@ impl RuleWrite {
     /// 400 with all errors of the body.
     pub fn read<T>(&self, read: impl FnOnce(&mut RuleReader<'_>) -> ApiResult<Option<T>>) -> ApiResult<T> {
         let mut check = Check::default();
-        let value = read(&mut RuleReader { check: &mut check, root: "", rows: &self.rows, settings: &self.settings })?;
+        let Self { rows, settings, languages, .. } = self;
+        let value = read(&mut RuleReader { check: &mut check, root: "", rows, settings, languages })?;
         check.done(value)
     }
 

@@ -24,11 +24,11 @@ use agora_domain::{
     document::{CodedRefusal, state::UnreadableBody},
     rejection::{InvalidCoupon, Shortage},
 };
+use agora_language::Language;
 use serde::{Serialize, Serializer, ser::SerializeSeq};
 use serde_json::Value;
 
 use crate::{
-    request::language::Language,
     response::{
         money::MoneyView,
         text::{Text, Trace},
@@ -73,6 +73,7 @@ pub struct FieldError {
     /// Error code for programs, in upper snake case.
     pub code: &'static str,
     /// Says what is wrong and what would be valid.
+    #[serde(flatten, serialize_with = "agora_language::write_with_key")]
     pub message: String,
 }
 
@@ -343,7 +344,7 @@ impl Problem {
 
     /// Serializes the body. `trace` is the trace id of the current request; a stored rejection
     /// shows that of the request that was decided.
-    pub fn body(&self, instance: &str, trace: u128, language: Language) -> Vec<u8> {
+    pub fn body(&self, instance: &str, trace: u128, language: &Language) -> Vec<u8> {
         let mut bytes = Vec::with_capacity(512);
         // Writing to a vector only fails for maps with keys other than strings, and there are none.
         serde_json::to_writer(&mut bytes, &self.view(instance, trace, language))
@@ -352,7 +353,7 @@ impl Problem {
     }
 
     /// Returns the body as a value that can be part of another body, such as that of a batch.
-    pub fn view<'a>(&'a self, instance: &'a str, trace: u128, language: Language) -> ProblemView<'a> {
+    pub fn view<'a>(&'a self, instance: &'a str, trace: u128, language: &'a Language) -> ProblemView<'a> {
         ProblemView {
             kind: TypeUri(self.code),
             title: self.code.title(),
@@ -389,7 +390,7 @@ pub struct ProblemView<'a> {
     detail: &'a str,
     instance: &'a str,
     code: &'static str,
-    message: &'static str,
+    message: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
     details: Option<&'a Details>,
     #[serde(skip_serializing_if = "<[FieldError]>::is_empty")]

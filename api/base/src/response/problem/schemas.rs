@@ -45,6 +45,8 @@ pub fn schemas() -> Value {
             ("header?", string()),
             ("code", string()),
             ("message", string()),
+            ("key", string()),
+            ("values", json!({"type": "object", "additionalProperties": string()})),
         ]),
     })
 }

@@ -1,13 +1,9 @@
 //! Remembers the language in which a buyer uses the shop, for the messages that follow.
 
 use agora_domain::{AUDIT_LEVEL, AccountId, buyers::Customer, document::DocumentOperation, shop::ShopLanguage};
-use http::header::ACCEPT_LANGUAGE;
 use serde_json::json;
 
-use crate::{documents::write_unkeyed, endpoint::Call, response::problem::ApiResult};
-
-/// Maximum number of languages that are read of a request.
-const LANGUAGES_MAX: usize = 16;
+use crate::{documents::write_unkeyed, endpoint::Call, request::language::accepted_tags, response::problem::ApiResult};
 
 /// Stores the first offered language of `Accept-Language`, unless messages would have it anyway. A
 /// failure must not cost an order or a registration, so it is only logged.
@@ -23,8 +19,7 @@ pub async fn remember_language(call: &Call, account: AccountId) {
 /// The rules cannot be read.
 pub fn accepted_language(call: &Call) -> ApiResult<Option<ShopLanguage>> {
     let rules = call.api.shop.rules()?;
-    let accepted = call.headers.get(ACCEPT_LANGUAGE).and_then(|value| value.to_str().ok()).unwrap_or_default();
-    Ok(accepted.split(',').take(LANGUAGES_MAX).find_map(|one| rules.languages.named(one.split(';').next()?.trim())))
+    Ok(accepted_tags(&call.headers).find_map(|tag| rules.languages.named(tag)))
 }
 
 /// Returns the language in which a buyer reads the names of goods; `None` for staff and programs.

@@ -1,7 +1,7 @@
 // The draft of the look. The server checks it, and makes a page of the shop with it, while it is typed.
 
 import { calculate, get, Problem, send, useResource } from '../../../lib/api.js';
-import { shopLanguages, t } from '../../../lib/i18n.js';
+import { loadArea, shopLanguages, t } from '../../../lib/i18n.js';
 import { may } from '../../../lib/session.js';
 import { useEffect, useMemo, useState } from '../../../lib/ui.js';
 import { tidy, useEditor } from '../../../components/edit.js';
@@ -49,9 +49,16 @@ function useFormerNames(targets) {
   return names;
 }
 
+/** Reads the shop, and the texts of its language for `firstText`. @type {typeof get} */
+async function withTexts(path, query, signal) {
+  const reply = await get(path, query, signal);
+  await loadArea(reply.body.language, 'storefront');
+  return reply;
+}
+
 export function useLook() {
   const { data, error } = useResource(PATH);
-  const { data: shop, error: shopError } = useResource('/storefront/shop');
+  const { data: shop, error: shopError } = useResource('/storefront/shop', {}, withTexts);
   const { data: saved } = useResource(`${PATH}/links`);
   const [translation, setTranslation] = useState('');
   const [path, setPath] = useState('/');

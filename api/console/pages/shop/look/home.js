@@ -34,7 +34,7 @@ export function HomeCard({ look, open, onOpen }) {
   const add = kind => {
     const next = [
       ...sections,
-      { kind, layout: 'RIGHT', heading: kind === 'TEXT' ? { default: firstText(look.shop, 'about') } : undefined },
+      { kind, layout: 'RIGHT', heading: kind === 'TEXT' ? { default: firstText(look.shop, 'About us') } : undefined },
     ];
     // The first section replaces the list of all products.
     onInput(sections.length || kind === 'PRODUCTS' ? next : [...next, { kind: 'PRODUCTS', layout: 'RIGHT' }]);

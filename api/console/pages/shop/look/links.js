@@ -78,11 +78,11 @@ function Picker({ look, title, only, taken = [], heading, onPick, onClose }) {
     }));
   const matching = (/** @type {Pick[]} */ all) => all.filter(one => one.name.toLowerCase().includes(wanted.toLowerCase()));
   const fixed = [
-    { id: '/search', name: t('All products'), label: firstText(look.shop, 'products') },
-    { id: '/', name: t('Home page'), label: firstText(look.shop, 'home') },
+    { id: '/search', name: t('All products'), label: firstText(look.shop, 'All products') },
+    { id: '/', name: t('Home page'), label: firstText(look.shop, 'Home') },
   ];
   const address = !only && addressIn(wanted);
-  const label = wanted || firstText(look.shop, 'more');
+  const label = wanted || firstText(look.shop, 'More');
   /** @type {[string, string, Pick[]][]} */
   const groups = [
     [

@@ -1,6 +1,6 @@
 // The names of the look's fields and choices.
 
-import { t } from '../../../lib/i18n.js';
+import { t, textIn } from '../../../lib/i18n.js';
 
 /** @returns {Record<string, string>} */
 export const labels = () => ({
@@ -25,21 +25,11 @@ export const labels = () => ({
   public_security_number: t('Public security number'),
 });
 
-/** Texts with which a link or a section begins, in the languages of buyers. @type {Record<string, Record<string, string>>} */
-const FIRST_TEXTS = {
-  en: { products: 'All products', home: 'Home', more: 'More', about: 'About us' },
-  'zh-CN': { products: '全部商品', home: '首页', more: '更多', about: '关于我们' },
-  de: { products: 'Alle Produkte', home: 'Startseite', more: 'Mehr', about: 'Über uns' },
-  fr: { products: 'Tous les produits', home: 'Accueil', more: 'Plus', about: 'À propos' },
-  es: { products: 'Todos los productos', home: 'Inicio', more: 'Más', about: 'Sobre nosotros' },
-  ja: { products: 'すべての商品', home: 'ホーム', more: 'その他', about: '私たちについて' },
-};
-
 /**
  * Returns a text in the shop's language, without translations: they would outlast the merchant's own words.
- * @param {{ language: string } | undefined} shop @param {'products' | 'home' | 'more' | 'about'} name
+ * @param {{ language: string } | undefined} shop @param {string} key a text of the storefront
  */
-export const firstText = (shop, name) => FIRST_TEXTS[shop?.language ?? 'en'][name];
+export const firstText = (shop, key) => String(textIn('storefront', key, shop?.language) ?? key);
 
 /** The options of each field. @returns {Record<string, Record<string, string>>} */
 export const choices = () => ({

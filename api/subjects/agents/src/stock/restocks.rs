@@ -159,7 +159,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let orders = page
         .items
         .iter()
-        .map(|order| OrderView::for_buyer(order, call.language).numbered(&call.api.shop).seen_by(order, call.caller));
+        .map(|order| OrderView::for_buyer(order, &call.language).numbered(&call.api.shop).seen_by(order, call.caller));
     let body = PageView {
         data: orders.collect(),
         has_more: page.more,

@@ -17,8 +17,9 @@ use agora_domain::{
     id::PrefixedId,
     media::{MediaFile, MediaType, PictureHash},
     pricing::CheckedRule,
+    shop::ShopLanguage,
 };
-use serde_json::json;
+use serde_json::{Value, json};
 
 /// Maximum size of a logo or an icon that pages load unchanged, in KiB.
 const LOGO_KIB_MAX: u64 = 500;
@@ -132,6 +133,7 @@ fn fields() -> Vec<FormField> {
 
 fn checked(look: ShopLook, reader: &mut RuleReader<'_>) -> ApiResult<ShopLook> {
     reader.report(look.faults());
+    check_languages(&look, reader)?;
     if let Some(email) = &look.contact.email {
         reader.check.email(format_args!("/contact/email"), email);
     }
@@ -159,6 +161,34 @@ fn checked(look: ShopLook, reader: &mut RuleReader<'_>) -> ApiResult<ShopLook> {
         }
     }
     Ok(look)
+}
+
+/// A look is saved as a whole, so it may keep its texts in a language that was removed.
+fn check_languages(look: &ShopLook, reader: &mut RuleReader<'_>) -> ApiResult<()> {
+    let stored: Option<ShopLook> = reader.rows.content(ShopLook::KIND.only_id())?;
+    let kept = languages_in("", &json!(stored));
+    for (at, language) in languages_in("", &json!(look)) {
+        if kept.iter().all(|(_, earlier)| *earlier != language) {
+            reader.check.language(format_args!("{at}"), "INVALID", language.tag(), reader.languages);
+        }
+    }
+    Ok(())
+}
+
+/// Returns the pointer and the language of each translation in a part of a look.
+fn languages_in(at: &str, part: &Value) -> Vec<(String, ShopLanguage)> {
+    match part {
+        Value::Object(text) if text.contains_key(LookText::DEFAULT) => {
+            text.keys().filter_map(|tag| Some((format!("{at}/{tag}"), ShopLanguage::parse(tag)?))).collect()
+        }
+        Value::Object(fields) => {
+            fields.iter().flat_map(|(name, field)| languages_in(&format!("{at}/{name}"), field)).collect()
+        }
+        Value::Array(items) => {
+            items.iter().enumerate().flat_map(|(row, item)| languages_in(&format!("{at}/{row}"), item)).collect()
+        }
+        _ => Vec::new(),
+    }
 }
 
 fn check_picture(reader: &mut RuleReader<'_>, at: &str, hash: &str) -> ApiResult<()> {

@@ -24,7 +24,6 @@ use agora_domain::{
     document::ListKey,
     people::Permission,
     pricing::CheckedRule,
-    shop::ShopLanguage,
 };
 use serde_json::Value;
 
@@ -82,10 +81,7 @@ fn fields() -> Vec<FormField> {
         optional("description", FieldType::Text("Who we are."))
             .about("One line for search engines, of up to 320 characters. Default: the beginning of the body.")
     };
-    let translation = |tag: &&'static str| {
-        let texts = vec![optional("title", FieldType::Text("Über uns")), body(), description()];
-        optional(tag, FieldType::Object(texts)).about("The texts in this language. Missing ones are those of the page.")
-    };
+    let translation = vec![optional("title", FieldType::Text("Über uns")), body(), description()];
     vec![
         required("title", FieldType::Name),
         optional("slug", FieldType::Text("about-us"))
@@ -95,7 +91,7 @@ fn fields() -> Vec<FormField> {
         preset("status", FieldType::Choice(&["DRAFT", "PUBLISHED"]), "DRAFT"),
         optional("role", FieldType::Choice(LegalRole::NAMES))
             .about("Makes it a legal page, which footer, checkout and e-mails link to. Only one page has each role."),
-        optional("translations", FieldType::Object(ShopLanguage::TAGS.iter().map(translation).collect()))
+        optional("translations", FieldType::ByLanguage(translation))
             .about("By language. A patch changes only the given texts, and `null` removes one."),
     ]
 }

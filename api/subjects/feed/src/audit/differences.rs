@@ -179,7 +179,7 @@ fn payee(kind: u16, content: &Value) -> Option<DocumentId<Agent>> {
 
 fn order_fields(call: &Call, order: Order, version: u64) -> Value {
     let order = order.at_version(version);
-    let mut fields = json!(OrderView::for_buyer(&order, call.language).seen_by(&order, call.caller));
+    let mut fields = json!(OrderView::for_buyer(&order, &call.language).seen_by(&order, call.caller));
     hide_secrets(&mut fields, DERIVED);
     fields
 }

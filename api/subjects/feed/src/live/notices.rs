@@ -5,7 +5,6 @@ use std::borrow::Cow;
 use agora_actors::FeedItem;
 use agora_api_base::{
     kinds::Notification,
-    request::language::Language,
     response::{
         text::{Text, Trace},
         time::Time,
@@ -20,6 +19,7 @@ use agora_domain::{
     messages::Medium,
     payments::{Payment, Refund},
 };
+use agora_language::Language;
 use serde_json::{Value, json};
 
 #[derive(Clone, Debug)]
@@ -71,7 +71,7 @@ impl OrderNotice {
         })
     }
 
-    fn frame(&self, language: Language) -> Value {
+    fn frame(&self, language: &Language) -> Value {
         let mut data = json!({"order_no": self.order.number(), "updated_at": Time(self.time_ms)});
         let event = if let Some(status) = self.status {
             data["status"] = status.as_str().into();
@@ -89,7 +89,7 @@ impl OrderNotice {
 
 impl LiveNotice {
     /// Returns the frame without its position in the feed.
-    pub fn frame(&self, language: Language) -> Value {
+    pub fn frame(&self, language: &Language) -> Value {
         match self {
             Self::Order(notice) => notice.frame(language),
             Self::Inbox(id) => json!({"event": "notification", "data": {"id": DocumentId::<Notification>::from(*id)}}),

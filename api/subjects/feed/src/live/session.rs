@@ -1,5 +1,7 @@
 //! What one socket receives: its position in the feed, and the frames that follow it.
 
+use std::sync::Arc;
+
 use agora_actors::{Consistency, FeedItem};
 use agora_api_base::{
     access::{
@@ -9,13 +11,13 @@ use agora_api_base::{
         tickets,
     },
     endpoint::Call,
-    request::language::Language,
     response::{
         problem::{ApiResult, Code, Problem},
         text::{Text, Trace},
     },
     state::ApiState,
 };
+use agora_language::Language;
 use serde_json::{Value, json};
 
 use super::{
@@ -49,7 +51,7 @@ pub struct LiveSession {
     /// True for `/ws/state`, whose clients know no other frames.
     pub is_status_only: bool,
     caller: Caller,
-    language: Language,
+    language: Arc<Language>,
     lineage: u128,
     mode: LiveMode,
 }
@@ -70,7 +72,16 @@ impl LiveSession {
         };
         let subscription = LiveSubscription::open(call, caller, topic)?;
         let after = api.shop.read_local()?.index();
-        Ok(Self { api, subscription, after, is_status_only: false, caller, language: call.language, lineage, mode })
+        Ok(Self {
+            api,
+            subscription,
+            after,
+            is_status_only: false,
+            caller,
+            language: Arc::clone(&call.language),
+            lineage,
+            mode,
+        })
     }
 
     /// Checks that the client may still receive frames.
@@ -151,7 +162,7 @@ impl LiveSession {
 
     fn frames_of(&self, notices: impl IntoIterator<Item = (u64, LiveNotice)>) -> Vec<Value> {
         let wanted = notices.into_iter().filter(|(_, notice)| self.wants(notice));
-        positioned(wanted.map(|(index, notice)| (index, notice.frame(self.language))).collect())
+        positioned(wanted.map(|(index, notice)| (index, notice.frame(&self.language))).collect())
     }
 
     fn wants(&self, notice: &LiveNotice) -> bool {

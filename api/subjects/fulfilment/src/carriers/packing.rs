@@ -211,12 +211,12 @@ async fn print_picking_list(call: Call) -> ApiResult<Reply> {
     let (language, view) = (language_of(&call)?, call.view(Reading::One).await?);
     let (index, staleness) = (view.index(), view.staleness());
     let list = collect(&call, view, Packing::picking_list).await?;
-    Ok(pdf(&call, "picking-list.pdf", move |fonts| picking_list(&list, language, fonts)).await?.read(index, staleness))
+    Ok(pdf(&call, "picking-list.pdf", move |fonts| picking_list(&list, &language, fonts)).await?.read(index, staleness))
 }
 
 async fn print_slips(call: Call) -> ApiResult<Reply> {
     let (language, view) = (language_of(&call)?, call.view(Reading::One).await?);
     let (index, staleness) = (view.index(), view.staleness());
     let slips = collect(&call, view, Packing::slips).await?;
-    Ok(pdf(&call, SLIPS_FILE, move |fonts| packing_slips(&slips, language, fonts)).await?.read(index, staleness))
+    Ok(pdf(&call, SLIPS_FILE, move |fonts| packing_slips(&slips, &language, fonts)).await?.read(index, staleness))
 }

@@ -1,6 +1,6 @@
 //! Labels and packing slips of one or many shipments, as PDF.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use agora_actors::spawn_blocking;
 use agora_api_base::{
@@ -9,11 +9,11 @@ use agora_api_base::{
     documents::{self, path_id},
     endpoint::{Call, Endpoint},
     parts::Part,
-    request::{headers::Reading, language::Language, parameters},
+    request::{headers::Reading, parameters},
     response::{
         problem::{ApiResult, Code, FieldError, Problem},
         reply::{Reply, X_MISSING_FONTS, X_REPLACED_LABELS, X_UNPRINTABLE_ORDERS},
-        schema::{about, one_of, string},
+        schema::{self, about, one_of, string},
     },
 };
 use agora_domain::{
@@ -23,6 +23,7 @@ use agora_domain::{
     people::Permission,
     shop::ShopLanguage,
 };
+use agora_language::Language;
 use agora_papers::{FontFiles, PrintedPapers, labels, packing_slips};
 use http::Method;
 use serde_json::Value;
@@ -100,10 +101,9 @@ pub(super) fn parameter(name: &str) -> Option<Value> {
             let description = format!("Ids of 1 to {SHIPMENTS_MAX} shipments, separated by commas.");
             parameters::required(about(string(), &description))
         }
-        "language" => about(
-            one_of(ShopLanguage::TAGS),
-            "Default: the shop's if the shop is set up, otherwise that of `Accept-Language`.",
-        ),
+        "language" => {
+            about(schema::language(), "Default: the shop's if the shop is set up, otherwise that of `Accept-Language`.")
+        }
         "layout" => about(
             one_of(&["carrier", "shop"]),
             "Whose label a waybill of SF Express gets. Default: the carrier's, if it can print. The header \
@@ -171,9 +171,11 @@ async fn print(call: Call, ids: Vec<DocumentId<Shipment>>, kind: PaperKind) -> A
     let file = file.map(|pdf| PrintedPapers { pdf, ..PrintedPapers::default() });
     let reply = match kind {
         PaperKind::Label => {
-            pdf(&call, "labels.pdf", move |fonts| file.unwrap_or_else(|| labels(&parcels, language, fonts))).await?
+            pdf(&call, "labels.pdf", move |fonts| file.unwrap_or_else(|| labels(&parcels, &language, fonts))).await?
         }
-        PaperKind::PackingSlip => pdf(&call, SLIPS_FILE, move |fonts| packing_slips(&parcels, language, fonts)).await?,
+        PaperKind::PackingSlip => {
+            pdf(&call, SLIPS_FILE, move |fonts| packing_slips(&parcels, &language, fonts)).await?
+        }
     };
     let reply = if replaced > 0 { reply.with_header(X_REPLACED_LABELS, &replaced.to_string()) } else { reply };
     Ok(reply.read(index, staleness))
@@ -195,14 +197,14 @@ pub(super) async fn pdf(
     Ok(reply.saved_as(name))
 }
 
-pub(super) fn language_of(call: &Call) -> ApiResult<ShopLanguage> {
-    let given = call.query()?.read_choice("language", ShopLanguage::TAGS, |tag| tag)?.and_then(ShopLanguage::of_tag);
+pub(super) fn language_of(call: &Call) -> ApiResult<Arc<Language>> {
+    let languages = call.api.languages();
+    let known = |tag: &str| languages.find(ShopLanguage::parse(tag)?);
+    let given = call.query()?.read_given("language", "a language of the shop, such as de", known)?;
+
     let rules = call.api.shop.rules()?;
-    Ok(given.unwrap_or(match call.language {
-        _ if rules.is_set_up => rules.languages.own,
-        Language::Chinese => ShopLanguage::Chinese,
-        Language::English => ShopLanguage::English,
-    }))
+    let default = if rules.is_set_up { languages.get(rules.languages.own) } else { &call.language };
+    Ok(Arc::clone(given.unwrap_or(default)))
 }
 
 async fn wait_for_waybills(call: &Call, ids: &[DocumentId<Shipment>]) -> ApiResult<()> {

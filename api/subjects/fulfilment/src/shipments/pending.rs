@@ -128,7 +128,7 @@ async fn respond(call: &Call, hours: u16) -> ApiResult<Reply> {
         parcels.retain(|(from, _)| location.is_none_or(|location| location == *from));
         if !parcels.is_empty() && order.replaces().is_none() {
             data.push(PendingOrderView {
-                order: OrderView::for_buyer(order, call.language).numbered(&call.api.shop).seen_by(order, call.caller),
+                order: OrderView::for_buyer(order, &call.language).numbered(&call.api.shop).seen_by(order, call.caller),
                 waiting_since: Time(since_ms),
                 parcels: parcels
                     .into_iter()

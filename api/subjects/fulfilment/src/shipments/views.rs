@@ -4,7 +4,6 @@ use agora_actors::ReadView;
 use agora_api_base::{
     documents,
     endpoint::Call,
-    request::language::Language,
     response::{
         page,
         problem::ApiResult,
@@ -18,6 +17,7 @@ use agora_domain::{
     document::DocumentId,
     fulfilment::{CarrierCode, Shipment, TrackingNo},
     order::LineUnits,
+    shop::ShopLanguage,
     sku::LocationId,
 };
 use serde::Serialize;
@@ -94,7 +94,7 @@ impl ParcelView {
             recipient: None,
             lines,
             carrier: tracking.carrier.clone(),
-            carrier_name: tracking.carrier.name(call.language == Language::Chinese).to_owned(),
+            carrier_name: tracking.carrier.name(call.language.id == ShopLanguage::CHINESE).to_owned(),
             tracking_no: tracking.tracking_no.clone(),
             tracking: TrackingView::new(document.id, tracking, call.caller),
             packed_with,

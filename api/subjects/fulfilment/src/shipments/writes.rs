@@ -55,7 +55,7 @@ pub async fn create_many(mut call: Call) -> ApiResult<Reply> {
                 };
                 (index, replayed) = (rejected_at, problem.replayed);
                 let status = problem.code.status().as_u16();
-                json!({"status": status, "problem": problem.view(PATH, call.trace, call.language)})
+                json!({"status": status, "problem": problem.view(PATH, call.trace, &call.language)})
             }
         });
     }

@@ -2,12 +2,10 @@
 //! a retry or a new application replaces both.
 
 use agora_api_base::kinds::{Notification, NotificationStatus};
-use agora_domain::{
-    agents::{Withdrawal, WithdrawalChannel, WithdrawalStatus},
-    shop::ShopLanguage,
-};
+use agora_domain::agents::{Withdrawal, WithdrawalChannel, WithdrawalStatus};
+use agora_language::Language;
 
-use crate::templates::{AgentDecision, Variables};
+use crate::templates::{AgentDecision, Variables, default_text};
 
 pub(super) fn detail(decision: AgentDecision, reason: &str) -> String {
     format!("{} {reason}", decision.as_str())
@@ -38,11 +36,11 @@ pub fn withdrawal_facts(
     message: &Notification,
     withdrawal: &Withdrawal,
     given: Variables,
-    language: ShopLanguage,
+    language: &Language,
 ) -> Option<Variables> {
     let mut given = facts(message, given)?;
     if given.note == Withdrawal::TRANSFER_FAILED {
-        transfer_failed(language).clone_into(&mut given.note);
+        default_text(language, "words", "transfer_failed").clone_into(&mut given.note);
     }
     let is_unsent = message.status == NotificationStatus::Pending;
     if is_unsent && given.decision == Some(AgentDecision::AwaitsConfirmation) && withdrawal.action.is_empty() {
@@ -51,27 +49,4 @@ pub fn withdrawal_facts(
     let is_returned = matches!(given.decision, Some(AgentDecision::Rejected | AgentDecision::Failed));
     let payout = (withdrawal.fee.minor > 0 && !is_returned).then_some(withdrawal.payout);
     Some(Variables { amount: Some(withdrawal.amount), payout, ..given })
-}
-
-fn transfer_failed(language: ShopLanguage) -> &'static str {
-    match language {
-        ShopLanguage::English => Withdrawal::TRANSFER_FAILED,
-        ShopLanguage::Chinese => "微信转账未完成，或未及时确认收款。请重新申请，或联系商家。",
-        ShopLanguage::German => {
-            "WeChat hat die Überweisung nicht ausgeführt, oder sie wurde nicht rechtzeitig bestätigt. \
-             Versuchen Sie es erneut oder wenden Sie sich an den Shop."
-        }
-        ShopLanguage::French => {
-            "WeChat n’a pas effectué le virement, ou il n’a pas été confirmé à temps. Réessayez ou \
-             contactez la boutique."
-        }
-        ShopLanguage::Spanish => {
-            "WeChat no completó la transferencia, o no se confirmó a tiempo. Es posible volver a \
-             solicitarla o contactar con la tienda."
-        }
-        ShopLanguage::Japanese => {
-            "WeChatでの送金が完了しなかったか、期限内に確認されませんでした。\
-             もう一度申請するか、ショップにお問い合わせください。"
-        }
-    }
 }

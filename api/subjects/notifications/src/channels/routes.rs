@@ -30,8 +30,8 @@ use agora_domain::{
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     messages::{ChannelService, Medium},
     people::{Permission, Role, Staff, StaffStatus},
-    shop::ShopLanguage,
 };
+use agora_language::{Language, TextArea};
 use http::Method;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -50,15 +50,6 @@ const RESUME: &str = "/api/v2/notification-channels/{notification_channel_id}/re
 const CHECK_TIMEOUT: Duration = Duration::from_secs(8);
 /// Maximum number of members of staff among whom an owner is searched.
 const STAFF_READ_MAX: usize = 200;
-/// The subject and the text of a test message, in the order of [`ShopLanguage::ALL`].
-const TEST_TEXTS: [(&str, &str); 6] = [
-    ("Test message", "This channel works."),
-    ("测试消息", "此渠道工作正常。"),
-    ("Testnachricht", "Dieser Kanal funktioniert."),
-    ("Message de test", "Ce canal fonctionne."),
-    ("Mensaje de prueba", "Este canal funciona."),
-    ("テストメッセージ", "このチャネルは正常に動作しています。"),
-];
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -318,7 +309,7 @@ async fn check(mut call: Call) -> ApiResult<Reply> {
         )
     };
     let language = call.api.shop.rules()?.languages.own;
-    let message = test_message(&channel, given, shop_name, language, call.api.new_trace())?;
+    let message = test_message(&channel, given, shop_name, call.api.languages().get(language), call.api.new_trace())?;
     match timeout(CHECK_TIMEOUT, send_test(&call.api, &channel, &message)).await {
         Ok(Ok((receipt, delivered))) => {
             Ok(Reply::json(Success::Ok, &json!({"accepted": true, "receipt": receipt, "delivered": delivered})))
@@ -335,7 +326,7 @@ fn test_message(
     channel: &NotificationChannel,
     given: ChannelTestMessage,
     shop_name: String,
-    language: ShopLanguage,
+    language: &Language,
     unique: u128,
 ) -> ApiResult<OutgoingMessage> {
     let mut check = Check::default();
@@ -350,14 +341,14 @@ fn test_message(
             format_args!("is required: this service sends no free text"),
         );
     }
-    let (subject, words) = TEST_TEXTS[language as usize];
+    let [subject, words] = ["subject", "text"].map(|name| language.named(TextArea::Messages, "channel_test", name));
     let message = OutgoingMessage {
         recipient: to.and_then(|text| recipient(&mut check, "/recipient", channel.medium, &text)).unwrap_or_default(),
         id: format!("test_{unique:032x}"),
         subject: format!("{shop_name}: {subject}"),
         text: words.to_owned(),
         sender_name: shop_name,
-        html: Some(format!("<p>{words}</p>")),
+        html: Some(maud::html! { p { (words) } }.into_string()),
         unsubscribe_url: None,
         template_id: given.template_id,
         parameters: given.parameters,

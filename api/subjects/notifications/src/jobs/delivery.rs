@@ -4,6 +4,7 @@ use agora_actors::{FeedItem, ReadView};
 use agora_api_base::{
     kinds::{MessageRecipient, Notification, NotificationChannel, NotificationStatus, OpsProblem, Scene},
     response::problem::ApiResult,
+    state::ApiState,
 };
 use agora_domain::{
     Uid, buyers::Customer, calls::CallAttempts, document::DocumentId, messages::Medium, shop::ShopLanguage,
@@ -27,6 +28,7 @@ const ONLY_IN_INBOX: [OpsProblem; 6] = [
 
 /// With `holds_mail`, a buyer's e-mail is also created without a channel, and waits for the next one.
 pub(super) fn deliveries(
+    api: &ApiState,
     view: &ReadView,
     active: &[(Uid, NotificationChannel)],
     holds_mail: bool,
@@ -51,7 +53,7 @@ pub(super) fn deliveries(
     let lacks_channel = holds_mail && existing().all(|(_, channel)| channel.medium != Medium::Email);
     if lacks_channel && yields_to.is_none() && message.customer_id.is_some() {
         let held = pending_in(Medium::Email, None);
-        if is_reachable(view, &held)? {
+        if is_reachable(api, view, &held)? {
             all.push(held);
         }
     }
@@ -65,7 +67,7 @@ pub(super) fn deliveries(
         } else if message.customer_id.is_none() {
             let to = |address: &String| Notification { address: Some(address.clone()), ..pending.clone() };
             all.extend(channel.staff_recipients.iter().map(to));
-        } else if is_reachable(view, &pending)? {
+        } else if is_reachable(api, view, &pending)? {
             all.push(pending);
         }
     }
@@ -81,12 +83,12 @@ fn has_inbox(view: &ReadView, message: &Notification) -> ApiResult<bool> {
     Ok(registration.is_some() && !is_planned_reminder && message.scene != Scene::PaymentLink)
 }
 
-fn is_reachable(view: &ReadView, message: &Notification) -> ApiResult<bool> {
+fn is_reachable(api: &ApiState, view: &ReadView, message: &Notification) -> ApiResult<bool> {
     if let (Medium::Wechat, Some(account)) = (message.medium, message.customer_id) {
         let recipient = view.content::<MessageRecipient>(MessageRecipient::id_of(account.0))?;
         // A template of any language serves all that have none.
         return Ok(recipient.is_some_and(|recipient| !recipient.consents.is_empty())
-            && can_render(view, message.scene, Medium::Wechat, ShopLanguage::default())?);
+            && can_render(api, view, message.scene, Medium::Wechat, ShopLanguage::default())?);
     }
     Ok(address_of(view, message)?.is_some())
 }

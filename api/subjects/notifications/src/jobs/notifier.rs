@@ -159,7 +159,7 @@ async fn follow(api: &ApiState, lineage: u128) -> ApiResult<()> {
             let holds_mail = item.time_ms < position.mail_until_ms;
             let caused = occasions(&view, item, lineage, &mut alerts, &mut credits).and_then(|all| {
                 let storable = all.iter().filter(|occasion| occasion.message.scene.level() <= level);
-                storable.map(|occasion| deliveries(&view, &active, holds_mail, item, occasion)).collect()
+                storable.map(|occasion| deliveries(api, &view, &active, holds_mail, item, occasion)).collect()
             });
             let caused = or_skipped(item.index, item.sub, caused);
             if !batch.is_empty() && batch.len() + caused.len() > BATCH_MAX {

@@ -157,7 +157,7 @@ impl MessageSender {
             return dropped("its recipient has had messages about too many unpaid orders in this hour");
         }
         let language = language_of(&self.api, view, message)?;
-        if !templates::can_render(view, message.scene, message.medium, language)? {
+        if !templates::can_render(&self.api, view, message.scene, message.medium, language)? {
             return dropped("its scene has no template for this medium");
         }
         let Some(mut variables) = facts(&self.api, view, message, language)? else {

@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use agora_actors::ReadView;
 use agora_api_base::{
     kinds::{NotificationTemplate, Scene},
+    request::check::Check,
     response::{
         problem::{ApiResult, FIELD_ERRORS_MAX, FieldError, Problem},
-        schema::{body, one_of, or_null, text},
+        schema::{self, body, one_of, or_null, text},
     },
     state::ApiState,
 };
@@ -45,12 +46,20 @@ impl TemplateDraft {
         body([
             ("scene", one_of(&Scene::ALL.map(Scene::as_str))),
             ("medium", one_of(&Medium::ALL.map(Medium::as_str))),
-            ("language", one_of(ShopLanguage::TAGS)),
+            ("language", schema::language()),
             ("subject?", line()),
             ("body?", text(NotificationTemplate::BODY_CHARS_MAX)),
             ("provider_template_id?", or_null(line())),
             ("parameters?", json!({"type": "object", "additionalProperties": line(), "maxProperties": count_max})),
         ])
+    }
+
+    /// # Errors
+    /// 400 if the shop does not have the language.
+    pub fn check_language(&self, at: &str, api: &ApiState) -> ApiResult<()> {
+        let mut check = Check::default();
+        check.language(format_args!("{at}/language"), "WRONG_TYPE", self.language.tag(), &api.storable_languages());
+        check.done(Some(()))
     }
 
     /// `at` is the pointer to the draft in its request.
@@ -90,13 +99,14 @@ impl TemplateDraft {
     /// # Errors
     /// Those of [`Self::checked`].
     pub fn preview(self, at: &str, api: &ApiState, view: &ReadView) -> ApiResult<RenderedMessage> {
+        self.check_language(at, api)?;
         let shop = previewing_shop(api, view)?;
         let has_text = self.subject.is_some() || self.body.is_some();
         let is_given = has_text || self.provider_template_id.is_some() || self.parameters.is_some();
         let in_use = if is_given || !NotificationTemplate::media_of(self.scene).contains(&self.medium) {
             None
         } else {
-            template_in_use(view, self.scene, self.medium, self.language)?
+            template_in_use(api, view, self.scene, self.medium, self.language)?
         };
         let template = match in_use {
             Some(template) => template,

@@ -18,17 +18,17 @@ pub(super) enum LetterBlock {
     Heading(String),
     Paragraph(String),
     Button {
-        label: &'static str,
+        label: String,
         url: String,
     },
     /// A link beside the main one, with its address written out.
     Link {
-        label: &'static str,
+        label: String,
         url: String,
     },
     /// Lines that the reader copies or compares, such as an address.
     Panel {
-        title: &'static str,
+        title: String,
         lines: Vec<String>,
     },
     Bill {
@@ -76,7 +76,10 @@ impl Letter {
             blocks.push(LetterBlock::Paragraph(wording.word("invoice").to_owned()));
         }
         if let Some(url) = link.clone() {
-            blocks.push(LetterBlock::Button { label: default_text(wording.language, scene.as_str(), "button"), url });
+            blocks.push(LetterBlock::Button {
+                label: default_text(wording.texts(), scene.as_str(), "button").to_owned(),
+                url,
+            });
         }
         if let Some(parcel) = &facts.parcel {
             blocks.extend(parcel_blocks(parcel, wording));
@@ -91,10 +94,10 @@ impl Letter {
         }
         if let Some(url) = link.filter(|_| has_private_link(scene)) {
             blocks.push(LetterBlock::SmallPrint(wording.word("private").to_owned()));
-            blocks.push(LetterBlock::Link { label: wording.word("fallback"), url });
+            blocks.push(LetterBlock::Link { label: wording.word("fallback").to_owned(), url });
         }
         if let (Some(start), Some(path)) = (&wording.shop.public_url, &facts.stop_link) {
-            blocks.push(LetterBlock::Link { label: wording.word("stop"), url: format!("{start}{path}") });
+            blocks.push(LetterBlock::Link { label: wording.word("stop").to_owned(), url: format!("{start}{path}") });
         }
         let footer = match scene.audience() {
             Audience::Buyer if scene.is_about_agents() => "footer.agent",
@@ -181,7 +184,7 @@ fn written_blocks(body: &str, wording: &Wording<'_>) -> Vec<LetterBlock> {
 /// Returns a line for each pair of a word and a variable that has a value.
 fn labelled(pairs: &[(&'static str, &str)], wording: &Wording<'_>) -> Vec<String> {
     let values = pairs.iter().map(|(word, variable)| (wording.word(word), wording.value(variable)));
-    let colon = if matches!(wording.language.tag(), "zh-CN" | "ja") { "：" } else { ": " };
+    let colon = &wording.texts().facts.formats.colon;
     values.filter(|(_, value)| !value.is_empty()).map(|(label, value)| format!("{label}{colon}{value}")).collect()
 }
 
@@ -191,7 +194,7 @@ fn bank_panel(wording: &Wording<'_>) -> Option<LetterBlock> {
         return None;
     }
     lines.extend(labelled(&[("amount", "amount"), ("reference", "reference"), ("deadline", "deadline")], wording));
-    Some(LetterBlock::Panel { title: wording.word("bank"), lines })
+    Some(LetterBlock::Panel { title: wording.word("bank").to_owned(), lines })
 }
 
 fn parcel_blocks(parcel: &MessageParcel, wording: &Wording<'_>) -> Vec<LetterBlock> {
@@ -201,9 +204,9 @@ fn parcel_blocks(parcel: &MessageParcel, wording: &Wording<'_>) -> Vec<LetterBlo
     if parcel.contents.len() > LINES_MAX {
         lines.push(format!("{}: {}", wording.word("more_lines"), parcel.contents.len() - LINES_MAX));
     }
-    let mut blocks = vec![LetterBlock::Panel { title: wording.word("parcel"), lines }];
+    let mut blocks = vec![LetterBlock::Panel { title: wording.word("parcel").to_owned(), lines }];
     let url = parcel.tracking_url.as_deref().filter(|url| url.starts_with("https://"));
-    blocks.extend(url.map(|url| LetterBlock::Link { label: wording.word("track"), url: one_line(url) }));
+    blocks.extend(url.map(|url| LetterBlock::Link { label: wording.word("track").to_owned(), url: one_line(url) }));
     blocks
 }
 
@@ -212,7 +215,7 @@ fn address_panel(order: &MessageOrder, wording: &Wording<'_>) -> Option<LetterBl
     let place = address.lines_seen_from(&wording.shop.country);
     let all = std::iter::once(&address.name).chain(&place).chain([&address.phone]);
     let lines = all.map(|line| one_line(line)).filter(|line| !line.is_empty()).collect();
-    Some(LetterBlock::Panel { title: wording.word("address"), lines })
+    Some(LetterBlock::Panel { title: wording.word("address").to_owned(), lines })
 }
 
 /// The sums have the order of the storefront's.

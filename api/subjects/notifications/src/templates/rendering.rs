@@ -60,13 +60,15 @@ impl RenderedMessage {
 /// Returns the shop's template, or else the default. A provider sends only templates that it has
 /// approved, so one of those serves all languages that have none.
 pub(super) fn template_in_use(
+    api: &ApiState,
     view: &ReadView,
     scene: Scene,
     medium: Medium,
     language: ShopLanguage,
 ) -> ApiResult<Option<NotificationTemplate>> {
+    let languages = api.languages();
     let has_provider = matches!(medium, Medium::Sms | Medium::Wechat);
-    for tried in std::iter::once(language).chain(ShopLanguage::ALL.into_iter().filter(|_| has_provider)) {
+    for tried in std::iter::once(language).chain(languages.ids().filter(|_| has_provider)) {
         let code = NotificationTemplate::code_of(scene, medium, tried);
         let Some(document) = view.document_by_code::<NotificationTemplate>(&code)? else { continue };
         let template: NotificationTemplate = document.read()?;
@@ -74,15 +76,21 @@ pub(super) fn template_in_use(
             return Ok(Some(template));
         }
     }
-    Ok(default_template(scene, medium, language))
+    Ok(default_template(scene, medium, languages.get(language)))
 }
 
 /// Whether there is a template. WeChat has none until the shop enters one.
 ///
 /// # Errors
 /// Storage errors.
-pub fn can_render(view: &ReadView, scene: Scene, medium: Medium, language: ShopLanguage) -> ApiResult<bool> {
-    Ok(template_in_use(view, scene, medium, language)?.is_some())
+pub fn can_render(
+    api: &ApiState,
+    view: &ReadView,
+    scene: Scene,
+    medium: Medium,
+    language: ShopLanguage,
+) -> ApiResult<bool> {
+    Ok(template_in_use(api, view, scene, medium, language)?.is_some())
 }
 
 /// Makes the content of a message.
@@ -98,7 +106,7 @@ pub fn render(
     language: ShopLanguage,
     variables: &Variables,
 ) -> ApiResult<RenderedMessage> {
-    let Some(template) = template_in_use(view, scene, medium, language)? else {
+    let Some(template) = template_in_use(api, view, scene, medium, language)? else {
         let advice = format!("there is no {} template for {}: enter one", medium.as_str(), scene.as_str());
         return Err(Problem::new(Code::NotDeliverable, advice));
     };

@@ -17,7 +17,7 @@ use agora_api_base::{
         page::{self, PageView},
         problem::{ApiResult, Code, Success},
         reply::Reply,
-        schema::{about, body, boolean, id, list, object, of, one_of, or_null, string},
+        schema::{self, about, body, boolean, id, list, object, of, one_of, or_null, string},
     },
 };
 use agora_domain::{
@@ -25,7 +25,6 @@ use agora_domain::{
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
     messages::Medium,
     people::Permission,
-    shop::ShopLanguage,
 };
 use http::Method;
 use serde_json::{Value, json};
@@ -87,7 +86,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 
 fn parameter(name: &str) -> Option<Value> {
     match name {
-        "language" => Some(about(one_of(ShopLanguage::TAGS), "The language of the texts. Default: that of the shop.")),
+        "language" => Some(about(schema::language(), "The language of the texts. Default: that of the shop.")),
         "scene" => Some(about(one_of(&Scene::ALL.map(Scene::as_str)), "Selects by scene.")),
         _ => None,
     }
@@ -98,7 +97,7 @@ pub fn schemas() -> Value {
         [
             ("scene", one_of(&Scene::ALL.map(Scene::as_str))),
             ("medium", one_of(&Medium::ALL.map(Medium::as_str))),
-            ("language", one_of(ShopLanguage::TAGS)),
+            ("language", schema::language()),
         ]
     };
     let provider = || {
@@ -141,7 +140,7 @@ fn scene_text(view: &ReadView, scene: Scene, wording: &Wording<'_>) -> ApiResult
     let names = scene_variables(scene).into_iter().chain(has_link_variable(scene, medium).then_some(LINK_VARIABLE));
     let variables: Value = names.map(|name| json!({"name": name, "sample": wording.value(name)})).collect();
     let default =
-        default_template(scene, medium, language).map(|one| json!({"subject": one.subject, "body": one.body}));
+        default_template(scene, medium, wording.texts()).map(|one| json!({"subject": one.subject, "body": one.body}));
     let audience = match scene.audience() {
         Audience::Buyer => "BUYER",
         Audience::Staff => "STAFF",
@@ -161,7 +160,8 @@ fn scene_text(view: &ReadView, scene: Scene, wording: &Wording<'_>) -> ApiResult
 
 async fn list_texts(call: Call) -> ApiResult<Reply> {
     let query = call.query()?;
-    let language = query.read_given("language", "a language such as en or zh-CN", ShopLanguage::of_tag)?;
+    let language =
+        query.read_given("language", "a language such as en or zh-CN", |tag| call.api.languages().nearest(tag))?;
     let selected = query.read_given("scene", "a scene such as order.paid", Scene::find)?;
     let view = call.view(Reading::Many).await?;
     let shop = previewing_shop(&call.api, &view)?;
@@ -180,6 +180,9 @@ async fn list_texts(call: Call) -> ApiResult<Reply> {
 async fn received(call: &mut Call, id: Option<DocumentId<NotificationTemplate>>) -> ApiResult<String> {
     let draft: TemplateDraft = parse(&call.body().await?)?;
     let view = call.view(Reading::One).await?;
+    if !call.is_retry(&view)? {
+        draft.check_language("", &call.api)?;
+    }
     let template = draft.checked("", &SendingShop::read(&call.api, &view)?)?;
     if let Some(id) = id
         && !call.is_retry(&view)?

@@ -15,7 +15,7 @@ use super::{
 const PLACED_MS: i64 = 1_795_167_000_000;
 
 pub(super) fn sample(scene: Scene, language: ShopLanguage, shop: &SendingShop) -> Variables {
-    let text = |key: &'static str| default_text(language, "samples", key).to_owned();
+    let text = |key: &'static str| default_text(shop.languages.get(language), "samples", key).to_owned();
     let money = |minor: i64| Money::new(minor, shop.currency.unwrap_or(Currency::CNY));
     let line = |key: &'static str, quantity: u32, minor: i64| MessageLine {
         name: text(key),

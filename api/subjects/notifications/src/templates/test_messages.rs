@@ -104,7 +104,7 @@ pub(super) async fn send_test(mut call: Call) -> ApiResult<Reply> {
         let channel = channel.filter(|channel| channel.medium == test.template.medium);
         let channel = channel.ok_or_else(|| invalid("/channel_id", "must be a channel with the template's medium"))?;
         let recipient = checked_recipient(&view, &channel, &test.recipient)?;
-        let mark = default_text(test.template.language, "words", "test");
+        let mark = default_text(call.api.languages().get(test.template.language), "words", "test").to_owned();
         let mut content = test.template.preview("/template", &call.api, &view)?;
         let first = if content.subject.is_empty() { &mut content.text } else { &mut content.subject };
         first.insert_str(0, &format!("[{mark}] "));

@@ -1,6 +1,6 @@
 //! Default texts and rendering, without a shop.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use agora_api_base::{
     kinds::{Audience, NotificationTemplate, Scene, TemplateText, scene_variables},
@@ -14,11 +14,13 @@ use agora_domain::{
     messages::Medium,
     people::Role,
     pricing::CheckedRule,
-    shop::ShopLanguage::{self, Chinese, English, German},
+    shop::ShopLanguage,
 };
+use agora_language::{Languages, TextArea};
+use agora_texts::install;
 
 use super::{
-    defaults::{FILES, default_template},
+    defaults::{self, default_text},
     rendering::{RenderedMessage, render_template},
     samples::sample,
     variables::{AgentDecision, Variables},
@@ -26,10 +28,23 @@ use super::{
     wording::{SendingShop, Wording},
 };
 
+const ENGLISH: ShopLanguage = ShopLanguage::ENGLISH;
+const CHINESE: ShopLanguage = ShopLanguage::CHINESE;
+const GERMAN: ShopLanguage = ShopLanguage::GERMAN;
+
+fn default_template(scene: Scene, medium: Medium, language: ShopLanguage) -> Option<NotificationTemplate> {
+    defaults::default_template(scene, medium, install().get(language))
+}
+
+fn has_text(section: &str, name: &str) -> bool {
+    !default_text(install().get(ENGLISH), section, name).is_empty()
+}
+
 fn shop() -> SendingShop {
     SendingShop {
         colours: LookColours::default(),
         logo: None,
+        languages: install().clone(),
         sends_through_aliyun: false,
         name: "Tom & Ann's".to_owned(),
         public_url: Some("https://tea.example".to_owned()),
@@ -37,7 +52,7 @@ fn shop() -> SendingShop {
         country: "DE".to_owned(),
         zone: ShopZone::named(Some("Europe/Berlin")),
         legal_pages: Vec::new(),
-        language: German,
+        language: GERMAN,
     }
 }
 
@@ -71,8 +86,8 @@ fn an_email_has_the_logo_and_the_colours_of_the_shop() {
     });
     let [accent, header] = ["#ffc629", "#0a0c0f"].map(|colour| Some(colour.to_owned()));
     let shop = SendingShop { logo, colours: LookColours { accent, header, ..LookColours::default() }, ..shop() };
-    let template = default_template(Scene::OrderPaid, Medium::Email, English).unwrap();
-    let html = render_template(&template, &shop, &sample(Scene::OrderPaid, English, &shop)).html.unwrap();
+    let template = default_template(Scene::OrderPaid, Medium::Email, ENGLISH).unwrap();
+    let html = render_template(&template, &shop, &sample(Scene::OrderPaid, ENGLISH, &shop)).html.unwrap();
     let logo = r#"<img src="https://tea.example/media/ab" alt="Tom &amp; Ann's" width="144""#;
     assert_has(&html, &[logo, "bgcolor=\"#0a0c0f\"", "bgcolor=\"#ffc629\"", "color:#000000;"]);
 }
@@ -80,19 +95,20 @@ fn an_email_has_the_logo_and_the_colours_of_the_shop() {
 /// PrestaShop/PrestaShop#27964 and #24499, magento/magento2#9014: parts of messages were in English.
 #[test]
 fn every_language_has_every_text_with_the_same_variables() {
-    let outlines = FILES.iter().map(|file| {
-        let names = |text: &&'static str| -> BTreeSet<&'static str> {
-            TemplateText::parse(text).unwrap().variables.into_iter().map(|(name, _)| name).collect()
-        };
-        file.iter().map(|(key, texts)| (*key, texts.iter().map(names).collect::<Vec<_>>())).collect::<BTreeMap<_, _>>()
-    });
-    assert_eq!(outlines.collect::<BTreeSet<_>>().len(), 1);
+    let names =
+        |text| BTreeSet::from_iter(TemplateText::parse(text).unwrap().variables.into_iter().map(|(name, _)| name));
+    for language in ShopLanguage::RELEASED[1..].iter().map(|id| install().get(*id)) {
+        for key in Languages::keys(TextArea::Messages) {
+            assert!(language.find_own(TextArea::Messages, key).is_some(), "{key}");
+            assert_eq!(names(language.text(TextArea::Messages, key)), names(key));
+        }
+    }
     for scene in Scene::ALL.into_iter().filter(|scene| scene.audience() != Audience::Phone) {
-        let subjects = ShopLanguage::ALL.map(|language| default_mail(scene, language, |_| {}).subject);
-        assert_eq!(BTreeSet::from(subjects).len(), ShopLanguage::ALL.len(), "{scene:?}");
+        let subjects = ShopLanguage::RELEASED.map(|language| default_mail(scene, language, |_| {}).subject);
+        assert_eq!(BTreeSet::from(subjects).len(), ShopLanguage::RELEASED.len(), "{scene:?}");
     }
     for status in CaseStatus::ALL {
-        let mail = default_mail(Scene::AftersaleUpdated, English, |facts| facts.case_status = Some(status));
+        let mail = default_mail(Scene::AftersaleUpdated, ENGLISH, |facts| facts.case_status = Some(status));
         assert!(!mail.subject.ends_with(':'), "{status:?}");
     }
 }
@@ -101,7 +117,7 @@ fn every_language_has_every_text_with_the_same_variables() {
 #[test]
 fn every_default_is_a_valid_template_and_every_variable_has_a_value() {
     let shop = shop();
-    for (scene, language) in Scene::ALL.into_iter().flat_map(|scene| ShopLanguage::ALL.map(|one| (scene, one))) {
+    for (scene, language) in Scene::ALL.into_iter().flat_map(|scene| install().ids().map(move |one| (scene, one))) {
         let facts = sample(scene, language, &shop);
         for &medium in NotificationTemplate::media_of(scene) {
             let wording = Wording { shop: &shop, medium, language, facts: &facts };
@@ -119,10 +135,10 @@ fn every_default_is_a_valid_template_and_every_variable_has_a_value() {
 /// woocommerce/woocommerce#31586, #20567 and #8012: subjects and plain texts had entities of HTML.
 #[test]
 fn values_are_escaped_only_in_html() {
-    let mail = default_mail(Scene::PasswordReset, English, |_| {});
+    let mail = default_mail(Scene::PasswordReset, ENGLISH, |_| {});
     assert_eq!(mail.subject, "Reset your password at Tom & Ann's");
     assert_has(&mail.text, &["entered at Tom & Ann's."]);
-    let mail = default_mail(Scene::OrderPaid, English, |facts| {
+    let mail = default_mail(Scene::OrderPaid, ENGLISH, |facts| {
         facts.name = "<b>{{shop_name}}</b>\n\n# Win".to_owned();
         facts.order.as_mut().unwrap().lines[0].name = "<img src=x>".to_owned();
     });
@@ -134,10 +150,10 @@ fn values_are_escaped_only_in_html() {
 
 #[test]
 fn messages_and_transfers_have_the_short_number() {
-    assert_eq!(default_mail(Scene::OrderPaid, English, |_| {}).subject, "Your order TEA-1042 is paid");
+    assert_eq!(default_mail(Scene::OrderPaid, ENGLISH, |_| {}).subject, "Your order TEA-1042 is paid");
     let sms = |scene| {
-        let template = default_template(scene, Medium::Sms, English).unwrap();
-        render_template(&template, &shop(), &sample(scene, English, &shop())).text
+        let template = default_template(scene, Medium::Sms, ENGLISH).unwrap();
+        render_template(&template, &shop(), &sample(scene, ENGLISH, &shop())).text
     };
     assert_has(&sms(Scene::OrderPaid), &["your order TEA-1042."]);
     assert_has(&sms(Scene::OrderBankDetails), &["the reference TEA-1042."]);
@@ -145,7 +161,7 @@ fn messages_and_transfers_have_the_short_number() {
 
 #[test]
 fn a_subject_is_one_short_line() {
-    let subject = |name: &str| default_mail(Scene::StockBack, English, |facts| facts.product = name.to_owned()).subject;
+    let subject = |name: &str| default_mail(Scene::StockBack, ENGLISH, |facts| facts.product = name.to_owned()).subject;
     assert_eq!(subject("Tea\r\nBcc: a@example.com\u{2028}\u{202e}"), "Tea Bcc: a@example.com is back in stock");
     assert_eq!(subject(&"茶".repeat(900)).chars().count(), 250);
 }
@@ -154,7 +170,7 @@ fn a_subject_is_one_short_line() {
 /// shopware/shopware#13026: times were in UTC.
 #[test]
 fn text_and_html_have_the_whole_bill_in_the_formats_of_the_language() {
-    let mail = default_mail(Scene::OrderBankDetails, German, |_| {});
+    let mail = default_mail(Scene::OrderBankDetails, GERMAN, |_| {});
     let sums = "Zwischensumme: 116,00\u{a0}€\nRabatt: −10,00\u{a0}€\nVersand: 4,00\u{a0}€\nGesamt: 110,00\u{a0}€\n";
     assert_has(&mail.text, &[sums, "Grüner Tee (2 × 24,00\u{a0}€): 48,00\u{a0}€"]);
     let both = [
@@ -172,7 +188,7 @@ fn text_and_html_have_the_whole_bill_in_the_formats_of_the_language() {
 
 #[test]
 fn a_long_order_keeps_its_sums_and_stays_below_the_size_that_gmail_shows() {
-    let mail = default_mail(Scene::OrderConfirmed, English, |facts| {
+    let mail = default_mail(Scene::OrderConfirmed, ENGLISH, |facts| {
         let order = facts.order.as_mut().unwrap();
         order.lines = vec![order.lines[1].clone(); 200];
         order.prices_include_tax = false;
@@ -185,7 +201,7 @@ fn a_long_order_keeps_its_sums_and_stays_below_the_size_that_gmail_shows() {
 
 #[test]
 fn a_line_without_its_facts_is_omitted() {
-    let mail = default_mail(Scene::OrderReminder, English, |facts| {
+    let mail = default_mail(Scene::OrderReminder, ENGLISH, |facts| {
         facts.name.clear();
         facts.deadline_ms = None;
     });
@@ -197,7 +213,7 @@ fn a_line_without_its_facts_is_omitted() {
 fn no_template_removes_the_link_and_no_link_leaves_the_shop() {
     let shop = shop();
     for scene in Scene::ALL.into_iter().filter(|scene| scene.audience() == Audience::Mailbox) {
-        let empty = NotificationTemplate::empty(scene, Medium::Email, English);
+        let empty = NotificationTemplate::empty(scene, Medium::Email, ENGLISH);
         let template = NotificationTemplate { subject: "Hi".to_owned(), body: "<!--".to_owned(), ..empty };
         let rendered = |link: &str| {
             render_template(&template, &shop, &Variables { link: Some(link.to_owned()), ..Variables::default() })
@@ -215,10 +231,10 @@ fn values_for_wechat_fit_their_fields() {
         [("thing1", "{{items}}"), ("amount2", "{{amount}}"), ("time3", "{{order_date}}"), ("name4", "{{name}}")];
     let template = NotificationTemplate {
         parameters: fields.into_iter().map(|(field, text)| (field.to_owned(), text.to_owned())).collect(),
-        ..NotificationTemplate::empty(Scene::OrderPaid, Medium::Wechat, Chinese)
+        ..NotificationTemplate::empty(Scene::OrderPaid, Medium::Wechat, CHINESE)
     };
     for (currency, expected) in [("EUR", "€1234.50"), ("USD", "1234.50")] {
-        let mut facts = sample(Scene::OrderPaid, Chinese, &shop());
+        let mut facts = sample(Scene::OrderPaid, CHINESE, &shop());
         facts.amount = Some(Money::new(123_450, currency.parse().unwrap()));
         facts.name = "13800138000".to_owned();
         facts.order.as_mut().unwrap().lines[0].name = "茶".repeat(40);
@@ -234,27 +250,27 @@ fn values_for_wechat_fit_their_fields() {
 
 #[test]
 fn an_invitation_names_its_time_and_to_staff_the_team_and_the_role() {
-    let invitation = |role| default_mail(Scene::Invitation, English, |facts| facts.role = role).text;
+    let invitation = |role| default_mail(Scene::Invitation, ENGLISH, |facts| facts.role = role).text;
     assert_has(&invitation(Some(Role::Warehouse)), &["the team of Tom & Ann's. Your role: Warehouse.", "for 7 days"]);
     assert!(!invitation(None).contains("team"));
-    assert!(Role::ALL.iter().all(|role| FILES[0].contains_key(&("roles", role.as_str()))));
+    assert!(Role::ALL.iter().all(|role| has_text("roles", role.as_str())));
 }
 
 #[test]
 fn every_decision_has_its_texts_and_its_status_fits_a_phrase_of_wechat() {
     for key in AgentDecision::ALL.map(AgentDecision::as_str) {
-        assert!(FILES[0].contains_key(&("outcomes", key)), "{key}");
-        assert!(key.ends_with("ADMITTED") || FILES[0].contains_key(&("progress", key)), "{key}");
-        assert_eq!(unmet_rule("phrase1", FILES[Chinese as usize][&("decisions", key)][0]), None, "{key}");
+        assert!(has_text("outcomes", key), "{key}");
+        assert!(key.ends_with("ADMITTED") || has_text("progress", key), "{key}");
+        assert_eq!(unmet_rule("phrase1", default_text(install().get(CHINESE), "decisions", key)), None, "{key}");
     }
 }
 
 #[test]
 fn the_mails_of_a_restock_say_when_its_goods_count() {
-    let text = |scene| default_mail(scene, English, |facts| facts.order.as_mut().unwrap().is_restock = true).text;
+    let text = |scene| default_mail(scene, ENGLISH, |facts| facts.order.as_mut().unwrap().is_restock = true).text;
     for scene in [Scene::OrderPaid, Scene::OrderShipped, Scene::OrderNew] {
         assert_has(&text(scene), &["when their receipt is confirmed"]);
     }
     assert!(!text(Scene::OrderCancelled).contains("restock"));
-    assert!(!default_mail(Scene::OrderPaid, English, |_| {}).text.contains("restock"));
+    assert!(!default_mail(Scene::OrderPaid, ENGLISH, |_| {}).text.contains("restock"));
 }

@@ -1,9 +1,11 @@
 //! Writes the facts of a message in a language, and fills templates with them.
 
+use std::sync::Arc;
+
 use agora_actors::ReadView;
 use agora_api_base::{
     kinds::{NotificationChannel, TemplateText},
-    response::{formats::LocalFormats, price::price_text, problem::ApiResult, time::ShopZone},
+    response::{price::price_text, problem::ApiResult, time::ShopZone},
     shared::settings::settings_in,
     state::ApiState,
 };
@@ -17,6 +19,7 @@ use agora_domain::{
     pricing::TradeSettings,
     shop::ShopLanguage,
 };
+use agora_language::{AmountFormat, Language, Languages, SymbolPlace};
 
 use super::{defaults::default_text, variables::Variables};
 
@@ -35,6 +38,7 @@ pub(super) struct SendingShop {
     pub zone: ShopZone,
     pub legal_pages: Vec<Page>,
     pub language: ShopLanguage,
+    pub languages: Arc<Languages>,
     pub colours: LookColours,
     pub logo: Option<MediaFile>,
     pub sends_through_aliyun: bool,
@@ -50,6 +54,7 @@ impl SendingShop {
         let sms = sms.map(|document| document.read::<NotificationChannel>()).transpose()?;
         Ok(Self {
             sends_through_aliyun: sms.is_some_and(|channel| channel.service == ChannelService::Aliyun),
+            languages: api.languages(),
             colours: look.colours,
             logo: logo.map(|document| document.read::<MediaFile>()).transpose()?,
             name: settings.name.unwrap_or_default(),
@@ -71,16 +76,21 @@ pub(super) struct Wording<'a> {
 }
 
 impl Wording<'_> {
-    pub fn word(&self, key: &'static str) -> &'static str {
-        default_text(self.language, "words", key)
+    pub fn texts(&self) -> &Language {
+        self.shop.languages.get(self.language)
+    }
+
+    pub fn word(&self, key: &str) -> &str {
+        default_text(self.texts(), "words", key)
     }
 
     pub fn money(&self, amount: Money) -> String {
         if self.medium != Medium::Wechat {
-            return price_text(amount, self.shop.currency, LocalFormats::new(self.language, &self.shop.country));
+            return price_text(amount, self.shop.currency, self.texts().facts.amounts(&self.shop.country));
         }
         // WeChat accepts one sign for the currency, and no separators of thousands.
-        let ungrouped = LocalFormats { grouped_digits_min: u8::MAX, ..LocalFormats::new(ShopLanguage::Chinese, "") };
+        let ungrouped =
+            AmountFormat { group: ',', grouped_digits_min: u8::MAX, decimal: '.', symbol: SymbolPlace::Before };
         let text = price_text(amount, self.shop.currency, ungrouped);
         let has_one_sign = text.chars().nth(1).is_some_and(|second| second.is_ascii_digit());
         if has_one_sign { text } else { amount.major().to_string() }
@@ -93,7 +103,7 @@ impl Wording<'_> {
         if has_fixed_formats {
             return self.shop.zone.written(time_ms, "%Y-%m-%d %H:%M");
         }
-        let pattern = LocalFormats::new(self.language, &self.shop.country).time;
+        let pattern = &self.texts().facts.formats.time;
         self.shop.zone.written(time_ms, &format!("{pattern} %Z"))
     }
 
@@ -107,7 +117,7 @@ impl Wording<'_> {
     pub fn value(&self, name: &str) -> String {
         let (facts, order, parcel) = (self.facts, self.facts.order.as_ref(), self.facts.parcel.as_ref());
         let decision = |section: &'static str| {
-            facts.decision.map(|one| default_text(self.language, section, one.as_str()).to_owned())
+            facts.decision.map(|one| default_text(self.texts(), section, one.as_str()).to_owned())
         };
         let value = match name {
             "link" => return self.link().unwrap_or_default(),
@@ -142,9 +152,9 @@ impl Wording<'_> {
             "status" if facts.decision.is_some() => decision("decisions"),
             "status" => facts.case_status.map(|status| {
                 let status = if status == CaseStatus::ReplacementReserved { CaseStatus::Approved } else { status };
-                default_text(self.language, "statuses", status.as_str()).to_owned()
+                default_text(self.texts(), "statuses", status.as_str()).to_owned()
             }),
-            "role" => facts.role.map(|role| default_text(self.language, "roles", role.as_str()).to_owned()),
+            "role" => facts.role.map(|role| default_text(self.texts(), "roles", role.as_str()).to_owned()),
             "product" => Some(facts.product.clone()),
             "sku" => Some(facts.sku.clone()),
             "available" => facts.available.map(|units| units.to_string()),

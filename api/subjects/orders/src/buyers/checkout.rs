@@ -178,7 +178,7 @@ async fn check_out(mut call: Call) -> ApiResult<Reply> {
     let Answer::Order { order, .. } = &written.answer else { return Err(odd_answer(&written)) };
     let order_token = has_token.then(|| call.api.tokens.orders.token(order.id.0));
     let body =
-        CartOrderView { order: OrderView::for_buyer(order, call.language).numbered(&call.api.shop), order_token };
+        CartOrderView { order: OrderView::for_buyer(order, &call.language).numbered(&call.api.shop), order_token };
     let reply = Reply::json(Success::Created, &body).at(format!("{ORDERS}/{}", order.id.number()));
     Ok(reply.version(order.version()).written(written.index, written.replayed))
 }

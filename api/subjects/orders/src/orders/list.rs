@@ -305,7 +305,7 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
     let mut data: Vec<OrderView<'_>> = found
         .orders
         .iter()
-        .map(|order| OrderView::for_buyer(order, call.language).numbered(&call.api.shop).seen_by(order, call.caller))
+        .map(|order| OrderView::for_buyer(order, &call.language).numbered(&call.api.shop).seen_by(order, call.caller))
         .collect();
     let rows = call.api.shop.read_local()?;
     for (view, order) in data.iter_mut().zip(&found.orders) {

@@ -154,8 +154,8 @@ fn show(call: &Call, order: &Order, rows: &ReadView, extras: OrderExtras) -> Api
     Ok(Reply::json(Success::Ok, &body).version(order.version()))
 }
 
-fn described<'a>(call: &Call, order: &'a Order, rows: &ReadView, extras: OrderExtras) -> ApiResult<OrderView<'a>> {
-    let mut body = OrderView::for_buyer(order, call.language).numbered(&call.api.shop).seen_by(order, call.caller);
+fn described<'a>(call: &'a Call, order: &'a Order, rows: &ReadView, extras: OrderExtras) -> ApiResult<OrderView<'a>> {
+    let mut body = OrderView::for_buyer(order, &call.language).numbered(&call.api.shop).seen_by(order, call.caller);
     body.add_agents(order, rows, call.caller)?;
     if extras.has_customer {
         body.add_customer(order, rows)?;

@@ -200,8 +200,8 @@ fn batch(call: &Call, items: &[ItemAnswer], written: &Written) -> Reply {
         order: item
             .as_ref()
             .ok()
-            .map(|order| OrderView::new(order, false, written.index, call.language).numbered(&call.api.shop)),
-        problem: problem.as_ref().map(|problem| problem.view(ORDERS, written.trace, call.language)),
+            .map(|order| OrderView::new(order, false, written.index, &call.language).numbered(&call.api.shop)),
+        problem: problem.as_ref().map(|problem| problem.view(ORDERS, written.trace, &call.language)),
     });
     Reply::json(Success::Ok, &BatchView { results: results.collect(), log_index: written.index })
 }

@@ -97,6 +97,6 @@ async fn preview(call: &Call, id: OrderId, removal: Box<Removal>) -> ApiResult<R
     };
     let at = At { time_ms: call.api.shop.wall_ms(), index: view.index() };
     events.iter().try_for_each(|event| order.advance(event, at)).map_err(Problem::storage)?;
-    let body = OrderView::for_buyer(&order, call.language).numbered(&call.api.shop).seen_by(&order, call.caller);
+    let body = OrderView::for_buyer(&order, &call.language).numbered(&call.api.shop).seen_by(&order, call.caller);
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
 }

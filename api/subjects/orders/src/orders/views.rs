@@ -3,7 +3,6 @@
 use agora_actors::{ReadView, Shop, ShopRules};
 use agora_api_base::{
     access::auth::Caller,
-    request::language::Language,
     response::{
         money::MoneyView,
         problem::{ApiResult, ProblemView},
@@ -20,6 +19,7 @@ use agora_domain::{
     AccountId, Order, OrderId, SkuId, Uid, agents::Agent, buyers::Customer, document::DocumentId, media::PictureHash,
     order::PaymentMethod, people::Permission, pricing::Bill,
 };
+use agora_language::Language;
 use serde::{Serialize, Serializer};
 
 use super::{
@@ -40,7 +40,7 @@ pub struct OrderView<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     customer: Option<OrderCustomerView>,
     status: &'static str,
-    status_text: &'static str,
+    status_text: &'a str,
     payment_status: &'static str,
     fulfilment_status: &'static str,
     refund_status: &'static str,
@@ -176,7 +176,7 @@ impl Serialize for Lines<'_> {
 impl<'a> OrderView<'a> {
     /// `log_index` is the index of the write's entry, or for a read, of the entry that last changed
     /// the order.
-    pub fn new(order: &'a Order, no_change: bool, log_index: u64, language: Language) -> Self {
+    pub fn new(order: &'a Order, no_change: bool, log_index: u64, language: &'a Language) -> Self {
         let status = order.status();
         let (payment_status, refund_status) = payment_and_refund_status(order);
         let detailed = Some(order).filter(|order| !order.is_plain());
@@ -217,7 +217,7 @@ impl<'a> OrderView<'a> {
     }
 
     /// Shows an order that was read, without the notes and tags of staff.
-    pub fn for_buyer(order: &'a Order, language: Language) -> Self {
+    pub fn for_buyer(order: &'a Order, language: &'a Language) -> Self {
         Self::new(order, false, last_index(order), language)
     }
 
@@ -347,7 +347,13 @@ mod tests {
             steps: vec![step(OrderStatus::Created, 7), step(OrderStatus::Paid, 9)],
             parts: Vec::new(),
         };
-        let json = serde_json::to_string(&OrderView::new(&order, false, 9, Language::Chinese)).unwrap();
+        let json = serde_json::to_string(&OrderView::new(
+            &order,
+            false,
+            9,
+            agora_texts::install().get(agora_domain::shop::ShopLanguage::CHINESE),
+        ))
+        .unwrap();
         assert_eq!(
             json,
             concat!(
@@ -371,7 +377,13 @@ mod tests {
         let sent = Step { note: details.text(), ..step(OrderStatus::Shipped, 11) };
         let steps = [order.steps, vec![sent]].concat();
         let order = Order { steps, parts: vec![(3, Part::ShippingDetails(details))], ..order };
-        let json = serde_json::to_value(OrderView::new(&order, false, 11, Language::Chinese)).unwrap();
+        let json = serde_json::to_value(OrderView::new(
+            &order,
+            false,
+            11,
+            agora_texts::install().get(agora_domain::shop::ShopLanguage::CHINESE),
+        ))
+        .unwrap();
         assert_eq!(json["history"][2]["note"], "SF 123");
         assert_eq!(json["history"][2]["shipment"], serde_json::json!({"carrier": "SF", "tracking_no": "123"}));
         assert!(json["history"][1].get("shipment").is_none());

@@ -9,7 +9,7 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{self, body, boolean, count, id, label, object, of, one_of, or_null, string, text},
+        schema::{self, body, boolean, count, id, label, object, of, or_null, string, text},
         text::Text,
     },
 };
@@ -51,7 +51,7 @@ pub fn schemas() -> Value {
             "ProfilePatch": body([
                 ("name?", label(NAME_CHARS_MAX)),
                 ("phone?", text(PHONE_CHARS_MAX)),
-                ("language?", one_of(ShopLanguage::TAGS)),
+                ("language?", schema::language()),
                 ("accepts_marketing?", boolean()),
                 ("accepts_sms_marketing?", boolean()),
             ]),
@@ -64,7 +64,7 @@ pub fn schemas() -> Value {
                 ("shop_sends_mail", boolean()),
                 ("name", string()),
                 ("phone", string()),
-                ("language?", one_of(ShopLanguage::TAGS)),
+                ("language?", schema::language()),
                 ("accepts_marketing?", boolean()),
                 ("accepts_sms_marketing?", boolean()),
                 ("agent_id?", id("agt_")),
@@ -179,6 +179,9 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     changes.set("name", given.name.map(|name| check.label(format_args!("/name"), name.trim(), NAME_CHARS_MAX)));
     let rules = call.api.shop.rules()?;
     changes.set("phone", given.phone.map(|phone| check_phone(&mut check, &rules, &phone)));
+    if let Some(language) = given.language {
+        check.language(format_args!("/language"), "WRONG_TYPE", language.tag(), &call.api.storable_languages());
+    }
     changes.set("language", given.language);
     changes.set("accepts_marketing", given.accepts_marketing);
     changes.set("accepts_sms_marketing", given.accepts_sms_marketing);

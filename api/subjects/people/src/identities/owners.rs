@@ -15,10 +15,11 @@ use agora_api_base::{
 use agora_domain::{
     AccountId, Command, Document, Uid,
     buyers::{BuyerRequest, Customer, CustomerAction, CustomerIdentity, CustomerStatus, IdentityKind, ProvenIdentity},
+    command::NAME_CHARS_MAX,
     country::{Country, mobile_number},
     document::{DocumentBody, DocumentOperation, DocumentRequest},
-    shop::ShopLanguage,
 };
+use agora_language::TextArea;
 
 use crate::mails::action_on;
 
@@ -184,8 +185,14 @@ async fn sign_up(call: &Call, identities: Vec<ProvenIdentity>, name: Option<&str
         (Some(name), _) => name.to_owned(),
         // People who may not see a number see the name.
         (None, Some(phone)) => format!("***{}", &phone[phone.len().saturating_sub(4)..]),
-        (None, None) if language == ShopLanguage::Chinese => "微信用户".to_owned(),
-        (None, None) => "WeChat".to_owned(),
+        (None, None) => call
+            .api
+            .languages()
+            .get(language)
+            .named(TextArea::Messages, "words", "wechat_user")
+            .chars()
+            .take(NAME_CHARS_MAX)
+            .collect(),
     };
     let written = call.write_once(Command::Buyer(BuyerRequest::SignUp { name, identities })).await?;
     // The next steps read the account, which this node may not have applied yet.

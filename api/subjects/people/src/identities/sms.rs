@@ -27,7 +27,6 @@ use agora_domain::{
     country::{Country, mobile_number},
     document::{DocumentBody, DocumentOperation, DocumentRequest},
     messages::{ChannelService, Medium},
-    shop::ShopLanguage,
     typed::plain_code,
 };
 use serde_json::json;
@@ -50,12 +49,12 @@ pub fn sms_countries(api: &ApiState, view: &ReadView) -> ApiResult<Vec<String>> 
     };
     let channel: NotificationChannel = document.read()?;
     let is_active = api.lineage().is_some_and(|lineage| channel.may_send(lineage));
-    let can_send = is_active && (channel.service != ChannelService::Aliyun || has_provider_template(view)?);
+    let can_send = is_active && (channel.service != ChannelService::Aliyun || has_provider_template(api, view)?);
     Ok(if can_send { sign_in_settings(view)?.sms_countries } else { Vec::new() })
 }
 
-fn has_provider_template(view: &ReadView) -> ApiResult<bool> {
-    for language in ShopLanguage::ALL {
+fn has_provider_template(api: &ApiState, view: &ReadView) -> ApiResult<bool> {
+    for language in api.languages().ids() {
         let code = NotificationTemplate::code_of(Scene::SignInCode, Medium::Sms, language);
         let Some(document) = view.document_by_code::<NotificationTemplate>(&code)? else { continue };
         if document.read::<NotificationTemplate>()?.provider_template_id.is_some() {

@@ -33,33 +33,33 @@ const OPEN: StepMeasure = Minus(&YOUNG, &Young(CartCheckedOut));
 const ABANDONED: StepMeasure = Minus(&Minus(&CARTS, &Followed(CartCheckedOut)), &OPEN);
 
 const PAYMENT_SUCCESS: StepFigure = StepFigure::new(
-    ["payment_success", "Payment success", "支付成功率"],
+    ["payment_success", "Payment success"],
     Ratio(&Dated(AttemptCaptured), &Plus(&Dated(AttemptCaptured), &Dated(AttemptFailed))),
     "Captured attempts among the captured and failed ones.",
 );
 const VISITORS: StepFigure = StepFigure::new(
-    ["visitors", "Visitors (estimate)", "访客数（估算）"],
+    ["visitors", "Visitors (estimate)"],
     Visitors,
     "An estimate with an error of about 2 %. Each visitor counts once, so periods do not add up to the total.",
 );
 const CONVERSION: StepFigure = StepFigure::new(
-    ["conversion", "Conversion", "转化率"],
+    ["conversion", "Conversion"],
     Ratio(&Buyers, &Visitors),
     "The accounts with a sale from a cart, per visitor.",
 );
 const OPEN_CARTS: StepFigure = StepFigure::new(
-    ["open_carts", "Open carts", "待下单购物车数"],
+    ["open_carts", "Open carts"],
     OPEN,
     "The period's carts that are not checked out, and whose 24 hours have not passed.",
 );
 /// A young cart can be checked out but not abandoned, so counting it then would lower the rate.
 const ABANDONMENT: StepFigure = StepFigure::new(
-    ["abandonment", "Abandonment", "弃购率"],
+    ["abandonment", "Abandonment"],
     Ratio(&ABANDONED, &Minus(&CARTS, &YOUNG)),
     "The share of abandoned carts among the period's carts whose 24 hours have passed. Only for whole days.",
 );
 const REGISTRATIONS: StepFigure = StepFigure::new(
-    ["registrations", "Registrations", "注册数"],
+    ["registrations", "Registrations"],
     Dated(Registered),
     "The sign-ups, without guests and imported customers.",
 );
@@ -97,34 +97,34 @@ pub static REPORTS: [StepReport; 5] = [
             ..ReportSources::STEPS
         },
         figures: &[
-            StepFigure::new(["issued", "Issued", "发放数"], Dated(CouponIssued), "The coupons claimed or printed."),
+            StepFigure::new(["issued", "Issued"], Dated(CouponIssued), "The coupons claimed or printed."),
             StepFigure::new(
-                ["redeemed", "Redeemed of these", "其中已核销"],
+                ["redeemed", "Redeemed of these"],
                 Followed(CouponRedeemed),
                 "Those of them that were ever redeemed. Only for whole days.",
             ),
             StepFigure::new(
-                ["coupon_redemption", "Redemption rate", "核销率"],
+                ["coupon_redemption", "Redemption rate"],
                 Ratio(&Followed(CouponRedeemed), &Dated(CouponIssued)),
                 "`redeemed` per `issued`.",
             ),
             StepFigure::new(
-                ["redemptions", "Orders with a coupon", "用券订单数"],
+                ["redemptions", "Orders with a coupon"],
                 Orders(None),
                 "The sales with a coupon, whenever it was issued. An order counts for each of its batches.",
             ),
             StepFigure::new(
-                ["discounts", "Coupon discounts", "优惠券抵扣"],
+                ["discounts", "Coupon discounts"],
                 Discounts,
                 "What coupons took off the goods of these sales, without tax. Automatic promotions do not count.",
             ),
             StepFigure::new(
-                ["net_sales", "Net sales", "净销售额"],
+                ["net_sales", "Net sales"],
                 NetSales(None),
                 "The net sales of orders with a coupon. Returns count on their own day.",
             ),
         ],
-        groups: Some(("batches", ReportColumn::text("batch", "Coupon batch", "优惠券批次"), 6)),
+        groups: Some(("batches", ReportColumn::text("batch", "Coupon batch"), 6)),
         is_settled: |cell| cell.count(Minus(&Dated(CouponIssued), &Followed(CouponRedeemed))).unwrap_or(0) == 0,
     },
     StepReport {
@@ -141,34 +141,34 @@ pub static REPORTS: [StepReport; 5] = [
         },
         figures: &[
             StepFigure::new(
-                ["captured", "Captured", "支付成功"],
+                ["captured", "Captured"],
                 Dated(AttemptCaptured),
                 "The attempts that succeeded. Payments that staff confirm, and those from the wallet, have no attempt.",
             ),
-            StepFigure::new(["failed", "Failed", "支付失败"], Dated(AttemptFailed), "The attempts that failed."),
+            StepFigure::new(["failed", "Failed"], Dated(AttemptFailed), "The attempts that failed."),
             StepFigure::new(
-                ["closed", "Closed", "已关闭"],
+                ["closed", "Closed"],
                 Dated(AttemptClosed),
                 "The attempts that ended without a result, mostly because the buyer left.",
             ),
             PAYMENT_SUCCESS,
             StepFigure::new(
-                ["paid_orders", "Paid orders", "已付款订单"],
+                ["paid_orders", "Paid orders"],
                 Dated(Paid),
                 "The orders whose payment was completed in the period, also by transfer, in cash or from the wallet.",
             ),
-            StepFigure::new(["placed", "Placed orders", "下单数"], Dated(Placed), "The orders placed, paid or not."),
-            StepFigure::new(["gmv", "GMV", "下单金额"], Gmv, "Their grand totals as first placed."),
+            StepFigure::new(["placed", "Placed orders"], Dated(Placed), "The orders placed, paid or not."),
+            StepFigure::new(["gmv", "GMV"], Gmv, "Their grand totals as first placed."),
             StepFigure::new(
-                ["began_payment", "Began to pay", "其中已发起支付"],
+                ["began_payment", "Began to pay"],
                 Followed(BeganPayment),
                 "The placed orders that have ever begun a payment. The funnel is only given for whole days.",
             ),
-            StepFigure::new(["paid", "Paid", "其中已付款"], Followed(Paid), "Those that were ever paid."),
-            StepFigure::new(["shipped", "Shipped", "其中已发货"], Followed(Shipped), "Those that ever had a parcel."),
-            StepFigure::new(["completed", "Completed", "其中已完成"], Followed(Completed), "Those ever completed."),
+            StepFigure::new(["paid", "Paid"], Followed(Paid), "Those that were ever paid."),
+            StepFigure::new(["shipped", "Shipped"], Followed(Shipped), "Those that ever had a parcel."),
+            StepFigure::new(["completed", "Completed"], Followed(Completed), "Those ever completed."),
         ],
-        groups: Some(("providers", ReportColumn::text("provider", "Provider", "支付渠道"), 5)),
+        groups: Some(("providers", ReportColumn::text("provider", "Provider"), 5)),
         is_settled: |cell| {
             let placed = cell.count(Dated(Placed));
             [Paid, Completed].into_iter().all(|kind| cell.count(Followed(kind)).is_none_or(|all| Some(all) == placed))
@@ -183,42 +183,42 @@ pub static REPORTS: [StepReport; 5] = [
         sources: ReportSources { has_durations: true, ..ReportSources::STEPS },
         figures: &[
             StepFigure::new(
-                ["dispatched", "Dispatched orders", "发货订单数"],
+                ["dispatched", "Dispatched orders"],
                 Dated(Dispatched),
                 "The orders whose first parcel left in the period.",
             ),
             StepFigure::new(
-                ["dispatch_median_minutes", "Minutes to dispatch (median)", "发货用时中位数（分钟）"],
+                ["dispatch_median_minutes", "Minutes to dispatch (median)"],
                 Percentile(Dispatched, 50),
                 "Their median time from payment or confirmation to that parcel; null without any.",
             ),
             StepFigure::new(
-                ["dispatch_p90_minutes", "Minutes to dispatch (90 %)", "发货用时 P90（分钟）"],
+                ["dispatch_p90_minutes", "Minutes to dispatch (90 %)"],
                 Percentile(Dispatched, 90),
                 "The 90th percentile of the time to the first parcel.",
             ),
             StepFigure::new(
-                ["dispatch_p95_minutes", "Minutes to dispatch (95 %)", "发货用时 P95（分钟）"],
+                ["dispatch_p95_minutes", "Minutes to dispatch (95 %)"],
                 Percentile(Dispatched, 95),
                 "The 95th percentile of the time to the first parcel.",
             ),
             StepFigure::new(
-                ["delivered", "Delivered orders", "送达订单数"],
+                ["delivered", "Delivered orders"],
                 Dated(Delivered),
                 "The orders that were reported as delivered in the period.",
             ),
             StepFigure::new(
-                ["delivery_median_minutes", "Minutes to delivery (median)", "送达用时中位数（分钟）"],
+                ["delivery_median_minutes", "Minutes to delivery (median)"],
                 Percentile(Delivered, 50),
                 "Their median time from the first parcel to the delivery; null without any.",
             ),
             StepFigure::new(
-                ["delivery_p90_minutes", "Minutes to delivery (90 %)", "送达用时 P90（分钟）"],
+                ["delivery_p90_minutes", "Minutes to delivery (90 %)"],
                 Percentile(Delivered, 90),
                 "The 90th percentile of the time to the delivery.",
             ),
             StepFigure::new(
-                ["delivery_p95_minutes", "Minutes to delivery (95 %)", "送达用时 P95（分钟）"],
+                ["delivery_p95_minutes", "Minutes to delivery (95 %)"],
                 Percentile(Delivered, 95),
                 "The 95th percentile of the time to the delivery.",
             ),
@@ -235,21 +235,21 @@ pub static REPORTS: [StepReport; 5] = [
         sources: VISITOR_SOURCES,
         figures: &[
             VISITORS,
-            StepFigure::new(["page_views", "Page views", "浏览量"], PageViews, "The counted calls of `POST /visits`."),
+            StepFigure::new(["page_views", "Page views"], PageViews, "The counted calls of `POST /visits`."),
             StepFigure::new(
-                ["buyers", "Buyers", "成交人数"],
+                ["buyers", "Buyers"],
                 Buyers,
                 "The accounts with a sale from a cart. Missing if the range has more than 5 million sold lines.",
             ),
             CONVERSION,
             StepFigure::new(
-                ["carts", "Carts", "购物车数"],
+                ["carts", "Carts"],
                 CARTS,
                 "The carts that got their first line, without merged ones. Only for whole days.",
             ),
             OPEN_CARTS,
             StepFigure::new(
-                ["abandoned_carts", "Abandoned carts", "弃购数"],
+                ["abandoned_carts", "Abandoned carts"],
                 ABANDONED,
                 "The period's carts whose 24 hours have passed without a checkout.",
             ),
@@ -270,33 +270,29 @@ pub static REPORTS: [StepReport; 5] = [
             ..ReportSources::STEPS
         },
         figures: &[
+            StepFigure::new(["new_customers", "New customers"], NewCustomers, "The accounts with their first sale."),
             StepFigure::new(
-                ["new_customers", "New customers", "新客数"],
-                NewCustomers,
-                "The accounts with their first sale.",
-            ),
-            StepFigure::new(
-                ["returning_customers", "Returning customers", "复购顾客数"],
+                ["returning_customers", "Returning customers"],
                 Buyers,
                 "The accounts with a later sale, also new ones. Missing above 5 million sold lines.",
             ),
             StepFigure::new(
-                ["returning_orders", "Repeat orders", "复购订单数"],
+                ["returning_orders", "Repeat orders"],
                 Orders(Some(true)),
                 "The sales that were not their buyer's first.",
             ),
             StepFigure::new(
-                ["returning_share", "Share of repeat orders", "复购订单占比"],
+                ["returning_share", "Share of repeat orders"],
                 Ratio(&Orders(Some(true)), &Plus(&Orders(Some(true)), &Orders(Some(false)))),
                 "Their share of all sales, apart from past orders without a customer.",
             ),
             StepFigure::new(
-                ["new_net_sales", "Net sales of first orders", "首单净销售额"],
+                ["new_net_sales", "Net sales of first orders"],
                 NetSales(Some(false)),
                 "The net sales of first orders.",
             ),
             StepFigure::new(
-                ["returning_net_sales", "Net sales of repeat orders", "复购净销售额"],
+                ["returning_net_sales", "Net sales of repeat orders"],
                 NetSales(Some(true)),
                 "The net sales of repeat orders.",
             ),

@@ -44,9 +44,9 @@ pub struct StepFigure {
 }
 
 impl StepFigure {
-    /// `names` are those of the field, and of the column in English and Chinese.
-    pub const fn new(names: [&'static str; 3], measure: StepMeasure, about: &'static str) -> Self {
-        Self { column: ReportColumn::number(names[0], names[1], names[2]), measure, about }
+    /// `names` are those of the field, and of the column in English.
+    pub const fn new(names: [&'static str; 2], measure: StepMeasure, about: &'static str) -> Self {
+        Self { column: ReportColumn::number(names[0], names[1]), measure, about }
     }
 
     pub fn is_amount(&self) -> bool {

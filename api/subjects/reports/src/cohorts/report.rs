@@ -7,7 +7,6 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     request::{
         headers::Reading,
-        language::Language,
         parameters::{joined, with_default},
     },
     response::{
@@ -24,6 +23,7 @@ use agora_domain::{
     pricing::{CouponBatch, Promotion},
 };
 use agora_facts::SalesChannel;
+use agora_language::TextArea;
 use serde_json::{Map, Value, json};
 
 use super::{
@@ -250,7 +250,7 @@ impl StepReport {
         period: &PeriodSums,
         names: &GroupNames,
     ) -> Vec<Vec<String>> {
-        let all = if reader.reading.language == Language::Chinese { "全部" } else { "All" };
+        let all = reader.reading.language.text(TextArea::Reports, "All");
         let times = period_cells(&reader.reading.zone, interval, period.from_ms, period.to_ms);
         let mut rows = self.cell_rows(&whole_period(reader, period), &times, all, self.figures);
         let shared = self.groups.map_or(0, |(.., shared)| shared);

@@ -285,12 +285,12 @@ async fn report(call: Call) -> ApiResult<Reply> {
     let head = reading.head(day_start(0), day_start(WEEK_DAYS as i32));
     if let Some(format) = format {
         let columns = vec![
-            ReportColumn::text("date", "Date", "日期"),
+            ReportColumn::text("date", "Date"),
             ReportColumn::CURRENCY,
-            ReportColumn::number("actual", "Sold", "实际"),
-            ReportColumn::number("expected", "Forecast", "预测"),
-            ReportColumn::number("low", "Lower bound", "下限"),
-            ReportColumn::number("high", "Upper bound", "上限"),
+            ReportColumn::number("actual", "Sold"),
+            ReportColumn::number("expected", "Forecast"),
+            ReportColumn::number("low", "Lower bound"),
+            ReportColumn::number("high", "Upper bound"),
         ];
         let lines: Vec<_> = [&units].into_iter().chain(&amounts).flat_map(|series| series.lines(&dates)).collect();
         return reading.file(&call, format, ReportTable::new("forecast", columns, lines)).await;

@@ -163,19 +163,19 @@ impl LocationAdvice {
 }
 
 const COLUMNS: [ReportColumn; 13] = [
-    ReportColumn::text("sku_code", "SKU code", "SKU 编码"),
-    ReportColumn::text("name", "Name", "名称"),
-    ReportColumn::text("location", "Location", "仓库"),
-    ReportColumn::number("reorder", "Reorder", "建议采购"),
-    ReportColumn::number("move", "Move here", "建议调入"),
-    ReportColumn::text("move_from", "Move from", "调出仓库"),
-    ReportColumn::number("days_of_cover", "Days of cover", "可售天数"),
-    ReportColumn::number("lead_time_days", "Lead time in days", "交货天数"),
-    ReportColumn::number("demand", "Expected sales", "预计销量"),
-    ReportColumn::number("awaited", "Awaited by orders", "订单待货"),
-    ReportColumn::number("safety", "Safety stock", "安全库存"),
-    ReportColumn::number("unreserved", "Unreserved", "未预留"),
-    ReportColumn::number("incoming", "Incoming", "待入库"),
+    ReportColumn::text("sku_code", "SKU code"),
+    ReportColumn::text("name", "Name"),
+    ReportColumn::text("location", "Location"),
+    ReportColumn::number("reorder", "Reorder"),
+    ReportColumn::number("move", "Move here"),
+    ReportColumn::text("move_from", "Move from"),
+    ReportColumn::number("days_of_cover", "Days of cover"),
+    ReportColumn::number("lead_time_days", "Lead time in days"),
+    ReportColumn::number("demand", "Expected sales"),
+    ReportColumn::number("awaited", "Awaited by orders"),
+    ReportColumn::number("safety", "Safety stock"),
+    ReportColumn::number("unreserved", "Unreserved"),
+    ReportColumn::number("incoming", "Incoming"),
 ];
 
 /// Returns the units of the latest shipments, in the order of the SKU's locations.

@@ -405,19 +405,19 @@ impl StockQuestion {
             }
         }
         let columns = vec![
-            ReportColumn::text("key", "Id", "编号"),
-            ReportColumn::text("name", "Name", "名称"),
-            ReportColumn::text("sku_code", "SKU code", "SKU 编码"),
+            ReportColumn::text("key", "Id"),
+            ReportColumn::text("name", "Name"),
+            ReportColumn::text("sku_code", "SKU code"),
             ReportColumn::CURRENCY,
-            ReportColumn::number("cost_value", "Value at cost", "按成本计的货值"),
-            ReportColumn::number("retail_value", "Value at selling prices", "按售价计的货值"),
-            ReportColumn::number("skus_without_cost", "SKUs without a cost", "未填成本的 SKU 数"),
-            ReportColumn::number("unpriced_units", "Units without a price", "未定价数量"),
-            ReportColumn::number("opening_units", "Opening stock", "期初库存"),
-            ReportColumn::number("closing_units", "Closing stock", "期末库存"),
-            ReportColumn::number("units_sold", "Units sold", "销量"),
-            ReportColumn::number("turnover", "Turnover", "周转率"),
-            ReportColumn::number("days_of_stock", "Days of stock", "库存天数"),
+            ReportColumn::number("cost_value", "Value at cost"),
+            ReportColumn::number("retail_value", "Value at selling prices"),
+            ReportColumn::number("skus_without_cost", "SKUs without a cost"),
+            ReportColumn::number("unpriced_units", "Units without a price"),
+            ReportColumn::number("opening_units", "Opening stock"),
+            ReportColumn::number("closing_units", "Closing stock"),
+            ReportColumn::number("units_sold", "Units sold"),
+            ReportColumn::number("turnover", "Turnover"),
+            ReportColumn::number("days_of_stock", "Days of stock"),
         ];
         Ok(ReportTable::new("stock", columns, lines))
     }

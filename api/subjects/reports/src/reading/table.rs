@@ -2,46 +2,43 @@
 
 use std::io::{self, Write};
 
-use agora_api_base::{request::language::Language, response::time::ShopZone};
+use agora_api_base::response::time::ShopZone;
 use agora_domain::{Currency, Money};
+use agora_language::{Language, TextArea};
 use agora_tables::{ColumnKind, TableColumn, TableFormat, TableWriter};
 
 use crate::range::ReportInterval;
 
-/// A column with its headers, which have no commas.
 #[derive(Clone, Copy, Debug)]
 pub struct ReportColumn {
     /// The name in NDJSON, which programs read.
     pub name: &'static str,
     pub english: &'static str,
-    pub chinese: &'static str,
     pub kind: ColumnKind,
 }
 
 impl ReportColumn {
-    pub const CURRENCY: Self = Self::text("currency", "Currency", "币种");
+    pub const CURRENCY: Self = Self::text("currency", "Currency");
 
-    pub const fn new(kind: ColumnKind, name: &'static str, english: &'static str, chinese: &'static str) -> Self {
-        Self { name, english, chinese, kind }
+    pub const fn new(kind: ColumnKind, name: &'static str, english: &'static str) -> Self {
+        Self { name, english, kind }
     }
 
-    pub const fn text(name: &'static str, english: &'static str, chinese: &'static str) -> Self {
-        Self::new(ColumnKind::Text, name, english, chinese)
+    pub const fn text(name: &'static str, english: &'static str) -> Self {
+        Self::new(ColumnKind::Text, name, english)
     }
 
-    pub const fn number(name: &'static str, english: &'static str, chinese: &'static str) -> Self {
-        Self::new(ColumnKind::Decimal, name, english, chinese)
+    pub const fn number(name: &'static str, english: &'static str) -> Self {
+        Self::new(ColumnKind::Decimal, name, english)
     }
 }
 
 /// Returns the columns that [`period_cells`] fills.
 pub fn period_columns(interval: Option<ReportInterval>) -> Vec<ReportColumn> {
-    let mut columns = vec![
-        ReportColumn::new(ColumnKind::Time, "from", "From", "开始时间"),
-        ReportColumn::new(ColumnKind::Time, "to", "To", "结束时间"),
-    ];
+    let mut columns =
+        vec![ReportColumn::new(ColumnKind::Time, "from", "From"), ReportColumn::new(ColumnKind::Time, "to", "To")];
     if interval == Some(ReportInterval::Hour) {
-        columns.push(ReportColumn::text("utc_offset", "UTC offset", "时区"));
+        columns.push(ReportColumn::text("utc_offset", "UTC offset"));
     }
     columns
 }
@@ -81,15 +78,12 @@ impl ReportTable {
         Self { name, columns, rows: Box::new(rows.into_iter()) }
     }
 
-    pub(super) fn write(self, output: impl Write, format: TableFormat, language: Language) -> io::Result<()> {
-        let header = |column: &ReportColumn| match language {
-            _ if format == TableFormat::Ndjson => column.name,
-            Language::English => column.english,
-            Language::Chinese => column.chinese,
-        };
+    pub(super) fn write(self, output: impl Write, format: TableFormat, language: &Language) -> io::Result<()> {
+        let headings: Vec<_> =
+            self.columns.iter().map(|column| language.text(TextArea::Reports, column.english)).collect();
         let columns: Vec<_> =
-            self.columns.iter().map(|column| TableColumn { name: header(column), kind: column.kind }).collect();
-        let mut writer = TableWriter::begin(output, format, self.name, &columns)?;
+            self.columns.iter().map(|column| TableColumn { name: column.name, kind: column.kind }).collect();
+        let mut writer = TableWriter::with_headings(output, format, self.name, &columns, &headings)?;
         for mut row in self.rows {
             row.resize(columns.len(), String::new());
             writer.row(&row)?;

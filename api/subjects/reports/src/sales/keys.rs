@@ -2,7 +2,7 @@
 
 use agora_api_base::{
     endpoint::Call,
-    request::{language::Language, parameters::like, query::Query},
+    request::{parameters::like, query::Query},
     response::problem::ApiResult,
 };
 use agora_domain::{
@@ -15,6 +15,7 @@ use agora_domain::{
     pricing::{CouponBatch, MANUAL_CODE, Promotion, canonical_place, country_of_region, is_known_country},
 };
 use agora_facts::SalesChannel;
+use agora_language::TextArea;
 use agora_tables::ColumnKind;
 use serde::Serialize;
 use serde_json::Value;
@@ -42,48 +43,36 @@ pub const DIMENSIONS: [ReportDimension; 12] = {
     ]
 };
 
-/// A number in a key, with its id and its names in English and Chinese.
-type NamedNumber = (u32, [&'static str; 3]);
+/// A number in a key, with its id and its English name.
+type NamedNumber = (u32, [&'static str; 2]);
 
 const CHANNELS: [NamedNumber; 5] = [
-    (SalesChannel::Cart as u32, ["cart", "Cart", "购物车"]),
-    (SalesChannel::Api as u32, ["api", "API", "API"]),
-    (SalesChannel::Manual as u32, ["manual", "Entered by staff", "员工录入"]),
-    (SalesChannel::Restock as u32, ["restock", "Agents' restocks", "代理进货"]),
-    (SalesChannel::Imported as u32, ["imported", "Past orders", "历史订单"]),
+    (SalesChannel::Cart as u32, ["cart", "Cart"]),
+    (SalesChannel::Api as u32, ["api", "API"]),
+    (SalesChannel::Manual as u32, ["manual", "Entered by staff"]),
+    (SalesChannel::Restock as u32, ["restock", "Agents' restocks"]),
+    (SalesChannel::Imported as u32, ["imported", "Past orders"]),
 ];
 const CUSTOMER_TYPES: [NamedNumber; 2] =
-    [(0, ["new", "New customers", "新顾客"]), (1, ["returning", "Returning customers", "老顾客"])];
-const TAX_STATUSES: [NamedNumber; 2] = [(1, ["taxed", "Taxed", "应税"]), (0, ["untaxed", "Untaxed", "未征税"])];
+    [(0, ["new", "New customers (group)"]), (1, ["returning", "Returning customers (group)"])];
+const TAX_STATUSES: [NamedNumber; 2] = [(1, ["taxed", "Taxed"]), (0, ["untaxed", "Untaxed"])];
 
 /// Returns a dimension's columns of names and of ids, and the prefix of its ids.
-fn layout(dimension: ReportDimension) -> ([&'static str; 3], [&'static str; 3], &'static str) {
+fn layout(dimension: ReportDimension) -> ([&'static str; 2], [&'static str; 2], &'static str) {
     use ReportDimension as D;
     match dimension {
-        D::Category => {
-            (["category", "Category", "分类"], ["category_id", "Category id", "分类 ID"], Category::KIND.id_prefix)
-        }
-        D::Product => {
-            (["product", "Product", "商品"], ["product_id", "Product id", "商品 ID"], Product::KIND.id_prefix)
-        }
-        D::Sku => (["sku", "SKU", "SKU"], ["sku_code", "SKU code", "SKU 编码"], SkuId::PREFIX),
-        D::Promotion => (
-            ["promotion", "Promotion", "促销"],
-            ["promotion_code", "Promotion code", "促销编码"],
-            Promotion::KIND.id_prefix,
-        ),
-        D::CouponBatch => (
-            ["coupon_batch", "Coupon batch", "优惠券批次"],
-            ["batch_id", "Batch id", "批次 ID"],
-            CouponBatch::KIND.id_prefix,
-        ),
-        D::Agent => (["agent", "Agent", "代理"], ["agent_id", "Agent id", "代理 ID"], Agent::KIND.id_prefix),
-        D::Provider => (["provider", "Payment method", "支付方式"], [""; 3], ""),
-        D::Region => (["region", "Region", "地区"], [""; 3], ""),
-        D::Channel => (["channel", "Channel", "渠道"], [""; 3], ""),
-        D::CustomerType => (["customer_type", "Customer type", "顾客类型"], [""; 3], ""),
-        D::TaxRate => (["tax_rate", "Tax rate", "税率"], [""; 3], ""),
-        D::TaxStatus => (["tax_status", "Taxed or untaxed", "是否征税"], [""; 3], ""),
+        D::Category => (["category", "Category"], ["category_id", "Category id"], Category::KIND.id_prefix),
+        D::Product => (["product", "Product"], ["product_id", "Product id"], Product::KIND.id_prefix),
+        D::Sku => (["sku", "SKU"], ["sku_code", "SKU code"], SkuId::PREFIX),
+        D::Promotion => (["promotion", "Promotion"], ["promotion_code", "Promotion code"], Promotion::KIND.id_prefix),
+        D::CouponBatch => (["coupon_batch", "Coupon batch"], ["batch_id", "Batch id"], CouponBatch::KIND.id_prefix),
+        D::Agent => (["agent", "Agent"], ["agent_id", "Agent id"], Agent::KIND.id_prefix),
+        D::Provider => (["provider", "Payment method"], [""; 2], ""),
+        D::Region => (["region", "Region"], [""; 2], ""),
+        D::Channel => (["channel", "Channel"], [""; 2], ""),
+        D::CustomerType => (["customer_type", "Customer type"], [""; 2], ""),
+        D::TaxRate => (["tax_rate", "Tax rate"], [""; 2], ""),
+        D::TaxStatus => (["tax_status", "Taxed or untaxed"], [""; 2], ""),
     }
 }
 
@@ -104,7 +93,7 @@ fn numbers(dimension: ReportDimension) -> &'static [NamedNumber] {
 pub fn columns(dimension: ReportDimension) -> Vec<ReportColumn> {
     let (names, ids, _) = layout(dimension);
     let columns = [(ColumnKind::Text, names), (ColumnKind::Code, ids)].into_iter().filter(|it| !it.1[0].is_empty());
-    columns.map(|(kind, [name, english, chinese])| ReportColumn::new(kind, name, english, chinese)).collect()
+    columns.map(|(kind, [name, english])| ReportColumn::new(kind, name, english)).collect()
 }
 
 fn parse(dimension: ReportDimension, text: &str) -> Option<GroupKey> {
@@ -203,21 +192,20 @@ impl KeyNamer {
     }
 
     pub fn view(self, reading: &FactReading, dimension: ReportDimension, key: &GroupKey) -> ApiResult<GroupKeyView> {
-        let spoken = |[id, english, chinese]: [&str; 3]| {
-            (id.to_owned(), if reading.language == Language::English { english } else { chinese }.to_owned())
-        };
+        let spoken =
+            |[id, english]: [&str; 2]| (id.to_owned(), reading.language.text(TextArea::Reports, english).to_owned());
         let mut code = None;
         let (id, label) = match key {
-            GroupKey::Shipping => spoken(["shipping", "Shipping", "运费"]),
+            GroupKey::Shipping => spoken(["shipping", "Shipping"]),
             GroupKey::Missing => spoken(match dimension {
-                ReportDimension::Category => ["none", "No category", "未分类"],
-                ReportDimension::Product => ["none", "No product", "无商品"],
+                ReportDimension::Category => ["none", "No category"],
+                ReportDimension::Product => ["none", "No product"],
                 ReportDimension::Sku
                 | ReportDimension::Region
                 | ReportDimension::CustomerType
                 | ReportDimension::TaxRate
-                | ReportDimension::TaxStatus => ["none", "Unknown", "未知"],
-                _ => ["none", "None", "无"],
+                | ReportDimension::TaxStatus => ["none", "Unknown"],
+                _ => ["none", "None"],
             }),
             GroupKey::Code(text) => (text.to_string(), text.to_string()),
             GroupKey::Number(number) => match numbers(dimension).iter().find(|named| named.0 == *number) {
@@ -226,7 +214,7 @@ impl KeyNamer {
             },
             GroupKey::Id(Uid(0)) if dimension == ReportDimension::Promotion => {
                 code = Some(MANUAL_CODE.to_owned());
-                spoken([MANUAL_CODE, "Discount by staff", "员工优惠"])
+                spoken([MANUAL_CODE, "Discount by staff"])
             }
             GroupKey::Id(id) => {
                 let text = format!("{}{id}", layout(dimension).2);

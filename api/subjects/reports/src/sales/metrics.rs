@@ -32,62 +32,47 @@ pub struct SalesMetric {
 }
 
 const fn metric(
-    [name, english, chinese]: [&'static str; 3],
+    [name, english]: [&'static str; 2],
     unit: MetricUnit,
     value: fn(&FactSums) -> i64,
     about: &'static str,
 ) -> SalesMetric {
-    SalesMetric { column: ReportColumn::number(name, english, chinese), unit, value, about }
+    SalesMetric { column: ReportColumn::number(name, english), unit, value, about }
 }
 
 pub static METRICS: [SalesMetric; 14] = {
     use MetricUnit::{Amount, AmountPerOrder, Orders, Units};
     [
-        metric(["orders", "Orders", "订单数"], Orders, |it| it.count, "Paid orders, also if they were returned later."),
-        metric(["units", "Units", "销量"], Units, |it| it.units, "Sold units, also if they were returned later."),
-        metric(["returned_units", "Returned units", "退货件数"], Units, |it| it.returned_units, "Refunded units."),
+        metric(["orders", "Orders"], Orders, |it| it.count, "Paid orders, also if they were returned later."),
+        metric(["units", "Units"], Units, |it| it.units, "Sold units, also if they were returned later."),
+        metric(["returned_units", "Returned units"], Units, |it| it.returned_units, "Refunded units."),
+        metric(["gross_sales", "Gross sales"], Amount, |it| it.gross_sales, "Before discounts, without tax."),
+        metric(["discounts", "Discounts"], Amount, |it| it.discounts, "On goods, without tax."),
         metric(
-            ["gross_sales", "Gross sales", "销售原价"],
-            Amount,
-            |it| it.gross_sales,
-            "Before discounts, without tax.",
-        ),
-        metric(["discounts", "Discounts", "优惠金额"], Amount, |it| it.discounts, "On goods, without tax."),
-        metric(
-            ["coupon_discounts", "Coupon discounts", "优惠券抵扣"],
+            ["coupon_discounts", "Coupon discounts"],
             Amount,
             |it| it.coupon_discounts,
             "The part of the discounts that coupons gave.",
         ),
-        metric(["returns", "Returns", "退款金额"], Amount, |it| it.returns, "Refunds for goods, without tax."),
+        metric(["returns", "Returns"], Amount, |it| it.returns, "Refunds for goods, without tax."),
+        metric(["net_sales", "Net sales"], Amount, FactSums::net_sales, "Gross sales less discounts and returns."),
+        metric(["shipping", "Shipping"], Amount, |it| it.shipping, "Fees less their refunds, without tax."),
         metric(
-            ["net_sales", "Net sales", "净销售额"],
-            Amount,
-            FactSums::net_sales,
-            "Gross sales less discounts and returns.",
-        ),
-        metric(["shipping", "Shipping", "运费"], Amount, |it| it.shipping, "Fees less their refunds, without tax."),
-        metric(
-            ["taxable", "Sales before tax", "不含税销售额"],
+            ["taxable", "Sales before tax"],
             Amount,
             |it| it.net_sales().saturating_add(it.shipping),
             "Net sales and shipping. The dimension `tax_status` separates the taxed part from the untaxed one.",
         ),
-        metric(["tax", "Tax", "税额"], Amount, |it| it.tax, "Charged less refunded."),
+        metric(["tax", "Tax"], Amount, |it| it.tax, "Charged less refunded."),
+        metric(["total_sales", "Total sales"], Amount, FactSums::total_sales, "Net sales, shipping and tax."),
         metric(
-            ["total_sales", "Total sales", "销售总额"],
-            Amount,
-            FactSums::total_sales,
-            "Net sales, shipping and tax.",
-        ),
-        metric(
-            ["average_order", "Average order", "客单价"],
+            ["average_order", "Average order"],
             AmountPerOrder,
             |it| it.gross_sales.saturating_sub(it.discounts),
             "Gross sales less discounts, in minor units, per order.",
         ),
         metric(
-            ["new_customers", "New customers", "新顾客数"],
+            ["new_customers", "New customers (sales)"],
             Orders,
             |it| it.new_customers,
             "Buyers with their first sale.",

@@ -238,15 +238,15 @@ pub fn table(reading: &FactReading, cell: &DrillCell, request: &SalesRequest) ->
         return Err(invalid("cell", "the cell has too many orders for a file: choose a shorter range"));
     };
     let mut columns = vec![
-        ReportColumn::new(ColumnKind::Time, "at", "Time", "时间"),
-        ReportColumn::new(ColumnKind::Code, "number", "Order", "订单号"),
-        ReportColumn::new(ColumnKind::Code, "id", "Order id", "订单 ID"),
-        ReportColumn::text("step", "Step", "环节"),
+        ReportColumn::new(ColumnKind::Time, "at", "Time"),
+        ReportColumn::new(ColumnKind::Code, "number", "Order"),
+        ReportColumn::new(ColumnKind::Code, "id", "Order id"),
+        ReportColumn::text("step", "Step"),
         ReportColumn::CURRENCY,
     ];
     if cell.steps.is_some() {
-        columns.push(ReportColumn::number("amount", "Amount", "金额"));
-        columns.push(ReportColumn::number("minutes", "Minutes", "分钟"));
+        columns.push(ReportColumn::number("amount", "Amount"));
+        columns.push(ReportColumn::number("minutes", "Minutes"));
     } else {
         columns.extend(request.metrics.iter().map(|metric| metric.column));
     }

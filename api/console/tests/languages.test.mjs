@@ -1,0 +1,169 @@
+// A merchant uploads a language, and staff and buyers read it. Comments name other shops' reports of each fault.
+
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { before, test } from 'node:test';
+import { assertAccessible, dialog, open, page, signIn, visit } from './browser.mjs';
+import { button, expectFailures, fill, press, see } from './buyer.mjs';
+import { api, home, signInApi } from './shop.mjs';
+import { factsOf } from '../lib/language-facts.js';
+
+const PRODUCTS = '{n} product|{n} products';
+const POLISH = { one: '{n} produkt', few: '{n} produkty', many: '{n} produktów' };
+const EMPTY = 'Your cart is empty';
+
+const upload = content =>
+  page.setInputFiles('input[type=file]', { name: 'pl.json', mimeType: 'application/json', buffer: Buffer.from(content) });
+const cardOf = tag => page.getByRole('region', { name: `(${tag})` });
+
+async function begin() {
+  await visit({ bypassCSP: true });
+  await signIn();
+  await open('/shop/words/languages');
+}
+
+async function downloaded(control) {
+  const [file] = await Promise.all([page.waitForEvent('download'), control.click()]);
+  return JSON.parse(await readFile(await file.path(), 'utf8'));
+}
+
+async function addLanguage(context, tag, texts, parent = null) {
+  await api('PUT', `/languages/${tag}`, { ...factsOf(tag), tag, parent, texts });
+  context.after(() => api('DELETE', `/languages/${tag}`));
+}
+
+/** Returns the results of calls of `t` with the storefront's texts of a language. */
+async function translated(tag, calls) {
+  await visit();
+  await button('Sign in').waitFor();
+  return page.evaluate(
+    async ([tag, calls]) => {
+      const { lang, selectArea, t } = await import('/console/lib/i18n.js');
+      lang.value = tag;
+      await selectArea('storefront');
+      return calls.map(call => t(...call));
+    },
+    [tag, calls],
+  );
+}
+
+before(signInApi);
+
+test('a template is translated, uploaded, offered, corrected and removed', async context => {
+  const { further_languages = null } = await api('GET', '/settings');
+  context.after(() => api('PATCH', '/settings', { further_languages }, { 'if-match': '*' }));
+
+  await begin();
+  await fill('Language code', 'PL');
+  const file = await downloaded(button('Download template'));
+  assert.deepEqual([file.tag, file.name, file.formats.decimal], ['pl', 'polski', ',']);
+  assert.deepEqual(file.texts.storefront[PRODUCTS], { one: '', few: '', many: '', other: '' });
+
+  const markup = `<b>Pusty</b> &amp; 'koszyk'`;
+  Object.assign(file.texts.storefront, { [EMPTY]: markup, [PRODUCTS]: { ...POLISH, other: '' }, 'A former text': 'Dawny' });
+  // osCommerce/oscommerce2#564
+  await upload(`\ufeff${JSON.stringify(file)}`);
+  await cardOf('pl').getByText('Storefront: 2 /').waitFor();
+  await see('storefront → A former text');
+  await cardOf('pl').getByRole('button', { name: 'Offer to buyers' }).click();
+  await cardOf('pl').getByText('Offered to buyers').waitFor();
+  await assertAccessible('the languages');
+
+  // PrestaShop/PrestaShop#7279
+  const buyer = await page.context().newPage();
+  await buyer.goto(`${home}/cart?lang=pl`);
+  await buyer.getByRole('heading', { name: markup }).waitFor();
+  await buyer.getByRole('link', { name: 'See all products' }).waitFor();
+
+  // magento/magento2#8735
+  const again = await downloaded(cardOf('pl').getByRole('button', { name: 'Download' }));
+  Object.assign(again.texts.storefront, { [EMPTY]: 'Koszyk jest pusty', Cart: 'Koszyk' });
+  await upload(JSON.stringify(again));
+  await cardOf('pl').getByText('Storefront: 3 /').waitFor();
+  await buyer.reload();
+  await buyer.getByRole('heading', { name: 'Koszyk jest pusty' }).waitFor();
+
+  await cardOf('pl').getByRole('button', { name: 'Stop offering' }).click();
+  await cardOf('pl').getByRole('button', { name: 'Remove' }).click();
+  await dialog().getByRole('button', { name: 'Remove' }).click();
+  await cardOf('pl').waitFor({ state: 'detached' });
+});
+
+test('a faulty code or file is explained, and nothing is stored', async () => {
+  await begin();
+  // medusajs/medusa#10417
+  await fill('Language code', 'ptBR');
+  await press('Download template');
+  await see('Enter a code such as');
+  await fill('Language code', 'pt_br');
+  assert.equal((await downloaded(button('Download template'))).tag, 'pt-BR');
+
+  const withText = text => JSON.stringify({ tag: 'pl', texts: { storefront: { Cart: 'Koszyk', [PRODUCTS]: text } } });
+  for (const [content, reason] of [
+    ['{"tag": "pl",}', 'This is not valid JSON'],
+    [Buffer.from(withText(POLISH), 'latin1'), 'encoding UTF-8'],
+    ['null', 'Begin with a template'],
+    [' '.repeat(3_000_000), 'at most 2 MiB'],
+    // PrestaShop/PrestaShop#16168
+    [withText('{liczba} szt.'), `storefront → ${PRODUCTS}: Use exactly these placeholders: {n}`],
+    // shopware/shopware#8758
+    [withText({ ...POLISH, many: '' }), 'Fill in these plural forms: many'],
+  ]) {
+    await upload(content);
+    await see(reason);
+  }
+
+  expectFailures(/400/);
+  assert.ok((await api('GET', '/languages')).data.every(one => one.tag !== 'pl'));
+});
+
+// medusajs/medusa#11808, PrestaShop/PrestaShop#9944
+test('a number takes the plural form of the language in which the text is written', async context => {
+  await addLanguage(context, 'pl', { storefront: { [PRODUCTS]: POLISH } });
+  await addLanguage(context, 'ru', {});
+
+  for (const [tag, expected] of Object.entries({
+    pl: ['0 produktów', '1 produkt', '2 produkty', '5 produktów', '201 produktów', '312 produktów', '322 produkty'],
+    fr: ['0 produit', '2 produits'],
+    ru: ['0 products', '1 product', '21 products'],
+  })) {
+    const calls = expected.map(text => [PRODUCTS, { n: parseInt(text) }]);
+    assert.deepEqual(await translated(tag, calls), expected);
+  }
+});
+
+// opencart/opencart#2028, PrestaShop/PrestaShop#41385
+test('a missing text comes from the parent, and signs in texts and values stay as they are', async context => {
+  await addLanguage(context, 'de-LU', { storefront: { 'Place order for {amount}': '{amount} %s% $1' } }, 'de');
+
+  const calls = [['Cart'], ['constructor'], ['Place order for {amount}', { amount: '$& {n}|' }]];
+  assert.deepEqual(await translated('de-LU', calls), ['Warenkorb', 'constructor', '$& {n}| %s% $1']);
+});
+
+test('staff get the nearest language, and its gaps in English', async context => {
+  await addLanguage(context, 'zh-TW', { 'console-start': { 'Sign in': '登入' } });
+
+  for (const [locale, verb, label] of [
+    ['zh-HK', '登入', 'Password'],
+    ['zh-SG', '登录', '密码'],
+    ['de-DE', 'Sign in', 'Password'],
+  ]) {
+    await visit({ locale });
+    await page.getByRole('button', { name: verb, exact: true }).waitFor();
+    await page.getByLabel(label, { exact: true }).waitFor();
+  }
+});
+
+test('the cart works in English if its texts cannot be loaded', async () => {
+  await visit({}, '');
+  await page.route(/\/texts\//, route => route.abort());
+  await page.goto(`${home}/cart?lang=zh-CN`);
+
+  await see(EMPTY);
+  expectFailures(/ERR_FAILED/);
+});
+
+test('the reference is translated', async () => {
+  await visit({ locale: 'zh-CN' }, '/api-docs');
+  await page.getByRole('link', { name: '控制台', exact: true }).first().waitFor();
+});

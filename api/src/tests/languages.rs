@@ -1,0 +1,422 @@
+//! The catalogue of texts, and uploaded languages. Comments name other shops' reports of each fault.
+
+mod error_keys;
+
+use agora_domain::{
+    AUDIT_LEVEL,
+    catalogue::Translation,
+    shop::{LanguageFile, ShopLanguage},
+};
+use agora_language::TextArea;
+use agora_storage::codec;
+
+use super::{
+    console::load,
+    mailbox::Mailbox,
+    sign_in::with,
+    storefront::{open, page, product},
+    *,
+};
+
+const PRODUCTS: &str = "{n} product|{n} products";
+
+fn polish(texts: Value) -> Value {
+    let is_few = |n: &u32| matches!(n % 10, 2..=4) && !matches!(n % 100, 12..=14);
+    let (few, many): (Vec<u32>, Vec<u32>) = (0..200).filter(|n| *n != 1).partition(is_few);
+    let formats = json!({
+        "group": " ", "grouped_digits_min": 5, "decimal": ",", "symbol": "AFTER",
+        "time": "%d.%m.%Y, %H:%M", "colon": ": ", "comma": ", ",
+    });
+    let plurals = json!({"one": [1], "few": few, "many": many});
+    json!({"tag": "pl", "name": "polski", "parent": null, "formats": formats, "plurals": plurals, "texts": texts})
+}
+
+fn other(tag: &str, parent: Option<&str>, texts: Value) -> Value {
+    let mut file = polish(texts);
+    file["tag"] = json!(tag);
+    file["parent"] = json!(parent);
+    file
+}
+
+fn put(path: &str, body: Value) -> Ask {
+    ask(Method::PUT, &format!("/api/v2{path}")).json(&body).header("if-match", "*")
+}
+
+fn change(path: &str, body: Value) -> Ask {
+    ask(Method::PATCH, &format!("/api/v2{path}")).json(&body).header("if-match", "*")
+}
+
+fn upload(file: Value) -> Ask {
+    put(&format!("/languages/{}", text(&file["tag"])), file).without("if-match")
+}
+
+fn remove(tag: &str) -> Ask {
+    ask(Method::DELETE, &format!("/api/v2/languages/{tag}"))
+}
+
+fn offer(tags: &[&str]) -> Ask {
+    change("/settings", json!({"further_languages": tags}))
+}
+
+async fn html(bench: &Bench, path: &str) -> String {
+    page(&open(bench, path).await, 200)
+}
+
+async fn file(bench: &Bench, request: Ask) -> String {
+    String::from_utf8_lossy(&bench.send(request).await.body).into_owned()
+}
+
+#[track_caller]
+fn assert_has(text: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(text.contains(part), "{part} is not in {text}");
+    }
+}
+
+#[test]
+fn released_languages_keep_their_bytes_and_others_follow_them() {
+    for (position, tag) in (0..).zip(["en", "zh-CN", "de", "fr", "es", "ja"]) {
+        let language = ShopLanguage::parse(tag).unwrap();
+        assert_eq!(json!(language), tag);
+        assert_eq!(codec::encode(&language), [position]);
+        assert_eq!(codec::decode::<ShopLanguage>(&[position]).unwrap(), language);
+        assert_eq!(Translation::listed(language).value, u128::from(position));
+    }
+    for tag in ["pl", "zh-TW", "fil", "es-419", "sr-Latn-RS", "de-CH-1996"] {
+        let language = ShopLanguage::parse(tag).unwrap();
+        let bytes = [&[6, tag.len() as u8], tag.as_bytes()].concat();
+        assert_eq!(json!(language), language.code());
+        assert_eq!(codec::encode(&language), bytes);
+        assert_eq!(codec::decode::<ShopLanguage>(&bytes).unwrap(), language);
+    }
+    for tag in ["", "zh", "PL", "pt_BR", "pt-br", "pl-", "元", "de-1996-1996", "de-aaaaaaaa-bbbbbbbb-cccccccc-dddddddd"]
+    {
+        assert_eq!(ShopLanguage::parse(tag), None, "{tag}");
+    }
+}
+
+#[test]
+fn a_tag_finds_its_nearest_language() {
+    let choices = ["zh-TW", "de-LU", "pt-BR", "de", "zh-CN"].map(|tag| ShopLanguage::parse(tag).unwrap());
+    for (wanted, expected) in [
+        ("zh", "zh-CN"),
+        ("zh-HK", "zh-TW"),
+        ("zh-Hans-HK", "zh-CN"),
+        ("DE_lu", "de-LU"),
+        ("de-AT", "de"),
+        ("pt", "pt-BR"),
+    ] {
+        assert_eq!(ShopLanguage::nearest(wanted, choices.into_iter()).unwrap().tag(), expected, "{wanted}");
+    }
+}
+
+/// PrestaShop/PrestaShop#9944
+#[test]
+fn the_number_chooses_the_form_by_the_rule_of_the_language() {
+    for (tag, count, expected) in [
+        ("en", 0, "0 products"),
+        ("de", 1, "1 Produkt"),
+        ("de", 0, "0 Produkte"),
+        ("fr", 0, "0 produit"),
+        ("fr", 2, "2 produits"),
+        ("ja", 1, "1件の商品"),
+    ] {
+        let language = agora_texts::install().get(ShopLanguage::parse(tag).unwrap());
+        assert_eq!(language.fill(TextArea::Storefront, PRODUCTS, &[("n", &count)]), expected);
+    }
+}
+
+#[test]
+fn values_are_not_read_as_placeholders_or_forms() {
+    let english = agora_texts::install().get(ShopLanguage::ENGLISH);
+    assert_eq!(english.fill(TextArea::Storefront, "{a} at {b}", &[("a", &"{b}|"), ("b", &"x")]), "{b}| at x");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_a_request_for_chinese_or_for_no_language_gets_chinese() {
+    let bench = Bench::start().await;
+    bench.write(upload(polish(json!({"errors": {"Not found": "Nie znaleziono"}})))).await.expect(200);
+
+    assert_eq!(bench.send(get("/api/v2/orders/x")).await.json()["message"], "未找到");
+    for (expected, headers) in [
+        ("未找到", &["", "*", "元", "zh-CN, en", "ko, zh-TW"][..]),
+        ("Not found", &["de", "ja", "ko", "ko, *", "en-GB;q=0.9, zh", "de, EN;q=0.5"]),
+        ("Nie znaleziono", &["pl", "ko, PL-pl;q=0.5"]),
+    ] {
+        for wanted in headers {
+            let problem = bench.send(get("/api/v2/orders/x").header("accept-language", wanted)).await.json();
+            assert_eq!(problem["message"], expected, "{wanted}");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_built_in_language_is_a_valid_upload_and_has_whole_areas() {
+    let bench = Bench::start().await;
+    for language in bench.send(get("/api/v2/languages")).await.expect(200)["data"].as_array().unwrap() {
+        let mut file =
+            bench.send(get(&format!("/api/v2/languages/{}/template", text(&language["tag"])))).await.expect(200);
+        file["tag"] = "qaa".into();
+        assert_eq!(bench.write(upload(file)).await.expect(200)["ignored"], json!([]));
+
+        for area in language["progress"].as_array().unwrap() {
+            let is_whole = area["translated"] == area["total"] || area["translated"] == 0;
+            assert!(is_whole || language["parent"].is_string(), "{} {area}", language["tag"]);
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_faulty_file_is_explained_and_nothing_is_stored() {
+    let bench = Bench::start().await;
+    let code = "Your code is {{code}}. It works for 5 minutes. Do not share it.";
+    for (at, name, value, message) in [
+        // shopware/shopware#8758
+        ("/texts/storefront", PRODUCTS, json!({"one": "1", "few": "{n}", "many": ""}), "the plural forms many"),
+        // PrestaShop/PrestaShop#16168
+        ("/texts/storefront", PRODUCTS, json!("{liczba} szt."), "exactly the placeholders {n}"),
+        ("/texts/storefront", "Cart", json!({"one": "Koszyk"}), "must be one text"),
+        ("/texts/storefront", "Cart", json!(["Koszyk"]), "must be one text"),
+        ("/texts/storefront", "Cart", json!(7), "expected a text"),
+        ("/texts/storefront", "Cart", json!("a\nb"), "one line"),
+        ("/texts/messages", "Hello {{name}},", json!("{{link}}"), "exactly the placeholders {{name}}"),
+        ("/texts/messages", "Hello {{name}},", json!("{{name}"), "unclosed braces"),
+        ("/texts/messages", "Reset your password", json!("www.shop.example"), "no web address"),
+        ("/texts/messages", code, json!("shop.example/{{code}}"), "no web address"),
+        ("/texts", "shop", json!({}), "one of the areas"),
+        // PrestaShop/PrestaShop#41385
+        ("/formats", "time", json!("%d.%m. %"), "must have % only"),
+        // medusajs/medusa#10417
+        ("", "tag", json!("ptBR"), "a language tag"),
+        ("", "tag", json!("cs"), "a language tag"),
+        ("", "parent", json!("pl"), "another language"),
+        ("", "parent", json!("cs"), "another language"),
+    ] {
+        let mut file = polish(json!({"storefront": {}, "messages": {}}));
+        file.pointer_mut(at).unwrap()[name] = value;
+        let problem = bench.write(put("/languages/pl", file)).await.expect(400);
+        assert_eq!(problem["errors"][0]["pointer"], format!("{at}/{name}"));
+        assert_has(&text(&problem["errors"][0]["message"]), &[message]);
+    }
+    bench.send(get("/api/v2/languages/ptBR/template")).await.expect(404);
+    bench.write(remove("pl")).await.expect(404);
+
+    // osCommerce/oscommerce2#564
+    let good = polish(json!({"storefront": {"A former text": "Dawny"}}));
+    bench.write(upload(good.clone()).bytes(*b"{\"name\": \"produkt\xf3w\"}")).await.problem(400, "MALFORMED_JSON");
+    let marked = upload(good.clone()).bytes(format!("\u{feff}{good}")).key("twice");
+    for _ in 0..2 {
+        assert_eq!(
+            bench.write(marked.clone()).await.expect(200)["ignored"],
+            json!(["/texts/storefront/A former text"])
+        );
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn uploads_are_limited_and_stay_out_of_the_audit_trail() {
+    let bench = Bench::start().await;
+    let large = |count: usize| {
+        let keys = agora_language::Languages::keys(TextArea::Console).into_iter().filter(|key| !key.contains('{'));
+        upload(polish(json!({"console": Value::from_iter(keys.take(count).map(|key| (key, "ż".repeat(1_000))))})))
+    };
+    for count in [1_000, 1_010] {
+        bench.write(large(count)).await.expect(200);
+    }
+    bench.write(large(1_100)).await.expect(413);
+
+    let trail = file(&bench, get("/api/v2/audit")).await;
+    assert!(trail.contains("content.language.changed") && !trail.contains('ż'));
+
+    for number in 1..LanguageFile::COUNT_MAX {
+        bench.write(upload(other(&format!("pl-{number:03}"), None, json!({})))).await.expect(200);
+    }
+    bench.write(upload(other("cs", None, json!({})))).await.problem(409, "LIMIT_EXCEEDED");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_new_tag_waits_for_the_end_of_the_upgrade() {
+    let bench = Bench::at_level(AUDIT_LEVEL).await;
+    bench.write(upload(polish(json!({})))).await.problem(503, "UPGRADING");
+    bench.write(offer(&["pl"])).await.expect(400);
+    bench.write(offer(&["de"])).await.expect(200);
+}
+
+/// medusajs/medusa#11808, shopware/shopware#8758
+#[tokio::test(flavor = "multi_thread")]
+async fn a_page_has_each_plural_form() {
+    let bench = Bench::start().await;
+    let forms = json!({"one": "Ostatnia sztuka", "few": "{n} sztuki", "many": "{n} sztuk", "other": ""});
+    bench.write(upload(polish(json!({"storefront": {"{n} left": forms}})))).await.expect(200);
+    bench.write(offer(&["pl"])).await.expect(200);
+
+    for (units, expected) in [(1, "Ostatnia sztuka<"), (2, "2 sztuki<"), (5, "5 sztuk<")] {
+        product(&bench, &format!("tea{units}"), &[(100, units)], json!({})).await;
+        assert_has(&html(&bench, &format!("/p/tea{units}?lang=pl")).await, &[expected]);
+    }
+    let language = Arc::clone(bench.state.languages().get(ShopLanguage::parse("pl").unwrap()));
+    assert_eq!(
+        [201, 322].map(|n| language.fill(TextArea::Storefront, "{n} left", &[("n", &n)])),
+        ["201 sztuk", "322 sztuki"]
+    );
+}
+
+/// opencart/opencart#2028, magento/magento2#8735
+#[tokio::test(flavor = "multi_thread")]
+async fn gaps_follow_the_parent_at_once_in_pages_scripts_and_mails() {
+    let bench = Bench::start().await;
+    bench.write(upload(other("de-LU", Some("de"), json!({})))).await.expect(200);
+    bench.write(offer(&["de", "de-LU"])).await.expect(200);
+    let draft = json!({"scene": "order.paid", "medium": "EMAIL", "language": "de-LU"});
+    assert_has(&file(&bench, post("/api/v2/notification-templates/preview", draft)).await, &["Zwischensumme"]);
+
+    let before = html(&bench, "/cart?lang=de-LU").await;
+    assert_has(&before, &["<html lang=\"de-LU\"", "Warenkorb", "/?lang=de-LU"]);
+    let version = before.split("data-texts=\"").nth(1).unwrap().split('"').next().unwrap();
+    let path = format!("/assets/0/console/texts/de-LU/storefront.json?{version}");
+    let script = open(&bench, &path).await;
+    assert_has(script.header("cache-control").unwrap(), &["immutable"]);
+    assert_eq!(script.json()["language"]["plain_order_button"], true);
+    let cached = [("if-none-match", script.header("etag").unwrap())];
+    assert_eq!(load(&bench, Method::GET, &path, &cached).await.status, 304);
+
+    bench.write(upload(other("de", None, json!({"storefront": {"Cart": "Kuerf"}})))).await.expect(200);
+    let after = html(&bench, "/cart?lang=de-LU").await;
+    assert!(after.contains("Kuerf") && !after.contains(version));
+    let script = load(&bench, Method::GET, &path, &cached).await;
+    assert_eq!(script.expect(200)["texts"]["Cart"], "Kuerf");
+    assert_eq!(script.header("cache-control"), Some("no-cache"));
+
+    bench.write(remove("de")).await.expect(200);
+    assert_eq!(html(&bench, "/cart?lang=de-LU").await, before);
+    bench.write(put("/words/de-LU", json!({"texts": {"Cart": "Tut"}}))).await.expect(200);
+    assert_has(&html(&bench, "/cart?lang=de-LU").await, &[">Tut<"]);
+
+    bench.write(offer(&[])).await.expect(200);
+    bench.write(upload(other("lb", Some("de-LU"), json!({})))).await.expect(200);
+    bench.write(remove("de-LU")).await.problem(409, "IN_USE");
+    for unknown in ["pl/storefront", "de/shop"] {
+        assert_eq!(open(&bench, &format!("/console/texts/{unknown}.json")).await.status, 404);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_a_new_shop_gets_its_files_in_its_own_language() {
+    let report = || get("/api/v2/reports/sales?format=csv");
+    let setup = |language: &str| {
+        post("/api/v2/setup", json!({"country": "DE", "currency": "EUR", "time_zone": "UTC", "language": language}))
+    };
+    let old = Bench::at_level(AUDIT_LEVEL).await;
+    let new = Bench::start().await;
+    for (bench, heading) in [(&old, "净销售额"), (&new, "Net sales")] {
+        bench.write(setup("de")).await.expect(200);
+        bench.until("/api/v2/reports/sales", |report| report["building"] == false).await;
+        assert_has(&file(bench, report()).await, &[heading]);
+        assert_has(&file(bench, report().header("accept-language", "de")).await, &["Net sales"]);
+    }
+
+    new.write(setup("pl")).await.expect(400);
+    new.write(upload(polish(json!({"reports": {"Net sales": "=Sprzedaż, netto"}})))).await.expect(200);
+    new.write(setup("pl")).await.expect(200);
+    assert_has(&file(&new, report()).await, &[",\"'=Sprzedaż, netto\","]);
+    assert_has(&file(&new, get("/api/v2/exports/stock")).await, &[&file(&old, get("/api/v2/exports/stock")).await]);
+
+    new.write(change("/settings", json!({"files_in_own_language": null}))).await.expect(200);
+    new.write(setup("pl")).await.expect(200);
+    assert_has(&file(&new, report()).await, &["净销售额"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_merchants_own_texts_need_a_language_and_outlast_it() {
+    let bench = Bench::start().await;
+    let look = || put("/config/look", json!({"footer_text": {"default": "Welcome", "pl": "Witamy"}}));
+    let about = json!({"title": "About", "status": "PUBLISHED", "translations": {"pl": {"title": "O nas"}}});
+    assert_eq!(bench.write(look()).await.expect(400)["errors"][0]["pointer"], "/footer_text/pl");
+    bench.write(post("/api/v2/pages", about.clone())).await.problem(400, "UNKNOWN_FIELD");
+
+    bench.write(upload(polish(json!({})))).await.expect(200);
+    bench.write(look()).await.expect(200);
+    let id = text(&bench.write(post("/api/v2/pages", about)).await.expect(201)["id"]);
+
+    bench.write(remove("pl")).await.expect(200);
+    bench.write(look()).await.expect(200);
+    bench.write(change(&format!("/pages/{id}"), json!({"translations": {"de": {"title": "Wir"}}}))).await.expect(200);
+
+    bench.write(upload(polish(json!({})))).await.expect(200);
+    bench.write(offer(&["pl"])).await.expect(200);
+    assert_has(&html(&bench, "/pages/about?lang=pl").await, &["O nas", "Witamy"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_buyer_orders_in_polish_and_the_invoice_outlasts_language_and_buyer() {
+    let bench = Bench::with(Mailbox::config()).await;
+    let mut mailbox = Mailbox::start();
+    mailbox.connect(&bench).await;
+    // PrestaShop/PrestaShop#7279 and #41385
+    let markup = "<b>100%</b> &amp; %s";
+    let escaped = "&lt;b&gt;100%&lt;/b&gt; &amp;amp; %s";
+    let texts = json!({
+        "storefront": {"Language": "Język", "Cart": markup},
+        "messages": {"Your order {{order_no}} is paid": "Opłacono {{order_no}}", "Payment received": markup},
+        "papers": {"Invoice": "Faktura"},
+        "errors": {"to be shipped": "do wysyłki"},
+    });
+    let tea = product(&bench, "Tea", &[(1_250, 10)], json!({})).await;
+    for request in [
+        upload(polish(texts)),
+        offer(&["pl"]),
+        put(&format!("/translations/{}/pl", text(&tea["id"])), json!({"name": "Herbata"})),
+        change("/config/checkout", json!({"payment_methods": ["bank_transfer"], "bank_details": "Bank 1"})),
+        put("/config/invoices", json!({"enabled": true, "seller_name": "Tea", "seller_address": "Weg 1"})),
+    ] {
+        bench.write(request).await.expect(200);
+    }
+
+    let shown = page(&load(&bench, Method::GET, "/p/tea", &[("accept-language", "pl-PL")]).await, 200);
+    assert_has(&shown, &["<html lang=\"pl\"", "Herbata", "Język", "12,50\u{a0}¥", escaped, "Skip to content"]);
+
+    let cart = bench.write(post("/api/v2/carts", json!({})).without("authorization")).await.expect(201);
+    let as_buyer =
+        |request: Ask, token: &Value| with(request.without("if-match"), &text(token)).header("accept-language", "pl");
+    let path = format!("/carts/{}", text(&cart["id"]));
+    let line = put(&format!("{path}/lines/{}", text(&tea["variants"][0]["sku_id"])), json!({"quantity": 1}));
+    bench.write(as_buyer(line, &cart["token"])).await.expect(200);
+    let checkout = post(
+        &format!("/api/v2{path}/checkout"),
+        json!({"email": "ada@example.com", "payment_provider": "bank_transfer"}),
+    );
+    let order = bench.write(as_buyer(checkout, &cart["token"])).await.expect(201);
+    let step = |name: &str, body: Value| post(&format!("/api/v2/orders/{}/{name}", text(&order["order_no"])), body);
+    let confirmation = step("confirm-payment", json!({"provider": "bank_transfer"}));
+    let paid = bench.write(confirmation.header("accept-language", "pl")).await.expect(200);
+    assert_eq!(paid["status_text"], "do wysyłki");
+
+    let mut mail = mailbox.next_mail().await;
+    while !mail.subject.starts_with("Opłacono") {
+        mail = mailbox.next_mail().await;
+    }
+    assert_has(&mail.text, &[markup, "Herbata", "Subtotal: 12,50\u{a0}¥"]);
+    assert_has(&mail.html, &[escaped, "lang=\"pl\""]);
+
+    let invoices = bench.until("/api/v2/invoices", |page| page["data"][0]["language"] == "pl").await;
+    let pdf = get(&format!("/api/v2/invoices/{}/pdf", text(&invoices["data"][0]["id"])));
+    assert_has(&file(&bench, pdf.clone()).await, &["Faktura", "12,50"]);
+
+    assert_eq!(bench.write(remove("pl")).await.problem(409, "IN_USE")["details"]["reason"], "LANGUAGE");
+    bench.write(offer(&[])).await.expect(200);
+    bench.write(remove("pl")).await.expect(200);
+    assert_has(&file(&bench, pdf.clone()).await, &["Invoice", "12.50"]);
+    let log = bench.send(get("/api/v2/notifications")).await.expect(200);
+    for message in log["data"].as_array().unwrap() {
+        bench.send(get(&format!("/api/v2/notifications/{}", text(&message["id"])))).await.expect(200);
+    }
+
+    for name in ["ship", "confirm-receipt"] {
+        bench.write(step(name, json!({}))).await.expect(200);
+    }
+    let customer = format!("/api/v2/customers/{}", text(&order["user_id"]));
+    bench.write(post(&format!("{customer}/erase"), json!({}))).await.expect(202);
+    bench.until("/api/v2/erasures", |page| page["data"][0]["status"] != "RUNNING").await;
+    assert!(!file(&bench, get(&customer)).await.contains("ada@example.com"));
+    assert_has(&file(&bench, pdf).await, &["Invoice"]);
+}

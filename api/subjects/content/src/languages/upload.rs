@@ -1,0 +1,214 @@
+//! Checks an uploaded language, so that no text of it can break a page, a message or a paper.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use agora_api_base::{
+    documents::json_text,
+    kinds::{NotificationTemplate, Scene, TemplateText},
+    request::{body::pointer_step, check::Check},
+    response::{
+        problem::ApiResult,
+        schema::{self, body, label, object, of, one_of, or_null, string, whole},
+    },
+};
+use agora_domain::{
+    messages::Medium,
+    pricing::CheckedRule,
+    shop::{LanguageFile, ShopLanguage},
+};
+use agora_language::{
+    CatalogueText, LanguageFacts, LanguageFormats, Languages, PLURAL_NUMBERS, Plural, TextArea, UploadedTexts,
+    text_fault,
+};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+/// Maximum length of the name and of the pattern of times, in characters.
+const LINE_CHARS_MAX: usize = 60;
+/// Maximum length of `colon` and `comma`, in characters.
+const SEPARATOR_CHARS_MAX: usize = 4;
+/// Maximum number of unknown keys that the response lists.
+const IGNORED_MAX: usize = 100;
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct LanguageUpload {
+    tag: ShopLanguage,
+    name: String,
+    parent: Option<ShopLanguage>,
+    formats: LanguageFormats,
+    plurals: BTreeMap<Plural, Vec<u64>>,
+    texts: BTreeMap<String, BTreeMap<String, CatalogueText>>,
+}
+
+pub fn schemas() -> Value {
+    let line =
+        |max: usize, example: &str| json!({"type": "string", "minLength": 1, "maxLength": max, "examples": [example]});
+    let map = |values: Value| json!({"type": "object", "additionalProperties": values});
+    let numbers = json!({"type": "array", "items": whole(0, PLURAL_NUMBERS as i64 - 1)});
+    let numbers = schema::about(numbers, "The numbers that take this form.");
+    let plurals = body(["zero?", "one?", "two?", "few?", "many?", "other?"].map(|name| (name, numbers.clone())));
+    let texts = map(map(json!({"type": ["object", "string"], "additionalProperties": string()})));
+    json!({
+        "LanguageFormats": body([
+            ("group", line(1, ".")),
+            ("grouped_digits_min", whole(0, u8::MAX.into())),
+            ("decimal", line(1, ",")),
+            ("symbol", one_of(&["BEFORE", "BEFORE_WITH_SPACE", "AFTER"])),
+            ("time", line(LINE_CHARS_MAX, "%d.%m.%Y, %H:%M")),
+            ("colon", line(SEPARATOR_CHARS_MAX, ": ")),
+            ("comma", line(SEPARATOR_CHARS_MAX, ", ")),
+        ]),
+        "LanguageFile": object([
+            ("tag", schema::language()),
+            ("name?", string()),
+            ("parent?", or_null(schema::language())),
+            ("formats?", of("LanguageFormats")),
+            ("plurals?", plurals.clone()),
+            ("texts", texts.clone()),
+        ]),
+        "NewLanguageFile": body([
+            ("tag", schema::language()),
+            ("name", label(LINE_CHARS_MAX)),
+            ("parent?", or_null(schema::language())),
+            ("formats", of("LanguageFormats")),
+            ("plurals", plurals),
+            ("texts", texts),
+        ]),
+    })
+}
+
+impl LanguageUpload {
+    /// Returns the file as it is stored, and the pointers to the texts with unknown keys.
+    ///
+    /// # Errors
+    /// 400 with all errors of the body.
+    pub fn checked(
+        self,
+        tag_of_path: &str,
+        has_language: impl Fn(ShopLanguage) -> bool,
+    ) -> ApiResult<(LanguageFile, Vec<String>)> {
+        let Self { tag, name, parent, formats, plurals, mut texts } = self;
+        let mut check = Check::default();
+        let plurals = checked_plurals(&mut check, plurals);
+        let given = LanguageFacts { name, parent, formats, plurals, ..LanguageFacts::default() };
+        check_facts(&mut check, &given);
+        if tag.tag() != tag_of_path {
+            invalid(&mut check, "/tag", ShopLanguage::INVALID);
+        }
+
+        let built_in = Languages::built_in().find(tag);
+        let facts = built_in.map_or(given, |language| language.facts.clone());
+        if facts.parent.is_some_and(|parent| parent == tag || !has_language(parent)) {
+            invalid(&mut check, "/parent", "must be another language of the shop");
+        }
+
+        let categories = (0..PLURAL_NUMBERS).map(|number| facts.plural_of(number)).collect();
+        let mut ignored = Vec::new();
+        for (name, of_area) in &mut texts {
+            let at = format!("/texts{}", pointer_step(name));
+            let Some(area) = TextArea::find(name) else {
+                invalid(&mut check, &at, &format!("must be one of the areas {}", TextArea::NAMES.join(", ")));
+                continue;
+            };
+
+            // A copy of a built-in text would hide the corrections of later releases.
+            of_area.retain(|key, text| {
+                drop_blanks(text) && built_in.and_then(|one| one.find_own(area, key)) != Some(&*text)
+            });
+            for (key, _) in of_area.extract_if(.., |key, _| !Languages::is_key(area, key)) {
+                ignored.extend((ignored.len() < IGNORED_MAX).then(|| format!("{at}{}", pointer_step(&key))));
+            }
+            for (key, text) in of_area {
+                if let Some(fault) = fault_of(area, key, text, &categories) {
+                    invalid(&mut check, &format!("{at}{}", pointer_step(key)), &fault);
+                }
+            }
+        }
+
+        let name = built_in.is_none().then(|| facts.name.clone());
+        let file =
+            LanguageFile { tag, name, parent: facts.parent, content: json_text(&UploadedTexts { facts, texts }) };
+        check.done(Some((file, ignored)))
+    }
+}
+
+fn invalid(check: &mut Check, at: &str, message: &str) {
+    check.wrong(format_args!("{at}"), "INVALID", format_args!("{message}"));
+}
+
+fn checked_plurals(check: &mut Check, plurals: BTreeMap<Plural, Vec<u64>>) -> BTreeMap<Plural, BTreeSet<u64>> {
+    for (category, numbers) in &plurals {
+        if let Some(row) = numbers.iter().position(|number| *number >= PLURAL_NUMBERS) {
+            let at = format!("/plurals/{}/{row}", Plural::NAMES[*category as usize]);
+            invalid(check, &at, &format!("must be from 0 to {}", PLURAL_NUMBERS - 1));
+        }
+    }
+    plurals.into_iter().map(|(category, numbers)| (category, numbers.into_iter().collect())).collect()
+}
+
+fn check_facts(check: &mut Check, facts: &LanguageFacts) {
+    check.label(format_args!("/name"), &facts.name, LINE_CHARS_MAX);
+
+    let LanguageFormats { group, decimal, time, colon, comma, .. } = &facts.formats;
+    for (name, text, max) in
+        [("time", time, LINE_CHARS_MAX), ("colon", colon, SEPARATOR_CHARS_MAX), ("comma", comma, SEPARATOR_CHARS_MAX)]
+    {
+        if !(1..=max).contains(&text.chars().count()) || text.contains(char::is_control) {
+            invalid(check, &format!("/formats/{name}"), &format!("must be one line of 1 to {max} characters"));
+        }
+    }
+    if !time.split('%').skip(1).all(|rest| rest.starts_with(['Y', 'm', 'd', 'H', 'M'])) {
+        invalid(check, "/formats/time", "must have % only in %Y, %m, %d, %H and %M");
+    }
+    if group == decimal || [group, decimal].iter().any(|sign| sign.is_numeric() || sign.is_control()) {
+        invalid(check, "/formats", "must have two different signs as group and decimal, and no digits");
+    }
+}
+
+/// Removes the empty forms of a template, and returns whether anything is left.
+fn drop_blanks(text: &mut CatalogueText) -> bool {
+    match text {
+        CatalogueText::Plain(text) => !text.is_empty(),
+        CatalogueText::Forms(forms) => {
+            forms.retain(|_, form| !form.is_empty());
+            !forms.is_empty()
+        }
+        CatalogueText::Keys(_) => true,
+    }
+}
+
+fn fault_of(area: TextArea, key: &str, text: &CatalogueText, categories: &BTreeSet<Plural>) -> Option<String> {
+    match text {
+        CatalogueText::Plain(text) if area == TextArea::Messages => {
+            text_fault(key, text, Plural::Other).or_else(|| message_fault(key, text))
+        }
+        CatalogueText::Plain(text) => text_fault(key, text, Plural::Other),
+        CatalogueText::Forms(forms) if key.contains("{n}") => {
+            let missing = categories.iter().filter(|category| !forms.contains_key(category));
+            let missing: Vec<&str> = missing.map(|category| Plural::NAMES[*category as usize]).collect();
+            if !missing.is_empty() {
+                return Some(format!("must have the plural forms {}", missing.join(", ")));
+            }
+            forms.iter().find_map(|(category, form)| text_fault(key, form, *category))
+        }
+        CatalogueText::Forms(_) | CatalogueText::Keys(_) => Some("must be one text, without plural forms".to_owned()),
+    }
+}
+
+/// Scenes share their texts, so each text must suit the messages that sign somebody in.
+fn message_fault(key: &str, text: &str) -> Option<String> {
+    let variables =
+        |text| Some(BTreeSet::from_iter(TemplateText::parse(text)?.variables.into_iter().map(|(name, _)| name)));
+    if variables(text) != variables(key) {
+        let names = Vec::from_iter(variables(key)?).join(", ");
+        return Some(format!("has unclosed braces: write {{{{variable}}}} with one of {names}"));
+    }
+
+    if key.contains("{{code}}") {
+        let empty = NotificationTemplate::empty(Scene::SignInCode, Medium::Sms, ShopLanguage::ENGLISH);
+        return Some(NotificationTemplate { body: text.to_owned(), ..empty }.faults().pop()?.message);
+    }
+    NotificationTemplate::has_web_address(text)
+        .then(|| "must have no web address, because it could be mistaken for the button".to_owned())
+}
