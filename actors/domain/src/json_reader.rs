@@ -130,7 +130,7 @@ impl<'de> JsonReader<'de> {
         }
 
         let rest = &self.text[self.at + 1..];
-        match rest.bytes().position(|byte| matches!(byte, b'"' | b'\\' | ..b' ')) {
+        match plain_length(rest.as_bytes()) {
             Some(length) if rest.as_bytes()[length] == b'"' => {
                 self.at += length + 2;
                 Ok(Cow::Borrowed(&rest[..length]))
@@ -161,6 +161,26 @@ impl<'de> JsonReader<'de> {
         let end = if bracket == b'{' { b'}' } else { b']' };
         Ok(Members { reader: self, count: 0, key_at: None, end, is_untyped: false })
     }
+}
+
+/// Returns the position of the first quote, backslash or control character.
+fn plain_length(bytes: &[u8]) -> Option<usize> {
+    const ONES: u64 = u64::from_le_bytes([1; 8]);
+    // Sets the high bit of the first byte below `limit`, and of none before it (A. Mycroft).
+    let below = |word: u64, limit: u8| word.wrapping_sub(ONES * u64::from(limit)) & !word & (ONES << 7);
+    let equal = |word: u64, byte: u8| below(word ^ (ONES * u64::from(byte)), 1);
+
+    let (words, tail) = bytes.as_chunks();
+    for (number, word) in words.iter().enumerate() {
+        let word = u64::from_le_bytes(*word);
+        let found = equal(word, b'"') | equal(word, b'\\') | below(word, b' ');
+        if found != 0 {
+            return Some(number * 8 + found.trailing_zeros() as usize / 8);
+        }
+    }
+
+    let in_tail = tail.iter().position(|byte| matches!(byte, b'"' | b'\\' | ..b' '))?;
+    Some(words.len() * 8 + in_tail)
 }
 
 /// The rest of an object or an array. A visitor must read it to its end.

@@ -43,14 +43,22 @@ impl Timestamp {
     fn ascii(self) -> [u8; 24] {
         let (year, month, day) = date(self.0 / DAY_MS);
         let ms = self.0 % DAY_MS;
-        let numbers = [year, month, day, ms / HOUR_MS, ms / MINUTE_MS % 60, ms / 1_000 % 60, ms % 1_000];
         let mut text = *b"0000-00-00T00:00:00.000Z";
-        for (digits, mut number) in text.split_mut(|byte| *byte != b'0').zip(numbers) {
-            for digit in digits.iter_mut().rev() {
-                *digit += (number % 10).to_le_bytes()[0];
-                number /= 10;
-            }
-        }
+        let mut write_pair = |at: usize, number: i64| {
+            let [number, ..] = number.to_le_bytes();
+            text[at] = b'0' + number / 10;
+            text[at + 1] = b'0' + number % 10;
+        };
+
+        write_pair(0, year / 100);
+        write_pair(2, year % 100);
+        write_pair(5, month);
+        write_pair(8, day);
+        write_pair(11, ms / HOUR_MS);
+        write_pair(14, ms / MINUTE_MS % 60);
+        write_pair(17, ms / 1_000 % 60);
+        write_pair(20, ms % 1_000 / 10);
+        write_pair(21, ms % 100);
         text
     }
 }
