@@ -337,7 +337,8 @@ impl BatchReader {
             if read == 0 {
                 return Ok(());
             }
-            if self.scratch[..read].iter().any(|byte| *byte != 0) {
+            // One comparison of memory is many times faster than a loop, and a new journal has 64 MiB of zeroes.
+            if self.scratch[..read].chunks(4_096).any(|page| *page != [0; 4_096][..page.len()]) {
                 return Err(damage("zeroes where a batch begins, and more after them".into()));
             }
         }
