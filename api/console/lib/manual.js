@@ -35,9 +35,9 @@ export function topicsOf(markdown) {
   });
 }
 
-/** @param {string} [name] the `manual` of a language */
-export async function readTopics(name = 'en') {
-  const reply = await fetch(new URL(`../manual/${name}.md`, import.meta.url));
+/** @param {string | null} [name] the `manual` of a language */
+export async function readTopics(name) {
+  const reply = await fetch(new URL(`../manual/${name ?? 'en'}.md`, import.meta.url));
   if (!reply.ok) throw new Error(`the manual answers with status ${reply.status}`);
   return topicsOf(await reply.text());
 }
