@@ -9,12 +9,13 @@ use std::{
 
 use agora_domain::{
     Uid,
+    invoices::InvoiceWording,
     shop::{LanguageFile, ShopLanguage},
 };
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    facts::{LanguageFacts, Plural},
+    facts::{LanguageFacts, LanguageFormats, Plural},
     text::{CatalogueText, TextValues, filled},
 };
 
@@ -136,6 +137,28 @@ pub struct Language {
 }
 
 impl Language {
+    /// Returns a language that can only print the invoice with this wording.
+    pub fn of_wording(id: ShopLanguage, wording: InvoiceWording) -> Self {
+        let InvoiceWording { texts, group, decimal, point_without_euro } = wording;
+        let formats = LanguageFormats { group, decimal, ..LanguageFormats::default() };
+        let facts = LanguageFacts { formats, point_without_euro, ..LanguageFacts::default() };
+
+        let texts: AreaTexts = texts.into_iter().map(|(key, text)| (key, CatalogueText::Plain(text))).collect();
+        let mut source = TextSource::built_in(id.tag(), &[]);
+        source.areas[TextArea::Papers as usize] = OnceLock::from(texts);
+        Self { id, facts, sources: vec![Arc::new(source)] }
+    }
+
+    pub(crate) fn wording(&self) -> InvoiceWording {
+        let texts = self.merged(TextArea::Papers).into_iter();
+        InvoiceWording {
+            texts: texts.map(|(key, text)| (key.clone(), text.form(Plural::Other).to_owned())).collect(),
+            group: self.facts.formats.group,
+            decimal: self.facts.formats.decimal,
+            point_without_euro: self.facts.point_without_euro,
+        }
+    }
+
     pub fn find(&self, area: TextArea, key: &str) -> Option<&CatalogueText> {
         self.sources.iter().find_map(|source| source.texts(area).get(key))
     }

@@ -5,7 +5,7 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
-use agora_domain::{Uid, shop::ShopLanguage};
+use agora_domain::{Uid, invoices::InvoiceWording, shop::ShopLanguage};
 
 use crate::language::{AreaTexts, Language, TextArea, TextSource};
 
@@ -84,6 +84,12 @@ impl Languages {
     /// See [`ShopLanguage::nearest`].
     pub fn nearest(&self, tag: &str) -> Option<ShopLanguage> {
         ShopLanguage::nearest(tag, self.ids())
+    }
+
+    /// Returns the wording that an invoice must store; `None` if no upload changes its papers.
+    pub fn invoice_wording(&self, id: ShopLanguage) -> Option<InvoiceWording> {
+        let wording = self.get(id).wording();
+        (wording != Self::built_in().get(id).wording()).then_some(wording)
     }
 
     /// Returns the English texts that a language can translate.

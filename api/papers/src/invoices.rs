@@ -1,5 +1,5 @@
-//! The layout of an invoice or a credit note. It uses nothing but the document, its language and
-//! the node's fonts.
+//! The layout of an invoice or a credit note. It uses nothing but the document, the built-in texts
+//! and the node's fonts.
 
 use std::{
     collections::BTreeSet,
@@ -32,8 +32,11 @@ const NAME_SHARE: f32 = 0.38;
 /// The shares of the width at which the columns of figures end.
 const FIGURE_ENDS: [f32; 5] = [0.47, 0.61, 0.73, 0.86, 1.0];
 
-pub fn invoice_pdf(invoice: &Invoice, languages: &Languages, fonts: &FontFiles) -> Vec<u8> {
-    let language = languages.get(invoice.language);
+pub fn invoice_pdf(invoice: &Invoice, fonts: &FontFiles) -> Vec<u8> {
+    let built_in: &Language = Languages::built_in().get(invoice.language);
+    let stored = invoice.wording.clone().map(|wording| Language::of_wording(invoice.language, wording));
+    let language = stored.as_ref().unwrap_or(built_in);
+
     let papers = print_pages(language, fonts, office_paper(&invoice.seller.country), &|sheets, language| {
         let mut layout = InvoiceLayout { sheets, invoice, language };
         layout.head();
@@ -57,7 +60,6 @@ pub fn invoice_file_name(invoice: &Invoice) -> String {
 /// A document or the output fails, or the archive would have more than 65,535 files.
 pub fn invoice_archive(
     invoices: impl Iterator<Item = io::Result<Invoice>>,
-    languages: &Languages,
     fonts: &FontFiles,
     output: impl Write,
 ) -> io::Result<()> {
@@ -68,7 +70,7 @@ pub fn invoice_archive(
         }
         let invoice = invoice?;
         archive.begin(&invoice_file_name(&invoice))?;
-        archive.write(&invoice_pdf(&invoice, languages, fonts))?;
+        archive.write(&invoice_pdf(&invoice, fonts))?;
     }
     archive.finish()
 }

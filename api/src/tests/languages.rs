@@ -183,6 +183,7 @@ async fn a_faulty_file_is_explained_and_nothing_is_stored() {
         ("/texts/messages", "Hello {{name}},", json!("{{name}"), "unclosed braces"),
         ("/texts/messages", "Reset your password", json!("www.shop.example"), "no web address"),
         ("/texts/messages", code, json!("shop.example/{{code}}"), "no web address"),
+        ("/texts/papers", "Invoice", json!("ż".repeat(121)), "at most 120 characters"),
         ("/texts", "shop", json!({}), "one of the areas"),
         // PrestaShop/PrestaShop#41385
         ("/formats", "time", json!("%d.%m. %"), "must have % only"),
@@ -192,7 +193,7 @@ async fn a_faulty_file_is_explained_and_nothing_is_stored() {
         ("", "parent", json!("pl"), "another language"),
         ("", "parent", json!("cs"), "another language"),
     ] {
-        let mut file = polish(json!({"storefront": {}, "messages": {}}));
+        let mut file = polish(json!({"storefront": {}, "messages": {}, "papers": {}}));
         file.pointer_mut(at).unwrap()[name] = value;
         let problem = bench.write(put("/languages/pl", file)).await.expect(400);
         assert_eq!(problem["errors"][0]["pointer"], format!("{at}/{name}"));
@@ -400,12 +401,20 @@ async fn a_buyer_orders_in_polish_and_the_invoice_outlasts_language_and_buyer() 
 
     let invoices = bench.until("/api/v2/invoices", |page| page["data"][0]["language"] == "pl").await;
     let pdf = get(&format!("/api/v2/invoices/{}/pdf", text(&invoices["data"][0]["id"])));
-    assert_has(&file(&bench, pdf.clone()).await, &["Faktura", "12,50"]);
+    let issued = bench.send(pdf.clone()).await.body;
+    assert_has(&String::from_utf8_lossy(&issued), &["Faktura", "12,50"]);
+    assert_eq!(invoices["data"][0].get("wording"), None);
+    for tag in ["pl", "en"] {
+        bench.write(upload(other(tag, None, json!({"papers": {"Net": "Gross"}})))).await.expect(200);
+        assert_eq!(bench.send(pdf.clone()).await.body, issued);
+    }
+    assert!(bench.state.languages().invoice_wording(ShopLanguage::ENGLISH).is_some());
+    assert_eq!(bench.state.languages().invoice_wording(ShopLanguage::GERMAN), None);
 
     assert_eq!(bench.write(remove("pl")).await.problem(409, "IN_USE")["details"]["reason"], "LANGUAGE");
     bench.write(offer(&[])).await.expect(200);
     bench.write(remove("pl")).await.expect(200);
-    assert_has(&file(&bench, pdf.clone()).await, &["Invoice", "12.50"]);
+    assert_eq!(bench.send(pdf.clone()).await.body, issued);
     let log = bench.send(get("/api/v2/notifications")).await.expect(200);
     for message in log["data"].as_array().unwrap() {
         bench.send(get(&format!("/api/v2/notifications/{}", text(&message["id"])))).await.expect(200);
@@ -418,5 +427,5 @@ async fn a_buyer_orders_in_polish_and_the_invoice_outlasts_language_and_buyer() 
     bench.write(post(&format!("{customer}/erase"), json!({}))).await.expect(202);
     bench.until("/api/v2/erasures", |page| page["data"][0]["status"] != "RUNNING").await;
     assert!(!file(&bench, get(&customer)).await.contains("ada@example.com"));
-    assert_has(&file(&bench, pdf).await, &["Invoice"]);
+    assert_has(&file(&bench, pdf).await, &["Faktura"]);
 }

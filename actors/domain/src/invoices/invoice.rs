@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentKind, ListKey, NoAction, PersonalData},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentKind, ListKey, NoAction, PersonalData, TERMS_LEVEL},
     id::{AccountId, OrderId, Uid, as_text},
     json_text::currency_text,
     money::Currency,
@@ -120,6 +120,17 @@ pub struct CorrectedInvoice {
     pub is_cancelled: bool,
 }
 
+/// The texts and separators of an uploaded language, as they were when an invoice was issued.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct InvoiceWording {
+    /// By the English text, which is printed where it has no translation.
+    pub texts: BTreeMap<String, String>,
+    pub group: char,
+    pub decimal: char,
+    pub point_without_euro: bool,
+}
+
 /// Dates are days in the shop's time zone. The amounts of a credit note are those that it takes back.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -151,6 +162,9 @@ pub struct Invoice {
     pub gross_minor: i64,
     pub exemption_note: Option<String>,
     pub footer: Option<String>,
+    /// `None` for the built-in wording of `language`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub wording: Option<InvoiceWording>,
 }
 
 impl Invoice {
@@ -189,7 +203,7 @@ impl DocumentBody for Invoice {
         read_permission: Permission::PaymentsRead,
         audit_topic: AuditTopic::Orders,
         level: AUDIT_LEVEL,
-        additions: &[],
+        additions: &[("wording", TERMS_LEVEL)],
         personal_data: Some(&PersonalData {
             owners: "order_id",
             texts: "buyer/name",
@@ -198,8 +212,8 @@ impl DocumentBody for Invoice {
             ..PersonalData::EMPTY
         }),
     };
-    /// Responses add it for the clients that may see addresses.
-    const SECRETS: &'static [&'static str] = &["buyer"];
+    /// Responses add the buyer for the clients that may see addresses. Only the PDF needs the wording.
+    const SECRETS: &'static [&'static str] = &["buyer", "wording"];
     const ENCRYPTED: &'static [&'static str] = &["/buyer/vat_id"];
     type Action = NoAction;
 

@@ -9,7 +9,7 @@ use serde_json::json;
 use super::{
     charges::less,
     counter::InvoiceCounter,
-    invoice::{CorrectedInvoice, Invoice, InvoiceLine, InvoiceParty, InvoiceType, RateTotal},
+    invoice::{CorrectedInvoice, Invoice, InvoiceLine, InvoiceParty, InvoiceType, InvoiceWording, RateTotal},
     settings::{InvoiceSettings, InvoiceTrigger},
 };
 use crate::{
@@ -66,6 +66,7 @@ pub struct OrderInvoicing<'a> {
     pub seller_country: &'a str,
     pub buyer: InvoiceParty,
     pub language: ShopLanguage,
+    pub wording: Option<InvoiceWording>,
     pub now_ms: i64,
     /// Returns the shop's day at a time, such as `2026-11-20`.
     pub day_of: &'a dyn Fn(i64) -> String,
@@ -205,6 +206,7 @@ impl OrderInvoicing<'_> {
             gross_minor: 0,
             exemption_note: self.settings.exemption_note.clone().filter(|_| is_exempt),
             footer: self.settings.footer.clone(),
+            wording: self.wording.clone(),
         });
     }
 

@@ -14,7 +14,9 @@ mod tax_ids;
 pub use billing::{BillingDetails, FapiaoHolder, FapiaoKind, FapiaoTitle, OrderBilling};
 pub use charges::RatedCharge;
 pub use counter::{InvoiceCounter, InvoiceSeries};
-pub use invoice::{CorrectedInvoice, Invoice, InvoiceLine, InvoiceLineType, InvoiceParty, InvoiceType, RateTotal};
+pub use invoice::{
+    CorrectedInvoice, Invoice, InvoiceLine, InvoiceLineType, InvoiceParty, InvoiceType, InvoiceWording, RateTotal,
+};
 pub use invoicing::{OrderInvoicing, invoice_refusal, valid_invoice};
 pub use settings::{FIRST_INVOICE_NUMBER_MAX, InvoiceSettings, InvoiceTrigger};
 pub use tax_ids::{chinese_tax_no, vat_id};

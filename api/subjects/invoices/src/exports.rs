@@ -118,7 +118,7 @@ async fn export_pdfs(call: Call) -> ApiResult<Reply> {
     let rows = call.view(Reading::Many).await?;
     download_file(&call, rows, "invoices.zip".to_owned(), "application/zip", move |rows, output| {
         let invoices = selected(rows, &selection).map(|invoice| invoice.map(|one| readable(&api, one)));
-        invoice_archive(invoices, &api.languages(), &api.part::<InvoiceFonts>().0, output)
+        invoice_archive(invoices, &api.part::<InvoiceFonts>().0, output)
     })
     .await
 }

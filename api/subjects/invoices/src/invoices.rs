@@ -167,7 +167,7 @@ async fn print(call: Call) -> ApiResult<Reply> {
     let view = call.view(Reading::One).await?;
     let (_, invoice) = own_invoice(&call, &view, id)?;
     let (api, name) = (call.api.clone(), invoice_file_name(&invoice));
-    let render = move || invoice_pdf(&readable(&api, invoice), &api.languages(), &api.part::<InvoiceFonts>().0);
+    let render = move || invoice_pdf(&readable(&api, invoice), &api.part::<InvoiceFonts>().0);
     let pdf = WorkTurn::wait(&call.api, call.network).await?.run(render).await?;
     Ok(Reply::stream(pdf.into(), "application/pdf").saved_as(name).read(view.index(), view.staleness()))
 }

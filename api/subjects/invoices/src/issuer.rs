@@ -101,6 +101,7 @@ pub fn readable(api: &ApiState, mut invoice: Invoice) -> Invoice {
 }
 
 pub struct InvoiceIssuer<'a> {
+    api: &'a ApiState,
     view: &'a ReadView,
     vault: KeyVault,
     pub settings: InvoiceSettings,
@@ -117,7 +118,7 @@ pub struct InvoiceIssuer<'a> {
 
 impl<'a> InvoiceIssuer<'a> {
     /// Fails with 409 after a restore, until an owner has stated the last numbers.
-    pub fn new(api: &ApiState, view: &'a ReadView) -> ApiResult<Self> {
+    pub fn new(api: &'a ApiState, view: &'a ReadView) -> ApiResult<Self> {
         let (stored, counter_version) = counter_in(view)?;
         let (mut counter, lineage) = (stored.clone(), lineage(api)?);
         if counter.is_held(lineage) {
@@ -126,6 +127,7 @@ impl<'a> InvoiceIssuer<'a> {
         }
         counter.continue_in(lineage);
         Ok(Self {
+            api,
             view,
             vault: KeyVault::new(&api.config.keyring),
             settings: invoice_settings(view)?,
@@ -160,7 +162,7 @@ impl<'a> InvoiceIssuer<'a> {
             self.vault.renew(&mut paper.buyer.vat_id);
         }
         let (known, mut counter) = (papers.len(), self.counter.clone());
-        let language = self.view.buyer_language(order)?;
+        let language = self.view.buyer_language(order)?.unwrap_or(self.languages.own);
         let day_of = |at_ms: i64| self.zone.written(at_ms, DAY_PATTERN);
         let chargebacks = self.chargebacks(order)?;
         let mut invoicing = OrderInvoicing {
@@ -171,7 +173,8 @@ impl<'a> InvoiceIssuer<'a> {
             order_number: self.view.short_number(order.id)?,
             seller_country: &self.languages.country,
             buyer: self.buyer(order, billing.details.clone())?,
-            language: language.unwrap_or(self.languages.own),
+            language,
+            wording: self.api.languages().invoice_wording(language),
             now_ms: self.now_ms,
             day_of: &day_of,
             papers,

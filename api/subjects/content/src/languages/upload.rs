@@ -27,6 +27,8 @@ use serde_json::{Value, json};
 const LINE_CHARS_MAX: usize = 60;
 /// Maximum length of `colon` and `comma`, in characters.
 const SEPARATOR_CHARS_MAX: usize = 4;
+/// Maximum length of a text of papers, in characters. An invoice stores them all.
+const PAPER_CHARS_MAX: usize = 120;
 /// Maximum number of unknown keys that the response lists.
 const IGNORED_MAX: usize = 100;
 
@@ -182,6 +184,9 @@ fn fault_of(area: TextArea, key: &str, text: &CatalogueText, categories: &BTreeS
     match text {
         CatalogueText::Plain(text) if area == TextArea::Messages => {
             text_fault(key, text, Plural::Other).or_else(|| message_fault(key, text))
+        }
+        CatalogueText::Plain(text) if area == TextArea::Papers && text.chars().count() > PAPER_CHARS_MAX => {
+            Some(format!("must have at most {PAPER_CHARS_MAX} characters"))
         }
         CatalogueText::Plain(text) => text_fault(key, text, Plural::Other),
         CatalogueText::Forms(forms) if key.contains("{n}") => {
