@@ -429,3 +429,13 @@ async fn a_buyer_orders_in_polish_and_the_invoice_outlasts_language_and_buyer() 
     assert!(!file(&bench, get(&customer)).await.contains("ada@example.com"));
     assert_has(&file(&bench, pdf).await, &["Faktura"]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_a_client_that_may_change_staff_uploads_a_language() {
+    let bench = Bench::start().await;
+    let key = post("/api/v2/api-keys", json!({"name": "Tool", "permissions": ["settings:write"]}));
+    let key = text(&bench.write(key).await.expect(201)["secret"]);
+
+    bench.write(with(upload(polish(json!({}))), &key)).await.problem(403, "FORBIDDEN");
+    bench.write(upload(polish(json!({})))).await.expect(200);
+}

@@ -50,7 +50,7 @@ export default function Languages() {
   const uploadedFirst = all?.toSorted((a, b) => Number(b.uploaded) - Number(a.uploaded));
   return html`
     <${WordsPage} editNeeds="settings:write" call=${{ path: '/languages' }}>
-      ${may('settings:write') && html`<${Upload} />`}
+      ${may('settings:write') && may('staff:write') && html`<${Upload} />`}
       ${!all && html`<${UnloadedCard} error=${error ?? shopError} />`}
       ${uploadedFirst?.map(one => html`
         <${LanguageCard} key=${one.tag} language=${one} shop=${shop} />

@@ -8,7 +8,7 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     request::{body::parse, headers::Reading},
     response::{
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
         schema::{self, about, boolean, count, list, merge, object, one_of, or_null, string},
     },
@@ -122,6 +122,11 @@ async fn template(call: Call) -> ApiResult<Reply> {
 }
 
 async fn put(mut call: Call) -> ApiResult<Reply> {
+    if !call.may(Permission::StaffWrite) {
+        let detail = "an upload can reword password resets, so it needs the permission staff:write: ask an owner";
+        return Err(Problem::new(Code::Forbidden, detail));
+    }
+
     let body = call.body().await?;
     let given: LanguageUpload = parse(&body)?;
     let is_retry = call.is_retry(&call.view(Reading::One).await?)?;
