@@ -309,11 +309,11 @@ async fn only_a_new_shop_gets_its_files_in_its_own_language() {
     };
     let old = Bench::at_level(AUDIT_LEVEL).await;
     let new = Bench::start().await;
-    for (bench, heading) in [(&old, "净销售额"), (&new, "Net sales")] {
+    for (bench, heading) in [(&old, "净销售额"), (&new, "Nettoumsatz")] {
         bench.write(setup("de")).await.expect(200);
         bench.until("/api/v2/reports/sales", |report| report["building"] == false).await;
         assert_has(&file(bench, report()).await, &[heading]);
-        assert_has(&file(bench, report().header("accept-language", "de")).await, &["Net sales"]);
+        assert_has(&file(bench, report().header("accept-language", "de")).await, &["Nettoumsatz"]);
     }
 
     new.write(setup("pl")).await.expect(400);
