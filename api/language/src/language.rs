@@ -212,10 +212,14 @@ impl Language {
 
     /// Returns the names of the areas in which this language or its parent has texts.
     pub fn areas(&self) -> Vec<&'static str> {
-        let related = self.sources.iter().filter(|source| source.id == self.id || Some(source.id) == self.facts.parent);
-        let has =
-            |area: &TextArea| related.clone().any(|source| source.id == ShopLanguage::ENGLISH || source.has(*area));
-        TextArea::ALL.into_iter().filter(has).map(TextArea::as_str).collect()
+        TextArea::ALL.into_iter().filter(|area| self.has(*area)).map(TextArea::as_str).collect()
+    }
+
+    pub fn has(&self, area: TextArea) -> bool {
+        self.sources
+            .iter()
+            .filter(|source| source.id == self.id || Some(source.id) == self.facts.parent)
+            .any(|source| source.id == ShopLanguage::ENGLISH || source.has(area))
     }
 
     pub fn is_uploaded(&self) -> bool {

@@ -139,8 +139,8 @@ async fn only_a_request_for_chinese_or_for_no_language_gets_chinese() {
 
     assert_eq!(bench.send(get("/api/v2/orders/x")).await.json()["message"], "未找到");
     for (expected, headers) in [
-        ("未找到", &["", "*", "元", "zh-CN, en", "ko, zh-TW"][..]),
-        ("Not found", &["de", "ja", "ko", "ko, *", "en-GB;q=0.9, zh", "de, EN;q=0.5"]),
+        ("未找到", &["", "*", "元", "zh-CN, en", "ko, zh-TW", "ja, zh-CN;q=0.9"][..]),
+        ("Not found", &["de", "ja", "ko", "ko, *", "en-GB;q=0.9, zh", "de, EN;q=0.5", "ko, zh;q=0", "zh;q=0"]),
         ("Nie znaleziono", &["pl", "ko, PL-pl;q=0.5"]),
     ] {
         for wanted in headers {
@@ -314,6 +314,7 @@ async fn only_a_new_shop_gets_its_files_in_its_own_language() {
         bench.until("/api/v2/reports/sales", |report| report["building"] == false).await;
         assert_has(&file(bench, report()).await, &[heading]);
         assert_has(&file(bench, report().header("accept-language", "de")).await, &["Nettoumsatz"]);
+        assert_has(&file(bench, report().header("accept-language", "de, en")).await, &["Net sales"]);
     }
 
     new.write(setup("pl")).await.expect(400);

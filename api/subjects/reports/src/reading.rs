@@ -21,7 +21,7 @@ use agora_api_base::{
     request::{
         as_of,
         headers::{self, Reading},
-        language::accepted_tags,
+        language::names_language,
         seal,
     },
     response::{
@@ -111,8 +111,7 @@ pub fn open_cell(call: &Call, token: &str) -> Option<DrillCell> {
 
 fn language_of(call: &Call, has_own_files: bool) -> ApiResult<Arc<Language>> {
     let is_file = call.query()?.given("format").is_some_and(|format| format != "json");
-    let names_language = accepted_tags(&call.headers).next().is_some();
-    if is_file && has_own_files && !names_language {
+    if is_file && has_own_files && !names_language(&call.headers) {
         return Ok(Arc::clone(call.api.languages().get(call.api.shop.rules()?.languages.own)));
     }
     Ok(Arc::clone(&call.language))
