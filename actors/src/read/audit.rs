@@ -23,6 +23,8 @@ use super::{PAGE_MAX, ReadView, RowPage, SCAN_MAX, place};
 
 /// Number of events after which a page ends, even if it has fewer records than requested.
 const PAGE_EVENTS_MAX: usize = 2_000;
+/// Size of the documents, with their earlier states, after which a page ends, in bytes.
+const PAGE_BYTES_MAX: usize = 8 * 1_024 * 1_024;
 /// Number of skips after which a page ends, if the lists of a filter have little in common.
 const SKIPS_MAX: usize = 2_000;
 /// Maximum number of changes of a wallet that are read to find a customer's payments.
@@ -60,6 +62,13 @@ pub struct AuditRecord {
 pub struct AuditEvent {
     pub event: FactEvent,
     pub before: EarlierState,
+}
+
+impl AuditEvent {
+    fn document_bytes(&self) -> usize {
+        let size = |state: &EarlierState| if let EarlierState::Content(body) = state { body.len() } else { 0 };
+        size(&self.before) + size(&state_after(self))
+    }
 }
 
 /// The state of an entity before an event.
@@ -113,6 +122,7 @@ impl ReadView {
     ) -> Result<(RowPage<AuditRecord>, (u64, u32))> {
         let mut conditions = self.conditions(filter)?;
         let (mut items, mut events, mut scanned) = (Vec::new(), 0, 0);
+        let mut bytes = 0;
         for _ in 0..SKIPS_MAX {
             let mut earliest = Some(until);
             for lists in &mut conditions {
@@ -130,13 +140,15 @@ impl ReadView {
                 until = found;
                 continue;
             }
-            if items.len() == limit.clamp(1, PAGE_MAX) || events >= PAGE_EVENTS_MAX || scanned >= SCAN_MAX {
+            let is_large = events >= PAGE_EVENTS_MAX || bytes >= PAGE_BYTES_MAX;
+            if items.len() == limit.clamp(1, PAGE_MAX) || is_large || scanned >= SCAN_MAX {
                 break;
             }
             if !self.has_lost(found.0..=found.0)? {
                 let mut record = self.record(found)?;
                 self.add_earlier_states(&mut record, &mut scanned)?;
                 events += record.events.len();
+                bytes += record.events.iter().map(AuditEvent::document_bytes).sum::<usize>();
                 items.push(record);
             }
             // Events are numbered from 1.

@@ -221,13 +221,14 @@ async fn uploads_are_limited_and_stay_out_of_the_audit_trail() {
         let keys = agora_language::Languages::keys(TextArea::Console).into_iter().filter(|key| !key.contains('{'));
         upload(polish(json!({"console": Value::from_iter(keys.take(count).map(|key| (key, "ż".repeat(1_000))))})))
     };
-    for count in [1_000, 1_010] {
+    for count in [1_000, 1_001, 1_002, 1_010] {
         bench.write(large(count)).await.expect(200);
     }
     bench.write(large(1_100)).await.expect(413);
 
     let trail = file(&bench, get("/api/v2/audit")).await;
     assert!(trail.contains("content.language.changed") && !trail.contains('ż'));
+    assert_has(&trail, &["\"has_more\":true"]);
 
     for number in 1..LanguageFile::COUNT_MAX {
         bench.write(upload(other(&format!("pl-{number:03}"), None, json!({})))).await.expect(200);
