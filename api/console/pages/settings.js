@@ -135,11 +135,11 @@ function General({ settings }) {
             <span class="label" id="further-languages">
               ${t('Further languages')}
             </span>
-            ${Object.keys(shopLanguages).map(
+            ${codes.map(
               code =>
                 code !== values.language && html`
                   <${Check}
-                    label=${shopLanguages[code]}
+                    label=${languageName(code)}
                     value=${further.includes(code)}
                     onInput=${(/** @type {boolean} */ isOn) => offer(code, isOn)}
                   />
