@@ -441,3 +441,12 @@ async fn only_a_client_that_may_change_staff_uploads_a_language() {
     bench.write(with(upload(polish(json!({}))), &key)).await.problem(403, "FORBIDDEN");
     bench.write(upload(polish(json!({})))).await.expect(200);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_words_of_an_uploaded_language_need_its_exact_tag() {
+    let bench = Bench::start().await;
+    bench.write(upload(other("pt-BR", None, json!({})))).await.expect(200);
+    for (tag, status) in [("pt-BR", 200), ("pt-PT", 404), ("de-AT", 200), ("zh", 200)] {
+        bench.write(put(&format!("/words/{tag}"), json!({"texts": {"Cart": "Cesto"}}))).await.expect(status);
+    }
+}

@@ -71,10 +71,10 @@ fn fields() -> Vec<FormField> {
 }
 
 fn language_of(call: &Call) -> ApiResult<ShopLanguage> {
-    call.api
-        .languages()
-        .nearest(call.param("language"))
-        .ok_or_else(|| Problem::not_found("language", call.param("language").chars().take(80).collect::<String>()))
+    let tag = call.param("language");
+    let exact = call.api.languages().ids().find(|id| id.tag().eq_ignore_ascii_case(tag));
+    let found = exact.or_else(|| ShopLanguage::nearest(tag, ShopLanguage::RELEASED.into_iter()));
+    found.ok_or_else(|| Problem::not_found("language", tag.chars().take(80).collect::<String>()))
 }
 
 /// Omits replacements for texts that an upgrade has removed, so that a client can send back what it has read.
