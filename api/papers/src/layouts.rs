@@ -76,7 +76,14 @@ impl ParcelPapers {
     }
 
     fn amount_text(&self, amount: Money, language: &Language) -> String {
-        amount.to_string().replace('.', &language.facts.amounts(&self.origin).decimal.to_string())
+        // The languages of release 0.8 keep its signs, which differ from the storefront's in some countries.
+        let decimal = match language.id.tag() {
+            "de" | "fr" if !["CH", "LI"].contains(&self.origin.as_str()) => ',',
+            "es" if self.origin == "ES" => ',',
+            _ if language.id.released_position().is_some() => '.',
+            _ => language.facts.amounts(&self.origin).decimal,
+        };
+        amount.to_string().replace('.', &decimal.to_string())
     }
 
     fn tracking_no(&self) -> Option<&str> {

@@ -72,6 +72,9 @@ fn cash_on_delivery_has_the_local_decimal_mark() {
     for (language, origin, expected) in [
         (install().get(ShopLanguage::GERMAN), "DE", "95,90"),
         (install().get(ShopLanguage::GERMAN), "CH", "95.90"),
+        (install().get(ShopLanguage::FRENCH), "LI", "95.90"),
+        (install().get(ShopLanguage::SPANISH), "AR", "95.90"),
+        (install().get(ShopLanguage::SPANISH), "ES", "95,90"),
         (install().get(ShopLanguage::ENGLISH), "DE", "95.90"),
     ] {
         let [parcel] = parcel("Ada", "DE");
