@@ -89,6 +89,14 @@ test('a template is translated, uploaded, offered, corrected and removed', async
   await cardOf('pl').waitFor({ state: 'detached' });
 });
 
+test('corrected texts of the console appear without a reload', async context => {
+  await begin();
+  context.after(() => api('DELETE', '/languages/en'));
+
+  await upload(JSON.stringify({ tag: 'en', texts: { console: { 'Download template': 'Fetch the form' } } }));
+  await button('Fetch the form').waitFor();
+});
+
 test('a faulty code or file is explained, and nothing is stored', async () => {
   await begin();
   // medusajs/medusa#10417

@@ -3,7 +3,7 @@
 import { get, send, useResource } from '../../lib/api.js';
 import { download } from '../../lib/browser.js';
 import { fieldFault } from '../../lib/faults.js';
-import { colon, setLanguages, shopLanguages, t } from '../../lib/i18n.js';
+import { colon, reloadWords, setLanguages, shopLanguages, t } from '../../lib/i18n.js';
 import { canonicalTag } from '../../lib/language-facts.js';
 import { may } from '../../lib/session.js';
 import { html, useState } from '../../lib/ui.js';
@@ -92,6 +92,7 @@ function Upload() {
     setIgnored([]);
     const language = await readLanguage(file);
     const saved = await send('PUT', `/languages/${language.tag}`, language);
+    await reloadWords();
     setIgnored(saved.ignored);
   };
 
@@ -196,7 +197,7 @@ function Remove({ language: { tag, name }, onClose }) {
       title=${t('Remove the uploaded texts of {name}?', { name })}
       verb=${t('Remove')}
       ...${{ busy, problem, onClose }}
-      onConfirm=${() => run(() => send('DELETE', `/languages/${tag}`), t('Deleted'))}>
+      onConfirm=${() => run(() => send('DELETE', `/languages/${tag}`).then(reloadWords), t('Deleted'))}>
       <p>${t('Download them first to keep a copy. Your own words and the translations of products stay.')}</p>
     <//>
   `;
