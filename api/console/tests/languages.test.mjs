@@ -171,6 +171,21 @@ test('the cart works in English if its texts cannot be loaded', async () => {
   expectFailures(/ERR_FAILED/);
 });
 
+test('own words for the limits of prices also name those of withdrawals', async context => {
+  const setWords = texts => api('PUT', '/words/en', { texts }, { 'if-match': '*' });
+  const { texts = {} } = await api('GET', '/words/en');
+  context.after(() => setWords(texts));
+  await setWords({ Minimum: 'From', Maximum: 'To', 'Maximum per withdrawal': 'Limit' });
+
+  await visit({}, '/cart?lang=en');
+  await see(EMPTY);
+  const words = await page.evaluate(async () => {
+    const { t } = await import(performance.getEntriesByType('resource').find(one => one.name.includes('/i18n.js')).name);
+    return [t('Minimum per withdrawal'), t('Maximum per withdrawal')];
+  });
+  assert.deepEqual(words, ['From', 'Limit']);
+});
+
 test('the reference is translated', async () => {
   await visit({ locale: 'zh-CN' }, '/api-docs');
   await page.getByRole('link', { name: '控制台', exact: true }).first().waitFor();

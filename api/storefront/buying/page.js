@@ -12,6 +12,8 @@ home.value = document.body.dataset.currency ?? '';
 // Buyers read deadlines in their own time zone.
 zone.value = new Intl.DateTimeFormat().resolvedOptions().timeZone;
 const ownWords = JSON.parse(document.querySelector('[data-words]')?.getAttribute('data-words') ?? '{}');
+// In release 0.8, withdrawals shared these words with the filter of prices.
+for (const key of ['Minimum', 'Maximum']) ownWords[`${key} per withdrawal`] ??= ownWords[key];
 const translated = selectArea('storefront', ownWords);
 
 /**
