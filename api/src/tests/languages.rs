@@ -173,6 +173,7 @@ async fn a_faulty_file_is_explained_and_nothing_is_stored() {
     for (at, name, value, message) in [
         // shopware/shopware#8758
         ("/texts/storefront", PRODUCTS, json!({"one": "1", "few": "{n}", "many": ""}), "the plural forms many"),
+        ("/texts/storefront", PRODUCTS, json!({"one": "1", "few": "a|{n}", "many": "{n}"}), "no | in a plural form"),
         // PrestaShop/PrestaShop#16168
         ("/texts/storefront", PRODUCTS, json!("{liczba} szt."), "exactly the placeholders {n}"),
         ("/texts/storefront", "Cart", json!({"one": "Koszyk"}), "must be one text"),

@@ -195,6 +195,9 @@ fn fault_of(area: TextArea, key: &str, text: &CatalogueText, categories: &BTreeS
             if !missing.is_empty() {
                 return Some(format!("must have the plural forms {}", missing.join(", ")));
             }
+            if forms.values().any(|form| form.contains('|')) {
+                return Some("must have no | in a plural form".to_owned());
+            }
             forms.iter().find_map(|(category, form)| text_fault(key, form, *category))
         }
         CatalogueText::Forms(_) | CatalogueText::Keys(_) => Some("must be one text, without plural forms".to_owned()),
