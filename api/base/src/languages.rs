@@ -41,7 +41,13 @@ impl LoadedLanguages {
             let version = (document.id, document.index);
             let source = match self.uploads.get(&version) {
                 Some(unchanged) => Arc::clone(unchanged),
-                None => Arc::new(TextSource::uploaded(&document.read()?)?),
+                None => match TextSource::uploaded(&document.read()?) {
+                    Ok(source) => Arc::new(source),
+                    Err(error) => {
+                        tracing::warn!(id = %document.id, %error, "cannot read an uploaded language; skipping it");
+                        continue;
+                    }
+                },
             };
             uploads.insert(version, source);
         }

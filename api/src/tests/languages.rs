@@ -2,9 +2,11 @@
 
 mod error_keys;
 
+use agora_api_base::documents::own_writes::write_once;
 use agora_domain::{
-    AUDIT_LEVEL,
+    AUDIT_LEVEL, Command,
     catalogue::Translation,
+    document::{DocumentBody, DocumentOperation, DocumentRequest},
     shop::{LanguageFile, ShopLanguage},
 };
 use agora_language::TextArea;
@@ -450,4 +452,23 @@ async fn the_words_of_an_uploaded_language_need_its_exact_tag() {
     for (tag, status) in [("pt-BR", 200), ("pt-PT", 404), ("de-AT", 200), ("zh", 200)] {
         bench.write(put(&format!("/words/{tag}"), json!({"texts": {"Cart": "Cesto"}}))).await.expect(status);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_unreadable_upload_hides_no_other() {
+    let bench = Bench::start().await;
+    let damaged = LanguageFile { tag: ShopLanguage::GERMAN, name: None, parent: None, content: "{".to_owned() };
+    let request = DocumentRequest {
+        kind: LanguageFile::KIND.number,
+        id: Some(LanguageFile::id_of(damaged.tag)),
+        if_version: None,
+        operation: DocumentOperation::Put(json!(damaged).to_string()),
+    };
+    let deadline = tokio::time::Instant::now() + std::time::Duration::from_secs(30);
+    bench.write(offer(&[])).await.expect(200);
+    bench.state.shop.submit(write_once(&bench.state, Command::Document(request)), deadline).await.unwrap();
+
+    bench.write(upload(polish(json!({})))).await.expect(200);
+    bench.write(offer(&["pl"])).await.expect(200);
+    bench.write(remove("de")).await.expect(200);
 }
