@@ -53,7 +53,9 @@ export function simplify(document, given) {
   const options = all.filter(one => one.type !== 'null');
   const types = [schema.type ?? []].flat();
   if (options.length < all.length || types.includes('null')) schema.nullable = true;
-  if (types.length) schema.type = types.find(type => type !== 'null');
+  const valueTypes = types.filter(type => type !== 'null');
+  if (valueTypes.length > 1) return { ...schema, type: undefined, options: valueTypes.map(type => ({ ...schema, type })) };
+  if (types.length) schema.type = valueTypes[0];
   if (options.length === 1) return { ...simplify(document, options[0]), ...schema };
   return options.length ? { ...schema, options } : schema;
 }
