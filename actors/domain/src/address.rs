@@ -1,9 +1,10 @@
 //! A postal address, to which an order is shipped.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Stored in the rows of orders, so its fields must never change. Optional fields are empty.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Address {
     /// Name of the recipient.
     pub name: String,

@@ -1,5 +1,6 @@
 //! A place in an object store with the interface of Amazon S3, as a document names it.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::pricing::RuleCheck;
@@ -8,8 +9,9 @@ use crate::pricing::RuleCheck;
 const TEXT_BYTES_MAX: usize = 200;
 
 /// The secret of the key is not part of it: the document stores that encrypted.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct BucketTarget {
     pub endpoint: String,
     pub region: String,
@@ -21,8 +23,9 @@ pub struct BucketTarget {
 }
 
 /// Where a request names the bucket.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
 pub enum BucketAddressing {
     Auto,
     Path,

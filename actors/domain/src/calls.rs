@@ -3,6 +3,7 @@
 //! There is no separate queue. A document that contains [`CallAttempts`] returns their due time as
 //! its own, and the leader's worker of that lane makes the call.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -25,8 +26,9 @@ const OUTAGE_MS_MAX: i64 = 6 * 60 * 60 * 1_000;
 pub const ERROR_CHARS_MAX: usize = 300;
 
 /// The state of a document's next call. The default means that it needs none.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct CallAttempts {
     /// Number of consecutive failures.
     pub count: u32,

@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, fmt::Debug};
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use crate::{
@@ -10,14 +11,16 @@ use crate::{
 };
 
 /// A family of services whose accounts are one kind of documents.
-pub trait ExternalService: Copy + Debug + PartialEq + Serialize + DeserializeOwned + Send + Sync + 'static {
+pub trait ExternalService:
+    Copy + Debug + PartialEq + Serialize + DeserializeOwned + JsonSchema + Send + Sync + 'static
+{
     const ACCOUNT_KIND: DocumentKind;
 
     /// Returns the name that the API uses.
     fn name(self) -> &'static str;
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ExternalAccount<S> {
     pub provider: S,
@@ -34,8 +37,9 @@ pub struct ExternalAccount<S> {
     pub options: AccountOptions,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
 pub enum ProviderStatus {
     #[default]
     Active,

@@ -10,9 +10,12 @@
 
 use std::{fmt, str::FromStr};
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 const ALPHABET: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
+/// Matches the text of an id without its prefix.
+pub const ID_PATTERN: &str = "[0-7][0-9a-hjkmnp-tv-z]{25}";
 const TEXT_CHARS: usize = 26;
 const REIGN_BITS: u32 = 40;
 const SEQUENCE_BITS: u32 = 40;
@@ -20,8 +23,13 @@ const SEQUENCE_BITS: u32 = 40;
 const SERIAL_MARK: u64 = 1 << (SEQUENCE_BITS - 1);
 const PREFIX_BITS: u32 = 5;
 
+pub fn id_pattern(prefix: &str) -> String {
+    format!("^{prefix}{ID_PATTERN}$")
+}
+
 /// An untyped 128-bit identifier.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline, description = "", with = "String", extend("pattern" = id_pattern("")))]
 pub struct Uid(pub u128);
 
 impl Uid {
@@ -113,15 +121,18 @@ pub trait PrefixedId: Copy + From<Uid> {
 }
 
 /// Id of a [`crate::Sku`].
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline, description = "", with = "String", extend("pattern" = id_pattern(Self::PREFIX)))]
 pub struct SkuId(pub Uid);
 
 /// Id of an [`crate::Order`]. The order number is the id without its prefix.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline, description = "", with = "String", extend("pattern" = id_pattern(Self::PREFIX)))]
 pub struct OrderId(pub Uid);
 
 /// Id of an [`crate::Account`].
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline, description = "", with = "String", extend("pattern" = id_pattern(Self::PREFIX)))]
 pub struct AccountId(pub Uid);
 
 /// Id of a [`crate::Claim`]: a hash of the claimed name and its realm.

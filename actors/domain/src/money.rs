@@ -3,6 +3,7 @@
 use std::{fmt, str::FromStr};
 
 use rust_decimal::Decimal;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Largest amount that one field may hold, in minor units. The sum of two such amounts never
@@ -20,7 +21,8 @@ const ISO_CODES: &str = "\
     ZAR ZMW ZWG ";
 
 /// An ISO 4217 currency code: three capital letters.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline, description = "", with = "String", extend("pattern" = "^[A-Z]{3}$"))]
 pub struct Currency([u8; 3]);
 
 /// The text is not a currency code.
@@ -76,9 +78,11 @@ impl fmt::Debug for Currency {
 }
 
 /// An amount in minor units of a currency, such as fen or cents.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize, JsonSchema)]
+#[schemars(description = "", deny_unknown_fields)]
 pub struct Money {
     /// Minor units; the context defines what a negative amount means.
+    #[schemars(rename = "amount", range(min = -AMOUNT_MINOR_MAX, max = AMOUNT_MINOR_MAX))]
     pub minor: i64,
     pub currency: Currency,
 }

@@ -5,6 +5,7 @@
 
 use std::{fmt, str::FromStr};
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
 
 pub const MINUTE_MS: i64 = 60_000;
@@ -14,7 +15,8 @@ pub const DAY_MS: i64 = 24 * HOUR_MS;
 const TIMESTAMP_MS_MAX: i64 = 253_402_300_799_999;
 
 /// A point in time from 1970 to 9999, written as `2026-11-10T16:00:00.000Z`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, JsonSchema)]
+#[schemars(inline, description = "", with = "String", extend("format" = "date-time"))]
 pub struct Timestamp(i64);
 
 impl Timestamp {
@@ -112,7 +114,8 @@ impl FromStr for Timestamp {
 }
 
 /// A duration, written as a whole number of its largest possible unit: `15m`, `90s`, `2d`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, JsonSchema)]
+#[schemars(inline, description = "", with = "String")]
 pub struct TimeSpan {
     pub ms: u64,
 }

@@ -11,6 +11,7 @@ use agora_media::{
 };
 use agora_raft::{Net, TcpNet};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -167,8 +168,9 @@ pub struct ServiceUrls {
 }
 
 /// The names of a certificate, and the ACME directory of its authority. It is stored with the certificate.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct CertificateTerms {
     pub directory: String,
     /// In lower case, sorted.

@@ -9,9 +9,10 @@ use agora_domain::{
     pricing::{CheckedRule, RuleCheck, RuleFault},
     shop::ShopLanguage,
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ShopWords {
     /// By the storefront's English text.

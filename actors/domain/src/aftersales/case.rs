@@ -1,5 +1,6 @@
 //! The document of an after-sales case.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::status::CaseStatus;
@@ -25,7 +26,7 @@ const BY_CUSTOMER: u8 = 3;
 const SHORT_NAME_CHARS_MAX: usize = 60;
 
 /// Sent between nodes: append only.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum CaseType {
     /// The units have not been shipped, or need not be returned.
@@ -55,8 +56,9 @@ impl CaseType {
 }
 
 /// A reason for a person to review a case. Buyers never see it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum CaseFlag {
     /// See [`super::AftersaleSettings::flag_cases_per_month`].
     Frequent,
@@ -86,11 +88,12 @@ pub enum CaseFlag {
     CommissionPaidOut,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CaseLine {
     pub line_id: u32,
     #[serde(with = "as_text")]
+    #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
     pub sku_code: String,
     pub name: String,
@@ -98,21 +101,25 @@ pub struct CaseLine {
     pub quantity: u32,
     /// The money that was paid for the units, less the refunds before this case.
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub value: Money,
     pub exchange: Option<ExchangeLine>,
     pub inspection: Option<InspectedUnits>,
 }
 
 /// The SKU that replaces the units of a line.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct ExchangeLine {
     #[serde(with = "as_text")]
+    #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
     pub sku_code: String,
     pub name: String,
     /// For all units, including tax. Negative if the buyer receives money.
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub difference: Money,
 }
 
@@ -126,8 +133,9 @@ pub(super) fn short_name(name: &str) -> String {
     chars[..half].iter().chain(&['…']).chain(&chars[chars.len() - half..]).collect()
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct InspectedUnits {
     pub good: u32,
     pub damaged: u32,
@@ -135,34 +143,39 @@ pub struct InspectedUnits {
 }
 
 /// Units that an inspection has added to the stock, with bundles as their components.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct RestockedUnits {
     #[serde(with = "as_text")]
+    #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
     pub location_id: LocationId,
     pub good: u32,
     pub damaged: u32,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReturnParcel {
     pub carrier: CarrierCode,
     pub tracking_no: TrackingNo,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct CaseRefund {
     pub id: DocumentId<Refund>,
     pub status: RefundStatus,
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub amount: Money,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct CaseEntry {
     pub status: CaseStatus,
     pub at: Timestamp,
@@ -172,12 +185,14 @@ pub struct CaseEntry {
     pub note: String,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Aftersale {
     #[serde(with = "as_text")]
+    #[schemars(with = "OrderId")]
     pub order_id: OrderId,
     #[serde(with = "as_text")]
+    #[schemars(with = "AccountId")]
     pub customer_id: AccountId,
     #[serde(rename = "type")]
     pub kind: CaseType,
@@ -191,12 +206,15 @@ pub struct Aftersale {
     pub lines: Vec<CaseLine>,
     /// The money that the buyer receives. Until it is refunded, other refunds can reduce it.
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub amount: Money,
     /// The total of the replacement order.
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub surcharge: Money,
     /// The money for the units, if it is not their whole value.
     #[serde(with = "optional_money")]
+    #[schemars(with = "Option<Money>")]
     pub agreed_amount: Option<Money>,
     /// Whether the shipping fee is refunded too.
     pub shipping: bool,
@@ -208,15 +226,18 @@ pub struct Aftersale {
     pub return_parcel: Option<ReturnParcel>,
     pub restocked: Vec<RestockedUnits>,
     #[serde(with = "optional_id")]
+    #[schemars(with = "Option<OrderId>")]
     pub replacement_order_id: Option<OrderId>,
     /// One for each order that has paid for the units. Rejected refunds are removed.
     pub refunds: Vec<CaseRefund>,
     pub history: Vec<CaseEntry>,
     /// The money that the buyer had received for these lines without returning goods.
     #[serde(default, with = "optional_money", skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<Money>")]
     pub compensated: Option<Money>,
     /// The amount by which the return has lowered what is due for an unpaid order.
     #[serde(default, with = "optional_money", skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<Money>")]
     pub waived: Option<Money>,
 }
 

@@ -1,5 +1,6 @@
 //! The limits, deadlines and review rules of cases. There is always exactly one such document.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::case::{CaseFlag, CaseType};
@@ -19,7 +20,7 @@ const MONTH_MS: i64 = 30 * DAY_MS as i64;
 const RATE_ORDERS_MIN: usize = 3;
 
 /// Amounts are in minor units of the order's currency.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct AftersaleSettings {
     /// Free text that tells buyers where to send goods.

@@ -3,6 +3,7 @@
 //! Agents form a tree of any depth. They are never removed, because orders and the ledger name them.
 //! An applicant has no team, and remains a buyer of the parent until staff approve the application.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -24,8 +25,9 @@ const BY_TEAM: u8 = 2;
 const BY_STATUS: u8 = 3;
 const BY_TIER: u8 = 4;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
 pub enum AgentStatus {
     Applied,
     /// The customer may apply again.
@@ -46,10 +48,11 @@ impl AgentStatus {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Agent {
     #[serde(with = "as_text")]
+    #[schemars(with = "AccountId")]
     pub customer_id: AccountId,
     pub name: String,
     /// A code that price lists, promotions and commission rates can name.

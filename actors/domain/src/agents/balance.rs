@@ -3,6 +3,7 @@
 //! Invariants: no amount is negative, `available` and `owed` are never both above 0, and each amount
 //! equals its ledger account.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -22,7 +23,7 @@ use crate::{
 const BY_AGENT: u8 = 1;
 
 /// The sums of all entries of a balance so far, from which a statement takes those of its month.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BalanceTotals {
     pub released_minor: i64,
@@ -31,11 +32,12 @@ pub struct BalanceTotals {
     pub adjusted_minor: i64,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AgentBalance {
     pub agent_id: DocumentId<Agent>,
     #[serde(with = "currency_text")]
+    #[schemars(with = "Currency")]
     pub currency: Currency,
     pub available_minor: i64,
     /// Sum of the withdrawals that are requested and not yet paid.

@@ -1,6 +1,7 @@
 //! A correction of an agent's balance by staff. A credit above the requester's allowance for wallets
 //! moves no money until another person approves it.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -13,12 +14,13 @@ use crate::{
     people::{AuditTopic, Permission},
 };
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BalanceAdjustment {
     pub agent_id: DocumentId<Agent>,
     /// Negative for a deduction.
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub amount: Money,
     pub reason: String,
     pub status: CreditStatus,

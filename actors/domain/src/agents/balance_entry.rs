@@ -3,6 +3,7 @@
 //! The ids of a balance's entries ascend in the order of the changes and contain `booked_at`, so a
 //! month is a range of ids.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -24,8 +25,9 @@ use crate::{
 const BY_AGENT: u8 = 1;
 const BY_BALANCE: u8 = 2;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum BalanceCause {
     Released,
     Reversed,
@@ -85,31 +87,38 @@ pub enum BalanceSource<'a> {
     Wallet,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BalanceEntry {
     pub agent_id: DocumentId<Agent>,
     pub cause: BalanceCause,
     /// The money that moved. Only that of an adjustment can be negative.
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub amount: Money,
     /// The change of `balance`: 0 if the money only moved to or from `withdrawing`.
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub change: Money,
     /// `available + withdrawing − owed`. All four are the amounts after the change.
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub balance: Money,
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub available: Money,
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub withdrawing: Money,
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub owed: Money,
     pub totals: BalanceTotals,
     pub booked_at: Timestamp,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub commission_id: Option<DocumentId<Commission>>,
     #[serde(default, with = "optional_id", skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<OrderId>")]
     pub order_id: Option<OrderId>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub withdrawal_id: Option<DocumentId<Withdrawal>>,

@@ -8,6 +8,7 @@
 //! commission is void.
 //! It is in the ledger account of [`Commission::holding_account`], or has reached the agent's balance.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -27,7 +28,7 @@ use crate::{
     time::{DAY_MS, Timestamp},
 };
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum CommissionStatus {
     /// The order is paid in full.
@@ -66,11 +67,13 @@ impl CommissionStatus {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct CommissionLine {
     pub line_id: u32,
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub amount: Money,
 }
 
@@ -82,10 +85,11 @@ pub enum CommissionVerdict {
     Void(SignOff),
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Commission {
     #[serde(with = "as_text")]
+    #[schemars(with = "OrderId")]
     pub order_id: OrderId,
     pub agent_id: DocumentId<Agent>,
     /// 0 for the credit of an agent's own purchase.
@@ -95,11 +99,14 @@ pub struct Commission {
     pub lines: Vec<CommissionLine>,
     /// The amount before any refund.
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub earned: Money,
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub amount: Money,
     /// The part of the reversed money that the agent's balance did not cover.
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub clawback: Money,
     /// `None` until the order is completed.
     pub release_at: Option<Timestamp>,

@@ -6,6 +6,7 @@
 //!
 //! Invariant: a delivery leaves `RESERVED` once, in the transaction that moves its units.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -23,8 +24,9 @@ const OPEN: u8 = 2;
 const BY_AGENT_AND_STATUS: u8 = 3;
 
 /// The numbers are stored in list keys: append only.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum AgentDeliveryStatus {
     Reserved,
     Shipped,
@@ -45,25 +47,27 @@ impl AgentDeliveryStatus {
 }
 
 /// Code and name are those at the time of the delivery.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AgentDeliveryLine {
     #[serde(with = "as_text")]
+    #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
     pub sku_code: String,
     pub name: String,
     pub quantity: u32,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AgentDeliveryUnits {
     #[serde(with = "as_text")]
+    #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
     pub quantity: u32,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AgentDelivery {
     pub agent_id: DocumentId<Agent>,

@@ -3,6 +3,7 @@
 //! There is always exactly one such document. It is apart from the settings of agents, so that no
 //! change of those can resume payouts.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -11,7 +12,7 @@ use crate::{
     people::{AuditTopic, Permission},
 };
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct PayoutGuard {
     /// The history of the cluster in which payouts are allowed. It is first stored with the settings

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -20,8 +21,9 @@ pub const TIER_RATES_MAX: usize = 100;
 /// Maximum time for which a commission is frozen, in days.
 pub const FREEZE_DAYS_MAX: u32 = 3_650;
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct CommissionLevel {
     /// Its position in the list, from 1.
     pub level: u32,
@@ -34,15 +36,16 @@ pub struct CommissionLevel {
 }
 
 /// How agents get the prices of their tiers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum SelfPurchase {
     AgentPrice,
     /// They pay what other buyers pay, and earn the difference.
     Credit,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct CommissionSettings {
     pub levels: Vec<CommissionLevel>,

@@ -1,6 +1,7 @@
 //! Recognizes orders that an agent has probably placed for their own benefit, such as a guest's
 //! order with the agent's own invite code.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -14,8 +15,9 @@ use crate::{
 const PHONE_DIGITS_MIN: usize = 7;
 
 /// Data that a buyer has in common with the agent.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum CommissionFlag {
     OwnPhone,
     OwnAddress,

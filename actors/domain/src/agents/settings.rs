@@ -1,5 +1,6 @@
 //! Whether the shop works with agents, and on which terms.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::WithdrawalRules;
@@ -9,7 +10,7 @@ use crate::{
     people::{AuditTopic, Permission},
 };
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct AgentSettings {
     /// Set with the first agent. Without it, orders read no agents, and no invite code is valid.

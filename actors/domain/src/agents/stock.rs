@@ -2,6 +2,7 @@
 //!
 //! Invariant: `reserved ≤ on_hand`, and each change is written together with one movement.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -18,11 +19,12 @@ use crate::{
 const BY_AGENT: u8 = 1;
 const BY_STOCK: u8 = 2;
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AgentStock {
     pub agent_id: DocumentId<Agent>,
     #[serde(with = "as_text")]
+    #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
     /// Includes reserved units.
     pub on_hand: i64,
@@ -33,8 +35,9 @@ pub struct AgentStock {
     pub last_movement_id: Option<DocumentId<AgentMovement>>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum AgentMoveKind {
     Restocked,
     /// The units go back to the shop.
@@ -88,11 +91,12 @@ pub struct AgentMoveCause {
 }
 
 /// One change of an [`AgentStock`]. It is never changed or removed.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AgentMovement {
     pub agent_id: DocumentId<Agent>,
     #[serde(with = "as_text")]
+    #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
     #[serde(rename = "type")]
     pub kind: AgentMoveKind,
@@ -101,6 +105,7 @@ pub struct AgentMovement {
     pub on_hand_after: i64,
     pub reserved_after: i64,
     #[serde(with = "optional_id")]
+    #[schemars(with = "Option<OrderId>")]
     pub order_id: Option<OrderId>,
     pub delivery_id: Option<String>,
     pub reason: String,

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -37,8 +38,9 @@ const PROCESSING_INTERVAL_MS: i64 = 30_000;
 /// postponed call, in milliseconds.
 const WAITING_INTERVAL_MS: i64 = 5 * 60 * 1_000;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum WithdrawalStatus {
     Requested = 0,
     /// Staff must send the money.
@@ -79,25 +81,29 @@ impl WithdrawalStatus {
 }
 
 /// How the payee compares with that of the agent's latest paid withdrawal that had one.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum PayeeCheck {
     First,
     Same,
     Changed,
 }
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Withdrawal {
     pub agent_id: DocumentId<Agent>,
     /// Leaves the balance.
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub amount: Money,
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub fee: Money,
     /// `amount − fee`: the money that is sent to the payee.
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub payout: Money,
     pub channel: WithdrawalChannel,
     /// Masked. `None` for a channel without a payee.

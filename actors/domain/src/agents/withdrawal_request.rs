@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{agent::Agent, withdrawal_rules::WithdrawalChannel};
@@ -26,7 +27,7 @@ pub struct NewWithdrawal {
 }
 
 /// The account that receives a payout. Documents contain it only masked or encrypted.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PayeeAccount {
     /// The number at a bank, the login at Alipay, or the openid at WeChat.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -18,8 +19,9 @@ use crate::{
 /// Highest fee in basis points. It leaves the payee at least one minor unit.
 pub const WITHDRAWAL_FEE_BPS_MAX: u32 = 9_999;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
+#[schemars(inline)]
 pub enum WithdrawalChannel {
     Wallet,
     BankTransfer,
@@ -71,8 +73,9 @@ impl WithdrawalChannel {
 /// Amounts are in minor units of the shop's currency, and `None` means no limit. There are no exchange
 /// rates, so a withdrawal in another currency is not limited, but needs two reviewers if any upper
 /// limit is set.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
+#[schemars(inline)]
 pub struct WithdrawalRules {
     pub channels: Vec<WithdrawalChannel>,
     pub min_minor: Option<i64>,

@@ -1,5 +1,6 @@
 //! The result of a check of the books.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::difference::BooksDifference;
@@ -7,8 +8,9 @@ use super::difference::BooksDifference;
 /// Maximum number of listed differences of one area, so that one fault does not hide the others.
 const LISTED_PER_AREA_MAX: usize = 20;
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct BooksCounts {
     pub orders: u64,
     pub skus: u64,
@@ -21,7 +23,7 @@ pub struct BooksCounts {
     pub rewritten_entries: u64,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BooksResult {
     /// Log index of the state that was checked.
@@ -38,8 +40,9 @@ pub struct BooksResult {
 }
 
 /// The orders that are invoiced and not paid, or paid and not invoiced. They are no differences.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct OpenInvoices {
     /// Includes the orders that are not listed.
     pub count: u64,

@@ -4,6 +4,7 @@
 //! Invariants: an account has at most one open cart, and a cart that was merged or checked out never
 //! changes again, so its contents are ordered at most once.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -27,8 +28,9 @@ const EMPTY_CART_MS: i64 = 24 * 60 * 60 * 1_000;
 /// Time after its last change at which any other cart is removed, in milliseconds.
 const CART_MS: i64 = 30 * EMPTY_CART_MS;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum CartStatus {
     Open,
     Merged,
@@ -36,11 +38,13 @@ pub enum CartStatus {
 }
 
 /// The price of one unit when the buyer last set the quantity. It is used only for warnings.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct SeenPrice {
     amount_minor: i64,
     #[serde(with = "currency_text")]
+    #[schemars(with = "Currency")]
     currency: Currency,
 }
 
@@ -56,24 +60,26 @@ impl From<SeenPrice> for Money {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CartLine {
     #[serde(with = "as_text")]
+    #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
     pub quantity: u32,
     pub seen_price: SeenPrice,
 }
 
 /// The part of an address that determines tax and shipping fee.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct CartArea {
     pub country: String,
     pub region: Option<String>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Cart {
     /// Id of the account, as text because it is the code of an open cart. `None` for a guest.

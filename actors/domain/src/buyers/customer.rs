@@ -7,6 +7,7 @@
 //! has the password, or replaces it. An imported customer is registered without a password.
 //! A customer who signs in with an [`super::CustomerIdentity`] needs neither an address nor a password.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -40,8 +41,9 @@ const BY_BLOCKED_MAILBOX: u8 = 2;
 const BY_INVITATION: u8 = 8;
 const BY_REFERRER: u8 = 16;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
 pub enum Registration {
     Registered,
     /// Stands for everybody who orders with this e-mail address without signing in.
@@ -58,15 +60,16 @@ impl Registration {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
 pub enum CustomerStatus {
     Active,
     /// Cannot sign in, or check out as a guest.
     Disabled,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SavedAddress {
     pub id: String,
@@ -74,10 +77,12 @@ pub struct SavedAddress {
 }
 
 /// The guests with an address that the customer no longer uses. Their later orders may be somebody else's.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct FormerGuest {
     #[serde(with = "as_text")]
+    #[schemars(with = "AccountId")]
     pub account_id: AccountId,
     /// The time in the id of the last order before the change; the latest possible one if [`Customer::is_adopted`].
     pub last_order_at: Timestamp,
@@ -87,17 +92,19 @@ pub struct FormerGuest {
 ///
 /// The record stays until the next reset by the shop. Neither a change of the password nor a link
 /// removes it, because the member of staff may have changed the password or the address.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct PasswordReset {
     pub by: String,
     pub at: Timestamp,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Customer {
     #[serde(with = "as_text")]
+    #[schemars(with = "AccountId")]
     pub account_id: AccountId,
     /// `None` if staff or a program created the account.
     pub registration: Option<Registration>,

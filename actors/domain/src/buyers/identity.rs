@@ -3,6 +3,7 @@
 //! Identities are added and removed only together with a change of their number in [`super::Customer`].
 //! So the customer's version also protects the list of its identities.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -16,8 +17,9 @@ pub const IDENTITIES_MAX: usize = 50;
 
 const BY_CUSTOMER: u8 = 1;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum IdentityKind {
     Phone,
     Wechat,
@@ -55,10 +57,11 @@ impl ProvenIdentity {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CustomerIdentity {
     #[serde(with = "as_text")]
+    #[schemars(with = "AccountId")]
     pub customer_id: AccountId,
     pub kind: IdentityKind,
     pub app_id: Option<String>,

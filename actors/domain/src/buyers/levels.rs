@@ -3,6 +3,7 @@
 //! Paid orders earn growth points. A customer has the level that staff have assigned, or else the
 //! highest one that the points reach.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -14,7 +15,7 @@ use crate::{
 /// Maximum number of levels.
 pub const LEVELS_MAX: usize = 20;
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CustomerLevel {
     pub code: String,
@@ -23,7 +24,7 @@ pub struct CustomerLevel {
     pub min_growth: Option<u64>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct CustomerLevels {
     pub levels: Vec<CustomerLevel>,

@@ -1,5 +1,6 @@
 //! What another shop knew about a customer.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{address::Address, time::Timestamp};
@@ -17,8 +18,9 @@ pub struct ImportedDetails {
 }
 
 /// The customer's record in the other shop.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct CustomerOrigin {
     pub number: Option<String>,
     /// When the other shop created the customer.

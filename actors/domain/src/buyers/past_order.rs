@@ -3,6 +3,7 @@
 //! Nothing else refers to it, and it has no actions and no due time. So it moves no stock and no
 //! money, and is in no ledger or task. Reports count it in a channel of its own.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::past_order_lists::{self, PastOrderTerm};
@@ -24,8 +25,9 @@ pub const PAST_LINES_MAX: usize = 1_000;
 /// Maximum number of tracking numbers of a past order.
 pub const PAST_PARCELS_MAX: usize = 1_000;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum PastPaymentStatus {
     Unknown,
     Unpaid,
@@ -35,8 +37,9 @@ pub enum PastPaymentStatus {
     Refunded,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum PastShippingStatus {
     Unknown,
     Unshipped,
@@ -44,8 +47,9 @@ pub enum PastShippingStatus {
     Shipped,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct PastLine {
     pub name: String,
     /// The code in the old shop. This shop need not have such a SKU.
@@ -54,15 +58,16 @@ pub struct PastLine {
     pub unit_price_minor: Option<i64>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct PastParcel {
     pub carrier: String,
     pub tracking_no: String,
 }
 
 /// The amounts are those that the old shop has stated, and need not add up. An unknown text is empty.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PastOrder {
     /// Names the old shop, such as `shopify`.
@@ -70,6 +75,7 @@ pub struct PastOrder {
     /// As the old shop has shown it, such as `#1001`.
     pub number: String,
     #[serde(default, with = "optional_id")]
+    #[schemars(with = "Option<AccountId>")]
     pub customer_id: Option<AccountId>,
     pub email: String,
     /// Of the buyer, who need not be in an address.
@@ -87,6 +93,7 @@ pub struct PastOrder {
     pub shipping_status: PastShippingStatus,
     pub lines: Vec<PastLine>,
     #[serde(with = "currency_text")]
+    #[schemars(with = "Currency")]
     pub currency: Currency,
     pub discount_minor: i64,
     pub shipping_minor: i64,

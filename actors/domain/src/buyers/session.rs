@@ -1,6 +1,7 @@
 //! A session of a customer. It follows the same rules as one of staff, but is of another kind, so
 //! that neither can be taken for the other.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -9,10 +10,11 @@ use crate::{
     people::{AuditTopic, Permission, Session, SessionAction, SessionDocument, SessionState},
 };
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CustomerSession {
     #[serde(with = "as_text")]
+    #[schemars(with = "AccountId")]
     account_id: AccountId,
     state: SessionState,
 }

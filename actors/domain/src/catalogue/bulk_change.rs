@@ -3,6 +3,7 @@
 //! The products are selected once, and their ids are stored in [`ImportPart`]s. A step changes the next
 //! ones and records them here in the same transaction, so none is changed twice or left out.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -23,8 +24,9 @@ const PARTS_LIFETIME_MS: i64 = 30 * DAY_MS;
 /// Size of the failures as JSON from which further ones are only in their parts.
 const FAILURES_BYTES_MAX: usize = 36 * 1_024;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
 pub enum BulkStatus {
     Running,
     Completed,
@@ -32,7 +34,7 @@ pub enum BulkStatus {
     Failed,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BulkFailure {
     pub product_id: DocumentId<Product>,
@@ -60,7 +62,7 @@ impl BulkFailure {
     }
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BulkResults {
     pub changed: usize,
@@ -83,7 +85,7 @@ impl BulkResults {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BulkChange {
     pub change: ProductEdit,

@@ -3,6 +3,7 @@
 //! A category can be shown or hidden at a scheduled time, such as the beginning and the end of a
 //! campaign.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::picture::ProductPicture;
@@ -27,7 +28,7 @@ pub(super) const PRODUCTS_BY_CATEGORY: u8 = 2;
 /// categories at the top.
 const BY_PARENT: u8 = 1;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum CategoryStatus {
     Active,
@@ -36,14 +37,14 @@ pub enum CategoryStatus {
 }
 
 /// A change of status at a certain time.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ScheduledStatus {
     pub at: Timestamp,
     pub status: CategoryStatus,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Category {
     pub name: String,

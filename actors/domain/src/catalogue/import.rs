@@ -1,6 +1,7 @@
 //! An import of a file of goods, customers, past orders or tracking numbers. One node works on it and reports its
 //! progress; after a change of leader, the next one continues where the last report ends.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -12,8 +13,9 @@ use crate::{
 /// Feature level from which there are imports.
 pub(super) const IMPORTS_LEVEL: u32 = 4;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
 pub enum ImportStatus {
     /// Waits until the imports before it have ended.
     Waiting,
@@ -45,8 +47,9 @@ impl ImportStatus {
 }
 
 /// How the file is read: the answers to all questions that it leaves open.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct ImportReading {
     pub encoding: String,
     pub decimal: String,
@@ -61,8 +64,9 @@ pub struct ImportReading {
 }
 
 /// How the columns of a plain table are read. The next import of such a table finds it by `header`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct ImportTable {
     /// Hash of the names of the columns, in hexadecimal.
     pub header: String,
@@ -75,7 +79,7 @@ pub struct ImportTable {
 }
 
 /// Number of products, or of changes of stock or prices, by what became of them.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ImportCounts {
     pub created: u64,
@@ -107,8 +111,9 @@ impl ImportCounts {
 }
 
 /// The counts of an import, by subject.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct ImportResults {
     pub products: ImportCounts,
     pub stock: ImportCounts,
@@ -126,7 +131,7 @@ impl ImportResults {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Import {
     /// Name of the file on the computer from which it was sent. May be empty.

@@ -3,6 +3,7 @@
 //! Both are too large for one document. As documents they are on every node, without a mechanism of
 //! their own, and are removed by themselves.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::import::IMPORTS_LEVEL;
@@ -16,7 +17,7 @@ use crate::{
 /// The list of the parts with the same owner.
 const BY_OWNER: u8 = 1;
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ImportPart {
     /// What the part belongs to: the text form of a [`Uid`].

@@ -2,6 +2,7 @@
 //!
 //! The lowest price that applies to a customer counts, so no list can raise a price.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -24,7 +25,7 @@ pub const LIST_CUSTOMERS_MAX: usize = 50;
 /// The list of the price lists that are in force or will be. The value is always 0.
 const ACTIVE: u8 = 1;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum PriceListStatus {
     Active,
@@ -32,10 +33,11 @@ pub enum PriceListStatus {
 }
 
 /// The price of a SKU in a list.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ListPrice {
     #[serde(with = "as_text")]
+    #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
     /// Units that an order must have at least.
     pub min_quantity: u32,
@@ -43,13 +45,14 @@ pub struct ListPrice {
     pub price_minor: i64,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PriceList {
     /// The merchant's own code, unique. It decides between equal prices.
     pub code: String,
     pub name: String,
     #[serde(with = "currency_text")]
+    #[schemars(with = "Currency")]
     pub currency: Currency,
     /// With the agent tiers, the customers to whom the list applies. If both are empty, it applies
     /// to all customers.

@@ -1,5 +1,6 @@
 //! The effect of a bulk change on each product. The dry run and the change itself use the same plan.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -20,8 +21,9 @@ use crate::{
 };
 
 /// Computes a price from another one. It has one of `to_minor`, `by_minor` and `by_bps`.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct PriceFormula {
     pub to_minor: Option<i64>,
     pub by_minor: Option<i64>,
@@ -31,8 +33,9 @@ pub struct PriceFormula {
     pub ending_minor: Option<i64>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct SaleFormula {
     /// Starts from the own price of each SKU.
     pub price: PriceFormula,
@@ -40,8 +43,9 @@ pub struct SaleFormula {
     pub ends_at: Option<Timestamp>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct ProductEdit {
     pub status: Option<ProductStatus>,
     pub add_category_ids: Vec<DocumentId<Category>>,
@@ -54,6 +58,7 @@ pub struct ProductEdit {
     pub remove_sale: bool,
     /// Currency of the amounts in the formulas.
     #[serde(with = "currency_text")]
+    #[schemars(with = "Currency")]
     pub currency: Currency,
 }
 

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -20,7 +21,7 @@ const BY_LANGUAGE: u8 = 1;
 /// The list of the translations of a category. The value is its id.
 const BY_CATEGORY: u8 = 2;
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Translation {
     /// The id of a product or a category, with its prefix.
@@ -36,8 +37,9 @@ pub struct Translation {
 
 /// The name of an option or one of its values. The original's words identify it, so it outlasts
 /// changes of the variants and of their order.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct TranslatedOption {
     pub option: String,
     /// `None` for the name of the option.

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::look_colours::LookColours;
@@ -18,7 +19,8 @@ use crate::{
 /// Defines an enum with the names that the API and the style sheet use. The first is the default.
 macro_rules! choices {
     ($name:ident { $first:ident = $default:literal, $($variant:ident = $text:literal),+ }) => {
-        #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+        #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+        #[schemars(inline)]
         pub enum $name {
             #[default]
             #[serde(rename = $default)]
@@ -51,7 +53,8 @@ choices!(SectionKind { Picture = "PICTURE", Text = "TEXT", Categories = "CATEGOR
 choices!(PictureLayout { Right = "RIGHT", Left = "LEFT", Cover = "COVER", Below = "BELOW" });
 
 /// A text under the key `default`, and its translations under the tags of their languages.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
 pub struct LookText(pub BTreeMap<String, String>);
 
 impl LookText {
@@ -64,8 +67,9 @@ impl LookText {
     }
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
+#[schemars(inline)]
 pub struct MenuEntry {
     /// Without it, the entry has the name of its target.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -79,8 +83,9 @@ pub struct MenuEntry {
 
 /// A part of the home page. It keeps the fields that its kind does not show, so that trying another
 /// kind loses nothing.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
+#[schemars(inline)]
 pub struct HomeSection {
     pub kind: SectionKind,
     pub layout: PictureLayout,
@@ -121,8 +126,9 @@ impl HomeSection {
     }
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
+#[schemars(inline)]
 pub struct LookContact {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub email: Option<String>,
@@ -139,7 +145,7 @@ pub struct LookContact {
 }
 
 /// Pictures are named by their hashes.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct ShopLook {
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -22,16 +23,18 @@ const DESCRIPTION_CHARS_MAX: usize = 320;
 /// Maximum number of characters of a prompt that an error repeats.
 const PROMPT_SHOWN_CHARS_MAX: usize = 60;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
 pub enum PageStatus {
     Draft,
     Published,
 }
 
 /// The purpose of a legal page. A shop has at most one page for each role.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
 pub enum LegalRole {
     Imprint,
     Terms,
@@ -54,8 +57,9 @@ impl LegalRole {
 }
 
 /// How the checkout asks visitors to accept the pages of [`LegalRole::ACCEPTED`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
 pub enum ConsentMode {
     Notice,
     Checkbox,
@@ -66,8 +70,9 @@ impl ConsentMode {
 }
 
 /// An empty field is shown as in the page itself.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
+#[schemars(inline)]
 pub struct PageTranslation {
     #[serde(skip_serializing_if = "String::is_empty")]
     pub title: String,
@@ -77,7 +82,7 @@ pub struct PageTranslation {
     pub description: String,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Page {
     pub title: String,

@@ -3,6 +3,7 @@
 //! The transaction that changes a page writes its links. They have fixed ids and are never removed, so
 //! the audit trail shows which version of which page had a role at any time.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::page::{LegalRole, Page};
@@ -12,7 +13,7 @@ use crate::{
     people::{AuditTopic, Permission},
 };
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PageLink {
     pub page_id: DocumentId<Page>,

@@ -2,6 +2,7 @@
 
 use std::fmt::Debug;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
 
@@ -136,7 +137,9 @@ pub enum NoAction {}
 /// have the names and forms of the API. A released field is never renamed. A new field needs
 /// `#[serde(default)]`, `skip_serializing_if` for its default, and a line in
 /// [`DocumentKind::additions`].
-pub trait DocumentBody: Clone + Debug + PartialEq + Serialize + DeserializeOwned + Send + Sync + 'static {
+pub trait DocumentBody:
+    Clone + Debug + PartialEq + Serialize + DeserializeOwned + JsonSchema + Send + Sync + 'static
+{
     const KIND: DocumentKind;
     /// Names of the fields that responses and the change feed never contain, such as the hash of a
     /// password.

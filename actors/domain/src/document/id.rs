@@ -2,6 +2,7 @@
 
 use std::{fmt, marker::PhantomData};
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
 
 use super::body::DocumentBody;
@@ -9,6 +10,9 @@ use crate::id::{PrefixedId, Uid};
 
 /// Id of a document of kind `T`. Serialized as text, such as `cat_01m7…`, because documents are
 /// stored as JSON.
+#[derive(JsonSchema)]
+#[schemars(inline, description = "", with = "String", bound = "T: DocumentBody")]
+#[schemars(extend("pattern" = crate::id::id_pattern(T::KIND.id_prefix)))]
 pub struct DocumentId<T>(Uid, PhantomData<fn() -> T>);
 
 impl<T> Clone for DocumentId<T> {

@@ -3,6 +3,7 @@
 
 use std::{fmt, str::FromStr};
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Maximum number of characters in the name of a carrier.
@@ -45,7 +46,8 @@ const fn known([code, name, chinese_name, kuaidi100_code]: [&'static str; 4]) ->
 }
 
 /// The code of a [`KnownCarrier`], or any other name in lower case, such as `manual`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
 pub struct CarrierCode(String);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -118,7 +120,8 @@ fn brand(name: &str) -> String {
 }
 
 /// ASCII digits and capital letters.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
 pub struct TrackingNo(String);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]

@@ -1,5 +1,6 @@
 //! The services that track parcels and issue waybills, and the merchant's accounts with them.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::carrier::CarrierCode;
@@ -12,7 +13,7 @@ use crate::{
 pub type CarrierAccount = ExternalAccount<CarrierService>;
 
 /// Sent between nodes: append only.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum CarrierService {
     /// SF Express issues waybills and tracks its own parcels.

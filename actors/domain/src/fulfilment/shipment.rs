@@ -1,5 +1,6 @@
 //! A shipment: one parcel of an order, and its tracking. The order decides what it may contain.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -25,12 +26,14 @@ const BY_STATUS: u8 = 2;
 const BY_NUMBER: u8 = 3;
 const BY_OUTER: u8 = 4;
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Shipment {
     #[serde(with = "as_text")]
+    #[schemars(with = "OrderId")]
     pub order_id: OrderId,
     #[serde(with = "as_text")]
+    #[schemars(with = "AccountId")]
     pub customer_id: AccountId,
     pub location_id: LocationId,
     pub lines: Vec<LineUnits>,

@@ -4,6 +4,7 @@
 //! A report stores no parcels: each call reads them from the rows. Invariant: the result of a call
 //! counts only for the revision that it has read, so a later parcel always causes another call.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::carrier::{CarrierCode, TrackingNo};
@@ -22,10 +23,11 @@ use crate::{
 const BY_ORDER: u8 = 1;
 
 /// There is one for each payment of the order.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ShippingReport {
     #[serde(with = "as_text")]
+    #[schemars(with = "OrderId")]
     pub order_id: OrderId,
     pub payment_id: DocumentId<Payment>,
     pub app_id: String,

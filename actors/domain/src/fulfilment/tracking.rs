@@ -3,6 +3,7 @@
 //! Invariant: a service's report counts only for the number that it is about, because staff may
 //! correct the number while a call is in flight.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -33,7 +34,7 @@ const CALLBACK_DELAY_MS_MAX: i64 = 12 * HOUR_MS;
 const CANCELLATION_DELAY_MS: i64 = HOUR_MS / 2;
 const ROUTING_CODE_CHARS_MAX: usize = 40;
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Tracking {
     pub carrier: CarrierCode,
@@ -57,7 +58,7 @@ pub struct Tracking {
 }
 
 /// A waybill of SF Express that the parcel no longer uses.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReplacedWaybill {
     pub tracking_no: TrackingNo,

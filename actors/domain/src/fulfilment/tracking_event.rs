@@ -3,6 +3,7 @@
 //! Invariant: the events that are kept, and so the status, depend only on the set of events that were
 //! reported, not on their order or on repetitions.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::time::Timestamp;
@@ -13,7 +14,7 @@ const EVENTS_MAX: usize = 40;
 const EVENT_CODE_CHARS_MAX: usize = 8;
 
 /// Of events with the same time, the later variant counts as later. Sent between nodes: append only.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum TrackingStatus {
     Created,
@@ -79,7 +80,7 @@ impl TrackingStatus {
 }
 
 /// Events are sorted by their fields, in this order.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TrackingEvent {
     /// By the carrier's clock.

@@ -2,6 +2,7 @@
 //!
 //! The document has the id of its order. An order without an invoice rarely has one.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -16,8 +17,9 @@ use crate::{
 
 const BY_FAPIAO_STATUS: u8 = 1;
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum FapiaoKind {
     /// 普通发票
     #[default]
@@ -26,15 +28,16 @@ pub enum FapiaoKind {
     Special,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum FapiaoHolder {
     Person,
     Company,
 }
 
 /// 发票抬头. Sent between nodes: no field may be skipped.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct FapiaoTitle {
     #[serde(default)]
@@ -50,7 +53,7 @@ pub struct FapiaoTitle {
 }
 
 /// Sent between nodes: no field may be skipped.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BillingDetails {
     /// `None` for the address of the order.
@@ -68,10 +71,11 @@ impl BillingDetails {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OrderBilling {
     #[serde(with = "as_text")]
+    #[schemars(with = "OrderId")]
     pub order_id: OrderId,
     pub details: BillingDetails,
     pub fapiao_no: Option<String>,

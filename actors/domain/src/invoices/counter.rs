@@ -4,6 +4,7 @@
 //! from which they were numbered. So no number is skipped or used twice, and the issuer has seen all
 //! earlier documents of the order.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -16,8 +17,9 @@ use crate::{
     people::{AuditTopic, Permission},
 };
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct InvoiceSeries {
     /// All that precedes the count, such as `INV-2026-`.
     pub prefix: String,
@@ -44,7 +46,7 @@ impl InvoiceSeries {
     }
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct InvoiceCounter {
     pub series: Vec<InvoiceSeries>,

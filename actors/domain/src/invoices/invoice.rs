@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -20,8 +21,9 @@ const BY_NUMBER: u8 = 3;
 const BY_CANCELLED_NUMBER: u8 = 4;
 
 /// The numbers are stored in list keys: append only.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum InvoiceType {
     Invoice,
     CreditNote,
@@ -47,7 +49,7 @@ impl InvoiceType {
     }
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct InvoiceParty {
     pub name: String,
@@ -59,8 +61,9 @@ pub struct InvoiceParty {
     pub vat_id: Option<String>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum InvoiceLineType {
     Item,
     Shipping,
@@ -68,7 +71,7 @@ pub enum InvoiceLineType {
     Withheld,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct InvoiceLine {
     #[serde(rename = "type")]
@@ -87,7 +90,7 @@ pub struct InvoiceLine {
     pub gross_minor: i64,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RateTotal {
     pub tax_rate_ppm: u32,
@@ -111,7 +114,7 @@ impl RateTotal {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CorrectedInvoice {
     pub number: String,
@@ -121,8 +124,9 @@ pub struct CorrectedInvoice {
 }
 
 /// The texts and separators of an uploaded language, as they were when an invoice was issued.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct InvoiceWording {
     /// By the English text, which is printed where it has no translation.
     pub texts: BTreeMap<String, String>,
@@ -132,7 +136,7 @@ pub struct InvoiceWording {
 }
 
 /// Dates are days in the shop's time zone. The amounts of a credit note are those that it takes back.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Invoice {
     #[serde(rename = "type")]
@@ -142,11 +146,13 @@ pub struct Invoice {
     pub supplied_on: Option<String>,
     pub paid_on: Option<String>,
     #[serde(with = "as_text")]
+    #[schemars(with = "OrderId")]
     pub order_id: OrderId,
     pub order_number: String,
     /// The version of the order that this document and the earlier ones add up to.
     pub order_version: u64,
     #[serde(with = "as_text")]
+    #[schemars(with = "AccountId")]
     pub customer_id: AccountId,
     pub corrects: Option<CorrectedInvoice>,
     pub refund_id: Option<DocumentId<Refund>>,
@@ -154,6 +160,7 @@ pub struct Invoice {
     pub seller: InvoiceParty,
     pub buyer: InvoiceParty,
     #[serde(with = "currency_text")]
+    #[schemars(with = "Currency")]
     pub currency: Currency,
     pub lines: Vec<InvoiceLine>,
     pub rates: Vec<RateTotal>,

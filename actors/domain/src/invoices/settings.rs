@@ -1,5 +1,6 @@
 //! The seller, the trigger and the numbers of invoices. There is always exactly one such document.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::tax_ids::vat_id;
@@ -15,8 +16,9 @@ const PREFIX_CHARS_MAX: usize = 16;
 const BLOCK_CHARS_MAX: usize = 600;
 const BLOCK_LINES_MAX: usize = 8;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum InvoiceTrigger {
     Paid,
     /// The last parcel has left.
@@ -24,7 +26,7 @@ pub enum InvoiceTrigger {
     Manual,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct InvoiceSettings {
     /// Credit notes for existing invoices are issued in any case.

@@ -1,5 +1,6 @@
 //! An uploaded picture. The document only describes it: each node keeps the bytes in its own store.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -19,7 +20,7 @@ const BY_DELETION: u8 = 3;
 /// Maximum number of characters in the name of a file.
 pub const FILE_NAME_CHARS_MAX: usize = 500;
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct MediaFile {
     /// BLAKE3 hash of the bytes, as 64 hex digits. No other file has the same one, so the same
@@ -36,6 +37,7 @@ pub struct MediaFile {
     pub height: u32,
     /// The order for whose after-sales case it was uploaded. `None` for the shop's own pictures.
     #[serde(default, skip_serializing_if = "Option::is_none", with = "optional_id")]
+    #[schemars(with = "Option<OrderId>")]
     pub order_id: Option<OrderId>,
     /// Whether its deletion was requested, and the leader has not completed it yet.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -66,7 +68,8 @@ impl MediaFile {
 }
 
 /// The formats that all browsers display and that contain no programs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
 pub enum MediaType {
     #[serde(rename = "image/jpeg")]
     Jpeg,

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Number of hexadecimal digits of a hash as text.
@@ -9,7 +10,8 @@ const DIGITS: usize = 64;
 
 /// BLAKE3 hash of a picture. It is stored as two numbers, because encoding 32 single bytes takes
 /// many more steps.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline, description = "", with = "String", extend("pattern" = "^[0-9a-f]{64}$"))]
 pub struct PictureHash(u128, u128);
 
 impl PictureHash {

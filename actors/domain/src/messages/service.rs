@@ -1,11 +1,13 @@
 //! The services that deliver messages.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::medium::Medium;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
 pub enum ChannelService {
     Smtp,
     Aliyun,

@@ -1,6 +1,7 @@
 //! The records of an order's parcels and after-sales cases. Rows contain them, so the structs must
 //! never change. Lists of lines are in ascending order of their ids, each once.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -8,7 +9,7 @@ use crate::{
     sku::LocationId,
 };
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LineUnits {
     /// Position in the order, from 1.
     pub line_id: u32,

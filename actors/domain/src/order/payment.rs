@@ -1,5 +1,6 @@
 //! How orders are paid and paid back. An order names the documents of payments and refunds by id.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -20,7 +21,7 @@ pub enum Provider {
 }
 
 /// One of the two payments of a presale.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum Instalment {
     Deposit,

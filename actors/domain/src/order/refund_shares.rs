@@ -1,13 +1,15 @@
 //! The part of an order that a refund returns. Commands and rows contain these types, so the
 //! structs must never change. Amounts are in minor units of the order's currency.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::goods::LineUnits;
 use crate::money::Money;
 
 /// The part of an order that is to be refunded. Append only.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
 pub enum RefundScope {
     Units {
         /// Ids of lines, counted from 1, and quantities.

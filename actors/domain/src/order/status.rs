@@ -1,10 +1,12 @@
 //! The statuses of an order, and why they change.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The state of an order. The numbers are part of the row format: append only.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
 #[repr(u8)]
+#[schemars(description = "", rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum OrderStatus {
     /// Stock is reserved; the order is not paid yet.
     Created = 1,

@@ -2,6 +2,7 @@
 
 use std::ops::Not;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -15,8 +16,9 @@ use crate::{
 /// The numbers of monthly payments that Alipay accepts.
 pub const HUABEI_MONTHS: [u8; 3] = [3, 6, 12];
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
+#[schemars(inline)]
 pub struct AccountOptions {
     /// `None` means all scenes of the provider.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -41,7 +43,7 @@ pub struct AccountOptions {
 }
 
 /// The amounts that WeChat Pay lets a merchant transfer (转账额度), in fen.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TransferLimits {
     pub max_minor: i64,
@@ -57,7 +59,7 @@ impl Default for TransferLimits {
 }
 
 /// The purpose for which WeChat Pay lets a merchant pay people (转账场景).
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TransferScene {
     pub scene_id: String,
@@ -65,7 +67,7 @@ pub struct TransferScene {
 }
 
 /// A statement about a transfer. The scene prescribes the types, and the merchant words the contents.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SceneDetail {
     pub info_type: String,
@@ -82,7 +84,7 @@ impl Default for TransferScene {
 }
 
 /// Alipay's monthly payments (花呗分期). The shop receives the whole amount at once.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct HuabeiPlan {
     pub months: u8,

@@ -12,6 +12,7 @@ use std::{
     ops::Range,
 };
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -68,8 +69,9 @@ pub struct LocalBooks {
     pub compared_from_ms: i64,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
 pub enum StatementSource {
     Download,
     Upload,
@@ -86,7 +88,7 @@ pub struct Comparison {
     pub unlisted: u64,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ComparisonSummary {
     pub source: StatementSource,
     /// The time at which the statement was requested or received.
@@ -101,16 +103,17 @@ pub struct ComparisonSummary {
     pub totals: Vec<ComparedTotals>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ComparedTotals {
     #[serde(with = "currency_text")]
+    #[schemars(with = "Currency")]
     pub currency: Currency,
     pub local: TransferTotals,
     pub remote: TransferTotals,
     pub fees_minor: i64,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TransferTotals {
     pub payments: u64,
     pub paid_minor: i64,

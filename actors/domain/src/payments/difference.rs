@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -23,7 +24,7 @@ pub const OPEN_DIFFERENCES_MAX: usize = 200;
 pub const DIFFERENCES_MAX: usize = 2 * OPEN_DIFFERENCES_MAX;
 
 /// Changes only together with its reconciliation, which counts its differences.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Difference {
     pub reconciliation_id: String,
     pub status: DifferenceStatus,
@@ -38,15 +39,17 @@ pub struct Difference {
     pub mismatch: Mismatch,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
 pub enum DifferenceStatus {
     Open,
     Resolved,
 }
 
 /// A difference as a comparison finds it. Sent between nodes.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
 pub struct Mismatch {
     pub class: DifferenceClass,
     pub kind: TransferKind,
@@ -54,16 +57,19 @@ pub struct Mismatch {
     pub provider_ref: String,
     pub order_no: Option<String>,
     #[serde(with = "optional_money")]
+    #[schemars(with = "Option<Money>")]
     pub local: Option<Money>,
     #[serde(with = "optional_money")]
+    #[schemars(with = "Option<Money>")]
     pub remote: Option<Money>,
     /// Line of the file in which the difference was first found.
     pub line: Option<u64>,
     pub suggested_action: SuggestedAction,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum DifferenceClass {
     MissingLocal,
     MissingRemote,
@@ -73,8 +79,9 @@ pub enum DifferenceClass {
 }
 
 /// `api/docs/reconciliation.md` explains each.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum SuggestedAction {
     QueryPayment,
     CheckRefund,

@@ -6,6 +6,7 @@
 
 use std::ops::Not;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -46,12 +47,14 @@ const SURPLUS: &str = "payment.payment.surplus";
 const REFUNDED: &str = "payment.payment.refunded";
 
 /// Its id without the prefix is the `pay_no`, under which the provider knows it.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Payment {
     #[serde(with = "as_text")]
+    #[schemars(with = "OrderId")]
     pub order_id: OrderId,
     #[serde(with = "as_text")]
+    #[schemars(with = "AccountId")]
     pub customer_id: AccountId,
     pub provider: PaymentMethod,
     /// `None` for the methods that need no account.
@@ -65,6 +68,7 @@ pub struct Payment {
     pub return_url: Option<String>,
     pub amount_minor: i64,
     #[serde(with = "currency_text")]
+    #[schemars(with = "Currency")]
     pub currency: Currency,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub instalment: Option<Instalment>,

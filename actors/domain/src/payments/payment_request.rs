@@ -4,6 +4,7 @@
 
 use std::{collections::BTreeMap, fmt};
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -67,7 +68,7 @@ pub struct NewPayment {
 }
 
 /// The place where the buyer pays. It decides the type of the [`PayerAction`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum PaymentScene {
     /// A page or mini program inside WeChat.
@@ -120,8 +121,9 @@ impl PaymentScene {
 }
 
 /// The data about the buyer that WeChat Pay requires.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct Payer {
     /// Required for [`PaymentScene::Jsapi`].
     pub openid: Option<String>,
@@ -136,8 +138,9 @@ impl Payer {
 }
 
 /// The data with which the buyer's device completes a payment.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
+#[schemars(inline)]
 pub enum PayerAction {
     Qr { code_url: String },
     Redirect { url: String },

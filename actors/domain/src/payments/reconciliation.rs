@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -32,7 +33,7 @@ const DOWNLOADS_MAX: u32 = 160;
 /// Maximum pause between two downloads, in minutes. It grows by one minute with each failure.
 const PAUSE_MINUTES_MAX: u32 = 30;
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Reconciliation {
     #[serde(flatten)]
     pub period: ReconciledPeriod,
@@ -57,7 +58,8 @@ pub struct Reconciliation {
 }
 
 /// Sent between nodes.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
 pub struct ReconciledPeriod {
     pub provider: PaymentMethod,
     /// `None` for the mock.
@@ -69,8 +71,9 @@ pub struct ReconciledPeriod {
     pub to: Timestamp,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum ReconciliationStatus {
     Running,
     AwaitingFile,

@@ -11,6 +11,7 @@
 
 use std::ops::Not;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -32,8 +33,9 @@ const BY_STATUS: u8 = 2;
 const BY_PAYOUT_TIME: u8 = 3;
 
 /// The numbers are stored in list keys: append only.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum RefundStatus {
     /// It waits for a second person, and has moved neither money nor stock.
     Requested,
@@ -81,8 +83,9 @@ impl RefundStatus {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum RefundCause {
     Request,
     Cancellation,
@@ -95,47 +98,58 @@ pub enum RefundCause {
     Chargeback,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RefundedLine {
     pub line_id: u32,
     pub quantity: u32,
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub amount: Money,
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub tax: Money,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct RefundedShipping {
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub amount: Money,
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub tax: Money,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Refund {
     #[serde(with = "as_text")]
+    #[schemars(with = "OrderId")]
     pub order_id: OrderId,
     #[serde(with = "as_text")]
+    #[schemars(with = "AccountId")]
     pub customer_id: AccountId,
     pub cause: RefundCause,
     pub status: RefundStatus,
     /// The sum of the payouts. Like the amounts of lines and shipping, it includes tax.
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub amount: Money,
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub tax: Money,
     pub lines: Vec<RefundedLine>,
     pub shipping: RefundedShipping,
     /// See [`crate::order::RefundShares::withheld_minor`].
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub withheld: Money,
     /// The amount of the order's lines and shipping that remains after this refund; 0 for surplus.
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub left: Money,
     /// Codes of the coupons that the buyer can use again.
     pub coupons_returned: Vec<String>,

@@ -5,6 +5,7 @@
 
 use std::{mem, ops::Not};
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::payment::Payment;
@@ -21,8 +22,9 @@ use crate::{
 /// Maximum number of times that a failed payout is sent again.
 const RETRIES_MAX: u32 = 20;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum PayoutStatus {
     /// Neither the provider nor staff have confirmed anything yet.
     Pending,
@@ -39,7 +41,7 @@ pub enum PayoutCall {
     Query,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Payout {
     /// The number under which the provider knows it: `{refund id}P{position}R{retries}`.
@@ -49,6 +51,7 @@ pub struct Payout {
     /// `None` if the order was paid without a payment attempt.
     pub payment_id: Option<DocumentId<Payment>>,
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub amount: Money,
     pub status: PayoutStatus,
     /// The provider's id of the refund, or the reference that staff have entered.

@@ -9,6 +9,7 @@
 //! Invariant: the status only moves to the right, and can skip any step. So the books end the same
 //! in whatever order, and however often, the reports arrive.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{payment::Payment, refund::Refund, reversal_id::ReversalId, sign_off::SignOff};
@@ -25,15 +26,16 @@ use crate::{
 /// Maximum number of reversals of one payment. WeChat Pay allows 50 refunds.
 pub const REVERSALS_MAX: usize = 100;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
 pub enum ReversalKind {
     Refund,
     Dispute,
 }
 
 /// Of two statuses of one kind, the later variant wins. Sent between nodes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum ReversalStatus {
     /// Nothing is booked yet, because the amount is unknown or the payment is not captured.
@@ -183,12 +185,13 @@ impl ReversalRequest {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Reversal {
     pub kind: ReversalKind,
     pub status: ReversalStatus,
     #[serde(with = "as_text")]
+    #[schemars(with = "OrderId")]
     pub order_id: OrderId,
     pub payment_id: DocumentId<Payment>,
     pub provider: PaymentMethod,
@@ -196,6 +199,7 @@ pub struct Reversal {
     pub provider_ref: String,
     /// `None` while it is `Suspected`.
     #[serde(with = "optional_money")]
+    #[schemars(with = "Option<Money>")]
     pub amount: Option<Money>,
     /// In the provider's words.
     pub reason: String,

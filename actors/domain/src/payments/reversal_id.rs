@@ -1,11 +1,13 @@
 //! The id by which a payment names its reversals, which themselves depend on the payment.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::id::{PrefixedId, Uid, as_text};
 
 /// Serialized as text, like the id of every document.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, JsonSchema)]
+#[schemars(inline, description = "", with = "String", extend("pattern" = crate::id::id_pattern("rev_")))]
 pub struct ReversalId(Uid);
 
 impl From<Uid> for ReversalId {

@@ -1,5 +1,6 @@
 //! A provider's statement: the money that it has moved for the shop, from its file or from queries.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::reversal::ReversalStatus;
@@ -40,8 +41,9 @@ pub struct RowReversal {
 }
 
 /// Sent between nodes: append only.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
 pub enum TransferKind {
     Payment,
     Refund,

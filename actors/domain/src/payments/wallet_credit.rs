@@ -1,5 +1,6 @@
 //! A credit to a wallet that waits for approval. It moves no money until then.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -13,8 +14,9 @@ use crate::{
 
 const BY_STATUS: u8 = 1;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum CreditStatus {
     Requested = 0,
     Approved = 1,
@@ -38,12 +40,14 @@ impl CreditStatus {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct WalletCredit {
     #[serde(with = "as_text")]
+    #[schemars(with = "AccountId")]
     pub account_id: AccountId,
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub amount: Money,
     pub reason: String,
     pub status: CreditStatus,

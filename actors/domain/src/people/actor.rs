@@ -6,6 +6,7 @@
 use core::net::IpAddr;
 use std::{fmt, str::FromStr};
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{api_key::ApiKey, role::Role, staff::Staff};
@@ -14,7 +15,9 @@ use crate::{
     id::{AccountId, PrefixedId, Uid},
 };
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline, description = "", with = "String")]
+#[schemars(extend("x-rule" = "The id of a member of staff, a key or an account, or `shop`, `guest`, `provider` or `timer`."))]
 pub enum Actor {
     /// The shop itself, without a request: deadlines and periodic work.
     Timer,

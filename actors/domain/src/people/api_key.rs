@@ -1,5 +1,6 @@
 //! A key with which a program uses the API.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -18,7 +19,7 @@ use crate::{
     time::Timestamp,
 };
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ApiKey {
     pub name: String,
@@ -33,6 +34,7 @@ pub struct ApiKey {
     pub secret_hash: String,
     /// The only account whose data the program may use. `None` for no such restriction.
     #[serde(default, skip_serializing_if = "Option::is_none", with = "own_account")]
+    #[schemars(with = "Option<AccountId>")]
     pub account_id: Option<AccountId>,
     /// `None` if reports show all sales.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -1,9 +1,10 @@
 //! What a client may do. Every endpoint of the API requires one of these permissions.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The right to read or to change one part of the shop.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
 pub enum Permission {
     #[serde(rename = "orders:read")]
     OrdersRead,

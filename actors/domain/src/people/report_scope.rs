@@ -1,5 +1,6 @@
 //! The part of the shop's sales that a member of staff or a key sees in reports.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
 
 use super::permission::{Permission, Permissions};
@@ -8,7 +9,7 @@ use crate::id::Uid;
 /// A row is in the scope if it matches every list that has entries. At least one list has some.
 ///
 /// The ids are no references: that of a removed category stays here, and matches nothing.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReportScope {
     /// Each includes the categories below it.

@@ -1,5 +1,6 @@
 //! The roles of staff, and what each of them may do.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::permission::{Permission, Permissions};
@@ -11,7 +12,7 @@ use Permission::{
     ShipmentsWrite, StaffRead, StockRead, StockWrite, WalletsWrite, WithdrawalsApprove,
 };
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum Role {
     /// Everything in the shop, and who else may use it.

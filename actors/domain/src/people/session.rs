@@ -6,6 +6,7 @@
 //! has a copy of it, and the session is revoked. The exception is [`REFRESH_AGAIN_MS`]: two tabs of
 //! a browser, or a request whose response was lost, may send the same token twice.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -29,15 +30,16 @@ pub const REFRESH_AGAIN_MS: i64 = 60_000;
 /// The list of the sessions of one person.
 const BY_PERSON: u8 = 1;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
 pub enum SessionStatus {
     Active,
     /// An old refresh token was used.
     Revoked,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Session {
     pub staff_id: DocumentId<Staff>,
@@ -86,8 +88,9 @@ pub enum SessionAction {
 }
 
 /// The fields that sessions of staff and of customers have in common, see [`Session`].
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct SessionState {
     pub status: SessionStatus,
     pub sign_in_epoch: u32,

@@ -1,5 +1,6 @@
 //! A member of staff, who signs in with an e-mail address and a password, or at an identity provider.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -19,15 +20,16 @@ pub const EMAIL_CHARS_MAX: usize = 254;
 
 const BY_IDENTITY: u8 = 1;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
 pub enum StaffStatus {
     Active,
     /// Cannot sign in. All sessions have ended.
     Disabled,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Staff {
     /// Unique, regardless of upper and lower case.
@@ -41,6 +43,7 @@ pub struct Staff {
     pub sign_in_epoch: u32,
     /// The only account whose data the member may use. `None` for no such restriction.
     #[serde(default, skip_serializing_if = "Option::is_none", with = "own_account")]
+    #[schemars(with = "Option<AccountId>")]
     pub account_id: Option<AccountId>,
     /// Whether the member was invited, and has not chosen a password yet.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -60,7 +63,7 @@ pub struct Staff {
 }
 
 /// An account at an identity provider.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StaffIdentity {
     pub issuer: String,

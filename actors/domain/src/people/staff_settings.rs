@@ -1,11 +1,12 @@
 //! What the shop requires of all staff who sign in.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{audit_topic::AuditTopic, permission::Permission, staff::Staff};
 use crate::document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction};
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StaffSettings {
     pub require_second_factor: bool,

@@ -1,9 +1,11 @@
 //! The reasons why a promotion or a coupon does not apply.
 
+use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
 /// The reasons against a coupon, then those against a promotion in order of precedence.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, JsonSchema)]
+#[schemars(inline, description = "", with = "String")]
 pub enum RejectionReason {
     /// No such code exists, or the coupon belongs to another customer.
     Unknown,

@@ -1,5 +1,6 @@
 //! The request to erase a customer's personal data, and its progress. It has only ids.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -12,8 +13,9 @@ use crate::{
 const BY_CUSTOMER: u8 = 1;
 const BY_NEXT_WORK: u8 = 2;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
 pub enum ErasureStatus {
     Running,
     /// Runs again at [`Erasure::resumes_at`].
@@ -21,10 +23,11 @@ pub enum ErasureStatus {
     Completed,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Erasure {
     #[serde(with = "as_text")]
+    #[schemars(with = "AccountId")]
     pub customer_id: AccountId,
     pub status: ErasureStatus,
     pub requested_by: String,

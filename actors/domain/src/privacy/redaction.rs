@@ -3,6 +3,7 @@
 //! There is one such document. A rewrite needs its version, so none is decided on rows that another
 //! one has changed since.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -10,8 +11,9 @@ use crate::{
     people::{AuditTopic, Permission},
 };
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct RedactedEntry {
     pub index: u64,
     /// The head of the chain after the entry as it was first written, in hexadecimal digits.
@@ -20,7 +22,7 @@ pub struct RedactedEntry {
     pub hash: String,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Redaction {
     pub entries: Vec<RedactedEntry>,
@@ -30,8 +32,9 @@ pub struct Redaction {
 }
 
 /// Attests a new state of the feed's archive, so that moved entries differ from deleted ones.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct ArchiveRecord {
     pub through_index: u64,
     /// The first and the last of the archived entries that were rewritten.

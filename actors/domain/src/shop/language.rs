@@ -6,6 +6,7 @@ use std::{
     hash::{Hash, Hasher},
 };
 
+use schemars::JsonSchema;
 use serde::{
     Deserialize, Deserializer, Serialize, Serializer,
     de::{EnumAccess, Error, VariantAccess, Visitor},
@@ -17,7 +18,8 @@ const RELEASED_TAGS: [&str; 6] = ["en", "zh-CN", "de", "fr", "es", "ja"];
 const LATER: u8 = 6;
 
 /// A BCP 47 tag in its canonical case. The languages of release 0.8 sort first.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, JsonSchema)]
+#[schemars(inline, description = "", with = "String", extend("examples" = ["en"]))]
 pub struct ShopLanguage {
     position: u8,
     bytes: [u8; Self::BYTES_MAX],

@@ -1,5 +1,6 @@
 //! A language that the merchant has uploaded. Only the API reads its texts.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::language::ShopLanguage;
@@ -12,7 +13,7 @@ use crate::{
 /// The list of the languages with one parent. The value is the id that its file has, or would have.
 const BY_PARENT: u8 = 1;
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LanguageFile {
     pub tag: ShopLanguage,

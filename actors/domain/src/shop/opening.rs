@@ -1,5 +1,6 @@
 //! Whether visitors can see the shop. There is always exactly one such document.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -8,8 +9,9 @@ use crate::{
 };
 
 /// Sent between nodes: append only.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum OpeningMode {
     #[default]
     Open,
@@ -17,7 +19,7 @@ pub enum OpeningMode {
     Password,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct OpeningSettings {
     pub mode: OpeningMode,

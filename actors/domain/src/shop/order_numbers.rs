@@ -3,6 +3,7 @@
 //! The id of an order contains its [`OrderSerial`]: the count, and the place of the prefix in a list
 //! that only grows. So a number never changes, and costs no row.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -18,7 +19,7 @@ pub const ORDER_NUMBER_START_MAX: u64 = 9_999_999_999;
 pub const ORDER_PREFIX_CHARS_MAX: usize = 8;
 
 /// There is always exactly one such document.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct OrderNumbering {
     /// That of new orders. Empty for none.

@@ -2,6 +2,7 @@
 //!
 //! Invariant: a customer has at most one place per sale, because its id is derived from both.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -16,12 +17,13 @@ const ADMISSION_S: u64 = 10 * 60;
 /// Maximum length of a queue, in seconds of waiting.
 pub const QUEUE_WAIT_S_MAX: u64 = 60 * 60;
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct QueuePlace {
     /// Code of the sale.
     pub flash_sale: String,
     #[serde(with = "as_text")]
+    #[schemars(with = "AccountId")]
     pub customer_id: AccountId,
     pub admitted_at: Timestamp,
     pub expires_at: Timestamp,

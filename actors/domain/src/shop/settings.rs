@@ -3,6 +3,7 @@
 //! There is always exactly one document of this kind. It contains only what was set; everything
 //! else has the default from the configuration of the node that reads it.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::language::ShopLanguage;
@@ -19,8 +20,9 @@ pub const ORDER_OVERTIME_MIN: TimeSpan = TimeSpan { ms: 1_000 };
 pub const ORDER_OVERTIME_MAX: TimeSpan = TimeSpan { ms: 30 * 24 * 60 * 60 * 1_000 };
 
 /// How amounts are rounded to minor units.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum Rounding {
     /// To the nearest minor unit; from the middle to the even one.
     HalfEven,
@@ -44,13 +46,14 @@ impl Rounding {
 }
 
 /// `None` means the default.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct GeneralSettings {
     /// Name of the shop, as customers see it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
     #[serde(with = "currency_text", skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<Currency>")]
     pub currency: Option<Currency>,
     /// IANA name, such as `Asia/Shanghai`.
     #[serde(skip_serializing_if = "Option::is_none")]

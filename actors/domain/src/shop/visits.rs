@@ -1,5 +1,6 @@
 //! The visits that nodes have counted.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -11,7 +12,7 @@ use crate::{
 const BY_TIME: u8 = 1;
 
 /// The visits of one node in a quarter of an hour. It never changes, and has no address.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct VisitCount {
     pub starts_at: Timestamp,

@@ -2,12 +2,14 @@
 
 use std::{fmt, str::FromStr};
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
 
 use crate::id::{BadId, PrefixedId, Uid};
 
 /// Id of a location's document, or [`Self::DEFAULT`].
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, JsonSchema)]
+#[schemars(inline, description = "", with = "String", extend("pattern" = format!("^(default|loc_{})$", crate::id::ID_PATTERN)))]
 pub struct LocationId(pub Uid);
 
 impl LocationId {

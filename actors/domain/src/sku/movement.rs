@@ -2,6 +2,7 @@
 //!
 //! These types are stored in the log: never change a struct, and only append variants.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::location_id::{LocationId, read_id, write_id};
@@ -134,8 +135,9 @@ impl StockMovement {
 }
 
 /// Some units of a SKU at one location.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct LocatedUnits {
     #[serde(serialize_with = "write_id", deserialize_with = "read_id")]
     pub sku_id: SkuId,

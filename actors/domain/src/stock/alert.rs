@@ -2,6 +2,7 @@
 //!
 //! Invariant: consecutive alerts of a SKU have different types, and all but its latest are closed.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -10,8 +11,9 @@ use crate::{
     people::{AuditTopic, Permission},
 };
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum AlertType {
     Low,
     Out,
@@ -42,8 +44,9 @@ impl AlertType {
 }
 
 /// The numbers are stored in list keys: append only.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum AlertStatus {
     Open,
     Acknowledged,
@@ -57,10 +60,11 @@ impl AlertStatus {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StockAlert {
     #[serde(with = "as_text")]
+    #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
     pub sku_code: String,
     pub name: String,

@@ -1,5 +1,6 @@
 //! The shop's threshold for stock alerts. There is always exactly one such document.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -7,7 +8,7 @@ use crate::{
     people::{AuditTopic, Permission},
 };
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct AlertSettings {
     /// Available units at which a sellable SKU is low. With `None`, only SKUs with a threshold of

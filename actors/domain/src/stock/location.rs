@@ -1,5 +1,6 @@
 //! A place where stock is kept, such as a warehouse or a store.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::distance::distance_km;
@@ -17,7 +18,7 @@ pub const LOCATION_CODE_CHARS_MAX: usize = 40;
 /// No two places are further apart than half of it.
 const EQUATOR_KM: u64 = 40_000;
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Location {
     /// The merchant's own code, such as `WH-1`. No other location has the same one.
@@ -37,7 +38,7 @@ fn is_zero(priority: &u32) -> bool {
 }
 
 /// Where a location is, and where it delivers to.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct LocationPlace {
     /// ISO 3166-1 code, such as `CN`.

@@ -6,6 +6,7 @@
 //!
 //! Invariant: a reservation leaves `HELD` once, in the transaction that moves its units.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -26,8 +27,9 @@ const BY_OWNER: u8 = 2;
 const BY_EXPIRY: u8 = 3;
 
 /// The numbers are stored in list keys: append only.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum ReservationStatus {
     Held,
     /// An order has taken over the units, or they were sold elsewhere.
@@ -50,15 +52,17 @@ impl ReservationStatus {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct ReservationLine {
     #[serde(with = "as_text")]
+    #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
     pub quantity: u32,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Reservation {
     /// The id of a customer, or any name that the client chooses.
@@ -71,6 +75,7 @@ pub struct Reservation {
     pub units: Vec<LocatedUnits>,
     pub expires_at: Timestamp,
     #[serde(with = "optional_id")]
+    #[schemars(with = "Option<OrderId>")]
     pub order_id: Option<OrderId>,
     pub superseded_by: Option<DocumentId<Self>>,
 }

@@ -2,6 +2,7 @@
 //!
 //! The SKU holds the safety stock. Only the flow of this document changes it.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Number;
 
@@ -18,14 +19,15 @@ pub const WINDOW_DAYS_MIN: u32 = 7;
 /// Whole weeks, so that each day of the week counts equally.
 pub const WINDOW_DAYS_DEFAULT: u32 = 28;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum SafetyMode {
     Manual,
     Dynamic,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SafetyLevel {
     pub location_id: LocationId,
@@ -33,7 +35,7 @@ pub struct SafetyLevel {
 }
 
 /// The figures from which the safety stock of one location was calculated.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SafetyInputs {
     pub location_id: LocationId,
@@ -46,10 +48,11 @@ pub struct SafetyInputs {
     pub lead_time_demand: u64,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SafetyPolicy {
     #[serde(with = "as_text")]
+    #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
     pub mode: SafetyMode,
     /// Replaces the shop's threshold for alerts.

@@ -1,6 +1,7 @@
 //! How units are allocated, and the description of the default location. There is always exactly
 //! one such document.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::location::{Location, LocationPlace};
@@ -10,8 +11,9 @@ use crate::{
     sku::LocationId,
 };
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum AllocationStrategy {
     #[default]
     Priority,
@@ -20,8 +22,9 @@ pub enum AllocationStrategy {
 }
 
 /// The fields of a [`Location`], without a code.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
+#[schemars(inline)]
 pub struct DefaultLocation {
     /// Empty until the merchant chooses one.
     pub name: String,
@@ -36,7 +39,7 @@ impl From<DefaultLocation> for Location {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct StockSettings {
     pub strategy: AllocationStrategy,

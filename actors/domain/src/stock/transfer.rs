@@ -10,6 +10,7 @@
 //! Invariant: each unit is outstanding until it is received, damaged, lost or cancelled, once.
 //! `transfer_moves` derives all movements of stock from these figures.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -32,8 +33,9 @@ const TRANSIT_MS_MAX: i64 = 14 * 24 * 60 * 60 * 1_000;
 const STILL_OPEN: u8 = 1;
 const BY_LOCATION: u8 = 2;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum TransferStatus {
     /// The units are reserved at the source.
     Created,
@@ -64,10 +66,11 @@ impl TransferStatus {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TransferLine {
     #[serde(with = "as_text")]
+    #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
     pub quantity: u32,
     /// Units that arrived undamaged.
@@ -83,7 +86,7 @@ impl TransferLine {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TransferRecord {
     /// The last part of the event type.
@@ -93,7 +96,7 @@ pub struct TransferRecord {
     pub at: Timestamp,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Transfer {
     /// `None` for a delivery from a supplier.

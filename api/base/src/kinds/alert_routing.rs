@@ -5,10 +5,12 @@ use agora_domain::{
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction},
     people::Permission,
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The most urgent level sorts first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
 pub enum AlertLevel {
     P1,
     P2,
@@ -17,7 +19,7 @@ pub enum AlertLevel {
 }
 
 /// There is always exactly one such document.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct AlertRouting {
     pub routes: Vec<AlertRoute>,
@@ -29,8 +31,9 @@ pub struct AlertRouting {
     pub lineage: String,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct AlertRoute {
     /// The route has no effect while this channel is disabled or deleted.
     pub channel_id: String,
@@ -42,8 +45,9 @@ pub struct AlertRoute {
     pub after_minutes: u32,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct PagerDutyRoute {
     pub url: String,
     pub level: AlertLevel,

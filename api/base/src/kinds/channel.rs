@@ -9,11 +9,12 @@ use agora_domain::{
     messages::{ChannelService, Medium},
     people::{AuditTopic, Permission},
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::scene::{Audience, Scene};
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NotificationChannel {
     pub medium: Medium,
@@ -32,8 +33,9 @@ pub struct NotificationChannel {
     pub encrypted_keys: String,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
 pub enum ChannelStatus {
     #[default]
     Active,

@@ -5,9 +5,10 @@ use agora_domain::{
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, ListKey, NoAction},
     people::{AuditTopic, Permission},
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Export {
     /// Such as `customers.csv`.

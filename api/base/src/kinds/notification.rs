@@ -16,6 +16,7 @@ use agora_domain::{
     shop::ShopLanguage,
     time::{DAY_MS, Timestamp},
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -36,8 +37,9 @@ const BY_ALERT: u8 = 7;
 const BY_BALANCE: u8 = 8;
 
 /// The numbers are stored in list keys: append only.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum NotificationStatus {
     Pending,
     Sent,
@@ -69,8 +71,9 @@ impl NotificationStatus {
 }
 
 /// What an `ops.alert` reports. The numbers are stored in list keys: append only.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum OpsProblem {
     /// The call for a payment, a refund or a shipment is no longer repeated.
     DeadLetter,
@@ -118,7 +121,7 @@ pub enum Addressee {
     Staff(Uid),
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Notification {
     pub scene: Scene,
@@ -128,6 +131,7 @@ pub struct Notification {
     pub channel_id: Option<String>,
     /// The customer who receives it. Messages to staff have none.
     #[serde(with = "optional_id")]
+    #[schemars(with = "Option<AccountId>")]
     pub customer_id: Option<AccountId>,
     pub staff_id: Option<DocumentId<Staff>>,
     /// Replaces the recipient's own address.
@@ -135,6 +139,7 @@ pub struct Notification {
     /// `None` for the language that the recipient has when it is sent.
     pub language: Option<ShopLanguage>,
     #[serde(with = "optional_id")]
+    #[schemars(with = "Option<OrderId>")]
     pub order_id: Option<OrderId>,
     /// The version of the order that the message describes.
     pub order_version: Option<u64>,

@@ -7,12 +7,13 @@ use agora_domain::{
     id::Uid,
     people::{AuditTopic, Permission},
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Maximum number of templates for which one customer's consents are kept.
 const WECHAT_TEMPLATES_MAX: usize = 50;
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct MessageRecipient {
     /// Log index up to which the inbox has been read.

@@ -6,6 +6,7 @@ use agora_domain::{
     pricing::{CheckedRule, RuleCheck, RuleFault},
     shop::{KEY_PARAMETERS_MAX, WebLink},
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Maximum number of redirects that are followed from one address.
@@ -17,7 +18,7 @@ pub const FIXED_PAGES: [&str; 7] = ["/", "/search", "/cart", "/checkout", "/acco
 /// Paths that never reach the storefront, besides those below `/api/`.
 const NODE_PATHS: [&str; 6] = ["/console", "/api-docs", "/metrics", "/livez", "/readyz", "/healthz"];
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Redirect {
     /// A [`WebLink::key`].

@@ -11,6 +11,7 @@ use agora_domain::{
     shop::ShopLanguage,
     time::{DAY_MS, Timestamp},
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Time for which an ended request still counts for its mailbox, in milliseconds. Its e-mail is sent
@@ -21,8 +22,9 @@ const BY_WAITING_SKU: u8 = 1;
 const BY_MAILBOX: u8 = 2;
 const BY_TOKEN: u8 = 3;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum RestockStatus {
     Waiting,
     /// Its e-mail was created.
@@ -32,10 +34,11 @@ pub enum RestockStatus {
     Unconfirmed,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RestockRequest {
     #[serde(with = "as_text")]
+    #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
     pub email: String,
     pub language: ShopLanguage,

@@ -1,6 +1,7 @@
 //! The occasions on which the shop sends a message.
 
 use agora_domain::document::{AUDIT_LEVEL, TERMS_LEVEL};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Who receives the messages of a scene.
@@ -24,7 +25,8 @@ impl Audience {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
 pub enum Scene {
     #[serde(rename = "order.confirmed")]
     OrderConfirmed,

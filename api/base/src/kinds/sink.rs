@@ -11,12 +11,13 @@ use agora_domain::{
     time::Timestamp,
     webhooks::{KafkaAuth, KafkaTarget, NatsAuth, NatsTarget, host_and_port},
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::webhook::{WebhookFault, WebhookStatus};
 
 /// Exactly one of `nats`, `kafka` and `s3` is present. The fields after `from_index` are set by the shop.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Sink {
     pub name: String,

@@ -9,15 +9,18 @@ use agora_domain::{
     money::Money,
     people::{AuditTopic, Permission},
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SkuCost {
     #[serde(with = "as_text")]
+    #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
     /// `None` if it is unknown. 0 is a cost.
     #[serde(with = "optional_money")]
+    #[schemars(with = "Option<Money>")]
     pub unit_cost: Option<Money>,
 }
 

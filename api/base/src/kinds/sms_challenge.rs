@@ -7,6 +7,7 @@ use agora_domain::{
     people::{AuditTopic, Permission},
     time::{DAY_MS, Timestamp},
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -17,7 +18,7 @@ const RESERVED_TRIES: u8 = 2;
 /// One in this many of a number's codes is reserved for browsers that have signed in with it.
 const RESERVED_ONE_IN: u32 = 5;
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SmsChallenge {
     /// A keyed hash of the number.

@@ -11,6 +11,7 @@ use agora_domain::{
     pricing::{CheckedRule, RuleCheck, RuleFault},
     shop::ShopLanguage,
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -18,7 +19,7 @@ use super::{
     template_text::{LINK_VARIABLE, TemplateText, has_link_variable, scene_variables},
 };
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NotificationTemplate {
     /// See [`Self::code_of`].

@@ -7,13 +7,14 @@ use agora_domain::{
     people::{AuditTopic, Permission, Permissions},
     time::Timestamp,
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 /// Maximum number of webhooks in a shop. The leader reads the feed for each.
 pub const WEBHOOKS_MAX: usize = 50;
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Webhook {
     pub name: Option<String>,
@@ -41,8 +42,9 @@ pub struct Webhook {
     pub previous_secret_expires_at: Option<Timestamp>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
 pub enum WebhookStatus {
     Active,
     /// Stopped by a person.
@@ -52,8 +54,9 @@ pub enum WebhookStatus {
 }
 
 /// The reason why the shop disables a webhook.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum WebhookFault {
     Failing,
     /// The receiver has answered 410.
@@ -65,7 +68,7 @@ pub enum WebhookFault {
 }
 
 /// A range of log entries, with both ends, whose events are sent again.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct WebhookReplay {
     pub from_index: u64,

@@ -7,19 +7,21 @@ use agora_domain::{
     document::{DocumentBody, DocumentKind, NoAction, TERMS_LEVEL},
     pricing::{CheckedRule, RuleCheck, RuleFault},
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Maximum size of one file, in bytes.
 const TEXT_BYTES_MAX: usize = 2_000;
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RootFiles {
     pub files: Vec<RootFile>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct RootFile {
     pub name: String,
     pub text: String,

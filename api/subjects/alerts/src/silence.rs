@@ -5,9 +5,10 @@ use agora_domain::{
     document::{DocumentBody, DocumentKind, Due, ListLimit, NoAction},
     time::Timestamp,
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AlertSilence {
     pub rules: Vec<String>,

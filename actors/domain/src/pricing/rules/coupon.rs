@@ -2,6 +2,7 @@
 //!
 //! Invariant: at most one order holds a coupon, and its owner never changes.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -28,8 +29,9 @@ const BY_CUSTOMER_AND_BATCH: u8 = 3;
 /// Number of random characters in a code, of 5 bits each.
 const RANDOM_CHARS: usize = 8;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum CouponStatus {
     Available,
     /// An unpaid order uses it.
@@ -42,7 +44,7 @@ pub enum CouponStatus {
     Released,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Coupon {
     pub code: String,
@@ -53,6 +55,7 @@ pub struct Coupon {
     pub promotion: String,
     /// `None` for a printed code that has not been used yet.
     #[serde(default, with = "optional_id")]
+    #[schemars(with = "Option<AccountId>")]
     pub customer_id: Option<AccountId>,
     pub status: CouponStatus,
     pub starts_at: Option<Timestamp>,

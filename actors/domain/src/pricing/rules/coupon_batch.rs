@@ -1,5 +1,6 @@
 //! A coupon batch: who can get coupons for a promotion, how many, and for how long.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -28,7 +29,7 @@ pub(super) const COUPON_KIND: u16 = 14;
 /// The list of the coupons of a batch. The value is the id of the batch.
 pub(super) const COUPONS_BY_BATCH: u8 = 1;
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CouponBatch {
     pub code: String,

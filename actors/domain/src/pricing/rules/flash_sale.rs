@@ -1,5 +1,6 @@
 //! A flash sale: a limited number of units of one SKU at a lower price.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -20,15 +21,17 @@ use crate::{
 /// Maximum number of buyers that a queue admits per second.
 const ADMISSIONS_PER_SECOND_MAX: u32 = 100_000;
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct FlashSale {
     pub code: String,
     pub name: String,
     #[serde(with = "as_text")]
+    #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
     pub price_minor: i64,
     #[serde(with = "currency_text")]
+    #[schemars(with = "Currency")]
     pub currency: Currency,
     /// Maximum number of units that are sold at this price.
     pub quota: u64,

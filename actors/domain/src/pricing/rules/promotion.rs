@@ -3,6 +3,7 @@
 //! One struct has the fields of all types, so that any combination can be read and each misplaced
 //! field reported by name. `promotion_check` says which type has which.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -24,8 +25,9 @@ pub const WHOLE_BPS: u32 = 10_000;
 pub(super) const BATCH_KIND: u16 = 13;
 
 /// Stored in bills by position: append only.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum PromotionType {
     Presale,
     MemberPrice,
@@ -43,8 +45,9 @@ impl PromotionType {
 }
 
 /// The stages of a round, in order of application.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
 pub enum PromotionStage {
     Presale,
     Price,
@@ -55,8 +58,9 @@ pub enum PromotionStage {
 }
 
 /// The fate of a deposit whose balance is not paid in time. Stored in bills by position.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum MissedBalance {
     #[default]
     Forfeit,
@@ -66,8 +70,9 @@ pub enum MissedBalance {
 }
 
 /// The lines that carry the discount of [`PromotionType::BuyXGetY`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum DiscountAllocation {
     /// All lines of the promotion, bought and discounted.
     Spread,
@@ -77,8 +82,9 @@ pub enum DiscountAllocation {
 }
 
 /// The part of the fee that [`PromotionType::FreeShipping`] removes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum ShippingCoverage {
     Parcel,
     /// The amount that the promotion's lines add to the fee of the other lines.
@@ -86,8 +92,9 @@ pub enum ShippingCoverage {
 }
 
 /// A threshold and its discount. Exactly one field of each pair is set.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct DiscountTier {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub min_minor: Option<i64>,
@@ -106,18 +113,22 @@ impl DiscountTier {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct MemberPrice {
     #[serde(with = "as_text")]
+    #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
     pub price_minor: i64,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct Gift {
     #[serde(with = "as_text")]
+    #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
     pub quantity: u32,
     /// The amount that a refund withholds for each unit; `None` for its price.
@@ -125,7 +136,7 @@ pub struct Gift {
     pub value_minor: Option<i64>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Promotion {
     /// The merchant's own code, unique. It decides between equal priorities.
@@ -136,6 +147,7 @@ pub struct Promotion {
     #[serde(default)]
     pub status: RuleStatus,
     #[serde(with = "currency_text")]
+    #[schemars(with = "Currency")]
     pub currency: Currency,
     #[serde(default)]
     pub scope: PromotionScope,

@@ -1,5 +1,6 @@
 //! The items to which a promotion applies.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -10,14 +11,17 @@ use crate::{
 };
 
 /// Without SKUs and categories, a scope covers everything but its exceptions.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
+#[schemars(inline)]
 pub struct PromotionScope {
     #[serde(with = "id_list")]
+    #[schemars(with = "Vec<SkuId>")]
     pub sku_ids: Vec<SkuId>,
     /// Each includes all its subcategories.
     pub category_ids: Vec<DocumentId<Category>>,
     #[serde(with = "id_list")]
+    #[schemars(with = "Vec<SkuId>")]
     pub except_sku_ids: Vec<SkuId>,
     pub except_category_ids: Vec<DocumentId<Category>>,
     /// In a request, confirms that the scope is meant to cover everything. It is never stored.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -30,15 +31,17 @@ const ZONE_REGIONS_MAX: usize = 300;
 const BY_TEMPLATE: u8 = 1;
 
 /// The size of a shipment is its weight in grams or its number of units.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum ShippingMeasure {
     Weight,
     Quantity,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct ShippingZone {
     /// Countries such as `CN`, regions such as `CN-54`, or `*`.
     pub regions: Vec<String>,
@@ -63,12 +66,13 @@ impl ShippingZone {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ShippingTemplate {
     pub code: String,
     pub by: ShippingMeasure,
     #[serde(with = "currency_text")]
+    #[schemars(with = "Currency")]
     pub currency: Currency,
     #[serde(default = "standard_class")]
     pub tax_class: String,
@@ -143,7 +147,7 @@ impl DocumentBody for ShippingTemplate {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ShippingMethod {
     pub code: String,

@@ -1,11 +1,13 @@
 //! Whether a rule is in force: its status and its validity window.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{pricing::reason::RejectionReason, time::Timestamp};
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
 pub enum RuleStatus {
     #[default]
     Active,

@@ -2,6 +2,7 @@
 
 use std::ops::Not;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -14,8 +15,9 @@ use crate::{
 };
 
 /// Whether tax is rounded once per line, per unit or per rate. Stored in bills by position.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum TaxCalculation {
     LineItemLevel,
     UnitPriceLevel,
@@ -24,8 +26,9 @@ pub enum TaxCalculation {
 }
 
 /// The amounts with which thresholds are compared. Stored in bills by position.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum ThresholdMode {
     /// The totals after all earlier discounts.
     Sequential,
@@ -33,7 +36,7 @@ pub enum ThresholdMode {
     Parallel,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct TradeSettings {
     /// The country for tax and shipping of orders without an address.

@@ -9,6 +9,7 @@ use agora_domain::{
     people::{AuditTopic, Permission},
     time::{DAY_MS, HOUR_MS, MINUTE_MS, Timestamp},
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Pause after the first attempt, in milliseconds. It doubles, so the first hour has five attempts.
@@ -28,8 +29,9 @@ const REQUEST_REFILL_MS: i64 = 2 * DAY_MS;
 const WARNING_ATTEMPTS: u32 = 3;
 const ERROR_CHARS_MAX: usize = 1_000;
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct IssuedCertificate {
     pub terms: CertificateTerms,
     pub valid_from: Timestamp,
@@ -43,7 +45,7 @@ impl IssuedCertificate {
     }
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PublicCertificate {
     pub issued: Option<IssuedCertificate>,

@@ -4,12 +4,13 @@ use agora_domain::{
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind},
     people::{AuditTopic, Permission},
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// One in this many of a day's codes is reserved for numbers that have an account.
 const RESERVED_ONE_IN: u32 = 5;
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SmsCount {
     /// The beginning of the shop's day, in Unix milliseconds.

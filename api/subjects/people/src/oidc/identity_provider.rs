@@ -4,9 +4,10 @@ use agora_domain::{
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, ListLimit, NoAction},
     people::{AuditTopic, Permission, Staff},
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct IdentityProvider {
     pub name: String,

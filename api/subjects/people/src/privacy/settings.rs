@@ -1,10 +1,11 @@
 //! How long the shop keeps personal data of guests, and in invoices, carts and orders that can be disputed.
 
 use agora_domain::document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction, TERMS_LEVEL};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// There is always exactly one such document.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PrivacySettings {
     /// Calendar years after that of its issue for which an invoice names an erased buyer. With 0, it

@@ -8,6 +8,7 @@ use agora_domain::{
     id::{PrefixedId, Uid},
     people::{AuditTopic, Permission, Staff},
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -19,7 +20,7 @@ const DOUBLINGS_MAX: u32 = 10;
 const BY_STAFF: u8 = 1;
 
 /// Exists exactly while [`Staff::has_second_factor`] is true.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SecondFactor {
     pub staff_id: DocumentId<Staff>,

@@ -9,10 +9,11 @@ use agora_domain::{
     pricing::{CheckedRule, RuleCheck, RuleFault},
     time::Timestamp,
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// There is always exactly one such document. The fields after `secret` are set by the shop.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReportExport {
     /// `None` while nothing is exported.

@@ -1,10 +1,11 @@
 //! Whether the nodes count visits.
 
 use agora_domain::document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// There is always exactly one such document.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct VisitSettings {
     pub enabled: bool,
