@@ -90,13 +90,13 @@ fn operation(endpoint: &Endpoint, is_versioned: bool) -> Value {
     if let Some(permission) = endpoint.rules.permission {
         operation["x-permission"] = permission.as_str().into();
     }
-    if let (Some(schema), Some(fields)) = (endpoint.takes, operation.as_object_mut()) {
+    if let (Some(schema), Some(fields)) = (endpoint.request_name(), operation.as_object_mut()) {
         let content = json!({"application/json": {"schema": reference(schema)}});
         fields.insert("requestBody".to_owned(), json!({"required": !endpoint.is_body_optional, "content": content}));
     }
     if let (true, Some(fields)) = (endpoint.takes_file, operation.as_object_mut()) {
         let mut content = json!({"application/octet-stream": {"schema": {"type": "string", "format": "binary"}}});
-        if let Some(schema) = endpoint.takes {
+        if let Some(schema) = endpoint.request_name() {
             content["application/json"] = json!({"schema": reference(schema)});
         }
         fields.insert("requestBody".to_owned(), json!({"required": true, "content": content}));
@@ -118,19 +118,10 @@ fn reference(schema: &str) -> Value {
 }
 
 fn responses(endpoint: &Endpoint, is_versioned: bool) -> Value {
-    let (status, mut response) = match endpoint.gives {
-        Some((schema, is_new)) => {
+    let (status, mut response) = match endpoint.response_name() {
+        Some(schema) => {
             let content = json!({"application/json": {"schema": reference(schema)}});
-            (
-                if endpoint.is_accepted {
-                    "202"
-                } else if is_new {
-                    "201"
-                } else {
-                    "200"
-                },
-                json!({"description": endpoint.summary, "content": content}),
-            )
+            (endpoint.status.as_str(), json!({"description": endpoint.summary, "content": content}))
         }
         None if endpoint.gives_pdf => {
             let content = json!({"application/pdf": {"schema": {"type": "string", "format": "binary"}}});
@@ -142,8 +133,8 @@ fn responses(endpoint: &Endpoint, is_versioned: bool) -> Value {
     response["headers"] = parameters::headers_of_success(endpoint, is_versioned);
     let mut responses = Map::new();
     responses.insert(status.to_owned(), response);
-    if let Some(schema) = endpoint.may_accept {
-        let content = json!({"application/json": {"schema": reference(schema)}});
+    if let Some(pending) = &endpoint.pending_response {
+        let content = json!({"application/json": {"schema": reference(&pending.name)}});
         responses
             .insert("202".to_owned(), json!({"description": "The request waits for approval.", "content": content}));
     }

@@ -21,7 +21,8 @@ pub fn of(endpoint: &Endpoint) -> Vec<Value> {
     let in_path = endpoint.path.split('{').skip(1).filter_map(|rest| rest.split('}').next());
     let in_path = in_path.map(|name| described(name, "path", common_in_path));
     let in_query = endpoint.query.iter().map(|name| described(name, "query", common_in_query));
-    let is_read = endpoint.access == Access::Shop && endpoint.method == Method::GET && endpoint.gives.is_some();
+    let is_read =
+        endpoint.access == Access::Shop && endpoint.method == Method::GET && endpoint.response_name().is_some();
     let headers = [
         ("Idempotency-Key", endpoint.is_keyed),
         ("If-Match", endpoint.needs_version),
@@ -98,7 +99,7 @@ pub fn headers_of_success(endpoint: &Endpoint, is_versioned: bool) -> Value {
     headers(&[
         ("ETag", is_versioned && endpoint.method != Method::DELETE),
         ("Idempotent-Replayed", endpoint.is_keyed),
-        ("X-Log-Index", endpoint.is_keyed || (endpoint.access == Access::Shop && endpoint.gives.is_some())),
+        ("X-Log-Index", endpoint.is_keyed || (endpoint.access == Access::Shop && endpoint.response_name().is_some())),
         ("X-Trace-Id", true),
     ])
 }

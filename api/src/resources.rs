@@ -3,6 +3,7 @@
 use agora_actors::Shop;
 use agora_api_base::{
     access::auth::Access,
+    components::{self, SchemaSet},
     config::ApiConfig,
     cors,
     endpoint::{self, Endpoint},
@@ -94,6 +95,7 @@ pub fn limitable_endpoints() -> Vec<(String, &'static str)> {
 fn schemas() -> Value {
     set_kinds();
     let schemas = schema::union(SUBJECTS.iter().map(|subject| (subject.schemas)()).chain([smoke::schemas()]));
+    let schemas = schema::merge([schemas, components::of_endpoints(&endpoints(), SchemaSet::of_responses())]);
     descriptions::with_common_fields(warnings::declare(integrators::declare(schemas)))
 }
 

@@ -17,7 +17,8 @@ use std::{future::Future, sync::Arc};
 
 use agora_domain::people::{Permission, Permissions};
 use futures_util::future::BoxFuture;
-use http::{Method, Uri};
+use http::{Method, StatusCode, Uri};
+use schemars::JsonSchema;
 
 pub use self::{
     call::{Call, odd_answer, written_document},
@@ -28,6 +29,7 @@ use crate::{
         auth::Access,
         permissions::{AccessRules, OpenTo},
     },
+    components::{BodyType, DeriveSchema},
     request::query::Query,
     response::{
         problem::{ApiResult, Code},
@@ -61,19 +63,19 @@ pub struct Endpoint {
     pub is_keyed: bool,
     /// Whether `If-Match` is required.
     pub needs_version: bool,
-    /// Schema of the request body.
-    pub takes: Option<&'static str>,
+    pub request: Option<BodyType>,
+    pub(crate) further_request_fields: Vec<DeriveSchema>,
     /// Whether the request body is a file instead of JSON.
     pub takes_file: bool,
     /// Whether the request body may be omitted.
     pub is_body_optional: bool,
-    /// Schema of the response body, and whether the response is 201 instead of 200.
-    pub gives: Option<(&'static str, bool)>,
-    /// Whether the response is 202, because the work continues after it.
-    pub is_accepted: bool,
-    /// Schema of the response with status 202 that the endpoint sends if a person must approve the
+    pub response: Option<BodyType>,
+    pub(crate) further_response_fields: Vec<DeriveSchema>,
+    /// The status of [`Self::response`].
+    pub status: StatusCode,
+    /// The response with status 202 that the endpoint sends if a person must approve the
     /// request first.
-    pub may_accept: Option<&'static str>,
+    pub pending_response: Option<BodyType>,
     pub gives_pdf: bool,
     /// Whether JSON is compressed for a client that accepts it.
     pub is_packed: bool,
@@ -113,12 +115,14 @@ impl Endpoint {
             successor: None,
             is_keyed: false,
             needs_version: false,
-            takes: None,
+            request: None,
+            further_request_fields: Vec::new(),
             takes_file: false,
             is_body_optional: false,
-            gives: None,
-            is_accepted: false,
-            may_accept: None,
+            response: None,
+            further_response_fields: Vec::new(),
+            status: StatusCode::OK,
+            pending_response: None,
             gives_pdf: false,
             is_packed: false,
             body_bytes_max: 0,
@@ -251,7 +255,7 @@ impl Endpoint {
 
     /// Sets the schema of the request body.
     pub fn takes(mut self, schema: &'static str) -> Self {
-        self.takes = Some(schema);
+        self.request = Some(BodyType::named(schema));
         self
     }
 
@@ -269,14 +273,14 @@ impl Endpoint {
 
     /// Sets the schema of the response body, which is sent with status 200.
     pub fn gives(mut self, schema: &'static str) -> Self {
-        self.gives = Some((schema, false));
+        self.response = Some(BodyType::named(schema));
         self
     }
 
     /// Sets the schema of the response body, which is sent with status 201.
     pub fn makes(mut self, schema: &'static str) -> Self {
-        self.gives = Some((schema, true));
-        self
+        self.status = StatusCode::CREATED;
+        self.gives(schema)
     }
 
     pub fn gives_pdf(mut self) -> Self {
@@ -302,14 +306,68 @@ impl Endpoint {
 
     /// Sets the schema of the response body, which is sent with status 202.
     pub fn accepts(mut self, schema: &'static str) -> Self {
-        self.is_accepted = true;
+        self.status = StatusCode::ACCEPTED;
         self.gives(schema)
     }
 
     /// Declares a second response, with status 202.
     pub fn may_accept(mut self, schema: &'static str) -> Self {
-        self.may_accept = Some(schema);
+        self.pending_response = Some(BodyType::named(schema));
         self
+    }
+
+    pub fn body<T: JsonSchema>(mut self) -> Self {
+        self.request = Some(BodyType::of::<T>());
+        self
+    }
+
+    /// Declares a body that may be omitted, because no field of it is mandatory.
+    pub fn optional_body<T: JsonSchema>(mut self) -> Self {
+        self.is_body_optional = true;
+        self.body::<T>()
+    }
+
+    /// Declares the fields of `T`, which a step before the handler takes out of the body.
+    pub fn body_also<T: JsonSchema>(mut self) -> Self {
+        self.further_request_fields.push(T::json_schema);
+        self
+    }
+
+    pub fn returns<T: JsonSchema>(mut self) -> Self {
+        self.response = Some(BodyType::of::<T>());
+        self
+    }
+
+    /// Declares a response with status 201.
+    pub fn creates<T: JsonSchema>(mut self) -> Self {
+        self.status = StatusCode::CREATED;
+        self.returns::<T>()
+    }
+
+    /// Declares a response with status 202, because the work continues after it.
+    pub fn starts<T: JsonSchema>(mut self) -> Self {
+        self.status = StatusCode::ACCEPTED;
+        self.returns::<T>()
+    }
+
+    /// Declares the fields of `T`, which a step after the handler may add to the response.
+    pub fn returns_also<T: JsonSchema>(mut self) -> Self {
+        self.further_response_fields.push(T::json_schema);
+        self
+    }
+
+    /// Sets [`Self::pending_response`].
+    pub fn or_pending<T: JsonSchema>(mut self) -> Self {
+        self.pending_response = Some(BodyType::of::<T>());
+        self
+    }
+
+    pub fn request_name(&self) -> Option<&str> {
+        self.request.as_ref().map(|body| &*body.name)
+    }
+
+    pub fn response_name(&self) -> Option<&str> {
+        self.response.as_ref().map(|body| &*body.name)
     }
 
     pub(crate) fn handler(&self) -> Handler {

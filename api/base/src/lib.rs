@@ -5,6 +5,7 @@
 
 pub mod access;
 pub mod access_log;
+pub mod components;
 pub mod config;
 pub mod cors;
 pub mod documents;

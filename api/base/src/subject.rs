@@ -30,6 +30,11 @@ pub struct Chapter {
 
 impl Subject {
     /// Returns a subject without kinds, jobs, metrics and tags.
+    pub const fn of(endpoints: fn() -> Vec<Endpoint>) -> Self {
+        Self::new(endpoints, || Value::Null)
+    }
+
+    /// Returns a subject without kinds, jobs, metrics and tags.
     pub const fn new(endpoints: fn() -> Vec<Endpoint>, schemas: fn() -> Value) -> Self {
         Self {
             endpoints,

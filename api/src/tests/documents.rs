@@ -71,7 +71,7 @@ fn every_kind_has_a_resource_and_every_resource_a_kind() {
             _ => schema,
         };
         assert!(schemas.get(&schema).is_some(), "there is no schema {schema}: add it to the lib.rs of its subject");
-        let is_read = endpoints.iter().any(|one| one.method == Method::GET && one.gives == Some((&schema, false)));
+        let is_read = endpoints.iter().any(|one| one.method == Method::GET && one.response_name() == Some(&schema));
         assert!(is_read, "no endpoint returns a {schema}: add it to the lib.rs of its subject");
         let aggregates = schemas["Event"]["properties"]["aggregate"]["enum"].as_array().unwrap();
         assert!(aggregates.contains(&json!(kind.name)), "{aggregates:?}");

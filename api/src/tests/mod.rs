@@ -371,12 +371,11 @@ impl Bench {
             return;
         }
         let Some(endpoint) = found.filter(|_| got.header("content-disposition").is_none()) else { return };
-        let Some((schema, is_new)) = endpoint.gives else { return };
-        if let Some(schema) = endpoint.may_accept.filter(|_| got.status == 202) {
+        let Some(schema) = endpoint.response_name() else { return };
+        if let Some(schema) = endpoint.pending_response.as_ref().map(|body| &body.name).filter(|_| got.status == 202) {
             self.conforms(&json!({"$ref": format!("#/components/schemas/{schema}")}), &got.json(), &what);
         } else if got.status != 304 {
-            let expected = if endpoint.is_accepted { 202 } else { 200 + u16::from(is_new) };
-            assert_eq!(got.status, expected, "{what}");
+            assert_eq!(got.status, endpoint.status.as_u16(), "{what}");
             self.conforms(&json!({"$ref": format!("#/components/schemas/{schema}")}), &got.json(), &what);
         }
     }

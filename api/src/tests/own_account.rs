@@ -41,7 +41,7 @@ async fn no_endpoint_shows_or_changes_the_data_of_another_customer() {
         let path = endpoint.path.replace("{account_id}", &other).replace("{order_no}", &other_order);
         let is_about_other = path != endpoint.path;
         let path = super::access::example(&path);
-        let body = match endpoint.takes {
+        let body = match endpoint.request_name() {
             Some("NewOrder") => order(&other, &[(&sku, 1)]),
             Some("NewOrders") => json!({"orders": [order(&own, &[(&sku, 1)]), order(&other, &[(&sku, 1)])]}),
             Some("Payment") => json!({"provider": "balance"}),
@@ -54,7 +54,7 @@ async fn no_endpoint_shows_or_changes_the_data_of_another_customer() {
         if !endpoint.rules.is_for_one_account {
             assert_eq!(got.status, 403, "{name}");
             refused += 1;
-        } else if is_about_other || matches!(endpoint.takes, Some("NewOrder" | "NewOrders")) {
+        } else if is_about_other || matches!(endpoint.request_name(), Some("NewOrder" | "NewOrders")) {
             got.problem(404, "NOT_FOUND");
             hidden += 1;
         } else if got.status == 200 {

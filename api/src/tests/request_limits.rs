@@ -318,11 +318,11 @@ async fn requests_are_accepted_at_the_limits_of_their_schemas_and_rejected_beyon
     let customer = json!({"email": "ada@example.com", "password": "a long password", "name": "Ada"});
     let customer = bench.send(post("/api/v2/auth/register", customer).without("authorization")).await.expect(201);
 
-    let requests: BTreeSet<&str> = bench.endpoints.iter().filter_map(|endpoint| endpoint.takes).collect();
+    let requests: BTreeSet<&str> = bench.endpoints.iter().filter_map(|endpoint| endpoint.request_name()).collect();
     let (mut waiting, mut tried, mut faults) = (requests.clone(), 0, Vec::new());
     // The shop has no account at a carrier. Those at payment providers have the same patch.
     for endpoint in bench.endpoints.iter().filter(|endpoint| !endpoint.path.contains("{carrier_account_id}")) {
-        let Some(name) = endpoint.takes.filter(|name| waiting.remove(name)) else { continue };
+        let Some(name) = endpoint.request_name().filter(|name| waiting.remove(name)) else { continue };
         let schema = inlined(bench.document, &bench.document["components"]["schemas"][name]);
         let mut request = request(&bench, &samples, endpoint);
         if endpoint.access == Access::Staff {

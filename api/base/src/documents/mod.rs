@@ -24,6 +24,7 @@ use agora_domain::{
     id::PrefixedId,
 };
 use http::Method;
+use schemars::{JsonSchema, Schema};
 use serde::{Serialize, Serializer, de::DeserializeOwned, ser::Error};
 use serde_json::{
     Map, Value, json,
@@ -104,10 +105,12 @@ fn find_of_kind(view: &ReadView, kind: &DocumentKind, id: Uid) -> ApiResult<Docu
 }
 
 /// A document in a response: the fields of its content, and its metadata.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
+#[schemars(rename = "{T}", description = "")]
 pub struct DocumentView<T: DocumentBody> {
     id: Text<DocumentId<T>>,
     #[serde(flatten)]
+    #[schemars(with = "T", transform = |schema: &mut Schema| remove_fields(schema, T::SECRETS))]
     body: WithoutSecrets<T>,
     version: u64,
     log_index: u64,
@@ -138,6 +141,16 @@ impl<T: DocumentBody> DocumentView<T> {
     }
 }
 
+/// Removes fields from the schema of a struct.
+pub fn remove_fields(schema: &mut Schema, names: &[&str]) {
+    if let Some(Value::Object(fields)) = schema.get_mut("properties") {
+        fields.retain(|name, _| !names.contains(&name.as_str()));
+    }
+    if let Some(Value::Array(required)) = schema.get_mut("required") {
+        required.retain(|name| names.iter().all(|removed| name != removed));
+    }
+}
+
 /// Serializes the content of a document without [`DocumentBody::SECRETS`].
 #[derive(Debug)]
 struct WithoutSecrets<T>(T);
@@ -153,11 +166,12 @@ impl<T: DocumentBody> Serialize for WithoutSecrets<T> {
     }
 }
 
-#[derive(Serialize)]
-struct DeletedView {
-    id: String,
-    deleted: bool,
-    log_index: u64,
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Deleted")]
+pub struct DeletedView {
+    pub id: String,
+    pub deleted: bool,
+    pub log_index: u64,
 }
 
 /// The fields that a request changes, as a JSON Merge Patch.
@@ -405,7 +419,7 @@ fn delete_of_kind(
         let body = DeletedView { id: format!("{}{id}", kind.id_prefix), deleted: true, log_index: written.index };
         Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
     });
-    endpoint.versioned().gives("Deleted")
+    endpoint.versioned().returns::<DeletedView>()
 }
 
 /// Returns the id in the path, such as `category_id`.

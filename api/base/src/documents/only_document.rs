@@ -6,6 +6,7 @@ use agora_domain::{
     shop::show_protections,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 
@@ -36,13 +37,14 @@ pub fn schema(mut fields: Value) -> Value {
 /// Fills in the defaults that depend on the node which responds.
 type Complete<T> = fn(&Call, T) -> T;
 
-#[derive(Serialize)]
-struct OnlyDocumentView<T> {
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "{T}")]
+pub struct OnlyDocumentView<T> {
     #[serde(flatten)]
     body: T,
     version: u64,
     log_index: u64,
-    /// `None` if nothing was ever changed.
+    /// Null if nothing was ever changed.
     updated_at: Option<Time>,
 }
 

@@ -242,8 +242,8 @@ async fn run(
         result = Box::pin(mask_result(api, caller, requester, result)).await;
     }
     let reply = result?;
-    match endpoint.gives.filter(|(schema, _)| endpoint.is_keyed && warnings::can_have(schema)) {
-        Some((schema, _)) => Box::pin(warnings::add(api, schema, reply, deadline)).await,
+    match endpoint.response_name().filter(|schema| endpoint.is_keyed && warnings::can_have(schema)) {
+        Some(schema) => Box::pin(warnings::add(api, schema, reply, deadline)).await,
         None => Ok(reply),
     }
 }

@@ -30,9 +30,9 @@ pub fn declare(schemas: &mut Value) {
 }
 
 pub fn wrap(mut endpoint: Endpoint) -> Endpoint {
-    let schema = endpoint.takes.map(|schema| if schema == "NewOrders" { "NewOrder" } else { schema });
+    let schema = endpoint.request_name().map(|schema| if schema == "NewOrders" { "NewOrder" } else { schema });
     if let Some((_, older)) = OLDER_NAMES.into_iter().find(|(name, _)| Some(*name) == schema) {
-        let is_batch = schema != endpoint.takes;
+        let is_batch = schema != endpoint.request_name();
         endpoint.wrap(move |call, next| handle(call, next, older, is_batch));
     }
     endpoint

@@ -39,10 +39,10 @@ pub fn wrap(mut endpoints: Vec<Endpoint>) -> Vec<Endpoint> {
         let one = endpoints.iter().find(|endpoint| endpoint.operation == resource.read.0).map(Endpoint::handler);
         let one = one.expect("every annotated resource can be read");
         for endpoint in &mut endpoints {
-            let gives = endpoint.gives.map(|(schema, _)| schema).filter(|_| endpoint.method == Method::GET);
-            if endpoint.takes == Some(resource.creation.0) {
+            let gives = endpoint.response_name().filter(|_| endpoint.method == Method::GET);
+            if endpoint.request_name() == Some(resource.creation.0) {
                 endpoint.wrap(move |call, next| create(call, next, resource.kind));
-            } else if endpoint.takes == Some("NewOrders") && resource.kind == AnnotatedKind::Order {
+            } else if endpoint.request_name() == Some("NewOrders") && resource.kind == AnnotatedKind::Order {
                 endpoint.wrap(create_orders);
             } else if Some(endpoint.operation) == resource.plain_patch {
                 let one = Arc::clone(&one);
@@ -52,7 +52,7 @@ pub fn wrap(mut endpoints: Vec<Endpoint>) -> Vec<Endpoint> {
             } else if gives == Some(resource.page_schema) {
                 let (one, names) = (Arc::clone(&one), endpoint.query);
                 endpoint.wrap(move |call, next| list(call, next, Arc::clone(&one), resource, names));
-            } else if resource.patch.is_some() && endpoint.takes == resource.patch {
+            } else if resource.patch.is_some() && endpoint.request_name() == resource.patch {
                 endpoint.wrap(move |call, next| patch(call, next, resource));
             }
         }

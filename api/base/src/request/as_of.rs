@@ -1,6 +1,8 @@
 //! The parameter `as_of`: a point of the shop's past, given as a log index, a time or a day.
 
 use agora_actors::{ReadView, read::ShopPast, spawn_blocking};
+use schemars::JsonSchema;
+use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::{
@@ -35,6 +37,13 @@ pub fn with_fields(mut schema: Value) -> Value {
     schema
 }
 
+/// The fields that only the past of a resource has.
+#[derive(Serialize, JsonSchema)]
+pub struct PastFields {
+    pub as_of_index: u64,
+    pub as_of_time: Time,
+}
+
 impl Endpoint {
     /// Lets `show` respond on a worker thread if the request has `as_of`. The response has no `ETag`.
     pub fn shows_past(mut self, show: fn(&Call, &mut ShopPast<'_>) -> ApiResult<Value>) -> Self {
@@ -52,7 +61,7 @@ impl Endpoint {
             };
             spawn_blocking(respond).await.map_err(Problem::storage)?
         });
-        self.may_fail_with(&[Code::AsOfOutOfRange])
+        self.returns_also::<PastFields>().may_fail_with(&[Code::AsOfOutOfRange])
     }
 }
 

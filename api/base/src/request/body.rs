@@ -6,6 +6,7 @@ use std::time::Duration;
 use agora_domain::json_reader::{JsonReader, from_json};
 use bytes::{Bytes, BytesMut};
 use http_body_util::{BodyExt, LengthLimitError, Limited};
+use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use tokio::sync::{Semaphore, SemaphorePermit};
@@ -167,7 +168,7 @@ pub fn fields_if_any(bytes: &[u8], quoted_names: &[&str]) -> Option<Map<String, 
     from_json(text).ok()
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Nothing {}
 

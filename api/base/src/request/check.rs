@@ -42,7 +42,7 @@ pub struct Check {
 }
 
 impl Check {
-    pub fn wrong(&mut self, at: fmt::Arguments<'_>, code: &'static str, message: fmt::Arguments<'_>) {
+    pub fn wrong(&mut self, at: impl fmt::Display, code: &'static str, message: impl fmt::Display) {
         if self.errors.len() < FIELD_ERRORS_MAX {
             self.errors.push(FieldError::body(at.to_string(), code, message.to_string()));
         }

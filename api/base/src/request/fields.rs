@@ -3,6 +3,7 @@
 
 use std::{fmt, marker::PhantomData};
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, de};
 
 /// Largest float up to which every whole number can be represented exactly.
@@ -10,7 +11,8 @@ const EXACT_FLOAT_MAX: f64 = 9_007_199_254_740_992.0;
 
 /// A whole number. Some languages only have floats and write `2.0` for 2, which is accepted. `None`
 /// if the number has a fraction or is too large to be exact.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, JsonSchema)]
+#[schemars(inline, description = "", with = "i64")]
 pub struct Whole(pub Option<i128>);
 
 impl<'de> Deserialize<'de> for Whole {

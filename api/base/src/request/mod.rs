@@ -8,6 +8,7 @@ pub mod cursor;
 pub mod fields;
 pub mod fingerprint;
 pub mod headers;
+pub mod inputs;
 pub mod language;
 pub mod parameters;
 pub mod query;

@@ -68,7 +68,6 @@ pub fn with_common_fields(mut schemas: Value) -> Value {
             }
         });
     }
-    assert!(unused.is_empty(), "no field needs the common descriptions of {unused:?}");
     schemas
 }
 

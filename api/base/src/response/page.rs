@@ -1,6 +1,7 @@
 //! The page format that all lists share.
 
 use agora_views::orders::RowCount;
+use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -12,18 +13,18 @@ use crate::{
     },
 };
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
+#[schemars(rename = "{T}Page")]
 pub struct PageView<T> {
     pub data: Vec<T>,
     pub has_more: bool,
-    /// Cursor of the next page. `None` on the last page.
     pub next_cursor: Option<String>,
-    /// Log index of the rows that the page was read from.
     pub as_of_index: u64,
 }
 
 /// A page with the number of items on all pages, if the client has asked for it.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
+#[schemars(rename = "{T}Page", description = "")]
 pub struct CountedPageView<T> {
     #[serde(flatten)]
     pub page: PageView<T>,
@@ -32,10 +33,11 @@ pub struct CountedPageView<T> {
 }
 
 /// A number of items.
-#[derive(Clone, Copy, Debug, Serialize)]
+#[derive(Clone, Copy, Debug, Serialize, JsonSchema)]
+#[schemars(inline, description = "")]
 pub struct CountView {
+    /// The number of items.
     pub value: u64,
-    /// False if the number is an estimate.
     pub exact: bool,
 }
 

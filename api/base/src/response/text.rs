@@ -2,10 +2,12 @@
 
 use std::fmt;
 
+use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
 /// Serializes a value as a string, using its `Display` form without an allocation.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, JsonSchema)]
+#[schemars(inline, description = "")]
 pub struct Text<T>(pub T);
 
 impl<T: fmt::Display> Serialize for Text<T> {
@@ -15,7 +17,8 @@ impl<T: fmt::Display> Serialize for Text<T> {
 }
 
 /// A trace id, displayed as 32 hex digits.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, JsonSchema)]
+#[schemars(inline, description = "", with = "String", extend("pattern" = "^[0-9a-f]{32}$"))]
 pub struct Trace(pub u128);
 
 impl fmt::Display for Trace {

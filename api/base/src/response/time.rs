@@ -7,10 +7,12 @@ use jiff::{
     fmt::rfc2822::DateTimeParser,
     tz::{TimeZone, TimeZoneDatabase},
 };
+use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
 /// Milliseconds since the Unix epoch, serialized as RFC 3339 in UTC with milliseconds.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, JsonSchema)]
+#[schemars(inline, description = "", with = "Timestamp")]
 pub struct Time(pub i64);
 
 impl Serialize for Time {

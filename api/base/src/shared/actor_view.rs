@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use agora_actors::ReadView;
 use agora_domain::people::{Actor, ApiKey, Permission, Staff};
+use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -14,7 +15,8 @@ use crate::{
 
 /// Fields of the object that it is flattened into. All are absent for events from before
 /// feature level 8.
-#[derive(Clone, Debug, Default, Serialize)]
+#[derive(Clone, Debug, Default, Serialize, JsonSchema)]
+#[schemars(description = "")]
 pub struct ActorView {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub actor: Option<Text<Actor>>,

@@ -6,7 +6,7 @@ use super::*;
 const WHOLE_VALUES: [&str; 3] = ["place", "destination", "picture"];
 
 fn schema_of(bench: &Bench, endpoint: &Endpoint) -> Option<Value> {
-    Some(inlined(bench.document, &bench.document["components"]["schemas"][endpoint.takes?]))
+    Some(inlined(bench.document, &bench.document["components"]["schemas"][endpoint.request_name()?]))
 }
 
 fn accepts_null(field: &Value) -> bool {

@@ -1,0 +1,304 @@
+//! The types of fields in request bodies. Each states a limit once, for its check and its schema.
+//!
+//! Parsing accepts any value of the right JSON type. [`Check::read`] then returns the valid value or
+//! notes an error, so a request gets all its errors at once.
+
+use std::{fmt, marker::PhantomData};
+
+use agora_domain::{
+    Currency, OrderId,
+    command::TEXT_CHARS_MAX,
+    id::{ID_PATTERN, PrefixedId},
+    order::PaymentMethod,
+    people::EMAIL_CHARS_MAX,
+    time::{TimeSpan, Timestamp},
+};
+use schemars::JsonSchema;
+use serde::{Deserialize, Deserializer};
+
+use super::{
+    check::{Check, PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN},
+    fields::Whole,
+};
+
+/// A part of a request that is not checked yet.
+pub trait Unchecked {
+    type Valid;
+
+    /// Returns `None` only after noting an error. `at` is the JSON pointer to this part.
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Self::Valid>;
+}
+
+impl Check {
+    pub fn read<U: Unchecked>(&mut self, at: impl fmt::Display, given: U) -> Option<U::Valid> {
+        given.check(self, format_args!("{at}"))
+    }
+
+    /// Returns the default in place of an invalid value, which [`Self::done`] then rejects.
+    pub fn value<U: Unchecked<Valid: Default>>(&mut self, at: impl fmt::Display, given: U) -> U::Valid {
+        self.read(at, given).unwrap_or_default()
+    }
+}
+
+impl<U: Unchecked> Unchecked for Option<U> {
+    type Valid = Option<U::Valid>;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Self::Valid> {
+        self.map_or(Some(None), |given| given.check(check, at).map(Some))
+    }
+}
+
+/// A field that may be missing. It may be null only if `T` is an `Option`, and then the two differ.
+/// It needs `#[serde(default)]`, on itself or on its struct.
+#[derive(Clone, Debug, PartialEq, JsonSchema)]
+#[schemars(inline, description = "", bound = "T: JsonSchema")]
+pub struct Omittable<T>(#[schemars(with = "T")] pub Option<T>);
+
+impl<T> Default for Omittable<T> {
+    fn default() -> Self {
+        Self(None)
+    }
+}
+
+impl<'de, T: Deserialize<'de>> Deserialize<'de> for Omittable<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        T::deserialize(deserializer).map(|given| Self(Some(given)))
+    }
+}
+
+impl<U: Unchecked> Unchecked for Omittable<U> {
+    type Valid = Option<U::Valid>;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Self::Valid> {
+        self.0.check(check, at)
+    }
+}
+
+/// A list of at most `MAX` items. Further ones are not checked.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, description = "", extend("maxItems" = MAX))]
+pub struct List<T, const MAX: usize>(pub Vec<T>);
+
+impl<T, const MAX: usize> Default for List<T, MAX> {
+    fn default() -> Self {
+        Self(Vec::new())
+    }
+}
+
+impl<T, const MAX: usize> List<T, MAX> {
+    /// Checks only the length, and returns the items within it.
+    pub fn limited(mut self, check: &mut Check, at: impl fmt::Display) -> Vec<T> {
+        if self.0.len() > MAX {
+            check.wrong(at, "TOO_MANY", format_args!("must have at most {MAX}, has {}", self.0.len()));
+        }
+        self.0.truncate(MAX);
+        self.0
+    }
+}
+
+impl<U: Unchecked, const MAX: usize> Unchecked for List<U, MAX> {
+    type Valid = Vec<U::Valid>;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Self::Valid> {
+        let mut valid = Vec::new();
+        for (row, item) in self.limited(check, at).into_iter().enumerate() {
+            valid.extend(item.check(check, format_args!("{at}/{row}")));
+        }
+        Some(valid)
+    }
+}
+
+/// A whole number, which becomes an `N`. The range must fit into that type.
+#[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, description = "", with = "Whole", bound = "", extend("minimum" = MIN, "maximum" = MAX))]
+pub struct Ranged<N, const MIN: i64, const MAX: i64>(pub Whole, PhantomData<N>);
+
+impl<N: TryFrom<i64>, const MIN: i64, const MAX: i64> Unchecked for Ranged<N, MIN, MAX> {
+    type Valid = N;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<N> {
+        N::try_from(check.whole(at, self.0, MIN, MAX)?).ok()
+    }
+}
+
+/// The id of an `I`, which need not exist.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, description = "", with = "I", bound = "I: JsonSchema")]
+pub struct GivenId<I>(pub String, PhantomData<I>);
+
+impl<I> From<String> for GivenId<I> {
+    fn from(text: String) -> Self {
+        Self(text, PhantomData)
+    }
+}
+
+impl<I: PrefixedId> Unchecked for GivenId<I> {
+    type Valid = I;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<I> {
+        check.id(at, &self.0)
+    }
+}
+
+/// A name or a code: one line that is not empty.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, description = "", extend("minLength" = 1, "maxLength" = MAX))]
+#[schemars(extend("x-rule" = "Without control characters, and without leading or trailing spaces."))]
+pub struct Label<const MAX: usize>(pub String);
+
+impl<const MAX: usize> Unchecked for Label<MAX> {
+    type Valid = String;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<String> {
+        check.label(at, &self.0, MAX)
+    }
+}
+
+/// A text that may be empty or have several lines.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, description = "", extend("maxLength" = MAX))]
+pub struct FreeText<const MAX: usize = TEXT_CHARS_MAX>(pub String);
+
+impl<const MAX: usize> Unchecked for FreeText<MAX> {
+    type Valid = String;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<String> {
+        check.long_text(at, self.0, MAX)
+    }
+}
+
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, extend("maxLength" = MAX))]
+pub struct Markdown<const MAX: usize>(pub String);
+
+impl<const MAX: usize> Unchecked for Markdown<MAX> {
+    type Valid = String;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<String> {
+        check.markdown(at, self.0, MAX)
+    }
+}
+
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, extend("pattern" = "^[A-Z0-9_-]+$", "minLength" = 1, "maxLength" = MAX))]
+pub struct UpperCode<const MAX: usize>(pub String);
+
+impl<const MAX: usize> Unchecked for UpperCode<MAX> {
+    type Valid = String;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<String> {
+        check.code(at, &self.0, MAX)
+    }
+}
+
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, extend("format" = "email", "maxLength" = EMAIL_CHARS_MAX))]
+pub struct GivenEmail(pub String);
+
+impl Unchecked for GivenEmail {
+    type Valid = String;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<String> {
+        check.email(at, &self.0)
+    }
+}
+
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, extend("minLength" = PASSWORD_CHARS_MIN, "maxLength" = PASSWORD_CHARS_MAX))]
+pub struct GivenPassword(pub String);
+
+impl Unchecked for GivenPassword {
+    type Valid = String;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<String> {
+        check.password(at, &self.0)
+    }
+}
+
+/// The number or the id of an order.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, description = "", extend("pattern" = format!("^(ord_)?{ID_PATTERN}$")))]
+pub struct GivenOrder(pub String);
+
+impl Unchecked for GivenOrder {
+    type Valid = OrderId;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<OrderId> {
+        check.order_no(at, &self.0)
+    }
+}
+
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, with = "Currency")]
+pub struct GivenCurrency(pub String);
+
+impl Unchecked for GivenCurrency {
+    type Valid = Currency;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Currency> {
+        check.currency(at, &self.0)
+    }
+}
+
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, with = "PaymentMethod")]
+pub struct GivenPaymentMethod(pub String);
+
+impl Unchecked for GivenPaymentMethod {
+    type Valid = PaymentMethod;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<PaymentMethod> {
+        check.payment_method(at, &self.0)
+    }
+}
+
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, with = "Timestamp")]
+pub struct GivenTime(pub String);
+
+impl Unchecked for GivenTime {
+    type Valid = Timestamp;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Timestamp> {
+        check.timestamp(at, &self.0)
+    }
+}
+
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, extend("x-rule" = "IANA name, such as Asia/Shanghai."))]
+pub struct GivenZone(pub String);
+
+impl Unchecked for GivenZone {
+    type Valid = String;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<String> {
+        check.time_zone(at, &self.0)
+    }
+}
+
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, extend("x-rule" = format!("A duration from {} to {}.", TimeSpan { ms: MIN_MS }, TimeSpan { ms: MAX_MS })))]
+pub struct GivenSpan<const MIN_MS: u64, const MAX_MS: u64>(pub String);
+
+impl<const MIN_MS: u64, const MAX_MS: u64> Unchecked for GivenSpan<MIN_MS, MAX_MS> {
+    type Valid = TimeSpan;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<TimeSpan> {
+        check.time_span(at, &self.0, TimeSpan { ms: MIN_MS }, TimeSpan { ms: MAX_MS })
+    }
+}
