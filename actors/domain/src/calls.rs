@@ -25,16 +25,19 @@ const OUTAGE_MS_MAX: i64 = 6 * 60 * 60 * 1_000;
 /// Maximum length of a stored error, in characters. Its text comes from another system.
 pub const ERROR_CHARS_MAX: usize = 300;
 
-/// The state of a document's next call. The default means that it needs none.
+/// The state of the shop's calls to the provider.
+///
+/// The default means that the document needs no call.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub struct CallAttempts {
-    /// Number of consecutive failures.
+    /// The number of consecutive failures.
     pub count: u32,
+    /// Why the last call has failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_error: Option<String>,
-    /// `None` if no call is needed, and for a dead letter.
+    /// Absent if no call is needed, and for a dead letter.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next_at: Option<Timestamp>,
 }

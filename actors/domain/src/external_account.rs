@@ -2,8 +2,9 @@
 
 use std::{collections::BTreeMap, fmt::Debug};
 
-use schemars::JsonSchema;
+use schemars::{JsonSchema, Schema};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use serde_json::Value;
 
 use crate::{
     document::{DocumentBody, DocumentKind, NoAction},
@@ -15,6 +16,10 @@ pub trait ExternalService:
     Copy + Debug + PartialEq + Serialize + DeserializeOwned + JsonSchema + Send + Sync + 'static
 {
     const ACCOUNT_KIND: DocumentKind;
+    const HAS_OPTIONS: bool;
+
+    /// Returns the services that have accounts.
+    fn with_accounts() -> impl Iterator<Item = Self>;
 
     /// Returns the name that the API uses.
     fn name(self) -> &'static str;
@@ -22,19 +27,30 @@ pub trait ExternalService:
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline, bound = "S: ExternalService", transform = hide_unused_options::<S>)]
 pub struct ExternalAccount<S> {
+    #[schemars(with = "String", extend("enum" = Vec::from_iter(S::with_accounts())))]
     pub provider: S,
     pub name: String,
     pub status: ProviderStatus,
-    /// The origin at which the provider reaches the shop, such as `https://shop.example`.
+    /// The HTTPS origin at which the service reaches the shop, such as `https://shop.example`.
     pub public_url: String,
     /// The fields of the keys that are not secret, such as the merchant's number.
     pub ids: BTreeMap<String, String>,
     /// The secret fields, encrypted with a key that only the nodes' configuration has.
+    #[schemars(skip)]
     pub encrypted_keys: String,
-    /// Only payment providers have any.
+    /// Only for payment providers. A patch keeps those that it omits, and null restores the default of one.
     #[serde(default, skip_serializing_if = "AccountOptions::is_default")]
     pub options: AccountOptions,
+}
+
+fn hide_unused_options<S: ExternalService>(schema: &mut Schema) {
+    if let Some(Value::Object(fields)) = schema.get_mut("properties")
+        && !S::HAS_OPTIONS
+    {
+        fields.remove("options");
+    }
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

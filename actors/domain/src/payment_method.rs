@@ -8,6 +8,7 @@ use crate::document::{PAYMENTS_LEVEL, SELLING_LEVEL};
 /// Stored in rows: append only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
+#[schemars(description = "")]
 pub enum PaymentMethod {
     /// The buyer's wallet.
     Balance,

@@ -11,6 +11,7 @@ use crate::{
     fulfilment::{CarrierCode, TrackingNo},
     id::{AccountId, OrderId, SkuId, Uid, as_text},
     json_text::{money_object, optional_id, optional_money},
+    media::PictureHash,
     money::Money,
     order::{CaseHold, CaseUnits},
     payments::{Refund, RefundStatus},
@@ -28,6 +29,7 @@ const SHORT_NAME_CHARS_MAX: usize = 60;
 /// Sent between nodes: append only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(description = "")]
 pub enum CaseType {
     /// The units have not been shipped, or need not be returned.
     RefundOnly,
@@ -97,13 +99,16 @@ pub struct CaseLine {
     pub sku_id: SkuId,
     pub sku_code: String,
     pub name: String,
+    #[schemars(with = "Option<PictureHash>")]
     pub picture: Option<String>,
     pub quantity: u32,
-    /// The money that was paid for the units, less the refunds before this case.
+    /// What was paid for the units, less earlier refunds.
     #[serde(with = "money_object")]
     #[schemars(with = "Money")]
     pub value: Money,
+    /// The SKU that replaces them; null unless it is an exchange.
     pub exchange: Option<ExchangeLine>,
+    /// Null until the goods are inspected.
     pub inspection: Option<InspectedUnits>,
 }
 
@@ -137,8 +142,11 @@ pub(super) fn short_name(name: &str) -> String {
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub struct InspectedUnits {
+    /// Units that are on hand again.
     pub good: u32,
+    /// Units that become damaged stock.
     pub damaged: u32,
+    /// Units that have not arrived.
     pub lost: u32,
 }
 
@@ -151,12 +159,15 @@ pub struct RestockedUnits {
     #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
     pub location_id: LocationId,
+    /// Units that are on hand again.
     pub good: u32,
+    /// Units that have become damaged stock.
     pub damaged: u32,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct ReturnParcel {
     pub carrier: CarrierCode,
     pub tracking_no: TrackingNo,
@@ -179,7 +190,7 @@ pub struct CaseRefund {
 pub struct CaseEntry {
     pub status: CaseStatus,
     pub at: Timestamp,
-    /// See [`super::AftersaleRequest::by`].
+    /// Who has taken the step.
     pub by: String,
     /// Visible to the buyer.
     pub note: String,
@@ -197,18 +208,19 @@ pub struct Aftersale {
     #[serde(rename = "type")]
     pub kind: CaseType,
     pub status: CaseStatus,
-    /// Whether all of the units have been shipped. Otherwise none has.
+    /// Whether all of its units have been shipped. Otherwise none has.
     pub shipped: bool,
     pub reason: String,
-    /// Hashes of photos.
+    /// The hashes of photos from `POST /aftersales/photos`.
+    #[schemars(with = "Vec<PictureHash>")]
     pub evidence: Vec<String>,
     /// In ascending order of their ids, each once.
     pub lines: Vec<CaseLine>,
-    /// The money that the buyer receives. Until it is refunded, other refunds can reduce it.
+    /// The money that the buyer receives. Until it is refunded, other refunds can change it.
     #[serde(with = "money_object")]
     #[schemars(with = "Money")]
     pub amount: Money,
-    /// The total of the replacement order.
+    /// What the buyer pays for the replacement.
     #[serde(with = "money_object")]
     #[schemars(with = "Money")]
     pub surcharge: Money,
@@ -218,20 +230,27 @@ pub struct Aftersale {
     pub agreed_amount: Option<Money>,
     /// Whether the shipping fee is refunded too.
     pub shipping: bool,
+    /// Reasons for a person to check it. Buyers never see them.
     pub flags: Vec<CaseFlag>,
+    /// Whether its one appeal is used.
     pub appealed: bool,
-    /// The time by which staff should decide a request. In any other status, the case closes then.
+    /// When staff should have decided a request. In any other status, the case closes then.
     pub deadline: Option<Timestamp>,
+    /// Where the buyer sends the goods.
     pub return_address: String,
+    /// Null until the buyer has sent the goods.
     pub return_parcel: Option<ReturnParcel>,
+    /// The units that the inspection has returned to the stock.
     pub restocked: Vec<RestockedUnits>,
+    /// The order that the approval of an exchange has placed.
     #[serde(with = "optional_id")]
     #[schemars(with = "Option<OrderId>")]
     pub replacement_order_id: Option<OrderId>,
     /// One for each order that has paid for the units. Rejected refunds are removed.
     pub refunds: Vec<CaseRefund>,
+    /// Every status that it has had. The buyer sees the notes.
     pub history: Vec<CaseEntry>,
-    /// The money that the buyer had received for these lines without returning goods.
+    /// What the buyer had already received for these lines without returning goods.
     #[serde(default, with = "optional_money", skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<Money>")]
     pub compensated: Option<Money>,

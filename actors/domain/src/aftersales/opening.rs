@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::json;
 
@@ -26,8 +27,9 @@ use crate::{
 const EXCHANGES_MAX: usize = 5;
 
 /// The reason why an order cannot have a new case.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum CaseObstacle {
     NotPaid,
     Cancelled,
@@ -36,10 +38,11 @@ pub enum CaseObstacle {
     WindowClosed,
 }
 
-#[derive(Clone, Copy, Debug, Serialize)]
+#[derive(Clone, Copy, Debug, Serialize, JsonSchema)]
 pub struct ReturnWindow {
-    /// `None` while the order waits for the confirmation of its receipt.
+    /// The end of the time for requests; null while the order waits for the confirmation of its receipt.
     pub until: Option<Timestamp>,
+    /// Why no case can be opened; otherwise null.
     pub obstacle: Option<CaseObstacle>,
 }
 

@@ -2,6 +2,7 @@
 //!
 //! These types are sent between nodes and are part of idempotency fingerprints: append only.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::case::{CaseType, InspectedUnits, ReturnParcel};
@@ -154,8 +155,9 @@ pub enum Findings {
     Lines(Vec<(u32, InspectedUnits)>),
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum Disposition {
     Good,
     Damaged,

@@ -23,32 +23,38 @@ const RATE_ORDERS_MIN: usize = 3;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct AftersaleSettings {
-    /// Free text that tells buyers where to send goods.
+    /// Shown to the buyer after the approval. If it is empty, that of the seller on invoices or of
+    /// the shop's contact is shown.
     pub return_address: String,
-    /// Maximum sum of a case and its order's refunds that staff grant without `refunds:write`.
+    /// The sum of a case and its order's refunds above which staff need `refunds:write`, in minor units.
     pub support_limit_minor: i64,
+    /// The first case of a purchase is approved by itself if it has one of these types and no flags.
     pub auto_approve_types: Vec<CaseType>,
-    /// Maximum sum of a case and its order's refunds that is approved automatically.
+    /// The limit of automatic approvals, in minor units.
     pub auto_approve_max_minor: i64,
+    /// The `deadline` of a request, which only guides staff. Default: 2d.
     pub decide_within: TimeSpan,
-    /// Time that a buyer has to send the goods.
+    /// The time that a buyer has to send the goods. Default: 7d.
     pub return_within: TimeSpan,
-    /// Time after which a finished case is closed. Until then, a rejection can be appealed.
+    /// The time after which a finished case closes, and cannot be appealed. Default: 7d.
     pub close_after: TimeSpan,
-    /// Number of a buyer's cases within 30 days from which they are flagged.
+    /// A buyer with this many cases in 30 days is flagged `FREQUENT`. Default: 5.
     pub flag_cases_per_month: u32,
-    /// Share of a buyer's recent orders with cases above which they are flagged, in basis points.
+    /// A buyer with cases in more than this share of recent orders is flagged `HIGH_RATE`, in basis points.
     pub flag_rate_bps: u32,
-    /// Whether rules also approve a refund for shipped units that the buyer keeps.
+    /// Whether rules also approve a refund for shipped units that the buyer keeps. Default: true.
     #[serde(skip_serializing_if = "Clone::clone")]
     pub auto_approve_shipped: bool,
-    /// Minimum time for requests after the delivery. `None` means the order's time to close.
+    /// The minimum time for requests after the delivery. Null means until the order closes.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("nullable" = true))]
     pub return_window: Option<TimeSpan>,
-    /// Maximum sum that one person or key without `refunds:write` grants in a day of UTC.
+    /// What one person or key without `refunds:write` can approve in a day (UTC), in minor units;
+    /// null for no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("nullable" = true))]
     pub support_daily_limit_minor: Option<i64>,
-    /// Whether buyers' photos can only be loaded with the token in their link.
+    /// Whether buyers' photos need the token in their link. Default: false.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub private_photos: bool,
 }

@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 /// The numbers are stored in list keys: append only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(description = "")]
 pub enum CaseStatus {
     Requested,
     /// Appears only in the history, because the approval also takes the next step.

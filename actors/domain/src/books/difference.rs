@@ -129,16 +129,20 @@ impl BooksRule {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BooksDifference {
+    /// The group of the rule.
     pub area: BooksArea,
+    /// The comparison that has failed.
     pub rule: BooksRule,
-    /// Id of the object, or the log index of an entry. `None` for a sum of the whole shop.
+    /// The id of the object, or the log index of a changed entry; null for a sum of the whole shop.
     pub subject: Option<String>,
-    /// Id of its order, or of the location or the agent that has the stock.
+    /// The id of its order, or of the location or the agent that has the stock.
     pub related: Option<String>,
-    /// With a currency, the figures are minor units.
+    /// With a currency, the figures are its minor units.
+    #[schemars(with = "Option<Currency>")]
     pub currency: Option<String>,
-    /// `None` if the rule compares no figures, like `expected`.
+    /// The stored figure; null if the rule compares none.
     pub found: Option<i64>,
+    /// The figure that follows from the other records.
     pub expected: Option<i64>,
 }
 

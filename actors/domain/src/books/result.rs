@@ -12,29 +12,44 @@ const LISTED_PER_AREA_MAX: usize = 20;
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub struct BooksCounts {
+    /// The number that were read.
     pub orders: u64,
+    /// The number that were read.
     pub skus: u64,
+    /// The number that were read.
     pub payments: u64,
+    /// The number that were read.
     pub refunds: u64,
+    /// The number that were read.
     pub coupons: u64,
+    /// The number that were read.
     pub commissions: u64,
+    /// The number that were read.
     pub ledger_accounts: u64,
+    /// The number of entries of the audit chain before the first changed one, or of all.
     pub audit_entries: u64,
+    /// The number of these entries that were rewritten, for example by an erasure.
     pub rewritten_entries: u64,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BooksResult {
-    /// Log index of the state that was checked.
+    /// The log index of the checked state.
     pub as_of_index: u64,
+    /// The extent of the check.
     pub checked: BooksCounts,
-    /// Includes the differences that are not listed.
+    /// The number of all differences.
     pub difference_count: u64,
+    /// The first 20 differences of each area.
     pub differences: Vec<BooksDifference>,
+    /// The orders that are invoiced and not paid, or paid and not invoiced, if there are any. They
+    /// are no differences.
+    ///
     /// Stored from feature level 9, like the following field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub open_invoices: Option<OpenInvoices>,
+    /// Absent if the leader had no complete reports to compare with the ledger.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub reports_compared: bool,
 }
@@ -46,6 +61,7 @@ pub struct BooksResult {
 pub struct OpenInvoices {
     /// Includes the orders that are not listed.
     pub count: u64,
+    /// The oldest 20 of `INVOICE_UNPAID` and of `INVOICE_MISSING`. `found` is invoiced, and `expected` is paid.
     pub orders: Vec<BooksDifference>,
 }
 

@@ -47,7 +47,7 @@ const fn known([code, name, chinese_name, kuaidi100_code]: [&'static str; 4]) ->
 
 /// The code of a [`KnownCarrier`], or any other name in lower case, such as `manual`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[schemars(inline)]
+#[schemars(inline, description = "")]
 pub struct CarrierCode(String);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -121,7 +121,7 @@ fn brand(name: &str) -> String {
 
 /// ASCII digits and capital letters.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[schemars(inline)]
+#[schemars(inline, description = "")]
 pub struct TrackingNo(String);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]

@@ -15,6 +15,7 @@ pub type CarrierAccount = ExternalAccount<CarrierService>;
 /// Sent between nodes: append only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
+#[schemars(description = "")]
 pub enum CarrierService {
     /// SF Express issues waybills and tracks its own parcels.
     Sf,
@@ -64,6 +65,11 @@ impl ExternalService for CarrierService {
         additions: &[("options", AUDIT_LEVEL)],
         personal_data: None,
     };
+    const HAS_OPTIONS: bool = false;
+
+    fn with_accounts() -> impl Iterator<Item = Self> {
+        Self::ALL.into_iter()
+    }
 
     fn name(self) -> &'static str {
         self.as_str()

@@ -35,14 +35,17 @@ pub struct Shipment {
     #[serde(with = "as_text")]
     #[schemars(with = "AccountId")]
     pub customer_id: AccountId,
+    /// Where it has left. Hidden from buyers.
     pub location_id: LocationId,
     pub lines: Vec<LineUnits>,
-    /// Buyers do not see it.
+    /// Hidden from buyers.
     pub note: String,
+    /// The member of staff or the key. Hidden from buyers.
     pub created_by: String,
     pub tracking: Tracking,
-    /// The shipment in whose parcel the goods of an addition travel. That one claims the number and calls
-    /// the carrier, and this one has a copy of its tracking.
+    /// The shipment of the first order, in whose parcel this addition travels.
+    ///
+    /// That one claims the number and calls the carrier, and this one has a copy of its tracking.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub packed_with: Option<DocumentId<Shipment>>,
 }

@@ -30,9 +30,11 @@ pub struct ShippingReport {
     #[schemars(with = "OrderId")]
     pub order_id: OrderId,
     pub payment_id: DocumentId<Payment>,
+    /// The mini program in which the order was paid.
     pub app_id: String,
     /// Counts the changes of the order's parcels.
     pub revision: u32,
+    /// When the parcels last changed.
     pub revised_at: Timestamp,
     pub calls: CallAttempts,
 }

@@ -36,16 +36,18 @@ const ROUTING_CODE_CHARS_MAX: usize = 40;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct Tracking {
     pub carrier: CarrierCode,
     pub tracking_no: Option<TrackingNo>,
+    /// That of the latest event, by the carrier's time.
     pub status: TrackingStatus,
-    /// Oldest first.
+    /// Oldest first, and at most 40.
     pub events: Vec<TrackingEvent>,
     /// The carrier sorts parcels by this text on the label. Empty unless it has issued the waybill,
     /// and `-` if that came without a code.
     pub routing_code: String,
-    /// `None` if only staff enter events.
+    /// The service that reports the events; null if only staff enter them.
     pub service: Option<CarrierService>,
     /// Whether the service has agreed to send callbacks.
     pub is_subscribed: bool,
@@ -60,9 +62,11 @@ pub struct Tracking {
 /// A waybill of SF Express that the parcel no longer uses.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct ReplacedWaybill {
+    /// Its number.
     pub tracking_no: TrackingNo,
-    /// Idle once it is cancelled.
+    /// The attempts to cancel it. Idle once it is cancelled.
     pub calls: CallAttempts,
 }
 

@@ -16,6 +16,7 @@ const EVENT_CODE_CHARS_MAX: usize = 8;
 /// Of events with the same time, the later variant counts as later. Sent between nodes: append only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(description = "")]
 pub enum TrackingStatus {
     Created,
     PickedUp,
@@ -82,6 +83,7 @@ impl TrackingStatus {
 /// Events are sorted by their fields, in this order.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(description = "")]
 pub struct TrackingEvent {
     /// By the carrier's clock.
     pub at: Timestamp,
@@ -89,6 +91,7 @@ pub struct TrackingEvent {
     /// The service's own code. Empty if staff have entered the event.
     pub code: String,
     pub description: String,
+    /// Where it has happened, as free text.
     pub place: String,
 }
 

@@ -51,6 +51,11 @@ impl ExternalService for PaymentMethod {
         additions: &[("options", AUDIT_LEVEL), ("options/transfer_limits", TERMS_LEVEL)],
         personal_data: None,
     };
+    const HAS_OPTIONS: bool = true;
+
+    fn with_accounts() -> impl Iterator<Item = Self> {
+        Self::ALL.into_iter().filter(|method| method.needs_account())
+    }
 
     fn name(self) -> &'static str {
         self.as_str()

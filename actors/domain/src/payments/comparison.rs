@@ -90,16 +90,19 @@ pub struct Comparison {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ComparisonSummary {
+    /// How the provider's side has arrived.
     pub source: StatementSource,
-    /// The time at which the statement was requested or received.
+    /// When the provider's side was requested or received.
     pub compared_at: Timestamp,
+    /// The number of transfers that both sides have.
     pub matched: u64,
-    /// Number of payments of the last minutes that the shop has not booked yet.
+    /// The number of payments of the last ten minutes that the shop has not booked yet.
     pub in_flight: u64,
-    /// Numbers in the statement that the shop books on another day.
+    /// The numbers in the file that the shop books on another day.
     pub of_other_days: Vec<String>,
-    /// Numbers that the next day's statement must contain.
+    /// The numbers that the next day's file must contain.
     pub deferred: Vec<String>,
+    /// One for each currency.
     pub totals: Vec<ComparedTotals>,
 }
 
@@ -108,16 +111,23 @@ pub struct ComparedTotals {
     #[serde(with = "currency_text")]
     #[schemars(with = "Currency")]
     pub currency: Currency,
+    /// The shop's side.
     pub local: TransferTotals,
+    /// The provider's side.
     pub remote: TransferTotals,
+    /// The provider's fees, in minor units.
     pub fees_minor: i64,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TransferTotals {
+    /// Their number.
     pub payments: u64,
+    /// Their sum, in minor units.
     pub paid_minor: i64,
+    /// Their number.
     pub refunds: u64,
+    /// Their sum, in minor units.
     pub refunded_minor: i64,
 }
 

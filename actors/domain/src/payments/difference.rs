@@ -25,14 +25,18 @@ pub const DIFFERENCES_MAX: usize = 2 * OPEN_DIFFERENCES_MAX;
 
 /// Changes only together with its reconciliation, which counts its differences.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(description = "")]
 pub struct Difference {
+    #[schemars(extend("pattern" = crate::id::id_pattern("rec_")))]
     pub reconciliation_id: String,
     pub status: DifferenceStatus,
+    /// Null while it is `OPEN`.
     pub resolution: Option<SignOff>,
     /// The reversal as which it was booked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reversal_id: Option<DocumentId<Reversal>>,
-    /// The member of staff whose file is the only evidence for it. They cannot book it.
+    /// With `four_eyes`: the member of staff whose file is the only evidence. Another person must
+    /// book or close it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub uploaded_by: Option<String>,
     #[serde(flatten)]
@@ -49,21 +53,27 @@ pub enum DifferenceStatus {
 
 /// A difference as a comparison finds it. Sent between nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[schemars(inline)]
+#[schemars(inline, description = "")]
 pub struct Mismatch {
+    /// `MISSING_LOCAL`: only the provider has the transfer. `MISSING_REMOTE`: only the shop has it.
     pub class: DifferenceClass,
     pub kind: TransferKind,
+    /// The `pay_no` or `refund_no`. Any text, if another system has moved the money.
     pub number: String,
+    /// The provider's id of the transfer.
     pub provider_ref: String,
     pub order_no: Option<String>,
+    /// The shop's side.
     #[serde(with = "optional_money")]
     #[schemars(with = "Option<Money>")]
     pub local: Option<Money>,
+    /// The provider's side.
     #[serde(with = "optional_money")]
     #[schemars(with = "Option<Money>")]
     pub remote: Option<Money>,
-    /// Line of the file in which the difference was first found.
+    /// The line of the file in which it was first found.
     pub line: Option<u64>,
+    /// What a person should do. Those that begin with `BOOK_` mean resolving it with `book`.
     pub suggested_action: SuggestedAction,
 }
 
@@ -81,7 +91,7 @@ pub enum DifferenceClass {
 /// `api/docs/reconciliation.md` explains each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
-#[schemars(inline)]
+#[schemars(inline, description = "")]
 pub enum SuggestedAction {
     QueryPayment,
     CheckRefund,

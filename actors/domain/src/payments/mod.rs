@@ -2,7 +2,7 @@
 //! reconciliation with the providers' records.
 
 mod account;
-mod account_options;
+pub mod account_options;
 mod approval;
 mod collectable;
 mod comparison;

@@ -57,54 +57,68 @@ pub struct Payment {
     #[schemars(with = "AccountId")]
     pub customer_id: AccountId,
     pub provider: PaymentMethod,
-    /// `None` for the methods that need no account.
+    /// Absent for a method that needs no account.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub provider_account_id: Option<DocumentId<ProviderAccount>>,
+    /// How the buyer pays.
     pub scene: PaymentScene,
     /// Kept only while the attempt is open, like `return_url` and `action`.
     #[serde(default, skip_serializing_if = "Payer::is_empty")]
+    #[schemars(skip)]
     pub payer: Payer,
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(skip)]
     pub return_url: Option<String>,
+    /// In minor units of `currency`.
     pub amount_minor: i64,
     #[serde(with = "currency_text")]
     #[schemars(with = "Currency")]
     pub currency: Currency,
+    /// The instalment of a presale.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub instalment: Option<Instalment>,
     pub status: AttemptStatus,
     /// The end of the order's time to pay. It does not apply to cash on delivery.
     pub expires_at: Timestamp,
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(skip)]
     pub action: Option<PayerAction>,
+    /// The provider's id of the attempt.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub provider_ref: Option<String>,
+    /// The provider's id of the payment.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub transaction_id: Option<String>,
-    /// By the provider's clock, which decides the daily file that lists the payment.
+    /// By the provider's clock.
+    ///
+    /// It decides the daily file that lists the payment.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub paid_at: Option<Timestamp>,
+    /// In the provider's words.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failure_reason: Option<String>,
     /// Sum of the completed refunds.
     pub refunded_minor: i64,
-    /// The money arrived after the order had expired, and the order was revived.
+    /// Whether the money arrived after the order had expired, and has revived it.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub late: bool,
-    /// The order could not take the money, so it is refunded.
+    /// Whether the order could not take the money, so that it is refunded automatically.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub surplus: bool,
-    /// The attempts of [`Self::next_call`].
+    /// The state of the shop's calls to the provider.
     #[serde(default, skip_serializing_if = "CallAttempts::is_idle")]
     pub calls: CallAttempts,
-    /// The buyer's bank is processing the payment, and the order waits for it.
+    /// True while the buyer's bank processes the payment, as for a direct debit.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub in_transit: bool,
-    /// Whether it was made with test keys. See [`Self::is_test`].
+    /// Whether it was made with test keys.
+    ///
+    /// See [`Self::is_test`].
     #[serde(default, skip_serializing_if = "Not::not")]
     pub test: bool,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub reversal_ids: Vec<ReversalId>,
+    /// The instalment plan that the buyer has chosen.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub huabei: Option<HuabeiPlan>,
     /// The part of the amount that the provider cannot collect, and the shop does without.

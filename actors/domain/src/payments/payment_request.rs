@@ -70,6 +70,7 @@ pub struct NewPayment {
 /// The place where the buyer pays. It decides the type of the [`PayerAction`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(description = "")]
 pub enum PaymentScene {
     /// A page or mini program inside WeChat.
     Jsapi,
@@ -125,22 +126,25 @@ impl PaymentScene {
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub struct Payer {
-    /// Required for [`PaymentScene::Jsapi`].
+    /// For `JSAPI`. Default: that of `openid_proof`, or that with which the customer has signed in.
+    #[schemars(length(min = 1, max = Self::OPENID_CHARS_MAX))]
     pub openid: Option<String>,
-    /// Required for [`PaymentScene::H5`].
+    /// IPv4 or IPv6. Required for `H5`, unless the buyer sends the request.
     pub client_ip: Option<String>,
 }
 
 impl Payer {
+    /// WeChat's limit for an openid.
+    pub const OPENID_CHARS_MAX: usize = 128;
+
     pub(super) fn is_empty(&self) -> bool {
         *self == Self::default()
     }
 }
 
 /// The data with which the buyer's device completes a payment.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[schemars(inline)]
 pub enum PayerAction {
     Qr { code_url: String },
     Redirect { url: String },

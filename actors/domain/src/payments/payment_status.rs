@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 /// The numbers are stored in list keys: append only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(description = "")]
 pub enum AttemptStatus {
     /// The provider has not confirmed the attempt yet.
     Created,

@@ -33,39 +33,48 @@ const DOWNLOADS_MAX: u32 = 160;
 /// Maximum pause between two downloads, in minutes. It grows by one minute with each failure.
 const PAUSE_MINUTES_MAX: u32 = 30;
 
+/// The comparison of a provider's transfers in one period with those of the shop.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Reconciliation {
     #[serde(flatten)]
     pub period: ReconciledPeriod,
     pub status: ReconciliationStatus,
+    /// Null until the provider's side has arrived.
     pub result: Option<ComparisonSummary>,
+    /// The number of its differences with this status.
     pub open_differences: u64,
+    /// The number of its differences with this status.
     pub resolved_differences: u64,
-    /// Differences that are only counted, because there are too many.
+    /// Differences beyond the 200 open ones, or the 400 in all, that are stored.
     pub unlisted_differences: u64,
-    /// Resolved differences whose money the books still lack, although it can be booked.
+    /// Resolved differences whose money can be booked and is not yet.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub unbooked_differences: u64,
-    /// The member of staff whose file the result rests on, if they need a second person.
+    /// With `four_eyes`: the member of staff whose file is the only evidence. Another person must
+    /// book or close it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub uploaded_by: Option<String>,
-    /// Number of consecutive attempts that brought no statement.
+    /// The number of consecutive attempts that brought no file.
     pub failures: u32,
+    /// Why the last attempt has failed.
     pub last_error: Option<String>,
-    /// The time at which the leader requests the statement.
+    /// When the leader next requests the provider's side.
     pub next_at: Option<Timestamp>,
+    /// Who has closed the day; null until then.
     pub closed: Option<SignOff>,
 }
 
 /// Sent between nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[schemars(inline)]
+#[schemars(inline, description = "")]
 pub struct ReconciledPeriod {
+    #[schemars(with = "String", extend("enum" = Vec::from_iter(PaymentMethod::providers())))]
     pub provider: PaymentMethod,
-    /// `None` for the mock.
+    /// Null for a method that needs no account.
     pub provider_account_id: Option<DocumentId<ProviderAccount>>,
-    /// The day in the provider's time zone, such as `2026-11-20`. `None` for a window.
+    /// The day in the provider's time zone; null for a window.
     pub date: Option<String>,
+    /// The start of the period.
     pub from: Timestamp,
     /// The first instant after the period.
     pub to: Timestamp,

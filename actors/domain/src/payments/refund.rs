@@ -35,7 +35,7 @@ const BY_PAYOUT_TIME: u8 = 3;
 /// The numbers are stored in list keys: append only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
-#[schemars(inline)]
+#[schemars(inline, description = "")]
 pub enum RefundStatus {
     /// It waits for a second person, and has moved neither money nor stock.
     Requested,
@@ -102,7 +102,9 @@ pub enum RefundCause {
 #[serde(deny_unknown_fields)]
 pub struct RefundedLine {
     pub line_id: u32,
+    /// 0 if only money is refunded.
     pub quantity: u32,
+    /// Including `tax`.
     #[serde(with = "money_object")]
     #[schemars(with = "Money")]
     pub amount: Money,
@@ -132,9 +134,13 @@ pub struct Refund {
     #[serde(with = "as_text")]
     #[schemars(with = "AccountId")]
     pub customer_id: AccountId,
+    /// `SURPLUS`: a payment that its order could not take. `EXTERNAL` and `CHARGEBACK`: the
+    /// provider has returned the money.
     pub cause: RefundCause,
     pub status: RefundStatus,
-    /// The sum of the payouts. Like the amounts of lines and shipping, it includes tax.
+    /// `lines` + `shipping` − `withheld`, including `tax`.
+    ///
+    /// It is the sum of the payouts.
     #[serde(with = "money_object")]
     #[schemars(with = "Money")]
     pub amount: Money,
@@ -142,8 +148,9 @@ pub struct Refund {
     #[schemars(with = "Money")]
     pub tax: Money,
     pub lines: Vec<RefundedLine>,
+    /// The refunded part of the shipping fee.
     pub shipping: RefundedShipping,
-    /// See [`crate::order::RefundShares::withheld_minor`].
+    /// The price of kept gifts that the buyer no longer earns. Negative when such a gift is returned.
     #[serde(with = "money_object")]
     #[schemars(with = "Money")]
     pub withheld: Money,
@@ -151,32 +158,41 @@ pub struct Refund {
     #[serde(with = "money_object")]
     #[schemars(with = "Money")]
     pub left: Money,
-    /// Codes of the coupons that the buyer can use again.
+    /// The codes of the coupons that the buyer can use again, once the refund is approved.
     pub coupons_returned: Vec<String>,
+    /// The buyer sees it.
     pub reason: String,
+    /// Whether shipped units return to the stock. Unshipped ones always do.
     pub restock: bool,
+    /// Where the money goes. Default: `ORIGINAL`, the way that it came.
     pub to: RefundDestination,
-    /// `None` if the refund is automatic.
+    /// The member of staff or the key; null if it is automatic.
     pub requested_by: Option<String>,
+    /// Who has approved or rejected it, if it needed that.
     pub reviewed_by: Option<String>,
-    /// The reviewer's reason for rejecting it.
+    /// The reason for the rejection.
     pub rejection: Option<String>,
     /// Kept only until the review, because the order decides the refund when it is approved.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(skip)]
     pub scope: Option<RefundScope>,
-    /// Latest payment first.
+    /// One for each payment that is refunded, the latest first.
     pub payouts: Vec<Payout>,
-    /// The attempts of [`Self::next_call`].
+    /// The state of the shop's calls to the provider.
     pub calls: CallAttempts,
     /// Numbers that the provider has reported as paid, but that do not count as paid. Repetitions of
     /// these reports are ignored.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(skip)]
     pub void_successes: Vec<String>,
-    /// Whether it stays a dead letter until a person has checked that the buyer is paid only once.
+    /// True until a person has checked that the buyer is paid only once.
+    ///
+    /// Until then it stays a dead letter.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub needs_check: bool,
     /// The after-sales case that has made the refund, and follows its status.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("pattern" = crate::id::id_pattern("afs_")))]
     pub aftersale_id: Option<String>,
     /// Shipped gifts that the buyer keeps for free, although all money is returned.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

@@ -44,11 +44,13 @@ pub enum PayoutCall {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Payout {
-    /// The number under which the provider knows it: `{refund id}P{position}R{retries}`.
+    /// The number under which the provider knows it. A retry can change it.
+    ///
+    /// It is `{refund id}P{position}R{retries}`.
     pub refund_no: String,
     /// The way that the money takes, unless it is paid by hand.
     pub provider: PaymentMethod,
-    /// `None` if the order was paid without a payment attempt.
+    /// Null if the order was paid without an attempt.
     pub payment_id: Option<DocumentId<Payment>>,
     #[serde(with = "money_object")]
     #[schemars(with = "Money")]
@@ -56,41 +58,50 @@ pub struct Payout {
     pub status: PayoutStatus,
     /// The provider's id of the refund, or the reference that staff have entered.
     pub provider_ref: Option<String>,
-    /// By the provider's clock, which decides the daily file that lists the payout.
+    /// By the provider's clock.
+    ///
+    /// It decides the daily file that lists the payout.
     pub succeeded_at: Option<Timestamp>,
+    /// Why it has failed; otherwise null.
     pub failure: Option<String>,
+    /// How often staff have retried it.
     pub retries: u32,
-    /// Whether staff have paid it outside the system.
+    /// Whether staff have paid it outside the shop.
     pub by_hand: bool,
-    /// Whether the money has ever come back after a success. Order and payment count only the first
-    /// success, so further steps change only the ledger.
+    /// Whether the money has ever come back after a success.
+    ///
+    /// Order and payment count only the first success, so further steps change only the ledger.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub bounced: bool,
-    /// The amount less what the provider returns. Used from feature level 8, like all following fields.
+    /// The amount less what the provider returns, in minor units.
+    ///
+    /// Used from feature level 8, like all following fields.
     #[serde(default, skip_serializing_if = "is_default")]
     pub rounding_minor: i64,
-    /// Whether a retry uses the same number, because the failure has created nothing at the provider.
+    /// Whether a retry uses the same `refund_no`, because the provider has created nothing.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub keeps_number: bool,
-    /// Number of requests whose result the provider could not tell. The next one has another
-    /// idempotency key.
+    /// The number of requests whose result the provider could not tell.
+    ///
+    /// The next one has another idempotency key.
     #[serde(default, skip_serializing_if = "is_default")]
     pub unsettled: u32,
-    /// The part of the amount that is not sent, because a reversal has returned it to the buyer, or
-    /// because of `debt_minor`.
+    /// The part that is not sent, in minor units: a reversal has returned it, or it is `debt_minor`.
     #[serde(default, skip_serializing_if = "is_default")]
     pub set_off_minor: i64,
     /// Whether it waits for the result of a dispute of its payment.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub deferred: bool,
-    /// Whether it was in flight when its payment got a reversal. The provider may have received it, so
-    /// it must stay as it is until that has answered.
+    /// Whether it was in flight when its payment got a reversal, and so stays as it is until the
+    /// provider responds.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub pinned: bool,
     /// Whether staff have paid it in another way than through its provider.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub paid_otherwise: bool,
-    /// The part of `set_off_minor` that has paid the buyer's debt as an agent. Used from feature level 9.
+    /// The part of `set_off_minor` that has paid the buyer's debt as an agent.
+    ///
+    /// Used from feature level 9.
     #[serde(default, skip_serializing_if = "is_default")]
     pub debt_minor: i64,
 }

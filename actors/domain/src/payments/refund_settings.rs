@@ -15,27 +15,37 @@ use crate::{
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct RefundSettings {
-    /// Maximum sum of an order's refunds without approval, in minor units of the order's currency.
+    /// The sum of an order's refunds above which a second person must approve, in minor units; null
+    /// for no limit.
+    ///
     /// It limits the sum, so that splitting a refund does not avoid the approval.
     pub approval_above_minor: Option<i64>,
-    /// Whether money from test keys is kept out of wallets, where it would buy real goods.
+    /// Whether money from test keys cannot be refunded to a wallet.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub test_money_blocked: bool,
-    /// Whether an account at WeChat Pay without limits of its own has the default [`super::TransferLimits`].
+    /// Whether withdrawals by WeChat have WeChat Pay's default limits, unless the account has
+    /// `transfer_limits`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub wechat_payouts_limited: bool,
-    /// Maximum sum that one person or key credits to wallets in a day of UTC without approval, in
-    /// minor units of the shop's currency.
+    /// What one person or key can credit to wallets in a day (UTC) without approval, in minor
+    /// units; null for no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("nullable" = true))]
     pub wallet_approval_above_minor: Option<i64>,
-    /// Whether owners, and nobody else, decide alone. See [`super::ApprovalRules`].
+    /// Whether owners, and nobody else, can approve their own requests.
+    ///
+    /// See [`super::ApprovalRules`].
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub four_eyes: bool,
-    /// Maximum sum that one person or key, other than an owner, waives in manual orders in a day of UTC.
+    /// What one person or key can waive in manual orders in a day (UTC), in minor units; null for
+    /// no limit. Owners have none.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("nullable" = true))]
     pub waived_daily_limit_minor: Option<i64>,
-    /// Maximum sum that one member of staff, other than an owner, refunds in a day of UTC without approval.
+    /// What one member of staff can refund in a day (UTC) without approval, in minor units; null
+    /// for no limit. Owners and keys have none.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("nullable" = true))]
     pub refunds_daily_limit_minor: Option<i64>,
 }
 

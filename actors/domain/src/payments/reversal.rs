@@ -37,6 +37,7 @@ pub enum ReversalKind {
 /// Of two statuses of one kind, the later variant wins. Sent between nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
+#[schemars(description = "")]
 pub enum ReversalStatus {
     /// Nothing is booked yet, because the amount is unknown or the payment is not captured.
     Suspected,
@@ -185,6 +186,7 @@ impl ReversalRequest {
     }
 }
 
+/// Money that a provider takes from a payment without a request of the shop.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Reversal {
@@ -195,36 +197,45 @@ pub struct Reversal {
     pub order_id: OrderId,
     pub payment_id: DocumentId<Payment>,
     pub provider: PaymentMethod,
-    /// See [`ReversalReport::provider_ref`].
+    /// The provider's id of the refund or dispute. May be empty.
     pub provider_ref: String,
-    /// `None` while it is `Suspected`.
+    /// Null while it is `SUSPECTED`.
     #[serde(with = "optional_money")]
     #[schemars(with = "Option<Money>")]
     pub amount: Option<Money>,
     /// In the provider's words.
     pub reason: String,
+    /// The provider's deadline for a response to the dispute.
     pub respond_by: Option<Timestamp>,
-    /// By the provider's clock, which decides the daily file that lists it, like `returned_at`.
+    /// When the money has left, by the provider's clock.
+    ///
+    /// It decides the daily file that lists the reversal.
     pub withdrawn_at: Option<Timestamp>,
+    /// When the money has come back, by the provider's clock.
     pub returned_at: Option<Timestamp>,
     /// The refund that it has added to the order.
     pub refund_id: Option<DocumentId<Refund>>,
-    /// The numbers of the payouts that it has paid, including that of its own refund.
+    /// The payouts that it has paid, including that of its own refund.
     pub refund_nos: Vec<String>,
-    /// The part that the shop did not owe and the order could not take. It is negative if the excess
-    /// of earlier reversals has helped to pay a payout. Later payouts are lowered by it.
+    /// The part that the order could not take, in minor units. Later payouts send that much less.
+    ///
+    /// It is negative if the excess of earlier reversals has helped to pay a payout.
     pub excess_minor: i64,
-    /// The part of a lost dispute that the provider has returned, usually because it was refunded before.
+    /// The part of a lost dispute that the provider has returned, in minor units.
     #[serde(default, skip_serializing_if = "is_default")]
     pub won_minor: i64,
-    /// The provider's fee for a dispute. The day's reconciliation posts it.
+    /// The provider's fee for the dispute, in minor units.
+    ///
+    /// The day's reconciliation posts it.
     #[serde(default, skip_serializing_if = "is_default")]
     pub fee_minor: i64,
-    /// The returned money of a lost dispute of which the order may still owe the buyer a part. After a
-    /// review, the next report counts from 0.
+    /// The returned money of a lost dispute of which the buyer may still be owed a part, in minor
+    /// units. Check that before the review.
+    ///
+    /// After a review, the next report counts from 0.
     #[serde(default, skip_serializing_if = "is_default")]
     pub unsettled_minor: i64,
-    /// Every new status removes it, so that the reversal is a task again.
+    /// Null while it is a task. Every new status removes it.
     pub review: Option<SignOff>,
 }
 

@@ -43,7 +43,7 @@ pub struct RowReversal {
 /// Sent between nodes: append only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
-#[schemars(inline)]
+#[schemars(inline, description = "")]
 pub enum TransferKind {
     Payment,
     Refund,

@@ -40,6 +40,7 @@ impl CreditStatus {
     }
 }
 
+/// A credit to a wallet that needs the approval of a second person.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct WalletCredit {
@@ -51,7 +52,9 @@ pub struct WalletCredit {
     pub amount: Money,
     pub reason: String,
     pub status: CreditStatus,
+    /// The member of staff or the key.
     pub requested_by: String,
+    /// Who has approved or rejected it; null until then.
     pub reviewed_by: Option<String>,
     /// The reason for the rejection.
     pub rejection: Option<String>,

@@ -25,10 +25,13 @@ pub enum BooksStatus {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BooksCheck {
+    /// `FAILED` means that some rows could not be read.
     pub status: BooksStatus,
-    /// `None` for the nightly check.
+    /// A member of staff or a key; null for the nightly check.
     pub started_by: Option<String>,
+    /// Null while the check runs, and if it has failed.
     pub result: Option<BooksResult>,
+    /// Why the check has failed.
     pub error: Option<String>,
 }
 

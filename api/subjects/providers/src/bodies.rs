@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use agora_api_base::{
     request::{
-        check::Check,
+        check::{Check, PUBLIC_URL_CHARS_MAX},
         fields::{object_or_empty, present},
+        inputs::{FreeText, Label},
     },
     response::problem::ApiResult,
     state::ApiState,
@@ -18,6 +19,7 @@ use agora_domain::{
     order::PaymentMethod,
     payments::AccountOptions,
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -28,40 +30,51 @@ use crate::{
 };
 
 /// Maximum length of a field of the keys, in bytes. It is enough for several certificates.
-pub const KEY_BYTES_MAX: usize = 12 * 1_024;
+const KEY_BYTES_MAX: usize = 12 * 1_024;
 
 /// New values by the name of their field. `null` and empty text remove a field. The types are
 /// checked by hand, because the parser's errors would quote secrets.
 type KeyChanges = Value;
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(bound = "S: ServiceFamily")]
 pub struct NewProviderAccount<S> {
+    #[schemars(with = "String", extend("enum" = Vec::from_iter(S::with_accounts())))]
     provider: S,
-    name: String,
+    name: Label<NAME_CHARS_MAX>,
+    #[schemars(length(max = PUBLIC_URL_CHARS_MAX))]
     public_url: String,
     #[serde(default)]
     status: ProviderStatus,
+    /// The credentials from the service. Their names depend on `provider`, and an error lists them.
+    #[schemars(with = "BTreeMap<String, FreeText<KEY_BYTES_MAX>>")]
     keys: KeyChanges,
     #[serde(default, deserialize_with = "object_or_empty::<_, AccountOptions, _>")]
     options: AccountOptions,
 }
 
-#[derive(Default, PartialEq, Serialize, Deserialize)]
+#[derive(Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct ProviderAccountPatch {
     #[serde(deserialize_with = "present")]
+    #[schemars(with = "Label<NAME_CHARS_MAX>")]
     name: Option<String>,
     #[serde(deserialize_with = "present")]
+    #[schemars(with = "String", length(max = PUBLIC_URL_CHARS_MAX))]
     public_url: Option<String>,
     #[serde(deserialize_with = "present")]
+    #[schemars(with = "ProviderStatus")]
     status: Option<ProviderStatus>,
+    /// The credentials that change. Null removes an optional one.
     #[serde(deserialize_with = "present")]
+    #[schemars(with = "BTreeMap<String, Option<FreeText<KEY_BYTES_MAX>>>")]
     keys: Option<KeyChanges>,
     #[serde(
         deserialize_with = "object_or_empty::<_, AccountOptionsPatch, _>",
         skip_serializing_if = "Option::is_none"
     )]
+    #[schemars(with = "AccountOptionsPatch")]
     options: Option<AccountOptionsPatch>,
 }
 
@@ -70,7 +83,7 @@ impl<S: ServiceFamily> NewProviderAccount<S> {
         let mut check = Check::default();
         let mut account = ExternalAccount {
             provider: self.provider,
-            name: name(&mut check, &self.name),
+            name: check.value("/name", self.name),
             status: self.status,
             public_url: check.public_url(&self.public_url),
             ids: BTreeMap::new(),
@@ -81,8 +94,8 @@ impl<S: ServiceFamily> NewProviderAccount<S> {
         if S::with_accounts().any(|provider| provider == self.provider) {
             change_keys(&mut check, api, &mut account, self.keys);
         } else {
-            let message = format_args!("needs no account: enable it in payment_methods of /config/checkout");
-            check.wrong(format_args!("/provider"), "INVALID", message);
+            let message = "needs no account: enable it in payment_methods of /config/checkout";
+            check.wrong("/provider", "INVALID", message);
         }
         check_wechat_options(
             &mut check,
@@ -102,9 +115,9 @@ impl ProviderAccountPatch {
     ) -> ApiResult<ExternalAccount<S>> {
         let mut check = Check::default();
         if self == Self::default() {
-            check.wrong(format_args!(""), "REQUIRED", format_args!("must have at least one field"));
+            check.wrong("", "REQUIRED", "must have at least one field");
         }
-        account.name = self.name.map_or(account.name, |text| name(&mut check, &text));
+        account.name = self.name.map_or(account.name, |text| check.value("/name", Label::<NAME_CHARS_MAX>(text)));
         account.public_url = self.public_url.map_or(account.public_url, |text| check.public_url(&text));
         account.status = self.status.unwrap_or(account.status);
         account.options = self.options.unwrap_or_default().apply(account.options);
@@ -122,10 +135,6 @@ impl ProviderAccountPatch {
     }
 }
 
-fn name(check: &mut Check, text: &str) -> String {
-    check.label(format_args!("/name"), text, NAME_CHARS_MAX).unwrap_or_default()
-}
-
 /// Merges changes into the keys of an account, and checks that all of them belong together. Stored
 /// secrets that cannot be decrypted count as missing.
 fn change_keys<S: ServiceFamily>(
@@ -135,7 +144,7 @@ fn change_keys<S: ServiceFamily>(
     changes: KeyChanges,
 ) {
     let Value::Object(changes) = changes else {
-        return check.wrong(format_args!("/keys"), "WRONG_TYPE", format_args!("must be an object"));
+        return check.wrong("/keys", "WRONG_TYPE", "must be an object");
     };
     let (vault, fields) = (&api.part::<ProviderRegistry>().vault, account.provider.key_fields());
     let mut keys = vault.decrypt(&account.encrypted_keys).unwrap_or_default();
@@ -144,9 +153,9 @@ fn change_keys<S: ServiceFamily>(
         let value = given.as_str().unwrap_or_default().trim();
         if !fields.iter().any(|known| known.name == field) {
             let names = fields.iter().map(|known| known.name).collect::<Vec<_>>().join(", ");
-            check.wrong(format_args!("/keys"), "UNKNOWN_FIELD", format_args!("may only have the fields {names}"));
+            check.wrong("/keys", "UNKNOWN_FIELD", format_args!("may only have the fields {names}"));
         } else if !given.is_string() && !given.is_null() {
-            check.wrong(format_args!("/keys/{field}"), "WRONG_TYPE", format_args!("must be text in quotes"));
+            check.wrong(format_args!("/keys/{field}"), "WRONG_TYPE", "must be text in quotes");
         } else if value.len() > KEY_BYTES_MAX {
             check.wrong(
                 format_args!("/keys/{field}"),
@@ -154,7 +163,7 @@ fn change_keys<S: ServiceFamily>(
                 format_args!("must have at most {KEY_BYTES_MAX} bytes"),
             );
         } else if account.ids.get(&field).is_some_and(|stored| is_other_merchant(&field, stored, value)) {
-            let message = format_args!("belongs to another account: disable this one and add a new one");
+            let message = "belongs to another account: disable this one and add a new one";
             check.wrong(format_args!("/keys/{field}"), "INVALID", message);
         } else if value.is_empty() {
             keys.0.remove(&field);
@@ -171,8 +180,8 @@ fn change_keys<S: ServiceFamily>(
         && !["public_key", "platform_certificates"].iter().any(|field| keys.0.contains_key(*field))
         && api.shop.cluster().journal().feature_level() < AUDIT_LEVEL
     {
-        let message = format_args!("is required unless there are platform_certificates");
-        check.wrong(format_args!("/keys/public_key"), "REQUIRED", message);
+        let message = "is required unless there are platform_certificates";
+        check.wrong("/keys/public_key", "REQUIRED", message);
     }
     let is_public = |name: &str| fields.iter().any(|field| field.name == name && !field.is_secret);
     let (ids, secrets) = keys.0.into_iter().partition(|(name, _)| is_public(name));

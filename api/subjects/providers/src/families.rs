@@ -1,8 +1,8 @@
 //! The differences between accounts at payment providers and accounts at carriers.
 
-use std::sync::Arc;
+use std::{borrow::Cow, marker::PhantomData, sync::Arc};
 
-use agora_api_base::config::ServiceUrls;
+use agora_api_base::{components::require, config::ServiceUrls};
 use agora_connectors::{
     CarrierClient, KeyFault, KeyField, PaymentProvider, ProviderCall, ProviderKeys, ProviderUrls, carrier_key_fields,
     connect, connect_carrier, key_faults, key_fields,
@@ -11,15 +11,35 @@ use agora_domain::{
     Uid, document::DocumentId, external_account::ExternalService, fulfilment::CarrierService, order::PaymentMethod,
     payments::ProviderAccount,
 };
+use schemars::{JsonSchema, Schema, SchemaGenerator};
+use serde_json::json;
 
 /// The services that a check may leave untested, because only a real payment or parcel uses them.
 pub const UNPROVEN: [&str; 4] = ["CALLBACKS", "PRODUCTS", "PAYOUTS", "WAYBILLS"];
 
+/// Declares a `T` under the name and with the fields that it has in the family `S`.
+pub struct InFamily<S, T>(PhantomData<(S, T)>);
+
+impl<S: ServiceFamily, T: JsonSchema> JsonSchema for InFamily<S, T> {
+    fn schema_name() -> Cow<'static, str> {
+        T::schema_name().replace(PaymentMethod::NOUN, S::NOUN).into()
+    }
+
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        let mut schema = T::json_schema(generator);
+        S::adapt_schema(&mut schema);
+        schema
+    }
+}
+
 pub trait ServiceFamily: ExternalService {
     type Client: Clone + Send + Sync + 'static;
 
-    /// Returns the services that have accounts.
-    fn with_accounts() -> impl Iterator<Item = Self>;
+    /// The word for the family in the names of schemas.
+    const NOUN: &str;
+
+    /// Adapts a schema that both families share.
+    fn adapt_schema(schema: &mut Schema);
 
     fn key_fields(self) -> &'static [KeyField];
 
@@ -43,8 +63,12 @@ pub trait ServiceFamily: ExternalService {
 impl ServiceFamily for PaymentMethod {
     type Client = Arc<dyn PaymentProvider>;
 
-    fn with_accounts() -> impl Iterator<Item = Self> {
-        Self::ALL.into_iter().filter(|method| method.needs_account())
+    const NOUN: &str = "Provider";
+
+    fn adapt_schema(schema: &mut Schema) {
+        if schema.pointer("/properties/callback_url").is_some() {
+            require(schema, "callback_url");
+        }
     }
 
     fn key_fields(self) -> &'static [KeyField] {
@@ -89,8 +113,14 @@ impl ServiceFamily for PaymentMethod {
 impl ServiceFamily for CarrierService {
     type Client = Arc<dyn CarrierClient>;
 
-    fn with_accounts() -> impl Iterator<Item = Self> {
-        Self::ALL.into_iter()
+    const NOUN: &str = "Carrier";
+
+    /// Requests keep the field `options`, so that a client which validates them can still send `{}`.
+    fn adapt_schema(schema: &mut Schema) {
+        if let Some(options) = schema.pointer_mut("/properties/options") {
+            let description = "Deprecated: carriers have no options. It is accepted if it sets none.";
+            *options = json!({"type": "object", "additionalProperties": true, "description": description});
+        }
     }
 
     fn key_fields(self) -> &'static [KeyField] {

@@ -13,11 +13,8 @@ use agora_api_base::subject::{Chapter, Subject};
 
 pub use self::routes::account_faults;
 
-pub const SUBJECT: Subject = Subject {
-    chapter: CHAPTER,
-    write_metrics: routes::write_metrics,
-    ..Subject::new(routes::endpoints, routes::schemas)
-};
+pub const SUBJECT: Subject =
+    Subject { chapter: CHAPTER, write_metrics: routes::write_metrics, ..Subject::of(routes::endpoints) };
 
 const CHAPTER: Chapter = Chapter {
     title: "Providers",

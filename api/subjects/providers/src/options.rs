@@ -1,70 +1,41 @@
-//! The `options` of an account: their checks and schemas.
+//! The `options` of an account: their patch and their checks.
 
 use std::fmt;
 
-use agora_api_base::{
-    request::{
-        check::Check,
-        fields::{Whole, nullable},
-    },
-    response::schema::{body, boolean, label, list, list_of, of, or_null, whole},
+use agora_api_base::request::{
+    check::Check,
+    fields::{Whole, nullable},
 };
 use agora_domain::{
     money::AMOUNT_MINOR_MAX,
     order::PaymentMethod,
-    payments::{AccountOptions, HUABEI_MONTHS, HuabeiPlan, PaymentScene, TransferLimits, TransferScene},
+    payments::{
+        AccountOptions, HUABEI_MONTHS, HuabeiPlan, PaymentScene, TransferLimits, TransferScene,
+        account_options::{
+            APP_ID_CHARS_MAX, APPS_MAX, INFO_CONTENT_CHARS_MAX, INFO_TYPE_CHARS_MAX, INFOS_MAX, LIMIT_MINOR_MAX,
+            LIMIT_MINOR_MIN, SCENE_ID_CHARS_MAX,
+        },
+    },
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
-
-/// WeChat Pay's limits for an AppID, the id of a transfer's scene, and the parts of a statement about it.
-pub const APP_ID_CHARS_MAX: usize = 32;
-const SCENE_ID_CHARS_MAX: usize = 36;
-const INFO_TYPE_CHARS_MAX: usize = 15;
-const INFO_CONTENT_CHARS_MAX: usize = 32;
-/// Maximum number of AppIDs in an option.
-const APPS_MAX: usize = 50;
-/// Maximum number of statements about a transfer.
-const INFOS_MAX: usize = 5;
-/// The range of a limit of transfers, in fen: WeChat Pay's smallest transfer, and its limit for a month.
-const LIMIT_MINOR_MIN: i64 = 10;
-const LIMIT_MINOR_MAX: i64 = 3_000_000_000;
-
-pub fn schemas() -> Value {
-    let scenes = json!({"type": "array", "items": of("PaymentScene"), "minItems": 1});
-    let app_ids = || list_of(label(APP_ID_CHARS_MAX), 0, APPS_MAX);
-    let options = [
-        ("scenes?", scenes),
-        ("huabei?", list("HuabeiPlan")),
-        ("order_codes?", boolean()),
-        ("app_ids?", app_ids()),
-        ("shipping_app_ids?", app_ids()),
-        ("transfer_scene?", of("TransferScene")),
-        ("transfer_limits?", of("TransferLimits")),
-    ];
-    json!({
-        "AccountOptions": body(options.clone()),
-        "AccountOptionsPatch": body(options.map(|(name, schema)| (name, or_null(schema)))),
-        "TransferScene": body([("scene_id", label(SCENE_ID_CHARS_MAX)), ("report_infos", list_of(of("SceneDetail"), 0, INFOS_MAX))]),
-        "TransferLimits": body(["max_minor", "daily_limit_minor"].map(|name| (name, whole(LIMIT_MINOR_MIN, LIMIT_MINOR_MAX)))),
-        "SceneDetail": body([("info_type", label(INFO_TYPE_CHARS_MAX)), ("info_content", label(INFO_CONTENT_CHARS_MAX))]),
-        "HuabeiPlan": body([("months", of("HuabeiMonths")), ("interest_free?", boolean()), ("min_minor?", whole(0, AMOUNT_MINOR_MAX))]),
-    })
-}
 
 /// A missing option keeps its value, and `null` restores its default.
-#[derive(Default, PartialEq, Serialize, Deserialize)]
+#[derive(Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub(super) struct AccountOptionsPatch {
     #[serde(deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1))]
     scenes: Option<Option<Vec<PaymentScene>>>,
     #[serde(deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
     huabei: Option<Option<Vec<HuabeiPlan>>>,
     #[serde(deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
     order_codes: Option<Option<bool>>,
     #[serde(deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = APPS_MAX), inner(length(min = 1, max = APP_ID_CHARS_MAX)))]
     app_ids: Option<Option<Vec<String>>>,
     #[serde(deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = APPS_MAX), inner(length(min = 1, max = APP_ID_CHARS_MAX)))]
     shipping_app_ids: Option<Option<Vec<String>>>,
     #[serde(deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
     transfer_scene: Option<Option<TransferScene>>,
@@ -95,18 +66,18 @@ pub(super) fn check_account_options(check: &mut Check, service: &str, options: &
     {
         let names = supported.iter().map(|scene| scene.as_str()).collect::<Vec<_>>().join(", ");
         let message = format_args!("must name one or more scenes of {service}: [{names}]");
-        check.wrong(format_args!("/options/scenes"), "INVALID", message);
+        check.wrong("/options/scenes", "INVALID", message);
     }
     for (field, is_given) in [("huabei", !options.huabei.is_empty()), ("order_codes", options.order_codes)] {
         if is_given && provider != Some(PaymentMethod::Alipay) {
-            check.wrong(format_args!("/options/{field}"), "INVALID", format_args!("is only for alipay"));
+            check.wrong(format_args!("/options/{field}"), "INVALID", "is only for alipay");
         }
     }
     // Of more plans than there are numbers of months, one is wrong or repeated.
     for (at, plan) in options.huabei.iter().enumerate().take(HUABEI_MONTHS.len() + 1) {
         check_huabei_months(check, format_args!("/options/huabei/{at}/months"), plan.months);
         if options.huabei[..at].iter().any(|earlier| earlier.months == plan.months) {
-            check.wrong(format_args!("/options/huabei/{at}/months"), "INVALID", format_args!("is listed twice"));
+            check.wrong(format_args!("/options/huabei/{at}/months"), "INVALID", "is listed twice");
         }
         if !(0..=AMOUNT_MINOR_MAX).contains(&plan.min_minor) {
             let message = format_args!("must be from 0 to {AMOUNT_MINOR_MAX}");
@@ -125,7 +96,7 @@ pub(super) fn check_wechat_options(check: &mut Check, service: &str, options: &A
     ];
     for (field, is_given) in given {
         if is_given && service != PaymentMethod::Wechat.as_str() {
-            check.wrong(format_args!("/options/{field}"), "INVALID", format_args!("is only for wechat"));
+            check.wrong(format_args!("/options/{field}"), "INVALID", "is only for wechat");
         }
     }
     let is_app_id = |id: &str| {
@@ -173,6 +144,6 @@ fn check_transfer_scene(check: &mut Check, TransferScene { scene_id, report_info
 
 pub fn check_huabei_months(check: &mut Check, at: fmt::Arguments<'_>, months: u8) {
     if !HUABEI_MONTHS.contains(&months) {
-        check.wrong(at, "INVALID", format_args!("must be 3, 6 or 12"));
+        check.wrong(at, "INVALID", "must be 3, 6 or 12");
     }
 }

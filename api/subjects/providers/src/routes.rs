@@ -1,4 +1,4 @@
-//! `/payment-providers` and `/carrier-accounts`: endpoints, views and schemas.
+//! `/payment-providers` and `/carrier-accounts`: endpoints and views.
 
 use std::time::Duration;
 
@@ -10,15 +10,13 @@ use agora_api_base::{
     prometheus::MetricsPage,
     request::{
         body::parse,
-        check::PUBLIC_URL_CHARS_MAX,
         headers::{self, Reading},
     },
     response::{
-        descriptions::described,
-        page,
+        page::PageView,
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{body, boolean, label, merge, object, of, one_of, or_null, string, text, time},
+        schema::one_of,
         time::Time,
     },
     state::ApiState,
@@ -26,32 +24,28 @@ use agora_api_base::{
 use agora_connectors::ProviderError;
 use agora_domain::{
     Command, Document,
-    command::NAME_CHARS_MAX,
     document::{AUDIT_LEVEL, DocumentId, DocumentOperation, DocumentRequest, ListKey},
-    external_account::ExternalAccount,
+    external_account::{ExternalAccount, ExternalService},
     fulfilment::CarrierService,
     order::PaymentMethod,
     people::Permission,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
 use tokio::time::timeout;
 
 use crate::{
-    bodies::{KEY_BYTES_MAX, NewProviderAccount, ProviderAccountPatch},
-    families::{ServiceFamily, UNPROVEN},
-    options,
+    bodies::{NewProviderAccount, ProviderAccountPatch},
+    families::{InFamily, ServiceFamily, UNPROVEN},
     registry::{ProviderRegistry, active_account, callback_url, find_account},
 };
 
-/// The names of one family's endpoints and schemas.
+/// The names of one family's endpoints.
 struct AccountRoutes {
     /// Of all accounts, of one, and of its check.
     paths: [&'static str; 3],
     operations: [&'static str; 5],
-    /// Of a new account, a stored one, and a page.
-    schemas: [&'static str; 3],
     read_permission: Permission,
 }
 
@@ -68,7 +62,6 @@ const PAYMENTS: AccountRoutes = AccountRoutes {
         "changeProviderAccount",
         "checkProviderAccount",
     ],
-    schemas: ["NewProviderAccount", "ProviderAccount", "ProviderAccountPage"],
     read_permission: Permission::PaymentsRead,
 };
 const CARRIERS: AccountRoutes = AccountRoutes {
@@ -84,7 +77,6 @@ const CARRIERS: AccountRoutes = AccountRoutes {
         "changeCarrierAccount",
         "checkCarrierAccount",
     ],
-    schemas: ["NewCarrierAccount", "CarrierAccount", "CarrierAccountPage"],
     read_permission: Permission::SettingsRead,
 };
 /// Maximum time for the call that checks the keys.
@@ -95,111 +87,69 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 fn endpoints_of<S: ServiceFamily>(routes: &AccountRoutes) -> Vec<Endpoint> {
-    let ([all, one, its_check], [new, account, page]) = (routes.paths, routes.schemas);
+    let [all, one, its_check] = routes.paths;
     let [creating, listing, reading, changing, checking] = routes.operations;
     vec![
         Endpoint::write(Method::POST, all, creating, create::<S>)
             .needs(Permission::ProvidersWrite)
             .about("Adds an account at a provider, if its keys belong together. Secrets are never returned.")
-            .takes(new)
-            .makes(account),
+            .body::<InFamily<S, NewProviderAccount<S>>>()
+            .creates::<DeclaredAccount<S>>(),
         Endpoint::get(all, Access::Shop, listing, list::<S>)
             .needs(routes.read_permission)
             .about("Lists the accounts at providers, oldest first.")
             .reads(&["limit", "cursor"])
-            .gives(page),
+            .returns::<PageView<DeclaredAccount<S>>>(),
         Endpoint::get(one, Access::Shop, reading, read::<S>)
             .needs(routes.read_permission)
             .about("Returns an account at a provider.")
-            .gives(account),
+            .returns::<DeclaredAccount<S>>(),
         Endpoint::write(Method::PATCH, one, changing, change::<S>)
             .needs(Permission::ProvidersWrite)
             .about("Changes or disables an account, if `If-Match` names its version. Omitted keys are kept.")
             .versioned()
-            .takes("ProviderAccountPatch")
-            .gives(account),
+            .body::<InFamily<S, ProviderAccountPatch>>()
+            .returns::<DeclaredAccount<S>>(),
         Endpoint::act(Method::POST, its_check, checking, check::<S>)
             .needs(Permission::ProvidersWrite)
             .requires(Access::Shop)
             .about("Checks that the provider accepts the keys, with a call that moves no money.")
             .may_fail_with(&[Code::ProviderError])
-            .gives("ProviderAccountCheck"),
+            .returns::<ProviderAccountCheck>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    let shared = json!({
-        "ProviderAccountPatch": body([
-            ("name?", label(NAME_CHARS_MAX)),
-            ("public_url?", text(PUBLIC_URL_CHARS_MAX)),
-            ("status?", status()),
-            ("keys?", map(or_null(text(KEY_BYTES_MAX)))),
-            ("options?", of("AccountOptionsPatch")),
-        ]),
-        "ProviderAccountCheck": object([
-            ("accepted", boolean()),
-            ("unproven", json!({"type": "array", "items": one_of(&UNPROVEN)})),
-        ]),
-    });
-    let schemas = merge([
-        shared,
-        options::schemas(),
-        schemas_of::<PaymentMethod>(&PAYMENTS, string()),
-        schemas_of::<CarrierService>(&CARRIERS, or_null(string())),
-    ]);
-    described(schemas, include_str!("descriptions.txt"))
+#[derive(Serialize, JsonSchema)]
+struct ProviderAccountCheck {
+    /// Always true: keys that the service rejects get an error.
+    accepted: bool,
+    /// The services that only a real payment or parcel can test: callbacks to the shop, the
+    /// contract's payment products, payouts to agents, or waybills.
+    #[schemars(extend("items" = one_of(&UNPROVEN)))]
+    unproven: &'static [&'static str],
 }
 
-fn schemas_of<S: ServiceFamily>(routes: &AccountRoutes, callback_url: Value) -> Value {
-    let [new, account, page] = routes.schemas;
-    let provider = || one_of(&S::with_accounts().map(S::name).collect::<Vec<_>>());
-    json!({
-        new: body([
-            ("provider", provider()),
-            ("name", label(NAME_CHARS_MAX)),
-            ("public_url", text(PUBLIC_URL_CHARS_MAX)),
-            ("status?", status()),
-            ("keys", map(text(KEY_BYTES_MAX))),
-            ("options?", of("AccountOptions")),
-        ]),
-        account: documents::schema::<ExternalAccount<S>>(object([
-            ("provider", provider()),
-            ("name", string()),
-            ("status", status()),
-            ("public_url", string()),
-            ("ids", map(string())),
-            ("options?", of("AccountOptions")),
-            ("callback_url", callback_url),
-            ("secret_fields", json!({"type": "array", "items": string()})),
-            ("keys_status", one_of(&["OK", "EXPIRED", "UNREADABLE"])),
-            ("keys_expire_at", or_null(time())),
-        ])),
-        page: page::schema(account),
-    })
-}
+type DeclaredAccount<S> = InFamily<S, ProviderAccountView<S>>;
 
-fn status() -> Value {
-    one_of(&["ACTIVE", "DISABLED"])
-}
-
-fn map(values: Value) -> Value {
-    json!({"type": "object", "additionalProperties": values})
-}
-
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 #[serde(bound = "")]
+#[schemars(rename = "ProviderAccount")]
 struct ProviderAccountView<S: ServiceFamily> {
     #[serde(flatten)]
     account: DocumentView<ExternalAccount<S>>,
+    /// Where the service sends its callbacks.
     callback_url: Option<String>,
-    /// Names of the secrets that are stored.
+    /// The names of the secrets that are stored. Their values are never returned.
     secret_fields: Vec<String>,
+    /// `UNREADABLE` if the secret of the nodes no longer decrypts them.
     keys_status: KeysStatus,
+    /// When the keys stop working; null if they have no end.
     keys_expire_at: Option<Time>,
 }
 
-#[derive(PartialEq, Serialize)]
+#[derive(PartialEq, Serialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
 enum KeysStatus {
     Ok,
     Expired,
@@ -302,7 +252,10 @@ async fn check<S: ServiceFamily>(call: Call) -> ApiResult<Reply> {
     let (document, account) = find_account::<S>(&call.view(Reading::One).await?, path_id(&call)?)?;
     let client = call.api.part::<ProviderRegistry>().client(&document, &account)?;
     match timeout(CHECK_TIMEOUT, S::check_keys(&client, call.api.shop.wall_ms())).await {
-        Ok(Ok(())) => Ok(Reply::json(Success::Ok, &json!({"accepted": true, "unproven": account.provider.unproven()}))),
+        Ok(Ok(())) => Ok(Reply::json(
+            Success::Ok,
+            &ProviderAccountCheck { accepted: true, unproven: account.provider.unproven() },
+        )),
         Ok(Err(error @ ProviderError::Unavailable(_))) => {
             Err(Problem::new(Code::ProviderUnavailable, error.to_string()))
         }
