@@ -11,15 +11,13 @@ mod reversals;
 use agora_api_base::{
     endpoint::Endpoint,
     prometheus::MetricsPage,
-    response::{descriptions::described, schema::union},
     state::ApiState,
     subject::{Chapter, Subject},
 };
-use serde_json::Value;
 
 use crate::reconciliations::backlog::Backlog;
 
-pub const SUBJECT: Subject = Subject { chapter: CHAPTER, start, write_metrics, ..Subject::new(endpoints, schemas) };
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, start, write_metrics, ..Subject::of(endpoints) };
 
 const CHAPTER: Chapter = Chapter {
     title: "Payments",
@@ -43,19 +41,6 @@ fn endpoints() -> Vec<Endpoint> {
         ledger::receipts::endpoints(),
     ]
     .concat()
-}
-
-fn schemas() -> Value {
-    let schemas = union([
-        payments::schemas(),
-        refunds::schemas(),
-        reversals::schemas(),
-        reconciliations::schemas(),
-        ledger::schemas(),
-        ledger::checks::schemas(),
-        ledger::receipts::schemas(),
-    ]);
-    described(schemas, include_str!("descriptions.txt"))
 }
 
 fn start(api: &ApiState) {

@@ -9,20 +9,17 @@ use agora_api_base::{
     prometheus::MetricsPage,
     request::body::{Nothing, parse_or_empty},
     response::{
-        page,
+        page::PageView,
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{self, boolean, count, currency, integer, object, one_of, or_null, string},
     },
 };
 use agora_domain::{
     Command,
-    books::BooksRule,
     document::{DocumentId, ListKey},
     people::Permission,
 };
 use http::Method;
-use serde_json::{Value, json};
 
 const PATH: &str = "/api/v2/ledger/checks";
 
@@ -31,58 +28,18 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::write(Method::POST, PATH, "startBooksCheck", start)
             .needs(Permission::PaymentsWrite)
             .about("Starts to compare all orders with stock, payments, coupons, commissions, invoices, reports and the ledger.")
-            .may_take("Nothing")
-            .accepts("BooksCheck"),
+            .optional_body::<Nothing>()
+            .starts::<DocumentView<BooksCheck>>(),
         Endpoint::get(PATH, Access::Shop, "listBooksChecks", list)
             .needs(Permission::PaymentsRead)
             .about("Lists the nightly and the requested checks of the books, newest first.")
             .reads(&["limit", "cursor"])
-            .gives("BooksCheckPage"),
+            .returns::<PageView<DocumentView<BooksCheck>>>(),
         documents::read::<BooksCheck>("/api/v2/ledger/checks/{books_check_id}", "getBooksCheck")
             .needs(Permission::PaymentsRead)
             .about("Returns a check of the books with its differences.")
-            .gives("BooksCheck"),
+            .returns::<DocumentView<BooksCheck>>(),
     ]
-}
-
-pub fn schemas() -> Value {
-    let counts = [
-        "orders",
-        "skus",
-        "payments",
-        "refunds",
-        "coupons",
-        "commissions",
-        "ledger_accounts",
-        "audit_entries",
-        "rewritten_entries",
-    ];
-    json!({
-        "BooksCheck": documents::schema::<BooksCheck>(object([
-            ("status", one_of(&["RUNNING", "MATCHED", "DIFFERENCES", "FAILED"])),
-            ("started_by", or_null(string())),
-            ("result", or_null(schema::of("BooksResult"))),
-            ("error", or_null(string())),
-        ])),
-        "BooksResult": object([
-            ("as_of_index", count()),
-            ("checked", object(counts.map(|name| (name, count())))),
-            ("difference_count", count()),
-            ("differences", schema::list("BooksDifference")),
-            ("open_invoices?", object([("count", count()), ("orders", schema::list("BooksDifference"))])),
-            ("reports_compared?", boolean()),
-        ]),
-        "BooksDifference": object([
-            ("area", one_of(&["AUDIT_CHAIN", "STOCK", "PAYMENTS", "COUPONS", "COMMISSIONS", "LEDGER", "INVOICES", "REPORTS"])),
-            ("rule", json!({"type": "string", "enum": BooksRule::ALL})),
-            ("subject", or_null(string())),
-            ("related", or_null(string())),
-            ("currency", or_null(currency())),
-            ("found", or_null(integer())),
-            ("expected", or_null(integer())),
-        ]),
-        "BooksCheckPage": page::schema("BooksCheck"),
-    })
 }
 
 pub fn write_metrics(view: &ReadView, page: &mut MetricsPage) {

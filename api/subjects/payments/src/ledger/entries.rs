@@ -22,6 +22,7 @@ use agora_domain::{
     payments::{Payment, Refund},
     people::Permission,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::chart;
@@ -32,30 +33,40 @@ const PAGE_READS_MAX: usize = 20_000;
 
 type Postings<'a> = Box<dyn Iterator<Item = ApiResult<PlacedPosting>> + 'a>;
 
-#[derive(Serialize)]
-struct PostingView {
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "LedgerEntry")]
+pub struct PostingView {
     id: String,
     log_index: u64,
     time: Time,
+    /// The id of a member of staff, a key or an account, or `shop`, `guest`, `provider` or `timer`.
     #[serde(flatten)]
     actor: ActorView,
     order_no: Option<String>,
+    /// The ids of the payments, refunds and the like that have caused it.
     documents: Vec<String>,
+    /// Their debits equal their credits.
     legs: Vec<LegView>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "LedgerLeg")]
 struct LegView {
+    /// The name of the ledger account, such as `sales_revenue`.
     account: String,
-    /// The holder of a wallet.
+    /// The holder of the wallet.
     #[serde(skip_serializing_if = "Option::is_none")]
     account_id: Option<Text<AccountId>>,
+    /// The agent to whom the account belongs.
     #[serde(skip_serializing_if = "Option::is_none")]
     agent_id: Option<DocumentId<Agent>>,
+    /// That agent's name. Needs `agents:read`.
     #[serde(skip_serializing_if = "Option::is_none")]
     agent_name: Option<String>,
     currency: Text<Currency>,
+    /// In minor units.
     debit: i64,
+    /// In minor units.
     credit: i64,
 }
 

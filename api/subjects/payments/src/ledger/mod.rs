@@ -7,18 +7,9 @@ mod export;
 pub mod receipts;
 mod sums;
 
-use agora_api_base::{
-    access::auth::Access,
-    endpoint::Endpoint,
-    request::parameters,
-    response::{
-        page,
-        schema::{boolean, count, id, integer, list, object, one_of, or_null, string, time},
-    },
-    shared::actor_view::with_actor,
-};
+use agora_api_base::{access::auth::Access, endpoint::Endpoint, request::parameters, response::page::PageView};
 use agora_domain::people::Permission;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -27,19 +18,19 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Returns the totals of the ledger at one log index. Debits equal credits in every currency.")
             .reads(&["as_of"])
             .describes(parameter)
-            .gives("TrialBalance"),
+            .returns::<sums::TrialBalanceView>(),
         Endpoint::get("/api/v2/ledger/accounts", Access::Shop, "listLedgerAccounts", sums::accounts)
             .needs(Permission::PaymentsRead)
             .about("Lists the accounts of the ledger with their types and balances. Wallets and agents are summed up.")
             .reads(&["as_of"])
             .describes(parameter)
-            .gives("LedgerAccounts"),
+            .returns::<sums::LedgerAccountsView>(),
         Endpoint::get("/api/v2/ledger/entries", Access::Shop, "listLedgerEntries", entries::list)
             .needs(Permission::PaymentsRead)
             .about("Lists postings, newest first. The legs of each are balanced.")
             .reads(&["order_no", "account", "created_gte", "created_lt", "created_lte", "limit", "cursor"])
             .describes(parameter)
-            .gives("LedgerEntryPage"),
+            .returns::<PageView<entries::PostingView>>(),
         Endpoint::get("/api/v2/exports/ledger", Access::Shop, "exportLedger", export::export)
             .needs(Permission::PaymentsRead)
             .about("Returns the postings of a list as a file with one row per leg, the newest first.")
@@ -59,29 +50,3 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-pub fn schemas() -> Value {
-    let sides = || [("currency", string()), ("debit", count()), ("credit", count())].into_iter();
-    let sum = || sides().chain([("account", string()), ("balance", integer())]);
-    json!({
-        "LedgerSum": object(sum()),
-        "CurrencySum": object(sides().chain([("difference", integer())])),
-        "TrialBalance": object([
-            ("balanced", boolean()),
-            ("accounts", list("LedgerSum")),
-            ("totals", list("CurrencySum")),
-            ("as_of_index", count()),
-        ]),
-        "LedgerAccount": object(sum().chain([("type", one_of(&["ASSET", "LIABILITY", "INCOME", "EXPENSE"]))])),
-        "LedgerAccounts": object([("data", list("LedgerAccount")), ("as_of_index", count())]),
-        "LedgerLeg": object(sides().chain([("account", string()), ("account_id?", id("acc_")), ("agent_id?", id("agt_")), ("agent_name?", string())])),
-        "LedgerEntry": with_actor(object([
-            ("id", string()),
-            ("log_index", count()),
-            ("time", time()),
-            ("order_no", or_null(string())),
-            ("documents", json!({"type": "array", "items": string()})),
-            ("legs", list("LedgerLeg")),
-        ])),
-        "LedgerEntryPage": page::schema("LedgerEntry"),
-    })
-}

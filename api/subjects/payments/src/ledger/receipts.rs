@@ -10,16 +10,16 @@ use agora_api_base::{
     response::{
         download::{download, table_format},
         money::MoneyView,
-        page::{self, PageView},
+        page::PageView,
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{boolean, id, object, of, or_null, string, time},
+        text::Text,
         time::Time,
     },
-    shared::actor_view::{ActorNames, ActorView, with_actor},
+    shared::actor_view::{ActorNames, ActorView},
 };
 use agora_domain::{
-    AccountId, Money,
+    AccountId, Money, Uid,
     document::DocumentId,
     ledger::{LedgerAccount, Leg},
     order::PaymentMethod,
@@ -27,8 +27,9 @@ use agora_domain::{
     people::Permission,
 };
 use agora_tables::{TableColumn, TableWriter};
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::entries::PostingSelection;
 
@@ -60,7 +61,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                 "Lists the money that orders have received by transfer, in cash, from wallets and through providers.",
             )
             .reads(&["order_no", "provider_in", "created_gte", "created_lt", "created_lte", "limit", "cursor"])
-            .gives("OrderReceiptPage"),
+            .returns::<PageView<ListedReceipt>>(),
         Endpoint::get("/api/v2/exports/receipts", Access::Shop, "exportReceipts", export)
             .needs(Permission::PaymentsRead)
             .about("Returns the receipts of a list as a file, the newest first.")
@@ -74,38 +75,30 @@ fn parameter(name: &str) -> Option<Value> {
         .then(|| parameters::choices(&PaymentMethod::ALL.map(PaymentMethod::as_str), "Selects by payment method."))
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "OrderReceipt": with_actor(object([
-            ("time", time()),
-            ("order_no", id("")),
-            ("short_no", string()),
-            ("customer_id", id("acc_")),
-            ("customer_name", or_null(string())),
-            ("provider", of("PaymentMethod")),
-            ("amount", of("Money")),
-            ("reference", string()),
-            ("payment_id", or_null(id("pay_"))),
-            ("test", boolean()),
-        ])),
-        "OrderReceiptPage": page::schema("OrderReceipt"),
-    })
-}
-
-#[derive(Serialize)]
+/// Money that an order has received, also if it was refunded later.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "OrderReceipt")]
 struct ListedReceipt {
     time: Time,
+    #[schemars(with = "Text<Uid>")]
     order_no: String,
+    /// The number of the order for people and transfers.
     short_no: String,
+    #[schemars(with = "AccountId")]
     customer_id: String,
+    /// Null without `customers:read`.
     customer_name: Option<String>,
     provider: PaymentMethod,
     #[serde(skip)]
     money: Money,
     amount: MoneyView,
+    /// The provider's transaction id, or the reference that staff have entered. May be empty.
     reference: String,
+    /// Null if the money came without an attempt to pay.
     payment_id: Option<DocumentId<Payment>>,
+    /// True if it was paid with test keys or the mock.
     test: bool,
+    /// The id of a member of staff, a key or an account, or `shop`, `guest`, `provider` or `timer`.
     #[serde(flatten)]
     actor: ActorView,
 }

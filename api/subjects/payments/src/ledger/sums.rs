@@ -15,42 +15,64 @@ use agora_api_base::{
     shared::settings::settings_in,
 };
 use agora_domain::{Currency, ledger::LedgerRow};
+use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::json;
 
 use super::chart;
 
-#[derive(Serialize)]
-struct TrialBalanceView {
-    /// True when debits equal credits in every currency.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "TrialBalance")]
+pub struct TrialBalanceView {
+    /// Whether debits equal credits in every currency.
     balanced: bool,
+    /// One for each ledger account and currency.
     accounts: Vec<SumView>,
+    /// One for each currency.
     totals: Vec<TotalView>,
     as_of_index: u64,
 }
 
-#[derive(Serialize)]
-struct LedgerAccountsView {
-    data: Vec<SumView>,
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "LedgerAccounts")]
+pub struct LedgerAccountsView {
+    data: Vec<LedgerAccountView>,
     as_of_index: u64,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "LedgerAccount")]
+struct LedgerAccountView {
+    #[serde(flatten)]
+    sum: SumView,
+    #[serde(rename = "type")]
+    #[schemars(extend("enum" = ["ASSET", "LIABILITY", "INCOME", "EXPENSE"]))]
+    kind: &'static str,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "LedgerSum")]
 struct SumView {
+    /// The name of the ledger account, such as `sales_revenue`.
     account: String,
-    #[serde(rename = "type", skip_serializing_if = "Option::is_none")]
-    kind: Option<&'static str>,
     currency: Text<Currency>,
+    /// In minor units.
     debit: i128,
+    /// In minor units.
     credit: i128,
+    /// `debit` less `credit`, in minor units.
     balance: i128,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "CurrencySum")]
 struct TotalView {
     currency: Text<Currency>,
+    /// In minor units.
     debit: i128,
+    /// In minor units.
     credit: i128,
+    /// `debit` less `credit`, in minor units.
     difference: i128,
 }
 
@@ -93,13 +115,14 @@ fn rows_at(view: &ReadView, index: u64) -> ApiResult<Vec<LedgerRow>> {
 }
 
 /// Returns one line per row, sorted by name and currency.
-fn sums(rows: &[LedgerRow]) -> Vec<SumView> {
+fn sums(rows: &[LedgerRow]) -> Vec<LedgerAccountView> {
     let line = |row: &LedgerRow| {
         let ((account, kind), debit, credit) = (chart::describe(row.account), row.debit_minor, row.credit_minor);
-        SumView { account, kind: Some(kind), currency: Text(row.currency), debit, credit, balance: debit - credit }
+        let sum = SumView { account, currency: Text(row.currency), debit, credit, balance: debit - credit };
+        LedgerAccountView { sum, kind }
     };
-    let mut sums: Vec<SumView> = rows.iter().map(line).collect();
-    sums.sort_by_cached_key(|sum| (sum.account.clone(), sum.currency.0));
+    let mut sums: Vec<_> = rows.iter().map(line).collect();
+    sums.sort_by_cached_key(|line| (line.sum.account.clone(), line.sum.currency.0));
     sums
 }
 
@@ -114,7 +137,7 @@ fn balance(rows: &[LedgerRow], as_of_index: u64) -> TrialBalanceView {
         |(currency, (debit, credit))| TotalView { currency: Text(currency), debit, credit, difference: debit - credit };
     TrialBalanceView {
         balanced: totals.values().all(|(debit, credit)| debit == credit),
-        accounts: sums(rows).into_iter().map(|sum| SumView { kind: None, ..sum }).collect(),
+        accounts: sums(rows).into_iter().map(|line| line.sum).collect(),
         totals: totals.into_iter().map(total).collect(),
         as_of_index,
     }

@@ -3,70 +3,62 @@
 use std::net::IpAddr;
 
 use agora_api_base::{
-    request::check::Check,
-    response::{
-        money::Amount,
-        problem::ApiResult,
-        schema::{body, boolean, label, money, of, one_of, order_no, string, text},
+    request::{
+        check::Check,
+        inputs::{GivenOrder, Label},
     },
+    response::{money::GivenMoney, problem::ApiResult},
 };
-use agora_api_providers::options::{APP_ID_CHARS_MAX, check_huabei_months};
+use agora_api_providers::options::check_huabei_months;
 use agora_domain::{
     OrderId,
     order::{Instalment, PaymentMethod},
-    payments::{AttemptChoices, HUABEI_MONTHS, NewPayment, Payer, PaymentScene},
+    payments::{
+        AttemptChoices, NewPayment, Payer, PaymentScene,
+        account_options::{APP_ID_CHARS_MAX, HuabeiMonths},
+    },
 };
 use http::HeaderMap;
 use reqwest::Url;
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
 
 use super::payer_address::payer_address;
 
-/// WeChat's limit for an openid.
-const OPENID_CHARS_MAX: usize = 128;
 /// Maximum length of a return URL after percent encoding.
 const URL_CHARS_MAX: usize = 1_000;
 const PROOF_CHARS_MAX: usize = 1_000;
 
-pub fn schemas() -> Value {
-    json!({
-        "PaymentScene": one_of(&PaymentScene::ALL.map(PaymentScene::as_str)),
-        "NewPayment": body([
-            ("order_no", order_no()),
-            ("provider", of("PaymentMethod")),
-            ("scene?", of("PaymentScene")),
-            ("payer?", body([("openid?", label(OPENID_CHARS_MAX)), ("client_ip?", string())])),
-            ("return_url?", text(URL_CHARS_MAX)),
-            ("expected_total?", money(0)),
-            ("kind?", of("Instalment")),
-            ("huabei_months?", of("HuabeiMonths")),
-            ("renew?", boolean()),
-            ("app_id?", label(APP_ID_CHARS_MAX)),
-            ("openid_proof?", label(PROOF_CHARS_MAX)),
-        ]),
-        "HuabeiMonths": {"type": "integer", "enum": HUABEI_MONTHS},
-    })
-}
-
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct NewPaymentBody<'a> {
+#[schemars(rename = "NewPayment")]
+pub struct NewPaymentBody {
+    #[schemars(with = "GivenOrder")]
     order_no: String,
+    #[schemars(with = "PaymentMethod")]
     provider: Option<String>,
+    /// How the buyer pays. Default: the first of the provider, such as `NATIVE` for WeChat Pay.
     scene: Option<PaymentScene>,
+    /// What WeChat Pay needs to know about the buyer.
     payer: Option<Payer>,
+    /// Where the provider sends the buyer afterwards. Required for Stripe's `PAGE`.
+    #[schemars(length(max = URL_CHARS_MAX))]
     return_url: Option<String>,
-    #[serde(borrow)]
-    expected_total: Option<Amount<'a>>,
+    expected_total: Option<GivenMoney>,
+    /// For a presale: the instalment, so that a repeated deposit does not pay the balance.
     kind: Option<Instalment>,
-    huabei_months: Option<u8>,
+    /// Chooses one of the account's instalment plans at Alipay.
+    huabei_months: Option<HuabeiMonths>,
+    /// Begins a new attempt although an equal one is open.
     renew: Option<bool>,
-    app_id: Option<String>,
-    openid_proof: Option<String>,
+    /// The app in which the buyer pays with WeChat Pay. Default: that of a found openid, or that of
+    /// the account's keys.
+    app_id: Option<Label<APP_ID_CHARS_MAX>>,
+    /// From `POST /auth/wechat/openid`, for a buyer who has not signed in with WeChat.
+    openid_proof: Option<Label<PROOF_CHARS_MAX>>,
 }
 
-impl NewPaymentBody<'_> {
+impl NewPaymentBody {
     /// Also returns the proof of an openid.
     ///
     /// # Errors
@@ -82,33 +74,26 @@ impl NewPaymentBody<'_> {
         let provider = check.payment_method(format_args!("/provider"), provider.unwrap_or_default());
         let payer = self.payer.unwrap_or_default();
         check_payer(&mut check, &payer);
-        for (field, value, chars_max) in
-            [("app_id", &self.app_id, APP_ID_CHARS_MAX), ("openid_proof", &self.openid_proof, PROOF_CHARS_MAX)]
-        {
-            let Some(value) = value else { continue };
-            check.label(format_args!("/{field}"), value, chars_max);
-            if provider.is_some_and(|provider| provider != PaymentMethod::Wechat) {
-                check.wrong(format_args!("/{field}"), "INVALID", format_args!("is only for wechat"));
-            }
-        }
         let has_openid = payer.openid.is_some() || self.openid_proof.is_some();
+        let app_id = check_wechat_field(&mut check, "/app_id", self.app_id, provider);
+        let openid_proof = check_wechat_field(&mut check, "/openid_proof", self.openid_proof, provider);
         let scene = provider.map(|provider| check_scene(&mut check, provider, self.scene, has_openid));
         let return_url = self.return_url.and_then(|url| check_return_url(&mut check, &url));
         let expected_total = check.expected_total("", self.expected_total);
         let choices = AttemptChoices {
-            huabei_months: self.huabei_months,
+            huabei_months: self.huabei_months.map(|months| months.0),
             renew: self.renew.unwrap_or_default(),
-            app_id: self.app_id,
+            app_id,
         };
         if let Some(months) = choices.huabei_months {
             check_huabei_months(&mut check, format_args!("/huabei_months"), months);
             if provider.is_some_and(|provider| provider != PaymentMethod::Alipay) {
-                check.wrong(format_args!("/huabei_months"), "INVALID", format_args!("is only for alipay"));
+                check.wrong("/huabei_months", "INVALID", "is only for alipay");
             }
         }
         let ((order, provider), scene) = check.done(order.zip(provider).zip(scene))?;
         let request = NewPayment { order, provider, scene, payer, return_url, expected_total, instalment: self.kind };
-        Ok((request, choices, self.openid_proof))
+        Ok((request, choices, openid_proof))
     }
 }
 
@@ -136,17 +121,30 @@ pub fn complete(mut request: NewPayment, buyer: Option<IpAddr>, headers: &Header
             ""
         };
         let message = format_args!("is required for the scene {scene} of {provider}{other_ways}");
-        check.wrong(format_args!("{at}"), "REQUIRED", message);
+        check.wrong(at, "REQUIRED", message);
     }
     check.done(Some(request))
 }
 
+fn check_wechat_field<const MAX: usize>(
+    check: &mut Check,
+    at: &str,
+    given: Option<Label<MAX>>,
+    provider: Option<PaymentMethod>,
+) -> Option<String> {
+    let value = check.read(at, given?);
+    if provider.is_some_and(|provider| provider != PaymentMethod::Wechat) {
+        check.wrong(at, "INVALID", "is only for wechat");
+    }
+    value
+}
+
 fn check_payer(check: &mut Check, payer: &Payer) {
     if let Some(openid) = &payer.openid {
-        check.label(format_args!("/payer/openid"), openid, OPENID_CHARS_MAX);
+        check.label(format_args!("/payer/openid"), openid, Payer::OPENID_CHARS_MAX);
     }
     if payer.client_ip.as_ref().is_some_and(|address| address.parse::<IpAddr>().is_err()) {
-        check.wrong(format_args!("/payer/client_ip"), "INVALID", format_args!("must be an IPv4 or IPv6 address"));
+        check.wrong("/payer/client_ip", "INVALID", "must be an IPv4 or IPv6 address");
     }
 }
 
@@ -161,11 +159,7 @@ fn check_scene(
     let scene = given.unwrap_or(if is_in_wechat { PaymentScene::Jsapi } else { supported[0] });
     if !supported.contains(&scene) {
         let names = supported.iter().map(|scene| scene.as_str()).collect::<Vec<_>>().join(", ");
-        check.wrong(
-            format_args!("/scene"),
-            "INVALID",
-            format_args!("must be one of {names} for {}", provider.as_str()),
-        );
+        check.wrong("/scene", "INVALID", format_args!("must be one of {names} for {}", provider.as_str()));
     }
     scene
 }
@@ -175,7 +169,7 @@ fn check_return_url(check: &mut Check, text: &str) -> Option<String> {
     let url = Url::parse(text).ok().filter(is_valid);
     if url.is_none() {
         let message = format_args!("must be an http or https URL of at most {URL_CHARS_MAX} characters");
-        check.wrong(format_args!("/return_url"), "INVALID", message);
+        check.wrong("/return_url", "INVALID", message);
     }
     url.map(String::from)
 }

@@ -3,62 +3,58 @@
 use agora_actors::Consistency;
 use agora_api_base::{
     endpoint::{Call, Endpoint},
-    request::{body::parse, check::Check},
+    request::{
+        body::parse,
+        check::Check,
+        inputs::{FreeText, Label},
+    },
     response::{
-        money::Amount,
+        money::GivenMoney,
         problem::{ApiResult, Code, Problem},
         reply::Reply,
-        schema::{body, label, money, of, text},
     },
 };
 use agora_domain::{
     Command,
-    command::{CODE_CHARS_MAX, TEXT_CHARS_MAX},
+    command::CODE_CHARS_MAX,
     document::DocumentBody,
     order::PaymentMethod,
     payments::{Payment, ReversalReport, ReversalRequest, ReversalStatus},
     people::Permission,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
 
 use super::view::{StoredPayment, parse_pay_no};
-use crate::reversals::show_reversal;
+use crate::reversals::{ReversalView, show_reversal};
 
 pub fn endpoint() -> Endpoint {
     Endpoint::write(Method::POST, "/api/v2/payments/{pay_no}/reversals", "reverseMockPayment", reverse)
         .needs(Permission::PaymentsWrite)
         .about("Lets the mock provider report a refund from its dashboard, or a step of a dispute.")
-        .takes("MockReversal")
-        .gives("Reversal")
+        .body::<MockReversalBody>()
+        .returns::<ReversalView>()
 }
 
-pub fn schemas() -> Value {
-    json!({"MockReversal": body([
-        ("provider_ref", label(CODE_CHARS_MAX)),
-        ("status", of("ReversalStatus")),
-        ("amount?", money(1)),
-        ("reason?", text(TEXT_CHARS_MAX)),
-    ])})
-}
-
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct MockReversalBody<'a> {
-    provider_ref: String,
+#[schemars(rename = "MockReversal")]
+struct MockReversalBody {
+    /// Any name. Reports with the same one are about the same reversal.
+    provider_ref: Label<CODE_CHARS_MAX>,
     status: ReversalStatus,
-    #[serde(borrow)]
-    amount: Option<Amount<'a>>,
-    reason: Option<String>,
+    /// Default: the whole payment.
+    amount: Option<GivenMoney<1>>,
+    reason: Option<FreeText>,
 }
 
-impl MockReversalBody<'_> {
+impl MockReversalBody {
     fn into_report(self) -> ApiResult<ReversalReport> {
         let mut check = Check::default();
-        let provider_ref = check.label(format_args!("/provider_ref"), &self.provider_ref, CODE_CHARS_MAX);
-        let amount = self.amount.and_then(|given| check.refund_amount(&given));
-        let reason = check.text(format_args!("/reason"), self.reason);
+        let provider_ref = check.read("/provider_ref", self.provider_ref);
+        let amount = check.value("/amount", self.amount);
+        let reason = check.read("/reason", self.reason.unwrap_or_default());
         let (provider_ref, reason) = check.done(provider_ref.zip(reason))?;
         Ok(ReversalReport { reason, ..ReversalReport::new(provider_ref, self.status, amount) })
     }
@@ -66,7 +62,7 @@ impl MockReversalBody<'_> {
 
 async fn reverse(mut call: Call) -> ApiResult<Reply> {
     let payment = call.parsed("pay_no", Payment::KIND.name, parse_pay_no)?;
-    let report = parse::<MockReversalBody<'_>>(&call.body().await?)?.into_report()?;
+    let report = parse::<MockReversalBody>(&call.body().await?)?.into_report()?;
     // The provider of a payment never changes.
     let view = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
     let stored = StoredPayment::find(&view, payment)?;

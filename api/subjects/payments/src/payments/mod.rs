@@ -13,18 +13,13 @@ mod routes;
 mod view;
 mod waiting;
 
-use agora_api_base::{endpoint::Endpoint, prometheus::MetricsPage, response::schema::merge, state::ApiState};
+use agora_api_base::{endpoint::Endpoint, prometheus::MetricsPage, state::ApiState};
 use agora_domain::order::PaymentMethod;
-use serde_json::Value;
 
 pub use callbacks::{ReceivedCallback, receive_callback};
 
 pub fn endpoints() -> Vec<Endpoint> {
     routes::endpoints().into_iter().chain([mock_reversals::endpoint()]).chain(callback_routes::endpoints()).collect()
-}
-
-pub fn schemas() -> Value {
-    merge([body::schemas(), mock_reversals::schemas(), view::schemas()])
 }
 
 pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {

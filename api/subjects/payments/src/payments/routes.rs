@@ -12,6 +12,7 @@ use agora_api_base::{
         parameters,
     },
     response::{
+        page::PageView,
         problem::{ApiResult, Problem, Success},
         reply::Reply,
         schema::{about, of, one_of},
@@ -32,7 +33,7 @@ use super::{
     export::export,
     list::list,
     payer_openid::find_openid,
-    view::{StoredPayment, parse_pay_no},
+    view::{AttemptView, StoredPayment, parse_pay_no},
     waiting::wait_for,
 };
 
@@ -46,8 +47,8 @@ pub fn endpoints() -> Vec<Endpoint> {
     let starting = |path, operation, provider| {
         Endpoint::write(Method::POST, path, operation, move |call| start(call, provider))
             .reads(&["wait"])
-            .takes("NewPayment")
-            .makes("PaymentAttempt")
+            .body::<NewPaymentBody>()
+            .creates::<AttemptView>()
     };
     vec![
         starting(PAYMENTS, "createPayment", None)
@@ -80,7 +81,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                 "cursor",
             ])
             .describes(parameter)
-            .gives("PaymentAttemptPage"),
+            .returns::<PageView<AttemptView>>(),
         Endpoint::get("/api/v2/exports/payments", Access::Shop, "exportPayments", export)
             .needs(Permission::PaymentsRead)
             .about("Returns the attempts to pay of a list as a file, the oldest first.")
@@ -103,7 +104,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Returns an attempt. With `wait`, the response is delayed until the attempt is no longer open.")
             .reads(&["wait", "until"])
             .describes(read_parameter)
-            .gives("PaymentAttempt"),
+            .returns::<AttemptView>(),
         Endpoint::write(Method::POST, "/api/v2/payments/{pay_no}/query", "queryPayment", query)
             .needs(Permission::PaymentsWrite)
             .open_to(OpenTo::AlsoPayToken)
@@ -111,13 +112,13 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Requests the state of an attempt from its provider now, with its refunds and disputes there.")
             .reads(&["wait"])
             .describes(parameter)
-            .may_take("Nothing")
-            .gives("PaymentAttempt"),
+            .optional_body::<Nothing>()
+            .returns::<AttemptView>(),
         Endpoint::write(Method::POST, "/api/v2/payments/{pay_no}/close", "closePayment", close)
             .needs(Permission::PaymentsWrite)
             .about("Closes an open attempt. The order can still be paid with another one.")
-            .may_take("Nothing")
-            .gives("PaymentAttempt"),
+            .optional_body::<Nothing>()
+            .returns::<AttemptView>(),
     ]
 }
 

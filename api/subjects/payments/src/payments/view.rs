@@ -5,70 +5,21 @@ use std::collections::BTreeMap;
 use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Caller,
-    documents,
-    response::{
-        money::MoneyView,
-        page,
-        problem::ApiResult,
-        schema::{boolean, count, id, object, of, one_of, open_object, or_null, string, time},
-        text::Text,
-        time::Time,
-    },
+    response::{money::MoneyView, problem::ApiResult, text::Text, time::Time},
 };
 use agora_connectors::PaymentFailure;
 use agora_domain::{
     AccountId, Document, Money, Uid,
     calls::CallAttempts,
-    document::{DocumentBody, DocumentId},
+    document::DocumentId,
     id::{BadId, PrefixedId},
     order::{Instalment, PaymentMethod},
     payments::{AttemptStatus, HuabeiPlan, PayerAction, Payment, PaymentScene, ProviderAccount},
     people::Permission,
     time::Timestamp,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
-
-pub fn schemas() -> Value {
-    json!({
-        "AttemptStatus": one_of(&AttemptStatus::ALL.map(AttemptStatus::as_str)),
-        "PaymentAttempt": documents::schema::<Payment>(object([
-            ("pay_no", string()),
-            ("order_no", string()),
-            ("customer_id", id(AccountId::PREFIX)),
-            ("provider", of("PaymentMethod")),
-            ("provider_account_id", or_null(id(ProviderAccount::KIND.id_prefix))),
-            ("scene", of("PaymentScene")),
-            ("kind", or_null(of("Instalment"))),
-            ("status", of("AttemptStatus")),
-            ("amount", of("Money")),
-            ("refunded", of("Money")),
-            ("rounding?", of("Money")),
-            ("huabei?", of("HuabeiPlan")),
-            ("app_id?", string()),
-            ("action", object([
-                ("type", one_of(&["NONE", "QR", "REDIRECT", "JSAPI_PARAMS", "APP_PARAMS", "CLIENT_SECRET"])),
-                ("code_url?", string()),
-                ("url?", string()),
-                ("params?", open_object([])),
-                ("client_secret?", string()),
-                ("publishable_key?", string()),
-                ("expires_at?", time()),
-            ])),
-            ("transaction_id", or_null(string())),
-            ("paid_at", or_null(time())),
-            ("failure_reason", or_null(string())),
-            ("failure_code?", json!({"type": "string", "enum": PaymentFailure::ALL})),
-            ("late", boolean()),
-            ("surplus", boolean()),
-            ("in_transit?", boolean()),
-            ("test?", boolean()),
-            ("expires_at", or_null(time())),
-            ("calls?", object([("count", count()), ("last_error?", string()), ("next_at?", time())])),
-        ])),
-        "PaymentAttemptPage": page::schema("PaymentAttempt"),
-    })
-}
 
 /// Parses the number or the id of a payment.
 ///
@@ -145,37 +96,58 @@ impl StoredPayment {
     }
 }
 
-#[derive(Serialize)]
+/// One attempt to pay an order. An order can have many, and keeps the money of one.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "PaymentAttempt")]
 pub struct AttemptView {
     id: DocumentId<Payment>,
+    /// The number under which the provider knows it.
     pay_no: Text<Uid>,
     order_no: Text<Uid>,
     customer_id: Text<AccountId>,
     provider: PaymentMethod,
+    /// Null for a method that needs no account.
     provider_account_id: Option<DocumentId<ProviderAccount>>,
+    /// How the buyer pays.
     scene: PaymentScene,
+    /// The instalment of a presale; otherwise null.
     kind: Option<Instalment>,
     status: AttemptStatus,
     amount: MoneyView,
+    /// The sum of its completed refunds.
     refunded: MoneyView,
+    /// The part of the amount that the provider cannot collect, and the shop does without.
     #[serde(skip_serializing_if = "Option::is_none")]
     rounding: Option<MoneyView>,
+    /// The instalment plan that the buyer has chosen.
     #[serde(skip_serializing_if = "Option::is_none")]
     huabei: Option<HuabeiPlan>,
+    /// The app in which the buyer pays with WeChat Pay. Absent for that of the account's keys.
     #[serde(skip_serializing_if = "Option::is_none")]
     app_id: Option<String>,
+    /// What the buyer must do. Only the buyer and clients with `orders:write` see it.
     action: ExpiringAction,
+    /// The provider's id of the payment.
     transaction_id: Option<String>,
+    /// By the provider's clock.
     paid_at: Option<Timestamp>,
+    /// The provider's words for staff, and a fixed text for buyers.
     failure_reason: Option<String>,
+    /// Why it has failed, for programs.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String", extend("enum" = PaymentFailure::ALL))]
     failure_code: Option<PaymentFailure>,
+    /// Whether the money arrived after the order had expired, and has revived it.
     late: bool,
+    /// Whether the order could not take the money, so that it is refunded automatically.
     surplus: bool,
+    /// True while the buyer's bank processes the payment, as for a direct debit.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     in_transit: bool,
+    /// True if it was made with test keys or the mock.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     test: bool,
+    /// The end of the order's time to pay. It does not apply to cash on delivery.
     expires_at: Option<Timestamp>,
     #[serde(skip_serializing_if = "Option::is_none")]
     calls: Option<CallAttempts>,
@@ -185,24 +157,43 @@ pub struct AttemptView {
     updated_at: Time,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
 struct ExpiringAction {
     #[serde(flatten)]
     action: PayerActionView,
+    /// After this time, start a new attempt.
     #[serde(skip_serializing_if = "Option::is_none")]
     expires_at: Option<Time>,
 }
 
 /// A [`PayerAction`] with a field `type`, which the encoding between nodes does not support.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 #[serde(tag = "type", rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(description = "")]
 enum PayerActionView {
     None,
-    Qr { code_url: String },
-    Redirect { url: String },
-    JsapiParams { params: BTreeMap<String, String> },
-    AppParams { params: BTreeMap<String, String> },
-    ClientSecret { client_secret: String, publishable_key: String },
+    Qr {
+        /// For `QR`: the text to show as a QR code.
+        code_url: String,
+    },
+    Redirect {
+        /// For `REDIRECT`: the page to open.
+        url: String,
+    },
+    JsapiParams {
+        /// For `JSAPI_PARAMS` and `APP_PARAMS`: the arguments for the provider's SDK.
+        params: BTreeMap<String, String>,
+    },
+    AppParams {
+        params: BTreeMap<String, String>,
+    },
+    ClientSecret {
+        /// For `CLIENT_SECRET`: the arguments for Stripe.js.
+        client_secret: String,
+        /// For `CLIENT_SECRET`: the arguments for Stripe.js.
+        publishable_key: String,
+    },
 }
 
 impl From<PayerAction> for PayerActionView {

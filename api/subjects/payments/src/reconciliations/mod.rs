@@ -21,9 +21,11 @@ use agora_api_base::{
         body::{parse, parse_or_empty},
         check::Check,
         headers::Reading,
+        inputs::FreeText,
         parameters,
     },
     response::{
+        page::PageView,
         problem::{ApiResult, Problem, Success},
         reply::Reply,
         schema::{about, one_of},
@@ -31,7 +33,6 @@ use agora_api_base::{
 };
 use agora_domain::{
     Command,
-    command::TEXT_CHARS_MAX,
     document::{DocumentBody, DocumentOperation, ListKey},
     id::PrefixedId,
     order::PaymentMethod,
@@ -42,10 +43,10 @@ use agora_domain::{
     people::Permission,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::Value;
 
-pub use self::views::schemas;
 use self::{
     periods::NewReconciliation,
     views::{ReconciliationView, STATUSES, find, show_written},
@@ -57,38 +58,38 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, PATH, "startReconciliation", start).needs(Permission::PaymentsWrite)
             .about("Compares a day with the provider's file, or the last hours by queries. A day that exists is compared again.")
-            .takes("NewReconciliation")
-            .accepts("Reconciliation"),
+            .body::<NewReconciliation>()
+            .starts::<ReconciliationView>(),
         Endpoint::get(PATH, Access::Shop, "listReconciliations", list).needs(Permission::PaymentsRead)
             .about("Lists reconciliations, the latest day first.")
             .reads(&["provider", "status_in", "limit", "cursor"])
             .describes(parameter)
-            .gives("ReconciliationPage"),
+            .returns::<PageView<ReconciliationView>>(),
         Endpoint::get("/api/v2/reconciliations/{reconciliation_id}", Access::Shop, "getReconciliation", read).needs(Permission::PaymentsRead)
             .about("Returns a reconciliation with the totals of both sides.")
-            .gives("Reconciliation"),
+            .returns::<ReconciliationView>(),
         Endpoint::write(Method::POST, "/api/v2/reconciliations/{reconciliation_id}/file", "uploadDailyFile", upload::upload).needs(Permission::PaymentsWrite)
             .about("Compares a day with the provider's file in the body, and posts its fees once.")
             .reads(&["time_zone"])
             .describes(parameter)
             .takes_file()
-            .gives("Reconciliation"),
+            .returns::<ReconciliationView>(),
         Endpoint::write(Method::POST, "/api/v2/reconciliations/{reconciliation_id}/close", "closeReconciliation", close).needs(Permission::PaymentsWrite)
             .about("Closes a day that has no open differences.")
-            .may_take("DayClosing")
-            .gives("Reconciliation"),
+            .optional_body::<SignOffBody>()
+            .returns::<ReconciliationView>(),
         Endpoint::get("/api/v2/reconciliations/{reconciliation_id}/differences", Access::Shop, "listDifferences", differences).needs(Permission::PaymentsRead)
             .about("Lists the differences of a reconciliation, each with its class and a suggested action.")
             .reads(&["status", "limit", "cursor"])
             .describes(parameter)
-            .gives("DifferencePage"),
+            .returns::<PageView<DocumentView<Difference>>>(),
         Endpoint::get("/api/v2/reconciliations/{reconciliation_id}/differences/{difference_id}", Access::Shop, "getDifference", read_difference).needs(Permission::PaymentsRead)
             .about("Returns a difference.")
-            .gives("Difference"),
+            .returns::<DocumentView<Difference>>(),
         Endpoint::write(Method::POST, "/api/v2/reconciliations/{reconciliation_id}/differences/{difference_id}/resolve", "resolveDifference", resolve).needs(Permission::PaymentsWrite)
             .about("Accepts a difference with a note that explains it, or books it as a refund or dispute.")
-            .takes("DifferenceResolution")
-            .gives("Difference"),
+            .body::<ResolutionBody>()
+            .returns::<DocumentView<Difference>>(),
     ]
 }
 
@@ -188,28 +189,33 @@ async fn resolve(mut call: Call) -> ApiResult<Reply> {
     documents::show_written::<Difference>(&written, written_document(&written)?, Success::Ok)
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "DayClosing")]
 struct SignOffBody {
+    /// Required if there are `unlisted_differences`.
     #[serde(default)]
-    note: String,
+    note: FreeText,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "DifferenceResolution")]
 struct ResolutionBody {
+    /// Explains the difference. Required unless `book` is true.
     #[serde(default)]
-    note: String,
+    note: FreeText,
+    /// Books it as a reversal. Otherwise nothing is posted.
     #[serde(default)]
     book: bool,
 }
 
-fn sign_off(call: &Call, note: String, needs_note: bool) -> ApiResult<SignOff> {
+fn sign_off(call: &Call, note: FreeText, needs_note: bool) -> ApiResult<SignOff> {
     let mut check = Check::default();
-    if needs_note && note.trim().is_empty() {
-        check.wrong(format_args!("/note"), "REQUIRED", format_args!("must explain the difference"));
+    if needs_note && note.0.trim().is_empty() {
+        check.wrong("/note", "REQUIRED", "must explain the difference");
     }
-    let note = check.long_text(format_args!("/note"), note, TEXT_CHARS_MAX);
+    let note = check.read("/note", note);
     check.done(note.map(|note| SignOff { by: call.principal().public_name(), note }))
 }
 

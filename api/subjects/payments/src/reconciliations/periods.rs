@@ -18,6 +18,7 @@ use agora_domain::{
     payments::{ProviderAccount, ReconciledPeriod},
     time::{TimeSpan, Timestamp},
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub const PROVIDERS: &str = "one of wechat, alipay, stripe, mock";
@@ -71,13 +72,17 @@ impl ProviderDays {
     }
 }
 
-/// `POST /reconciliations`
-#[derive(Debug, Deserialize, Serialize)]
+#[derive(Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewReconciliation {
+    #[schemars(extend("enum" = Vec::from_iter(PaymentMethod::providers())))]
     provider: String,
+    /// Selects a disabled account. Default: the active one.
+    #[schemars(with = "Option<DocumentId<ProviderAccount>>")]
     provider_account_id: Option<String>,
+    /// Such as 2026-11-20, or today or yesterday.
     date: Option<String>,
+    /// Instead of a date: from 1m to 24h.
     window: Option<String>,
 }
 

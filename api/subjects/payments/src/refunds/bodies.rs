@@ -1,79 +1,54 @@
-//! Bodies of the requests for refunds, and their schemas.
+//! Bodies of the requests for refunds.
 
 use agora_api_base::{
-    request::check::Check,
-    response::{
-        money::Amount,
-        problem::ApiResult,
-        schema::{body, boolean, label, money, of, order_no, text},
+    request::{
+        check::Check,
+        inputs::{FreeText, GivenOrder, GivenPaymentMethod, Label},
     },
+    response::{money::GivenMoney, problem::ApiResult},
     shared::{items::ITEMS_MAX, order_lines::LineUnitsBody},
 };
 use agora_domain::{
     Money,
-    command::{CODE_CHARS_MAX, TEXT_CHARS_MAX},
+    command::CODE_CHARS_MAX,
     order::RefundScope,
     payments::{ManualPayout, NewRefund, RefundDestination},
-    sku::QUANTITY_UNITS_MAX,
 };
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
 
-pub fn schemas() -> Value {
-    let up_to = |max: u32| json!({"type": "integer", "minimum": 1, "maximum": max});
-    let mut new = body([
-        ("order_no", order_no()),
-        ("lines?", json!({"type": "array", "items": of("ReturnedLine"), "maxItems": ITEMS_MAX})),
-        ("shipping?", boolean()),
-        ("amount?", money(1)),
-        ("all?", boolean()),
-        ("to?", of("RefundDestination")),
-        ("restock?", boolean()),
-        ("reason?", text(TEXT_CHARS_MAX)),
-        ("expected_amount?", money(0)),
-    ]);
-    new["description"] = "Has `lines`, `shipping` or both; or `amount`; or `all` for everything that is left.".into();
-    json!({
-        "NewRefund": new,
-        "ReturnedLine": body([("line_id", up_to(ITEMS_MAX as u32)), ("quantity", up_to(QUANTITY_UNITS_MAX))]),
-        "RefundRejection": body([("reason?", text(TEXT_CHARS_MAX))]),
-        "PayoutConfirmation": body([
-            ("refund_no?", label(CODE_CHARS_MAX)),
-            ("provider?", of("PaymentMethod")),
-            ("reference?", text(TEXT_CHARS_MAX)),
-            ("amount?", money(0)),
-        ]),
-    })
-}
-
-/// `POST /refunds`
-#[derive(Debug, Deserialize)]
+/// Has `lines`, `shipping` or both; or `amount`; or `all` for everything that is left.
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct RefundBody<'a> {
-    order_no: String,
+#[schemars(rename = "NewRefund")]
+pub struct RefundBody {
+    order_no: GivenOrder,
+    /// The units to refund. Unshipped ones are taken first.
+    #[schemars(length(max = ITEMS_MAX))]
     lines: Option<Vec<LineUnitsBody>>,
+    /// Refunds all that is left of the shipping fee.
     shipping: Option<bool>,
-    #[serde(borrow)]
-    amount: Option<Amount<'a>>,
+    /// Money without goods.
+    amount: Option<GivenMoney<1>>,
+    /// Refunds all units and money that are left.
     all: Option<bool>,
     to: Option<RefundDestination>,
     restock: Option<bool>,
-    reason: Option<String>,
-    #[serde(borrow)]
-    expected_amount: Option<Amount<'a>>,
+    reason: Option<FreeText>,
+    /// The amount of a preview. Any other is rejected with 409 `PRICE_CHANGED`.
+    expected_amount: Option<GivenMoney>,
 }
 
-impl RefundBody<'_> {
+impl RefundBody {
     pub fn into_request(self, by: String) -> ApiResult<NewRefund> {
         let mut check = Check::default();
-        let order = check.order_no(format_args!("/order_no"), &self.order_no);
+        let order = check.read("/order_no", self.order_no.clone());
         let (scope, restock) = (self.scope(&mut check), self.restock == Some(true));
         if restock && self.amount.is_some() {
-            check.wrong(format_args!("/restock"), "INVALID", format_args!("needs lines: an amount returns no units"));
+            check.wrong("/restock", "INVALID", "needs lines: an amount returns no units");
         }
-        let expected_amount =
-            self.expected_amount.and_then(|given| check.money(format_args!("/expected_amount"), &given, false));
-        let reason = check.text(format_args!("/reason"), self.reason);
+        let expected_amount = check.value("/expected_amount", self.expected_amount);
+        let reason = check.read("/reason", self.reason.unwrap_or_default());
         let ((order, scope), reason) = check.done(order.zip(scope).zip(reason))?;
         Ok(NewRefund { order, scope, to: self.to.unwrap_or_default(), restock, reason, expected_amount, by })
     }
@@ -84,50 +59,51 @@ impl RefundBody<'_> {
             (true, None, false) => {
                 return Some(RefundScope::Units { lines: check.line_units(format_args!("/lines"), lines), shipping });
             }
-            (false, Some(given), false) => return check.refund_amount(given).map(RefundScope::Amount),
+            (false, Some(given), false) => return check.read("/amount", given.clone()).map(RefundScope::Amount),
             (false, None, true) => return Some(RefundScope::Rest),
             (false, None, false) => "REQUIRED",
             _ => "INVALID",
         };
-        check.wrong(format_args!(""), code, format_args!("must have exactly one of: lines or shipping, amount, all"));
+        check.wrong("", code, "must have exactly one of: lines or shipping, amount, all");
         None
     }
 }
 
-/// `POST /refunds/{id}/reject`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RefundRejection {
-    reason: Option<String>,
+    reason: Option<FreeText>,
 }
 
 impl RefundRejection {
     pub fn into_reason(self) -> ApiResult<String> {
         let mut check = Check::default();
-        let reason = check.text(format_args!("/reason"), self.reason);
+        let reason = check.read("/reason", self.reason.unwrap_or_default());
         check.done(reason)
     }
 }
 
-/// `POST /refunds/{id}/confirm`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct PayoutConfirmation<'a> {
-    refund_no: Option<String>,
-    provider: Option<String>,
-    reference: Option<String>,
-    #[serde(borrow)]
-    amount: Option<Amount<'a>>,
+pub struct PayoutConfirmation {
+    /// Required if several payouts wait for staff, and for a dead letter.
+    refund_no: Option<Label<CODE_CHARS_MAX>>,
+    /// How it was paid. Default: cash for cash, otherwise `bank_transfer`.
+    provider: Option<GivenPaymentMethod>,
+    /// Such as the number of a bank statement.
+    reference: Option<FreeText>,
+    /// What was paid: the payout's `amount` less `set_off_minor`. Required if it has `debt_minor`.
+    amount: Option<GivenMoney>,
 }
 
-impl PayoutConfirmation<'_> {
+impl PayoutConfirmation {
     /// Returns the payout, and the amount that was paid.
     pub fn into_payout(self) -> ApiResult<(ManualPayout, Option<Money>)> {
         let mut check = Check::default();
-        let refund_no = self.refund_no.and_then(|text| check.label(format_args!("/refund_no"), &text, CODE_CHARS_MAX));
-        let method = self.provider.and_then(|text| check.payment_method(format_args!("/provider"), &text));
-        let reference = check.text(format_args!("/reference"), self.reference);
-        let paid = self.amount.and_then(|given| check.money(format_args!("/amount"), &given, false));
+        let refund_no = check.value("/refund_no", self.refund_no);
+        let method = check.value("/provider", self.provider);
+        let reference = check.read("/reference", self.reference.unwrap_or_default());
+        let paid = check.value("/amount", self.amount);
         Ok((ManualPayout { refund_no, method, reference: check.done(reference)? }, paid))
     }
 }

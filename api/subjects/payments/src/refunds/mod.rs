@@ -17,9 +17,10 @@ use agora_api_base::{
         parameters,
     },
     response::{
+        page::PageView,
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{about, merge, of},
+        schema::{about, of},
     },
     shared::approvals::{approval_rules, local_approval_rules, own_approval},
 };
@@ -35,6 +36,7 @@ use serde_json::Value;
 
 use self::{
     bodies::{PayoutConfirmation, RefundBody, RefundRejection},
+    preview::RefundOrPreview,
     views::RefundView,
 };
 
@@ -49,8 +51,8 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::RefundsWrite)
             .about("Refunds units, shipping or an amount of a paid order, or previews the refund.")
             .reads(&["dry_run"])
-            .takes("NewRefund")
-            .makes("RefundOrPreview"),
+            .body::<RefundBody>()
+            .creates::<RefundOrPreview<'_>>(),
         Endpoint::get(PATH, Access::Shop, "listRefunds", reads::list)
             .needs(Permission::PaymentsRead)
             .open_to(OpenTo::AlsoPayToken)
@@ -58,7 +60,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Lists refunds, newest first. Buyers must name one of their orders.")
             .reads(LIST_PARAMETERS)
             .describes(parameter)
-            .gives("RefundPage"),
+            .returns::<PageView<RefundView>>(),
         Endpoint::get("/api/v2/exports/refunds", Access::Shop, "exportRefunds", export::export)
             .needs(Permission::PaymentsRead)
             .about("Returns the refunds of a list as a file, the oldest first.")
@@ -69,27 +71,27 @@ pub fn endpoints() -> Vec<Endpoint> {
             .open_to(OpenTo::AlsoOrderToken)
             .for_one_account()
             .about("Returns a refund with the status of its payouts.")
-            .gives("Refund"),
+            .returns::<RefundView>(),
         Endpoint::write(Method::POST, "/api/v2/refunds/{refund_id}/approve", "approveRefund", approve)
             .needs(Permission::RefundsApprove)
             .about("Approves a refund that another person has requested, and starts to pay it.")
-            .may_take("Nothing")
-            .gives("Refund"),
+            .optional_body::<Nothing>()
+            .returns::<RefundView>(),
         Endpoint::write(Method::POST, "/api/v2/refunds/{refund_id}/reject", "rejectRefund", reject)
             .needs(Permission::RefundsApprove)
             .about("Rejects a refund that waits for approval.")
-            .may_take("RefundRejection")
-            .gives("Refund"),
+            .optional_body::<RefundRejection>()
+            .returns::<RefundView>(),
         Endpoint::write(Method::POST, "/api/v2/refunds/{refund_id}/retry", "retryRefund", retry)
             .needs(Permission::RefundsWrite)
             .about("Sends a failed refund to the provider again, or queries one that is in progress.")
-            .may_take("Nothing")
-            .gives("Refund"),
+            .optional_body::<Nothing>()
+            .returns::<RefundView>(),
         Endpoint::write(Method::POST, "/api/v2/refunds/{refund_id}/confirm", "confirmPayout", confirm)
             .needs(Permission::WalletsWrite)
             .about("Records that staff have paid a refund outside the shop, such as in cash.")
-            .may_take("PayoutConfirmation")
-            .gives("Refund"),
+            .optional_body::<PayoutConfirmation>()
+            .returns::<RefundView>(),
     ];
     all.extend(settings::endpoints());
     all
@@ -104,13 +106,9 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-pub fn schemas() -> Value {
-    merge([bodies::schemas(), settings::schemas(), views::schemas()])
-}
-
 async fn create(mut call: Call) -> ApiResult<Reply> {
     let is_dry_run = call.query()?.read("dry_run", "true or false", |text| text.parse().ok())? == Some(true);
-    let request = parse::<RefundBody<'_>>(&call.body().await?)?.into_request(call.principal().public_name())?;
+    let request = parse::<RefundBody>(&call.body().await?)?.into_request(call.principal().public_name())?;
     if is_dry_run {
         return preview::respond(&call, &request).await;
     }
@@ -144,7 +142,7 @@ async fn retry(mut call: Call) -> ApiResult<Reply> {
 
 async fn confirm(mut call: Call) -> ApiResult<Reply> {
     let refund = refund_id(&call)?;
-    let (payout, paid) = parse_or_empty::<PayoutConfirmation<'_>>(&call.body().await?)?.into_payout()?;
+    let (payout, paid) = parse_or_empty::<PayoutConfirmation>(&call.body().await?)?.into_payout()?;
 
     // A debt is set off when the refund is granted, so it cannot change before the write.
     let stored = identity::read(&call.api, Consistency::Linearizable, None).await?.content::<Refund>(refund)?;
@@ -167,6 +165,8 @@ async fn write(call: &Call, request: RefundRequest, success: Success) -> ApiResu
     let written = call.write(Command::Refund(request)).await?;
     let document = written_document(&written)?;
     let view = RefundView::new(call, &call.api.shop.read_local()?, &rules, document.read()?, document, written.index)?;
-    let reply = Reply::json(success, &view).version(document.version).written(written.index, written.replayed);
+    let reply = Reply::json(success, &RefundOrPreview::Stored(&view))
+        .version(document.version)
+        .written(written.index, written.replayed);
     Ok((document.id.into(), reply))
 }

@@ -16,10 +16,21 @@ use agora_domain::{
     id::PrefixedId,
     payments::{NewRefund, Payment, Refund, RefundDestination},
 };
+use schemars::JsonSchema;
 use serde::Serialize;
 
-#[derive(Serialize)]
-struct RefundPreview {
+use super::views::RefundView;
+
+/// A preview has `dry_run` and `at_index` instead of an id, a version and times.
+#[derive(Serialize, JsonSchema)]
+#[serde(untagged)]
+pub enum RefundOrPreview<'a> {
+    Stored(&'a RefundView),
+    Preview(&'a RefundPreview),
+}
+
+#[derive(Serialize, JsonSchema)]
+pub struct RefundPreview {
     #[serde(flatten)]
     refund: Refund,
     order_no: String,
@@ -59,5 +70,5 @@ pub async fn respond(call: &Call, request: &NewRefund) -> ApiResult<Reply> {
         payout.refund_no.clear();
     }
     let preview = RefundPreview { refund, order_no, dry_run: true, at_index: view.index() };
-    Ok(Reply::json(Success::Created, &preview).read(view.index(), view.staleness()))
+    Ok(Reply::json(Success::Created, &RefundOrPreview::Preview(&preview)).read(view.index(), view.staleness()))
 }

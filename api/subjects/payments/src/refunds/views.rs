@@ -1,99 +1,38 @@
-//! Refunds in responses, and their schemas.
+//! Refunds in responses.
 
 use agora_actors::ReadView;
 use agora_api_base::{
-    documents::{self, DocumentView},
+    documents::DocumentView,
     endpoint::Call,
-    response::{
-        money::MoneyView,
-        page,
-        problem::ApiResult,
-        schema::{boolean, count, id, integer, list, object, of, one_of, or_null, string, time},
-    },
+    response::{money::MoneyView, problem::ApiResult, schema::one_of},
 };
 use agora_domain::{
     Document,
     payments::{ApprovalRules, Payout, Refund, RefundStatus},
 };
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
 
-pub fn schemas() -> Value {
-    let (money, maybe_text) = (|| of("Money"), || or_null(string()));
-    let content = object([
-        ("order_no", string()),
-        ("short_no?", string()),
-        ("order_id", id("ord_")),
-        ("customer_id", id("acc_")),
-        ("cause", one_of(&["REQUEST", "CANCELLATION", "SURPLUS", "EXTERNAL", "CHARGEBACK"])),
-        ("status", json!({"type": "string", "enum": RefundStatus::ALL})),
-        ("amount", money()),
-        ("tax", money()),
-        ("lines", list("RefundedLine")),
-        ("shipping", object([("amount", money()), ("tax", money())])),
-        ("withheld", money()),
-        ("left", money()),
-        ("coupons_returned", json!({"type": "array", "items": string()})),
-        ("reason", string()),
-        ("restock", boolean()),
-        ("to", of("RefundDestination")),
-        ("requested_by", maybe_text()),
-        ("reviewed_by", maybe_text()),
-        ("rejection", maybe_text()),
-        ("payouts", list("Payout")),
-        ("calls", object([("count", count()), ("last_error?", string()), ("next_at?", time())])),
-        ("needs_check?", boolean()),
-        ("own_receipt?", boolean()),
-        ("unsent?", boolean()),
-        ("to_pay?", money()),
-        ("aftersale_id?", id("afs_")),
-        ("gifts_kept?", list("LineUnits")),
-        ("allowed_actions?", json!({"type": "array", "items": one_of(&["approve", "reject", "retry", "confirm"])})),
-    ]);
-    json!({
-        "Refund": documents::schema::<Refund>(content.clone()),
-        "RefundOrPreview": documents::preview_schema::<Refund>(&content),
-        "RefundPage": page::schema("Refund"),
-        "RefundDestination": one_of(&["ORIGINAL", "WALLET"]),
-        "RefundedLine": object([("line_id", count()), ("quantity", count()), ("amount", money()), ("tax", money())]),
-        "Payout": object([
-            ("refund_no", string()),
-            ("provider", of("PaymentMethod")),
-            ("payment_id", or_null(id("pay_"))),
-            ("amount", money()),
-            ("status", one_of(&["PENDING", "PROCESSING", "SUCCEEDED", "FAILED", "ABNORMAL"])),
-            ("provider_ref", maybe_text()),
-            ("succeeded_at", or_null(time())),
-            ("failure", maybe_text()),
-            ("retries", count()),
-            ("by_hand", boolean()),
-            ("bounced?", boolean()),
-            ("rounding_minor?", integer()),
-            ("keeps_number?", boolean()),
-            ("unsettled?", count()),
-            ("set_off_minor?", integer()),
-            ("debt_minor?", integer()),
-            ("deferred?", boolean()),
-            ("pinned?", boolean()),
-            ("paid_otherwise?", boolean()),
-        ]),
-    })
-}
-
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Refund")]
 pub struct RefundView {
     #[serde(flatten)]
     document: DocumentView<Refund>,
     order_no: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     short_no: Option<String>,
-    /// The steps that the refund waits for, regardless of the caller's permissions. A requester who
-    /// needs a second person is not offered the step that this person must take.
+    /// The steps that it waits for, regardless of the client's permissions. Those that need another
+    /// person are left out.
+    #[schemars(extend("items" = one_of(&["approve", "reject", "retry", "confirm"])))]
     allowed_actions: Vec<&'static str>,
+    /// True if the client has recorded the payment, so that another person must `confirm` its refund.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     own_receipt: bool,
+    /// True if it is `FAILED` only because the money of a reversal has come back, and no provider
+    /// has refused it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     unsent: bool,
+    /// What the buyer has yet to get, after all set-offs. Absent if no payout is open.
     #[serde(skip_serializing_if = "Option::is_none")]
     to_pay: Option<MoneyView>,
 }

@@ -8,25 +8,24 @@ use agora_api_base::{
     access::auth::Access,
     documents::{self, DocumentView, path_id},
     endpoint::{Call, Endpoint, written_document},
-    request::{body::parse_or_empty, check::Check, headers::Reading, parameters},
+    request::{body::parse_or_empty, check::Check, headers::Reading, inputs::FreeText, parameters},
     response::{
-        page,
+        page::PageView,
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{body, boolean, id, integer, object, of, one_of, or_null, string, text, time},
     },
 };
 use agora_domain::{
     Command, Document,
-    command::TEXT_CHARS_MAX,
     document::ListKey,
     id::PrefixedId,
     payments::{Reversal, ReversalRequest, ReversalStatus, SignOff},
     people::Permission,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 pub use self::recording::{query_reversals, record_reversals};
 
@@ -37,16 +36,16 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Lists disputes and refunds that were made at a provider, the newest first.")
             .reads(&["order_no", "status_in", "flagged", "limit", "cursor"])
             .describes(parameter)
-            .gives("ReversalPage"),
+            .returns::<PageView<ReversalView>>(),
         Endpoint::get("/api/v2/reversals/{reversal_id}", Access::Shop, "getReversal", read)
             .needs(Permission::PaymentsRead)
             .about("Returns a dispute, or a refund that was made at a provider.")
-            .gives("Reversal"),
+            .returns::<ReversalView>(),
         Endpoint::write(Method::POST, "/api/v2/reversals/{reversal_id}/review", "reviewReversal", review)
             .needs(Permission::PaymentsWrite)
             .about("Removes a reversal from the tasks until its status changes. Moves no money.")
-            .may_take("ReversalReview")
-            .gives("Reversal"),
+            .optional_body::<ReviewBody>()
+            .returns::<ReversalView>(),
     ]
 }
 
@@ -58,41 +57,13 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "ReversalStatus": one_of(&ReversalStatus::ALL.map(ReversalStatus::as_str)),
-        "ReversalReview": body([("note?", text(TEXT_CHARS_MAX))]),
-        "Reversal": documents::schema::<Reversal>(object([
-            ("kind", one_of(&["REFUND", "DISPUTE"])),
-            ("status", of("ReversalStatus")),
-            ("order_no", string()),
-            ("order_id", id("ord_")),
-            ("payment_id", id("pay_")),
-            ("provider", of("PaymentMethod")),
-            ("provider_ref", string()),
-            ("amount", or_null(of("Money"))),
-            ("reason", string()),
-            ("respond_by", or_null(time())),
-            ("withdrawn_at", or_null(time())),
-            ("returned_at", or_null(time())),
-            ("refund_id", or_null(id("ref_"))),
-            ("refund_nos", json!({"type": "array", "items": string()})),
-            ("excess_minor", integer()),
-            ("won_minor?", integer()),
-            ("fee_minor?", integer()),
-            ("unsettled_minor?", integer()),
-            ("review", or_null(of("SignOff"))),
-            ("blocks_refunds", boolean()),
-        ])),
-        "ReversalPage": page::schema("Reversal"),
-    })
-}
-
-#[derive(Serialize)]
-struct ReversalView {
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Reversal")]
+pub struct ReversalView {
     #[serde(flatten)]
     document: DocumentView<Reversal>,
     order_no: String,
+    /// Whether refunds of the order get 409 `PAYMENT_DISPUTED`.
     blocks_refunds: bool,
 }
 
@@ -132,17 +103,18 @@ async fn read(call: Call) -> ApiResult<Reply> {
     Ok(Reply::json(Success::Ok, &body).version(document.version).read(view.index(), view.staleness()))
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "ReversalReview")]
 struct ReviewBody {
-    note: Option<String>,
+    note: Option<FreeText>,
 }
 
 async fn review(mut call: Call) -> ApiResult<Reply> {
     let reversal = path_id::<Reversal>(&call)?.uid();
     let ReviewBody { note } = parse_or_empty(&call.body().await?)?;
     let mut check = Check::default();
-    let note = check.text(format_args!("/note"), note);
+    let note = check.read("/note", note.unwrap_or_default());
     let review = SignOff { by: call.principal().public_name(), note: check.done(note)? };
     show_reversal(&call.write(Command::Reversal(Box::new(ReversalRequest::Review { reversal, review }))).await?)
 }
