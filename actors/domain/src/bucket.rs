@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::pricing::RuleCheck;
+use crate::{form, pricing::RuleCheck};
 
 /// Maximum length of each text.
 const TEXT_BYTES_MAX: usize = 200;
@@ -11,14 +11,25 @@ const TEXT_BYTES_MAX: usize = 200;
 /// The secret of the key is not part of it: the document stores that encrypted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[schemars(inline)]
+#[schemars(inline, description = "")]
 pub struct BucketTarget {
+    /// The address of the service, without the bucket, such as `https://s3.eu-west-1.amazonaws.com`.
+    #[schemars(example = &"http://localhost:9000")]
     pub endpoint: String,
+    /// The region for which requests are signed.
+    #[schemars(example = &"eu-west-1", transform = form::preset("us-east-1"))]
     pub region: String,
+    /// The name of a bucket that exists.
+    #[schemars(example = &"warehouse")]
     pub bucket: String,
-    /// Beginning of the names of all objects. May be empty.
+    /// The beginning of the names of all objects.
+    #[schemars(default, example = &"agora/")]
     pub prefix: String,
+    /// Where requests name the bucket. `AUTO` is the path, except for Aliyun OSS and Tencent COS.
+    #[schemars(transform = form::preset("AUTO"))]
     pub addressing: BucketAddressing,
+    /// The id of an access key that may write objects.
+    #[schemars(example = &"shop")]
     pub key_id: String,
 }
 

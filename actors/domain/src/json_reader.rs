@@ -31,6 +31,8 @@ enum AnyJson {
 
 /// # Errors
 /// The text is no JSON, or no value of this type.
+// Never inlined, so that the form of a document links to the parser of its kind.
+#[inline(never)]
 pub fn from_json<'de, T: Deserialize<'de>>(text: &'de str) -> Result<T> {
     JsonReader::new(text).read()
 }

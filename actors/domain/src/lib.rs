@@ -31,6 +31,7 @@ mod event_id;
 pub mod external_account;
 pub mod fact;
 pub mod feed_cursor;
+pub mod form;
 pub mod fulfilment;
 pub mod id;
 pub mod invoices;

@@ -11,7 +11,7 @@ use crate::{
 /// Sent between nodes: append only.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
-#[schemars(inline)]
+#[schemars(inline, description = "")]
 pub enum OpeningMode {
     #[default]
     Open,
@@ -22,6 +22,7 @@ pub enum OpeningMode {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct OpeningSettings {
+    /// Whether visitors see the shop, a page with the message, or that page with a field for the password.
     pub mode: OpeningMode,
     /// Plain text for the visitors of a closed shop.
     pub message: String,

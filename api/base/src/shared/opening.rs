@@ -5,34 +5,30 @@ use agora_domain::{
     Command, Document,
     command::{NAME_CHARS_MAX, TEXT_CHARS_MAX},
     document::{DocumentBody, DocumentOperation},
+    form,
     people::Permission,
     shop::{OpeningMode, OpeningSettings},
     time::Timestamp,
 };
 use http::Method;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
 
 use crate::{
     access::{auth::Access, shop_pass},
-    documents::{
-        forms::{
-            form::{FieldType, FormField, SchemaPurpose, form_schema, optional, preset},
-            write::RuleWrite,
-        },
-        json_text, only_document,
-    },
+    documents::json_text,
     endpoint::{Call, Endpoint, written_document},
+    forms::{Form, PatchBody, RuleWrite},
     request::headers::Reading,
     response::{
-        problem::{ApiResult, Problem, Success},
+        problem::{ApiResult, Success},
         reply::Reply,
-        schema::{boolean, object, one_of, string, time},
         time::Time,
     },
 };
 
 const PATH: &str = "/api/v2/config/opening";
-const MODES: &[&str] = &["OPEN", "COMING_SOON", "PASSWORD"];
 /// Lifetime of a preview link, in seconds.
 const PREVIEW_S: u64 = 2 * 24 * 60 * 60;
 
@@ -41,50 +37,68 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get(PATH, Access::Shop, "getOpeningSettings", read)
             .needs(Permission::SettingsRead)
             .about("Returns whether visitors can see the shop.")
-            .gives("OpeningSettings"),
+            .returns::<OpeningView>(),
         Endpoint::write(Method::PATCH, PATH, "changeOpeningSettings", change)
             .needs(Permission::SettingsWrite)
             .about("Opens or closes the shop, if `If-Match` names the version of these settings.")
             .versioned()
-            .takes("OpeningSettingsPatch")
-            .gives("OpeningSettings"),
+            .body::<PatchBody<OpeningBody>>()
+            .returns::<OpeningView>(),
         Endpoint::get("/api/v2/setup/preview", Access::Shop, "getShopPreview", preview)
             .needs(Permission::CatalogRead)
             .about("Returns a link with which anybody can see the closed shop and order in it, for two days.")
-            .gives("ShopPreview"),
+            .returns::<ShopPreview>(),
     ]
 }
 
-fn fields() -> Vec<FormField> {
-    vec![
-        preset("mode", FieldType::Choice(MODES), "OPEN"),
-        preset("message", FieldType::Text("We open on 1 March."), ""),
-        optional("password", FieldType::Name),
-    ]
+static FORM: Form<OpeningBody> = Form::plain();
+
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+#[schemars(rename = "OpeningSettings")]
+struct OpeningBody {
+    mode: OpeningMode,
+    #[schemars(example = &"We open on 1 March.", length(max = TEXT_CHARS_MAX))]
+    message: String,
+    /// The password for visitors. It is never returned, and stays until another one is set.
+    #[schemars(transform = form::name)]
+    password: Option<String>,
 }
 
-pub fn schemas() -> Value {
-    let mut patch = form_schema(&fields(), SchemaPurpose::Patch);
-    patch["properties"]["message"]["maxLength"] = TEXT_CHARS_MAX.into();
-    let shown = object([("mode", one_of(MODES)), ("message", string()), ("has_password", boolean())]);
-    json!({
-        "OpeningSettings": only_document::schema(shown),
-        "OpeningSettingsPatch": patch,
-        "ShopPreview": object([("path", string()), ("token", string()), ("expires_at", time())]),
-    })
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "OpeningSettings")]
+struct OpeningView {
+    /// Whether visitors see the shop, a page with the message, or that page with a field for the password.
+    mode: OpeningMode,
+    /// Plain text for the visitors of a closed shop.
+    message: String,
+    /// Whether a password was set, so that `PASSWORD` needs none.
+    has_password: bool,
+    version: u64,
+    log_index: u64,
+    updated_at: Option<Time>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct ShopPreview {
+    /// The link, relative to the address of the shop.
+    path: String,
+    /// The pass in the link. Other front ends send it as the cookie `agora_pass`.
+    token: String,
+    expires_at: Timestamp,
 }
 
 fn show(document: Option<&Document>) -> ApiResult<Reply> {
     let opening = document.map_or_else(|| Ok(OpeningSettings::default()), Document::read)?;
     let version = document.map_or(1, |document| document.version);
-    let body = json!({
-        "mode": opening.mode,
-        "message": opening.message,
-        "has_password": opening.password_hash.is_some(),
-        "version": version,
-        "log_index": document.map_or(0, |document| document.index),
-        "updated_at": document.map(|document| Time(document.updated_ms)),
-    });
+    let body = OpeningView {
+        mode: opening.mode,
+        message: opening.message,
+        has_password: opening.password_hash.is_some(),
+        version,
+        log_index: document.map_or(0, |document| document.index),
+        updated_at: document.map(|document| Time(document.updated_ms)),
+    };
     Ok(Reply::json(Success::Ok, &body).version(version))
 }
 
@@ -98,13 +112,11 @@ async fn change(mut call: Call) -> ApiResult<Reply> {
     let mut write = RuleWrite::receive(&mut call, Some(OpeningSettings::KIND.only_id())).await?;
     let stored = write.stored_content::<OpeningSettings>()?;
     let opening = write.read(|reader| {
-        let given = reader.object("", &fields(), &write.given, &stored)?;
-        if reader.check.has_errors() {
+        let Some(OpeningBody { mode, message, password }) = reader.rule(&FORM, &write.given, &stored)? else {
             return Ok(None);
-        }
-        let mode: OpeningMode = serde_json::from_value(given["mode"].clone()).map_err(Problem::storage)?;
-        let message = reader.check.text(format_args!("/message"), given["message"].as_str().map(str::to_owned));
-        let password_hash = match given["password"].as_str() {
+        };
+        let message = reader.check.text(format_args!("/message"), Some(message));
+        let password_hash = match &password {
             Some(password) => {
                 reader.check.label(format_args!("/password"), password, NAME_CHARS_MAX);
                 Some(shop_pass::password_hash(&call.api, password).to_string())
@@ -131,6 +143,6 @@ async fn preview(call: Call) -> ApiResult<Reply> {
     let expires_s = call.api.shop.wall_s() + PREVIEW_S;
     let token = shop_pass::issue(&call.api, &opening, expires_s);
     let path = format!("/?preview_token={token}");
-    let body = json!({"path": path, "token": token, "expires_at": Timestamp::from_s(expires_s)});
+    let body = ShopPreview { path, token, expires_at: Timestamp::from_s(expires_s) };
     Ok(Reply::json(Success::Ok, &body).read(rows.index(), rows.staleness()))
 }

@@ -1,0 +1,135 @@
+//! Rules that are read and replaced as a whole. Before the first `PUT`, they have their defaults.
+
+use agora_actors::{ReadView, Written};
+use agora_domain::{
+    Command, Document, Uid,
+    document::{DocumentBody, DocumentId, DocumentOperation, hide_secrets, state::version_before},
+    shop::show_protections,
+};
+use http::Method;
+use schemars::{JsonSchema, Schema};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use super::{Form, NewBody, RuleWrite};
+use crate::{
+    access::auth::Access,
+    documents::{json_text, remove_fields},
+    endpoint::{Call, Endpoint, written_document},
+    request::headers::Reading,
+    response::{
+        problem::{ApiResult, Success},
+        reply::Reply,
+        time::Time,
+    },
+};
+
+/// Fields of responses that a request may contain, so that a client can send back what it has read.
+pub const IGNORED: [&str; 6] = ["id", "version", "log_index", "created_at", "updated_at", "warnings"];
+
+/// A rule in a response. The fields of `M` are added to its own, or replace them.
+#[derive(Serialize, JsonSchema)]
+#[serde(bound = "M: Serialize")]
+#[schemars(rename = "{T}", description = "", bound = "M: JsonSchema")]
+#[schemars(transform = |schema: &mut Schema| remove_fields(schema, T::SECRETS))]
+pub struct ReplacedView<T: DocumentBody, M = ()> {
+    #[serde(flatten)]
+    #[schemars(with = "T")]
+    content: Value,
+    #[serde(flatten)]
+    more: M,
+    id: DocumentId<T>,
+    version: u64,
+    log_index: u64,
+    created_at: Option<Time>,
+    updated_at: Option<Time>,
+}
+
+/// `GET …`: returns the only document of a kind.
+pub fn read<T: DocumentBody + Default>(path: &'static str, operation: &'static str) -> Endpoint {
+    Endpoint::get(path, Access::Shop, operation, |call: Call| async move {
+        show_stored::<T>(&call.view(Reading::One).await?, T::KIND.only_id(), ())
+    })
+    .returns::<ReplacedView<T>>()
+}
+
+/// `PUT …`: replaces the only document of a kind.
+pub fn write<T: DocumentBody + Default>(
+    form: &'static Form<T>,
+    path: &'static str,
+    operation: &'static str,
+) -> Endpoint {
+    Endpoint::write(Method::PUT, path, operation, move |call| put(form, call, T::KIND.only_id(), |_| Ok(())))
+        .versioned()
+        .body::<NewBody<T>>()
+        .returns::<ReplacedView<T>>()
+}
+
+/// Receives a `PUT`.
+///
+/// # Errors
+/// Those of [`RuleWrite::receive`].
+pub async fn receive(call: &mut Call, id: Uid) -> ApiResult<RuleWrite> {
+    let mut write = RuleWrite::receive(call, Some(id)).await?;
+    if let Value::Object(fields) = &mut write.given {
+        fields.retain(|name, _| !IGNORED.contains(&name.as_str()));
+    }
+    Ok(write)
+}
+
+/// Replaces a rule, if `accept` has no objection to the new one.
+///
+/// # Errors
+/// Those of `accept` and of [`RuleWrite::submit`].
+pub async fn put<T: DocumentBody + Default>(
+    form: &Form<T>,
+    mut call: Call,
+    id: Uid,
+    accept: impl Fn(&T) -> ApiResult<()>,
+) -> ApiResult<Reply> {
+    let command = |write: &RuleWrite| {
+        let rule = write.content(form)?;
+        accept(&rule)?;
+        write.request::<T>(DocumentOperation::Put(json_text(&rule))).map(Command::Document)
+    };
+    let written = receive(&mut call, id).await?.submit(&call, command).await?;
+    show_written::<T>(&written, ())
+}
+
+/// Responds with a rule and the fields in `more`.
+///
+/// # Errors
+/// 500 when the rule cannot be read.
+pub fn show_stored<T: DocumentBody + Default>(rows: &ReadView, id: Uid, more: impl Serialize) -> ApiResult<Reply> {
+    let document = rows.document::<T>(id.into())?;
+    Ok(show::<T>(id, document.as_ref(), more)?.read(rows.index(), rows.staleness()))
+}
+
+/// Responds with the rule that was written and the fields in `more`.
+///
+/// # Errors
+/// 500 when the rule cannot be read.
+pub fn show_written<T: DocumentBody + Default>(written: &Written, more: impl Serialize) -> ApiResult<Reply> {
+    let document = written_document(written)?;
+    Ok(show::<T>(document.id, Some(document), more)?.written(written.index, written.replayed))
+}
+
+fn show<T: DocumentBody + Default>(id: Uid, document: Option<&Document>, more: impl Serialize) -> ApiResult<Reply> {
+    let rule = document.map_or_else(|| Ok(T::default()), Document::read)?;
+    let mut content = json!(rule);
+    hide_secrets(&mut content, T::SECRETS);
+
+    let version = version_before(document, T::KIND.number, id);
+    let view = ReplacedView {
+        content,
+        more,
+        id: DocumentId::<T>::from(id),
+        version,
+        log_index: document.map_or(0, |document| document.index),
+        created_at: document.map(|document| Time(document.created_ms)),
+        updated_at: document.map(|document| Time(document.updated_ms)),
+    };
+    let mut body = json!(view);
+    show_protections(T::KIND, &mut body);
+    Ok(Reply::json(Success::Ok, &body).version(version))
+}
