@@ -1,5 +1,6 @@
 //! Pairs of promotions whose order only their codes determine, which is rarely intended.
 
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{reason::RejectionReason, rule_set::PricingRules, rules::promotion::Promotion};
@@ -16,11 +17,17 @@ pub trait CatalogueTree {
     fn path_of(&self, category: Uid) -> Vec<Uid>;
 }
 
-/// The codes of two promotions, in byte order.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+/// Two promotions for the same item whose order only their codes decide.
+///
+/// The codes are in byte order.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct PromotionConflict {
+    /// One of the two promotions.
     pub a: String,
+    /// One of the two promotions.
     pub b: String,
+    /// Resolve it with different priorities or the same `stack_group`.
+    #[schemars(extend("enum" = ["SAME_PRIORITY"]))]
     pub why: &'static str,
 }
 

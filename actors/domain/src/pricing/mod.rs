@@ -41,7 +41,7 @@ pub use self::{
             PromotionType, ShippingCoverage, WHOLE_BPS,
         },
         scope::PromotionScope,
-        shipping::{ShippingMeasure, ShippingMethod, ShippingTemplate, ShippingZone},
+        shipping::{ShippingMeasure, ShippingMethod, ShippingTemplate, ShippingZone, ZONE_REGIONS_MAX},
         status::RuleStatus,
         tax::{STANDARD_TAX_CLASS, TaxClass, TaxRate, TaxSettings, WHOLE_PPM},
         trade::{TaxCalculation, ThresholdMode, TradeSettings},

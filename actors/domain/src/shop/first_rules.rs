@@ -2,24 +2,32 @@
 //! shipping fee and one payment method. Each is merged into what the shop has, so a repetition adds
 //! nothing.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
+    form,
+    lengths::TEXT_CHARS_MAX,
     money::Currency,
     payment_method::PaymentMethod,
     pricing::{
-        STANDARD_TAX_CLASS, ShippingMeasure, ShippingTemplate, ShippingZone, TaxClass, TaxRate, TaxSettings,
-        canonical_place,
+        STANDARD_TAX_CLASS, ShippingMeasure, ShippingTemplate, ShippingZone, TaxClass, TaxRate, TaxSettings, WHOLE_PPM,
+        ZONE_REGIONS_MAX, canonical_place,
     },
 };
 
 /// Sent between nodes: append only.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(description = "")]
 pub struct HomeTax {
+    /// In parts per million: 19 % is 190000.
+    #[schemars(range(max = WHOLE_PPM))]
     pub rate_ppm: u32,
-    /// `None` for the whole country.
+    /// ISO 3166-2. Without it, the rate is that of the whole country.
+    #[schemars(example = &"US-NY")]
     pub region: Option<String>,
-    /// `None` keeps the setting.
+    /// Whether the prices of products contain the tax. Without it, the setting stays.
     pub prices_include_tax: Option<bool>,
 }
 
@@ -52,16 +60,25 @@ impl HomeTax {
 }
 
 /// One fee for an order of any size, in the shop's currency. Sent between nodes: append only.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "FlatShippingMethod", description = "")]
 pub struct FlatFee {
-    /// The name of the shipping method.
+    /// The name of the shipping method, as buyers see it.
+    #[schemars(transform = form::name)]
     pub name: String,
+    /// The fee for an order of any size, in the shop's currency.
+    #[schemars(transform = form::price)]
     pub fee_minor: i64,
+    /// The total of the items from which there is no fee.
+    #[schemars(transform = form::positive_amount)]
     pub free_over_minor: Option<i64>,
-    /// `None` means that of an existing method, or `manual`.
+    /// Default: that of an existing method, or `manual`.
+    #[schemars(transform = form::line("manual"))]
     pub carrier: Option<String>,
-    /// As in [`ShippingZone::regions`]. Empty for the shop's country.
+    /// Countries, regions such as US-NY, or `*` for all. Default: the shop's country.
     #[serde(default)]
+    #[schemars(length(max = ZONE_REGIONS_MAX), transform = form::example("DE"))]
     pub regions: Vec<String>,
 }
 
@@ -104,9 +121,14 @@ impl FlatFee {
 }
 
 /// A payment method that needs no contract. Sent between nodes: append only.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(description = "")]
 pub struct ManualPayment {
+    /// `bank_transfer` or `cash_on_delivery`.
+    #[schemars(transform = form::choice(&["cash_on_delivery", "bank_transfer"]))]
     pub method: PaymentMethod,
-    /// `None` keeps them.
+    /// Tells buyers where to send a transfer. Required for it, unless the shop has some.
+    #[schemars(length(max = TEXT_CHARS_MAX), example = &"IBAN DE02 1203 0000 0000 2020 51")]
     pub bank_details: Option<String>,
 }

@@ -4,6 +4,7 @@
 //! while its field has the initial value. A shop that was set up before its feature level is offered
 //! it once.
 
+use schemars::{JsonSchema, Schema};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
@@ -18,6 +19,7 @@ use crate::{
     agents::AgentSettings,
     buyers::SignInSettings,
     document::{DocumentBody, DocumentKind, TERMS_LEVEL},
+    form,
     money::{AMOUNT_MINOR_MAX, Currency},
     payment_method::PaymentMethod,
     payments::RefundSettings,
@@ -26,22 +28,44 @@ use crate::{
 };
 
 /// Sent between nodes: append only.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "Setup", description = "")]
 pub struct ShopSetup {
-    /// `None` keeps the name.
+    /// The name of the shop, as customers see it. Without it, the name stays.
+    #[schemars(transform = form::name)]
     pub name: Option<String>,
+    /// ISO 3166-1. It decides tax and shipping of orders without an address.
+    #[schemars(example = &"DE")]
     pub country: String,
+    /// The shop's currency, in ISO 4217.
     pub currency: Currency,
+    #[schemars(transform = form::time_zone)]
     pub time_zone: String,
-    /// `None` means that of the country, unless the shop has chosen another than that of its country.
+    /// Language of the storefront for browsers that name none which it offers. Default: that of the
+    /// shop's country, or English.
+    #[schemars(transform = form::language)]
     pub language: Option<ShopLanguage>,
-    /// `None` keeps the address.
+    /// The HTTPS origin with which the links in messages begin, such as `https://shop.example`. It has
+    /// no default.
+    #[schemars(example = &"https://shop.example")]
     pub public_url: Option<String>,
+    /// The rate of the standard class at home. Rates of other places stay.
     pub tax: Option<HomeTax>,
+    /// One fee for the shop's country. A repeated setup changes the same shipping method.
+    #[schemars(transform = without_regions)]
     pub shipping: Option<FlatFee>,
+    /// A method that needs no contract. It is added to those that the shop offers.
     pub payment: Option<ManualPayment>,
-    /// `None` keeps the mode.
+    /// Opens or closes the shop. Without it, the shop stays as it is.
+    #[schemars(transform = form::choice(&["OPEN", "COMING_SOON"]))]
     pub opening: Option<OpeningMode>,
+}
+
+fn without_regions(fee: &mut Schema) {
+    if let Some(Value::Object(fields)) = fee.get_mut("properties") {
+        fields.remove("regions");
+    }
 }
 
 /// The limits whose defaults depend on the currency, in hundredths of a yuan, a euro or a dollar.

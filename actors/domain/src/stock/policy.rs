@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     document::{DocumentBody, DocumentKind, NoAction, SELLING_LEVEL},
+    form,
     id::{SkuId, as_text},
     people::{AuditTopic, Permission},
 };
@@ -25,6 +26,7 @@ pub struct BundleComponent {
     #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
     /// Units in one bundle.
+    #[schemars(transform = form::quantity)]
     pub quantity: u32,
 }
 
@@ -32,12 +34,18 @@ pub struct BundleComponent {
 #[serde(default, deny_unknown_fields)]
 pub struct SkuPolicy {
     /// Maximum number of units that one customer buys while there is such a limit, also in bundles.
+    /// Null for no limit.
+    #[schemars(transform = form::count)]
     pub purchase_cap_per_user: Option<u64>,
-    /// Maximum number of units that open orders wait for. `None` allows no backorders.
+    /// The units that all open orders together may wait for; 0 allows no backorders. With null, they are
+    /// unlimited if the variant has `can_backorder`, and otherwise not allowed.
+    #[schemars(transform = form::count)]
     pub backorder_cap: Option<u64>,
-    /// Units that presales may sell without any stock. With `None`, they reserve stock.
+    /// Units that presales may sell without any stock. With null, they reserve stock.
+    #[schemars(transform = form::count)]
     pub presale_quota: Option<u64>,
     /// If not empty, orders reserve these SKUs instead of this one.
+    #[schemars(length(max = BUNDLE_COMPONENTS_MAX))]
     pub bundle: Vec<BundleComponent>,
 }
 

@@ -3,30 +3,25 @@
 use agora_actors::{Consistency, ReadView, Written};
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
-    documents::{
-        self, DocumentView,
-        forms::{
-            routes::{has_status, wanted_statuses},
-            write::customer_of,
-        },
-    },
+    documents::{self, DocumentView},
     endpoint::{Call, Endpoint, written_document},
     request::{
         body::{parse, parse_or_empty},
         check::Check,
         headers::Reading,
+        inputs::{FreeText, GivenId, Label},
         parameters,
     },
     response::{
-        page,
+        page::PageView,
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{about, body, boolean, id, label, object, one_of, or_null, string, text, time},
+        schema::{about, id},
     },
 };
 use agora_domain::{
     AccountId, Command, Document, Uid,
-    command::{CODE_CHARS_MAX, TEXT_CHARS_MAX},
+    command::CODE_CHARS_MAX,
     coupon_request::CouponRequest,
     document::{DocumentBody, ListKey},
     id::PrefixedId,
@@ -34,8 +29,11 @@ use agora_domain::{
     pricing::{Coupon, CouponBatch},
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Value, json};
+
+use crate::lists::{has_status, wanted_statuses};
 
 const PATH: &str = "/api/v2/coupons";
 const STATUSES: &[&str] = &["AVAILABLE", "LOCKED", "REDEEMED", "EXPIRED", "REVOKED", "RELEASED"];
@@ -47,8 +45,8 @@ pub fn endpoints() -> Vec<Endpoint> {
             .open_to(OpenTo::Customers)
             .for_one_account()
             .about("Issues a coupon of a batch to a customer. Customers themselves can claim only public ones.")
-            .takes("CouponClaim")
-            .makes("Coupon"),
+            .body::<CouponClaimBody>()
+            .creates::<DocumentView<Coupon>>(),
         Endpoint::get(PATH, Access::Shop, "listCoupons", |call: Call| async move {
             list_coupons(&call, call.caller.account).await
         })
@@ -57,25 +55,25 @@ pub fn endpoints() -> Vec<Endpoint> {
         .about("Lists coupons, oldest first. With `status_in`, a page may be short although more follow.")
         .reads(&["limit", "cursor", "customer_id", "batch", "status_in"])
         .describes(parameter)
-        .gives("CouponPage"),
+        .returns::<PageView<DocumentView<Coupon>>>(),
         Endpoint::get("/api/v2/me/coupons", Access::Customer, "listMyCoupons", async |call: Call| {
             list_coupons(&call, call.caller.account).await
         })
         .about("Lists the customer's coupons.")
         .reads(&["status_in", "limit", "cursor"])
         .describes(parameter)
-        .gives("CouponPage"),
+        .returns::<PageView<DocumentView<Coupon>>>(),
         Endpoint::get("/api/v2/coupons/{code}", Access::Shop, "getCoupon", read)
             .needs(Permission::PromotionsRead)
             .about("Returns a coupon.")
             .describes(parameter)
-            .gives("Coupon"),
+            .returns::<DocumentView<Coupon>>(),
         Endpoint::write(Method::POST, "/api/v2/coupons/{code}/revoke", "revokeCoupon", revoke)
             .needs(Permission::PromotionsWrite)
             .about("Revokes a coupon that is available.")
             .describes(parameter)
-            .may_take("CouponRevocation")
-            .gives("Coupon"),
+            .optional_body::<CouponRevocationBody>()
+            .returns::<DocumentView<Coupon>>(),
     ]
 }
 
@@ -89,41 +87,37 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "CouponClaim": body([("code", label(CODE_CHARS_MAX)), ("customer_id?", id(AccountId::PREFIX))]),
-        "CouponRevocation": body([("reason?", text(TEXT_CHARS_MAX))]),
-        "Coupon": documents::schema::<Coupon>(object([
-            ("code", string()),
-            ("batch_id", id(CouponBatch::KIND.id_prefix)),
-            ("batch", string()),
-            ("promotion", string()),
-            ("customer_id", or_null(id(AccountId::PREFIX))),
-            ("status", one_of(STATUSES)),
-            ("starts_at", or_null(time())),
-            ("ends_at", or_null(time())),
-            ("order_no", or_null(string())),
-            ("return_on_refund", boolean()),
-            ("revoke_reason?", string()),
-            ("provisional?", boolean()),
-            ("deferred?", boolean()),
-            ("printed_by?", string()),
-        ])),
-        "CouponPage": page::schema("Coupon"),
-    })
-}
-
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "CouponClaim")]
 struct CouponClaimBody {
-    code: String,
-    customer_id: Option<String>,
+    /// The code of the batch.
+    code: Label<CODE_CHARS_MAX>,
+    /// Required unless a customer sends the request.
+    customer_id: Option<GivenId<AccountId>>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "CouponRevocation")]
 struct CouponRevocationBody {
-    reason: Option<String>,
+    reason: Option<FreeText>,
+}
+
+/// Returns the account in the field `customer_id`. A client with an account of its own may omit it.
+///
+/// # Errors
+/// 400 if it is missing or invalid, 404 if the client may not use it.
+pub fn customer_of(call: &Call, given: Option<GivenId<AccountId>>) -> ApiResult<AccountId> {
+    let mut check = Check::default();
+    if given.is_none() && call.caller.account.is_none() {
+        check.wrong("/customer_id", "REQUIRED", "missing field `customer_id`");
+    }
+    let customer = given.map_or(call.caller.account, |id| check.read("/customer_id", id));
+    let customer = check.done(customer)?;
+
+    call.check_account(customer)?;
+    Ok(customer)
 }
 
 /// Shows a coupon with its current status. The reason of a revocation is for staff only.
@@ -146,11 +140,12 @@ fn find(call: &Call, rows: &ReadView) -> ApiResult<Document> {
 }
 
 async fn claim(mut call: Call) -> ApiResult<Reply> {
-    let given: CouponClaimBody = parse(&call.body().await?)?;
+    let mut given: CouponClaimBody = parse(&call.body().await?)?;
+    given.code.0 = Coupon::normal_code(&given.code.0);
     let mut check = Check::default();
-    let code = check.label(format_args!("/code"), &Coupon::normal_code(&given.code), CODE_CHARS_MAX);
+    let code = check.read("/code", given.code);
     let batch_code = check.done(code)?;
-    let customer = customer_of(&call, given.customer_id.as_deref())?;
+    let customer = customer_of(&call, given.customer_id)?;
     call.check_guesses(std::slice::from_ref(&batch_code)).await?;
     let request = CouponRequest::Claim { batch_code, customer, is_by_staff: call.caller.account.is_none() };
     show_written(&call.write(Command::Coupon(request)).await?, Success::Created)
@@ -193,7 +188,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
 async fn revoke(mut call: Call) -> ApiResult<Reply> {
     let given: CouponRevocationBody = parse_or_empty(&call.body().await?)?;
     let mut check = Check::default();
-    let reason = check.text(format_args!("/reason"), given.reason);
+    let reason = check.read("/reason", given.reason.unwrap_or_default());
     let reason = check.done(reason)?;
     let coupon = find(&call, &call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?)?.id;
     show_written(&call.write(Command::Coupon(CouponRequest::Revoke { coupon, reason })).await?, Success::Ok)

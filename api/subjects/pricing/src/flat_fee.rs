@@ -1,21 +1,8 @@
-//! The fields of a flat shipping fee, for a setup and for a new shipping method.
+//! The checks of a flat shipping fee, for a setup and for a new shipping method.
 
-use agora_api_base::documents::forms::{
-    form::{FieldType, FormField, optional, required},
-    reader::RuleReader,
-};
+use agora_api_base::forms::RuleReader;
 use agora_domain::{command::NAME_CHARS_MAX, pricing::RuleCheck, shop::FlatFee};
 use serde_json::Value;
-
-pub fn fields() -> Vec<FormField> {
-    vec![
-        required("name", FieldType::Name).about("The name of the shipping method, as buyers see it."),
-        required("fee_minor", FieldType::PRICE).about("The fee for an order of any size, in the shop's currency."),
-        optional("free_over_minor", FieldType::POSITIVE_AMOUNT)
-            .about("The total of the items from which there is no fee."),
-        optional("carrier", FieldType::Line("manual")),
-    ]
-}
 
 /// Returns the fee in `content`, which the form has read at the pointer `at`. `None` if it is missing,
 /// or if the form has reported one of its fields.

@@ -6,6 +6,7 @@ mod config;
 mod coupons;
 mod flash_sales;
 mod flat_fee;
+mod lists;
 mod promotions;
 pub mod quotes;
 pub mod rehearsals;
@@ -18,12 +19,10 @@ mod sku_policies;
 use agora_api_base::{
     access::shop_pass::behind_gate,
     endpoint::Endpoint,
-    response::{descriptions::described, schema::union},
     subject::{Chapter, Subject},
 };
-use serde_json::Value;
 
-pub const SUBJECT: Subject = Subject { chapter: CHAPTER, start: rehearsals::start, ..Subject::new(endpoints, schemas) };
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, start: rehearsals::start, ..Subject::of(endpoints) };
 
 const CHAPTER: Chapter = Chapter {
     title: "Pricing",
@@ -54,22 +53,4 @@ fn endpoints() -> Vec<Endpoint> {
         setup_proposal::endpoints(),
     ]
     .concat()
-}
-
-fn schemas() -> Value {
-    let schemas = union([
-        quotes::schemas(),
-        simulator::schemas(),
-        promotions::schemas(),
-        batches::schemas(),
-        coupons::schemas(),
-        flash_sales::schemas(),
-        shipping::schemas(),
-        config::schemas(),
-        sku_policies::schemas(),
-        rehearsals::schemas::schemas(),
-        setup::schemas(),
-        setup_proposal::schemas(),
-    ]);
-    described(schemas, include_str!("descriptions.txt"))
 }

@@ -11,12 +11,8 @@ use agora_api_base::{
         money::MoneyView,
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{id, list, object, of, string},
     },
-    shared::{
-        bill_views::QuoteView,
-        purchase_body::{PurchaseBody, purchase_fields_with_agent},
-    },
+    shared::{bill_views::QuoteView, purchase_body::PurchaseBody},
 };
 use agora_domain::{
     Money, Rejection,
@@ -27,8 +23,8 @@ use agora_domain::{
     purchase::Purchase,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -38,31 +34,17 @@ pub fn endpoints() -> Vec<Endpoint> {
             .for_one_account()
             .requires(Access::Shop)
             .about("Returns what an order would cost, and why each promotion or coupon applies or does not.")
-            .takes("QuoteRequest")
-            .gives("Quote"),
+            .body::<PurchaseBody<'static>>()
+            .returns::<QuoteView<'static>>(),
         Endpoint::act(Method::POST, "/api/v2/shipping/quote", "getShippingQuote", quote_shipping)
             .needs(Permission::OrdersRead)
             .open_to(OpenTo::Customers)
             .for_one_account()
             .requires(Access::Shop)
             .about("Returns the shipping methods that deliver an order, with their fees, the cheapest first.")
-            .takes("QuoteRequest")
-            .gives("ShippingOptions"),
+            .body::<PurchaseBody<'static>>()
+            .returns::<ShippingOptions>(),
     ]
-}
-
-pub fn schemas() -> Value {
-    json!({
-        "QuoteRequest": purchase_fields_with_agent(),
-        "ShippingOptions": object([("data", list("ShippingOption"))]),
-        "ShippingOption": object([
-            ("shipping_method_id", id(ShippingMethod::KIND.id_prefix)),
-            ("code", string()),
-            ("name", string()),
-            ("fee", of("Money")),
-            ("payable", of("Money")),
-        ]),
-    })
 }
 
 async fn quote(mut call: Call) -> ApiResult<Reply> {
@@ -87,7 +69,7 @@ async fn quote_shipping(mut call: Call) -> ApiResult<Reply> {
     let reply = call.price_basket(purchase.items.len(), move |call| {
         let options = shipping_options(&call.api.shop, &view, &purchase, call.caller.is_buyer())?;
         let options = options.map_err(|rejection| Box::new(Problem::from(&rejection)))?;
-        Ok(Reply::json(Success::Ok, &json!({"data": options})).read(view.index(), view.staleness()))
+        Ok(Reply::json(Success::Ok, &ShippingOptions { data: options }).read(view.index(), view.staleness()))
     });
     reply.await
 }
@@ -112,12 +94,21 @@ async fn requested_purchase(call: &mut Call) -> ApiResult<Purchase> {
     Ok(purchase)
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+struct ShippingOptions {
+    data: Vec<ShippingOptionView>,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ShippingOption")]
 pub struct ShippingOptionView {
     shipping_method_id: DocumentId<ShippingMethod>,
+    /// The code of the method.
     code: String,
     name: String,
+    /// Before promotions of free shipping.
     fee: MoneyView,
+    /// After discounts, including tax.
     payable: MoneyView,
 }
 

@@ -1,43 +1,42 @@
 //! `/setup`: sets up a shop, shows which protections are on, and offers those that are new to it.
 
-use std::sync::LazyLock;
-
 use agora_api_base::{
     access::auth::Access,
-    documents::forms::{
-        form::{FieldType, FormField, SchemaPurpose, form_schema, optional, required},
-        reader::RuleReader,
-        write::RuleWrite,
-    },
     endpoint::{Call, Endpoint, written_document},
+    forms::{Form, FormBody, NewBody, RuleReader, RuleWrite},
     request::headers::Reading,
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{self, boolean, count, list, object, one_of, or_null, string, time},
+        text::Text,
     },
     shared::settings::{check_may_set_public_url, settings_in},
 };
 use agora_domain::{
     Command, Currency,
-    command::{NAME_CHARS_MAX, TEXT_CHARS_MAX},
+    command::NAME_CHARS_MAX,
     document::{AUDIT_LEVEL, DocumentBody},
+    form,
     order::PaymentMethod,
     people::Permission,
-    pricing::{TradeSettings, WHOLE_PPM, country_of_region, is_known_country},
+    pricing::{TradeSettings, country_of_region, is_known_country},
     rule_request::RuleRequest,
     shop::{
         CheckoutSettings, GeneralSettings, HomeTax, ManualPayment, PROTECTED, ShopLanguage, ShopSetup, protection_names,
     },
+    time::Timestamp,
 };
 use http::Method;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
 use crate::flat_fee;
 
 const PATH: &str = "/api/v2/setup";
 
-static NAMES: LazyLock<Vec<&'static str>> = LazyLock::new(|| protection_names(u32::MAX));
+static SETUP_FORM: Form<ShopSetup> = Form::plain();
+static CHOICE_FORM: Form<DefaultsChoice> = Form::plain();
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -45,87 +44,87 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::SettingsRead)
             .about("Returns whether the shop is set up, and which protections are on.")
             .packed()
-            .gives("Setup"),
+            .returns::<SetupView>(),
         Endpoint::write(Method::POST, PATH, "setUpShop", set_up)
             .needs(Permission::SettingsWrite)
             .about("Sets place, language, tax, a shipping fee and a payment method, and turns on all protections.")
-            .takes("NewSetup")
-            .gives("Setup"),
+            .body::<NewBody<ShopSetup>>()
+            .returns::<SetupView>(),
         Endpoint::write(Method::POST, "/api/v2/setup/defaults", "reviewDefaults", review_defaults)
             .needs(Permission::SettingsWrite)
             .about("Turns on some protections, and stops offering the others. Changes no other setting.")
-            .takes("DefaultsChoice")
-            .gives("ReviewedDefaults"),
+            .body::<FormBody<DefaultsChoice>>()
+            .returns::<ReviewedDefaults>(),
     ]
 }
 
-fn choice_fields() -> Vec<FormField> {
-    vec![required("take", FieldType::List(Box::new(FieldType::Choice(NAMES.as_slice()))))]
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct DefaultsChoice {
+    /// The protections to turn on. Those that are on keep their values. An empty list declines all.
+    #[schemars(transform = form::choice(&protection_names(u32::MAX)))]
+    take: Vec<String>,
 }
 
-fn fields() -> Vec<FormField> {
-    let tax = vec![
-        required("rate_ppm", FieldType::Whole(0..=i64::from(WHOLE_PPM))),
-        optional("region", FieldType::Text("US-NY")),
-        optional("prices_include_tax", FieldType::Flag),
-    ];
-    let payment = vec![
-        required("method", FieldType::Choice(&["cash_on_delivery", "bank_transfer"])),
-        optional("bank_details", FieldType::Text("IBAN DE02 1203 0000 0000 2020 51")),
-    ];
-    vec![
-        optional("name", FieldType::Name),
-        required("country", FieldType::Text("DE")),
-        required("currency", FieldType::Currency),
-        required("time_zone", FieldType::TimeZone),
-        optional("language", FieldType::Language),
-        optional("public_url", FieldType::Text("https://shop.example")),
-        optional("tax", FieldType::Object(tax)),
-        optional("shipping", FieldType::Object(flat_fee::fields())),
-        optional("payment", FieldType::Object(payment)),
-        optional("opening", FieldType::Choice(&["OPEN", "COMING_SOON"])),
-    ]
+#[derive(Serialize, JsonSchema)]
+struct ReviewedDefaults {
+    /// The feature level up to which no protection is offered again.
+    defaults_level: u32,
 }
 
-pub fn schemas() -> Value {
-    let mut new = form_schema(&fields(), SchemaPurpose::New);
-    new["properties"]["payment"]["oneOf"][0]["properties"]["bank_details"]["oneOf"][0]["maxLength"] =
-        TEXT_CHARS_MAX.into();
-    json!({
-        "NewSetup": new,
-        "DefaultsChoice": form_schema(&choice_fields(), SchemaPurpose::New),
-        "ReviewedDefaults": object([("defaults_level", count())]),
-        "Protection": object([("name", one_of(&NAMES)), ("is_on", boolean()), ("is_offered", boolean())]),
-        "Setup": object([
-            ("name", string()),
-            ("country", string()),
-            ("currency", string()),
-            ("time_zone", string()),
-            ("language", schema::language()),
-            ("public_url", or_null(string())),
-            ("set_up_at", or_null(time())),
-            ("protections", list("Protection")),
-        ]),
-    })
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Protection")]
+struct ProtectionView {
+    /// The field of the setting.
+    #[schemars(transform = form::choice(&protection_names(u32::MAX)))]
+    name: &'static str,
+    is_on: bool,
+    /// Whether it is off, and the shop has neither had nor declined it.
+    is_offered: bool,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Setup")]
+struct SetupView {
+    /// The name of the shop, as customers see it.
+    #[schemars(required)]
+    name: Option<String>,
+    /// ISO 3166-1. It decides tax and shipping of orders without an address.
+    country: String,
+    /// The shop's currency, in ISO 4217.
+    #[schemars(required)]
+    currency: Option<Text<Currency>>,
+    #[schemars(required)]
+    time_zone: Option<String>,
+    /// Language of the storefront for browsers that name none which it offers. Default: that of the
+    /// shop's country, or English.
+    language: ShopLanguage,
+    /// The HTTPS origin with which the links in messages begin, such as `https://shop.example`. It has
+    /// no default.
+    public_url: Option<String>,
+    /// When the shop was first set up with `POST /setup`.
+    set_up_at: Option<Timestamp>,
+    /// The settings that a setup turns on.
+    protections: Vec<ProtectionView>,
 }
 
 /// `off` contains the names of the protections of the feature `level` that are off.
-fn show(general: &GeneralSettings, country: &str, level: u32, off: &[String]) -> Reply {
+fn show(general: GeneralSettings, country: &str, level: u32, off: &[String]) -> Reply {
     let reviewed = protection_names(general.reviewed_level());
     let protections = protection_names(level).into_iter().map(|name| {
         let is_on = off.iter().all(|off| off != name);
-        json!({"name": name, "is_on": is_on, "is_offered": !is_on && !reviewed.contains(&name)})
+        ProtectionView { name, is_on, is_offered: !is_on && !reviewed.contains(&name) }
     });
-    let body = json!({
-        "name": general.name,
-        "country": country,
-        "currency": general.currency.map(|currency| currency.to_string()),
-        "time_zone": general.time_zone,
-        "language": general.language.unwrap_or_else(|| ShopLanguage::of_country(country)),
-        "public_url": general.public_url,
-        "set_up_at": general.set_up_at,
-        "protections": protections.collect::<Value>(),
-    });
+    let body = SetupView {
+        name: general.name,
+        country: country.to_owned(),
+        currency: general.currency.map(Text),
+        time_zone: general.time_zone,
+        language: general.language.unwrap_or_else(|| ShopLanguage::of_country(country)),
+        public_url: general.public_url,
+        set_up_at: general.set_up_at,
+        protections: protections.collect(),
+    };
     Reply::json(Success::Ok, &body)
 }
 
@@ -138,13 +137,13 @@ async fn read(call: Call) -> ApiResult<Reply> {
         let content = rows.protected_content(settings)?;
         off.extend(settings.turned_on(&content, level).into_iter().map(|(name, _)| name));
     }
-    let reply = show(&settings_in(&rows, &call.api.shop)?, &trade.unwrap_or_default().country, level, &off);
+    let reply = show(settings_in(&rows, &call.api.shop)?, &trade.unwrap_or_default().country, level, &off);
     Ok(reply.read(rows.index(), rows.staleness()))
 }
 
 fn given_setup(write: &RuleWrite) -> ApiResult<ShopSetup> {
     write.read(|reader| {
-        let given = reader.object("", &fields(), &write.given, &Value::Null)?;
+        let given = reader.content(&SETUP_FORM, &write.given, &Value::Null)?;
         let text = |name: &str| given[name].as_str().map(str::to_owned);
         let name = text("name").and_then(|name| reader.check.label(format_args!("/name"), &name, NAME_CHARS_MAX));
         let (country, currency) = (text("country"), text("currency").and_then(|code| code.parse().ok()));
@@ -206,19 +205,16 @@ async fn set_up(mut call: Call) -> ApiResult<Reply> {
     let written = write.submit(&call, |_| Ok(Command::Rule(RuleRequest::SetUp(Box::new(setup))))).await?;
     let general: GeneralSettings = written_document(&written)?.read()?;
     let level = general.reviewed_level();
-    let reply = show(&general.or(&call.api.shop.default_settings()), &country, level, &[]);
+    let reply = show(general.or(&call.api.shop.default_settings()), &country, level, &[]);
     Ok(reply.written(written.index, written.replayed))
 }
 
 async fn review_defaults(mut call: Call) -> ApiResult<Reply> {
     let write = RuleWrite::receive(&mut call, None).await?;
-    let taken = write.read(|reader| {
-        let given = reader.object("", &choice_fields(), &write.given, &Value::Null)?;
-        Ok(serde_json::from_value::<Vec<String>>(given["take"].clone()).ok())
-    })?;
+    let taken = write.content(&CHOICE_FORM)?.take;
 
     let written = write.submit(&call, |_| Ok(Command::Rule(RuleRequest::ReviewDefaults(taken)))).await?;
     let general: GeneralSettings = written_document(&written)?.read()?;
-    let body = json!({"defaults_level": general.reviewed_level()});
+    let body = ReviewedDefaults { defaults_level: general.reviewed_level() };
     Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
 }

@@ -6,22 +6,26 @@ use std::{collections::BTreeMap, sync::Arc};
 use agora_actors::{QuoteOptions, ReadView, Simulation};
 use agora_api_base::{
     access::auth::Access,
+    documents::remove_fields,
     endpoint::{Call, Endpoint},
-    request::{body::parse, check::Check, headers::Reading},
+    forms::NewBody,
+    request::{
+        body::parse,
+        check::Check,
+        headers::Reading,
+        inputs::{GivenTime, UpperCode},
+    },
     response::{
         problem::{ApiResult, Problem},
         reply::Reply,
-        schema::{body, code, count, id, of, or_null, time},
     },
-    shared::{
-        purchase_body::{PurchaseBody, purchase_fields},
-        settings::settings_in,
-    },
+    shared::{bill_views::QuoteView, purchase_body::PurchaseBody, settings::settings_in},
 };
 use agora_domain::{
     Uid,
     catalogue::PRICE_CODE_CHARS_MAX,
-    document::{DocumentBody, DocumentId},
+    document::DocumentId,
+    form,
     id::PrefixedId,
     people::Permission,
     pricing::{PricingRules, Promotion, RuleSet},
@@ -29,8 +33,9 @@ use agora_domain::{
     time::Timestamp,
 };
 use http::Method;
+use schemars::{JsonSchema, Schema};
 use serde::Deserialize;
-use serde_json::{Value, json, value::RawValue};
+use serde_json::{Value, value::RawValue};
 
 use crate::{promotions::read_promotion, quotes::quote_reply};
 
@@ -43,53 +48,50 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::PromotionsRead)
             .requires(Access::Shop)
             .about("Returns a quote for any time and customer, with the stored promotions or others.")
-            .takes("SimulationRequest")
-            .gives("Quote"),
-    ]
-}
-
-pub fn schemas() -> Value {
-    let mut request = purchase_fields();
-    for (name, schema) in simulation_fields() {
-        request["properties"][name] = schema;
-    }
-    json!({"SimulationRequest": request})
-}
-
-/// Returns the schemas of the fields of [`SimulationBody`].
-fn simulation_fields() -> [(&'static str, Value); 5] {
-    let customer = body([
-        ("level?", or_null(code(PRICE_CODE_CHARS_MAX))),
-        ("agent_tier?", or_null(code(PRICE_CODE_CHARS_MAX))),
-        ("uses?", json!({"type": "object", "additionalProperties": count()})),
-    ]);
-    [
-        ("at", time()),
-        ("customer", customer),
-        ("promotions", json!({"type": "array", "items": of("NewPromotion"), "maxItems": SIMULATED_PROMOTIONS_MAX})),
-        ("draft", of("NewPromotion")),
-        ("draft_id", id(Promotion::KIND.id_prefix)),
+            .body::<SimulationBody>()
+            .returns::<QuoteView<'static>>(),
     ]
 }
 
 /// The fields that a simulation has in addition to those of a quote.
-#[derive(Deserialize)]
+const SIMULATION_FIELDS: [&str; 5] = ["at", "customer", "promotions", "draft", "draft_id"];
+
+#[derive(Deserialize, JsonSchema)]
+#[schemars(rename = "SimulationRequest", deny_unknown_fields, transform = adapt_purchase)]
 struct SimulationBody {
-    at: Option<String>,
+    /// It is parsed on its own; see [`without_simulation_fields`].
+    #[serde(skip)]
+    #[schemars(!skip, flatten, with = "PurchaseBody<'static>")]
+    _purchase: (),
+    /// The time of the order. Default: now.
+    at: Option<GivenTime>,
+    /// An imagined buyer, who takes precedence over `user_id`.
     customer: Option<SimulatedCustomer>,
-    /// Replaces all stored promotions.
+    /// Replace all stored promotions.
+    #[schemars(with = "Option<Vec<NewBody<Promotion>>>", length(max = SIMULATED_PROMOTIONS_MAX))]
     promotions: Option<Vec<Value>>,
-    /// Is added to the others, and replaces the one with the same code or with `draft_id`.
+    /// One more promotion, which replaces the one with the same code.
+    #[schemars(with = "Option<NewBody<Promotion>>")]
     draft: Option<Value>,
+    /// The stored promotion that `draft` replaces.
     draft_id: Option<DocumentId<Promotion>>,
 }
 
-#[derive(Default, Deserialize)]
+fn adapt_purchase(schema: &mut Schema) {
+    remove_fields(schema, &["agent_id"]);
+    schema.ensure_object()["properties"]["currency"]["description"] = "Default: that of the shop.".into();
+}
+
+#[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
+#[schemars(inline)]
 struct SimulatedCustomer {
-    level: Option<String>,
-    agent_tier: Option<String>,
-    /// Number of the customer's earlier orders with each promotion, by its code.
+    /// A code that promotions and price lists name.
+    level: Option<UpperCode<PRICE_CODE_CHARS_MAX>>,
+    /// A code that promotions and price lists name.
+    agent_tier: Option<UpperCode<PRICE_CODE_CHARS_MAX>>,
+    /// The number of the buyer's earlier orders with each promotion, by its code.
+    #[schemars(transform = form::optional)]
     uses: BTreeMap<String, u64>,
 }
 
@@ -98,7 +100,7 @@ async fn simulate(mut call: Call) -> ApiResult<Reply> {
     let given: SimulationBody = parse(&bytes)?;
     let mut check = Check::default();
     let purchase = call.purchase(&mut check, "", parse::<PurchaseBody>(&without_simulation_fields(&bytes)?)?);
-    let at = given.at.as_ref().and_then(|text| check.timestamp(format_args!("/at"), text));
+    let at = check.value("/at", given.at.clone());
 
     let (shop, view) = (&call.api.shop, call.view(Reading::One).await?);
     let stored = shop.rules()?;
@@ -118,7 +120,7 @@ async fn simulate(mut call: Call) -> ApiResult<Reply> {
 /// Returns the body of a quote. Flattening it into [`SimulationBody`] would accept unknown fields.
 fn without_simulation_fields(bytes: &[u8]) -> ApiResult<Vec<u8>> {
     let mut fields: BTreeMap<String, &RawValue> = serde_json::from_slice(bytes).map_err(Problem::storage)?;
-    for (name, _) in simulation_fields() {
+    for name in SIMULATION_FIELDS {
         fields.remove(name);
     }
     Ok(serde_json::to_vec(&fields).unwrap_or_default())
@@ -139,18 +141,14 @@ impl SimulationBody {
         if let Some(promotions) = &self.promotions {
             if promotions.len() > SIMULATED_PROMOTIONS_MAX {
                 let message = format_args!("must have at most {SIMULATED_PROMOTIONS_MAX}, has {}", promotions.len());
-                check.wrong(format_args!("/promotions"), "TOO_MANY", message);
+                check.wrong("/promotions", "TOO_MANY", message);
             }
             rules.promotions.clear();
             for (row, given) in promotions.iter().take(SIMULATED_PROMOTIONS_MAX).enumerate() {
                 let at = format!("/promotions/{row}");
                 let Some(promotion) = read_promotion(check, &at, given, view, settings)? else { continue };
                 if rules.promotions.insert(id_of(&promotion.code), Arc::new(promotion)).is_some() {
-                    check.wrong(
-                        format_args!("{at}/code"),
-                        "DUPLICATE",
-                        format_args!("another promotion has this code"),
-                    );
+                    check.wrong(format_args!("{at}/code"), "DUPLICATE", "another promotion has this code");
                 }
             }
         }
@@ -167,18 +165,13 @@ impl SimulationBody {
 
 impl SimulatedCustomer {
     fn into_simulation(self, check: &mut Check, rules: RuleSet) -> Simulation {
-        let mut read = |name: &str, text: Option<String>| {
-            check.code(format_args!("/customer/{name}"), &text?, PRICE_CODE_CHARS_MAX)
-        };
-        let (level, agent_tier) = (read("level", self.level), read("agent_tier", self.agent_tier));
+        let level = check.value("/customer/level", self.level);
+        let agent_tier = check.value("/customer/agent_tier", self.agent_tier);
+
         let used = |(id, promotion): (&Uid, &Arc<Promotion>)| Some((*id, *self.uses.get(&promotion.code)?));
         let uses: BTreeMap<Uid, u64> = rules.promotions.iter().filter_map(used).collect();
         if uses.len() < self.uses.len() {
-            check.wrong(
-                format_args!("/customer/uses"),
-                "NOT_FOUND",
-                format_args!("must name only codes of promotions"),
-            );
+            check.wrong("/customer/uses", "NOT_FOUND", "must name only codes of promotions");
         }
         Simulation { rules: Some(PricingRules::new(rules)), level, agent_tier, uses }
     }

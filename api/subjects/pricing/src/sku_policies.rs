@@ -2,12 +2,11 @@
 
 use agora_api_base::{
     access::auth::Access,
-    documents::forms::{
-        form::{FieldType, FormField, optional, required, several},
-        reader::{Form, RuleReader},
-        replace,
-    },
     endpoint::{Call, Endpoint},
+    forms::{
+        Form, NewBody, RuleReader,
+        replace::{self, ReplacedView},
+    },
     request::headers::Reading,
     response::{
         problem::{ApiResult, FieldError, Problem},
@@ -21,7 +20,6 @@ use agora_domain::{
     stock::{BUNDLE_COMPONENTS_MAX, SkuPolicy},
 };
 use http::Method;
-use serde_json::{Value, json};
 
 const PATH: &str = "/api/v2/skus/{sku_id}/policy";
 
@@ -30,31 +28,17 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get(PATH, Access::Shop, "getSkuPolicy", read)
             .needs(Permission::CatalogRead)
             .about("Returns the limits of a SKU and its components. Before the first change, the version is 0.")
-            .gives("SkuPolicy"),
+            .returns::<ReplacedView<SkuPolicy>>(),
         Endpoint::write(Method::PUT, PATH, "replaceSkuPolicy", put)
             .needs(Permission::CatalogWrite)
             .about("Replaces the limits of a SKU and its components, if `If-Match` names their version.")
             .versioned()
-            .takes("NewSkuPolicy")
-            .gives("SkuPolicy"),
+            .body::<NewBody<SkuPolicy>>()
+            .returns::<ReplacedView<SkuPolicy>>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    replace::schemas::<SkuPolicy>("SkuPolicy", &fields())
-}
-
-const FORM: Form<SkuPolicy> = Form::new(fields, checked);
-
-fn fields() -> Vec<FormField> {
-    let component = vec![required("sku_id", FieldType::SKU), required("quantity", FieldType::QUANTITY)];
-    vec![
-        optional("purchase_cap_per_user", FieldType::COUNT),
-        optional("backorder_cap", FieldType::COUNT),
-        optional("presale_quota", FieldType::COUNT),
-        several("bundle", FieldType::Object(component)).items(0..=BUNDLE_COMPONENTS_MAX),
-    ]
-}
+static FORM: Form<SkuPolicy> = Form::new(checked);
 
 fn checked(policy: SkuPolicy, reader: &mut RuleReader<'_>) -> ApiResult<SkuPolicy> {
     let count = policy.bundle.len();
@@ -78,7 +62,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
     let sku: SkuId = call.id("sku_id")?;
     let rows = call.view(Reading::One).await?;
     rows.sku(sku)?.ok_or_else(|| Problem::not_found(SkuId::KIND, sku.to_string()))?;
-    replace::show_stored::<SkuPolicy>(&rows, sku.0, json!({}))
+    replace::show_stored::<SkuPolicy>(&rows, sku.0, ())
 }
 
 async fn put(call: Call) -> ApiResult<Reply> {

@@ -47,32 +47,36 @@ pub enum CouponStatus {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Coupon {
+    /// What the buyer enters. One without an owner is shortened for staff without `promotions:write`.
     pub code: String,
     pub batch_id: DocumentId<CouponBatch>,
-    /// Code of the batch.
+    /// The code of its batch.
     pub batch: String,
-    /// Code of the promotion.
+    /// The code of the promotion that it activates.
     pub promotion: String,
-    /// `None` for a printed code that has not been used yet.
+    /// Its owner; null for a printed code that was not used yet.
     #[serde(default, with = "optional_id")]
     #[schemars(with = "Option<AccountId>")]
     pub customer_id: Option<AccountId>,
     pub status: CouponStatus,
+    /// The time in which a coupon can be used.
     pub starts_at: Option<Timestamp>,
+    /// The time in which a coupon can be used.
     pub ends_at: Option<Timestamp>,
+    /// The order that has locked or redeemed it.
     pub order_no: Option<String>,
-    /// [`CouponBatch::return_on_refund`] at the time of the claim.
+    /// Whether a coupon is available again when its order is refunded in full.
     pub return_on_refund: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub revoke_reason: Option<String>,
     /// Whether it exists only for the order that has claimed it, and is released with it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub provisional: bool,
-    /// Whether it counts towards [`CouponBatch::total_max`] only through the order that uses it.
+    /// Whether it counts towards `total_max` only through the order that uses it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub deferred: bool,
-    /// The member of staff who has printed it, if they need a second person. Such staff read only
-    /// their own unused codes.
+    /// With `four_eyes`: the member of staff who has printed it, and besides owners alone reads its
+    /// unused code.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub printed_by: Option<String>,
 }

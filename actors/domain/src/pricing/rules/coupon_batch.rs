@@ -13,6 +13,7 @@ use crate::{
         DocumentBody, DocumentId, DocumentKind, DocumentList, DocumentReference, ListKey, NoAction, SELLING_LEVEL,
         TERMS_LEVEL,
     },
+    form,
     id::{AccountId, PrefixedId, Uid},
     people::{AuditTopic, Permission},
     pricing::reason::RejectionReason,
@@ -32,31 +33,48 @@ pub(super) const COUPONS_BY_BATCH: u8 = 1;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CouponBatch {
+    /// Unique, and cannot be changed. Buyers enter that of a public batch.
+    #[schemars(transform = form::code, transform = form::fixed)]
     pub code: String,
+    /// A promotion with `needs_coupon`. Cannot be changed.
+    #[schemars(transform = form::fixed)]
     pub promotion_id: DocumentId<Promotion>,
     /// Whether any customer can claim a coupon with the code of the batch.
     #[serde(default)]
     pub public: bool,
-    /// Number of individual codes that are generated without an owner.
+    /// The number of codes without an owner that are created with the batch.
     #[serde(default)]
+    #[schemars(range(max = PRINTED_COUPONS_MAX), transform = form::fixed)]
     pub print: u32,
-    /// Maximum number of coupons ever claimed, whatever their status is now, except released and
-    /// unused deferred ones.
+    /// The maximum number of coupons, including printed ones; null for no limit.
+    ///
+    /// All that were ever claimed count, except released and unused deferred ones.
+    #[schemars(transform = form::count)]
     pub total_max: Option<u64>,
-    /// `None` for no limit. The API's default of 1 is not applied here, because a merge patch
-    /// removes the field to set it to `null`.
+    /// The maximum number of claims of one customer; null for no limit.
+    ///
+    /// Stored content has no default, because a merge patch removes the field to set it to `null`.
+    #[schemars(transform = form::count, transform = form::preset(1))]
     pub per_customer_max: Option<u64>,
+    /// The time in which coupons can be claimed.
     pub claim_starts_at: Option<Timestamp>,
+    /// The time in which coupons can be claimed.
+    #[schemars(transform = form::end)]
     pub claim_ends_at: Option<Timestamp>,
+    /// The time in which a coupon can be used.
     pub starts_at: Option<Timestamp>,
+    /// The time in which a coupon can be used.
+    #[schemars(transform = form::end)]
     pub ends_at: Option<Timestamp>,
-    /// Time after its claim at which a coupon expires, unless the batch ends earlier.
+    /// The time after its claim at which a coupon expires, unless the batch ends earlier.
+    #[schemars(transform = form::duration)]
     pub valid_for: Option<TimeSpan>,
-    /// Whether a coupon becomes available again when its order is refunded in full.
+    /// Whether a coupon is available again when its order is refunded in full.
     #[serde(default)]
     pub return_on_refund: bool,
-    /// Coupons that would expire earlier, or have expired, are valid until this time.
+    /// Coupons that would expire earlier, or have expired, are valid until then. Not after `ends_at`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = form::end)]
     pub extended_until: Option<Timestamp>,
 }
 

@@ -10,6 +10,7 @@ use super::{
 };
 use crate::{
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction, SELLING_LEVEL},
+    form,
     id::{SkuId, as_text},
     json_text::currency_text,
     money::Currency,
@@ -24,30 +25,44 @@ const ADMISSIONS_PER_SECOND_MAX: u32 = 100_000;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct FlashSale {
+    /// The merchant's own code, unique.
+    #[schemars(transform = form::code)]
     pub code: String,
+    #[schemars(transform = form::name_or_code)]
     pub name: String,
+    /// Cannot be changed.
     #[serde(with = "as_text")]
-    #[schemars(with = "SkuId")]
+    #[schemars(with = "SkuId", transform = form::fixed)]
     pub sku_id: SkuId,
+    /// For one unit, in minor units.
+    #[schemars(transform = form::price)]
     pub price_minor: i64,
     #[serde(with = "currency_text")]
-    #[schemars(with = "Currency")]
+    #[schemars(with = "Currency", transform = form::shop_currency)]
     pub currency: Currency,
-    /// Maximum number of units that are sold at this price.
+    /// The units that are sold at this price.
+    #[schemars(transform = form::count)]
     pub quota: u64,
-    /// Maximum number of these units for one customer.
+    /// The maximum of these units for one customer; null for no limit.
+    #[schemars(transform = form::count)]
     pub per_user_cap: Option<u64>,
+    /// Inclusive; null for no start.
     pub starts_at: Option<Timestamp>,
+    /// Exclusive; null for no end.
+    #[schemars(transform = form::end)]
     pub ends_at: Option<Timestamp>,
-    /// Whether buyers need a queue token.
+    /// Whether an order needs a token of its queue.
     #[serde(default)]
     pub queue: bool,
-    /// Number of buyers that the queue admits per second.
+    /// The buyers that the queue admits in a second, in the whole cluster.
     #[serde(default = "default_admissions")]
+    #[schemars(range(min = 1, max = ADMISSIONS_PER_SECOND_MAX), transform = form::optional)]
     pub admissions_per_second: u32,
+    /// A paused rule applies to no new order.
     #[serde(default)]
     pub status: RuleStatus,
-    /// Whether paid units that are cancelled before any shipment return to the quota.
+    /// Whether a paid order that is cancelled before any shipment returns what it has used of the
+    /// limits.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub released_on_cancel: Option<bool>,
 }

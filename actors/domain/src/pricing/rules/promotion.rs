@@ -5,13 +5,16 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 
 use super::{
     scope::PromotionScope,
     status::{RuleStatus, RuleWindow},
 };
 use crate::{
+    catalogue::{LIST_CUSTOMERS_MAX, LIST_PRICES_MAX},
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, DocumentList, ListKey, NoAction, SELLING_LEVEL},
+    form,
     id::{SkuId, Uid, as_text},
     json_text::currency_text,
     money::Currency,
@@ -22,12 +25,16 @@ use crate::{
 /// 100 % in basis points.
 pub const WHOLE_BPS: u32 = 10_000;
 
+pub(super) const TIERS_MAX: usize = 20;
+/// Maximum number of different gifts of one promotion.
+pub(super) const GIFTS_MAX: usize = 10;
+
 pub(super) const BATCH_KIND: u16 = 13;
 
 /// Stored in bills by position: append only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
-#[schemars(inline)]
+#[schemars(inline, description = "")]
 pub enum PromotionType {
     Presale,
     MemberPrice,
@@ -96,13 +103,21 @@ pub enum ShippingCoverage {
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub struct DiscountTier {
+    /// What the items in the scope must cost at least, in minor units.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = form::positive_amount)]
     pub min_minor: Option<i64>,
+    /// The units that the items in the scope must have at least.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = form::quantity)]
     pub min_quantity: Option<u32>,
+    /// The discount, in minor units.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = form::positive_amount)]
     pub off_minor: Option<i64>,
+    /// The discount in basis points: 1000 is 10 %.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1, max = WHOLE_BPS))]
     pub off_bps: Option<u32>,
 }
 
@@ -120,6 +135,8 @@ pub struct MemberPrice {
     #[serde(with = "as_text")]
     #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
+    /// For one unit, in minor units.
+    #[schemars(transform = form::price)]
     pub price_minor: i64,
 }
 
@@ -130,9 +147,11 @@ pub struct Gift {
     #[serde(with = "as_text")]
     #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
+    #[schemars(transform = form::quantity, transform = form::preset(1))]
     pub quantity: u32,
-    /// The amount that a refund withholds for each unit; `None` for its price.
+    /// What a refund withholds for each kept unit, in minor units. Default: its price.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = form::price)]
     pub value_minor: Option<i64>,
 }
 
@@ -140,108 +159,165 @@ pub struct Gift {
 #[serde(deny_unknown_fields)]
 pub struct Promotion {
     /// The merchant's own code, unique. It decides between equal priorities.
+    #[schemars(transform = form::code)]
     pub code: String,
+    #[schemars(transform = form::name_or_code)]
     pub name: String,
+    /// Decides which other fields apply, and cannot be changed.
     #[serde(rename = "type")]
+    #[schemars(transform = form::fixed)]
     pub kind: PromotionType,
+    /// A paused rule applies to no new order.
     #[serde(default)]
     pub status: RuleStatus,
+    // It is fixed, because the spent budget is counted in it.
     #[serde(with = "currency_text")]
-    #[schemars(with = "Currency")]
+    #[schemars(with = "Currency", transform = form::shop_currency, transform = form::fixed)]
     pub currency: Currency,
+    /// The items that count. Without SKUs and categories, it covers all but its exceptions.
     #[serde(default)]
+    #[schemars(transform = form::preset(json!({})))]
     pub scope: PromotionScope,
+    /// Inclusive; null for no start.
     pub starts_at: Option<Timestamp>,
+    /// Exclusive; null for no end.
+    #[schemars(transform = form::end)]
     pub ends_at: Option<Timestamp>,
-    /// With the agent tiers, the customers to whom it applies. If both are empty, it applies to all.
+    /// Codes of the buyers to whom it applies. If both lists are empty, it applies to all.
     #[serde(default)]
+    #[schemars(transform = form::code, length(max = LIST_CUSTOMERS_MAX))]
     pub customer_levels: Vec<String>,
+    /// Codes of the buyers to whom it applies. If both lists are empty, it applies to all.
     #[serde(default)]
+    #[schemars(transform = form::code, length(max = LIST_CUSTOMERS_MAX))]
     pub agent_tiers: Vec<String>,
-    /// `None` for the stage of the type.
+    /// Promotions are applied in the order of their stages. Default: that of the type.
     pub stage: Option<PromotionStage>,
-    /// Within a stage, a higher priority is applied first.
+    /// Within a stage, the higher one is applied first.
     #[serde(default)]
+    #[schemars(range(min = i32::MIN, max = i32::MAX))]
     pub priority: i32,
-    /// A line receives at most one promotion of each group.
+    /// A line gets at most one promotion of each group.
+    #[schemars(transform = form::line("seasonal"))]
     pub stack_group: Option<String>,
-    /// Whether it shares no line with any other promotion.
+    /// Whether it shares no line with another promotion.
     #[serde(default)]
     pub exclusive: bool,
+    /// Whether it applies only with a coupon of one of its batches.
     #[serde(default)]
     pub needs_coupon: bool,
     /// Whether its coupon is applied before automatic promotions, and so can displace them.
     #[serde(default)]
     pub goes_first: bool,
+    /// The maximum of all its discounts together, in minor units; null for no limit.
+    #[schemars(transform = form::price)]
     pub budget_minor: Option<i64>,
+    /// The maximum number of orders; null for no limit.
+    #[schemars(transform = form::count)]
     pub uses_max: Option<u64>,
+    /// The maximum number of orders of one customer; null for no limit.
+    #[schemars(transform = form::count)]
     pub uses_per_customer_max: Option<u64>,
 
+    /// What the items in the scope must cost at least, in minor units.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = form::positive_amount)]
     pub min_minor: Option<i64>,
+    /// The units that the items in the scope must have at least.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = form::quantity)]
     pub min_quantity: Option<u32>,
+    /// The maximum discount in one order, in minor units.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = form::price)]
     pub off_max_minor: Option<i64>,
+    /// The discount in basis points: 1000 is 10 %.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1, max = WHOLE_BPS))]
     pub off_bps: Option<u32>,
+    /// The discount, in minor units.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = form::positive_amount)]
     pub off_minor: Option<i64>,
-    /// Whether `off_minor` is deducted for each unit.
+    /// For `FIXED`: whether `off_minor` is deducted for each unit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub each: Option<bool>,
+    /// For `MEMBER_PRICE`: the prices that its buyers pay.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = LIST_PRICES_MAX))]
     pub prices: Vec<MemberPrice>,
+    /// For `BUY_X_GET_Y`: the X.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = form::quantity)]
     pub buy_quantity: Option<u32>,
+    /// For `BUY_X_GET_Y`: the Y.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = form::quantity)]
     pub get_quantity: Option<u32>,
+    /// For `BUY_X_GET_Y`: the discount on the Y in basis points. 10000 makes them free.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1, max = WHOLE_BPS))]
     pub get_off_bps: Option<u32>,
-    /// The items that can be discounted; `None` for those of `scope`.
+    /// For `BUY_X_GET_Y`: the items that can be the Y. Default: those of `scope`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub get_scope: Option<PromotionScope>,
+    /// For `BUY_X_GET_Y`: how often it applies in one order at most.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = form::count)]
     pub times_max: Option<u32>,
-    /// In ascending order of threshold and discount.
+    /// For `THRESHOLD_OFF`, in ascending order. The highest one reached applies.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = TIERS_MAX))]
     pub tiers: Vec<DiscountTier>,
-    /// Whether the only tier is deducted for every full multiple of its threshold.
+    /// For `THRESHOLD_OFF`: whether the only tier is deducted for each multiple of its threshold.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub repeat: Option<bool>,
+    /// For `GIFT`: they become lines of the order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = GIFTS_MAX))]
     pub gifts: Vec<Gift>,
-    /// Whether customers keep the gifts for free when they return what earned them.
+    /// Whether buyers keep the gifts for free when they return what has earned them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub gift_is_kept: Option<bool>,
-    /// The deposit for one unit.
+    /// For `PRESALE`: the deposit for one unit, in minor units.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = form::positive_amount)]
     pub deposit_minor: Option<i64>,
-    /// The part of one unit's price that the deposit covers.
+    /// For `PRESALE`: the part of one unit's price that the deposit covers, in minor units.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = form::positive_amount)]
     pub worth_minor: Option<i64>,
+    /// For `PRESALE`: the time in which the balance is paid.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub balance_starts_at: Option<Timestamp>,
+    /// For `PRESALE`: the time in which the balance is paid.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = form::end)]
     pub balance_ends_at: Option<Timestamp>,
+    /// For `PRESALE`: `FORFEIT`, the default, keeps the deposit without the balance; `FORFEIT_ALWAYS`
+    /// also after it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub missed: Option<MissedBalance>,
-    /// `None` for [`DiscountAllocation::Spread`].
+    /// For `BUY_X_GET_Y`: `GET_LINES` puts the discount on the Y alone. Default: `SPREAD`, over all
+    /// units.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub allocation: Option<DiscountAllocation>,
-    /// `None` for [`ShippingCoverage::Parcel`].
+    /// For `FREE_SHIPPING`: with `ITS_LINES`, the buyer pays the fee of the other lines. Default:
+    /// `PARCEL`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub covers: Option<ShippingCoverage>,
-    /// Whether a gift is decided after all coupons, by what they have left.
+    /// For `GIFT`: whether it is decided last, by what the coupons have left.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub minimum_after_coupons: Option<bool>,
-    /// The least that a unit must cost to count as bought.
+    /// Units that cost less after earlier discounts do not count, in minor units.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = form::positive_amount)]
     pub unit_min_minor: Option<i64>,
-    /// Whether the exceptions of a scope extend to the bundles that contain them.
+    /// Whether a bundle is excepted if one of its components is.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub except_components: Option<bool>,
-    /// Whether a paid order that is cancelled before any shipment returns its use and its budget.
+    /// Whether a paid order that is cancelled before any shipment returns what it has used of the
+    /// limits.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub released_on_cancel: Option<bool>,
 }

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use super::{
     faults::{CheckedRule, RuleCheck, RuleFault},
-    promotion::{DiscountTier, Promotion, PromotionType, WHOLE_BPS},
-    scope::PromotionScope,
+    promotion::{DiscountTier, GIFTS_MAX, Promotion, PromotionType, TIERS_MAX, WHOLE_BPS},
+    scope::{PromotionScope, SCOPE_CATEGORIES_MAX, SCOPE_SKUS_MAX},
     status::RuleWindow,
 };
 use crate::{
@@ -14,14 +14,6 @@ use crate::{
     id::SkuId,
     sku::QUANTITY_UNITS_MAX,
 };
-
-/// Maximum number of SKUs in one list of a scope.
-const SCOPE_SKUS_MAX: usize = 1_000;
-/// Maximum number of categories in one list of a scope.
-const SCOPE_CATEGORIES_MAX: usize = 100;
-const TIERS_MAX: usize = 20;
-/// Maximum number of different gifts of one promotion.
-const GIFTS_MAX: usize = 10;
 
 impl CheckedRule for Promotion {
     fn faults(&self) -> Vec<RuleFault> {

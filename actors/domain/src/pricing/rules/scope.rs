@@ -10,22 +10,35 @@ use crate::{
     json_text::id_list,
 };
 
+/// Maximum number of SKUs in one list of a scope.
+pub(super) const SCOPE_SKUS_MAX: usize = 1_000;
+/// Maximum number of categories in one list of a scope.
+pub(super) const SCOPE_CATEGORIES_MAX: usize = 100;
+
 /// Without SKUs and categories, a scope covers everything but its exceptions.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 #[schemars(inline)]
 pub struct PromotionScope {
+    /// SKUs that are included.
     #[serde(with = "id_list")]
-    #[schemars(with = "Vec<SkuId>")]
+    #[schemars(with = "Vec<SkuId>", length(max = SCOPE_SKUS_MAX))]
     pub sku_ids: Vec<SkuId>,
-    /// Each includes all its subcategories.
+    /// Categories that are included, with all below them.
+    #[schemars(length(max = SCOPE_CATEGORIES_MAX))]
     pub category_ids: Vec<DocumentId<Category>>,
+    /// Are left out, even if they are included.
     #[serde(with = "id_list")]
-    #[schemars(with = "Vec<SkuId>")]
+    #[schemars(with = "Vec<SkuId>", length(max = SCOPE_SKUS_MAX))]
     pub except_sku_ids: Vec<SkuId>,
+    /// Are left out, even if they are included.
+    #[schemars(length(max = SCOPE_CATEGORIES_MAX))]
     pub except_category_ids: Vec<DocumentId<Category>>,
-    /// In a request, confirms that the scope is meant to cover everything. It is never stored.
+    /// In a request, confirms that a scope without SKUs and categories is meant. It is not stored.
+    ///
+    /// It stays in the schema of responses, so that GraphQL queries which select it stay valid.
     #[serde(skip_serializing)]
+    #[schemars(!skip_serializing, skip_serializing_if = "std::ops::Not::not")]
     pub all: bool,
 }
 

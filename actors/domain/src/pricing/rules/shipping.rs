@@ -16,6 +16,7 @@ use crate::{
         AUDIT_LEVEL, DocumentBody, DocumentId, DocumentKind, DocumentList, DocumentReference, ListKey, NoAction,
         SELLING_LEVEL,
     },
+    form,
     id::{PrefixedId, Uid},
     json_text::currency_text,
     money::Currency,
@@ -26,7 +27,7 @@ use crate::{
 const EVERYWHERE: &str = "*";
 const ZONES_MAX: usize = 100;
 /// Maximum number of countries and regions in one zone.
-const ZONE_REGIONS_MAX: usize = 300;
+pub const ZONE_REGIONS_MAX: usize = 300;
 /// The list of the methods that use a template. The value is the id of the template.
 const BY_TEMPLATE: u8 = 1;
 
@@ -44,15 +45,23 @@ pub enum ShippingMeasure {
 #[schemars(inline)]
 pub struct ShippingZone {
     /// Countries such as `CN`, regions such as `CN-54`, or `*`.
+    #[schemars(length(min = 1, max = ZONE_REGIONS_MAX), transform = form::example("CN-54"))]
     pub regions: Vec<String>,
     /// The size that the first fee covers.
     #[serde(default)]
+    #[schemars(transform = form::count)]
     pub first: u32,
+    /// In minor units.
+    #[schemars(transform = form::price)]
     pub first_fee_minor: i64,
     /// The further size that each step fee covers. Without it, the first fee covers any size.
+    #[schemars(range(min = 1, max = form::COUNT_MAX))]
     pub step: Option<u32>,
+    /// In minor units.
+    #[schemars(transform = form::price)]
     pub step_fee_minor: Option<i64>,
-    /// The total of the items from which there is no fee.
+    /// The total of the items from which there is no fee, in minor units.
+    #[schemars(transform = form::positive_amount)]
     pub free_over_minor: Option<i64>,
     /// Whether promotions of free shipping are rejected.
     #[serde(default)]
@@ -69,13 +78,21 @@ impl ShippingZone {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ShippingTemplate {
+    /// The merchant's own code, unique.
+    #[schemars(transform = form::code)]
     pub code: String,
+    /// Whether the size of an order is in grams or in units.
     pub by: ShippingMeasure,
     #[serde(with = "currency_text")]
-    #[schemars(with = "Currency")]
+    #[schemars(with = "Currency", transform = form::shop_currency)]
     pub currency: Currency,
+    /// The class of `/config/tax` for the fee.
     #[serde(default = "standard_class")]
+    #[schemars(transform = form::line(STANDARD_TAX_CLASS))]
     pub tax_class: String,
+    /// The one with the region of the address applies, otherwise that with its country, otherwise that
+    /// with `*`.
+    #[schemars(length(min = 1, max = ZONES_MAX))]
     pub zones: Vec<ShippingZone>,
     /// Whether the fee has the tax rates of the goods, in proportion to them, instead of `tax_class`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -150,11 +167,17 @@ impl DocumentBody for ShippingTemplate {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ShippingMethod {
+    /// The merchant's own code, unique.
+    #[schemars(transform = form::code)]
     pub code: String,
+    #[schemars(transform = form::name_or_code)]
     pub name: String,
+    /// The shipping template that has its fees.
     pub template_id: DocumentId<ShippingTemplate>,
     #[serde(default = "manual_carrier")]
+    #[schemars(transform = form::line("manual"), transform = form::optional)]
     pub carrier: String,
+    /// A paused rule applies to no new order.
     #[serde(default)]
     pub status: RuleStatus,
 }

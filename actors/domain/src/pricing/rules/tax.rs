@@ -12,6 +12,7 @@ use super::{
 };
 use crate::{
     document::{DocumentBody, DocumentKind, NoAction, SELLING_LEVEL},
+    form,
     people::{AuditTopic, Permission},
     time::Timestamp,
 };
@@ -28,12 +29,19 @@ const RATES_MAX: usize = 500;
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub struct TaxRate {
-    /// `None` for all countries without a rate of their own.
+    /// ISO 3166-1; null for all countries without a rate of their own.
+    #[schemars(example = &"US")]
     pub country: Option<String>,
-    /// ISO 3166-2 code, such as `US-NY`.
+    /// ISO 3166-2; null for the whole country.
+    #[schemars(example = &"US-NY")]
     pub region: Option<String>,
+    /// In parts per million: 130000 is 13 %.
+    #[schemars(range(max = WHOLE_PPM))]
     pub rate_ppm: u32,
+    /// The time in which the rate applies.
     pub starts_at: Option<Timestamp>,
+    /// The time in which the rate applies.
+    #[schemars(transform = form::end)]
     pub ends_at: Option<Timestamp>,
 }
 
@@ -64,14 +72,20 @@ impl TaxRate {
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub struct TaxClass {
+    /// The `tax_class` of products and shipping templates.
+    #[schemars(transform = form::line(STANDARD_TAX_CLASS))]
     pub code: String,
+    /// The rate for the region applies, otherwise that for the country. Without a rate, the tax is 0.
     #[serde(default)]
+    #[schemars(length(max = RATES_MAX))]
     pub rates: Vec<TaxRate>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct TaxSettings {
+    /// A product without a class, or with an unknown one, has the class `standard`.
+    #[schemars(length(max = CLASSES_MAX), transform = form::mandatory)]
     pub classes: Vec<TaxClass>,
 }
 

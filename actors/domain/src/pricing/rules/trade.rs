@@ -39,20 +39,25 @@ pub enum ThresholdMode {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct TradeSettings {
-    /// The country for tax and shipping of orders without an address.
+    /// ISO 3166-1. It decides tax and shipping of orders without an address.
+    #[schemars(example = &"CN")]
     pub country: String,
     pub prices_include_tax: bool,
+    /// Whether the tax is rounded once for each line, unit or rate.
     pub tax_calculation: TaxCalculation,
+    /// With `PARALLEL`, all thresholds see the totals after the automatic promotions of stage `ITEM`.
     pub thresholds: ThresholdMode,
-    /// Maximum of all discounts together, as a part of the total of the purchased items.
+    /// The cap on all discounts together, in basis points of the purchased items.
+    #[schemars(range(max = WHOLE_BPS))]
     pub max_total_discount_bps: u32,
-    /// Whether discounts may take the last minor unit of the purchased items.
+    /// Whether an order can be free, by discounts or by SKUs with a price of 0.
     pub allow_free_orders: bool,
-    /// Whether visitors use up the `total_max` of a public batch only by orders that are not cancelled.
+    /// Whether visitors use up a public batch only by orders that are open or have become a sale.
     #[serde(skip_serializing_if = "Not::not")]
     pub release_claimed_coupons: bool,
-    /// Whether discounts may take the last minor unit, which no card can pay. Unlike
-    /// `allow_free_orders`, it does not put SKUs at 0 on sale.
+    /// Whether discounts may take the last minor unit of the purchased items.
+    ///
+    /// No card can pay that unit. Unlike `allow_free_orders`, it does not put SKUs at 0 on sale.
     #[serde(skip_serializing_if = "Not::not")]
     pub full_discounts: bool,
 }

@@ -3,25 +3,34 @@
 use std::sync::Arc;
 
 use agora_api_base::{config::ApiConfig, parts::Part};
-use agora_domain::{document::DocumentId, pricing::FlashSale, time::Timestamp};
+use agora_domain::{document::DocumentId, form, id::id_pattern, pricing::FlashSale, time::Timestamp};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tokio::sync::watch;
 
+use super::report::RehearsalReport;
+
 /// Maximum number of rehearsals that a node remembers.
 const KEPT_MAX: usize = 20;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct RehearsalRequest {
     pub flash_sale_id: DocumentId<FlashSale>,
+    /// Virtual buyers, who want one unit each. By default 1,000.
     pub buyers: u64,
+    /// Buyers who act at the same time. By default 100, and never more than `buyers`.
     pub at_once: u64,
+    /// Time after which the buyers stop, unless the sale is shorter. By default 120.
     pub seconds: u64,
+    /// A quota to rehearse with, for which the copy gets enough stock. By default, what is left of
+    /// both.
     pub units: Option<u64>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum RehearsalStatus {
     Running,
     Finished,
@@ -31,18 +40,28 @@ pub enum RehearsalStatus {
     Failed,
 }
 
-/// The schema `Rehearsal` describes the fields.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Rehearsal {
+    #[schemars(extend("pattern" = id_pattern("rhs_")))]
     pub id: String,
     #[serde(flatten)]
     pub request: RehearsalRequest,
+    /// The node on whose host the copy runs. Its restart discards the rehearsal.
     pub node: u64,
     pub created_at: Timestamp,
+    /// `SHOP_BUSY` and `NO_ROOM`: abandoned because real buyers had to wait, or because memory or disk
+    /// space was short.
     pub status: RehearsalStatus,
+    /// The reason for the status `FAILED`.
     pub error: Option<String>,
+    /// Whether real buyers came and were given priority, so that the times may be too long.
     pub yielded: bool,
+    /// What the copy needed to sell now: a started or resumed sale, a published product, an open shop,
+    /// more stock.
+    #[schemars(transform = form::choice(&["STARTED", "RESUMED", "PUBLISHED", "OPEN", "RESTOCKED"]))]
     pub assumptions: Vec<String>,
+    /// Preliminary unless the status is `FINISHED`. `null` while the copy starts.
+    #[schemars(with = "Option<RehearsalReport>")]
     pub report: Value,
 }
 

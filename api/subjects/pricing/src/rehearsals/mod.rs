@@ -4,7 +4,7 @@
 //! the copy of the shop is a process.
 
 mod board;
-pub(crate) mod schemas;
+pub mod report;
 
 use std::{cmp::Reverse, sync::Arc, time::Duration};
 
@@ -15,8 +15,8 @@ use agora_api_base::{
     request::{
         body::{Nothing, parse_or_empty},
         check::Check,
-        fields::Whole,
         headers::Reading,
+        inputs::Ranged,
     },
     response::{
         problem::{ApiResult, Code, Problem, Success},
@@ -36,15 +36,18 @@ use agora_domain::{
 use agora_raft::Role;
 use futures_util::future::join_all;
 use http::Method;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
 use tokio::time::Instant;
 
+use self::board::RehearsalQuery;
 pub use self::board::{Rehearsal, RehearsalBoard, RehearsalRequest, RehearsalStatus};
-use self::{
-    board::RehearsalQuery,
-    schemas::{AT_ONCE_MAX, BUYERS_MAX, SECONDS_MAX},
-};
+
+const BUYERS_MAX: i64 = 50_000;
+/// Maximum number of buyers at the same time. Each has a connection.
+const AT_ONCE_MAX: i64 = 1_000;
+const SECONDS_MAX: i64 = 600;
 
 const SERVICE: &str = "rehearsals";
 /// Time after which a member counts as having no rehearsals.
@@ -60,27 +63,32 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         Endpoint::write(Method::POST, "/api/v2/flash-sales/{flash_sale_id}/rehearse", "rehearseFlashSale", rehearse)
             .needs(Permission::PromotionsWrite)
             .about("Starts a rehearsal: virtual buyers rush for the sale in a copy of the shop's rules and stock.")
-            .may_take("NewRehearsal")
-            .accepts("Rehearsal"),
+            .optional_body::<NewRehearsal>()
+            .starts::<Rehearsal>(),
         Endpoint::get("/api/v2/flash-sales/{flash_sale_id}/rehearsals", Access::Shop, "listRehearsals", list)
             .needs(Permission::PromotionsRead)
             .about("Lists the recent rehearsals of a flash sale with their reports, newest first.")
-            .gives("RehearsalList"),
+            .returns::<RehearsalList>(),
         Endpoint::write(Method::POST, "/api/v2/flash-sales/{flash_sale_id}/rehearsals/stop", "stopRehearsal", stop)
             .needs(Permission::PromotionsWrite)
             .about("Stops the running rehearsal of a flash sale, if there is one.")
-            .may_take("Nothing")
-            .gives("RehearsalList"),
+            .optional_body::<Nothing>()
+            .returns::<RehearsalList>(),
     ]
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewRehearsal {
-    buyers: Option<Whole>,
-    at_once: Option<Whole>,
-    seconds: Option<Whole>,
-    units: Option<Whole>,
+    buyers: Option<Ranged<u64, 1, BUYERS_MAX>>,
+    at_once: Option<Ranged<u64, 1, AT_ONCE_MAX>>,
+    seconds: Option<Ranged<u64, 1, SECONDS_MAX>>,
+    units: Option<Ranged<u64, 1, BUYERS_MAX>>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct RehearsalList {
+    data: Vec<Rehearsal>,
 }
 
 /// Returns the sale in the path, and the units that are left of its quota.
@@ -119,13 +127,10 @@ fn choose_member(api: &ApiState) -> ApiResult<u64> {
 async fn rehearse(mut call: Call) -> ApiResult<Reply> {
     let given: NewRehearsal = parse_or_empty(&call.body().await?)?;
     let mut check = Check::default();
-    let mut number = |name: &str, given: Option<Whole>, max: i64| {
-        check.whole(format_args!("/{name}"), given?, 1, max).map(i64::unsigned_abs)
-    };
-    let buyers = number("buyers", given.buyers, BUYERS_MAX).unwrap_or(1_000);
-    let at_once = number("at_once", given.at_once, AT_ONCE_MAX).unwrap_or(100).min(buyers);
-    let seconds = number("seconds", given.seconds, SECONDS_MAX).unwrap_or(120);
-    let units = number("units", given.units, BUYERS_MAX);
+    let buyers = check.value("/buyers", given.buyers).unwrap_or(1_000);
+    let at_once = check.value("/at_once", given.at_once).unwrap_or(100).min(buyers);
+    let seconds = check.value("/seconds", given.seconds).unwrap_or(120);
+    let units = check.value("/units", given.units);
     check.done(Some(()))?;
     let id = format!("rhs_{}", Uid(call.key_hash()?));
     let (flash_sale_id, sale, left) = find_sale(&call).await?;
@@ -172,7 +177,7 @@ async fn rehearse(mut call: Call) -> ApiResult<Reply> {
 async fn reply(call: &Call, sale: DocumentId<FlashSale>, query: RehearsalQuery) -> ApiResult<Reply> {
     let mut all = ask_all(&call.api, &query).await;
     all.retain(|one| one.request.flash_sale_id == sale);
-    Ok(Reply::json(Success::Ok, &json!({"data": all})))
+    Ok(Reply::json(Success::Ok, &RehearsalList { data: all }))
 }
 
 async fn list(call: Call) -> ApiResult<Reply> {
