@@ -8,13 +8,11 @@ mod shipments;
 use agora_api_base::{
     endpoint::Endpoint,
     prometheus::MetricsPage,
-    response::{descriptions::described, schema::union},
     state::ApiState,
     subject::{Chapter, Subject},
 };
-use serde_json::Value;
 
-pub const SUBJECT: Subject = Subject { chapter: CHAPTER, start, write_metrics, ..Subject::new(endpoints, schemas) };
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, start, write_metrics, ..Subject::of(endpoints) };
 
 const CHAPTER: Chapter = Chapter {
     title: "Fulfilment",
@@ -32,11 +30,6 @@ const CHAPTER: Chapter = Chapter {
 
 fn endpoints() -> Vec<Endpoint> {
     [shipments::endpoints(), aftersales::endpoints(), carriers::endpoints()].concat()
-}
-
-fn schemas() -> Value {
-    let schemas = union([shipments::schemas(), aftersales::schemas(), carriers::schemas()]);
-    described(schemas, include_str!("descriptions.txt"))
 }
 
 fn start(api: &ApiState) {

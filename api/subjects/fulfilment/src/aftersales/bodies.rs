@@ -3,76 +3,69 @@
 use std::collections::BTreeMap;
 
 use agora_api_base::{
-    request::{check::Check, fields::Whole},
-    response::{
-        money::Amount,
-        problem::ApiResult,
-        schema::{body, boolean, filled_text, hex, id, money, of, order_no, whole},
+    request::{
+        check::Check,
+        inputs::{FreeText, GivenId, GivenOrder, List, Ranged},
     },
+    response::{money::GivenMoney, problem::ApiResult},
     shared::items::ITEMS_MAX,
 };
 use agora_domain::{
     SkuId,
     aftersales::{CASE_LINES_MAX, CaseType, EVIDENCE_MAX, NewCase, NewCaseLine},
-    command::TEXT_CHARS_MAX,
     media::PictureHash,
     sku::QUANTITY_UNITS_MAX,
 };
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
 
-pub fn schemas() -> Value {
-    let line = body([
-        ("line_id", whole(1, ITEMS_MAX as i64)),
-        ("quantity", whole(1, QUANTITY_UNITS_MAX.into())),
-        ("exchange_sku_id?", id("sku_")),
-    ]);
-    json!({
-        "NewAftersale": body([
-            ("order_no", order_no()),
-            ("type", of("CaseType")),
-            ("lines", json!({"type": "array", "items": line, "minItems": 1, "maxItems": CASE_LINES_MAX})),
-            ("reason", filled_text(TEXT_CHARS_MAX)),
-            ("evidence?", of("Evidence")),
-            ("amount?", money(1)),
-            ("shipped?", boolean()),
-            ("ignore_window?", boolean()),
-        ]),
-        "Evidence": {"type": "array", "items": hex(64), "maxItems": EVIDENCE_MAX},
-    })
-}
+pub(super) type GivenLineId = Ranged<u32, 1, { ITEMS_MAX as i64 }>;
+pub(super) type GivenCaseUnits<const MIN: i64> = Ranged<u32, MIN, { QUANTITY_UNITS_MAX as i64 }>;
 
-/// `POST /aftersales`
-#[derive(Debug, Deserialize)]
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(with = "List<PictureHash, EVIDENCE_MAX>", rename = "Evidence")]
+pub(super) struct GivenEvidence(Vec<String>);
+
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct CaseBody<'a> {
-    order_no: String,
+#[schemars(rename = "NewAftersale")]
+pub struct CaseBody {
+    order_no: GivenOrder,
     #[serde(rename = "type")]
     kind: CaseType,
+    /// The units, with each line once.
+    #[schemars(length(min = 1, max = CASE_LINES_MAX))]
     lines: Vec<CaseLineBody>,
-    reason: Option<String>,
-    evidence: Option<Vec<String>>,
-    #[serde(borrow)]
-    amount: Option<Amount<'a>>,
+    #[schemars(required, length(min = 1))]
+    reason: Option<FreeText>,
+    evidence: Option<GivenEvidence>,
+    /// For `CLAIM`: the compensation. Default: the whole value of the units.
+    amount: Option<GivenMoney<1>>,
+    /// For `REFUND_ONLY`: whether shipped units are meant. Default: unshipped ones, if there are enough.
     shipped: Option<bool>,
+    /// Opens the case after the time for requests. Needs `refunds:write`.
     ignore_window: Option<bool>,
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 struct CaseLineBody {
-    line_id: Whole,
+    line_id: GivenLineId,
+    /// `qty` is accepted too.
     #[serde(alias = "qty")]
-    quantity: Whole,
-    exchange_sku_id: Option<String>,
+    quantity: GivenCaseUnits<1>,
+    /// For `EXCHANGE`: the SKU to send instead. Default: the same one.
+    exchange_sku_id: Option<GivenId<SkuId>>,
 }
 
-impl CaseBody<'_> {
+impl CaseBody {
     /// A preview needs no reason, so that a form can show the amount before it is complete.
     pub fn into_request(self, is_preview: bool) -> ApiResult<NewCase> {
         let mut check = Check::default();
         let (kind, shipped, ignore_window) = (self.kind, self.shipped, self.ignore_window == Some(true));
-        let order = check.order_no(format_args!("/order_no"), &self.order_no);
+        let order = check.read("/order_no", self.order_no);
         let lines = check_case_lines(
             &mut check,
             &self.lines,
@@ -84,19 +77,15 @@ impl CaseBody<'_> {
             .map(|(line_id, (quantity, exchange_sku))| NewCaseLine { line_id, quantity, exchange_sku })
             .collect();
         if self.amount.is_some() && kind != CaseType::Claim {
-            check.wrong(format_args!("/amount"), "INVALID", format_args!("is only for the type CLAIM"));
+            check.wrong("/amount", "INVALID", "is only for the type CLAIM");
         }
         if shipped == Some(false) && kind != CaseType::RefundOnly {
-            check.wrong(
-                format_args!("/shipped"),
-                "INVALID",
-                format_args!("can be false only for the type REFUND_ONLY"),
-            );
+            check.wrong("/shipped", "INVALID", "can be false only for the type REFUND_ONLY");
         }
-        let amount = self.amount.and_then(|given| check.refund_amount(&given));
+        let amount = check.value("/amount", self.amount);
         let evidence = check_evidence(&mut check, self.evidence);
         let reason = if is_preview {
-            check.text(format_args!("/reason"), self.reason)
+            check.read("/reason", self.reason.unwrap_or_default())
         } else {
             check_case_reason(&mut check, self.reason)
         };
@@ -107,19 +96,11 @@ impl CaseBody<'_> {
 
 impl CaseLineBody {
     fn read(&self, check: &mut Check, row: usize, kind: CaseType) -> Option<(u32, Option<SkuId>)> {
-        let sku =
-            self.exchange_sku_id.as_ref().and_then(|text| check.id(format_args!("/lines/{row}/exchange_sku_id"), text));
+        let sku = check.value(format_args!("/lines/{row}/exchange_sku_id"), self.exchange_sku_id.clone());
         if sku.is_some() && kind != CaseType::Exchange {
-            check.wrong(
-                format_args!("/lines/{row}/exchange_sku_id"),
-                "INVALID",
-                format_args!("is only for the type EXCHANGE"),
-            );
+            check.wrong(format_args!("/lines/{row}/exchange_sku_id"), "INVALID", "is only for the type EXCHANGE");
         }
-        Some((
-            check.whole(format_args!("/lines/{row}/quantity"), self.quantity, 1, QUANTITY_UNITS_MAX.into())? as u32,
-            sku,
-        ))
+        Some((check.read(format_args!("/lines/{row}/quantity"), self.quantity)?, sku))
     }
 }
 
@@ -127,55 +108,47 @@ impl CaseLineBody {
 pub(super) fn check_case_lines<L, T>(
     check: &mut Check,
     lines: &[L],
-    id: fn(&L) -> Whole,
+    id: fn(&L) -> GivenLineId,
     read: impl Fn(&mut Check, usize, &L) -> Option<T>,
 ) -> Vec<(u32, T)> {
     if !(1..=CASE_LINES_MAX).contains(&lines.len()) {
         check.wrong(
-            format_args!("/lines"),
+            "/lines",
             "WRONG_LENGTH",
             format_args!("must have 1 to {CASE_LINES_MAX} lines, has {}", lines.len()),
         );
     }
     let mut valid = BTreeMap::new();
     for (row, line) in lines.iter().enumerate().take(CASE_LINES_MAX) {
-        let line_id = check.whole(format_args!("/lines/{row}/line_id"), id(line), 1, ITEMS_MAX as i64);
+        let line_id = check.read(format_args!("/lines/{row}/line_id"), id(line));
         if let Some((line_id, line)) = line_id.zip(read(check, row, line))
-            && valid.insert(line_id as u32, line).is_some()
+            && valid.insert(line_id, line).is_some()
         {
-            check.wrong(
-                format_args!("/lines/{row}/line_id"),
-                "DUPLICATE",
-                format_args!("must not be in the list twice"),
-            );
+            check.wrong(format_args!("/lines/{row}/line_id"), "DUPLICATE", "must not be in the list twice");
         }
     }
     valid.into_iter().collect()
 }
 
-pub(super) fn check_case_reason(check: &mut Check, reason: Option<String>) -> Option<String> {
-    let reason = check.text(format_args!("/reason"), reason)?;
+pub(super) fn check_case_reason(check: &mut Check, reason: Option<FreeText>) -> Option<String> {
+    let reason = check.read("/reason", reason.unwrap_or_default())?;
     if reason.trim().is_empty() {
-        check.wrong(format_args!("/reason"), "REQUIRED", format_args!("must not be empty"));
+        check.wrong("/reason", "REQUIRED", "must not be empty");
     }
     Some(reason)
 }
 
-pub(super) fn check_evidence(check: &mut Check, photos: Option<Vec<String>>) -> Vec<String> {
-    let photos = photos.unwrap_or_default();
+pub(super) fn check_evidence(check: &mut Check, photos: Option<GivenEvidence>) -> Vec<String> {
+    let photos = photos.unwrap_or_default().0;
     if photos.len() > EVIDENCE_MAX {
         check.wrong(
-            format_args!("/evidence"),
+            "/evidence",
             "TOO_MANY",
             format_args!("must have at most {EVIDENCE_MAX} photos, has {}", photos.len()),
         );
     }
     for (row, _) in photos.iter().enumerate().filter(|(_, hash)| PictureHash::parse(hash).is_none()) {
-        check.wrong(
-            format_args!("/evidence/{row}"),
-            "INVALID",
-            format_args!("must be a hash from POST /aftersales/photos"),
-        );
+        check.wrong(format_args!("/evidence/{row}"), "INVALID", "must be a hash from POST /aftersales/photos");
     }
     photos
 }

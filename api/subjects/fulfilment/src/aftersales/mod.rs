@@ -13,7 +13,10 @@ use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
     endpoint::Endpoint,
     request::parameters,
-    response::schema::{about, merge, order_no},
+    response::{
+        page::PageView,
+        schema::{about, order_no},
+    },
 };
 use agora_domain::{
     aftersales::{CaseStatus, CaseStep, CaseType},
@@ -23,11 +26,12 @@ use http::Method;
 use serde_json::Value;
 
 use self::{
+    bodies::CaseBody,
     step_bodies::{
         AppealBody, CaseDecision, CaseNote, CaseRejection, InspectionBody, ReplacementParcel, ReturnParcelBody,
     },
-    views::PATH,
-    writes::step,
+    views::{CaseView, PATH},
+    writes::{AftersaleOrPreview, step},
 };
 
 pub fn endpoints() -> Vec<Endpoint> {
@@ -37,7 +41,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .open_to(OpenTo::AlsoOrderToken)
             .for_one_account()
             .about("Returns the units of an order that can be in a new after-sales case, and what they are worth.")
-            .gives("Returnable"),
+            .returns::<returnable::ReturnableView>(),
         Endpoint::write(Method::POST, "/api/v2/aftersales/photos", "uploadCasePhoto", photos::upload)
             .needs(Permission::AftersalesWrite)
             .open_to(OpenTo::AlsoOrderToken)
@@ -45,14 +49,14 @@ pub fn endpoints() -> Vec<Endpoint> {
             .reads(&["order_no"])
             .describes(photo_parameter)
             .takes_file()
-            .makes("CasePhoto"),
+            .creates::<photos::CasePhoto>(),
         Endpoint::write(Method::POST, PATH, "createAftersale", writes::open)
             .needs(Permission::AftersalesWrite)
             .open_to(OpenTo::AlsoOrderToken)
             .about("Requests a refund, a return, an exchange or a compensation, or previews the request.")
             .reads(&["dry_run"])
-            .takes("NewAftersale")
-            .makes("AftersaleOrPreview"),
+            .body::<CaseBody>()
+            .creates::<AftersaleOrPreview<'_>>(),
         Endpoint::get(PATH, Access::Shop, "listAftersales", reads::list)
             .needs(Permission::OrdersRead)
             .open_to(OpenTo::AlsoOrderToken)
@@ -60,13 +64,13 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Lists after-sales cases. Buyers see their own.")
             .reads(&["order_no", "status_in", "type_in", "flagged", "overdue", "unpaid", "sort", "limit", "cursor"])
             .describes(list_parameter)
-            .gives("AftersalePage"),
+            .returns::<PageView<CaseView>>(),
         Endpoint::get("/api/v2/aftersales/{aftersale_id}", Access::Shop, "getAftersale", reads::one)
             .needs(Permission::OrdersRead)
             .open_to(OpenTo::AlsoOrderToken)
             .for_one_account()
             .about("Returns an after-sales case with its history.")
-            .gives("Aftersale"),
+            .returns::<CaseView>(),
     ];
     all.extend(steps().into_iter().chain(settings::endpoints()));
     all
@@ -96,64 +100,53 @@ fn steps() -> [Endpoint; 10] {
         .needs(Permission::AftersalesWrite)
         .about("Approves a request: refunds it, or waits for the goods. An exchange reserves its replacement.")
         .reads(&["dry_run"])
-        .may_take("CaseDecision"),
+        .optional_body::<CaseDecision>(),
         step("/api/v2/aftersales/{aftersale_id}/reject", "rejectAftersale", CaseRejection::read)
             .needs(Permission::AftersalesWrite)
             .about("Rejects a request, or inspected goods, which then leave the stock again.")
-            .takes("CaseRejection"),
+            .body::<CaseRejection>(),
         step("/api/v2/aftersales/{aftersale_id}/appeal", "appealAftersale", AppealBody::read)
             .needs(Permission::AftersalesWrite)
             .open_to(OpenTo::AlsoOrderToken)
             .about("Requests a rejected case again. This is possible once.")
-            .takes("CaseAppeal"),
+            .body::<AppealBody>(),
         step("/api/v2/aftersales/{aftersale_id}/cancel", "cancelAftersale", |body| {
             CaseNote::read(body, CaseStep::Cancel)
         })
         .needs(Permission::AftersalesWrite)
         .open_to(OpenTo::AlsoOrderToken)
         .about("Withdraws a request before any goods are sent.")
-        .may_take("CaseNote"),
+        .optional_body::<CaseNote>(),
         step("/api/v2/aftersales/{aftersale_id}/buyer-ship", "sendReturn", ReturnParcelBody::read)
             .needs(Permission::AftersalesWrite)
             .open_to(OpenTo::AlsoOrderToken)
             .about("Records that the buyer has sent the goods.")
-            .takes("ReturnParcel"),
+            .body::<ReturnParcelBody>(),
         step("/api/v2/aftersales/{aftersale_id}/receive", "receiveReturn", |body| {
             CaseNote::read(body, CaseStep::Receive)
         })
         .needs(Permission::ShipmentsWrite)
         .about("Records that the returned goods have arrived. They are not in stock yet.")
-        .may_take("CaseNote"),
+        .optional_body::<CaseNote>(),
         step("/api/v2/aftersales/{aftersale_id}/inspect", "inspectReturn", InspectionBody::read)
             .needs(Permission::ShipmentsWrite)
             .about("Counts returned units as good, damaged or lost, and adds them to the stock.")
-            .takes("Inspection"),
+            .body::<InspectionBody>(),
         step("/api/v2/aftersales/{aftersale_id}/refund", "refundAftersale", |body| {
             CaseDecision::read(body, CaseStep::Refund)
         })
         .needs(Permission::AftersalesWrite)
         .about("Refunds inspected goods, also instead of exchanging them, or retries a failed refund.")
         .reads(&["dry_run"])
-        .may_take("CaseDecision"),
+        .optional_body::<CaseDecision>(),
         step("/api/v2/aftersales/{aftersale_id}/ship-replacement", "shipReplacement", ReplacementParcel::read)
             .needs(Permission::ShipmentsWrite)
             .about("Ships the replacement for inspected goods, and refunds a lower price.")
             .reads(&["dry_run"])
-            .takes("ReplacementParcel"),
+            .body::<ReplacementParcel>(),
         step("/api/v2/aftersales/{aftersale_id}/close", "closeAftersale", |body| CaseNote::read(body, CaseStep::Close))
             .needs(Permission::AftersalesWrite)
             .about("Closes a finished case, or one whose goods will not arrive.")
-            .may_take("CaseNote"),
+            .optional_body::<CaseNote>(),
     ]
-}
-
-pub fn schemas() -> Value {
-    merge([
-        bodies::schemas(),
-        photos::schemas(),
-        returnable::schemas(),
-        settings::schemas(),
-        step_bodies::schemas(),
-        views::schemas(),
-    ])
 }

@@ -12,7 +12,6 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
-        schema::{hex, object, string},
     },
     slots::WorkSlots,
 };
@@ -20,8 +19,13 @@ use agora_api_pictures::{
     intake::{receive, smaller_copy, store},
     photo_links::PhotoLinks,
 };
-use agora_domain::{FULFILMENT_LEVEL, KeyRef, OrderId, document::CodedRefusal, media::MediaFile};
-use serde_json::{Value, json};
+use agora_domain::{
+    FULFILMENT_LEVEL, KeyRef, OrderId,
+    document::CodedRefusal,
+    media::{MediaFile, PictureHash},
+};
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use super::reads::own_orders;
 
@@ -30,8 +34,13 @@ const UPLOADS: WorkSlots = WorkSlots::new(16);
 /// Held from counting an order's photos until the new one is stored.
 const STORING: WorkSlots = WorkSlots::new(1);
 
-pub fn schemas() -> Value {
-    json!({"CasePhoto": object([("hash", hex(64)), ("url", string())])})
+#[derive(Serialize, JsonSchema)]
+pub struct CasePhoto {
+    /// For `evidence` of a case or an appeal.
+    #[schemars(with = "PictureHash")]
+    hash: String,
+    /// The link to the photo, with its token.
+    url: String,
 }
 
 pub async fn upload(mut call: Call) -> ApiResult<Reply> {
@@ -51,7 +60,7 @@ pub async fn upload(mut call: Call) -> ApiResult<Reply> {
     // file that counts towards the limit.
     let key = |command: &_| Ok(KeyRef { hash: call.api.new_trace(), ..call.key(command)? });
     let stored = store(&call.api, photo, String::new(), Some(order), call.trace, call.requester(), key).await?;
-    let body = json!({"url": PhotoLinks::of(&call.api).link(&hash, None), "hash": hash});
+    let body = CasePhoto { url: PhotoLinks::of(&call.api).link(&hash, None), hash };
     Ok(Reply::json(Success::Created, &body).written(stored.index, stored.is_replayed))
 }
 

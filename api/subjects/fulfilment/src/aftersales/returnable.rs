@@ -10,77 +10,61 @@ use agora_api_base::{
         money::MoneyView,
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{boolean, count, hex, list, object, of, one_of, or_null, string, time},
         text::Text,
     },
 };
 use agora_domain::{
     FULFILMENT_LEVEL, Order, OrderId, SkuId,
     aftersales::{CaseLine, ExchangeLine, ExchangePrices, ReturnWindow, exchange_line},
+    media::PictureHash,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
 
-use super::{reads::own_orders, views::sku_fields};
+use super::reads::own_orders;
 
 /// Maximum number of variants that one response offers. The lines share it equally.
 const CHOICES_MAX: usize = 2_000;
 
-pub fn schemas() -> Value {
-    json!({
-        "Returnable": object([
-            ("order_no", string()),
-            ("until", or_null(time())),
-            ("obstacle", or_null(one_of(&["NOT_PAID", "CANCELLED", "NOT_SHIPPED", "WINDOW_CLOSED"]))),
-            ("withheld?", of("Money")),
-            ("lines", list("ReturnableLine")),
-        ]),
-        "ReturnableLine": object(sku_fields().into_iter().chain([
-            ("line_id", count()),
-            ("picture", or_null(hex(64))),
-            ("gift", boolean()),
-            ("shipped", count()),
-            ("unshipped", count()),
-            ("in_cases", count()),
-            ("refunded", count()),
-            ("unit_value", of("Money")),
-            ("exchanges", list("ExchangeChoice")),
-        ])),
-        "ExchangeChoice": object(sku_fields().into_iter().chain([("difference", of("Money")), ("in_stock", boolean())])),
-    })
-}
-
-#[derive(Serialize)]
-struct ReturnableView {
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Returnable")]
+pub struct ReturnableView {
     order_no: String,
     #[serde(flatten)]
     window: ReturnWindow,
+    /// What was withheld for kept gifts and free units of the purchase. Their return pays it out.
     #[serde(skip_serializing_if = "Option::is_none")]
     withheld: Option<MoneyView>,
     lines: Vec<ReturnableLine>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct ReturnableLine {
     line_id: u32,
     sku_id: Text<SkuId>,
     sku_code: String,
     name: String,
+    #[schemars(with = "Option<PictureHash>")]
     picture: Option<String>,
+    /// Whether a promotion has added the line.
     gift: bool,
-    /// Like `unshipped`, without the units in cases and refunds.
+    /// Units for which a case can be opened.
     shipped: u32,
+    /// Units for which a case can be opened.
     unshipped: u32,
-    /// Includes exchanged units.
+    /// Units in open cases, and exchanged ones.
     in_cases: u32,
+    /// Units that were refunded.
     refunded: u32,
+    /// What was paid for one unit.
     unit_value: MoneyView,
+    /// The variants for which it can be exchanged.
     exchanges: Vec<ExchangeChoice>,
 }
 
-#[derive(Serialize)]
+/// The exchange of one unit.
+#[derive(Serialize, JsonSchema)]
 struct ExchangeChoice {
-    /// The exchange of one unit.
     #[serde(flatten)]
     exchange: ExchangeLine,
     in_stock: bool,

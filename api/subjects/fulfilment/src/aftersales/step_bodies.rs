@@ -1,66 +1,38 @@
-//! The bodies of a case's steps, and their schemas.
+//! The bodies of a case's steps.
 
 use agora_api_base::{
-    request::{body::parse_or_empty, check::Check, fields::Whole},
-    response::{
-        money::Amount,
-        problem::ApiResult,
-        schema::{body, boolean, filled_text, list_of, location_id, money, of, one_of, string, text, whole},
+    request::{
+        body::parse_or_empty,
+        check::Check,
+        inputs::{FreeText, GivenId},
     },
-    shared::items::ITEMS_MAX,
+    response::{money::GivenMoney, problem::ApiResult},
 };
 use agora_domain::{
     Money,
     aftersales::{CASE_LINES_MAX, CaseStep, Disposition, Findings, InspectedUnits, RefundTerms, ReturnParcel},
-    command::TEXT_CHARS_MAX,
-    sku::QUANTITY_UNITS_MAX,
+    sku::LocationId,
 };
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
 
-use super::bodies::{check_case_lines, check_case_reason, check_evidence};
+use super::bodies::{GivenCaseUnits, GivenEvidence, GivenLineId, check_case_lines, check_case_reason, check_evidence};
 
 /// A step with its note or reason, and the amount that its sender expects.
 pub type NotedStep = ApiResult<(CaseStep, String, Option<Money>)>;
 
-pub fn schemas() -> Value {
-    let units = || whole(0, QUANTITY_UNITS_MAX.into());
-    let (note, reason) = (|| ("note?", text(TEXT_CHARS_MAX)), || ("reason", filled_text(TEXT_CHARS_MAX)));
-    let expected_amount = || ("expected_amount?", money(0));
-    json!({
-        "CaseNote": body([note()]),
-        "CaseDecision": body([("amount?", money(1)), ("shipping?", boolean()), expected_amount(), note()]),
-        "CaseRejection": body([reason()]),
-        "CaseAppeal": body([reason(), ("evidence?", of("Evidence"))]),
-        "ReturnParcel": body([("carrier", string()), ("tracking_no", string())]),
-        "Inspection": body([
-            ("disposition?", one_of(&["GOOD", "DAMAGED", "LOST"])),
-            ("lines?", list_of(of("InspectedLine"), 1, CASE_LINES_MAX)),
-            ("location_id?", location_id()),
-            note(),
-        ]),
-        "InspectedLine": body([("line_id", whole(1, ITEMS_MAX as i64)), ("good?", units()), ("damaged?", units()), ("lost?", units())]),
-        "ReplacementParcel": body([
-            ("carrier", string()),
-            ("tracking_no?", string()),
-            ("location_id?", location_id()),
-            expected_amount(),
-            note(),
-        ]),
-    })
-}
-
-fn noted(mut check: Check, step: Option<CaseStep>, note: Option<String>, expected: Option<Amount<'_>>) -> NotedStep {
-    let note = check.text(format_args!("/note"), note);
-    let expected = expected.and_then(|given| check.money(format_args!("/expected_amount"), &given, false));
+fn noted(mut check: Check, step: Option<CaseStep>, note: Option<FreeText>, expected: Option<GivenMoney>) -> NotedStep {
+    let note = check.read("/note", note.unwrap_or_default());
+    let expected = check.value("/expected_amount", expected);
     let (step, note) = check.done(step.zip(note))?;
     Ok((step, note, expected))
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CaseNote {
-    note: Option<String>,
+    /// The buyer sees it.
+    note: Option<FreeText>,
 }
 
 impl CaseNote {
@@ -69,29 +41,33 @@ impl CaseNote {
     }
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct CaseDecision<'a> {
-    #[serde(borrow)]
-    amount: Option<Amount<'a>>,
+pub struct CaseDecision {
+    /// The money for the units, if it is less than their value.
+    amount: Option<GivenMoney<1>>,
+    /// Refunds the shipping fee too.
     shipping: Option<bool>,
-    #[serde(borrow)]
-    expected_amount: Option<Amount<'a>>,
-    note: Option<String>,
+    /// The `amount` of the case in a read or a preview. Any other is rejected with 409 `PRICE_CHANGED`.
+    expected_amount: Option<GivenMoney>,
+    /// The buyer sees it.
+    note: Option<FreeText>,
 }
 
-impl<'a> CaseDecision<'a> {
-    pub fn read(body: &'a [u8], step: fn(RefundTerms) -> CaseStep) -> NotedStep {
+impl CaseDecision {
+    pub fn read(body: &[u8], step: fn(RefundTerms) -> CaseStep) -> NotedStep {
         let (mut check, Self { amount, shipping, expected_amount, note }) = (Check::default(), parse_or_empty(body)?);
-        let amount = amount.and_then(|given| check.refund_amount(&given));
+        let amount = check.value("/amount", amount);
         noted(check, Some(step(RefundTerms { amount, shipping })), note, expected_amount)
     }
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CaseRejection {
-    reason: Option<String>,
+    /// The buyer sees it.
+    #[schemars(required, length(min = 1))]
+    reason: Option<FreeText>,
 }
 
 impl CaseRejection {
@@ -102,11 +78,13 @@ impl CaseRejection {
     }
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "CaseAppeal")]
 pub struct AppealBody {
-    reason: Option<String>,
-    evidence: Option<Vec<String>>,
+    #[schemars(required, length(min = 1))]
+    reason: Option<FreeText>,
+    evidence: Option<GivenEvidence>,
 }
 
 impl AppealBody {
@@ -117,10 +95,13 @@ impl AppealBody {
     }
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "ReturnParcel")]
 pub struct ReturnParcelBody {
+    /// A code from `GET /carriers`, or any other name of up to 40 characters.
     carrier: String,
+    /// Up to 40 Latin letters and digits. It is stored in capitals, without spaces and hyphens.
     tracking_no: String,
 }
 
@@ -134,22 +115,31 @@ impl ReturnParcelBody {
     }
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "Inspection")]
 pub struct InspectionBody {
+    /// The finding for all units, instead of `lines`.
     disposition: Option<Disposition>,
+    /// Must account for each unit of the case.
+    #[schemars(length(min = 1, max = CASE_LINES_MAX))]
     lines: Option<Vec<InspectedLine>>,
-    location_id: Option<String>,
-    note: Option<String>,
+    /// Where the units are restocked. Default: where they came from.
+    location_id: Option<GivenId<LocationId>>,
+    /// The buyer sees it.
+    note: Option<FreeText>,
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct InspectedLine {
-    line_id: Whole,
-    good: Option<Whole>,
-    damaged: Option<Whole>,
-    lost: Option<Whole>,
+    line_id: GivenLineId,
+    /// Units that are on hand again.
+    good: Option<GivenCaseUnits<0>>,
+    /// Units that become damaged stock.
+    damaged: Option<GivenCaseUnits<0>>,
+    /// Units that have not arrived.
+    lost: Option<GivenCaseUnits<0>>,
 }
 
 impl InspectionBody {
@@ -161,43 +151,47 @@ impl InspectionBody {
                 Some(Findings::Lines(check_case_lines(&mut check, &lines, |line| line.line_id, inspected_units)))
             }
             _ => {
-                check.wrong(format_args!(""), "INVALID", format_args!("must have exactly one of: disposition, lines"));
+                check.wrong("", "INVALID", "must have exactly one of: disposition, lines");
                 None
             }
         };
-        let location = location_id.and_then(|text| check.location(format_args!("/location_id"), &text));
+        let location = check.value("/location_id", location_id);
         noted(check, findings.map(|findings| CaseStep::Inspect { findings, location }), note, None)
     }
 }
 
 fn inspected_units(check: &mut Check, row: usize, line: &InspectedLine) -> Option<InspectedUnits> {
-    let [good, damaged, lost] =
-        [("good", line.good), ("damaged", line.damaged), ("lost", line.lost)].map(|(name, units)| {
-            units.map_or(Some(0), |units| {
-                check.whole(format_args!("/lines/{row}/{name}"), units, 0, QUANTITY_UNITS_MAX.into())
-            })
-        });
-    Some(InspectedUnits { good: good? as u32, damaged: damaged? as u32, lost: lost? as u32 })
+    let mut units = |name, given: Option<GivenCaseUnits<0>>| {
+        check.read(format_args!("/lines/{row}/{name}"), given).map(Option::unwrap_or_default)
+    };
+    let good = units("good", line.good);
+    let damaged = units("damaged", line.damaged);
+    let lost = units("lost", line.lost);
+    Some(InspectedUnits { good: good?, damaged: damaged?, lost: lost? })
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct ReplacementParcel<'a> {
+pub struct ReplacementParcel {
+    /// A code from `GET /carriers`, or any other name of up to 40 characters.
     carrier: String,
+    /// Up to 40 Latin letters and digits. It is stored in capitals, without spaces and hyphens.
     tracking_no: Option<String>,
-    location_id: Option<String>,
-    #[serde(borrow)]
-    expected_amount: Option<Amount<'a>>,
-    note: Option<String>,
+    /// Default: where the units are reserved.
+    location_id: Option<GivenId<LocationId>>,
+    /// The `amount` of the case in a read or a preview. Any other is rejected with 409 `PRICE_CHANGED`.
+    expected_amount: Option<GivenMoney>,
+    /// The buyer sees it.
+    note: Option<FreeText>,
 }
 
-impl ReplacementParcel<'_> {
+impl ReplacementParcel {
     pub fn read(body: &[u8]) -> NotedStep {
         let (mut check, ReplacementParcel { carrier, tracking_no, location_id, expected_amount, note }) =
             (Check::default(), parse_or_empty(body)?);
         let carrier = check.parsed(format_args!("/carrier"), &carrier);
         let tracking_no = tracking_no.and_then(|text| check.parsed(format_args!("/tracking_no"), &text));
-        let location = location_id.and_then(|text| check.location(format_args!("/location_id"), &text));
+        let location = check.value("/location_id", location_id);
         let step = carrier.map(|carrier| CaseStep::ShipReplacement { carrier, tracking_no, location });
         noted(check, step, note, expected_amount)
     }

@@ -1,114 +1,29 @@
-//! Cases in responses, as their caller may see them, and their schemas.
+//! Cases in responses, as their caller may see them.
 
 use std::collections::BTreeSet;
 
 use agora_actors::ReadView;
 use agora_api_base::{
     access::{auth::Principal, order_tokens::order_token},
-    documents::{self, DocumentView},
+    documents::DocumentView,
     endpoint::Call,
-    response::{
-        money::MoneyView,
-        page,
-        problem::ApiResult,
-        schema::{boolean, count, hex, id, list, location_id, object, of, one_of, or_null, string, time},
-    },
+    response::{money::MoneyView, problem::ApiResult},
 };
 use agora_api_pictures::photo_links::PhotoLinks;
 use agora_domain::{
     Document, OrderId,
-    aftersales::{Aftersale, BUYER, CaseStatus, CaseType, SYSTEM, StepObstacle},
-    payments::{ApprovalRules, RefundStatus},
+    aftersales::{Aftersale, BUYER, SYSTEM, StepObstacle},
+    payments::ApprovalRules,
     time::Timestamp,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
 
 pub const PATH: &str = "/api/v2/aftersales";
 
-pub fn schemas() -> Value {
-    let (money, many) = (|| of("Money"), |items: Value| json!({"type": "array", "items": items}));
-    let refund_status = one_of(&RefundStatus::ALL.map(RefundStatus::as_str));
-    let restocked = [("sku_id", id("sku_")), ("location_id", location_id()), ("good", count()), ("damaged", count())];
-    let content = object([
-        ("order_no", string()),
-        ("short_no?", string()),
-        ("order_id", id("ord_")),
-        ("customer_id", id("acc_")),
-        ("customer_name?", string()),
-        ("type", of("CaseType")),
-        ("status", of("CaseStatus")),
-        ("shipped", boolean()),
-        ("reason", string()),
-        ("evidence", many(hex(64))),
-        ("evidence_urls?", many(string())),
-        ("lines", list("CaseLine")),
-        ("amount", money()),
-        ("surcharge", money()),
-        ("agreed_amount", or_null(money())),
-        ("shipping", boolean()),
-        (
-            "flags",
-            many(one_of(&[
-                "FREQUENT",
-                "HIGH_RATE",
-                "REUSED_PHOTO",
-                "LOST_GOODS",
-                "COMPENSATED",
-                "THRESHOLD_LOST",
-                "PAYMENT_REVERSED",
-                "DEPOSIT_RETURNED",
-                "EARLIER_REVERSAL",
-                "MANY_UNSHIPPED",
-                "HIGHER_SHIPPING",
-                "LEVEL_LOST",
-                "COMMISSION_PAID_OUT",
-            ])),
-        ),
-        ("appealed", boolean()),
-        ("deadline", or_null(time())),
-        ("expected_by?", time()),
-        ("return_address", string()),
-        ("return_parcel", or_null(object([("carrier", string()), ("tracking_no", string())]))),
-        ("restocked", many(object(restocked))),
-        ("replacement_order_id", or_null(id("ord_"))),
-        ("replacement_order_no?", or_null(string())),
-        ("replacement_order_token?", string()),
-        ("refunds", many(object([("id", id("ref_")), ("status", refund_status), ("amount", money())]))),
-        ("history", many(object([("status", of("CaseStatus")), ("at", time()), ("by", string()), ("note", string())]))),
-        ("compensated?", money()),
-        ("waived?", money()),
-        ("commission_paid_out?", money()),
-        ("commission_unrecoverable?", money()),
-        ("allowed_actions?", many(string())),
-        (
-            "obstacles?",
-            many(one_of(&["OWN_REQUEST", "OWN_APPROVAL", "OWN_REJECTION_OR_APPEAL", "APPEAL_POSSIBLE", "APPEALED"])),
-        ),
-    ]);
-    json!({
-        "Aftersale": documents::schema::<Aftersale>(content.clone()),
-        "AftersaleOrPreview": documents::preview_schema::<Aftersale>(&content),
-        "AftersalePage": page::schema("Aftersale"),
-        "CaseType": one_of(&CaseType::ALL.map(CaseType::as_str)),
-        "CaseStatus": one_of(&CaseStatus::ALL.map(CaseStatus::as_str)),
-        "CaseLine": object(sku_fields().into_iter().chain([
-            ("line_id", count()),
-            ("picture", or_null(hex(64))),
-            ("quantity", count()),
-            ("value", money()),
-            ("exchange", or_null(object(sku_fields().into_iter().chain([("difference", money())])))),
-            ("inspection", or_null(object([("good", count()), ("damaged", count()), ("lost", count())]))),
-        ])),
-    })
-}
-
-pub fn sku_fields() -> [(&'static str, Value); 3] {
-    [("sku_id", id("sku_")), ("sku_code", string()), ("name", string())]
-}
-
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Aftersale")]
 pub struct CaseView {
     #[serde(flatten)]
     document: DocumentView<Aftersale>,
@@ -118,20 +33,29 @@ pub struct CaseView {
     /// Only in reads, because a repeated write must return the same response.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub customer_name: Option<String>,
-    /// Only in reads, because it follows the present settings.
+    /// When the buyer's parcel counts as late. Only in reads.
+    ///
+    /// It follows the present settings.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub expected_by: Option<Timestamp>,
-    /// Only in reads by staff, like the next field, because it follows the agents' balances.
+    /// The commission that an open case reverses, as far as agents have withdrawn it. Only in reads by staff.
+    ///
+    /// It follows the agents' balances.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub commission_paid_out: Option<MoneyView>,
+    /// The part of `commission_paid_out` that is not set off, so that agents will owe it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub commission_unrecoverable: Option<MoneyView>,
+    /// The links to the photos, with their tokens.
     evidence_urls: Vec<String>,
+    /// The order that the approval of an exchange has placed.
     replacement_order_no: Option<String>,
     /// Lets a guest pay and follow the replacement.
     #[serde(skip_serializing_if = "Option::is_none")]
     replacement_order_token: Option<String>,
+    /// The steps that this client can take next.
     allowed_actions: Vec<&'static str>,
+    /// Why further steps need another person, if the status and this client's permissions allow them.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     obstacles: BTreeSet<StepObstacle>,
 }

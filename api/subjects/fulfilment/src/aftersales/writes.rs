@@ -22,6 +22,7 @@ use agora_domain::{
     stock::SkuPolicies,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{
@@ -31,8 +32,16 @@ use super::{
     views::{CaseView, PATH, visible},
 };
 
-#[derive(Serialize)]
-struct CasePreview {
+/// A preview has `dry_run` and `at_index` instead of an id, a version and times.
+#[derive(Serialize, JsonSchema)]
+#[serde(untagged)]
+pub enum AftersaleOrPreview<'a> {
+    Stored(&'a CaseView),
+    Preview(&'a CasePreview),
+}
+
+#[derive(Serialize, JsonSchema)]
+pub struct CasePreview {
     #[serde(flatten)]
     case: Aftersale,
     order_no: String,
@@ -46,7 +55,7 @@ fn asks_for_dry_run(call: &Call) -> ApiResult<bool> {
 
 pub async fn open(mut call: Call) -> ApiResult<Reply> {
     let is_dry_run = asks_for_dry_run(&call)?;
-    let request = parse::<CaseBody<'_>>(&call.body().await?)?.into_request(is_dry_run)?;
+    let request = parse::<CaseBody>(&call.body().await?)?.into_request(is_dry_run)?;
     if request.ignore_window && !is_manager(&call) {
         return Err(Problem::new(Code::Forbidden, "ignore_window needs the permission refunds:write"));
     }
@@ -75,7 +84,7 @@ async fn preview(call: &Call, request: &NewCase) -> ApiResult<Reply> {
         dry_run: true,
         at_index: view.index(),
     };
-    Ok(Reply::json(Success::Created, &preview).read(view.index(), view.staleness()))
+    Ok(Reply::json(Success::Created, &AftersaleOrPreview::Preview(&preview)).read(view.index(), view.staleness()))
 }
 
 /// Checks that an agent has the units that a case would take back from a restock.
@@ -105,7 +114,7 @@ pub fn step(path: &'static str, operation: &'static str, read: fn(&[u8]) -> Note
         };
         Ok(write(&call, command, Success::Ok).await?.1)
     });
-    endpoint.gives("Aftersale")
+    endpoint.returns::<CaseView>()
 }
 
 /// Responds with the case in its present status, but with the amounts and flags of a step.
@@ -165,6 +174,8 @@ async fn write(call: &Call, command: CaseCommand, success: Success) -> ApiResult
     let view = CaseView::new(call, &call.api.shop.read_local()?, &rules, document.read()?, document, written.index)?;
     Ok((
         document.id.into(),
-        Reply::json(success, &view).version(document.version).written(written.index, written.replayed),
+        Reply::json(success, &AftersaleOrPreview::Stored(&view))
+            .version(document.version)
+            .written(written.index, written.replayed),
     ))
 }

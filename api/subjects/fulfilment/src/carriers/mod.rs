@@ -15,7 +15,6 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{boolean, list, merge, object, of, one_of, or_null, string},
     },
 };
 use agora_api_providers::registry::connected_carriers;
@@ -23,7 +22,8 @@ use agora_domain::{
     fulfilment::{CarrierService, KNOWN_CARRIERS},
     people::Permission,
 };
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
 
 pub use callbacks::write_metrics;
 
@@ -31,23 +31,27 @@ pub fn endpoints() -> Vec<Endpoint> {
     let known = Endpoint::get("/api/v2/carriers", Access::Shop, "listCarriers", list_known)
         .needs(Permission::OrdersRead)
         .about("Lists the carriers that can be tracked automatically. A shipment may also name any other.")
-        .gives("Carriers");
+        .returns::<CarriersView>();
     [vec![known, callbacks::endpoint()], tracking::endpoints(), printing::endpoints(), packing::endpoints()].concat()
 }
 
-pub fn schemas() -> Value {
-    let own = json!({
-        "CarrierService": one_of(&CarrierService::ALL.map(CarrierService::as_str)),
-        "Carrier": object([
-            ("code", string()),
-            ("name", string()),
-            ("chinese_name", string()),
-            ("tracked_by", or_null(of("CarrierService"))),
-            ("issues_waybills", boolean()),
-        ]),
-        "Carriers": object([("data", list("Carrier"))]),
-    });
-    merge([own, tracking::schemas()])
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Carriers")]
+struct CarriersView {
+    data: Vec<CarrierView>,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Carrier")]
+struct CarrierView {
+    /// For `carrier` of a shipment.
+    code: &'static str,
+    name: &'static str,
+    chinese_name: &'static str,
+    /// The connected service that reports its events; null for none.
+    tracked_by: Option<CarrierService>,
+    /// Whether the shop orders a waybill for a shipment without a tracking number.
+    issues_waybills: bool,
 }
 
 async fn list_known(call: Call) -> ApiResult<Reply> {
@@ -55,13 +59,13 @@ async fn list_known(call: Call) -> ApiResult<Reply> {
     let connected = connected_carriers(&view)?;
     let carriers = KNOWN_CARRIERS.iter().map(|carrier| {
         let service = |has_number| CarrierService::choose(&connected, &carrier.code.parse().ok()?, has_number);
-        json!({
-            "code": carrier.code,
-            "name": carrier.name,
-            "chinese_name": carrier.chinese_name,
-            "tracked_by": service(true),
-            "issues_waybills": service(false).is_some(),
-        })
+        CarrierView {
+            code: carrier.code,
+            name: carrier.name,
+            chinese_name: carrier.chinese_name,
+            tracked_by: service(true),
+            issues_waybills: service(false).is_some(),
+        }
     });
-    Ok(Reply::json(Success::Ok, &json!({"data": carriers.collect::<Value>()})).read(view.index(), view.staleness()))
+    Ok(Reply::json(Success::Ok, &CarriersView { data: carriers.collect() }).read(view.index(), view.staleness()))
 }

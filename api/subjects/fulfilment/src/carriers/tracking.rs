@@ -9,11 +9,11 @@ use agora_api_base::{
         body::{parse, parse_or_empty},
         check::Check,
         headers::Reading,
+        inputs::{FreeText, GivenTime},
     },
     response::{
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{body, of, text, time},
     },
 };
 use agora_api_providers::registry::connected_carriers;
@@ -25,8 +25,8 @@ use agora_domain::{
     people::Permission,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
 
 use crate::shipments::{TrackingView, own_shipment};
 
@@ -41,60 +41,48 @@ pub fn endpoints() -> Vec<Endpoint> {
             .open_to(OpenTo::AlsoOrderToken)
             .for_one_account()
             .about("Returns the status of a parcel and its events, oldest first.")
-            .gives("Tracking"),
+            .returns::<TrackingView>(),
         Endpoint::write(Method::POST, PATH, "refreshTracking", refresh)
             .needs(Permission::ShipmentsWrite)
             .about("Makes the next call to the parcel's tracking service now. Its result follows.")
-            .gives("Tracking"),
+            .returns::<TrackingView>(),
         Endpoint::write(Method::POST, "/api/v2/shipments/{shipment_id}/events", "addTrackingEvent", add_event)
             .needs(Permission::ShipmentsWrite)
             .about("Adds a tracking event by hand. The delivery of its last parcel delivers the order.")
-            .takes("NewTrackingEvent")
-            .gives("Tracking"),
+            .body::<NewTrackingEvent>()
+            .returns::<TrackingView>(),
         Endpoint::write(Method::POST, "/api/v2/shipments/{shipment_id}/void", "voidTracking", void)
             .needs(Permission::ShipmentsWrite)
             .about("Records that a parcel has not left: frees its number, cancels its waybill, keeps its order open.")
-            .may_take("ShipmentVoiding")
-            .gives("Tracking"),
+            .optional_body::<ShipmentVoiding>()
+            .returns::<TrackingView>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "ShipmentVoiding": body([("description?", text(TrackingEvent::DESCRIPTION_CHARS_MAX))]),
-        "NewTrackingEvent": body([
-            ("status", of("TrackingStatus")),
-            ("at?", time()),
-            ("description?", text(TrackingEvent::DESCRIPTION_CHARS_MAX)),
-            ("place?", text(TrackingEvent::PLACE_CHARS_MAX)),
-        ]),
-    })
-}
-
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewTrackingEvent {
+    /// The status of the parcel after the event.
     status: TrackingStatus,
-    at: Option<String>,
-    description: Option<String>,
-    place: Option<String>,
+    /// Not in the future. Default: now.
+    at: Option<GivenTime>,
+    description: Option<FreeText<{ TrackingEvent::DESCRIPTION_CHARS_MAX }>>,
+    /// Where it has happened, as free text.
+    place: Option<FreeText<{ TrackingEvent::PLACE_CHARS_MAX }>>,
 }
 
 impl NewTrackingEvent {
     fn check(self, earliest_ms: Option<i64>, now_ms: i64) -> ApiResult<TrackingReport> {
         let mut check = Check::default();
-        let at = self.at.and_then(|text| check.timestamp(format_args!("/at"), &text));
+        let at = check.value("/at", self.at);
         if at.is_some_and(|at| at.ms() > now_ms + CLOCK_TOLERANCE_MS) {
-            check.wrong(format_args!("/at"), "INVALID", format_args!("must not be in the future: check its time zone"));
+            check.wrong("/at", "INVALID", "must not be in the future: check its time zone");
         }
         if at.zip(earliest_ms).is_some_and(|(at, earliest_ms)| at.ms() < earliest_ms - CLOCK_TOLERANCE_MS) {
-            check.wrong(format_args!("/at"), "INVALID", format_args!("must not be before the order was placed"));
+            check.wrong("/at", "INVALID", "must not be before the order was placed");
         }
-        let mut text = |name, given: Option<String>, chars_max| {
-            check.long_text(format_args!("/{name}"), given.unwrap_or_default(), chars_max).unwrap_or_default()
-        };
-        let description = text("description", self.description, TrackingEvent::DESCRIPTION_CHARS_MAX);
-        let place = text("place", self.place, TrackingEvent::PLACE_CHARS_MAX);
+        let description = check.value("/description", self.description.unwrap_or_default());
+        let place = check.value("/place", self.place.unwrap_or_default());
         check.done(Some(TrackingReport::Entered { at, status: self.status, description, place }))
     }
 }
@@ -154,18 +142,18 @@ async fn add_event(mut call: Call) -> ApiResult<Reply> {
     show_written(&call, &call.write(track(id.uid(), report)).await?)
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct ShipmentVoiding {
-    description: Option<String>,
+    /// The buyer reads it in the tracking.
+    description: Option<FreeText<{ TrackingEvent::DESCRIPTION_CHARS_MAX }>>,
 }
 
 async fn void(mut call: Call) -> ApiResult<Reply> {
     let id = path_id::<Shipment>(&call)?;
     let given: ShipmentVoiding = parse_or_empty(&call.body().await?)?;
     let mut check = Check::default();
-    let description = given.description.unwrap_or_default();
-    let description = check.long_text(format_args!("/description"), description, TrackingEvent::DESCRIPTION_CHARS_MAX);
+    let description = check.read("/description", given.description.unwrap_or_default());
 
     let report = TrackingReport::Voided { description: check.done(description)? };
     show_written(&call, &call.write(track(id.uid(), report)).await?)

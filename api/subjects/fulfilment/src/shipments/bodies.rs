@@ -1,11 +1,11 @@
-//! Bodies of the requests for shipments, and their schemas.
+//! Bodies of the requests for shipments.
 
 use agora_api_base::{
-    request::check::Check,
-    response::{
-        problem::ApiResult,
-        schema::{body, location_id, of, order_no, string, text, whole},
+    request::{
+        check::Check,
+        inputs::{FreeText, GivenId, GivenOrder, List},
     },
+    response::problem::ApiResult,
     shared::{
         items::ITEMS_MAX,
         order_lines::{LineUnitsBody, merged_lines},
@@ -13,62 +13,48 @@ use agora_api_base::{
 };
 use agora_domain::{
     Uid,
-    command::TEXT_CHARS_MAX,
     fulfilment::{NewShipment, ShipmentRequest},
-    sku::QUANTITY_UNITS_MAX,
+    sku::LocationId,
 };
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
 
 const BATCH_SHIPMENTS_MAX: usize = 100;
 
-pub fn schemas() -> Value {
-    let up_to = |max: usize, items: Value| json!({"type": "array", "items": items, "minItems": 1, "maxItems": max});
-    let line = |name| body([("line_id", whole(1, ITEMS_MAX as i64)), (name, whole(1, QUANTITY_UNITS_MAX.into()))]);
-    let line = json!({"oneOf": [line("quantity"), line("qty")]});
-    json!({
-        "NewShipment": body([
-            ("order_no", order_no()),
-            ("lines?", up_to(ITEMS_MAX, line)),
-            ("additions?", json!({"type": "array", "items": order_no(), "maxItems": ITEMS_MAX})),
-            ("location_id?", location_id()),
-            ("carrier", string()),
-            ("tracking_no?", string()),
-            ("note?", text(TEXT_CHARS_MAX)),
-        ]),
-        "NewShipments": body([("shipments", up_to(BATCH_SHIPMENTS_MAX, of("NewShipment")))]),
-        "ShipmentCorrection": body([("carrier", string()), ("tracking_no", string())]),
-    })
-}
-
-/// `POST /shipments`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "NewShipment")]
 pub struct ParcelBody {
-    order_no: String,
+    order_no: GivenOrder,
+    /// Default: all units that are not shipped, refunded or in a case.
+    #[schemars(length(min = 1, max = ITEMS_MAX))]
     lines: Option<Vec<LineUnitsBody>>,
-    additions: Option<Vec<String>>,
-    location_id: Option<String>,
+    /// The paid additions that are in this parcel too, from `added` of `GET /shipments/pending`.
+    additions: Option<List<GivenOrder, ITEMS_MAX>>,
+    /// Default: where the units are reserved.
+    location_id: Option<GivenId<LocationId>>,
+    /// A code from `GET /carriers`, or any other name of up to 40 characters.
     carrier: String,
+    /// Up to 40 Latin letters and digits. It is stored in capitals, without spaces and hyphens.
     tracking_no: Option<String>,
-    note: Option<String>,
+    note: Option<FreeText>,
 }
 
 impl ParcelBody {
     /// `at` is the JSON pointer of this object.
     pub fn read(self, check: &mut Check, at: &str, by: &str) -> Option<ShipmentRequest> {
-        let order = check.order_no(format_args!("{at}/order_no"), &self.order_no);
+        let order = check.read(format_args!("{at}/order_no"), self.order_no);
         if self.lines.as_ref().is_some_and(Vec::is_empty) {
-            let message = format_args!("must have a line, or be left out to ship everything");
+            let message = "must have a line, or be left out to ship everything";
             check.wrong(format_args!("{at}/lines"), "WRONG_LENGTH", message);
         }
         let lines = merged_lines(check.line_units(format_args!("{at}/lines"), &self.lines.unwrap_or_default()));
-        let location = self.location_id.and_then(|text| check.location(format_args!("{at}/location_id"), &text));
+        let location = check.value(format_args!("{at}/location_id"), self.location_id);
         let carrier = check.parsed(format_args!("{at}/carrier"), &self.carrier);
         let tracking_no = self.tracking_no.and_then(|text| check.parsed(format_args!("{at}/tracking_no"), &text));
 
         let named = self.additions.unwrap_or_default();
-        if named.len() > ITEMS_MAX {
+        if named.0.len() > ITEMS_MAX {
             check.wrong(
                 format_args!("{at}/additions"),
                 "WRONG_LENGTH",
@@ -76,12 +62,10 @@ impl ParcelBody {
             );
             return None;
         }
-        let mut additions = Vec::new();
-        for (row, number) in named.iter().enumerate() {
-            additions.extend(check.order_no(format_args!("{at}/additions/{row}"), number));
-        }
+        let additions = check.value(format_args!("{at}/additions"), named);
 
-        let (note, by) = (check.text(format_args!("{at}/note"), self.note)?, by.to_owned());
+        let note = check.read(format_args!("{at}/note"), self.note.unwrap_or_default())?;
+        let by = by.to_owned();
         let shipment = NewShipment { order: order?, lines, location, carrier: carrier?, tracking_no, note, by };
         if additions.is_empty() {
             return Some(ShipmentRequest::Create(shipment));
@@ -90,10 +74,12 @@ impl ParcelBody {
     }
 }
 
-/// `POST /shipments/batch`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "NewShipments")]
 pub struct ParcelBatchBody {
+    /// Each is sent or rejected by itself.
+    #[schemars(length(min = 1, max = BATCH_SHIPMENTS_MAX))]
     shipments: Vec<ParcelBody>,
 }
 
@@ -102,7 +88,7 @@ impl ParcelBatchBody {
         let (mut check, count) = (Check::default(), self.shipments.len());
         if !(1..=BATCH_SHIPMENTS_MAX).contains(&count) {
             let message = format_args!("must have 1 to {BATCH_SHIPMENTS_MAX} shipments, has {count}");
-            check.wrong(format_args!("/shipments"), "WRONG_LENGTH", message);
+            check.wrong("/shipments", "WRONG_LENGTH", message);
             return check.done(None);
         }
         let rows = self.shipments.into_iter().enumerate();
@@ -112,11 +98,12 @@ impl ParcelBatchBody {
     }
 }
 
-/// `POST /shipments/{id}/correct`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ShipmentCorrection {
+    /// A code from `GET /carriers`, or any other name of up to 40 characters.
     carrier: String,
+    /// Up to 40 Latin letters and digits. It is stored in capitals, without spaces and hyphens.
     tracking_no: String,
 }
 

@@ -11,13 +11,18 @@ use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
     endpoint::Endpoint,
     request::parameters,
-    response::schema::merge,
+    response::page::PageView,
 };
 use agora_domain::{fulfilment::TrackingStatus, people::Permission};
 use http::Method;
 use serde_json::Value;
 
-use self::writes::PATH;
+use self::{
+    bodies::{ParcelBatchBody, ParcelBody, ShipmentCorrection},
+    pending::PendingOrderView,
+    views::ParcelView,
+    writes::{PATH, ShipmentResults},
+};
 pub use self::{reads::own_shipment, tracking_view::TrackingView};
 
 pub fn endpoints() -> Vec<Endpoint> {
@@ -25,18 +30,18 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::write(Method::POST, PATH, "createShipment", writes::create)
             .needs(Permission::ShipmentsWrite)
             .about("Ships some or all units of an order in one parcel, and deducts their stock.")
-            .takes("NewShipment")
-            .makes("Parcel"),
+            .body::<ParcelBody>()
+            .creates::<ParcelView>(),
         Endpoint::write(Method::POST, "/api/v2/shipments/batch", "createShipments", writes::create_many)
             .needs(Permission::ShipmentsWrite)
             .about("Ships up to 100 parcels under one idempotency key. Each is accepted or rejected independently.")
-            .takes("NewShipments")
-            .gives("ShipmentResults"),
+            .body::<ParcelBatchBody>()
+            .returns::<ShipmentResults<'_>>(),
         Endpoint::write(Method::POST, "/api/v2/shipments/{shipment_id}/correct", "correctShipment", writes::correct)
             .needs(Permission::ShipmentsWrite)
             .about("Replaces the carrier and the tracking number of a parcel.")
-            .takes("ShipmentCorrection")
-            .gives("Parcel"),
+            .body::<ShipmentCorrection>()
+            .returns::<ParcelView>(),
         Endpoint::get(PATH, Access::Shop, "listShipments", reads::list)
             .needs(Permission::OrdersRead)
             .open_to(OpenTo::AlsoPayToken)
@@ -44,24 +49,24 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Lists shipments, newest first. Buyers must name one of their orders.")
             .reads(&["order_no", "status_in", "tracking_no", "carrier", "external_id", "limit", "cursor"])
             .describes(parameter)
-            .gives("ParcelPage"),
+            .returns::<PageView<ParcelView>>(),
         Endpoint::get("/api/v2/shipments/{shipment_id}", Access::Shop, "getShipment", reads::one)
             .needs(Permission::OrdersRead)
             .open_to(OpenTo::AlsoOrderToken)
             .for_one_account()
             .about("Returns a shipment with its tracking events.")
-            .gives("Parcel"),
+            .returns::<ParcelView>(),
         Endpoint::get("/api/v2/shipments/pending", Access::Shop, "listPendingShipments", pending::all)
             .needs(Permission::OrdersRead)
             .about("Lists the orders that wait for parcels, oldest first, and proposes a parcel for each location.")
             .reads(&["order_no", "location_id", "limit", "cursor"])
-            .gives("PendingOrderPage"),
+            .returns::<PageView<PendingOrderView<'_>>>(),
         Endpoint::get("/api/v2/shipments/late", Access::Shop, "listLateShipments", pending::late)
             .needs(Permission::OrdersRead)
             .about("Lists the orders that have waited for a parcel for some hours, by default 48.")
             .reads(&["hours", "order_no", "location_id", "limit", "cursor"])
             .describes(pending::parameter)
-            .gives("PendingOrderPage"),
+            .returns::<PageView<PendingOrderView<'_>>>(),
     ]
 }
 
@@ -72,8 +77,4 @@ fn parameter(name: &str) -> Option<Value> {
         "carrier" => parameters::like("sf", "Selects by the code or the name of the carrier."),
         _ => return None,
     })
-}
-
-pub fn schemas() -> Value {
-    merge([bodies::schemas(), pending::schemas(), tracking_view::schemas(), views::schemas()])
 }

@@ -6,10 +6,11 @@ use agora_api_base::{
     endpoint::Call,
     request::{cursor::Cursor, headers::Reading, parameters, query::LIMIT_MAX},
     response::{
-        page::{self, PageView},
+        page::PageView,
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{about, count, id, list, location_id, object, of, string, time, whole},
+        schema::{about, whole},
+        text::Text,
         time::Time,
     },
 };
@@ -17,8 +18,9 @@ use agora_api_orders::orders::OrderView;
 use agora_domain::{
     Order, OrderId, OrderStatus, Uid, fulfilment::CarrierCode, order::LineUnits, sku::LocationId, stock::SkuPolicies,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 const LATE_HOURS_DEFAULT: u16 = 48;
 
@@ -31,48 +33,39 @@ pub(super) fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "PendingOrder": object([
-            ("order", of("Order")),
-            ("waiting_since", time()),
-            ("parcels", list("ProposedParcel")),
-            ("added?", list("AddedItem")),
-            ("carrier?", about(string(), "The present carrier of the order's shipping method.")),
-        ]),
-        "AddedItem": object([
-            ("order_no", id("")),
-            ("location_id", location_id()),
-            ("sku_code", string()),
-            ("name", string()),
-            ("quantity", count()),
-        ]),
-        "PendingOrderPage": page::schema("PendingOrder"),
-        "ProposedParcel": object([("location_id", location_id()), ("lines", list("LineUnits"))]),
-    })
-}
-
-#[derive(Serialize)]
-struct PendingOrderView<'a> {
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "PendingOrder")]
+pub struct PendingOrderView<'a> {
     order: OrderView<'a>,
+    /// When the order was paid or confirmed.
     waiting_since: Time,
+    /// A proposal: one for each location, and a further one for backorders.
     parcels: Vec<ProposedParcelView>,
+    /// The items of paid additions, to pack with this order.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     added: Vec<AddedItemView>,
+    /// The present carrier of the order's shipping method.
     #[serde(skip_serializing_if = "Option::is_none")]
     carrier: Option<CarrierCode>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ProposedParcel")]
 struct ProposedParcelView {
     location_id: LocationId,
     lines: Vec<LineUnits>,
 }
 
-#[derive(Serialize)]
+/// Units of a paid addition.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "AddedItem")]
 struct AddedItemView {
+    /// The number of the addition.
+    #[schemars(with = "Text<Uid>")]
     order_no: String,
+    /// A parcel from there can take them.
     location_id: LocationId,
+    /// The code of the SKU.
     sku_code: String,
     name: String,
     quantity: u32,

@@ -1,9 +1,6 @@
 //! The tracking of a shipment in responses.
 
-use agora_api_base::{
-    access::auth::Caller,
-    response::schema::{boolean, id, list, object, of, one_of, or_null, string, time},
-};
+use agora_api_base::access::auth::Caller;
 use agora_domain::{
     Uid,
     document::DocumentId,
@@ -12,65 +9,54 @@ use agora_domain::{
     },
     time::Timestamp,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
 
-pub fn schemas() -> Value {
-    json!({
-        "Tracking": object([
-            ("shipment_id", id("shp_")),
-            ("carrier", string()),
-            ("tracking_no", or_null(string())),
-            ("status", of("TrackingStatus")),
-            ("delivered_at", or_null(time())),
-            ("events", list("TrackingEvent")),
-            ("service", or_null(of("CarrierService"))),
-            ("next_call_at", or_null(time())),
-            ("last_error", or_null(string())),
-            ("lacks_callbacks?", boolean()),
-            ("replaced_waybill?", of("ReplacedWaybill")),
-        ]),
-        "ReplacedWaybill": object([
-            ("tracking_no", string()),
-            ("status", one_of(&["CANCELLING", "CANCELLED", "FAILED"])),
-            ("last_error", or_null(string())),
-        ]),
-        "TrackingEvent": object([
-            ("at", time()),
-            ("status", of("TrackingStatus")),
-            ("code", string()),
-            ("description", string()),
-            ("place", string()),
-        ]),
-        "TrackingStatus": one_of(&TrackingStatus::ALL.map(TrackingStatus::as_str)),
-    })
-}
-
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Tracking")]
 pub struct TrackingView {
     shipment_id: DocumentId<Shipment>,
     carrier: CarrierCode,
     tracking_no: Option<TrackingNo>,
+    /// That of the latest event, by the carrier's time.
     status: TrackingStatus,
     delivered_at: Option<Timestamp>,
+    /// Oldest first, and at most 40.
     events: Vec<TrackingEvent>,
+    /// The service that reports the events; null if only staff enter them.
     service: Option<CarrierService>,
+    /// When the shop next calls the service; null if it does not.
     next_call_at: Option<Timestamp>,
-    /// Hidden from buyers, because it can reveal the state of the shop's account.
+    /// Why the last call has failed. Hidden from buyers.
+    ///
+    /// It can reveal the state of the shop's account.
     last_error: Option<String>,
+    /// True if a query has found events that callbacks should have brought.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     lacks_callbacks: bool,
+    /// The waybill of SF Express that the parcel no longer uses. Hidden from buyers.
     #[serde(skip_serializing_if = "Option::is_none")]
-    replaced_waybill: Option<Value>,
+    replaced_waybill: Option<WaybillView>,
 }
 
-fn waybill_view(ReplacedWaybill { tracking_no, calls }: &ReplacedWaybill) -> Value {
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ReplacedWaybill")]
+struct WaybillView {
+    tracking_no: TrackingNo,
+    /// That of its cancellation. After `FAILED`, cancel it at SF Express.
+    #[schemars(extend("enum" = ["CANCELLING", "CANCELLED", "FAILED"]))]
+    status: &'static str,
+    /// Why the last attempt to cancel it has failed.
+    last_error: Option<String>,
+}
+
+fn waybill_view(ReplacedWaybill { tracking_no, calls }: &ReplacedWaybill) -> WaybillView {
     let status = match calls.next_at {
         Some(_) => "CANCELLING",
         None if calls.is_dead() => "FAILED",
         None => "CANCELLED",
     };
-    json!({"tracking_no": tracking_no, "status": status, "last_error": calls.last_error})
+    WaybillView { tracking_no: tracking_no.clone(), status, last_error: calls.last_error.clone() }
 }
 
 impl TrackingView {

@@ -2,15 +2,8 @@
 
 use agora_actors::ReadView;
 use agora_api_base::{
-    documents,
     endpoint::Call,
-    response::{
-        page,
-        problem::ApiResult,
-        schema::{count, id, list, location_id, object, of, or_null, string},
-        text::Text,
-        time::Time,
-    },
+    response::{problem::ApiResult, text::Text, time::Time},
 };
 use agora_domain::{
     AccountId, Document, OrderId, Uid,
@@ -20,36 +13,14 @@ use agora_domain::{
     shop::ShopLanguage,
     sku::LocationId,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
 
 use super::tracking_view::TrackingView;
 
-pub fn schemas() -> Value {
-    json!({
-        "Parcel": documents::schema::<Shipment>(object([
-            ("order_id", id("ord_")),
-            ("order_no", id("")),
-            ("short_no?", string()),
-            ("customer_id", id("acc_")),
-            ("recipient?", string()),
-            ("lines", list("LineUnits")),
-            ("carrier", string()),
-            ("carrier_name", string()),
-            ("tracking_no", or_null(string())),
-            ("tracking", of("Tracking")),
-            ("packed_with?", id("shp_")),
-            ("location_id?", location_id()),
-            ("note?", string()),
-            ("created_by?", string()),
-        ])),
-        "ParcelPage": page::schema("Parcel"),
-        "ShipmentResult": object([("status", count()), ("shipment?", of("Parcel")), ("problem?", of("Problem"))]),
-        "ShipmentResults": object([("results", list("ShipmentResult")), ("log_index", count())]),
-    })
-}
-
-#[derive(Serialize)]
+/// One shipment of an order.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Parcel")]
 pub struct ParcelView {
     id: DocumentId<Shipment>,
     order_id: Text<OrderId>,
@@ -57,6 +28,7 @@ pub struct ParcelView {
     #[serde(skip_serializing_if = "Option::is_none")]
     short_no: Option<String>,
     customer_id: Text<AccountId>,
+    /// The name in the order's address.
     #[serde(skip_serializing_if = "Option::is_none")]
     recipient: Option<String>,
     lines: Vec<LineUnits>,
@@ -64,6 +36,7 @@ pub struct ParcelView {
     carrier_name: String,
     tracking_no: Option<TrackingNo>,
     tracking: TrackingView,
+    /// The shipment of the first order, in whose parcel this addition travels.
     #[serde(skip_serializing_if = "Option::is_none")]
     packed_with: Option<DocumentId<Shipment>>,
     #[serde(flatten)]
@@ -75,10 +48,13 @@ pub struct ParcelView {
 }
 
 /// The fields that buyers do not see.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct PackingView {
+    /// Where it has left. Hidden from buyers.
     location_id: LocationId,
+    /// Hidden from buyers.
     note: String,
+    /// The member of staff or the key. Hidden from buyers.
     created_by: String,
 }
 

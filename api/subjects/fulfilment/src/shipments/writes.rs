@@ -6,12 +6,13 @@ use agora_api_base::{
     endpoint::{Call, written_document},
     request::{body::parse, check::Check, fingerprint::fingerprint_of_all},
     response::{
-        problem::{ApiResult, Success, WasApplied},
+        problem::{ApiResult, ProblemView, Success, WasApplied},
         reply::Reply,
     },
 };
 use agora_domain::{Command, KeyRef, document::DocumentId, fulfilment::Shipment, id::PrefixedId};
-use serde_json::json;
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use super::{
     bodies::{ParcelBatchBody, ParcelBody, ShipmentCorrection},
@@ -19,6 +20,25 @@ use super::{
 };
 
 pub const PATH: &str = "/api/v2/shipments";
+
+#[derive(Serialize, JsonSchema)]
+pub struct ShipmentResults<'a> {
+    /// One for each parcel, in the order of the request.
+    results: Vec<ShipmentResult<'a>>,
+    log_index: u64,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct ShipmentResult<'a> {
+    /// The HTTP status that it would have had as a single request.
+    status: u16,
+    /// Present if it was sent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    shipment: Option<&'a ParcelView>,
+    /// Present if it was rejected.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    problem: Option<ProblemView<'a>>,
+}
 
 pub async fn create(mut call: Call) -> ApiResult<Reply> {
     let mut check = Check::default();
@@ -44,7 +64,7 @@ pub async fn create_many(mut call: Call) -> ApiResult<Reply> {
         results.push(match call.write_under(KeyRef { hash: hash.wrapping_add(row), fingerprint }, command).await {
             Ok(written) => {
                 (index, replayed) = (written.index, written.replayed);
-                json!({"status": Success::Created.status().as_u16(), "shipment": view(&call, &written)?})
+                Ok(view(&call, &written)?)
             }
             Err(mut problem) => {
                 let Some(rejected_at) = problem.log_index else {
@@ -54,12 +74,18 @@ pub async fn create_many(mut call: Call) -> ApiResult<Reply> {
                     return Err(problem);
                 };
                 (index, replayed) = (rejected_at, problem.replayed);
-                let status = problem.code.status().as_u16();
-                json!({"status": status, "problem": problem.view(PATH, call.trace, &call.language)})
+                Err(problem)
             }
         });
     }
-    Ok(Reply::json(Success::Ok, &json!({"results": results, "log_index": index})).written(index, replayed))
+
+    let results = results.iter().map(|result| ShipmentResult {
+        status: result.as_ref().err().map_or(Success::Created.status(), |problem| problem.code.status()).as_u16(),
+        shipment: result.as_ref().ok(),
+        problem: result.as_ref().err().map(|problem| problem.view(PATH, call.trace, &call.language)),
+    });
+    let body = ShipmentResults { results: results.collect(), log_index: index };
+    Ok(Reply::json(Success::Ok, &body).written(index, replayed))
 }
 
 fn view(call: &Call, written: &Written) -> ApiResult<ParcelView> {
