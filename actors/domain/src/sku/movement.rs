@@ -137,7 +137,7 @@ impl StockMovement {
 /// Some units of a SKU at one location.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[schemars(inline)]
+#[schemars(rename = "ReservedUnits")]
 pub struct LocatedUnits {
     #[serde(serialize_with = "write_id", deserialize_with = "read_id")]
     pub sku_id: SkuId,

@@ -46,7 +46,7 @@ impl AlertType {
 /// The numbers are stored in list keys: append only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
-#[schemars(inline)]
+#[schemars(rename = "StockAlertStatus", description = "")]
 pub enum AlertStatus {
     Open,
     Acknowledged,
@@ -71,10 +71,13 @@ pub struct StockAlert {
     #[serde(rename = "type")]
     pub alert_type: AlertType,
     pub status: AlertStatus,
+    /// The available units at `stock_index`.
     pub available: u64,
+    /// The `low_threshold` that applied.
     pub threshold: u64,
-    /// Log index at which the SKU had `available` units.
+    /// The log index of the stock that has raised it.
     pub stock_index: u64,
+    /// The member of staff or the key; null until it is acknowledged.
     pub acknowledged_by: Option<String>,
 }
 

@@ -11,10 +11,9 @@ use crate::{
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct AlertSettings {
-    /// Available units at which a sellable SKU is low. With `None`, only SKUs with a threshold of
-    /// their own have alerts.
+    /// Available units at which a SKU is low. With null, only SKUs with their own threshold have alerts.
     pub low_threshold: Option<u64>,
-    /// Units that can return without ending an alert, such as those of a cancelled order.
+    /// Units that can return without ending an alert. Default: 2.
     pub hysteresis: u64,
 }
 

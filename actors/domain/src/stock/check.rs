@@ -17,7 +17,7 @@ use crate::{
 /// The numbers are stored in list keys: append only.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
-#[schemars(inline)]
+#[schemars(inline, description = "")]
 pub enum CheckStatus {
     #[default]
     Running,
@@ -70,15 +70,21 @@ pub struct StockDifference {
     pub sku_id: SkuId,
     /// Empty if the SKU has no row.
     pub sku_code: String,
-    /// `None` for a figure of the whole SKU.
+    /// Null for a figure of the whole SKU.
     pub location_id: Option<LocationId>,
+    /// The figure that differs.
     pub figure: StockFigure,
+    /// `HOLDERS` are orders, reservations and transfers, or an agent's open deliveries.
     pub source: FigureSource,
+    /// The value that the shop uses.
     pub live: i64,
+    /// The value that follows from `source`.
     pub expected: i64,
+    /// Whether an approved repair corrects it.
     pub repairable: bool,
-    /// The agent whose stock differs; `None` for the shop's.
+    /// Only for a difference in the stock of this agent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<crate::document::DocumentId<crate::agents::Agent>>")]
     pub agent_id: Option<String>,
 }
 
@@ -86,17 +92,25 @@ pub struct StockDifference {
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub struct CheckedCounts {
+    /// The number that were read.
     pub skus: u64,
+    /// The number that were read.
     pub movements: u64,
+    /// The number that were read.
     pub orders: u64,
+    /// The number that were read.
     pub reservations: u64,
+    /// The number that were read.
     pub transfers: u64,
-    /// SKUs that are older than the feed, so their movements cannot be added up.
+    /// SKUs that are older than the change feed, so that their movements cannot be added up.
     pub skus_without_history: u64,
+    /// The number of agents' stocks that were read; absent if 0.
     #[serde(default, skip_serializing_if = "is_default")]
     pub agent_stocks: u64,
+    /// The number of agents' movements that were read; absent if 0.
     #[serde(default, skip_serializing_if = "is_default")]
     pub agent_movements: u64,
+    /// The number of agents' open deliveries that were read; absent if 0.
     #[serde(default, skip_serializing_if = "is_default")]
     pub agent_deliveries: u64,
 }
@@ -104,13 +118,15 @@ pub struct CheckedCounts {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(inline)]
 pub struct CheckResult {
-    /// Log index of the state that was checked.
+    /// The log index of the checked state; null while it runs.
     pub as_of_index: Option<u64>,
+    /// The extent of the check.
     pub checked: CheckedCounts,
-    /// Includes the differences that do not fit into `diffs`.
+    /// The number of all differences.
     pub diff_count: u64,
+    /// The first 100 differences.
     pub diffs: Vec<StockDifference>,
-    /// Number of repairs in the checked state. Any later one makes the result outdated.
+    /// The number of repairs in the checked state. A later one makes the result outdated.
     pub earlier_repairs: u64,
 }
 
@@ -119,16 +135,20 @@ pub struct CheckResult {
 #[schemars(inline)]
 pub struct StockRepair {
     pub note: String,
+    /// A member of staff or a key.
     pub requested_by: String,
+    /// A member of staff or a key.
     pub approved_by: Option<String>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct StockCheck {
     pub status: CheckStatus,
+    /// A member of staff or a key.
     pub started_by: String,
     #[serde(flatten)]
     pub result: CheckResult,
+    /// Null until one is requested.
     pub repair: Option<StockRepair>,
 }
 

@@ -21,14 +21,15 @@ const EQUATOR_KM: u64 = 40_000;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Location {
-    /// The merchant's own code, such as `WH-1`. No other location has the same one.
+    /// The merchant's own code, unique among locations.
     pub code: String,
     pub name: String,
-    /// Free text, may be empty.
+    /// Free text, printed on labels.
     pub address: String,
-    /// Orders prefer the location with the higher number.
+    /// Orders prefer the location with the higher number. Default: 0.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub priority: u32,
+    /// For the strategy `NEAREST` and for labels. A patch replaces all of it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub place: Option<LocationPlace>,
 }
@@ -41,9 +42,9 @@ fn is_zero(priority: &u32) -> bool {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct LocationPlace {
-    /// ISO 3166-1 code, such as `CN`.
+    /// ISO 3166-1, such as CN.
     pub country: String,
-    /// ISO 3166-2 code, such as `CN-ZJ`.
+    /// ISO 3166-2, such as CN-33.
     pub region: Option<String>,
     pub city: String,
     /// The sender's number on labels.

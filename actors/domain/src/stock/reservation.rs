@@ -29,7 +29,7 @@ const BY_EXPIRY: u8 = 3;
 /// The numbers are stored in list keys: append only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
-#[schemars(inline)]
+#[schemars(inline, description = "")]
 pub enum ReservationStatus {
     Held,
     /// An order has taken over the units, or they were sold elsewhere.
@@ -54,7 +54,7 @@ impl ReservationStatus {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[schemars(inline)]
+#[schemars(rename = "Item")]
 pub struct ReservationLine {
     #[serde(with = "as_text")]
     #[schemars(with = "SkuId")]
@@ -65,18 +65,20 @@ pub struct ReservationLine {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Reservation {
-    /// The id of a customer, or any name that the client chooses.
+    /// A customer's id, or any name. A new order of that customer takes the units over.
     pub owner: String,
-    /// If false, it neither supersedes another reservation of its owner, nor is superseded.
+    /// If false, it neither replaces the owner's previous reservation nor is replaced. Default: true.
     pub supersede_own: bool,
     pub status: ReservationStatus,
     pub lines: Vec<ReservationLine>,
-    /// The units of the lines, with bundles replaced by their components.
+    /// Where the units are held, with bundles as their components.
     pub units: Vec<LocatedUnits>,
     pub expires_at: Timestamp,
+    /// The order that has taken it over, if any.
     #[serde(with = "optional_id")]
     #[schemars(with = "Option<OrderId>")]
     pub order_id: Option<OrderId>,
+    /// The owner's next reservation, if that has released this one.
     pub superseded_by: Option<DocumentId<Self>>,
 }
 

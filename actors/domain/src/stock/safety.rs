@@ -39,12 +39,17 @@ pub struct SafetyLevel {
 #[serde(deny_unknown_fields)]
 pub struct SafetyInputs {
     pub location_id: LocationId,
+    /// The days that were counted: fewer than the window for a young SKU.
     pub days: u32,
+    /// Units that were shipped in these days.
     pub units_sold: u64,
+    /// The mean of the units sold in a day.
     pub daily_mean: Number,
+    /// The standard deviation of the units sold in a day.
     pub daily_deviation: Number,
+    /// The number of standard deviations for the `service_level`.
     pub service_factor: Number,
-    /// Expected sales until a new delivery arrives, which makes it a good alert threshold.
+    /// The expected sales during the lead time, which is a good `low_threshold`.
     pub lead_time_demand: u64,
 }
 
@@ -54,20 +59,25 @@ pub struct SafetyPolicy {
     #[serde(with = "as_text")]
     #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
+    /// `DYNAMIC` calculates the safety stock from the sales, every hour.
     pub mode: SafetyMode,
     /// Replaces the shop's threshold for alerts.
     pub low_threshold: Option<u64>,
-    /// Probability that the stock lasts until a delivery arrives.
+    /// For `DYNAMIC`: the probability that the stock lasts, one of 0.8, 0.85, 0.9, 0.92, 0.95, 0.97, 0.975,
+    /// 0.98, 0.99, 0.995, 0.999.
     pub service_level: Option<Number>,
+    /// For `DYNAMIC`: days from ordering goods to their delivery.
     pub lead_time_days: Option<u32>,
-    /// Number of past days whose sales count.
+    /// For `DYNAMIC`: past days whose sales count. Default: 28.
     pub window_days: Option<u32>,
-    /// Maximum calculated quantity per location.
+    /// For `DYNAMIC`: the limit for each location; null for none.
     pub quantity_max: Option<u32>,
+    /// The safety stock by location. Those that are not named have none.
     pub locations: Vec<SafetyLevel>,
+    /// The figures of the last calculation, by location.
     pub inputs: Vec<SafetyInputs>,
-    /// Sum of all locations. `None` until the first calculation, while the SKU keeps its previous
-    /// safety stock.
+    /// The sum over all locations. Null until the first calculation, while the SKU keeps its previous safety
+    /// stock.
     pub computed: Option<u64>,
 }
 

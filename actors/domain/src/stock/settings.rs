@@ -28,8 +28,11 @@ pub enum AllocationStrategy {
 pub struct DefaultLocation {
     /// Empty until the merchant chooses one.
     pub name: String,
+    /// Free text, printed on labels.
     pub address: String,
+    /// Orders prefer the location with the higher number. Default: 0.
     pub priority: u32,
+    /// For the strategy `NEAREST` and for labels.
     pub place: Option<LocationPlace>,
 }
 
@@ -42,14 +45,16 @@ impl From<DefaultLocation> for Location {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct StockSettings {
+    /// How an order chooses its location. Default: `PRIORITY`.
     pub strategy: AllocationStrategy,
     /// Whether the units of one SKU may come from several locations if none has all of them.
     pub allow_split: bool,
+    /// The location `default`, which every shop has.
     pub default_location: DefaultLocation,
-    /// Whether a new variant may have stock only if its author may also receive goods.
+    /// Whether a new variant with `on_hand` needs `stock:write`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub opening_stock_needs_permission: bool,
-    /// Whether a request for a sold-out SKU counts only after its address is confirmed.
+    /// Whether a request for a sold-out SKU counts only after a link has confirmed its address.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub requests_need_confirmation: bool,
 }

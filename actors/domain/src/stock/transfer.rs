@@ -73,10 +73,13 @@ pub struct TransferLine {
     #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
     pub quantity: u32,
-    /// Units that arrived undamaged.
+    /// Units that have arrived intact.
     pub received: u32,
+    /// Units that have become damaged stock at the target.
     pub damaged: u32,
+    /// Units that are written off.
     pub lost: u32,
+    /// Units that are no longer expected.
     pub cancelled: u32,
 }
 
@@ -89,9 +92,12 @@ impl TransferLine {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TransferRecord {
-    /// The last part of the event type.
+    /// The last part of the type of its event.
+    #[schemars(extend("enum" = Transfer::KIND.event_verbs))]
     pub step: String,
+    /// The units that the step has moved.
     pub units: u64,
+    /// The member of staff or the key that took the step.
     pub by: String,
     pub at: Timestamp,
 }
@@ -99,15 +105,18 @@ pub struct TransferRecord {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Transfer {
-    /// `None` for a delivery from a supplier.
+    /// Null for a delivery from a supplier.
     pub from_location_id: Option<LocationId>,
+    /// Must differ from the source.
     pub to_location_id: LocationId,
     pub status: TransferStatus,
-    /// The merchant's own number, such as that of a purchase order; may be empty.
+    /// The merchant's own number, such as that of a purchase order.
     pub reference: String,
     pub note: String,
+    /// When the units should arrive.
     pub expected_at: Option<Timestamp>,
     pub lines: Vec<TransferLine>,
+    /// Its latest 200 steps.
     pub history: Vec<TransferRecord>,
 }
 

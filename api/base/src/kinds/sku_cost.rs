@@ -18,7 +18,7 @@ pub struct SkuCost {
     #[serde(with = "as_text")]
     #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
-    /// `None` if it is unknown. 0 is a cost.
+    /// What one unit costs you, in any currency; null if it is unknown. 0 is a cost.
     #[serde(with = "optional_money")]
     #[schemars(with = "Option<Money>")]
     pub unit_cost: Option<Money>,

@@ -2,6 +2,7 @@
 
 mod costs;
 mod reservations;
+mod sku_document;
 pub mod stock;
 mod stock_control;
 mod transfers;
@@ -9,13 +10,16 @@ mod transfers;
 use agora_api_base::{
     endpoint::Endpoint,
     prometheus::MetricsPage,
-    response::{descriptions::described, schema::union},
+    request::inputs::Ranged,
     state::ApiState,
     subject::{Chapter, Subject},
 };
-use serde_json::Value;
+use agora_domain::sku::QUANTITY_UNITS_MAX;
 
-pub const SUBJECT: Subject = Subject { chapter: CHAPTER, write_metrics, ..Subject::new(endpoints, schemas) };
+/// A number of units in a request, which may be 0.
+type GivenUnits = Ranged<u32, 0, { QUANTITY_UNITS_MAX as i64 }>;
+
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, write_metrics, ..Subject::of(endpoints) };
 
 const CHAPTER: Chapter = Chapter {
     title: "Stock",
@@ -34,17 +38,6 @@ fn endpoints() -> Vec<Endpoint> {
         costs::endpoints(),
     ]
     .concat()
-}
-
-fn schemas() -> Value {
-    let schemas = union([
-        stock::schemas(),
-        reservations::schemas(),
-        transfers::schemas(),
-        stock_control::schemas(),
-        costs::schemas(),
-    ]);
-    described(schemas, include_str!("descriptions.txt"))
 }
 
 fn write_metrics(api: &ApiState, page: &mut MetricsPage) {

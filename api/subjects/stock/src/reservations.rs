@@ -8,34 +8,35 @@ use agora_api_base::{
     request::{
         body::{Nothing, parse, parse_or_empty},
         check::Check,
-        fields::Whole,
+        inputs::{GivenId, Label, Ranged},
         parameters,
     },
     response::{
-        page,
+        page::PageView,
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{self, body, boolean, count, id, label, location_id, object, or_null, string, time},
     },
-    shared::items::{Item, lines_schema},
+    shared::items::GivenItems,
     state::ApiState,
 };
 use agora_domain::{
     Command, SkuId, Uid,
     command::CODE_CHARS_MAX,
-    document::{DocumentBody, DocumentId, ListKey},
+    document::{DocumentId, ListKey},
     id::PrefixedId,
     people::Permission,
+    sku::LocationId,
     stock::{NewReservation, Reservation, ReservationRequest, ReservationStatus},
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 const PATH: &str = "/api/v2/stock/reservations";
 const ONE: &str = "/api/v2/stock/reservations/{reservation_id}";
 /// Maximum time for which one request holds units, in seconds.
-const TTL_S_MAX: u32 = 1_800;
+const TTL_S_MAX: i64 = 1_800;
 const TTL_S_DEFAULT: u32 = 900;
 /// Maximum number of held reservations that the metrics count.
 const COUNTED_MAX: usize = 100_000;
@@ -45,22 +46,22 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::write(Method::POST, PATH, "createReservation", create)
             .needs(Permission::StockWrite)
             .about("Holds units for an owner, in place of the owner's previous reservation.")
-            .takes("NewReservation")
-            .makes("Reservation"),
+            .body::<ReservationBody>()
+            .creates::<DocumentView<Reservation>>(),
         Endpoint::get(PATH, Access::Shop, "listReservations", list)
             .needs(Permission::StockRead)
             .about("Lists reservations, newest first.")
             .reads(&["status_in", "owner", "sku_id", "limit", "cursor"])
             .describes(parameter)
-            .gives("ReservationPage"),
+            .returns::<PageView<DocumentView<Reservation>>>(),
         documents::read::<Reservation>(ONE, "getReservation")
             .needs(Permission::StockRead)
             .about("Returns a reservation.")
-            .gives("Reservation"),
+            .returns::<DocumentView<Reservation>>(),
         Endpoint::write(Method::DELETE, ONE, "releaseReservation", release)
             .needs(Permission::StockWrite)
             .about("Releases the units of a reservation.")
-            .gives("Reservation"),
+            .returns::<DocumentView<Reservation>>(),
         Endpoint::write(
             Method::POST,
             "/api/v2/stock/reservations/{reservation_id}/extend",
@@ -69,8 +70,8 @@ pub fn endpoints() -> Vec<Endpoint> {
         )
         .needs(Permission::StockWrite)
         .about("Holds the units for at least `ttl_s` seconds from now.")
-        .may_take("ReservationExtension")
-        .gives("Reservation"),
+        .optional_body::<ReservationExtension>()
+        .returns::<DocumentView<Reservation>>(),
         Endpoint::write(
             Method::POST,
             "/api/v2/stock/reservations/{reservation_id}/commit",
@@ -79,8 +80,8 @@ pub fn endpoints() -> Vec<Endpoint> {
         )
         .needs(Permission::StockWrite)
         .about("Deducts the units from the stock, because they were sold without an order.")
-        .may_take("Nothing")
-        .gives("Reservation"),
+        .optional_body::<Nothing>()
+        .returns::<DocumentView<Reservation>>(),
     ]
 }
 
@@ -92,66 +93,39 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-pub fn schemas() -> Value {
-    let ttl_s = || json!({"type": "integer", "minimum": 1, "maximum": TTL_S_MAX, "default": TTL_S_DEFAULT});
-    json!({
-        "NewReservation": body([
-            ("owner", label(CODE_CHARS_MAX)),
-            ("lines", lines_schema()),
-            ("ttl_s?", ttl_s()),
-            ("supersede_own?", json!({"type": "boolean", "default": true})),
-            ("location_id?", location_id()),
-        ]),
-        "ReservationExtension": body([("ttl_s?", ttl_s())]),
-        "Reservation": documents::schema::<Reservation>(object([
-            ("owner", string()),
-            ("supersede_own", boolean()),
-            ("status", json!({"type": "string", "enum": ReservationStatus::ALL})),
-            ("lines", schema::list("Item")),
-            ("units", schema::list("ReservedUnits")),
-            ("expires_at", time()),
-            ("order_id", or_null(id("ord_"))),
-            ("superseded_by", or_null(id(Reservation::KIND.id_prefix))),
-        ])),
-        "ReservedUnits": object([("sku_id", id("sku_")), ("location_id", location_id()), ("quantity", count())]),
-        "ReservationPage": page::schema("Reservation"),
-    })
-}
-
-/// `POST /stock/reservations`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ReservationBody<'a> {
-    owner: String,
-    #[serde(borrow)]
-    lines: Vec<Item<'a>>,
-    ttl_s: Option<Whole>,
+#[schemars(rename = "NewReservation")]
+struct ReservationBody {
+    owner: Label<CODE_CHARS_MAX>,
+    lines: GivenItems,
+    /// Seconds for which the units are held. Default: 900.
+    #[schemars(extend("default" = TTL_S_DEFAULT))]
+    ttl_s: Option<Ranged<u32, 1, TTL_S_MAX>>,
+    #[schemars(extend("default" = true))]
     supersede_own: Option<bool>,
-    location_id: Option<String>,
+    /// Default: the units are allocated like those of an order.
+    location_id: Option<GivenId<LocationId>>,
 }
 
-/// `POST /stock/reservations/{id}/extend`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct ReservationExtension {
-    ttl_s: Option<Whole>,
-}
-
-fn ttl_s(check: &mut Check, given: Option<Whole>) -> u32 {
-    let seconds = given.and_then(|given| check.whole(format_args!("/ttl_s"), given, 1, TTL_S_MAX.into()));
-    seconds.map_or(TTL_S_DEFAULT, |seconds| seconds as u32)
+    /// The units are held for at least this many seconds from now. Default: 900.
+    #[schemars(extend("default" = TTL_S_DEFAULT))]
+    ttl_s: Option<Ranged<u32, 1, TTL_S_MAX>>,
 }
 
 async fn create(mut call: Call) -> ApiResult<Reply> {
     let body = call.body().await?;
-    let given: ReservationBody<'_> = parse(&body)?;
+    let given: ReservationBody = parse(&body)?;
     let mut check = Check::default();
     let new = NewReservation {
-        owner: check.label(format_args!("/owner"), &given.owner, CODE_CHARS_MAX).unwrap_or_default(),
+        owner: check.value("/owner", given.owner),
         supersede_own: given.supersede_own.unwrap_or(true),
-        lines: check.items(format_args!("/lines"), &given.lines).unwrap_or_default(),
-        location: given.location_id.and_then(|text| check.location(format_args!("/location_id"), &text)),
-        ttl_s: ttl_s(&mut check, given.ttl_s),
+        lines: check.value("/lines", given.lines),
+        location: check.value("/location_id", given.location_id),
+        ttl_s: check.value("/ttl_s", given.ttl_s).unwrap_or(TTL_S_DEFAULT),
     };
     let written =
         call.write(Command::Reservation(ReservationRequest::Create(Box::new(check.done(Some(new))?)))).await?;
@@ -164,7 +138,7 @@ async fn extend(mut call: Call) -> ApiResult<Reply> {
     let reservation = reservation_id(&call)?;
     let given: ReservationExtension = parse_or_empty(&call.body().await?)?;
     let mut check = Check::default();
-    let ttl_s = ttl_s(&mut check, given.ttl_s);
+    let ttl_s = check.value("/ttl_s", given.ttl_s).unwrap_or(TTL_S_DEFAULT);
     step(&call, check.done(Some(ReservationRequest::Extend { reservation, ttl_s }))?).await
 }
 

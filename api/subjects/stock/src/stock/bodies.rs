@@ -3,120 +3,105 @@
 //! An adjustment or receipt without `location_id` stays the command of the first release, which has
 //! no actor.
 
-use std::borrow::Cow;
+use std::fmt;
 
 use agora_api_base::{
-    request::{check::Check, fields::Whole},
-    response::{
-        problem::{ApiResult, Code, Problem},
-        schema::{body, count, filled_text, id, location_id, text},
+    request::{
+        check::Check,
+        fields::Whole,
+        inputs::{FreeText, GivenId, Ranged, Unchecked},
     },
-    shared::items::{self, Item},
+    response::problem::{ApiResult, Code, Problem},
+    shared::items::GivenItems,
 };
 use agora_domain::{
     Command, SkuId,
-    command::TEXT_CHARS_MAX,
     sku::{LocationId, MoveKind, ON_HAND_UNITS_MAX, QUANTITY_UNITS_MAX, StockCount},
     stock::StockRequest,
 };
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
 
 const UNITS_MAX: i64 = ON_HAND_UNITS_MAX.cast_signed();
 
-pub fn schemas() -> Value {
-    let (sku, location) = (|| ("sku_id", id("sku_")), || ("location_id?", location_id()));
-    let units = |min: i64, max: i64| json!({"type": "integer", "minimum": min, "maximum": max});
-    let mut delta = units(-UNITS_MAX, UNITS_MAX);
-    delta["description"] = "Must not be zero.".into();
-    json!({
-        "StockAdjustment": body([sku(), location(), ("delta", delta), ("reason?", text(TEXT_CHARS_MAX))]),
-        "StockReceipt": body([("lines", items::lines_schema()), location(), ("reason?", text(TEXT_CHARS_MAX))]),
-        "StockCount": body([
-            sku(),
-            location(),
-            ("quantity", units(0, UNITS_MAX)),
-            ("expected_quantity?", units(0, UNITS_MAX)),
-            ("expected_version?", count()),
-            ("reason", filled_text(TEXT_CHARS_MAX)),
-        ]),
-        "DamagedUnits": body([
-            sku(),
-            location(),
-            ("quantity", units(1, QUANTITY_UNITS_MAX.into())),
-            ("reason", filled_text(TEXT_CHARS_MAX)),
-        ]),
-    })
-}
-
-/// `POST /stock/adjust`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct StockAdjustment<'a> {
-    #[serde(borrow)]
-    sku_id: Cow<'a, str>,
-    location_id: Option<String>,
+pub struct StockAdjustment {
+    sku_id: GivenId<SkuId>,
+    /// Default: `default`.
+    location_id: Option<GivenId<LocationId>>,
+    /// Units to add or, if negative, unreserved units to remove. Must not be zero.
+    #[schemars(range(min = -UNITS_MAX, max = UNITS_MAX))]
     delta: Whole,
-    reason: Option<String>,
+    /// Is recorded in the movement.
+    reason: Option<FreeText>,
 }
 
-/// `POST /stock/receive`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct StockReceipt<'a> {
-    #[serde(borrow)]
-    lines: Vec<Item<'a>>,
-    location_id: Option<String>,
-    reason: Option<String>,
+pub struct StockReceipt {
+    /// The received units.
+    lines: GivenItems,
+    /// Default: `default`.
+    location_id: Option<GivenId<LocationId>>,
+    /// Is recorded in the movement.
+    reason: Option<FreeText>,
 }
 
-/// `POST /stock/set`
-#[derive(Debug, Deserialize)]
+/// A count needs `expected_quantity` or `expected_version`.
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "StockCount")]
 pub struct CountedUnits {
-    sku_id: String,
-    location_id: Option<String>,
-    quantity: Whole,
-    expected_quantity: Option<Whole>,
-    expected_version: Option<Whole>,
-    reason: String,
+    sku_id: GivenId<SkuId>,
+    /// Default: `default`.
+    location_id: Option<GivenId<LocationId>>,
+    /// The counted intact units, including reserved ones.
+    quantity: Ranged<u64, 0, UNITS_MAX>,
+    /// 412 unless it is `on_hand` at the location.
+    expected_quantity: Option<Ranged<u64, 0, UNITS_MAX>>,
+    /// 412 unless it is the `version` of the location's figures.
+    expected_version: Option<Ranged<u64, 0, { i64::MAX }>>,
+    /// Is recorded in the movement.
+    reason: MovementReason,
 }
 
-/// `POST /stock/damage`, `/stock/restore` and `/stock/write-off`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DamagedUnits {
-    sku_id: String,
-    location_id: Option<String>,
-    quantity: Whole,
-    reason: String,
+    sku_id: GivenId<SkuId>,
+    /// Default: `default`.
+    location_id: Option<GivenId<LocationId>>,
+    quantity: Ranged<i64, 1, { QUANTITY_UNITS_MAX as i64 }>,
+    /// Is recorded in the movement.
+    reason: MovementReason,
 }
 
-impl StockAdjustment<'_> {
+impl StockAdjustment {
     /// # Errors
     /// 400 with all errors of the body.
     pub fn into_command(self, actor: String) -> ApiResult<Command> {
         let mut check = Check::default();
-        let sku = check.id::<SkuId>(format_args!("/sku_id"), &self.sku_id);
-        let location = given_location(&mut check, self.location_id);
+        let sku = check.read("/sku_id", self.sku_id);
+        let location = check.value("/location_id", self.location_id);
         let delta = check.not_zero(format_args!("/delta"), self.delta, UNITS_MAX);
-        let reason = check.text(format_args!("/reason"), self.reason);
-        let ((sku, delta), reason) = check.done(sku.zip(delta).zip(reason))?;
+        let reason = check.value("/reason", self.reason.unwrap_or_default());
+        let (sku, delta) = check.done(sku.zip(delta))?;
         let Some(location) = location else { return Ok(Command::AdjustStock { sku, delta, reason }) };
         let lines = vec![(sku, delta)];
         Ok(Command::Stock(Box::new(StockRequest::Move { kind: MoveKind::Adjusted, location, lines, reason, actor })))
     }
 }
 
-impl StockReceipt<'_> {
+impl StockReceipt {
     /// # Errors
     /// 400 with all errors of the body.
     pub fn into_command(self, actor: String) -> ApiResult<Command> {
         let mut check = Check::default();
-        let lines = check.items(format_args!("/lines"), &self.lines);
-        let location = given_location(&mut check, self.location_id);
-        let reason = check.text(format_args!("/reason"), self.reason);
-        let (lines, reason) = check.done(lines.zip(reason))?;
+        let lines = check.read("/lines", self.lines);
+        let location = check.value("/location_id", self.location_id);
+        let reason = check.value("/reason", self.reason.unwrap_or_default());
+        let lines = check.done(lines)?;
         let Some(location) = location else { return Ok(Command::ReceiveStock { lines, reason }) };
         let lines = lines.into_iter().map(|(sku, quantity)| (sku, quantity.into())).collect();
         Ok(Command::Stock(Box::new(StockRequest::Move { kind: MoveKind::Received, location, lines, reason, actor })))
@@ -128,16 +113,13 @@ impl CountedUnits {
     /// 400 with all errors of the body, 428 if it expects nothing.
     pub fn into_command(self, actor: String) -> ApiResult<Command> {
         let mut check = Check::default();
-        let sku = check.id::<SkuId>(format_args!("/sku_id"), &self.sku_id);
-        let location = given_location(&mut check, self.location_id).unwrap_or_default();
-        let mut number = |name: &str, given: Option<Whole>, max| {
-            check.whole(format_args!("/{name}"), given?, 0, max).map(i64::unsigned_abs)
-        };
-        let quantity = number("quantity", Some(self.quantity), UNITS_MAX);
-        let expected_quantity = number("expected_quantity", self.expected_quantity, UNITS_MAX);
-        let expected_version = number("expected_version", self.expected_version, i64::MAX);
-        let reason = required_reason(&mut check, self.reason);
-        let ((sku, quantity), reason) = check.done(sku.zip(quantity).zip(reason))?;
+        let sku = check.read("/sku_id", self.sku_id);
+        let location = check.value("/location_id", self.location_id).unwrap_or_default();
+        let quantity = check.read("/quantity", self.quantity);
+        let expected_quantity = check.value("/expected_quantity", self.expected_quantity);
+        let expected_version = check.value("/expected_version", self.expected_version);
+        let reason = check.value("/reason", self.reason);
+        let (sku, quantity) = check.done(sku.zip(quantity))?;
         if expected_quantity.is_none() && expected_version.is_none() {
             let detail = "send the on_hand that the location had before the count as expected_quantity";
             return Err(Problem::new(Code::PreconditionRequired, detail));
@@ -152,22 +134,27 @@ impl DamagedUnits {
     /// 400 with all errors of the body.
     pub fn into_command(self, kind: MoveKind, actor: String) -> ApiResult<Command> {
         let mut check = Check::default();
-        let sku = check.id::<SkuId>(format_args!("/sku_id"), &self.sku_id);
-        let location = given_location(&mut check, self.location_id).unwrap_or_default();
-        let quantity = check.whole(format_args!("/quantity"), self.quantity, 1, QUANTITY_UNITS_MAX.into());
-        let reason = required_reason(&mut check, self.reason);
-        let (line, reason) = check.done(sku.zip(quantity).zip(reason))?;
+        let sku = check.read("/sku_id", self.sku_id);
+        let location = check.value("/location_id", self.location_id).unwrap_or_default();
+        let quantity = check.read("/quantity", self.quantity);
+        let reason = check.value("/reason", self.reason);
+        let line = check.done(sku.zip(quantity))?;
         Ok(Command::Stock(Box::new(StockRequest::Move { kind, location, lines: vec![line], reason, actor })))
     }
 }
 
-fn given_location(check: &mut Check, given: Option<String>) -> Option<LocationId> {
-    check.location(format_args!("/location_id"), &given?)
-}
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, extend("minLength" = 1))]
+struct MovementReason(FreeText);
 
-fn required_reason(check: &mut Check, reason: String) -> Option<String> {
-    if reason.trim().is_empty() {
-        check.wrong(format_args!("/reason"), "REQUIRED", format_args!("must not be empty"));
+impl Unchecked for MovementReason {
+    type Valid = String;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<String> {
+        if self.0.0.trim().is_empty() {
+            check.wrong(at, "REQUIRED", "must not be empty");
+        }
+        check.read(at, self.0)
     }
-    check.text(format_args!("/reason"), Some(reason))
 }

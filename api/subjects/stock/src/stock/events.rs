@@ -1,12 +1,17 @@
 //! Movements of stock in the terms of the API, for their list and for the change feed.
 
+use agora_api_base::response::text::Text;
 use agora_domain::{
+    OrderId, Uid,
     aftersales::Aftersale,
     document::DocumentId,
-    sku::{MoveKind, StockHolder, StockMovement},
+    people::Actor,
+    sku::{LocationId, MoveKind, StockHolder, StockMovement},
     stock::{Reservation, StockCheck, Transfer},
 };
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::{Map, Value, json};
 
 pub const MOVEMENT_TYPES: [&str; 19] = [
     "RECEIVED",
@@ -60,35 +65,96 @@ pub fn movement_event_type(movement: &StockMovement) -> &'static str {
     types_of(movement.kind).1
 }
 
+/// A movement of a SKU's stock. `stock` beside `data` has the units before and after it.
+#[derive(Serialize, JsonSchema)]
+pub struct MovementData {
+    /// Its `type` in the list of movements.
+    #[schemars(extend("enum" = MOVEMENT_TYPES))]
+    movement: &'static str,
+    /// The change of `on_hand`.
+    delta: i64,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    #[schemars(with = "Actor")]
+    actor: String,
+    #[serde(flatten)]
+    particulars: MovementParticulars,
+}
+
 /// Returns the data of an event in the feed.
 pub fn describe_movement(movement: &StockMovement) -> Value {
-    let mut data = movement_fields(movement);
-    data["movement"] = types_of(movement.kind).0.into();
-    data["delta"] = movement.effect().on_hand.into();
-    data
+    json!(MovementData {
+        movement: types_of(movement.kind).0,
+        delta: movement.effect().on_hand,
+        actor: movement.actor.clone(),
+        particulars: MovementParticulars::of(movement),
+    })
 }
 
-/// Returns the fields that the list and the feed have in common, as an object.
-pub fn movement_fields(movement: &StockMovement) -> Value {
-    let mut fields = movement.holder.map_or_else(|| json!({}), holder_fields);
-    fields["location_id"] = json!(movement.location);
-    fields["quantity"] = movement.quantity.into();
-    fields["reason"] = movement.reason.as_str().into();
-    if !movement.actor.is_empty() {
-        fields["actor"] = movement.actor.as_str().into();
-    }
-    if let MoveKind::TakenOver { from } = movement.kind {
-        fields["from"] = holder_fields(from);
-    }
-    fields
+/// The fields that the list and the feed have in common.
+#[derive(Default, Serialize, JsonSchema)]
+#[schemars(description = "")]
+pub struct MovementParticulars {
+    #[serde(flatten)]
+    pub holder: Option<StockHolderView>,
+    /// Absent for `default`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub location_id: Option<LocationId>,
+    /// The units moved, or the new safety stock. Only with `location_id`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub quantity: Option<i64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+    /// The previous holder of units that were taken over.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Map<String, Value>")]
+    pub from: Option<StockHolderView>,
 }
 
-fn holder_fields(holder: StockHolder) -> Value {
-    match holder {
-        StockHolder::Order(id) => json!({"order_id": id.to_string(), "order_no": id.number()}),
-        StockHolder::Reservation(id) => json!({"reservation_id": DocumentId::<Reservation>::from(id)}),
-        StockHolder::Transfer(id) => json!({"transfer_id": DocumentId::<Transfer>::from(id)}),
-        StockHolder::Case(id) => json!({"aftersale_id": DocumentId::<Aftersale>::from(id)}),
-        StockHolder::Check(id) => json!({"check_id": DocumentId::<StockCheck>::from(id)}),
+impl MovementParticulars {
+    pub fn of(movement: &StockMovement) -> Self {
+        Self {
+            holder: movement.holder.map(Into::into),
+            location_id: Some(movement.location),
+            quantity: Some(movement.quantity),
+            reason: Some(movement.reason.clone()),
+            from: if let MoveKind::TakenOver { from } = movement.kind { Some(from.into()) } else { None },
+        }
+    }
+}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(untagged)]
+pub enum StockHolderView {
+    Order {
+        order_id: Text<OrderId>,
+        order_no: Text<Uid>,
+    },
+    OrderNumber {
+        order_no: Text<Uid>,
+    },
+    Reservation {
+        reservation_id: DocumentId<Reservation>,
+    },
+    Transfer {
+        transfer_id: DocumentId<Transfer>,
+    },
+    Case {
+        aftersale_id: DocumentId<Aftersale>,
+    },
+    Check {
+        /// The stock check whose repair has made it.
+        check_id: DocumentId<StockCheck>,
+    },
+}
+
+impl From<StockHolder> for StockHolderView {
+    fn from(holder: StockHolder) -> Self {
+        match holder {
+            StockHolder::Order(id) => Self::Order { order_id: Text(id), order_no: Text(id.0) },
+            StockHolder::Reservation(id) => Self::Reservation { reservation_id: id.into() },
+            StockHolder::Transfer(id) => Self::Transfer { transfer_id: id.into() },
+            StockHolder::Case(id) => Self::Case { aftersale_id: id.into() },
+            StockHolder::Check(id) => Self::Check { check_id: id.into() },
+        }
     }
 }

@@ -11,16 +11,18 @@ use agora_api_base::{
     request::{as_of, cursor::Cursor, headers::Reading, parameters},
     response::{
         money::MoneyView,
-        page::{self, CountView, CountedPageView, PageView, is_counted},
+        page::{CountView, PageView, is_counted},
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
-        schema::{self, about, boolean, count, id, location_id, object, of, string, time},
+        schema::{about, id, location_id, string},
         text::Text,
         time::Time,
     },
 };
 use agora_domain::{
     SkuId, Uid,
+    catalogue::Product,
+    document::DocumentId,
     id::PrefixedId,
     people::Permission,
     sku::{LocationId, SkuLocations},
@@ -31,8 +33,9 @@ use agora_views::{
     skus::{LOW_STOCK_UNITS, SkuEntry, SkuScope, SkuSorting},
     text::folded,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::views::{LocationStockView, SkuLocationsView};
 
@@ -56,7 +59,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             ])
             .may_fail_with(&[Code::AsOfOutOfRange])
             .describes(parameter)
-            .gives("StockLevelPage"),
+            .returns::<StockLevelPage>(),
     ]
 }
 
@@ -73,62 +76,42 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-pub fn schemas() -> Value {
-    let mut page = page::counted_schema("StockLevel");
-    page["properties"]["as_of_time"] = time();
-    json!({
-        "StockLevel": object([
-            ("sku_id", id("sku_")),
-            ("sku_code", string()),
-            ("name", string()),
-            ("price", of("Money")),
-            ("sellable", boolean()),
-            ("counts_stock?", boolean()),
-            ("needs_shipping?", boolean()),
-            ("on_hand", count()),
-            ("reserved", count()),
-            ("available", count()),
-            ("version", count()),
-            ("updated_at", time()),
-            ("product_id?", id("prd_")),
-            ("options?", json!({"type": "array", "items": string()})),
-            ("picture?", string()),
-            ("locations?", schema::list("LocationStock")),
-            ("in_transit?", count()),
-            ("location?", of("LocationStock")),
-        ]),
-        "StockLevelPage": page,
-    })
-}
-
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "StockLevel")]
 struct StockLevelView {
     sku_id: Text<SkuId>,
     sku_code: String,
     name: String,
+    /// The SKU's own price.
     price: MoneyView,
+    /// If false, new orders are rejected.
     sellable: bool,
+    /// Present if false: orders then ignore these figures.
     #[serde(skip_serializing_if = "Option::is_none")]
     counts_stock: Option<bool>,
+    /// Present if false.
     #[serde(skip_serializing_if = "Option::is_none")]
     needs_shipping: Option<bool>,
+    /// Intact units, including reserved ones.
     on_hand: u64,
+    /// Units that orders, reservations and transfers hold.
     reserved: u64,
+    /// `on_hand` less `reserved` and the safety stock, and at least 0.
     available: u64,
-    /// Version of the SKU, for `If-Match`.
+    /// The version of the SKU, for `If-Match`.
     version: u64,
     updated_at: Time,
     #[serde(skip_serializing_if = "Option::is_none")]
-    product_id: Option<String>,
-    /// Values of the product's options, such as `100 g`.
+    product_id: Option<DocumentId<Product>>,
+    /// The values of its product's options, such as `100 g`.
     #[serde(skip_serializing_if = "Option::is_none")]
     options: Option<Vec<String>>,
-    /// Hash of the picture of the SKU or of its product.
+    /// Hash of the picture of the SKU or of its product, at `/media/{hash}`.
     #[serde(skip_serializing_if = "Option::is_none")]
     picture: Option<String>,
     #[serde(flatten)]
     by_location: Option<SkuLocationsView>,
-    /// The stock at the location that the request names.
+    /// The figures at the `location_id` of the request.
     #[serde(skip_serializing_if = "Option::is_none")]
     location: Option<LocationStockView>,
 }
@@ -150,7 +133,7 @@ impl StockLevelView {
             available: sku.available_units(),
             version: sku.version,
             updated_at: Time(sku.updated_ms),
-            product_id: product.map(|(product, _)| product.id_text()),
+            product_id: product.map(|(product, _)| product.id.into()),
             options: product.map(|(_, variant)| variant.options.clone()),
             picture: product.and_then(|(product, variant)| variant.picture.clone().or_else(|| product.picture.clone())),
             by_location: sku.by_location.as_deref().map(SkuLocationsView::from),
@@ -181,6 +164,16 @@ impl StockLevelView {
             ..self
         }))
     }
+}
+
+#[derive(Serialize, JsonSchema)]
+struct StockLevelPage {
+    #[serde(flatten)]
+    page: PageView<StockLevelView>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    count: Option<CountView>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    as_of_time: Option<Time>,
 }
 
 async fn list(call: Call) -> ApiResult<Reply> {
@@ -256,12 +249,11 @@ async fn list(call: Call) -> ApiResult<Reply> {
             let earlier = page.data.into_iter().filter_map(|row| row.in_past(&mut past, location).transpose());
             page.data = earlier.collect::<ApiResult<_>>()?;
             page.as_of_index = at.index;
-            let mut body = json!(page);
-            body["as_of_time"] = json!(Time(at.time_ms));
+            let body = StockLevelPage { page, count: None, as_of_time: Some(Time(at.time_ms)) };
             Ok(Reply::json(Success::Ok, &body).read(index, rows.staleness()))
         };
         return spawn_blocking(respond).await.map_err(Problem::storage)?;
     }
     let count = is_counted.then_some(CountView { value: count as u64, exact: true });
-    Ok(Reply::json(Success::Ok, &CountedPageView { page, count }).read(index, rows.staleness()))
+    Ok(Reply::json(Success::Ok, &StockLevelPage { page, count, as_of_time: None }).read(index, rows.staleness()))
 }

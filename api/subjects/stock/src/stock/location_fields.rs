@@ -1,8 +1,12 @@
 //! The fields that the default location has in common with all others.
 
+use std::fmt;
+
 use agora_api_base::{
-    request::{check::Check, fields::Whole},
-    response::schema::{body, object, or_null, string, text},
+    request::{
+        check::Check,
+        inputs::{Ranged, Unchecked},
+    },
     shared::postal_address::AddressBody,
 };
 use agora_domain::{
@@ -10,73 +14,65 @@ use agora_domain::{
     pricing::{country_of_region, is_country},
     stock::LocationPlace,
 };
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
 
 const PRIORITY_MAX: i64 = 1_000;
 /// Maximum number of countries and regions that one location serves.
 const SERVED_PLACES_MAX: usize = 300;
 
-pub fn schemas() -> Value {
-    let serves = json!({"type": "array", "items": string(), "maxItems": SERVED_PLACES_MAX});
-    json!({
-        "LocationPriority": {"type": "integer", "minimum": 0, "maximum": PRIORITY_MAX, "description": "Higher first."},
-        "NewLocationPlace": body([
-            ("country", string()),
-            ("region?", or_null(string())),
-            ("city?", text(NAME_CHARS_MAX)),
-            ("phone?", text(NAME_CHARS_MAX)),
-            ("serves?", serves.clone()),
-        ]),
-        "LocationPlace": object([
-            ("country", string()),
-            ("region", or_null(string())),
-            ("city", string()),
-            ("phone", string()),
-            ("serves", serves),
-        ]),
-    })
-}
-
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewLocationPlace {
     country: String,
     region: Option<String>,
+    #[schemars(length(max = NAME_CHARS_MAX))]
     city: Option<String>,
+    #[schemars(length(max = NAME_CHARS_MAX))]
     phone: Option<String>,
     #[serde(default)]
+    #[schemars(length(max = SERVED_PLACES_MAX))]
     serves: Vec<String>,
 }
 
-/// `at` points to the location in the body.
-pub fn check_priority(check: &mut Check, at: &str, given: Whole) -> Option<u32> {
-    check.whole(format_args!("{at}/priority"), given, 0, PRIORITY_MAX)?.try_into().ok()
+impl Unchecked for NewLocationPlace {
+    type Valid = LocationPlace;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<LocationPlace> {
+        let Self { country, region, city, phone, mut serves } = self;
+        if serves.len() > SERVED_PLACES_MAX {
+            check.wrong(
+                format_args!("{at}/serves"),
+                "TOO_MANY",
+                format_args!("must have at most {SERVED_PLACES_MAX} items"),
+            );
+        }
+        for (number, code) in serves.iter_mut().enumerate() {
+            *code = code.trim().to_ascii_uppercase();
+            if !is_country(code) && country_of_region(code).is_none() {
+                let message = format_args!("must be a country such as CN, or a region such as CN-ZJ");
+                check.wrong(format_args!("{at}/serves/{number}"), "INVALID", message);
+            }
+        }
+        let address = check.read(at, AddressBody::of_city(country, region, city, phone))?;
+        Some(LocationPlace {
+            country: address.country,
+            region: address.region,
+            city: address.city,
+            phone: address.phone,
+            serves,
+        })
+    }
 }
 
-/// `at` points to the location in the body.
-pub fn check_place(check: &mut Check, at: &str, given: Option<NewLocationPlace>) -> Option<LocationPlace> {
-    let (at, NewLocationPlace { country, region, city, phone, mut serves }) = (format!("{at}/place"), given?);
-    if serves.len() > SERVED_PLACES_MAX {
-        check.wrong(
-            format_args!("{at}/serves"),
-            "TOO_MANY",
-            format_args!("must have at most {SERVED_PLACES_MAX} items"),
-        );
+/// Higher first.
+#[derive(Deserialize, JsonSchema)]
+pub struct LocationPriority(Ranged<u32, 0, PRIORITY_MAX>);
+
+impl Unchecked for LocationPriority {
+    type Valid = u32;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<u32> {
+        check.read(at, self.0)
     }
-    for (number, code) in serves.iter_mut().enumerate() {
-        *code = code.trim().to_ascii_uppercase();
-        if !is_country(code) && country_of_region(code).is_none() {
-            let message = format_args!("must be a country such as CN, or a region such as CN-ZJ");
-            check.wrong(format_args!("{at}/serves/{number}"), "INVALID", message);
-        }
-    }
-    let address = check.address(&at, AddressBody::of_city(country, region, city, phone))?;
-    Some(LocationPlace {
-        country: address.country,
-        region: address.region,
-        city: address.city,
-        phone: address.phone,
-        serves,
-    })
 }

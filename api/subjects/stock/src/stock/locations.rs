@@ -4,31 +4,30 @@ use std::cmp::Reverse;
 
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, FieldChanges},
+    documents::{self, DocumentView, FieldChanges},
     endpoint::{Call, Endpoint},
     request::{
         check::Check,
-        fields::{Whole, nullable, present},
         headers::Reading,
+        inputs::{FreeText, Label, Omittable, UpperCode},
     },
     response::{
-        page,
+        page::PageView,
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{body, code, label, list, location_id, object, of, or_null, string, text},
     },
 };
 use agora_domain::{
-    command::{NAME_CHARS_MAX, TEXT_CHARS_MAX},
+    command::NAME_CHARS_MAX,
     document::ListKey,
     people::Permission,
     sku::LocationId,
     stock::{LOCATION_CODE_CHARS_MAX, Location},
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
 
-use super::location_fields::{NewLocationPlace, check_place, check_priority};
+use super::location_fields::{LocationPriority, NewLocationPlace};
 
 const PATH: &str = "/api/v2/locations";
 const ONE: &str = "/api/v2/locations/{location_id}";
@@ -38,90 +37,52 @@ pub fn endpoints() -> Vec<Endpoint> {
         documents::create(PATH, "createLocation", NewLocation::into_body)
             .needs(Permission::StockWrite)
             .about("Creates a location. No other location may have the same code.")
-            .takes("NewLocation")
-            .makes("Location"),
+            .body::<NewLocation>()
+            .creates::<DocumentView<Location>>(),
         documents::list::<Location>(PATH, "listLocations", |_| Ok(ListKey::ALL))
             .needs(Permission::StockRead)
             .about("Lists all but the default location, oldest first.")
             .reads(&["limit", "cursor"])
-            .gives("LocationPage"),
+            .returns::<PageView<DocumentView<Location>>>(),
         documents::read::<Location>(ONE, "getLocation")
             .needs(Permission::StockRead)
             .about("Returns a location.")
-            .gives("Location"),
+            .returns::<DocumentView<Location>>(),
         documents::patch::<Location, _>(ONE, "changeLocation", LocationPatch::into_changes)
             .needs(Permission::StockWrite)
             .about("Changes a location, if `If-Match` names its version.")
-            .takes("LocationPatch")
-            .gives("Location"),
+            .body::<LocationPatch>()
+            .returns::<DocumentView<Location>>(),
         documents::delete::<Location>(ONE, "deleteLocation")
             .needs(Permission::StockWrite)
             .about("Deletes a location that never had stock, if `If-Match` names its version, and frees its code."),
         Endpoint::get("/api/v2/stock/locations", Access::Shop, "listStockLocations", list_all)
             .needs(Permission::StockRead)
             .about("Lists all locations, also the default one, in order of priority.")
-            .gives("StockLocations"),
+            .returns::<StockLocations>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    let mut patch = body([
-        ("code?", code(LOCATION_CODE_CHARS_MAX)),
-        ("name?", label(NAME_CHARS_MAX)),
-        ("address?", text(TEXT_CHARS_MAX)),
-        ("priority?", of("LocationPriority")),
-        ("place?", or_null(of("NewLocationPlace"))),
-    ]);
-    patch["minProperties"] = 1.into();
-    let fields = [
-        ("code", string()),
-        ("name", string()),
-        ("address", string()),
-        ("priority?", of("LocationPriority")),
-        ("place?", of("LocationPlace")),
-    ];
-    json!({
-        "NewLocation": body([
-            ("code", code(LOCATION_CODE_CHARS_MAX)),
-            ("name", label(NAME_CHARS_MAX)),
-            ("address?", text(TEXT_CHARS_MAX)),
-            ("priority?", of("LocationPriority")),
-            ("place?", or_null(of("NewLocationPlace"))),
-        ]),
-        "LocationPatch": patch,
-        "Location": documents::schema::<Location>(object(fields.clone())),
-        "StockLocation": object(fields.into_iter().chain([("id", location_id())])),
-        "StockLocations": object([("data", list("StockLocation"))]),
-        "LocationPage": page::schema("Location"),
-    })
-}
-
-/// `POST /locations`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewLocation {
-    code: String,
-    name: String,
-    #[serde(default, deserialize_with = "present")]
-    address: Option<String>,
-    priority: Option<Whole>,
+    code: UpperCode<LOCATION_CODE_CHARS_MAX>,
+    name: Label<NAME_CHARS_MAX>,
+    #[serde(default)]
+    address: Omittable<FreeText>,
+    priority: Option<LocationPriority>,
     place: Option<NewLocationPlace>,
 }
 
-/// `PATCH /locations/{location_id}`
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+#[schemars(extend("minProperties" = 1))]
 struct LocationPatch {
-    #[serde(default, deserialize_with = "present")]
-    code: Option<String>,
-    #[serde(default, deserialize_with = "present")]
-    name: Option<String>,
-    #[serde(default, deserialize_with = "present")]
-    address: Option<String>,
-    #[serde(default, deserialize_with = "present")]
-    priority: Option<Whole>,
-    #[serde(default, deserialize_with = "nullable")]
-    place: Option<Option<NewLocationPlace>>,
+    code: Omittable<UpperCode<LOCATION_CODE_CHARS_MAX>>,
+    name: Omittable<Label<NAME_CHARS_MAX>>,
+    address: Omittable<FreeText>,
+    priority: Omittable<LocationPriority>,
+    place: Omittable<Option<NewLocationPlace>>,
 }
 
 impl NewLocation {
@@ -129,13 +90,14 @@ impl NewLocation {
     /// 400 with all errors of the body.
     fn into_body(self) -> ApiResult<Location> {
         let mut check = Check::default();
-        let code = check.code(format_args!("/code"), &self.code, LOCATION_CODE_CHARS_MAX);
-        let name = check.label(format_args!("/name"), &self.name, NAME_CHARS_MAX);
-        let address = check.text(format_args!("/address"), self.address);
-        let priority = self.priority.and_then(|priority| check_priority(&mut check, "", priority)).unwrap_or(0);
-        let place = check_place(&mut check, "", self.place);
-        let parts = code.zip(name).zip(address);
-        check.done(parts.map(|((code, name), address)| Location { code, name, address, priority, place }))
+        let location = Location {
+            code: check.value("/code", self.code),
+            name: check.value("/name", self.name),
+            address: check.value("/address", self.address).unwrap_or_default(),
+            priority: check.value("/priority", self.priority).unwrap_or(0),
+            place: check.value("/place", self.place),
+        };
+        check.done(Some(location))
     }
 }
 
@@ -143,21 +105,28 @@ impl LocationPatch {
     /// # Errors
     /// 400 with all errors of the body.
     fn into_changes(self) -> ApiResult<FieldChanges> {
-        let (mut check, mut changes) = (Check::default(), FieldChanges::default());
-        changes.set("code", self.code.map(|code| check.code(format_args!("/code"), &code, LOCATION_CODE_CHARS_MAX)));
-        changes.set("name", self.name.map(|name| check.label(format_args!("/name"), &name, NAME_CHARS_MAX)));
-        changes.set("address", self.address.map(|address| check.text(format_args!("/address"), Some(address))));
-        changes.set("priority", self.priority.map(|priority| check_priority(&mut check, "", priority)));
-        changes.set("place", self.place.map(|place| check_place(&mut check, "", place)));
+        let mut check = Check::default();
+        let mut changes = FieldChanges::default();
+        changes.read(&mut check, "code", self.code);
+        changes.read(&mut check, "name", self.name);
+        changes.read(&mut check, "address", self.address);
+        changes.read(&mut check, "priority", self.priority);
+        changes.read(&mut check, "place", self.place);
         changes.done(check)
     }
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "StockLocation")]
 struct StockLocationView {
     id: LocationId,
     #[serde(flatten)]
     location: Location,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct StockLocations {
+    data: Vec<StockLocationView>,
 }
 
 async fn list_all(call: Call) -> ApiResult<Reply> {
@@ -166,5 +135,5 @@ async fn list_all(call: Call) -> ApiResult<Reply> {
     let ids = [LocationId::DEFAULT].into_iter().chain(rules.locations.keys().copied());
     let mut data: Vec<_> = ids.filter_map(|id| Some(StockLocationView { id, location: rules.location(id)? })).collect();
     data.sort_by_key(|one| Reverse(one.location.priority));
-    Ok(Reply::json(Success::Ok, &json!({"data": data})).read(view.index(), view.staleness()))
+    Ok(Reply::json(Success::Ok, &StockLocations { data }).read(view.index(), view.staleness()))
 }

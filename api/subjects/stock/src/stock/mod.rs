@@ -10,25 +10,12 @@ mod routes;
 mod settings;
 mod views;
 
-use agora_api_base::{endpoint::Endpoint, response::schema};
-use serde_json::Value;
+use agora_api_base::endpoint::Endpoint;
 
-pub use self::events::{describe_movement, movement_event_type};
+pub use self::events::{MovementData, describe_movement, movement_event_type};
 
 pub fn endpoints() -> Vec<Endpoint> {
     let groups =
         [routes::endpoints(), movements::endpoints(), list::endpoints(), locations::endpoints(), settings::endpoints()];
     groups.into_iter().flatten().collect()
-}
-
-pub fn schemas() -> Value {
-    schema::merge([
-        bodies::schemas(),
-        views::schemas(),
-        movements::schemas(),
-        list::schemas(),
-        location_fields::schemas(),
-        locations::schemas(),
-        settings::schemas(),
-    ])
 }

@@ -6,15 +6,14 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     request::{cursor::Cursor, headers::Reading, parameters, query::Query},
     response::{
-        page::{self, PageView},
+        page::PageView,
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{count, hex, id, integer, location_id, object, of, one_of, open_object, string, time},
         text::{Text, Trace},
         time::{ShopZone, Time},
     },
     shared::{
-        actor_view::{ActorNames, ActorView, with_actor},
+        actor_view::{ActorNames, ActorView},
         settings::settings_in,
     },
 };
@@ -24,10 +23,11 @@ use agora_domain::{
     people::Permission,
     sku::{LocationId, StockHolder, StockMovement},
 };
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
-use super::events::{MOVEMENT_TYPES, movement_fields, types_of};
+use super::events::{MOVEMENT_TYPES, MovementParticulars, StockHolderView, types_of};
 
 /// Number of movements that a request with filters reads before it returns a shorter page.
 const MOVEMENTS_READ_MAX: usize = 2_000;
@@ -39,7 +39,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Lists the stock movements of one SKU or of all SKUs, by default the oldest first.")
             .reads(&["sku_id", "location_id", "order_no", "type_in", "created_gte", "sort", "limit", "cursor"])
             .describes(parameter)
-            .gives("MovementPage"),
+            .returns::<PageView<MovementView>>(),
     ]
 }
 
@@ -51,62 +51,41 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "Figures": object([("on_hand", count()), ("reserved", count()), ("available", count())]),
-        "Movement": with_actor(object([
-            ("sku_id", id("sku_")),
-            ("type", one_of(&MOVEMENT_TYPES)),
-            ("delta", integer()),
-            ("pre", of("Figures")),
-            ("post", of("Figures")),
-            ("order_no?", id("")),
-            ("order_id?", id("ord_")),
-            ("reservation_id?", string()),
-            ("transfer_id?", string()),
-            ("aftersale_id?", string()),
-            ("check_id?", string()),
-            ("from?", open_object([])),
-            ("location_id?", location_id()),
-            ("quantity?", integer()),
-            ("reason?", string()),
-            ("version", count()),
-            ("trace_id", hex(32)),
-            ("time", time()),
-            ("log_index", count()),
-            ("sub", count()),
-        ])),
-        "MovementPage": page::schema("Movement"),
-    })
-}
-
-/// One movement of stock. `delta` is the change of `reserved` for reservations and releases, and
-/// the change of `on_hand` for all other types.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Movement")]
 struct MovementView {
     sku_id: Text<SkuId>,
     #[serde(rename = "type")]
+    #[schemars(extend("enum" = MOVEMENT_TYPES))]
     kind: &'static str,
+    /// The change of `on_hand`, or of `reserved` for reservations and releases.
     delta: i64,
+    /// The SKU's totals before the movement.
     pre: FiguresView,
+    /// The SKU's totals after the movement.
     post: FiguresView,
-    /// The fields that only some movements have.
     #[serde(flatten)]
-    particulars: Value,
+    particulars: MovementParticulars,
     #[serde(flatten)]
     actor: ActorView,
+    /// The number of movements.
     version: u64,
     trace_id: Text<Trace>,
     time: Time,
     log_index: u64,
+    /// Its position among the events of the log entry.
     sub: u32,
 }
 
 /// The totals of all locations. The feed does not know the safety stock, so it counts as available.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Figures")]
 struct FiguresView {
+    /// Intact units, including reserved ones.
     on_hand: u64,
+    /// Units that orders, reservations and transfers hold.
     reserved: u64,
+    /// `on_hand` less `reserved`.
     available: u64,
 }
 
@@ -156,13 +135,17 @@ impl MovementFilter {
 fn view(movement: &Movement, filter: &MovementFilter, names: &mut ActorNames<'_>) -> Option<ApiResult<MovementView>> {
     let Change::Sku(sku, event) = &movement.fact.change else { return None };
     let (stock, moved) = (movement.fact.stock?, event.movement().filter(|moved| filter.matches(*sku, moved))?);
-    let mut particulars = match (event, moved.holder) {
-        (SkuEvent::Moved(_), _) => movement_fields(&moved),
-        (_, Some(StockHolder::Order(order))) => json!({"order_no": order.number()}),
-        _ => json!({"reason": moved.reason}),
-    };
+    let mut particulars = MovementParticulars::default();
+    match (event, moved.holder) {
+        (SkuEvent::Moved(_), _) => particulars = MovementParticulars::of(&moved),
+        (_, Some(StockHolder::Order(order))) => {
+            particulars.holder = Some(StockHolderView::OrderNumber { order_no: Text(order.0) });
+        }
+        _ => particulars.reason = Some(moved.reason.clone()),
+    }
+
     // Before feature level 8, only some movements name their actor, as text.
-    let named = particulars.as_object_mut()?.remove("actor").and_then(|actor| actor.as_str()?.parse().ok());
+    let named = moved.actor.parse().ok();
     let effect = moved.effect();
     Some(names.view(movement.fact.origin.map(|origin| origin.actor).or(named)).map(|actor| MovementView {
         sku_id: Text(*sku),

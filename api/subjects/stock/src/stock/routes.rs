@@ -30,23 +30,23 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Returns the stock of a SKU.")
             .reads(&["as_of"])
             .shows_past(read_past)
-            .gives("Stock"),
+            .returns::<StockView>(),
         Endpoint::write(Method::POST, "/api/v2/stock/adjust", "adjustStock", adjust)
             .needs(Permission::StockWrite)
             .about("Adds `delta` to the units of a SKU. Reserved units cannot be removed.")
-            .takes("StockAdjustment")
-            .gives("Stock"),
+            .body::<StockAdjustment>()
+            .returns::<StockView>(),
         Endpoint::write(Method::POST, "/api/v2/stock/receive", "receiveStock", receive)
             .needs(Permission::StockWrite)
             .about("Adds received units to the stock of all given SKUs, or of none.")
-            .takes("StockReceipt")
-            .gives("Receipt"),
+            .body::<StockReceipt>()
+            .returns::<ReceiptView<'_>>(),
         Endpoint::write(Method::POST, "/api/v2/stock/set", "countStock", count)
             .needs(Permission::StockWrite)
             .about("Sets the units on hand at a location, if it still has the expected quantity or version.")
-            .takes("StockCount")
+            .body::<CountedUnits>()
             .may_fail_with(&[Code::VersionMismatch, Code::PreconditionRequired])
-            .gives("Stock"),
+            .returns::<StockView>(),
         move_damaged("/api/v2/stock/damage", "damageStock", MoveKind::Damaged)
             .needs(Permission::StockWrite)
             .about("Marks units on hand as damaged. They must not be reserved."),
@@ -94,7 +94,7 @@ fn move_damaged(path: &'static str, operation: &'static str, kind: MoveKind) -> 
         let body = call.body().await?;
         change_one(&call, parse::<DamagedUnits>(&body)?.into_command(kind, call.principal().public_name())?).await
     };
-    Endpoint::write(Method::POST, path, operation, handler).takes("DamagedUnits").gives("Stock")
+    Endpoint::write(Method::POST, path, operation, handler).body::<DamagedUnits>().returns::<StockView>()
 }
 
 async fn change_one(call: &Call, command: Command) -> ApiResult<Reply> {

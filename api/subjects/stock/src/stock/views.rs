@@ -1,42 +1,31 @@
 //! The JSON views of a SKU's stock: its totals, and its units at one location.
 
-use agora_api_base::{
-    request::as_of,
-    response::{
-        schema::{count, id, list, location_id, object},
-        text::Text,
-    },
-};
+use agora_api_base::response::text::Text;
 use agora_domain::{
     Answer, SkuId, StockLevel,
     sku::{LocationId, LocationStock, SkuLocations},
 };
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
 
-pub fn schemas() -> Value {
-    let counts = |names: &'static [&str]| names.iter().map(|name| (*name, count()));
-    let of_location = || counts(&["safety?", "damaged?", "incoming?"]).chain([("location_id?", location_id())]);
-    let at_location = counts(&["on_hand", "reserved", "safety", "damaged", "incoming", "available", "version"]);
-    let stock = counts(&["on_hand", "reserved", "available", "version", "log_index", "in_transit?"]);
-    let stock = stock.chain([("sku_id", id("sku_")), ("locations?", list("LocationStock"))]);
-    let receipt = counts(&["on_hand?", "reserved?", "available?", "version?", "log_index"]);
-    json!({
-        "LocationStock": object(at_location.chain([("location_id", location_id())])),
-        "Stock": as_of::with_fields(object(stock.chain(of_location()))),
-        "Receipt": object(receipt.chain(of_location()).chain([("sku_id?", id("sku_")), ("lines", list("Stock"))])),
-    })
-}
-
-#[derive(Debug, Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "LocationStock")]
 pub struct LocationStockView {
+    /// The location of these figures. A SKU's totals have none.
     location_id: LocationId,
+    /// Intact units, including reserved ones.
     on_hand: u64,
+    /// Units that orders, reservations and transfers hold.
     reserved: u64,
+    /// Units that are withheld from sale.
     safety: u64,
+    /// Units that are kept apart until they are restored or written off.
     damaged: u64,
+    /// Units that are expected from another location or a supplier.
     incoming: u64,
+    /// `on_hand` less `reserved` and the safety stock, and at least 0.
     available: u64,
+    /// The number of movements.
     version: u64,
 }
 
@@ -56,9 +45,11 @@ impl From<&LocationStock> for LocationStockView {
     }
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Serialize, JsonSchema)]
 pub struct SkuLocationsView {
+    /// The figures by location, once a movement of the SKU has named one.
     locations: Vec<LocationStockView>,
+    /// Units that have left one location and not reached the other.
     in_transit: u64,
 }
 
@@ -68,7 +59,8 @@ impl From<&SkuLocations> for SkuLocationsView {
     }
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Stock")]
 pub struct StockView {
     sku_id: Text<SkuId>,
     #[serde(flatten)]
@@ -77,13 +69,17 @@ pub struct StockView {
     log_index: u64,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Serialize, JsonSchema)]
 #[serde(untagged)]
 enum StockUnitsView {
     Totals {
+        /// Intact units, including reserved ones.
         on_hand: u64,
+        /// Units that orders, reservations and transfers hold.
         reserved: u64,
+        /// `on_hand` less `reserved` and the safety stock, and at least 0.
         available: u64,
+        /// The number of movements.
         version: u64,
         #[serde(flatten)]
         by_location: Option<SkuLocationsView>,
@@ -116,14 +112,16 @@ impl StockView {
     }
 }
 
-/// Stock after a receipt.
-#[derive(Debug, Serialize)]
+/// The stock after a receipt. If it has only one SKU, the figures of that line are repeated beside `lines`.
+#[derive(Serialize, JsonSchema)]
 #[serde(untagged)]
+#[schemars(rename = "Receipt")]
 pub enum ReceiptView<'a> {
     /// The fields of a single SKU are also at the top level.
     Single {
         #[serde(flatten)]
         stock: &'a StockView,
+        /// The stock of each received SKU.
         lines: &'a [StockView],
     },
     Several {

@@ -2,18 +2,22 @@
 
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DocumentView, FieldChanges, json_text, only_document, path_id},
+    documents::{
+        self, DocumentView, FieldChanges, json_text,
+        only_document::{self, OnlyDocumentView},
+        path_id,
+    },
     endpoint::{Call, Endpoint, written_document},
     request::{
         body::{Nothing, parse_or_empty},
         check::Check,
-        fields::{Whole, nullable, present},
+        inputs::Omittable,
     },
     response::{
-        page,
+        page::PageView,
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{about, body, count, id, maybe_count, maybe_whole, object, of, one_of, or_null, string, whole},
+        schema::{about, of},
     },
 };
 use agora_domain::{
@@ -21,12 +25,14 @@ use agora_domain::{
     document::{DocumentOperation, ListKey},
     id::PrefixedId,
     people::Permission,
-    sku::QUANTITY_UNITS_MAX,
     stock::{AlertAction, AlertSettings, AlertStatus, StockAlert},
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::Value;
+
+use crate::GivenUnits;
 
 const SETTINGS: &str = "/api/v2/config/stock-alerts";
 
@@ -37,11 +43,11 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Lists the alerts of low, empty and refilled stock, newest first.")
             .reads(&["status", "sku_id", "limit", "cursor"])
             .describes(parameter)
-            .gives("StockAlertPage"),
+            .returns::<PageView<DocumentView<StockAlert>>>(),
         documents::read::<StockAlert>("/api/v2/stock/alerts/{stock_alert_id}", "getStockAlert")
             .needs(Permission::StockRead)
             .about("Returns a stock alert.")
-            .gives("StockAlert"),
+            .returns::<DocumentView<StockAlert>>(),
         Endpoint::write(
             Method::POST,
             "/api/v2/stock/alerts/{stock_alert_id}/ack",
@@ -50,43 +56,22 @@ pub fn endpoints() -> Vec<Endpoint> {
         )
         .needs(Permission::StockWrite)
         .about("Records who has seen an open alert. Any other alert is returned unchanged.")
-        .may_take("Nothing")
-        .gives("StockAlert"),
+        .optional_body::<Nothing>()
+        .returns::<DocumentView<StockAlert>>(),
         only_document::read::<AlertSettings>(SETTINGS, "getAlertSettings")
             .needs(Permission::StockRead)
             .about("Returns the shop's threshold for stock alerts.")
-            .gives("AlertSettings"),
+            .returns::<OnlyDocumentView<AlertSettings>>(),
         only_document::patch::<AlertSettings, _>(SETTINGS, "changeAlertSettings", AlertSettingsPatch::into_changes)
             .needs(Permission::StockWrite)
             .about("Sets the shop's threshold for stock alerts. `null` removes it.")
-            .takes("AlertSettingsPatch")
-            .gives("AlertSettings"),
+            .body::<AlertSettingsPatch>()
+            .returns::<OnlyDocumentView<AlertSettings>>(),
     ]
 }
 
 fn parameter(name: &str) -> Option<Value> {
     (name == "status").then(|| about(of("StockAlertStatus"), "Selects by status."))
-}
-
-pub fn schemas() -> Value {
-    let units_max = i64::from(QUANTITY_UNITS_MAX);
-    json!({
-        "StockAlert": documents::schema::<StockAlert>(object([
-            ("sku_id", id(SkuId::PREFIX)),
-            ("sku_code", string()),
-            ("name", string()),
-            ("type", one_of(&["LOW", "OUT", "BACK"])),
-            ("status", of("StockAlertStatus")),
-            ("available", count()),
-            ("threshold", count()),
-            ("stock_index", count()),
-            ("acknowledged_by", or_null(string())),
-        ])),
-        "StockAlertStatus": one_of(&["OPEN", "ACKNOWLEDGED", "CLOSED"]),
-        "StockAlertPage": page::schema("StockAlert"),
-        "AlertSettings": only_document::schema(object([("low_threshold", maybe_count()), ("hysteresis", count())])),
-        "AlertSettingsPatch": body([("low_threshold?", maybe_whole(0, units_max)), ("hysteresis?", whole(0, units_max))]),
-    })
 }
 
 async fn list(call: Call) -> ApiResult<Reply> {
@@ -111,24 +96,19 @@ async fn acknowledge(mut call: Call) -> ApiResult<Reply> {
     documents::show_written::<StockAlert>(&written, written_document(&written)?, Success::Ok)
 }
 
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
 struct AlertSettingsPatch {
-    #[serde(default, deserialize_with = "nullable")]
-    low_threshold: Option<Option<Whole>>,
-    #[serde(default, deserialize_with = "present")]
-    hysteresis: Option<Whole>,
+    low_threshold: Omittable<Option<GivenUnits>>,
+    hysteresis: Omittable<GivenUnits>,
 }
 
 impl AlertSettingsPatch {
     fn into_changes(self) -> ApiResult<FieldChanges> {
-        let (mut check, mut changes) = (Check::default(), FieldChanges::default());
-        for (name, given) in [("low_threshold", self.low_threshold), ("hysteresis", self.hysteresis.map(Some))] {
-            changes.set(
-                name,
-                given.map(|units| check.whole(format_args!("/{name}"), units?, 0, QUANTITY_UNITS_MAX.into())),
-            );
-        }
+        let mut check = Check::default();
+        let mut changes = FieldChanges::default();
+        changes.read(&mut check, "low_threshold", self.low_threshold);
+        changes.read(&mut check, "hysteresis", self.hysteresis);
         changes.done(check)
     }
 }

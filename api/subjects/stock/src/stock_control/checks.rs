@@ -8,30 +8,25 @@ use agora_api_base::{
     request::{
         body::{Nothing, parse, parse_or_empty},
         check::Check,
+        inputs::FreeText,
     },
     response::{
-        page,
+        page::PageView,
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{
-            self, body, boolean, count, filled_text, id, integer, location_id, maybe_count, object, one_of, or_null,
-            string,
-        },
     },
     shared::approvals::{approval_rules, own_approval},
 };
 use agora_domain::{
-    Command, SkuId,
-    agents::Agent,
-    command::TEXT_CHARS_MAX,
+    Command,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     id::PrefixedId,
     people::Permission,
     stock::{CheckAction, StockCheck},
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
 
 const PATH: &str = "/api/v2/stock/checks";
 
@@ -40,17 +35,17 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::write(Method::POST, PATH, "startStockCheck", start)
             .needs(Permission::StockWrite)
             .about("Starts to compare the stock with its movements, and with orders, reservations and transfers.")
-            .may_take("Nothing")
-            .accepts("StockCheck"),
+            .optional_body::<Nothing>()
+            .starts::<DocumentView<StockCheck>>(),
         Endpoint::get(PATH, Access::Shop, "listStockChecks", list)
             .needs(Permission::StockRead)
             .about("Lists stock checks, newest first.")
             .reads(&["limit", "cursor"])
-            .gives("StockCheckPage"),
+            .returns::<PageView<DocumentView<StockCheck>>>(),
         documents::read::<StockCheck>("/api/v2/stock/checks/{stock_check_id}", "getStockCheck")
             .needs(Permission::StockRead)
             .about("Returns a stock check with its differences.")
-            .gives("StockCheck"),
+            .returns::<DocumentView<StockCheck>>(),
         Endpoint::write(
             Method::POST,
             "/api/v2/stock/checks/{stock_check_id}/repair",
@@ -59,8 +54,8 @@ pub fn endpoints() -> Vec<Endpoint> {
         )
         .needs(Permission::StockWrite)
         .about("Requests the correction of the repairable differences. Another person must approve it.")
-        .takes("NewStockRepair")
-        .gives("StockCheck"),
+        .body::<NewStockRepair>()
+        .returns::<DocumentView<StockCheck>>(),
         Endpoint::write(
             Method::POST,
             "/api/v2/stock/checks/{stock_check_id}/repair/approve",
@@ -69,52 +64,9 @@ pub fn endpoints() -> Vec<Endpoint> {
         )
         .needs(Permission::StockWrite)
         .about("Approves a repair that another person has requested, and corrects the stock.")
-        .may_take("Nothing")
-        .gives("StockCheck"),
+        .optional_body::<Nothing>()
+        .returns::<DocumentView<StockCheck>>(),
     ]
-}
-
-pub fn schemas() -> Value {
-    let counts = ["skus", "movements", "orders", "reservations", "transfers", "skus_without_history"];
-    let of_agents = ["agent_stocks?", "agent_movements?", "agent_deliveries?"];
-    let figures = [
-        "on_hand",
-        "reserved",
-        "safety",
-        "damaged",
-        "incoming",
-        "in_transit",
-        "received",
-        "adjusted",
-        "shipped",
-        "movements",
-    ];
-    let repair = object([("note", string()), ("requested_by", string()), ("approved_by", or_null(string()))]);
-    json!({
-        "StockCheck": documents::schema::<StockCheck>(object([
-            ("status", one_of(&["RUNNING", "MATCHED", "DIFFERENCES", "FAILED", "REPAIR_REQUESTED", "REPAIRED"])),
-            ("started_by", string()),
-            ("as_of_index", maybe_count()),
-            ("checked", object(counts.into_iter().chain(of_agents).map(|name| (name, count())))),
-            ("diff_count", count()),
-            ("diffs", schema::list("StockDifference")),
-            ("earlier_repairs", count()),
-            ("repair", or_null(repair)),
-        ])),
-        "StockDifference": object([
-            ("sku_id", id(SkuId::PREFIX)),
-            ("sku_code", string()),
-            ("location_id", or_null(location_id())),
-            ("figure", one_of(&figures)),
-            ("source", one_of(&["MOVEMENTS", "HOLDERS"])),
-            ("live", integer()),
-            ("expected", integer()),
-            ("repairable", boolean()),
-            ("agent_id?", id(Agent::KIND.id_prefix)),
-        ]),
-        "StockCheckPage": page::schema("StockCheck"),
-        "NewStockRepair": body([("note", filled_text(TEXT_CHARS_MAX))]),
-    })
 }
 
 async fn start(mut call: Call) -> ApiResult<Reply> {
@@ -135,19 +87,21 @@ async fn list(call: Call) -> ApiResult<Reply> {
     .await
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewStockRepair {
-    note: String,
+    /// Explains the difference.
+    #[schemars(length(min = 1))]
+    note: FreeText,
 }
 
 async fn request_repair(mut call: Call) -> ApiResult<Reply> {
     let NewStockRepair { note } = parse(&call.body().await?)?;
     let mut check = Check::default();
-    if note.trim().is_empty() {
-        check.wrong(format_args!("/note"), "REQUIRED", format_args!("must explain the difference"));
+    if note.0.trim().is_empty() {
+        check.wrong("/note", "REQUIRED", "must explain the difference");
     }
-    let note = check.long_text(format_args!("/note"), note, TEXT_CHARS_MAX);
+    let note = check.read("/note", note);
     perform(&call, CheckAction::RequestRepair { by: call.principal().public_name(), note: check.done(note)? }).await
 }
 

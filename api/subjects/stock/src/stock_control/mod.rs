@@ -6,21 +6,14 @@ mod proof;
 mod safety;
 
 use agora_actors::ReadView;
-use agora_api_base::{endpoint::Endpoint, prometheus::MetricsPage, response::schema::merge};
+use agora_api_base::{endpoint::Endpoint, prometheus::MetricsPage};
 use agora_domain::stock::{CheckStatus, StockAlert, StockCheck};
-use serde_json::Value;
-
-pub use self::safety::existing_sku;
 
 /// Maximum number of open alerts that are counted for the metrics.
 const COUNTED_ALERTS_MAX: usize = 10_000;
 
 pub fn endpoints() -> Vec<Endpoint> {
     [alerts::endpoints(), safety::endpoints(), checks::endpoints(), proof::endpoints()].concat()
-}
-
-pub fn schemas() -> Value {
-    merge([alerts::schemas(), safety::schemas(), checks::schemas(), proof::schemas()])
 }
 
 pub fn write_metrics(view: &ReadView, page: &mut MetricsPage) {

@@ -8,13 +8,14 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, FieldError, Problem, Success},
         reply::Reply,
-        schema::{about, boolean, count, id, integer, object},
+        schema::{about, count},
         text::Text,
     },
 };
 use agora_domain::{Change, Sku, SkuId, fact::Fact, id::PrefixedId, people::Permission};
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 /// Maximum number of movements that are undone to reach an earlier index.
 const UNDONE_MAX: usize = 20_000;
@@ -26,7 +27,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Shows that received + adjusted = shipped + damaged + in_transit + on_hand at a log index.")
             .reads(&["index"])
             .describes(parameter)
-            .gives("StockProof"),
+            .returns::<StockProof>(),
     ]
 }
 
@@ -34,24 +35,29 @@ fn parameter(name: &str) -> Option<Value> {
     (name == "index").then(|| about(count(), "The log index of the figures. Default: the latest."))
 }
 
-pub fn schemas() -> Value {
-    let figures = ["movements", "received", "adjusted", "shipped", "damaged", "in_transit", "on_hand", "reserved"];
-    let others = [("sku_id", id(SkuId::PREFIX)), ("index", count()), ("conserved", boolean())];
-    json!({"StockProof": object(figures.map(|name| (name, integer())).into_iter().chain(others))})
-}
-
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct StockProof {
     sku_id: Text<SkuId>,
+    /// The log index of the figures.
     index: u64,
+    /// The number of movements.
     movements: i128,
+    /// All units ever received, including returns.
     received: i128,
+    /// The sum of adjustments, counts, losses and write-offs.
     adjusted: i128,
+    /// All units ever shipped.
     shipped: i128,
+    /// Units that are kept apart until they are restored or written off.
     damaged: i128,
+    /// Units that have left one location and not reached the other.
     in_transit: i128,
+    /// Intact units, including reserved ones.
     on_hand: i128,
+    /// Units that orders, reservations and transfers hold.
     reserved: i128,
+    /// Whether `received` + `adjusted` = `shipped` + `damaged` + `in_transit` + `on_hand`, and `reserved` ≤
+    /// `on_hand`.
     conserved: bool,
 }
 

@@ -14,22 +14,23 @@ use agora_api_base::{
         parameters,
     },
     response::{
-        page,
+        page::PageView,
         problem::{ApiResult, Code, Success},
         reply::Reply,
-        schema::{self, count, id, location_id, merge, object, one_of, or_null, string, time},
+        schema::one_of,
     },
 };
 use agora_domain::{
     Command, Document, SkuId,
-    document::{DocumentBody, DocumentId, ListKey},
+    document::{DocumentId, ListKey},
     id::PrefixedId,
     people::Permission,
     stock::{Transfer, TransferCommand, TransferStatus, TransferStep},
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use self::bodies::{TransferBody, TransferDispatch, TransferReceipt};
 
@@ -40,34 +41,34 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::write(Method::POST, PATH, "createTransfer", create)
             .needs(Permission::StockWrite)
             .about("Reserves units for another location or, without a source, expects them from a supplier.")
-            .takes("NewTransfer")
-            .makes("StockTransfer"),
+            .body::<TransferBody>()
+            .creates::<TransferView>(),
         Endpoint::get(PATH, Access::Shop, "listTransfers", list)
             .needs(Permission::StockRead)
             .about("Lists transfers, newest first.")
             .reads(&["status_in", "location_id", "sku_id", "overdue", "limit", "cursor"])
             .describes(parameter)
-            .gives("StockTransferPage"),
+            .returns::<PageView<TransferView>>(),
         Endpoint::get("/api/v2/stock/transfers/{transfer_id}", Access::Shop, "getTransfer", one)
             .needs(Permission::StockRead)
             .about("Returns a transfer with its history.")
-            .gives("StockTransfer"),
+            .returns::<TransferView>(),
         Endpoint::write(Method::POST, "/api/v2/stock/transfers/{transfer_id}/ship", "shipTransfer", ship)
             .needs(Permission::StockWrite)
             .about("Records that the units have left the source. With `lines`, all other units are cancelled.")
-            .may_take("TransferDispatch")
-            .gives("StockTransfer"),
+            .optional_body::<TransferDispatch>()
+            .returns::<TransferView>(),
         Endpoint::write(Method::POST, "/api/v2/stock/transfers/{transfer_id}/receive", "receiveTransfer", receive)
             .needs(Permission::StockWrite)
             .about("Records good, damaged and lost units. Without `lines`, all outstanding units are good.")
-            .may_take("TransferReceipt")
+            .optional_body::<TransferReceipt>()
             .may_fail_with(&[Code::VersionMismatch])
-            .gives("StockTransfer"),
+            .returns::<TransferView>(),
         Endpoint::write(Method::POST, "/api/v2/stock/transfers/{transfer_id}/cancel", "cancelTransfer", cancel)
             .needs(Permission::StockWrite)
             .about("Cancels a transfer that is not shipped, or the rest of a supplier's delivery.")
-            .may_take("Nothing")
-            .gives("StockTransfer"),
+            .optional_body::<Nothing>()
+            .returns::<TransferView>(),
     ]
 }
 
@@ -82,35 +83,11 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-pub fn schemas() -> Value {
-    let figures = ["quantity", "received", "damaged", "lost", "cancelled"].map(|name| (name, count()));
-    let responses = json!({
-        "StockTransfer": documents::schema::<Transfer>(object([
-            ("from_location_id", or_null(location_id())),
-            ("to_location_id", location_id()),
-            ("status", json!({"type": "string", "enum": TransferStatus::ALL})),
-            ("reference", string()),
-            ("note", string()),
-            ("expected_at", or_null(time())),
-            ("lines", schema::list("TransferLine")),
-            ("history", schema::list("TransferRecord")),
-            ("allowed_actions", json!({"type": "array", "items": one_of(&["ship", "receive", "cancel"])})),
-        ])),
-        "TransferLine": object([("sku_id", id("sku_"))].into_iter().chain(figures)),
-        "TransferRecord": object([
-            ("step", one_of(Transfer::KIND.event_verbs)),
-            ("units", count()),
-            ("by", string()),
-            ("at", time()),
-        ]),
-        "StockTransferPage": page::schema("StockTransfer"),
-    });
-    merge([bodies::schemas(), responses])
-}
-
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "StockTransfer")]
 struct TransferView {
-    /// The possible steps, regardless of the caller's permissions.
+    /// The possible steps, regardless of the client's permissions.
+    #[schemars(extend("items" = one_of(&["ship", "receive", "cancel"])))]
     allowed_actions: &'static [&'static str],
     #[serde(flatten)]
     document: DocumentView<Transfer>,
@@ -126,7 +103,7 @@ impl TransferView {
 }
 
 async fn create(mut call: Call) -> ApiResult<Reply> {
-    let (new, advice) = parse::<TransferBody<'_>>(&call.body().await?)?.into_request(call.principal().public_name())?;
+    let (new, advice) = parse::<TransferBody>(&call.body().await?)?.into_request(call.principal().public_name())?;
     let command = Command::Transfer(TransferCommand::Create(Box::new(new)));
     let mut key = call.key(&command)?;
     if let Some(advice) = advice {
@@ -146,7 +123,7 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
 }
 
 async fn ship(mut call: Call) -> ApiResult<Reply> {
-    let step = parse_or_empty::<TransferDispatch<'_>>(&call.body().await?)?.into_step()?;
+    let step = parse_or_empty::<TransferDispatch>(&call.body().await?)?.into_step()?;
     take_step(&call, step, None).await
 }
 
