@@ -51,19 +51,24 @@ impl AgentStatus {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Agent {
+    /// The agent's account.
     #[serde(with = "as_text")]
     #[schemars(with = "AccountId")]
     pub customer_id: AccountId,
     pub name: String,
-    /// A code that price lists, promotions and commission rates can name.
+    /// Any code. Price lists, promotions and commission rates can name it.
     pub tier: Option<String>,
+    /// The agent directly above; null at the top.
     pub parent_id: Option<DocumentId<Agent>>,
+    /// `APPLIED` and `REJECTED` are applications. An `INACTIVE` agent earns nothing on new orders.
     pub status: AgentStatus,
+    /// Valid while the agent is active.
     pub invite_code: String,
     /// The applicant's message to the shop.
     pub application: String,
+    /// Who has last changed or moved the agent. Empty for the agent itself.
     pub changed_by: String,
-    /// The reason of the latest change.
+    /// The reason of the last change. The agent itself sees only that of a rejection.
     pub reason: String,
 }
 

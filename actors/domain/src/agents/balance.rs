@@ -22,28 +22,38 @@ use crate::{
 
 const BY_AGENT: u8 = 1;
 
-/// The sums of all entries of a balance so far, from which a statement takes those of its month.
+/// Sums in minor units.
+///
+/// They cover all entries of a balance so far, and a statement takes those of its month from them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BalanceTotals {
+    /// Commissions that have become available.
     pub released_minor: i64,
+    /// Released commissions that were taken back.
     pub reversed_minor: i64,
+    /// Paid withdrawals, including their fees.
     pub withdrawn_minor: i64,
+    /// Corrections by staff, and debts that were set off; may be negative.
     pub adjusted_minor: i64,
 }
 
+/// An agent's money in one currency.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AgentBalance {
+    /// The agent whose money it is.
     pub agent_id: DocumentId<Agent>,
     #[serde(with = "currency_text")]
     #[schemars(with = "Currency")]
     pub currency: Currency,
+    /// Released money that no withdrawal has taken.
     pub available_minor: i64,
     /// Sum of the withdrawals that are requested and not yet paid.
     pub withdrawing_minor: i64,
     /// Reversed commissions that `available` could not cover.
     pub owed_minor: i64,
+    /// The sums of all entries so far.
     pub totals: BalanceTotals,
     /// The latest day of the shop with a withdrawal, such as `2026-11-20`.
     pub day: Option<String>,

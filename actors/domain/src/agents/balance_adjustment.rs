@@ -14,18 +14,22 @@ use crate::{
     people::{AuditTopic, Permission},
 };
 
+/// A correction of an agent's balance. It moves money when it is `APPROVED`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BalanceAdjustment {
+    /// The agent whose money it is.
     pub agent_id: DocumentId<Agent>,
-    /// Negative for a deduction.
+    /// Negative for a deduction, which cannot exceed `available`.
     #[serde(with = "money_object")]
     #[schemars(with = "Money")]
     pub amount: Money,
+    /// The agent sees it in the statement.
     pub reason: String,
     pub status: CreditStatus,
+    /// The id of the account, member of staff or key that requested it, or `shop`.
     pub requested_by: String,
-    /// `None` also if no approval was needed.
+    /// The person who approved or rejected it; null if it needed no approval.
     pub reviewed_by: Option<String>,
     /// The reason for the rejection.
     pub rejection: Option<String>,

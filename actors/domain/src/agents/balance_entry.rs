@@ -87,10 +87,14 @@ pub enum BalanceSource<'a> {
     Wallet,
 }
 
+/// One change of an agent's balance, with the amounts after it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BalanceEntry {
+    /// The agent whose money it is.
     pub agent_id: DocumentId<Agent>,
+    /// `WITHDRAWAL_REQUESTED` and `WITHDRAWAL_RETURNED` only move money to and from `withdrawing`. `SET_OFF`
+    /// pays a debt with a refund of the order or, without one, from the wallet.
     pub cause: BalanceCause,
     /// The money that moved. Only that of an adjustment can be negative.
     #[serde(with = "money_object")]
@@ -100,28 +104,36 @@ pub struct BalanceEntry {
     #[serde(with = "money_object")]
     #[schemars(with = "Money")]
     pub change: Money,
-    /// `available + withdrawing − owed`. All four are the amounts after the change.
+    /// `available + withdrawing − owed`.
     #[serde(with = "money_object")]
     #[schemars(with = "Money")]
     pub balance: Money,
+    /// Released money that no withdrawal has taken.
     #[serde(with = "money_object")]
     #[schemars(with = "Money")]
     pub available: Money,
+    /// Withdrawals that are requested and not yet paid.
     #[serde(with = "money_object")]
     #[schemars(with = "Money")]
     pub withdrawing: Money,
+    /// Reversed commissions that `available` could not cover. New money settles this first.
     #[serde(with = "money_object")]
     #[schemars(with = "Money")]
     pub owed: Money,
+    /// The sums of all entries so far.
     pub totals: BalanceTotals,
+    /// The time that decides its month.
     pub booked_at: Timestamp,
+    /// The commission that was released or reversed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub commission_id: Option<DocumentId<Commission>>,
     #[serde(default, with = "optional_id", skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<OrderId>")]
     pub order_id: Option<OrderId>,
+    /// The withdrawal that caused it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub withdrawal_id: Option<DocumentId<Withdrawal>>,
+    /// The correction that caused it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub adjustment_id: Option<DocumentId<BalanceAdjustment>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]

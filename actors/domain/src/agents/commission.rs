@@ -72,6 +72,7 @@ impl CommissionStatus {
 #[schemars(inline)]
 pub struct CommissionLine {
     pub line_id: u32,
+    /// The part of the amount that this line has earned or, in `forfeited`, the credit that it has lost.
     #[serde(with = "money_object")]
     #[schemars(with = "Money")]
     pub amount: Money,
@@ -85,15 +86,18 @@ pub enum CommissionVerdict {
     Void(SignOff),
 }
 
+/// What one agent earns with one order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Commission {
     #[serde(with = "as_text")]
     #[schemars(with = "OrderId")]
     pub order_id: OrderId,
+    /// The agent who earns it.
     pub agent_id: DocumentId<Agent>,
-    /// 0 for the credit of an agent's own purchase.
+    /// 1 for the buyer's own agent, 2 and 3 for those above; 0 for the credit of an agent's own purchase.
     pub level: u32,
+    /// The rate when the order was placed, in basis points: 1000 is 10 %. 0 at level 0.
     pub rate_bps: u32,
     pub status: CommissionStatus,
     pub lines: Vec<CommissionLine>,
@@ -101,23 +105,28 @@ pub struct Commission {
     #[serde(with = "money_object")]
     #[schemars(with = "Money")]
     pub earned: Money,
+    /// The amount on what is left of the order.
     #[serde(with = "money_object")]
     #[schemars(with = "Money")]
     pub amount: Money,
-    /// The part of the reversed money that the agent's balance did not cover.
+    /// The part of the reversed money that the agent's balance did not cover. It stays when the debt is paid.
     #[serde(with = "money_object")]
     #[schemars(with = "Money")]
     pub clawback: Money,
-    /// `None` until the order is completed.
+    /// When it becomes available; null until the order is completed. An open case, refund or dispute postpones
+    /// it.
     pub release_at: Option<Timestamp>,
+    /// When it has reached the agent's balance.
     pub released_at: Option<Timestamp>,
-    /// Whether it stays at 0, whatever happens to the order.
+    /// Whether it stays at 0, because staff have voided it or its order was paid with test money.
     pub voided: bool,
+    /// The contact data or the WeChat user that the buyer has in common with the agent. Agents do not see it.
     #[serde(default, skip_serializing_if = "is_default")]
     pub flags: Vec<CommissionFlag>,
+    /// Who has accepted or voided it. Agents do not see it.
     #[serde(default, skip_serializing_if = "is_default")]
     pub review: Option<SignOff>,
-    /// The credit that lines have lost, because units were exchanged for SKUs with a higher agent's price.
+    /// At level 0: the lines with units that were exchanged for SKUs with a higher agent's price.
     #[serde(default, skip_serializing_if = "is_default")]
     pub forfeited: Vec<CommissionLine>,
 }

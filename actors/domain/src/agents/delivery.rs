@@ -26,7 +26,7 @@ const BY_AGENT_AND_STATUS: u8 = 3;
 /// The numbers are stored in list keys: append only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
-#[schemars(inline)]
+#[schemars(inline, description = "")]
 pub enum AgentDeliveryStatus {
     Reserved,
     Shipped,
@@ -67,9 +67,11 @@ pub struct AgentDeliveryUnits {
     pub quantity: u32,
 }
 
+/// A sale that an agent delivers from the agent's own stock. It moves no money.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AgentDelivery {
+    /// The agent who delivers.
     pub agent_id: DocumentId<Agent>,
     pub status: AgentDeliveryStatus,
     pub lines: Vec<AgentDeliveryLine>,

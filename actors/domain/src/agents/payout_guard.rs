@@ -12,14 +12,18 @@ use crate::{
     people::{AuditTopic, Permission},
 };
 
+/// Stops payouts after a restore from a backup.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct PayoutGuard {
-    /// The history of the cluster in which payouts are allowed. It is first stored with the settings
-    /// of agents, so before any agent has money.
+    /// The history of the cluster in which payouts are allowed; null in a shop without agents.
+    ///
+    /// It is first stored with the settings of agents, so before any agent has money.
+    #[schemars(pattern("^[0-9a-f]{32}$"))]
     pub lineage: Option<String>,
     /// The owner who has last resumed payouts.
     pub resumed_by: Option<String>,
+    /// Which payouts were compared, and what was corrected.
     pub note: Option<String>,
 }
 

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction},
+    form,
     lengths::NAME_CHARS_MAX,
     people::{AuditTopic, Permission},
     pricing::{CheckedRule, RuleCheck, RuleFault, TierUse, WHOLE_BPS},
@@ -26,12 +27,17 @@ pub const FREEZE_DAYS_MAX: u32 = 3_650;
 #[schemars(inline)]
 pub struct CommissionLevel {
     /// Its position in the list, from 1.
+    #[schemars(range(min = 1, max = COMMISSION_LEVELS_MAX))]
     pub level: u32,
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = form::name)]
     pub name: Option<String>,
+    /// The part of each line's paid amount, in hundredths of a per cent.
+    #[schemars(range(min = 0, max = WHOLE_BPS))]
     pub rate_bps: u32,
     /// Rates that replace `rate_bps`, by the code of the agent's tier.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(transform = form::whole(0, WHOLE_BPS.into()), extend("maxProperties" = TIER_RATES_MAX))]
     pub tier_rates: BTreeMap<String, u32>,
 }
 
@@ -45,14 +51,23 @@ pub enum SelfPurchase {
     Credit,
 }
 
+/// An order keeps the rates with which it was placed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct CommissionSettings {
+    /// The agents above the buyer who earn, the nearest first.
+    #[schemars(length(min = 1, max = COMMISSION_LEVELS_MAX), transform = form::mandatory)]
     pub levels: Vec<CommissionLevel>,
-    /// Maximum sum of the rates of one order.
+    /// Maximum sum of the rates of one order. It lowers those of the farthest levels.
+    #[schemars(range(min = 0, max = WHOLE_BPS))]
     pub cap_bps: u32,
+    /// Whether the tax that prices include earns no commission.
     pub without_tax: bool,
+    /// With `AGENT_PRICE`, agents pay the prices of their tier. With `CREDIT`, they earn the difference
+    /// instead.
     pub self_purchase: SelfPurchase,
+    /// Days from the completion of a paid order to the release of its commissions.
+    #[schemars(range(min = 0, max = FREEZE_DAYS_MAX))]
     pub freeze_days: u32,
 }
 

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::WithdrawalRules;
 use crate::{
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction, TERMS_LEVEL},
+    form,
     json_text::is_default,
     people::{AuditTopic, Permission},
 };
@@ -13,22 +14,28 @@ use crate::{
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct AgentSettings {
-    /// Set with the first agent. Without it, orders read no agents, and no invite code is valid.
+    /// Set with the first agent. While it is off, no invite code is valid, new orders earn nothing, and agents
+    /// have no tier and cannot restock.
     pub enabled: bool,
     /// Whether customers may apply to become agents.
     pub applications_open: bool,
+    /// The rules of withdrawals. Amounts are in minor units of the shop's currency.
     pub withdrawals: WithdrawalRules,
     /// Whether a commission stays frozen while its buyer can return goods.
     #[serde(skip_serializing_if = "is_default")]
+    #[schemars(transform = form::preset(false))]
     pub release_after_returns: bool,
     /// Whether a debt is taken from the agent's own refunds, and from withdrawals that are in the wallet.
     #[serde(skip_serializing_if = "is_default")]
+    #[schemars(transform = form::preset(false))]
     pub debts_set_off: bool,
     /// Whether an agent must confirm a new account that somebody else has entered for a withdrawal.
     #[serde(skip_serializing_if = "is_default")]
+    #[schemars(transform = form::preset(false))]
     pub new_payees_confirmed: bool,
-    /// Maximum share of a SKU's stock that the unpaid restocks of all agents hold.
+    /// The share of a SKU's stock that the unpaid restocks of all agents may hold. Null for no limit.
     #[serde(skip_serializing_if = "is_default")]
+    #[schemars(range(min = 1, max = 10_000))]
     pub unpaid_restocks_max_bps: Option<u32>,
 }
 

@@ -19,19 +19,25 @@ use crate::{
 const BY_AGENT: u8 = 1;
 const BY_STOCK: u8 = 2;
 
+/// The units of one SKU that an agent has.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AgentStock {
+    /// The agent who owns the units.
     pub agent_id: DocumentId<Agent>,
     #[serde(with = "as_text")]
     #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
     /// Includes reserved units.
     pub on_hand: i64,
-    /// Units in open deliveries.
+    /// Units in deliveries that are neither shipped nor cancelled.
     pub reserved: i64,
+    /// The number of its movements.
     pub movement_count: i64,
+    /// The movement that has led to these figures.
+    ///
     /// `None` only before the document is stored.
+    #[schemars(with = "DocumentId<AgentMovement>")]
     pub last_movement_id: Option<DocumentId<AgentMovement>>,
 }
 
@@ -90,25 +96,34 @@ pub struct AgentMoveCause {
     pub by: String,
 }
 
-/// One change of an [`AgentStock`]. It is never changed or removed.
+/// One change of an agent's stock. It is never changed or removed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AgentMovement {
+    /// The agent who owns the units.
     pub agent_id: DocumentId<Agent>,
     #[serde(with = "as_text")]
     #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
     #[serde(rename = "type")]
     pub kind: AgentMoveKind,
+    /// The change, in units.
     pub on_hand_delta: i64,
+    /// The change, in units.
     pub reserved_delta: i64,
+    /// The units after the change.
     pub on_hand_after: i64,
+    /// The units after the change.
     pub reserved_after: i64,
+    /// The restock, or the order that replaces its goods; otherwise null.
     #[serde(with = "optional_id")]
     #[schemars(with = "Option<OrderId>")]
     pub order_id: Option<OrderId>,
+    /// The agent's delivery; otherwise null.
+    #[schemars(with = "Option<DocumentId<super::AgentDelivery>>")]
     pub delivery_id: Option<String>,
     pub reason: String,
+    /// The id of a member of staff, a key or an account, or `shop`, `provider` or `timer`.
     pub created_by: String,
 }
 

@@ -90,57 +90,72 @@ pub enum PayeeCheck {
     Changed,
 }
 
+/// The payout of a part of an agent's balance.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Withdrawal {
+    /// The agent whose money it is.
     pub agent_id: DocumentId<Agent>,
-    /// Leaves the balance.
+    /// The amount that leaves the balance, including the fee.
     #[serde(with = "money_object")]
     #[schemars(with = "Money")]
     pub amount: Money,
+    /// The part of the amount that the shop keeps.
     #[serde(with = "money_object")]
     #[schemars(with = "Money")]
     pub fee: Money,
-    /// `amount − fee`: the money that is sent to the payee.
+    /// The money that the payee receives.
     #[serde(with = "money_object")]
     #[schemars(with = "Money")]
     pub payout: Money,
+    /// The way in which the money is paid out.
     pub channel: WithdrawalChannel,
-    /// Masked. `None` for a channel without a payee.
+    /// The payee, masked unless `is_account_whole`. Null for `wallet` and `mock`.
     pub account: Option<PayeeAccount>,
     /// [`PayeeAccount::into_fields`], encrypted by `KeyVault`. The account of the last payout
     /// has the same text as there.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub encrypted_account: Option<String>,
+    /// The payee compared with that of the agent's latest paid withdrawal. Null for `wallet` and `mock`.
     pub payee_check: Option<PayeeCheck>,
     /// The masked account from which the payee has changed.
     pub previous_account: Option<PayeeAccount>,
-    /// The merchant's account that sends a payout by WeChat.
+    /// The shop's account at WeChat Pay that sends the money.
     pub provider_account_id: Option<DocumentId<ProviderAccount>>,
+    /// `APPROVED` waits for staff to pay, and `PAYING` for the provider or the payee.
     pub status: WithdrawalStatus,
     /// The day of the shop to whose limit it counts.
     pub day: String,
+    /// The id of the account, member of staff or key that requested it, or `shop`.
     pub requested_by: String,
+    /// The number of different reviewers that it needs.
     pub approvals_required: u8,
+    /// The reviewers who have approved it.
     pub approved_by: Vec<String>,
     /// The person who rejected or cancelled it, or marked it as paid or failed.
     pub closed_by: Option<String>,
-    /// The reason for the rejection or the failure.
+    /// Why it was rejected or has failed. Only staff see a provider's own text.
     pub reason: Option<String>,
     /// The number of the transfer at the bank or the provider.
     pub reference: Option<String>,
+    /// When the payout was recorded.
     pub paid_at: Option<Timestamp>,
+    /// The shop's number of the transfer. It changes only after the provider has reported a failure.
+    ///
     /// Letters and digits, at most 32: the id without its prefix, and from the second `attempt` its number.
     pub payout_no: String,
+    /// 1, and one more with each new `payout_no`.
     pub attempt: u16,
     /// Whether the provider has accepted the transfer with this number.
     pub is_accepted: bool,
     /// The parameters with which the payee confirms the transfer in WeChat.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub action: BTreeMap<String, String>,
+    /// The state of the shop's calls to the provider.
     #[serde(default, skip_serializing_if = "CallAttempts::is_idle")]
     pub calls: CallAttempts,
-    /// Whether somebody else has entered a new account, which the agent must confirm before any approval.
+    /// True if somebody else has entered a new account. Nobody can approve until the agent or an owner confirms
+    /// it.
     #[serde(default, skip_serializing_if = "is_default")]
     pub is_account_unconfirmed: bool,
 }

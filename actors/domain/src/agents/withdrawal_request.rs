@@ -26,14 +26,17 @@ pub struct NewWithdrawal {
     pub day: String,
 }
 
-/// The account that receives a payout. Documents contain it only masked or encrypted.
+/// The account that receives a payout.
+///
+/// Documents contain it only masked or encrypted.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PayeeAccount {
-    /// The number at a bank, the login at Alipay, or the openid at WeChat.
+    /// The number at the bank, or the login at Alipay. For WeChat, the shop fills in the openid.
     pub number: String,
-    /// The holder's name.
+    /// The holder of the account.
     pub name: Option<String>,
+    /// The name of the bank.
     pub bank: Option<String>,
     /// The WeChat app to which the openid belongs.
     pub app_id: Option<String>,

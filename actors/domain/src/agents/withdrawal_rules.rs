@@ -8,6 +8,7 @@ use serde_json::json;
 
 use crate::{
     document::{CodedRefusal, RefusalCode},
+    form,
     id::AccountId,
     json_text::money_object,
     ledger::LedgerAccount,
@@ -77,13 +78,23 @@ impl WithdrawalChannel {
 #[serde(default, deny_unknown_fields)]
 #[schemars(inline)]
 pub struct WithdrawalRules {
+    /// The ways in which agents can be paid.
+    #[schemars(length(max = WithdrawalChannel::ALL.len()))]
     pub channels: Vec<WithdrawalChannel>,
+    /// The smallest withdrawal. Null for no limit.
+    #[schemars(transform = form::price)]
     pub min_minor: Option<i64>,
+    /// The largest withdrawal. Null for no limit.
+    #[schemars(transform = form::price)]
     pub max_minor: Option<i64>,
-    /// Maximum sum that one agent requests in a day of the shop.
+    /// The largest sum that one agent can request in a day of the shop. Null for no limit.
+    #[schemars(transform = form::price)]
     pub daily_limit_minor: Option<i64>,
+    /// The fee in basis points, rounded down. The payee receives the rest.
+    #[schemars(range(min = 0, max = WITHDRAWAL_FEE_BPS_MAX))]
     pub fee_bps: u32,
-    /// Amount above which a withdrawal needs a second reviewer.
+    /// A larger withdrawal needs a second reviewer. Null for none.
+    #[schemars(transform = form::price)]
     pub approval_above_minor: Option<i64>,
 }
 

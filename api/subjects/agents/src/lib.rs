@@ -2,6 +2,7 @@
 
 mod access;
 mod commissions;
+mod inputs;
 mod money;
 mod rates;
 mod stock;
@@ -9,12 +10,10 @@ mod team;
 
 use agora_api_base::{
     endpoint::Endpoint,
-    response::{descriptions::described, schema::union},
     subject::{Chapter, Subject},
 };
-use serde_json::Value;
 
-pub const SUBJECT: Subject = Subject { chapter: CHAPTER, ..Subject::new(endpoints, schemas) };
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, ..Subject::of(endpoints) };
 
 const CHAPTER: Chapter = Chapter {
     title: "Agents",
@@ -29,9 +28,4 @@ const CHAPTER: Chapter = Chapter {
 
 fn endpoints() -> Vec<Endpoint> {
     [team::endpoints(), rates::endpoints(), commissions::endpoints(), money::endpoints(), stock::endpoints()].concat()
-}
-
-fn schemas() -> Value {
-    let schemas = [team::schemas(), rates::schemas(), commissions::schemas(), money::schemas(), stock::schemas()];
-    described(union(schemas), include_str!("descriptions.txt"))
 }

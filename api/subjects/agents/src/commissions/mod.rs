@@ -7,26 +7,26 @@ use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
     documents::{self, json_text, path_id},
     endpoint::{Call, Endpoint, written_document},
-    request::{body::parse_or_empty, check::Check, headers::Reading, parameters},
+    request::{body::parse_or_empty, check::Check, headers::Reading, inputs::FreeText, parameters},
     response::{
-        page::{self, PageView},
+        page::PageView,
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{about, body, id, one_of, text},
+        schema::{about, id},
     },
 };
 use agora_domain::{
     Document, OrderId,
     agents::{Agent, Commission, CommissionStatus, CommissionVerdict},
-    command::TEXT_CHARS_MAX,
     document::{DocumentBody, DocumentId, DocumentOperation, ListKey},
     id::PrefixedId,
     payments::SignOff,
     people::Permission,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use self::view::CommissionView;
 use crate::access::own_agent;
@@ -35,8 +35,8 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
     let review_as = |path, operation, verdict: fn(SignOff) -> CommissionVerdict| {
         Endpoint::write(Method::POST, path, operation, move |call: Call| review(call, verdict))
             .needs(Permission::AgentsWrite)
-            .may_take("CommissionReview")
-            .gives("Commission")
+            .optional_body::<VerdictBody>()
+            .returns::<CommissionView>()
     };
     vec![
         Endpoint::get("/api/v2/commissions", Access::Shop, "listCommissions", list)
@@ -45,12 +45,12 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
             .about("Lists commissions: the newest order first, or those of one order by level. Agents get their own.")
             .reads(&["order_no", "agent_id", "status", "flagged", "limit", "cursor"])
             .describes(parameter)
-            .gives("CommissionPage"),
+            .returns::<PageView<CommissionView>>(),
         Endpoint::get("/api/v2/commissions/{commission_id}", Access::Shop, "getCommission", read)
             .needs(Permission::AgentsRead)
             .open_to(OpenTo::Customers)
             .about("Returns a commission.")
-            .gives("Commission"),
+            .returns::<CommissionView>(),
         review_as("/api/v2/commissions/{commission_id}/accept", "acceptCommission", CommissionVerdict::Accept)
             .about("Accepts a flagged commission, so that it is released when it is due."),
         review_as("/api/v2/commissions/{commission_id}/void", "voidCommission", CommissionVerdict::Void)
@@ -64,15 +64,6 @@ fn parameter(name: &str) -> Option<Value> {
         "status" => parameters::statuses(&CommissionStatus::ALL.map(CommissionStatus::as_str)),
         "flagged" => parameters::switch("1 selects those that wait for a review."),
         _ => return None,
-    })
-}
-
-pub(crate) fn schemas() -> Value {
-    json!({
-        "CommissionStatus": one_of(&CommissionStatus::ALL.map(CommissionStatus::as_str)),
-        "CommissionReview": body([("note?", text(TEXT_CHARS_MAX))]),
-        "Commission": view::schema(),
-        "CommissionPage": page::schema("Commission"),
     })
 }
 
@@ -144,17 +135,18 @@ async fn read(call: Call) -> ApiResult<Reply> {
     Ok(Reply::json(Success::Ok, &body).version(document.version).read(view.index(), view.staleness()))
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "CommissionReview")]
 struct VerdictBody {
-    note: Option<String>,
+    note: Option<FreeText>,
 }
 
 async fn review(mut call: Call, verdict: fn(SignOff) -> CommissionVerdict) -> ApiResult<Reply> {
     let id = path_id::<Commission>(&call)?;
     let VerdictBody { note } = parse_or_empty(&call.body().await?)?;
     let mut check = Check::default();
-    let note = check.text(format_args!("/note"), note);
+    let note = check.read("/note", note.unwrap_or_default());
     let verdict = verdict(SignOff { by: call.principal().public_name(), note: check.done(note)? });
     // Read before the write, because no error may follow its success. It is needed only for names.
     let view = call.view(Reading::One).await?;

@@ -2,60 +2,38 @@
 
 use agora_actors::ReadView;
 use agora_api_base::{
-    documents::{self, DocumentView},
+    documents::DocumentView,
     endpoint::Call,
     response::{
         problem::{ApiResult, Problem},
-        schema::{boolean, count, id, object, of, one_of, or_null, string, time},
+        text::Text,
     },
 };
 use agora_domain::{
-    Document,
+    AccountId, Document,
     agents::{Agent, Commission},
-    document::DocumentBody,
     id::PrefixedId,
     people::Permission,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
 
-pub(super) fn schema() -> Value {
-    let array = |items: Value| json!({"type": "array", "items": items});
-    documents::schema::<Commission>(object([
-        ("order_id", id("ord_")),
-        ("order_no", string()),
-        ("agent_id", id(Agent::KIND.id_prefix)),
-        ("agent_name", string()),
-        ("customer_id?", id("acc_")),
-        ("customer_name", string()),
-        ("level", count()),
-        ("rate_bps", count()),
-        ("status", of("CommissionStatus")),
-        ("lines", array(object([("line_id", count()), ("amount", of("Money"))]))),
-        ("forfeited?", array(object([("line_id", count()), ("amount", of("Money"))]))),
-        ("line_names", array(string())),
-        ("earned", of("Money")),
-        ("amount", of("Money")),
-        ("clawback", of("Money")),
-        ("release_at", or_null(time())),
-        ("released_at", or_null(time())),
-        ("voided", boolean()),
-        ("flagged", boolean()),
-        ("flags?", array(one_of(&["OWN_PHONE", "OWN_ADDRESS", "OWN_EMAIL", "OWN_PAYER"]))),
-        ("review?", of("SignOff")),
-    ]))
-}
-
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Commission")]
 pub(super) struct CommissionView {
     #[serde(flatten)]
     document: DocumentView<Commission>,
     order_no: String,
+    /// The agent who earns it.
     agent_name: String,
+    /// The buyer's account. Agents do not see it.
     #[serde(skip_serializing_if = "Option::is_none")]
-    customer_id: Option<String>,
+    customer_id: Option<Text<AccountId>>,
+    /// The buyer. Without `customers:read`, and for agents, only the first character.
     customer_name: String,
+    /// The names of the order's lines. The first is that of `line_id` 1.
     line_names: Vec<String>,
+    /// Whether it is not released until staff accept it.
     flagged: bool,
 }
 
@@ -79,7 +57,7 @@ impl CommissionView {
             document: DocumentView::with(commission, document, document.index),
             order_no: order_id.number(),
             agent_name: agent.map(|agent| agent.name).unwrap_or_default(),
-            customer_id: (!is_agent).then(|| buyer.account.to_string()),
+            customer_id: (!is_agent).then_some(Text(buyer.account)),
             customer_name: if !is_agent && call.may(Permission::CustomersRead) {
                 name
             } else {

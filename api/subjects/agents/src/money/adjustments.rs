@@ -11,62 +11,63 @@ use agora_api_base::{
         parameters,
     },
     response::{
-        money::Amount,
-        page,
+        money::GivenMoney,
+        page::PageView,
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{body, filled_text, id, object, of, one_of, or_null, string},
     },
     shared::approvals::{approval_rules, own_approval},
 };
 use agora_domain::{
     Command,
     agents::{Agent, BalanceAdjustment},
-    command::TEXT_CHARS_MAX,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     id::PrefixedId,
+    money::AMOUNT_MINOR_MAX,
     payments::{CreditReview, CreditStatus},
     people::Permission,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::Value;
 
-use super::steps::{filled, read_reason};
+use super::steps::{PayoutReason, read_reason};
+use crate::inputs::NonBlankText;
 
 const PATH: &str = "/api/v2/balance-adjustments";
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     let step = |path, operation, read: fn(&[u8], String) -> ApiResult<CreditReview>| {
         let endpoint = Endpoint::write(Method::POST, path, operation, move |call| review(call, read));
-        endpoint.needs(Permission::WithdrawalsApprove).gives("BalanceAdjustment")
+        endpoint.needs(Permission::WithdrawalsApprove).returns::<BalanceAdjustmentView>()
     };
     vec![
         Endpoint::write(Method::POST, "/api/v2/agents/{agent_id}/adjust", "adjustAgentBalance", adjust)
             .needs(Permission::AgentsWrite)
             .about("Adds an amount to an agent's balance, or deducts it if it is negative.")
-            .takes("NewBalanceAdjustment")
-            .gives("BalanceAdjustment")
-            .may_accept("BalanceAdjustment"),
+            .body::<NewBalanceAdjustment>()
+            .returns::<BalanceAdjustmentView>()
+            .or_pending::<BalanceAdjustmentView>(),
         Endpoint::get(PATH, Access::Shop, "listBalanceAdjustments", list)
             .needs(Permission::AgentsRead)
             .about("Lists the corrections of agents' balances, newest first.")
             .reads(&["status_in", "limit", "cursor"])
             .describes(parameter)
-            .gives("BalanceAdjustmentPage"),
+            .returns::<PageView<BalanceAdjustmentView>>(),
         documents::read::<BalanceAdjustment>(
             "/api/v2/balance-adjustments/{balance_adjustment_id}",
             "getBalanceAdjustment",
         )
         .needs(Permission::AgentsRead)
         .about("Returns a correction of an agent's balance.")
-        .gives("BalanceAdjustment"),
+        .returns::<BalanceAdjustmentView>(),
         step("/api/v2/balance-adjustments/{balance_adjustment_id}/approve", "approveBalanceAdjustment", approval)
             .about("Approves a credit that another person has requested, and adds it to the agent's balance.")
-            .may_take("Nothing"),
+            .optional_body::<Nothing>(),
         step("/api/v2/balance-adjustments/{balance_adjustment_id}/reject", "rejectBalanceAdjustment", rejection)
             .about("Rejects a credit to an agent that waits for approval.")
-            .may_take("PayoutReason"),
+            .optional_body::<PayoutReason>(),
     ]
 }
 
@@ -74,40 +75,21 @@ fn parameter(name: &str) -> Option<Value> {
     (name == "status_in").then(|| parameters::statuses(&CreditStatus::ALL.map(CreditStatus::as_str)))
 }
 
-pub(super) fn schemas() -> Value {
-    json!({
-        "NewBalanceAdjustment": body([("amount", of("Money")), ("reason", filled_text(TEXT_CHARS_MAX))]),
-        "BalanceAdjustment": documents::schema::<BalanceAdjustment>(object([
-            ("agent_id", id("agt_")),
-            ("agent_name?", string()),
-            ("amount", of("Money")),
-            ("reason", string()),
-            ("status", one_of(&CreditStatus::ALL.map(CreditStatus::as_str))),
-            ("requested_by", string()),
-            ("reviewed_by", or_null(string())),
-            ("rejection", or_null(string())),
-        ])),
-        "BalanceAdjustmentPage": page::schema("BalanceAdjustment"),
-    })
-}
-
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct NewBalanceAdjustment<'a> {
-    #[serde(borrow)]
-    amount: Amount<'a>,
-    reason: String,
+struct NewBalanceAdjustment {
+    amount: GivenMoney<{ -AMOUNT_MINOR_MAX }>,
+    reason: NonBlankText,
 }
 
 async fn adjust(mut call: Call) -> ApiResult<Reply> {
     let agent_id = path_id::<Agent>(&call)?;
-    let body = call.body().await?;
-    let (amount, reason) = {
-        let (given, mut check) = (parse::<NewBalanceAdjustment>(&body)?, Check::default());
-        let amount = check.money(format_args!("/amount"), &given.amount, true);
-        let reason = filled(&mut check, "/reason", given.reason);
-        check.done(amount.zip(reason))?
-    };
+    let given: NewBalanceAdjustment = parse(&call.body().await?)?;
+    let mut check = Check::default();
+    let amount = check.read("/amount", given.amount);
+    let reason = check.value("/reason", given.reason);
+    let amount = check.done(amount)?;
+
     let adjustment = BalanceAdjustment {
         agent_id,
         amount,
@@ -128,11 +110,14 @@ async fn adjust(mut call: Call) -> ApiResult<Reply> {
     Ok(show_written::<BalanceAdjustment>(&written, document, Success::Accepted)?.at(location))
 }
 
-#[derive(Serialize)]
-struct ListedAdjustment {
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "BalanceAdjustment")]
+struct BalanceAdjustmentView {
     #[serde(flatten)]
     adjustment: DocumentView<BalanceAdjustment>,
-    agent_name: String,
+    /// The agent's present name. Only in the list.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    agent_name: Option<String>,
 }
 
 async fn list(call: Call) -> ApiResult<Reply> {
@@ -141,7 +126,8 @@ async fn list(call: Call) -> ApiResult<Reply> {
     documents::merged_page::<BalanceAdjustment, _>(&call, &keys, true, |view, document| {
         let adjustment: BalanceAdjustment = document.read()?;
         let agent_name = view.content::<Agent>(adjustment.agent_id.uid())?.map(|agent| agent.name).unwrap_or_default();
-        Ok(Some(ListedAdjustment { adjustment: DocumentView::with(adjustment, document, document.index), agent_name }))
+        let adjustment = DocumentView::with(adjustment, document, document.index);
+        Ok(Some(BalanceAdjustmentView { adjustment, agent_name: Some(agent_name) }))
     })
     .await
 }

@@ -8,24 +8,26 @@ use agora_api_base::{
     request::headers::Reading,
     response::{
         money::MoneyView,
-        page,
+        page::PageView,
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{about, count, currency, id, integer, object, of, one_of, string, time},
+        schema::{about, currency, one_of},
+        text::Text,
         time::ShopZone,
     },
     shared::settings::settings_in,
 };
 use agora_domain::{
     Currency, Document, Money, OrderId,
-    agents::{Agent, AgentBalance, BalanceCause, BalanceEntry, Withdrawal},
+    agents::{Agent, AgentBalance, BalanceCause, BalanceEntry, BalanceTotals, Withdrawal},
     document::{DocumentBody, DocumentId},
     id::PrefixedId,
     ledger::LedgerAccount,
     people::Permission,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::access::visible_agent;
 
@@ -38,7 +40,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
             .about("Returns an agent's money in one currency, from pending commissions to what the agent owes.")
             .reads(&["currency"])
             .describes(parameter)
-            .gives("AgentBalance"),
+            .returns::<AgentBalanceView>(),
         for_agents(Endpoint::get(
             "/api/v2/agents/{agent_id}/balance/entries",
             Access::Shop,
@@ -48,10 +50,10 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
         .about("Lists the changes of an agent's balances, newest first.")
         .reads(&["currency", "cause", "limit", "cursor"])
         .describes(list_parameter)
-        .gives("BalanceEntryPage"),
+        .returns::<PageView<BalanceEntryView>>(),
         for_agents(Endpoint::get("/api/v2/balance-entries/{balance_entry_id}", Access::Shop, "getBalanceEntry", entry))
             .about("Returns one change of an agent's balance.")
-            .gives("BalanceEntry"),
+            .returns::<BalanceEntryView>(),
     ]
 }
 
@@ -69,40 +71,6 @@ fn list_parameter(name: &str) -> Option<Value> {
         "currency" => about(currency(), "Selects by currency."),
         "cause" => about(one_of(&BalanceCause::ALL.map(BalanceCause::as_str)), "Selects by cause."),
         _ => return None,
-    })
-}
-
-pub(super) fn money_fields<const N: usize>(names: [&'static str; N]) -> impl Iterator<Item = (&'static str, Value)> {
-    names.into_iter().map(|name| (name, of("Money")))
-}
-
-pub(super) fn schemas() -> Value {
-    let amounts = money_fields(["pending", "frozen", "available", "withdrawing", "owed", "balance"]);
-    let sums = ["released_minor", "reversed_minor", "withdrawn_minor", "adjusted_minor"];
-    json!({
-        "BalanceTotals": object(sums.map(|name| (name, integer()))),
-        "AgentBalance": object(amounts.chain([
-            ("agent_id", id("agt_")),
-            ("currency", currency()),
-            ("currencies", json!({"type": "array", "items": currency()})),
-            ("totals", of("BalanceTotals")),
-            ("as_of_index", count()),
-        ])),
-        "BalanceEntry": documents::schema::<BalanceEntry>(object(
-            money_fields(["amount", "change", "balance", "available", "withdrawing", "owed", "fee?", "payout?"]).chain([
-                ("agent_id", id("agt_")),
-                ("cause", one_of(&BalanceCause::ALL.map(BalanceCause::as_str))),
-                ("totals", of("BalanceTotals")),
-                ("booked_at", time()),
-                ("commission_id?", id("com_")),
-                ("order_id?", id("ord_")),
-                ("order_no?", string()),
-                ("withdrawal_id?", id("wdr_")),
-                ("adjustment_id?", id("adj_")),
-                ("reason?", string()),
-            ]),
-        )),
-        "BalanceEntryPage": page::schema("BalanceEntry"),
     })
 }
 
@@ -142,6 +110,33 @@ pub(super) fn owner_of<T: DocumentBody>(
     agent.ok_or_else(|| Problem::not_found(T::KIND.name, document.to_string()))
 }
 
+/// An agent's money in one currency.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "AgentBalance")]
+struct AgentBalanceView {
+    /// The agent whose money it is.
+    agent_id: DocumentId<Agent>,
+    currency: Text<Currency>,
+    /// Commissions of orders that are paid and not completed.
+    pending: MoneyView,
+    /// Commissions of completed orders that wait for their release.
+    frozen: MoneyView,
+    /// Released money that no withdrawal has taken.
+    available: MoneyView,
+    /// Withdrawals that are requested and not yet paid.
+    withdrawing: MoneyView,
+    /// Reversed commissions that `available` could not cover. New money settles this first.
+    owed: MoneyView,
+    /// `available + withdrawing − owed`.
+    balance: MoneyView,
+    /// The sums of all entries so far.
+    totals: BalanceTotals,
+    /// The currencies in which the agent has entries.
+    #[schemars(with = "Vec<Currency>")]
+    currencies: Vec<String>,
+    as_of_index: u64,
+}
+
 async fn read(call: Call) -> ApiResult<Reply> {
     let view = call.view(Reading::One).await?;
     let ChosenBalance { id, currency, .. } = ChosenBalance::read(&call, &view)?;
@@ -155,30 +150,33 @@ async fn read(call: Call) -> ApiResult<Reply> {
         currencies.extend(view.content::<AgentBalance>(other?.uid())?.map(|other| other.currency.to_string()));
     }
     currencies.sort_unstable();
-    let body = json!({
-        "agent_id": id,
-        "currency": currency.as_str(),
-        "pending": booked(LedgerAccount::CommissionPending(id.uid()))?,
-        "frozen": booked(LedgerAccount::CommissionFrozen(id.uid()))?,
-        "available": money(balance.available_minor),
-        "withdrawing": money(balance.withdrawing_minor),
-        "owed": money(balance.owed_minor),
-        "balance": money(balance.total_minor()),
-        "totals": balance.totals,
-        "currencies": currencies,
-        "as_of_index": view.index(),
-    });
+    let body = AgentBalanceView {
+        agent_id: id,
+        currency: Text(currency),
+        pending: booked(LedgerAccount::CommissionPending(id.uid()))?,
+        frozen: booked(LedgerAccount::CommissionFrozen(id.uid()))?,
+        available: money(balance.available_minor),
+        withdrawing: money(balance.withdrawing_minor),
+        owed: money(balance.owed_minor),
+        balance: money(balance.total_minor()),
+        totals: balance.totals,
+        currencies,
+        as_of_index: view.index(),
+    };
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "BalanceEntry")]
 pub(super) struct BalanceEntryView {
     #[serde(flatten)]
     entry: DocumentView<BalanceEntry>,
     #[serde(skip_serializing_if = "Option::is_none")]
     order_no: Option<String>,
+    /// For `WITHDRAWN`: the part of the amount that the shop has kept.
     #[serde(skip_serializing_if = "Option::is_none")]
     fee: Option<MoneyView>,
+    /// For `WITHDRAWN`: the part of the amount that the payee has received.
     #[serde(skip_serializing_if = "Option::is_none")]
     payout: Option<MoneyView>,
 }

@@ -9,46 +9,31 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{body, boolean, count, filled_text, hex, object, or_null, string},
     },
 };
 use agora_domain::{
     agents::PayoutGuard,
-    command::TEXT_CHARS_MAX,
     document::{DocumentBody, DocumentOperation},
     people::{Actor, Permission},
 };
 use http::Method;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 
-use super::steps::filled;
+use crate::inputs::NonBlankText;
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/withdrawals/guard", Access::Shop, "getPayoutGuard", read)
             .needs(Permission::AgentsRead)
             .about("Returns whether payouts are stopped, because the shop was restored from a backup.")
-            .gives("PayoutGuard"),
+            .returns::<PayoutGuardView<'_>>(),
         Endpoint::write(Method::POST, "/api/v2/withdrawals/guard/resume", "resumePayouts", resume)
             .needs(Permission::WithdrawalsApprove)
             .about("Confirms that the payouts since the backup were compared, and resumes payouts. Only for owners.")
-            .takes("PayoutResumption")
-            .gives("PayoutGuard"),
+            .body::<PayoutResumption>()
+            .returns::<PayoutGuardView<'_>>(),
     ]
-}
-
-pub(super) fn schemas() -> Value {
-    json!({
-        "PayoutResumption": body([("note", filled_text(TEXT_CHARS_MAX))]),
-        "PayoutGuard": object([
-            ("is_held", boolean()),
-            ("lineage", or_null(hex(32))),
-            ("resumed_by", or_null(string())),
-            ("note", or_null(string())),
-            ("log_index", count()),
-        ]),
-    })
 }
 
 fn lineage(call: &Call) -> ApiResult<u128> {
@@ -59,10 +44,19 @@ pub(super) fn is_held(call: &Call, view: &ReadView) -> ApiResult<bool> {
     Ok(view.are_payouts_held(lineage(call)?)?)
 }
 
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "PayoutGuard")]
+struct PayoutGuardView<'a> {
+    #[serde(flatten)]
+    guard: &'a PayoutGuard,
+    /// Whether no withdrawal is approved or sent until an owner resumes payouts.
+    is_held: bool,
+    /// The log index of this read or write.
+    log_index: u64,
+}
+
 fn show(guard: &PayoutGuard, lineage: u128, log_index: u64) -> Reply {
-    let mut body = json!(guard);
-    (body["is_held"], body["log_index"]) = (guard.holds(lineage).into(), log_index.into());
-    Reply::json(Success::Ok, &body)
+    Reply::json(Success::Ok, &PayoutGuardView { guard, is_held: guard.holds(lineage), log_index })
 }
 
 async fn read(call: Call) -> ApiResult<Reply> {
@@ -71,16 +65,16 @@ async fn read(call: Call) -> ApiResult<Reply> {
     Ok(show(&guard, lineage(&call)?, view.index()).read(view.index(), view.staleness()))
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct PayoutResumption {
-    note: String,
+    note: NonBlankText,
 }
 
 async fn resume(mut call: Call) -> ApiResult<Reply> {
     let given = parse::<PayoutResumption>(&call.body().await?)?;
     let mut check = Check::default();
-    let note = filled(&mut check, "/note", given.note);
+    let note = check.read("/note", given.note);
     let (note, requester, lineage) = (check.done(note)?, call.requester(), lineage(&call)?);
     // The shop's key counts as an owner, because it can appoint owners.
     if !requester.is_owner() && requester.actor != Actor::Shop {

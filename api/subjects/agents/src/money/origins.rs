@@ -9,57 +9,53 @@ use agora_actors::{
 };
 use agora_api_base::{
     access::auth::Caller,
-    response::{
-        money::MoneyView,
-        problem::ApiResult,
-        schema::{id, object, of, string},
-    },
-    shared::actor_view::{ActorNames, ActorView, with_actor},
+    response::{money::MoneyView, problem::ApiResult, text::Text},
+    shared::actor_view::{ActorNames, ActorView},
 };
 use agora_domain::{
     AccountId, Change, DocumentEvent, Money, Order, Uid,
     aftersales::{Aftersale, CaseStatus},
     agents::{BalanceCause, BalanceEntry, Commission, CommissionStatus, Withdrawal},
     buyers::Customer,
-    document::DocumentBody,
+    document::{DocumentBody, DocumentId},
     id::PrefixedId,
     people::Actor,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
 
 /// Maximum number of cases of one status, and of entries of the balance, that are read, the newest first.
 const READS_MAX: usize = 1_000;
 /// Maximum number of the shop's latest changes of a customer that are searched for a new referrer.
 const CHANGES_MAX: usize = 50;
 
-pub(super) fn fields() -> [(&'static str, Value); 2] {
-    let case =
-        object([("id", id("afs_")), ("order_no", string()), ("status", of("CaseStatus")), ("commission", of("Money"))]);
-    let buyer = with_actor(object([("customer_id", id("acc_")), ("commission", of("Money"))]));
-    [("open_cases?", case), ("assigned_buyers?", buyer)]
-        .map(|(name, item)| (name, json!({"type": "array", "items": item})))
-}
-
-#[derive(Default, Serialize)]
+#[derive(Default, Serialize, JsonSchema)]
 pub(super) struct OriginsView {
+    /// The open after-sales cases of orders whose commission the agent has received. Only when staff read one
+    /// withdrawal that is `REQUESTED` or `APPROVED`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     open_cases: Vec<OpenCaseView>,
+    /// The buyers behind the latest releases whom the shop has given to an agent, with who did that. Present
+    /// like `open_cases`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     assigned_buyers: Vec<AssignedBuyerView>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
 struct OpenCaseView {
-    id: String,
+    id: DocumentId<Aftersale>,
     order_no: String,
     status: CaseStatus,
+    /// The agent's commission for the whole order.
     commission: MoneyView,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
 struct AssignedBuyerView {
-    customer_id: String,
+    customer_id: Text<AccountId>,
+    /// The released commissions of this buyer's orders.
     commission: MoneyView,
     #[serde(flatten)]
     actor: ActorView,
@@ -89,7 +85,7 @@ fn open_cases(view: &ReadView, agent: Uid) -> ApiResult<Vec<OpenCaseView>> {
         let Some(level) = levels.into_iter().find(|level| level.agent == agent) else { continue };
         let released = view.content::<Commission>(level.id)?.filter(|one| one.status == CommissionStatus::Available);
         cases.extend(released.map(|commission| OpenCaseView {
-            id: id.to_string(),
+            id,
             order_no: case.order_id.number(),
             status: case.status,
             commission: commission.amount.into(),
@@ -116,7 +112,7 @@ fn assigned_buyers(view: &ReadView, caller: Caller, withdrawal: &Withdrawal) -> 
     let mut buyers = Vec::new();
     for ((buyer, actor), minor) in sums {
         let commission = Money::new(minor, currency).into();
-        buyers.push(AssignedBuyerView { customer_id: buyer.to_string(), commission, actor: names.view(Some(actor))? });
+        buyers.push(AssignedBuyerView { customer_id: Text(buyer), commission, actor: names.view(Some(actor))? });
     }
     Ok(buyers)
 }

@@ -7,14 +7,19 @@ use agora_api_base::{
         identity,
         permissions::OpenTo,
     },
-    documents::{json_text, show_written},
+    documents::json_text,
     endpoint::{Call, Endpoint, node_rules::mock_refusal, written_document},
-    request::{body::parse, check::Check, headers::Reading},
+    request::{
+        body::parse,
+        check::Check,
+        headers::Reading,
+        inputs::{GivenId, Label},
+    },
     response::{
-        money::{Amount, MoneyView},
+        money::{GivenMoney, MoneyView},
         problem::{ApiResult, Code, Details, FieldError, Problem, Success},
         reply::Reply,
-        schema::{body, count, currency, id, label, money, object, of, one_of, or_null},
+        text::Text,
     },
     vault::KeyVault,
 };
@@ -28,14 +33,18 @@ use agora_domain::{
     people::Permission,
 };
 use http::Method;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
 
 use super::{
     balances::{self, ChosenBalance, for_agents, shop_zone},
-    withdrawals::PATH,
+    withdrawals::{PATH, WithdrawalView, show_written},
 };
-use crate::access::{own_agent, visible_agent};
+use crate::{
+    access::{own_agent, visible_agent},
+    inputs::GivenAgent,
+};
 
 /// Maximum length of each field of a payee's account, in characters.
 const ACCOUNT_CHARS_MAX: usize = 100;
@@ -55,51 +64,57 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
         .about("Returns the channels, the limits and the fee of withdrawals, and what an agent can withdraw now.")
         .reads(&["currency"])
         .describes(balances::parameter)
-        .gives("WithdrawalTerms"),
+        .returns::<WithdrawalTerms>(),
         Endpoint::write(Method::POST, PATH, "createWithdrawal", create)
             .needs(Permission::AgentsWrite)
             .open_to(OpenTo::Customers)
             .about("Requests a withdrawal, and moves its amount from `available` to `withdrawing`.")
-            .takes("NewWithdrawal")
-            .makes("Withdrawal"),
+            .body::<WithdrawalBody>()
+            .creates::<WithdrawalView>(),
     ]
-}
-
-pub(super) fn schemas() -> Value {
-    let channel = || one_of(&WithdrawalChannel::ALL.map(WithdrawalChannel::as_str));
-    let account = body(["number?", "name?", "bank?"].map(|name| (name, label(ACCOUNT_CHARS_MAX))));
-    json!({
-        "PayeeDetails": account,
-        "NewWithdrawal": body([
-            ("agent_id?", id("agt_")),
-            ("amount", money(1)),
-            ("channel", channel()),
-            ("account?", json!({"oneOf": [of("PayeeDetails"), label(ACCOUNT_CHARS_MAX)]})),
-            ("same_account_as?", id("wdr_")),
-        ]),
-        "WithdrawalTerms": object([
-            ("currency", currency()),
-            ("channels", json!({"type": "array", "items": channel()})),
-            ("fee_bps", count()),
-            ("min", or_null(of("Money"))),
-            ("max", or_null(of("Money"))),
-            ("daily_limit", or_null(of("Money"))),
-            ("left_today", or_null(of("Money"))),
-            ("available", of("Money")),
-            ("withdrawable", of("Money")),
-            ("wechat", or_null(object([
-                ("min", of("Money")),
-                ("max", or_null(of("Money"))),
-                ("left_today", or_null(of("Money"))),
-                ("account_name_required_from", of("Money")),
-            ]))),
-        ]),
-    })
 }
 
 /// Returns the present day of the shop, such as `2026-11-20`.
 fn today(call: &Call, view: &ReadView) -> ApiResult<String> {
     Ok(shop_zone(call, view)?.0.written(call.api.shop.wall_ms(), "%Y-%m-%d"))
+}
+
+/// What the form of a withdrawal needs. A limit is null if there is none.
+#[derive(Serialize, JsonSchema)]
+struct WithdrawalTerms {
+    currency: Text<Currency>,
+    /// The channels that the agent can choose.
+    channels: Vec<WithdrawalChannel>,
+    /// The fee in basis points of the amount, rounded down. The payee receives the rest.
+    fee_bps: u32,
+    /// The smallest withdrawal.
+    min: Option<MoneyView>,
+    /// The largest withdrawal.
+    max: Option<MoneyView>,
+    /// The maximum sum of an agent's withdrawals in a day of the shop.
+    daily_limit: Option<MoneyView>,
+    /// The part of `daily_limit` that is not used yet.
+    left_today: Option<MoneyView>,
+    /// Released money that no withdrawal has taken.
+    available: MoneyView,
+    /// The largest amount that the agent can request now; 0 if that is below `min`.
+    withdrawable: MoneyView,
+    /// WeChat Pay's own limits, as amounts that include the fee. Null unless `wechat` is among the channels.
+    wechat: Option<WechatPayoutTerms>,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
+struct WechatPayoutTerms {
+    /// The smallest withdrawal that WeChat Pay transfers.
+    min: MoneyView,
+    /// The largest withdrawal that WeChat Pay transfers; null if the shop knows no limit.
+    max: Option<MoneyView>,
+    /// WeChat Pay's daily limit for one payee, less the withdrawals that are open or were paid today; null if
+    /// the shop knows no limit.
+    left_today: Option<MoneyView>,
+    /// From this amount, the request needs the payee's real name in `account.name`.
+    account_name_required_from: MoneyView,
 }
 
 async fn terms(call: Call) -> ApiResult<Reply> {
@@ -118,53 +133,70 @@ async fn terms(call: Call) -> ApiResult<Reply> {
     }
     let money = |minor| MoneyView::from(Money::new(minor, currency));
     let allowance = view.wechat_allowance(id.uid(), rules, call.api.shop.wall_ms())?;
-    let wechat = channels.contains(&WithdrawalChannel::Wechat).then(|| {
-        json!({
-            "min": money(rules.amount_minor_for(WECHAT_PAYOUT_MINOR_MIN)),
-            "max": allowance.max_minor.map(money),
-            "left_today": allowance.daily_limit_minor.map(money),
-            "account_name_required_from": money(rules.amount_minor_for(WECHAT_NAME_FROM_MINOR)),
-        })
+    let wechat = channels.contains(&WithdrawalChannel::Wechat).then(|| WechatPayoutTerms {
+        min: money(rules.amount_minor_for(WECHAT_PAYOUT_MINOR_MIN)),
+        max: allowance.max_minor.map(money),
+        left_today: allowance.daily_limit_minor.map(money),
+        account_name_required_from: money(rules.amount_minor_for(WECHAT_NAME_FROM_MINOR)),
     });
-    let body = json!({
-        "currency": currency.as_str(),
-        "channels": channels,
-        "fee_bps": rules.fee_bps,
-        "min": limit(rules.min_minor).map(money),
-        "max": limit(rules.max_minor).map(money),
-        "daily_limit": limit(rules.daily_limit_minor).map(money),
-        "left_today": left_minor.map(money),
-        "available": money(balance.available_minor),
-        "withdrawable": money(if is_enough { most_minor } else { 0 }),
-        "wechat": wechat,
-    });
+    let body = WithdrawalTerms {
+        currency: Text(currency),
+        channels,
+        fee_bps: rules.fee_bps,
+        min: limit(rules.min_minor).map(money),
+        max: limit(rules.max_minor).map(money),
+        daily_limit: limit(rules.daily_limit_minor).map(money),
+        left_today: left_minor.map(money),
+        available: money(balance.available_minor),
+        withdrawable: money(if is_enough { most_minor } else { 0 }),
+        wechat,
+    };
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct WithdrawalBody<'a> {
-    agent_id: Option<String>,
-    #[serde(borrow)]
-    amount: Amount<'a>,
+#[schemars(rename = "NewWithdrawal")]
+struct WithdrawalBody {
+    /// Required for staff and programs.
+    agent_id: Option<GivenAgent>,
+    amount: GivenMoney<1>,
+    #[schemars(with = "WithdrawalChannel")]
     channel: String,
+    /// Required for `bank_transfer` and `alipay`. A text counts as `number`. `wechat` rejects a `number`, and
+    /// needs the payee's real name in `name` for a payout from 2,000 yuan.
     account: Option<GivenPayee>,
-    same_account_as: Option<String>,
+    /// In place of `account`: an earlier withdrawal of this agent by the same channel, whose account is used
+    /// again.
+    same_account_as: Option<GivenId<DocumentId<Withdrawal>>>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(untagged, deny_unknown_fields, expecting = "expected a text, or an object with number, name and bank")]
+#[schemars(inline)]
 enum GivenPayee {
-    Number(String),
-    Details { number: Option<String>, name: Option<String>, bank: Option<String> },
+    /// A newtype variant would also accept an array.
+    #[schemars(with = "PayeeDetails", description = "")]
+    Details {
+        number: PayeeLine,
+        name: PayeeLine,
+        bank: PayeeLine,
+    },
+    Number(Label<ACCOUNT_CHARS_MAX>),
 }
 
-#[derive(Default)]
+#[derive(Default, JsonSchema)]
+#[schemars(deny_unknown_fields)]
 struct PayeeDetails {
-    number: Option<String>,
-    name: Option<String>,
-    bank: Option<String>,
+    /// The number at the bank, or the login at Alipay. For WeChat, the shop fills in the openid.
+    number: PayeeLine,
+    /// The holder of the account.
+    name: PayeeLine,
+    /// The name of the bank.
+    bank: PayeeLine,
 }
+
+type PayeeLine = Option<Label<ACCOUNT_CHARS_MAX>>;
 
 /// A checked body. The number of the account is empty if there was none.
 struct WantedWithdrawal {
@@ -175,24 +207,20 @@ struct WantedWithdrawal {
     same_account_as: Option<DocumentId<Withdrawal>>,
 }
 
-impl WithdrawalBody<'_> {
+impl WithdrawalBody {
     fn check(self) -> ApiResult<WantedWithdrawal> {
         let mut check = Check::default();
-        let agent_id = self.agent_id.and_then(|id| check.id(format_args!("/agent_id"), &id));
-        let amount = check.refund_amount(&self.amount);
+        let agent_id = check.value("/agent_id", self.agent_id);
+        let amount = check.read("/amount", self.amount);
         let channel = WithdrawalChannel::ALL.into_iter().find(|one| self.channel.eq_ignore_ascii_case(one.as_str()));
         if channel.is_none() {
             let names = WithdrawalChannel::ALL.map(WithdrawalChannel::as_str).join(", ");
-            check.wrong(format_args!("/channel"), "INVALID", format_args!("must be one of {names}"));
+            check.wrong("/channel", "INVALID", format_args!("must be one of {names}"));
         }
         let is_copied = self.same_account_as.is_some();
-        let same_account_as = self.same_account_as.and_then(|id| check.id(format_args!("/same_account_as"), &id));
+        let same_account_as = check.value("/same_account_as", self.same_account_as);
         if is_copied && self.account.is_some() {
-            check.wrong(
-                format_args!("/account"),
-                "INVALID",
-                format_args!("must be absent if an earlier account is used"),
-            );
+            check.wrong("/account", "INVALID", "must be absent if an earlier account is used");
         }
         let (number_at, details) = match self.account {
             None => ("/account", PayeeDetails::default()),
@@ -204,26 +232,25 @@ impl WithdrawalBody<'_> {
             }
         };
         if details.number.is_none() && !is_copied && channel.is_some_and(WithdrawalChannel::is_manual) {
-            check.wrong(format_args!("{number_at}"), "REQUIRED", format_args!("is required for this channel"));
+            check.wrong(number_at, "REQUIRED", "is required for this channel");
         }
         if details.number.is_some() && channel == Some(WithdrawalChannel::Wechat) {
             let message =
                 format_args!("must not be sent for wechat, which pays the agent's openid: send only account.name");
-            check.wrong(format_args!("{number_at}"), "INVALID", message);
+            check.wrong(number_at, "INVALID", message);
         }
-        let mut line = |at: &str, text: Option<String>| check.label(format_args!("{at}"), &text?, ACCOUNT_CHARS_MAX);
         let account = PayeeAccount {
-            number: line(number_at, details.number).unwrap_or_default(),
-            name: line("/account/name", details.name),
-            bank: line("/account/bank", details.bank),
+            number: check.value(number_at, details.number).unwrap_or_default(),
+            name: check.value("/account/name", details.name),
+            bank: check.value("/account/bank", details.bank),
             app_id: None,
         };
         if channel == Some(WithdrawalChannel::BankTransfer) && !account.number.is_empty() && !account.has_bank_number()
         {
             check.wrong(
-                format_args!("{number_at}"),
+                number_at,
                 "INVALID",
-                format_args!("must be a valid IBAN, or an account number of digits, letters, spaces and hyphens"),
+                "must be a valid IBAN, or an account number of digits, letters, spaces and hyphens",
             );
         }
         check.done(amount.zip(channel).map(|(amount, channel)| WantedWithdrawal {
@@ -297,7 +324,7 @@ fn check_wechat_transfer(rules: &WithdrawalRules, wanted: &WantedWithdrawal) -> 
     let mut check = Check::default();
     if amount.minor >= named.minor && wanted.account.name.is_none() {
         let message = format_args!("is required for wechat from {named}: send the payee's real name");
-        check.wrong(format_args!("/account/name"), "REQUIRED", message);
+        check.wrong("/account/name", "REQUIRED", message);
     }
     check.done(Some(()))
 }
@@ -351,5 +378,5 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
     let written = call.write_under(key, Command::Document(request)).await?;
     let document = written_document(&written)?;
     let location = format!("{PATH}/{}", DocumentId::<Withdrawal>::from(document.id));
-    Ok(show_written::<Withdrawal>(&written, document, Success::Created)?.at(location))
+    Ok(show_written(&written, Success::Created)?.at(location))
 }

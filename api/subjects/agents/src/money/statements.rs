@@ -12,23 +12,27 @@ use agora_api_base::{
     response::{
         download::{download, table_format},
         money::MoneyView,
-        page::{self, PageView},
+        page::PageView,
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{about, currency, id, object, one_of, string},
+        schema::{about, one_of},
+        text::Text,
         time::ShopZone,
     },
     shared::settings::settings_in,
 };
 use agora_domain::{
-    Document, Money, OrderId, Uid,
-    agents::{BalanceEntry, BalanceTotals},
+    Currency, Document, Money, OrderId, Uid,
+    agents::{Agent, BalanceEntry, BalanceTotals},
+    document::DocumentId,
     id::PrefixedId,
 };
 use agora_tables::{TableColumn, TableWriter};
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::Value;
 
-use super::balances::{self, BalanceEntryView, ChosenBalance, fee_and_payout, for_agents, money_fields, shop_zone};
+use super::balances::{self, BalanceEntryView, ChosenBalance, fee_and_payout, for_agents, shop_zone};
 
 const FORMATS: [&str; 4] = ["json", "csv", "xlsx", "ndjson"];
 
@@ -56,7 +60,7 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
             .about("Returns the sums and the entries of an agent's balance in one month, as JSON or as a file.")
             .reads(&["month", "currency", "format", "bom", "limit", "cursor"])
             .describes(parameter)
-            .gives("AgentStatement"),
+            .returns::<AgentStatement>(),
     ]
 }
 
@@ -66,21 +70,6 @@ fn parameter(name: &str) -> Option<Value> {
         "format" => parameters::with_default(about(one_of(&FORMATS), "A file has all entries at once."), "json"),
         _ => return balances::parameter(name),
     })
-}
-
-pub(super) fn schemas() -> Value {
-    let page = page::schema("BalanceEntry");
-    let of_page =
-        ["data", "has_more", "next_cursor", "as_of_index"].map(|name| (name, page["properties"][name].clone()));
-    let sums = money_fields(["opening", "released", "reversed", "withdrawn", "adjusted", "closing"]);
-    let own = [
-        ("agent_id", id("agt_")),
-        ("agent_name", string()),
-        ("month", string()),
-        ("time_zone", string()),
-        ("currency", currency()),
-    ];
-    json!({"AgentStatement": object(own.into_iter().chain(sums).chain(of_page))})
 }
 
 struct StatementMonth {
@@ -117,19 +106,6 @@ impl MonthlyStatement {
         Ok(Self { of, month, totals: [opening.0, closing.0], balances_minor: [opening.1, closing.1] })
     }
 
-    fn sums(&self) -> [(&'static str, Money); 6] {
-        let [first, last] = self.totals;
-        [
-            ("opening", self.balances_minor[0]),
-            ("released", last.released_minor - first.released_minor),
-            ("reversed", last.reversed_minor - first.reversed_minor),
-            ("withdrawn", last.withdrawn_minor - first.withdrawn_minor),
-            ("adjusted", last.adjusted_minor.saturating_sub(first.adjusted_minor)),
-            ("closing", self.balances_minor[1]),
-        ]
-        .map(|(name, minor)| (name, Money::new(minor, self.of.currency)))
-    }
-
     /// Returns the entries of the month that follow `after`, oldest first.
     fn entries<'a>(
         &self,
@@ -145,6 +121,33 @@ impl MonthlyStatement {
             Ok((document.read::<BalanceEntry>()?, document))
         })
     }
+}
+
+/// `opening + released − reversed − withdrawn + adjusted = closing`. `data` has the entries, oldest first.
+#[derive(Serialize, JsonSchema)]
+struct AgentStatement {
+    /// The agent whose money it is.
+    agent_id: DocumentId<Agent>,
+    /// The agent's present name.
+    agent_name: String,
+    /// Such as `2026-11`, in `time_zone`.
+    month: String,
+    time_zone: String,
+    currency: Text<Currency>,
+    /// The balance before the month.
+    opening: MoneyView,
+    /// Commissions that became available.
+    released: MoneyView,
+    /// Released commissions that were taken back.
+    reversed: MoneyView,
+    /// Withdrawals that were paid, including their fees.
+    withdrawn: MoneyView,
+    /// Corrections by staff, and debts that were set off; may be negative.
+    adjusted: MoneyView,
+    /// `available + withdrawing − owed` at the end of the month, or now.
+    closing: MoneyView,
+    #[serde(flatten)]
+    page: PageView<BalanceEntryView>,
 }
 
 async fn read(call: Call) -> ApiResult<Reply> {
@@ -174,14 +177,23 @@ async fn read(call: Call) -> ApiResult<Reply> {
     }
     let next = last.filter(|_| has_more).map(|last| Cursor { after: last.0, index: view.index() });
     let next_cursor = next.map(|next| call.api.cursors.seal(&list, next));
-    let mut body = json!(PageView { data, has_more, next_cursor, as_of_index: view.index() });
-    for (name, sum) in statement.sums() {
-        body[name] = json!(MoneyView::from(sum));
-    }
-    let MonthlyStatement { of, month, .. } = statement;
-    (body["agent_id"], body["agent_name"]) = (json!(of.id), json!(of.agent.name));
-    (body["month"], body["time_zone"]) = (json!(month.name), json!(zone_name));
-    body["currency"] = of.currency.as_str().into();
+
+    let MonthlyStatement { of, month, totals: [before, after], balances_minor } = statement;
+    let money = |minor| MoneyView::from(Money::new(minor, of.currency));
+    let body = AgentStatement {
+        agent_id: of.id,
+        agent_name: of.agent.name,
+        month: month.name,
+        time_zone: zone_name,
+        currency: Text(of.currency),
+        opening: money(balances_minor[0]),
+        released: money(after.released_minor - before.released_minor),
+        reversed: money(after.reversed_minor - before.reversed_minor),
+        withdrawn: money(after.withdrawn_minor - before.withdrawn_minor),
+        adjusted: money(after.adjusted_minor.saturating_sub(before.adjusted_minor)),
+        closing: money(balances_minor[1]),
+        page: PageView { data, has_more, next_cursor, as_of_index: view.index() },
+    };
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
 }
 
@@ -219,7 +231,7 @@ async fn send_file(
                 entry.as_ref().and_then(|entry| entry.order_id).map(|id| numbering.number_of(id)).unwrap_or_default(),
             ])
         };
-        let [(_, opening), .., (_, closing)] = statement.sums();
+        let [opening, closing] = statement.balances_minor.map(|minor| Money::new(minor, statement.of.currency));
         let mut file = TableWriter::begin(output, format, "Statement", COLUMNS)?;
         file.row(&row(statement.month.start_ms, "OPENING", opening, None)?)?;
         for entry in statement.entries(view, None) {

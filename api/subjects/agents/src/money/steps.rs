@@ -3,38 +3,41 @@
 use agora_actors::Consistency;
 use agora_api_base::{
     access::{identity, permissions::OpenTo},
-    documents::{self, path_id, show_written},
-    endpoint::{Call, Endpoint, written_document},
+    documents::{self, path_id},
+    endpoint::{Call, Endpoint},
     request::{
         body::{Nothing, parse, parse_or_empty},
         check::Check,
+        inputs::FreeText,
     },
     response::{
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{body, filled_text, text},
     },
     shared::approvals::approval_rules,
 };
 use agora_domain::{
     Command,
     agents::{Withdrawal, WithdrawalStep},
-    command::TEXT_CHARS_MAX,
     id::PrefixedId,
     people::Permission,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
 
-use super::balances::owner_of;
+use super::{
+    balances::owner_of,
+    withdrawals::{WithdrawalView, show_written},
+};
+use crate::inputs::NonBlankText;
 
 type ReadStep = fn(&[u8]) -> ApiResult<WithdrawalStep>;
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     let step = |path, operation, read: ReadStep| {
         let endpoint = Endpoint::write(Method::POST, path, operation, move |call| take_step(call, read));
-        endpoint.needs(Permission::WithdrawalsApprove).may_take("Nothing").gives("Withdrawal")
+        endpoint.needs(Permission::WithdrawalsApprove).optional_body::<Nothing>().returns::<WithdrawalView>()
     };
     vec![
         step("/api/v2/withdrawals/{withdrawal_id}/cancel", "cancelWithdrawal", |body| {
@@ -56,19 +59,19 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
             read_reason(body).map(|reason| WithdrawalStep::Reject { reason })
         })
         .about("Rejects a withdrawal whose money has not been sent, and returns its amount to the balance.")
-        .may_take("PayoutReason"),
+        .optional_body::<PayoutReason>(),
         Endpoint::write(Method::POST, "/api/v2/withdrawals/{withdrawal_id}/mark-paid", "markWithdrawalPaid", |call| {
             take_step(call, read_receipt)
         })
         .needs(Permission::WithdrawalsApprove)
         .about("Records that the payee has received the `payout` of an approved withdrawal.")
-        .takes("PayoutReceipt")
-        .gives("Withdrawal"),
+        .body::<PayoutReceipt>()
+        .returns::<WithdrawalView>(),
         step("/api/v2/withdrawals/{withdrawal_id}/mark-failed", "markWithdrawalFailed", |body| {
             read_reason(body).map(|reason| WithdrawalStep::MarkFailed { reason })
         })
         .about("Records that no money was paid for an approved withdrawal, and returns its amount to the balance.")
-        .may_take("PayoutReason"),
+        .optional_body::<PayoutReason>(),
         step("/api/v2/withdrawals/{withdrawal_id}/retry", "retryWithdrawal", |body| {
             parse_or_empty::<Nothing>(body).map(|_| WithdrawalStep::Retry)
         })
@@ -76,42 +79,28 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
-pub(super) fn schemas() -> Value {
-    json!({
-        "PayoutReason": body([("reason?", text(TEXT_CHARS_MAX))]),
-        "PayoutReceipt": body([("reference", filled_text(TEXT_CHARS_MAX))]),
-    })
-}
-
-/// Checks a text that must not be blank.
-pub(super) fn filled(check: &mut Check, at: &str, text: String) -> Option<String> {
-    if text.trim().is_empty() {
-        check.wrong(format_args!("{at}"), "REQUIRED", format_args!("must not be blank"));
-    }
-    check.text(format_args!("{at}"), Some(text))
-}
-
-#[derive(Default, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct PayoutReason {
-    reason: Option<String>,
+pub(super) struct PayoutReason {
+    /// Why it is rejected, or has failed.
+    reason: Option<FreeText>,
 }
 
 pub(super) fn read_reason(body: &[u8]) -> ApiResult<String> {
     let mut check = Check::default();
-    let reason = check.text(format_args!("/reason"), parse_or_empty::<PayoutReason>(body)?.reason);
+    let reason = check.read("/reason", parse_or_empty::<PayoutReason>(body)?.reason.unwrap_or_default());
     check.done(reason)
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct PayoutReceipt {
-    reference: String,
+    reference: NonBlankText,
 }
 
 fn read_receipt(body: &[u8]) -> ApiResult<WithdrawalStep> {
     let mut check = Check::default();
-    let reference = filled(&mut check, "/reference", parse::<PayoutReceipt>(body)?.reference);
+    let reference = check.read("/reference", parse::<PayoutReceipt>(body)?.reference);
     check.done(reference.map(|reference| WithdrawalStep::MarkPaid { reference }))
 }
 
@@ -131,5 +120,5 @@ async fn take_step(mut call: Call, read: ReadStep) -> ApiResult<Reply> {
         }
     }
     let written = call.write(Command::Document(Withdrawal::request(id.uid(), &step))).await?;
-    show_written::<Withdrawal>(&written, written_document(&written)?, Success::Ok)
+    show_written(&written, Success::Ok)
 }

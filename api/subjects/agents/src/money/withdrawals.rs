@@ -3,18 +3,18 @@
 
 use std::collections::BTreeMap;
 
-use agora_actors::ReadView;
+use agora_actors::{ReadView, Written};
 use agora_api_base::{
     access::auth::{Access, Principal},
     documents::{self, DocumentView, path_id},
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, written_document},
     request::{headers::Reading, parameters},
     response::{
         money::MoneyView,
-        page,
+        page::PageView,
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{about, boolean, count, id, object, of, one_of, or_null, string, time},
+        schema::{about, id, one_of},
     },
     vault::KeyVault,
 };
@@ -26,13 +26,14 @@ use agora_domain::{
     id::PrefixedId,
     people::Permission,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::{
-    balances::{for_agents, money_fields, owner_of},
+    balances::{for_agents, owner_of},
     guard::is_held,
-    origins::{self, OriginsView},
+    origins::OriginsView,
 };
 use crate::access::{own_agent, visible_agent};
 
@@ -47,10 +48,10 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
             .reads(&["status", "status_in", "agent_id", "channel", "stuck", "sort", "limit", "cursor"])
             .describes(parameter)
             .may_fail_with(&[Code::NotFound])
-            .gives("WithdrawalPage"),
+            .returns::<PageView<WithdrawalView>>(),
         for_agents(Endpoint::get("/api/v2/withdrawals/{withdrawal_id}", Access::Shop, "getWithdrawal", read))
             .about("Returns a withdrawal.")
-            .gives("Withdrawal"),
+            .returns::<WithdrawalView>(),
     ]
 }
 
@@ -67,58 +68,38 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-pub(super) fn schemas() -> Value {
-    let amounts = money_fields(["amount", "fee", "payout", "agent_owed?"]);
-    let maybe_text = || or_null(string());
-    json!({
-        "PayeeAccount": object([
-            ("number", string()),
-            ("name", maybe_text()),
-            ("bank", maybe_text()),
-            ("app_id", maybe_text()),
-        ]),
-        "Withdrawal": documents::schema::<Withdrawal>(object(amounts.chain(origins::fields()).chain([
-            ("agent_id", id("agt_")),
-            ("agent_name?", string()),
-            ("agent_status?", string()),
-            ("channel", one_of(&WithdrawalChannel::ALL.map(WithdrawalChannel::as_str))),
-            ("account", or_null(of("PayeeAccount"))),
-            ("is_account_whole?", boolean()),
-            ("is_account_unconfirmed?", boolean()),
-            ("payee_check", or_null(one_of(&["FIRST", "SAME", "CHANGED"]))),
-            ("previous_account", or_null(of("PayeeAccount"))),
-            ("provider_account_id", or_null(id("pva_"))),
-            ("status", one_of(&WithdrawalStatus::ALL.map(WithdrawalStatus::as_str))),
-            ("day", string()),
-            ("requested_by", string()),
-            ("approvals_required", count()),
-            ("approved_by", json!({"type": "array", "items": string()})),
-            ("closed_by", maybe_text()),
-            ("reason", maybe_text()),
-            ("reference", maybe_text()),
-            ("paid_at", or_null(time())),
-            ("payout_no", string()),
-            ("attempt", count()),
-            ("is_accepted", boolean()),
-            ("action?", json!({"type": "object", "additionalProperties": string()})),
-            ("calls?", object([("count", count()), ("last_error?", string()), ("next_at?", time())])),
-        ]))),
-        "WithdrawalPage": page::schema("Withdrawal"),
-    })
-}
-
-#[derive(Serialize)]
-struct WithdrawalView {
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Withdrawal")]
+pub(super) struct WithdrawalView {
     #[serde(flatten)]
     withdrawal: DocumentView<Withdrawal>,
-    agent_name: String,
-    agent_status: AgentStatus,
-    agent_owed: MoneyView,
-    is_account_whole: bool,
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    action: BTreeMap<String, String>,
+    #[serde(flatten)]
+    payee: Option<PayeeView>,
     #[serde(flatten)]
     origins: OriginsView,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct PayeeView {
+    /// The agent's present name. Responses to writes omit it.
+    agent_name: String,
+    /// The agent's present status. Responses to writes omit it.
+    agent_status: AgentStatus,
+    /// While this is above 0, the withdrawal cannot be approved. Responses to writes omit it.
+    agent_owed: MoneyView,
+    /// True in reads with `withdrawals:approve`, if staff pay by hand and neither a restore nor a debt since
+    /// the approval stops the payout. Also for an agent who must confirm it.
+    is_account_whole: bool,
+    /// The parameters with which the payee confirms the transfer in WeChat. Only the agent receives them.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    action: BTreeMap<String, String>,
+}
+
+pub(super) fn show_written(written: &Written, success: Success) -> ApiResult<Reply> {
+    let document = written_document(written)?;
+    let withdrawal = DocumentView::new(document, written.index)?;
+    let body = WithdrawalView { withdrawal, payee: None, origins: OriginsView::default() };
+    Ok(Reply::json(success, &body).version(document.version).written(written.index, written.replayed))
 }
 
 fn show(call: &Call, view: &ReadView, mut withdrawal: Withdrawal, document: &Document) -> ApiResult<WithdrawalView> {
@@ -143,11 +124,13 @@ fn show(call: &Call, view: &ReadView, mut withdrawal: Withdrawal, document: &Doc
     }
     Ok(WithdrawalView {
         withdrawal: DocumentView::with(withdrawal, document, document.index),
-        agent_name: agent.name,
-        agent_status: agent.status,
-        agent_owed: balance.money(balance.owed_minor).into(),
-        is_account_whole,
-        action,
+        payee: Some(PayeeView {
+            agent_name: agent.name,
+            agent_status: agent.status,
+            agent_owed: balance.money(balance.owed_minor).into(),
+            is_account_whole,
+            action,
+        }),
         origins: OriginsView::default(),
     })
 }

@@ -2,33 +2,31 @@
 
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
-    documents::{
-        forms::{
-            form::{FieldType, FormField, flag, optional, preset, required},
-            reader::{Form, without_faults},
-            replace,
-            write::RuleWrite,
-        },
-        json_text,
-    },
+    documents::json_text,
     endpoint::{Call, Endpoint, written_document},
+    forms::{
+        Form, NewBody, RuleWrite,
+        replace::{self, ReplacedView},
+        without_faults,
+    },
     request::headers::Reading,
     response::{problem::ApiResult, reply::Reply},
 };
 use agora_domain::{
     Command,
-    agents::{COMMISSION_LEVELS_MAX, CommissionSettings, FREEZE_DAYS_MAX, TIER_RATES_MAX},
+    agents::CommissionSettings,
     document::{DocumentBody, DocumentOperation},
     people::Permission,
 };
 use http::Method;
+use schemars::JsonSchema;
+use serde::Serialize;
 use serde_json::{Value, json};
 
 const PATH: &str = "/api/v2/config/commission";
 /// The rates of the first two levels in per cent, which only responses have.
 const PERCENTAGES: [&str; 2] = ["direct_rate", "indirect_rate"];
-const RATE: FieldType = FieldType::Whole(0..=10_000);
-const FORM: Form<CommissionSettings> = Form::new(fields, without_faults);
+static FORM: Form<CommissionSettings> = Form::new(without_faults);
 
 pub(crate) fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -37,48 +35,33 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
             .or_needs(&[Permission::AgentsRead])
             .open_to(OpenTo::Customers)
             .about("Returns the rates of commissions.")
-            .gives("CommissionSettings"),
+            .returns::<ReplacedView<CommissionSettings, CommissionPercentages>>(),
         Endpoint::write(Method::PUT, PATH, "replaceCommissionSettings", put)
             .needs(Permission::SettingsWrite)
             .about("Replaces the rates for new orders, if `If-Match` names their version.")
             .versioned()
-            .takes("NewCommissionSettings")
-            .gives("CommissionSettings"),
+            .body::<NewBody<CommissionSettings>>()
+            .returns::<ReplacedView<CommissionSettings, CommissionPercentages>>(),
     ]
 }
 
-pub(crate) fn schemas() -> Value {
-    let mut schemas = replace::schemas::<CommissionSettings>("CommissionSettings", &fields());
-    for name in PERCENTAGES {
-        schemas["CommissionSettings"]["properties"][name] = json!({"type": "number"});
-    }
-    schemas
-}
-
-fn fields() -> Vec<FormField> {
-    let defaults = CommissionSettings::default();
-    let level = FieldType::Object(vec![
-        required("level", FieldType::Whole(1..=3)),
-        optional("name", FieldType::Name),
-        required("rate_bps", RATE),
-        optional("tier_rates", FieldType::ByCode(Box::new(RATE), TIER_RATES_MAX)),
-    ]);
-    vec![
-        required("levels", level.list()).items(1..=COMMISSION_LEVELS_MAX),
-        preset("cap_bps", RATE, defaults.cap_bps),
-        flag("without_tax"),
-        preset("self_purchase", FieldType::Choice(&["AGENT_PRICE", "CREDIT"]), json!(defaults.self_purchase)),
-        preset("freeze_days", FieldType::Whole(0..=i64::from(FREEZE_DAYS_MAX)), defaults.freeze_days),
-    ]
+#[derive(Serialize, JsonSchema)]
+struct CommissionPercentages {
+    /// The rate of level 1 in per cent, for display.
+    #[schemars(with = "f64")]
+    direct_rate: Value,
+    /// The rate of level 2 in per cent, for display; 0 without that level.
+    #[schemars(with = "f64")]
+    indirect_rate: Value,
 }
 
 /// A whole percentage has no fraction, because clients print the number as it is.
-fn percentages(settings: &CommissionSettings) -> Value {
+fn percentages(settings: &CommissionSettings) -> CommissionPercentages {
     let percent = |at: usize| match settings.levels.get(at).map_or(0, |level| level.rate_bps) {
         bps if bps % 100 == 0 => json!(bps / 100),
         bps => json!(f64::from(bps) / 100.0),
     };
-    PERCENTAGES.into_iter().zip([percent(0), percent(1)]).collect()
+    CommissionPercentages { direct_rate: percent(0), indirect_rate: percent(1) }
 }
 
 async fn read(call: Call) -> ApiResult<Reply> {

@@ -8,30 +8,29 @@ use agora_api_base::{
         body::{Nothing, parse, parse_or_empty},
         check::Check,
         headers::Reading,
+        inputs::{FreeText, Label},
     },
     response::{
-        page,
+        page::PageView,
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{self, about, body, count, id, label, object, of, one_of, or_null, string, text},
+        schema::{about, one_of},
     },
-    shared::{
-        items::{Item, lines_schema},
-        postal_address::AddressBody,
-    },
+    shared::{items::GivenItems, postal_address::AddressBody},
 };
 use agora_domain::{
-    Command, Document, SkuId,
+    Command, Document,
     address::Address,
     agents::{Agent, AgentDelivery, AgentDeliveryStatus, AgentDeliveryStep, AgentStockRequest, NewAgentDelivery},
-    command::{CODE_CHARS_MAX, TEXT_CHARS_MAX},
+    command::CODE_CHARS_MAX,
     document::{DocumentBody, DocumentId},
     id::PrefixedId,
     people::Permission,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::owner::{agent_to_change, agent_to_read};
 use crate::access::visible_agent;
@@ -47,32 +46,32 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::AgentsWrite)
             .open_to(OpenTo::Customers)
             .about("Records an agent's own sale, and reserves its units in the agent's stock.")
-            .takes("NewAgentDelivery")
-            .makes("AgentDelivery"),
+            .body::<AgentDeliveryBody>()
+            .creates::<AgentDeliveryView>(),
         Endpoint::get(PATH, Access::Shop, "listAgentDeliveries", list)
             .needs(Permission::AgentsRead)
             .open_to(OpenTo::Customers)
             .about("Lists an agent's deliveries, newest first.")
             .reads(&["status", "limit", "cursor"])
             .describes(|name| (name == "status").then(|| about(statuses(), "Selects by status.")))
-            .gives("AgentDeliveryPage"),
+            .returns::<PageView<AgentDeliveryView>>(),
         Endpoint::get(ONE, Access::Shop, "getAgentDelivery", read)
             .needs(Permission::AgentsRead)
             .open_to(OpenTo::Customers)
             .about("Returns a delivery of an agent.")
-            .gives("AgentDelivery"),
+            .returns::<AgentDeliveryView>(),
         Endpoint::write(Method::POST, SHIP, "shipAgentDelivery", ship)
             .needs(Permission::AgentsWrite)
             .open_to(OpenTo::Customers)
             .about("Deducts the reserved units of a delivery from the agent's stock.")
-            .may_take("AgentDeliveryShipment")
-            .gives("AgentDelivery"),
+            .optional_body::<AgentShipmentBody>()
+            .returns::<AgentDeliveryView>(),
         Endpoint::write(Method::POST, CANCEL, "cancelAgentDelivery", cancel)
             .needs(Permission::AgentsWrite)
             .open_to(OpenTo::Customers)
             .about("Cancels a delivery that has not been shipped, and releases its units.")
-            .may_take("Nothing")
-            .gives("AgentDelivery"),
+            .optional_body::<Nothing>()
+            .returns::<AgentDeliveryView>(),
     ]
 }
 
@@ -80,38 +79,12 @@ fn statuses() -> Value {
     one_of(&AgentDeliveryStatus::ALL.map(AgentDeliveryStatus::as_str))
 }
 
-pub(super) fn schemas() -> Value {
-    let (carrier, tracking_no) = (|| ("carrier?", label(CODE_CHARS_MAX)), || ("tracking_no?", label(CODE_CHARS_MAX)));
-    let sku = || ("sku_id", id(SkuId::PREFIX));
-    json!({
-        "NewAgentDelivery": body([
-            ("items", lines_schema()),
-            ("recipient?", of("NewAddress")),
-            carrier(),
-            tracking_no(),
-            ("note?", text(TEXT_CHARS_MAX)),
-        ]),
-        "AgentDeliveryShipment": body([carrier(), tracking_no()]),
-        "AgentDelivery": documents::schema::<AgentDelivery>(object([
-            ("agent_id", id(Agent::KIND.id_prefix)),
-            ("status", statuses()),
-            ("lines", schema::list("AgentDeliveryLine")),
-            ("units", schema::list("AgentDeliveryUnits")),
-            ("recipient", or_null(of("Address"))),
-            ("carrier", or_null(string())),
-            ("tracking_no", or_null(string())),
-            ("note", string()),
-        ])),
-        "AgentDeliveryLine": object([sku(), ("sku_code", string()), ("name", string()), ("quantity", count())]),
-        "AgentDeliveryUnits": object([sku(), ("quantity", count())]),
-        "AgentDeliveryPage": page::schema("AgentDelivery"),
-    })
-}
-
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "AgentDelivery")]
 struct AgentDeliveryView {
     #[serde(flatten)]
     delivery: DocumentView<AgentDelivery>,
+    /// The agent's own buyer. Events do not contain it.
     recipient: Option<Address>,
 }
 
@@ -123,39 +96,37 @@ impl AgentDeliveryView {
     }
 }
 
-/// `POST /agents/{id}/deliveries`
-#[derive(Debug, Deserialize)]
+/// A sale that an agent delivers from the agent's own stock. It moves no money.
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct AgentDeliveryBody<'a> {
-    #[serde(borrow)]
-    items: Vec<Item<'a>>,
+#[schemars(rename = "NewAgentDelivery")]
+struct AgentDeliveryBody {
+    /// The SKUs that the agent has sold.
+    items: GivenItems,
     recipient: Option<AddressBody>,
-    carrier: Option<String>,
-    tracking_no: Option<String>,
-    note: Option<String>,
+    carrier: Option<Label<CODE_CHARS_MAX>>,
+    tracking_no: Option<Label<CODE_CHARS_MAX>>,
+    note: Option<FreeText>,
 }
 
-/// `POST /agents/{id}/deliveries/{id}/ship`
-#[derive(Debug, Deserialize)]
+/// A field that is omitted keeps the value that the delivery has.
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "AgentDeliveryShipment")]
 struct AgentShipmentBody {
-    carrier: Option<String>,
-    tracking_no: Option<String>,
-}
-
-fn optional_label(check: &mut Check, field: &str, given: Option<String>) -> Option<String> {
-    check.label(format_args!("/{field}"), &given?, CODE_CHARS_MAX)
+    carrier: Option<Label<CODE_CHARS_MAX>>,
+    tracking_no: Option<Label<CODE_CHARS_MAX>>,
 }
 
 async fn create(mut call: Call) -> ApiResult<Reply> {
     let body = call.body().await?;
-    let given: AgentDeliveryBody<'_> = parse(&body)?;
+    let given: AgentDeliveryBody = parse(&body)?;
     let mut check = Check::default();
-    let items = check.items(format_args!("/items"), &given.items);
-    let recipient = given.recipient.and_then(|address| check.address("/recipient", address));
-    let carrier = optional_label(&mut check, "carrier", given.carrier);
-    let tracking_no = optional_label(&mut check, "tracking_no", given.tracking_no);
-    let note = check.text(format_args!("/note"), given.note).unwrap_or_default();
+    let items = check.read("/items", given.items);
+    let recipient = check.value("/recipient", given.recipient);
+    let carrier = check.value("/carrier", given.carrier);
+    let tracking_no = check.value("/tracking_no", given.tracking_no);
+    let note = check.value("/note", given.note.unwrap_or_default());
     let items = check.done(items)?;
     let (agent, _) = agent_to_change(&call).await?;
     let new = NewAgentDelivery { agent: agent.uid(), items, recipient, carrier, tracking_no, note };
@@ -166,8 +137,8 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
 async fn ship(mut call: Call) -> ApiResult<Reply> {
     let given: AgentShipmentBody = parse_or_empty(&call.body().await?)?;
     let mut check = Check::default();
-    let carrier = optional_label(&mut check, "carrier", given.carrier);
-    let tracking_no = optional_label(&mut check, "tracking_no", given.tracking_no);
+    let carrier = check.value("/carrier", given.carrier);
+    let tracking_no = check.value("/tracking_no", given.tracking_no);
     finish(&call, check.done(Some(AgentDeliveryStep::Ship { carrier, tracking_no }))?).await
 }
 

@@ -5,26 +5,31 @@ use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
     documents::{self, DocumentView, sorted_page},
     endpoint::{Call, Endpoint, written_document},
-    request::{body::parse, check::Check, fields::Whole, parameters, query::Query},
+    request::{
+        body::parse,
+        check::Check,
+        inputs::{FreeText, GivenId, Ranged},
+        parameters,
+        query::Query,
+    },
     response::{
-        page,
+        page::PageView,
         problem::{ApiResult, Code, Success},
         reply::Reply,
-        schema::{about, body, count, id, integer, object, one_of, or_null, string, text, whole},
+        schema::{about, one_of},
     },
 };
 use agora_domain::{
     Command, Document, SkuId,
-    agents::{Agent, AgentCount, AgentDelivery, AgentMoveKind, AgentMovement, AgentStock, AgentStockRequest},
-    command::TEXT_CHARS_MAX,
-    document::DocumentBody,
+    agents::{AgentCount, AgentMoveKind, AgentMovement, AgentStock, AgentStockRequest},
     id::PrefixedId,
     people::Permission,
     sku::ON_HAND_UNITS_MAX,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::owner::{agent_to_change, agent_to_read};
 
@@ -38,21 +43,21 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
             .about("Lists the units that an agent has of each SKU.")
             .reads(&["sku_id", "in_stock", "limit", "cursor"])
             .describes(parameter)
-            .gives("AgentStockPage"),
+            .returns::<PageView<AgentStockView>>(),
         Endpoint::get("/api/v2/agents/{agent_id}/stock/movements", Access::Shop, "listAgentMovements", movements)
             .needs(Permission::AgentsRead)
             .open_to(OpenTo::Customers)
             .about("Lists the movements of an agent's stock, newest first.")
             .reads(&["sku_id", "type", "limit", "cursor"])
             .describes(parameter)
-            .gives("AgentMovementPage"),
+            .returns::<PageView<AgentMovementView>>(),
         Endpoint::write(Method::POST, "/api/v2/agents/{agent_id}/stock/set", "countAgentStock", set)
             .needs(Permission::AgentsWrite)
             .open_to(OpenTo::Customers)
             .about("Records how many units of a SKU an agent has counted.")
-            .takes("AgentStockCount")
+            .body::<AgentCountBody>()
             .may_fail_with(&[Code::VersionMismatch])
-            .gives("AgentStock"),
+            .returns::<AgentStockView>(),
     ]
 }
 
@@ -64,50 +69,11 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-pub(super) fn schemas() -> Value {
-    let (agent, sku) = (|| ("agent_id", id(Agent::KIND.id_prefix)), || ("sku_id", id(SkuId::PREFIX)));
-    json!({
-        "AgentStock": documents::schema::<AgentStock>(object([
-            agent(),
-            sku(),
-            ("sku_code?", string()),
-            ("name?", string()),
-            ("on_hand", count()),
-            ("reserved", count()),
-            ("available", count()),
-            ("movement_count", count()),
-            ("last_movement_id", id(AgentMovement::KIND.id_prefix)),
-        ])),
-        "AgentStockPage": page::schema("AgentStock"),
-        "AgentMovement": documents::schema::<AgentMovement>(object([
-            agent(),
-            sku(),
-            ("sku_code", string()),
-            ("name", string()),
-            ("type", one_of(&AgentMoveKind::ALL.map(AgentMoveKind::as_str))),
-            ("on_hand_delta", integer()),
-            ("reserved_delta", integer()),
-            ("on_hand_after", count()),
-            ("reserved_after", count()),
-            ("order_id", or_null(id("ord_"))),
-            ("delivery_id", or_null(id(AgentDelivery::KIND.id_prefix))),
-            ("reason", string()),
-            ("created_by", string()),
-        ])),
-        "AgentMovementPage": page::schema("AgentMovement"),
-        "AgentStockCount": body([
-            sku(),
-            ("quantity", whole(0, UNITS_MAX)),
-            ("expected_quantity?", whole(0, UNITS_MAX)),
-            ("reason?", text(TEXT_CHARS_MAX)),
-        ]),
-    })
-}
-
-/// The present code and name of a SKU.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct StockedSkuView {
+    /// The present code of the SKU. Absent in the response to a count.
     sku_code: String,
+    /// The present name of the SKU. Absent in the response to a count.
     name: String,
 }
 
@@ -117,10 +83,12 @@ impl StockedSkuView {
     }
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "AgentStock")]
 struct AgentStockView {
     #[serde(flatten)]
     stock: DocumentView<AgentStock>,
+    /// `on_hand` less `reserved`.
     available: i64,
     #[serde(flatten)]
     sku: Option<StockedSkuView>,
@@ -132,11 +100,13 @@ impl AgentStockView {
     }
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "AgentMovement")]
 struct AgentMovementView {
     #[serde(flatten)]
     movement: DocumentView<AgentMovement>,
     #[serde(flatten)]
+    #[schemars(with = "StockedSkuView")]
     sku: Option<StockedSkuView>,
 }
 
@@ -174,24 +144,25 @@ async fn movements(call: Call) -> ApiResult<Reply> {
     .await
 }
 
-/// `POST /agents/{id}/stock/set`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "AgentStockCount")]
 struct AgentCountBody {
-    sku_id: String,
-    quantity: Whole,
-    expected_quantity: Option<Whole>,
-    reason: Option<String>,
+    sku_id: GivenId<SkuId>,
+    /// The counted units, including those in open deliveries.
+    quantity: Ranged<i64, 0, UNITS_MAX>,
+    /// The units on hand that the client has seen. Any other number is rejected with 412 `VERSION_MISMATCH`.
+    expected_quantity: Option<Ranged<i64, 0, UNITS_MAX>>,
+    reason: Option<FreeText>,
 }
 
 async fn set(mut call: Call) -> ApiResult<Reply> {
     let given: AgentCountBody = parse(&call.body().await?)?;
     let mut check = Check::default();
-    let sku = check.id::<SkuId>(format_args!("/sku_id"), &given.sku_id);
-    let quantity = check.whole(format_args!("/quantity"), given.quantity, 0, UNITS_MAX);
-    let expected_quantity =
-        given.expected_quantity.and_then(|units| check.whole(format_args!("/expected_quantity"), units, 0, UNITS_MAX));
-    let reason = check.text(format_args!("/reason"), given.reason).unwrap_or_default();
+    let sku = check.read("/sku_id", given.sku_id);
+    let quantity = check.read("/quantity", given.quantity);
+    let expected_quantity = check.value("/expected_quantity", given.expected_quantity);
+    let reason = check.value("/reason", given.reason.unwrap_or_default());
     let (sku, quantity) = check.done(sku.zip(quantity))?;
     let agent = agent_to_change(&call).await?.0.uid();
     let count = AgentCount { agent, sku, quantity, expected_quantity, reason };

@@ -4,20 +4,21 @@ use agora_actors::{OrderFilter, QuoteOptions};
 use agora_api_base::{
     access::{auth::Access, permissions::OpenTo},
     endpoint::{Call, Endpoint, odd_answer},
-    request::{body::parse, check::Check, cursor::Cursor, headers::Reading},
+    request::{
+        body::parse,
+        check::Check,
+        cursor::Cursor,
+        headers::Reading,
+        inputs::{FreeText, GivenCurrency, GivenId, GivenPaymentMethod, Label, List},
+    },
     response::{
-        money::Amount,
-        page::PageView,
+        money::GivenMoney,
+        page::{CountedPageView, PageView},
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{about, body, one_of},
+        schema::{about, one_of},
     },
-    shared::{
-        bill_views::QuoteView,
-        items::Item,
-        postal_address::AddressBody,
-        purchase_body::{PurchaseBody, purchase_fields},
-    },
+    shared::{bill_views::QuoteView, items::GivenItems, postal_address::AddressBody, purchase_body::PurchaseBody},
 };
 use agora_api_orders::orders::{
     OrderView,
@@ -25,13 +26,17 @@ use agora_api_orders::orders::{
 };
 use agora_domain::{
     Answer, Command, OrderId, OrderStatus, Rejection, Uid,
+    command::CODE_CHARS_MAX,
+    document::DocumentId,
     id::PrefixedId,
     people::Permission,
-    purchase::{Purchase, PurchaseRequest},
+    pricing::ShippingMethod,
+    purchase::{Purchase, PurchaseRequest, QUEUE_PASSES_MAX},
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::owner::{agent_to_change, agent_to_read};
 
@@ -44,21 +49,21 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
             .open_to(OpenTo::Customers)
             .requires(Access::Shop)
             .about("Returns what a restock would cost at the prices of the agent's tier.")
-            .takes("NewAgentRestock")
-            .gives("Quote"),
+            .body::<AgentRestockBody>()
+            .returns::<QuoteView<'_>>(),
         Endpoint::write(Method::POST, PATH, "placeAgentRestock", place)
             .needs(Permission::OrdersWrite)
             .open_to(OpenTo::Customers)
             .about("Places an order of the agent's account. Its completion adds its units to the agent's stock.")
-            .takes("NewAgentRestock")
-            .makes("Order"),
+            .body::<AgentRestockBody>()
+            .creates::<OrderView<'_>>(),
         Endpoint::get(PATH, Access::Shop, "listAgentRestocks", list)
             .needs(Permission::OrdersRead)
             .open_to(OpenTo::Customers)
             .about("Lists an agent's restocks and the orders that replace their goods, newest first.")
             .reads(&["status", "limit", "cursor"])
             .describes(parameter)
-            .gives("OrderPage"),
+            .returns::<CountedPageView<OrderView<'_>>>(),
     ]
 }
 
@@ -66,53 +71,37 @@ fn parameter(name: &str) -> Option<Value> {
     (name == "status").then(|| about(one_of(&OrderStatus::ALL.map(OrderStatus::as_str)), "Selects by status."))
 }
 
-pub(super) fn schemas() -> Value {
-    let order = purchase_fields();
-    let names = [
-        "items",
-        "address?",
-        "address_id?",
-        "shipping_method_id?",
-        "currency?",
-        "expected_total?",
-        "payment_provider?",
-        "queue_tokens?",
-        "note?",
-    ];
-    json!({"NewAgentRestock": body(names.map(|name| (name, order["properties"][name.trim_end_matches('?')].clone())))})
-}
-
-/// The body of an order, without a buyer and without coupons.
-#[derive(Debug, Deserialize)]
+/// An order of the agent's account, at the prices of the agent's tier. It takes no coupons.
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct AgentRestockBody<'a> {
-    #[serde(borrow)]
-    items: Vec<Item<'a>>,
+#[schemars(rename = "NewAgentRestock")]
+struct AgentRestockBody {
+    /// The SKUs that the agent buys.
+    items: GivenItems,
     address: Option<Box<AddressBody>>,
-    address_id: Option<String>,
-    shipping_method_id: Option<String>,
-    currency: Option<String>,
-    #[serde(borrow)]
-    expected_total: Option<Amount<'a>>,
-    payment_provider: Option<String>,
-    queue_tokens: Option<Vec<String>>,
-    note: Option<String>,
+    address_id: Option<Label<CODE_CHARS_MAX>>,
+    shipping_method_id: Option<GivenId<DocumentId<ShippingMethod>>>,
+    currency: Option<GivenCurrency>,
+    expected_total: Option<GivenMoney>,
+    payment_provider: Option<GivenPaymentMethod>,
+    queue_tokens: Option<List<String, QUEUE_PASSES_MAX>>,
+    note: Option<FreeText>,
 }
 
 /// Returns the purchase in the body, without its account.
 async fn requested_purchase(call: &mut Call) -> ApiResult<Purchase> {
     let bytes = call.body().await?;
-    let given: AgentRestockBody<'_> = parse(&bytes)?;
+    let given: AgentRestockBody = parse(&bytes)?;
     let given: PurchaseBody<'_> = PurchaseBody {
-        items: given.items,
+        items: given.items.0,
         address: given.address,
-        address_id: given.address_id,
-        shipping_method_id: given.shipping_method_id,
-        currency: given.currency,
+        address_id: given.address_id.map(|id| id.0),
+        shipping_method_id: given.shipping_method_id.map(|id| id.0),
+        currency: given.currency.map(|code| code.0),
         expected_total: given.expected_total,
-        payment_provider: given.payment_provider,
-        queue_tokens: given.queue_tokens,
-        note: given.note,
+        payment_provider: given.payment_provider.map(|method| method.0),
+        queue_tokens: given.queue_tokens.map(|tokens| tokens.0),
+        note: given.note.map(|note| note.0),
         ..PurchaseBody::default()
     };
     let mut check = Check::default();
@@ -166,5 +155,5 @@ async fn list(call: Call) -> ApiResult<Reply> {
         next_cursor: next.map(|next| call.api.cursors.seal(&name, next)),
         as_of_index: view.index(),
     };
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    Ok(Reply::json(Success::Ok, &CountedPageView { page: body, count: None }).read(view.index(), view.staleness()))
 }

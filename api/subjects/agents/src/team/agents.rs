@@ -8,72 +8,78 @@ use agora_api_base::{
     request::{
         body::{Nothing, parse, parse_or_empty},
         check::Check,
-        fields::{nullable, present, required},
+        fields::required,
         headers::{self, Expected, Reading},
+        inputs::{FreeText, GivenId, Label, Omittable, UpperCode},
         parameters,
     },
     response::{
+        page::PageView,
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{about, body, code, filled_text, id, label, one_of, or_null, text},
+        schema::{about, code},
     },
 };
 use agora_domain::{
     AccountId, Command, Document, Uid,
     agents::{Agent, AgentAction, AgentEdit, AgentStatus, NewAgent, TeamRequest},
     catalogue::PRICE_CODE_CHARS_MAX,
-    command::{NAME_CHARS_MAX, TEXT_CHARS_MAX},
+    command::NAME_CHARS_MAX,
     document::{DocumentId, DocumentOperation, ListKey},
     id::PrefixedId,
     people::Permission,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
-use super::view::{AgentView, LISTED_COUNT_MAX, STATUSES, agent_id, show_created, show_read, show_written, status};
-use crate::access::visible_agent;
+use super::view::{AgentView, LISTED_COUNT_MAX, STATUSES, show_created, show_read, show_written, status};
+use crate::{
+    access::visible_agent,
+    inputs::{GivenAgent, NonBlankText},
+};
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, "/api/v2/agents", "createAgent", create)
             .needs(Permission::AgentsWrite)
             .about("Makes an account an active agent.")
-            .takes("NewAgent")
-            .makes("Agent"),
+            .body::<NewAgentBody>()
+            .creates::<AgentView>(),
         Endpoint::get("/api/v2/agents", Access::Shop, "listAgents", list)
             .needs(Permission::AgentsRead)
             .about("Lists agents and applications, by default the newest first.")
             .reads(&["status", "tier", "parent_id", "owing", "q", "sort", "limit", "cursor"])
             .describes(parameter)
-            .gives("AgentPage"),
+            .returns::<PageView<AgentView>>(),
         Endpoint::get("/api/v2/agents/{agent_id}", Access::Shop, "getAgent", read)
             .needs(Permission::AgentsRead)
             .open_to(OpenTo::Customers)
             .about("Returns an agent with the numbers of team members and buyers.")
-            .gives("Agent"),
+            .returns::<AgentView>(),
         Endpoint::write(Method::PATCH, "/api/v2/agents/{agent_id}", "changeAgent", patch)
             .versioned()
             .needs(Permission::AgentsWrite)
             .about("Changes an agent's name, tier or status. `ACTIVE` also approves an application.")
-            .takes("AgentPatch")
-            .gives("Agent"),
+            .body::<AgentPatch>()
+            .returns::<AgentView>(),
         Endpoint::write(Method::POST, "/api/v2/agents/{agent_id}/reject", "rejectAgent", reject)
             .needs(Permission::AgentsWrite)
             .about("Rejects an application. The customer sees the reason, and may apply again.")
-            .takes("AgentRejection")
-            .gives("Agent"),
+            .body::<AgentRejection>()
+            .returns::<AgentView>(),
         Endpoint::write(Method::POST, "/api/v2/agents/{agent_id}/move", "moveAgent", move_agent)
             .needs(Permission::AgentsWrite)
             .about("Moves an agent with team and buyers below another one. Placed orders keep their agents.")
-            .takes("AgentMove")
-            .gives("Agent"),
+            .body::<AgentMove>()
+            .returns::<AgentView>(),
         Endpoint::write(Method::POST, "/api/v2/agents/{agent_id}/rotate-code", "rotateInviteCode", rotate_code)
             .needs(Permission::AgentsWrite)
             .open_to(OpenTo::Customers)
             .about("Replaces an agent's invite code. Earlier links stop working, and buyers stay bound.")
-            .may_take("Nothing")
-            .gives("Agent"),
+            .optional_body::<Nothing>()
+            .returns::<AgentView>(),
     ]
 }
 
@@ -89,67 +95,50 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-pub(super) fn schemas() -> Value {
-    let tier = || or_null(code(PRICE_CODE_CHARS_MAX));
-    json!({
-        "NewAgent": body([
-            ("customer_id", id("acc_")),
-            ("name?", label(NAME_CHARS_MAX)),
-            ("tier?", tier()),
-            ("parent_id?", or_null(agent_id())),
-        ]),
-        "AgentPatch": body([
-            ("name?", label(NAME_CHARS_MAX)),
-            ("tier?", tier()),
-            ("status?", one_of(&["ACTIVE", "INACTIVE"])),
-            ("reason?", text(TEXT_CHARS_MAX)),
-        ]),
-        "AgentRejection": body([("reason", filled_text(TEXT_CHARS_MAX))]),
-        "AgentMove": body([("parent_id", or_null(agent_id())), ("reason?", text(TEXT_CHARS_MAX))]),
-    })
-}
-
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "NewAgent")]
 struct NewAgentBody {
-    customer_id: String,
-    name: Option<String>,
-    tier: Option<String>,
-    #[serde(default, deserialize_with = "nullable")]
-    parent_id: Option<Option<String>>,
+    customer_id: GivenId<AccountId>,
+    /// Default: the name of the customer.
+    name: Option<Label<NAME_CHARS_MAX>>,
+    tier: Option<UpperCode<PRICE_CODE_CHARS_MAX>>,
+    /// An active or inactive agent, or null for none. Default: the customer's referrer.
+    #[serde(default)]
+    parent_id: Omittable<Option<GivenAgent>>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
 enum AgentSwitch {
     Active,
     Inactive,
 }
 
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
 struct AgentPatch {
-    #[serde(default, deserialize_with = "present")]
-    name: Option<String>,
-    #[serde(default, deserialize_with = "nullable")]
-    tier: Option<Option<String>>,
-    #[serde(default, deserialize_with = "present")]
-    status: Option<AgentSwitch>,
-    reason: Option<String>,
+    name: Omittable<Label<NAME_CHARS_MAX>>,
+    tier: Omittable<Option<UpperCode<PRICE_CODE_CHARS_MAX>>>,
+    /// `ACTIVE` also approves an application. An `INACTIVE` agent earns nothing on new orders.
+    status: Omittable<AgentSwitch>,
+    reason: Option<FreeText>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct AgentRejection {
-    reason: String,
+    reason: NonBlankText,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(extend("required" = ["parent_id"]))]
 struct AgentMove {
     #[serde(deserialize_with = "required")]
-    parent_id: Option<String>,
-    reason: Option<String>,
+    parent_id: Option<GivenAgent>,
+    reason: Option<FreeText>,
 }
 
 pub(super) fn team_command(request: TeamRequest) -> Command {
@@ -161,25 +150,14 @@ pub(super) fn new_code(call: &Call, subject: Uid) -> ApiResult<String> {
     Ok(Agent::new_code(&call.secret("invite code", &subject.to_string())?))
 }
 
-fn check_parent(check: &mut Check, given: Option<String>) -> Option<Uid> {
-    given.and_then(|text| check.id::<DocumentId<Agent>>(format_args!("/parent_id"), &text)).map(PrefixedId::uid)
-}
-
-fn check_tier(check: &mut Check, given: Option<String>) -> Option<String> {
-    given.and_then(|tier| check.code(format_args!("/tier"), &tier, PRICE_CODE_CHARS_MAX))
-}
-
-pub(super) fn check_name(check: &mut Check, given: Option<String>) -> Option<String> {
-    given.and_then(|name| check.label(format_args!("/name"), &name, NAME_CHARS_MAX))
-}
-
 async fn create(mut call: Call) -> ApiResult<Reply> {
     let given = parse::<NewAgentBody>(&call.body().await?)?;
     let mut check = Check::default();
-    let account = check.id::<AccountId>(format_args!("/customer_id"), &given.customer_id);
-    let (name, tier) = (check_name(&mut check, given.name), check_tier(&mut check, given.tier));
-    let is_at_top = given.parent_id == Some(None);
-    let parent = check_parent(&mut check, given.parent_id.flatten());
+    let account = check.read("/customer_id", given.customer_id);
+    let name = check.value("/name", given.name);
+    let tier = check.value("/tier", given.tier);
+    let is_at_top = matches!(given.parent_id.0, Some(None));
+    let parent = check.value("/parent_id", given.parent_id).flatten().map(PrefixedId::uid);
     let account = check.done(account)?;
     let (invite_code, by) = (new_code(&call, account.0)?, call.principal().public_name());
     let agent = NewAgent { account, name, invite_code, parent, by };
@@ -227,16 +205,16 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     let (id, expected) = (path_id::<Agent>(&call)?, headers::if_match(&call.headers)?);
     let given = parse::<AgentPatch>(&call.body().await?)?;
     let mut check = Check::default();
-    if given.name.is_none() && given.tier.is_none() && given.status.is_none() {
-        check.wrong(format_args!(""), "REQUIRED", format_args!("must have at least one of name, tier and status"));
+    if given.name.0.is_none() && given.tier.0.is_none() && given.status.0.is_none() {
+        check.wrong("", "REQUIRED", "must have at least one of name, tier and status");
     }
-    let name = check_name(&mut check, given.name);
-    let tier = given.tier.map(|tier| check_tier(&mut check, tier).unwrap_or_default());
-    let status = given.status.map(|status| match status {
+    let name = check.value("/name", given.name);
+    let tier = check.value("/tier", given.tier).map(Option::unwrap_or_default);
+    let status = given.status.0.map(|status| match status {
         AgentSwitch::Active => AgentStatus::Active,
         AgentSwitch::Inactive => AgentStatus::Inactive,
     });
-    let reason = check.text(format_args!("/reason"), given.reason);
+    let reason = check.read("/reason", given.reason.unwrap_or_default());
     let edit = AgentEdit { name, tier, status, by: call.principal().public_name(), reason: check.done(reason)? };
     let command = |if_version| team_command(TeamRequest::Edit { agent: id.uid(), if_version, edit: edit.clone() });
     // The fingerprint contains the header, because a retry may find a newer version.
@@ -256,10 +234,7 @@ async fn reject(mut call: Call) -> ApiResult<Reply> {
     let agent = path_id::<Agent>(&call)?.uid();
     let AgentRejection { reason } = parse(&call.body().await?)?;
     let mut check = Check::default();
-    if reason.trim().is_empty() {
-        check.wrong(format_args!("/reason"), "REQUIRED", format_args!("must not be blank"));
-    }
-    let reason = check.text(format_args!("/reason"), Some(reason));
+    let reason = check.read("/reason", reason);
     let (status, by) = (Some(AgentStatus::Rejected), call.principal().public_name());
     let edit = AgentEdit { name: None, tier: None, status, by, reason: check.done(reason)? };
     let written = call.write(team_command(TeamRequest::Edit { agent, if_version: None, edit })).await?;
@@ -270,8 +245,8 @@ async fn move_agent(mut call: Call) -> ApiResult<Reply> {
     let agent = path_id::<Agent>(&call)?.uid();
     let given = parse::<AgentMove>(&call.body().await?)?;
     let mut check = Check::default();
-    let parent = check_parent(&mut check, given.parent_id);
-    let reason = check.text(format_args!("/reason"), given.reason);
+    let parent = check.value("/parent_id", given.parent_id).map(PrefixedId::uid);
+    let reason = check.read("/reason", given.reason.unwrap_or_default());
     let request = TeamRequest::Move { agent, parent, by: call.principal().public_name(), reason: check.done(reason)? };
     show_written(&call, &call.write(team_command(request)).await?, Success::Ok)
 }

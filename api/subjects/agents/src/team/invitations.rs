@@ -10,32 +10,34 @@ use agora_api_base::{
         check::Check,
         fields::required,
         headers::Reading,
+        inputs::{FreeText, Label},
         parameters,
     },
     response::{
         problem::{ApiResult, Code, Success},
         reply::Reply,
-        schema::{body, boolean, id, label, object, or_null, string, text},
+        text::Text,
     },
 };
 use agora_domain::{
     AccountId,
     agents::{Agent, NewAgent, TeamRequest},
     buyers::Customer,
-    command::{NAME_CHARS_MAX, TEXT_CHARS_MAX},
+    command::NAME_CHARS_MAX,
     document::DocumentId,
     id::PrefixedId,
     people::Permission,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::{
-    agents::{check_name, new_code, team_command},
-    view::{agent_id, name_of, show_created, show_read},
+    agents::{new_code, team_command},
+    view::{AgentView, name_of, show_created, show_read},
 };
-use crate::access::own_agent;
+use crate::{access::own_agent, inputs::GivenAgent};
 
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -44,73 +46,65 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
             .reads(&["invite_code"])
             .describes(|name| (name == "invite_code").then(|| parameters::like("7K9ZQ2M4XD", "In any case.")))
             .may_fail_with(&[Code::StaleRead])
-            .gives("AgentInvitation"),
+            .returns::<AgentInvitation>(),
         Endpoint::get("/api/v2/me/agent", Access::Customer, "getOwnAgent", read_own)
             .about("Returns the customer's own agent or application.")
             .may_fail_with(&[Code::NotFound])
-            .gives("Agent"),
+            .returns::<AgentView>(),
         Endpoint::write(Method::POST, "/api/v2/me/agent", "applyAsAgent", apply)
             .requires(Access::Customer)
             .about("Applies to become an agent, also after a rejection. The inviting agent becomes the parent.")
-            .may_take("AgentApplication")
-            .makes("Agent"),
+            .optional_body::<AgentApplication>()
+            .creates::<AgentView>(),
         Endpoint::get("/api/v2/me/referrer", Access::Customer, "getOwnReferrer", read_referrer)
             .about("Returns the agent to whom the customer is bound.")
-            .gives("Referrer"),
+            .returns::<ReferrerView>(),
         Endpoint::write(Method::POST, "/api/v2/me/referrer", "acceptInviteCode", bind)
             .requires(Access::Customer)
             .about("Binds the customer to the agent with an invite code. Only staff can change that.")
-            .takes("NewReferrer")
-            .gives("Referrer"),
+            .body::<NewReferrer>()
+            .returns::<ReferrerView>(),
         Endpoint::write(Method::PUT, "/api/v2/customers/{account_id}/referrer", "setCustomerReferrer", rebind)
             .needs(Permission::AgentsWrite)
             .about("Binds a customer to another agent, or to none. Placed orders keep their agents.")
-            .takes("ReferrerChange")
-            .gives("Referrer"),
+            .body::<ReferrerChange>()
+            .returns::<ReferrerView>(),
     ]
 }
 
-pub(super) fn schemas() -> Value {
-    json!({
-        "AgentInvitation": object([
-            ("is_valid", boolean()),
-            ("agent_name", or_null(string())),
-            ("applications_open", boolean()),
-        ]),
-        "AgentApplication": body([
-            ("name?", label(NAME_CHARS_MAX)),
-            ("application?", text(TEXT_CHARS_MAX)),
-            ("invite_code?", string()),
-        ]),
-        "NewReferrer": body([("invite_code", string())]),
-        "ReferrerChange": body([("referrer_id", or_null(agent_id()))]),
-        "Referrer": object([
-            ("customer_id", id("acc_")),
-            ("referrer_id", or_null(agent_id())),
-            ("referrer_name", or_null(string())),
-        ]),
-    })
-}
-
-#[derive(Serialize, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct AgentApplication {
-    name: Option<String>,
-    application: Option<String>,
+    /// Default: the name of the customer.
+    name: Option<Label<NAME_CHARS_MAX>>,
+    application: Option<FreeText>,
+    /// The code of the parent. It counts only for a customer without a referrer.
     invite_code: Option<String>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewReferrer {
+    /// The code of an active agent, in any case.
     invite_code: String,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(extend("required" = ["referrer_id"]))]
 struct ReferrerChange {
     #[serde(deserialize_with = "required")]
-    referrer_id: Option<String>,
+    referrer_id: Option<GivenAgent>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct AgentInvitation {
+    /// Whether the code is that of an active agent.
+    is_valid: bool,
+    /// Null unless the code is valid.
+    agent_name: Option<String>,
+    /// Whether customers may apply to become agents.
+    applications_open: bool,
 }
 
 async fn check_code(call: Call) -> ApiResult<Reply> {
@@ -119,8 +113,8 @@ async fn check_code(call: Call) -> ApiResult<Reply> {
         Some(code) => call.inviter(&code).await?.map(|(_, agent)| agent.name),
         None => None,
     };
-    let is_open = call.api.shop.rules()?.agents.applications_open;
-    Ok(Reply::json(Success::Ok, &json!({"is_valid": name.is_some(), "agent_name": name, "applications_open": is_open})))
+    let applications_open = call.api.shop.rules()?.agents.applications_open;
+    Ok(Reply::json(Success::Ok, &AgentInvitation { is_valid: name.is_some(), agent_name: name, applications_open }))
 }
 
 async fn read_own(call: Call) -> ApiResult<Reply> {
@@ -136,10 +130,14 @@ async fn find_sent(call: &Call, sent: &Value) -> ApiResult<SentRequest> {
 async fn apply(mut call: Call) -> ApiResult<Reply> {
     let account = AccountId(call.caller.person()?);
     let given = parse_or_empty::<AgentApplication>(&call.body().await?)?;
-    let as_sent = json!(given);
+    let as_sent = json!({
+        "name": given.name.as_ref().map(|name| &name.0),
+        "application": given.application.as_ref().map(|text| &text.0),
+        "invite_code": given.invite_code,
+    });
     let mut check = Check::default();
-    let name = check_name(&mut check, given.name);
-    let application = check.text(format_args!("/application"), given.application);
+    let name = check.value("/name", given.name);
+    let application = check.read("/application", given.application.unwrap_or_default());
     let application = check.done(application)?;
     let sent = find_sent(&call, &as_sent).await?;
     if let Some(written) = sent.answer()? {
@@ -154,9 +152,19 @@ async fn apply(mut call: Call) -> ApiResult<Reply> {
     show_created(&call, &call.write_under(sent.key, team_command(request)).await?)
 }
 
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Referrer")]
+struct ReferrerView {
+    customer_id: Text<AccountId>,
+    /// The agent to whom the customer is bound; null for none.
+    referrer_id: Option<DocumentId<Agent>>,
+    /// The name of that agent.
+    referrer_name: Option<String>,
+}
+
 fn referrer_view(rows: &ReadView, account: AccountId, referrer: Option<DocumentId<Agent>>) -> ApiResult<Reply> {
     let name = name_of(rows, referrer)?;
-    let body = json!({"customer_id": account.to_string(), "referrer_id": referrer, "referrer_name": name});
+    let body = ReferrerView { customer_id: Text(account), referrer_id: referrer, referrer_name: name };
     Ok(Reply::json(Success::Ok, &body))
 }
 
@@ -190,8 +198,8 @@ async fn rebind(mut call: Call) -> ApiResult<Reply> {
     let account = call.account_id()?;
     let ReferrerChange { referrer_id } = parse(&call.body().await?)?;
     let mut check = Check::default();
-    let referrer = referrer_id.and_then(|text| check.id::<DocumentId<Agent>>(format_args!("/referrer_id"), &text));
-    let referrer = check.done(Some(referrer))?.map(PrefixedId::uid);
+    let referrer = check.read("/referrer_id", referrer_id);
+    let referrer = check.done(referrer)?.map(PrefixedId::uid);
     // The response names the agent, which this node may not have applied yet.
     identity::read(&call.api, Consistency::Linearizable, None).await?;
     let request = TeamRequest::Rebind { account, referrer, by: call.principal().public_name() };

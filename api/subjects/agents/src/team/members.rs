@@ -11,25 +11,27 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     request::{headers::Reading, parameters},
     response::{
-        page,
+        page::PageView,
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{self, about, boolean, count, id, object, of, or_null, string, time, whole},
+        schema::{about, whole},
+        text::Text,
         time::Time,
     },
 };
 use agora_domain::{
-    Document,
+    AccountId, Document,
     agents::{Agent, AgentStatus},
     buyers::Customer,
     document::{DocumentBody, DocumentId},
     id::PrefixedId,
     people::Permission,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
-use super::view::{Headcount, LISTED_COUNT_MAX, agent_id, status};
+use super::view::{Headcount, LISTED_COUNT_MAX, agent_id};
 use crate::access::visible_agent;
 
 const DEPTH_DEFAULT: usize = 3;
@@ -43,15 +45,15 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/agents/{agent_id}/tree", Access::Shop, "getAgentTree", tree)
             .about("Returns up to 500 agents below one, level by level.")
             .reads(&["depth"])
-            .gives("AgentTree"),
+            .returns::<AgentTree>(),
         Endpoint::get("/api/v2/agents/{agent_id}/team", Access::Shop, "listAgentTeam", team)
             .about("Lists the agents directly below one, or below a member of its team, the newest first.")
             .reads(&["parent_id", "limit", "cursor"])
-            .gives("TeamMemberPage"),
+            .returns::<PageView<TeamMemberView>>(),
         Endpoint::get("/api/v2/agents/{agent_id}/buyers", Access::Shop, "listAgentBuyers", buyers)
             .about("Lists the customers who are bound to an agent, the newest accounts first.")
             .reads(&["limit", "cursor"])
-            .gives("AgentBuyerPage"),
+            .returns::<PageView<AgentBuyer>>(),
     ];
     let open = |endpoint: Endpoint| endpoint.needs(Permission::AgentsRead).open_to(OpenTo::Customers);
     endpoints.map(|endpoint| open(endpoint).describes(parameter)).into()
@@ -68,40 +70,21 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-pub(super) fn schemas() -> Value {
-    json!({
-        "TeamMember": object([
-            ("id", agent_id()),
-            ("name", string()),
-            ("tier", or_null(string())),
-            ("status", status()),
-            ("parent_id", or_null(agent_id())),
-            ("level", count()),
-            ("team", or_null(of("Headcount"))),
-            ("buyers", of("Headcount")),
-            ("created_at", time()),
-        ]),
-        "TeamMemberPage": page::schema("TeamMember"),
-        "AgentTree": object([
-            ("data", schema::list("TeamMember")),
-            ("depth", count()),
-            ("is_complete", boolean()),
-            ("as_of_index", count()),
-        ]),
-        "AgentBuyer": object([("customer_id?", id("acc_")), ("name", string()), ("created_at", time())]),
-        "AgentBuyerPage": page::schema("AgentBuyer"),
-    })
-}
-
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "TeamMember")]
 struct TeamMemberView {
     id: DocumentId<Agent>,
     name: String,
+    /// Any code. Price lists, promotions and commission rates can name it.
     tier: Option<String>,
     status: AgentStatus,
+    /// The agent directly above; null at the top.
     parent_id: Option<DocumentId<Agent>>,
+    /// 1 for those directly below the agent in the path.
     level: usize,
+    /// The approved agents directly below. Null if the client may not see them.
     team: Option<Headcount>,
+    /// The bound customers.
     buyers: Headcount,
     created_at: Time,
 }
@@ -120,6 +103,16 @@ impl TeamMemberView {
 /// Returns how many levels below an agent the client may see.
 fn visible_levels(call: &Call) -> ApiResult<usize> {
     Ok(if call.caller.is_buyer() { call.api.shop.rules()?.commission.levels.len() } else { usize::MAX })
+}
+
+#[derive(Serialize, JsonSchema)]
+struct AgentTree {
+    data: Vec<TeamMemberView>,
+    /// The number of levels that were read.
+    depth: usize,
+    /// False if these levels have more agents than the response.
+    is_complete: bool,
+    as_of_index: u64,
 }
 
 async fn tree(call: Call) -> ApiResult<Reply> {
@@ -143,7 +136,7 @@ async fn tree(call: Call) -> ApiResult<Reply> {
             parents.push_back((id, level + 1));
         }
     }
-    let body = json!({"data": data, "depth": depth, "is_complete": is_complete, "as_of_index": rows.index()});
+    let body = AgentTree { data, depth, is_complete, as_of_index: rows.index() };
     Ok(Reply::json(Success::Ok, &body).read(rows.index(), rows.staleness()))
 }
 
@@ -181,19 +174,30 @@ fn level_below(
     Err(Problem::not_found(Agent::KIND.name, parent.to_string()))
 }
 
+#[derive(Serialize, JsonSchema)]
+struct AgentBuyer {
+    /// Only for clients with `customers:read`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    customer_id: Option<Text<AccountId>>,
+    /// Without `customers:read`, only its first character.
+    name: String,
+    /// When the customer was created, which may be before the invitation.
+    created_at: Time,
+}
+
 async fn buyers(call: Call) -> ApiResult<Reply> {
     let id = path_id::<Agent>(&call)?;
     let rows = call.view(Reading::One).await?;
     visible_agent(&call, &rows, id)?;
     drop(rows);
     let may_identify = call.may(Permission::CustomersRead);
-    let show = |rows: &ReadView, document: &Document| -> ApiResult<Option<Value>> {
+    let show = |rows: &ReadView, document: &Document| -> ApiResult<Option<AgentBuyer>> {
         let account = document.read::<Customer>()?.account_id;
-        let (name, created_at) = (rows.customer_name(account)?.unwrap_or_default(), Time(document.created_ms));
-        Ok(Some(if may_identify {
-            json!({"customer_id": account.to_string(), "name": name, "created_at": created_at})
-        } else {
-            json!({"name": format!("{name:.1}***"), "created_at": created_at})
+        let name = rows.customer_name(account)?.unwrap_or_default();
+        Ok(Some(AgentBuyer {
+            customer_id: may_identify.then_some(Text(account)),
+            name: if may_identify { name } else { format!("{name:.1}***") },
+            created_at: Time(document.created_ms),
         }))
     };
     documents::sorted_page::<Customer, _>(&call, Customer::referred_by(id), true, show).await

@@ -7,21 +7,9 @@ mod settings;
 mod tiers;
 mod view;
 
-use agora_api_base::{endpoint::Endpoint, response::schema::union};
-use serde_json::Value;
+use agora_api_base::endpoint::Endpoint;
 
 pub(crate) fn endpoints() -> Vec<Endpoint> {
     [agents::endpoints(), members::endpoints(), tiers::endpoints(), invitations::endpoints(), settings::endpoints()]
         .concat()
-}
-
-pub(crate) fn schemas() -> Value {
-    union([
-        view::schemas(),
-        agents::schemas(),
-        members::schemas(),
-        tiers::schemas(),
-        invitations::schemas(),
-        settings::schemas(),
-    ])
 }

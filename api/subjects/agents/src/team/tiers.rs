@@ -9,16 +9,16 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{self, boolean, count, id, object, of, string},
     },
 };
 use agora_domain::{
     agents::{Agent, CommissionSettings},
-    catalogue::PriceList,
+    catalogue::{PriceList, PriceListStatus},
     document::{DocumentBody, DocumentId, ListKey},
     people::Permission,
 };
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use super::view::Headcount;
 
@@ -32,26 +32,39 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/agents/tiers", Access::Shop, "listAgentTiers", list)
             .needs(Permission::AgentsRead)
             .about("Lists the tiers that agents, price lists or commission rates name, by their code.")
-            .gives("AgentTiers"),
+            .returns::<AgentTiers>(),
     ]
 }
 
-pub(super) fn schemas() -> Value {
-    let list = object([("id", id(PriceList::KIND.id_prefix)), ("name", string()), ("status", string())]);
-    let lists = json!({"type": "array", "items": list});
-    json!({
-        "AgentTier": object([("tier", string()), ("agents", of("Headcount")), ("price_lists", lists)]),
-        "AgentTiers": object([
-            ("data", schema::list("AgentTier")),
-            ("is_complete", boolean()),
-            ("as_of_index", count()),
-        ]),
-    })
+#[derive(Serialize, JsonSchema)]
+struct AgentTiers {
+    data: Vec<AgentTier>,
+    /// False if there are more than 200 tiers.
+    is_complete: bool,
+    as_of_index: u64,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct AgentTier {
+    /// Any code. Price lists, promotions and commission rates can name it.
+    tier: String,
+    /// The agents and applicants in the tier.
+    agents: Headcount,
+    /// The price lists that name the tier.
+    price_lists: Vec<TierPriceList>,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
+struct TierPriceList {
+    id: DocumentId<PriceList>,
+    name: String,
+    status: PriceListStatus,
 }
 
 async fn list(call: Call) -> ApiResult<Reply> {
     let (rows, rules) = (call.view(Reading::Many).await?, call.api.shop.rules()?);
-    let mut tiers: BTreeMap<String, Vec<Value>> = BTreeMap::new();
+    let mut tiers: BTreeMap<String, Vec<TierPriceList>> = BTreeMap::new();
     // The first agent of each list names its tier.
     let [mut from, to] = Agent::TIERS;
     for _ in 0..=TIERS_MAX {
@@ -62,7 +75,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
     }
     for (id, list) in &rules.pricing.set().price_lists {
         for tier in &list.agent_tiers {
-            let shown = json!({"id": DocumentId::<PriceList>::from(*id), "name": list.name, "status": list.status});
+            let shown = TierPriceList { id: (*id).into(), name: list.name.clone(), status: list.status };
             tiers.entry(tier.clone()).or_default().push(shown);
         }
     }
@@ -73,8 +86,8 @@ async fn list(call: Call) -> ApiResult<Reply> {
     let (is_complete, mut data) = (tiers.len() <= TIERS_MAX, Vec::new());
     for (tier, price_lists) in tiers.into_iter().take(TIERS_MAX) {
         let agents = Headcount::of::<Agent>(&rows, Agent::in_tier(&tier), TIER_COUNT_MAX)?;
-        data.push(json!({"tier": tier, "agents": agents, "price_lists": price_lists}));
+        data.push(AgentTier { tier, agents, price_lists });
     }
-    let body = json!({"data": data, "is_complete": is_complete, "as_of_index": rows.index()});
+    let body = AgentTiers { data, is_complete, as_of_index: rows.index() };
     Ok(Reply::json(Success::Ok, &body).read(rows.index(), rows.staleness()))
 }

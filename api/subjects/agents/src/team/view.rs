@@ -6,10 +6,9 @@ use agora_api_base::{
     endpoint::{Call, written_document},
     response::{
         money::MoneyView,
-        page,
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{boolean, count, id, object, of, one_of, or_null, string},
+        schema::{id, one_of},
     },
     shared::settings::settings_in,
 };
@@ -20,8 +19,9 @@ use agora_domain::{
     document::{DocumentBody, DocumentId, ListKey},
     id::PrefixedId,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 /// Maximum number of documents that are counted for an item of a list.
 pub(super) const LISTED_COUNT_MAX: usize = 1_000;
@@ -39,34 +39,12 @@ pub(super) fn status() -> Value {
     one_of(&STATUSES.map(AgentStatus::as_str))
 }
 
-pub(super) fn schemas() -> Value {
-    let agent = object([
-        ("customer_id", id("acc_")),
-        ("name", string()),
-        ("tier", or_null(string())),
-        ("parent_id", or_null(agent_id())),
-        ("status", status()),
-        ("invite_code", string()),
-        ("invite_link", or_null(string())),
-        ("application", string()),
-        ("changed_by", string()),
-        ("reason", string()),
-        ("parent_name?", or_null(string())),
-        ("team?", of("Headcount")),
-        ("buyers?", of("Headcount")),
-        ("available?", of("Money")),
-        ("owed?", of("Money")),
-    ]);
-    json!({
-        "Agent": documents::schema::<Agent>(agent),
-        "AgentPage": page::schema("Agent"),
-        "Headcount": object([("value", count()), ("exact", boolean())]),
-    })
-}
-
-#[derive(Serialize)]
+/// A number of people, counted up to a limit.
+#[derive(Serialize, JsonSchema)]
 pub(super) struct Headcount {
+    /// The number, or the limit.
     value: usize,
+    /// False if there are more than `value`.
     exact: bool,
 }
 
@@ -83,22 +61,30 @@ pub(super) fn name_of(rows: &ReadView, id: Option<DocumentId<Agent>>) -> ApiResu
     Ok(rows.content::<Agent>(id.uid())?.map(|agent| agent.name))
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Agent")]
 pub(super) struct AgentView {
     #[serde(flatten)]
     stored: DocumentView<Agent>,
+    /// Null unless the agent is active. Without `public_url` in the settings, it is only a path.
     invite_link: Option<String>,
-    /// `None` in the response to a write, which a retry must get unchanged.
+    // `None` in the response to a write, which a retry must get unchanged.
     #[serde(flatten)]
     relations: Option<AgentRelations>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct AgentRelations {
+    /// Absent in the response to a write.
+    #[schemars(extend("nullable" = true))]
     parent_name: Option<String>,
+    /// The approved agents directly below. Absent in the response to a write.
     team: Headcount,
+    /// The bound customers. Absent in the response to a write.
     buyers: Headcount,
+    /// What the agent can withdraw, in the shop's currency. Absent in the response to a write.
     available: MoneyView,
+    /// The agent's debt after refunds, in the shop's currency. Absent in the response to a write.
     owed: MoneyView,
 }
 
