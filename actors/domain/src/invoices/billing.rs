@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     address::Address,
+    command::NAME_CHARS_MAX,
     document::{
         AUDIT_LEVEL, DocumentBody, DocumentKind, DocumentOperation, DocumentRequest, ListKey, NoAction, PersonalData,
         to_json,
@@ -36,18 +37,33 @@ pub enum FapiaoHolder {
     Company,
 }
 
-/// 发票抬头. Sent between nodes: no field may be skipped.
+/// 发票抬头: to whom a Chinese tax invoice is issued.
+///
+/// Sent between nodes: no field may be skipped.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct FapiaoTitle {
+    /// `ORDINARY` (普通发票, the default) or `SPECIAL` (增值税专用发票), which only a company gets.
     #[serde(default)]
     pub kind: FapiaoKind,
+    /// Whether the title is a person's or a company's.
     pub holder: FapiaoHolder,
+    #[schemars(length(max = NAME_CHARS_MAX))]
     pub title: String,
+    /// 税号, required for a company: a credit code with its check character, or an older number of 15 or 20
+    /// characters.
     pub tax_no: Option<String>,
+    /// Required for a special invoice.
+    #[schemars(length(max = NAME_CHARS_MAX))]
     pub registered_address: Option<String>,
+    /// Required for a special invoice.
+    #[schemars(length(max = NAME_CHARS_MAX))]
     pub registered_phone: Option<String>,
+    /// Required for a special invoice.
+    #[schemars(length(max = NAME_CHARS_MAX))]
     pub bank_name: Option<String>,
+    /// Required for a special invoice.
+    #[schemars(length(max = NAME_CHARS_MAX))]
     pub bank_account: Option<String>,
     pub email: Option<String>,
 }
@@ -55,11 +71,16 @@ pub struct FapiaoTitle {
 /// Sent between nodes: no field may be skipped.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(description = "")]
 pub struct BillingDetails {
-    /// `None` for the address of the order.
+    /// The billing address, with a street, and a name unless there is a company. Default: the address of the
+    /// order.
     pub address: Option<Address>,
+    /// The buyer's company.
     pub company: Option<String>,
+    /// The buyer's VAT id. Only its format is checked, and it does not change the tax.
     pub vat_id: Option<String>,
+    /// Requests a Chinese tax invoice.
     pub fapiao: Option<FapiaoTitle>,
 }
 
@@ -78,8 +99,10 @@ pub struct OrderBilling {
     #[schemars(with = "OrderId")]
     pub order_id: OrderId,
     pub details: BillingDetails,
+    /// The number that the tax system has given to the fapiao; null while there is none.
     pub fapiao_no: Option<String>,
-    /// The amount that the order charged for when the number was recorded.
+    /// What the order charged for when the number was recorded. If `order.gross_minor` differs, the fapiao must
+    /// be corrected.
     pub fapiao_gross_minor: Option<i64>,
 }
 

@@ -23,6 +23,7 @@ use crate::{
 pub struct InvoiceSeries {
     /// All that precedes the count, such as `INV-2026-`.
     pub prefix: String,
+    /// The last count that was used.
     pub last: u64,
 }
 
@@ -49,12 +50,14 @@ impl InvoiceSeries {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct InvoiceCounter {
+    /// All series that have a number.
     pub series: Vec<InvoiceSeries>,
     /// The history of the cluster that has counted. A restore begins another one.
     pub lineage: Option<String>,
     /// The owner who has last stated the numbers after a restore.
     pub resumed_by: Option<String>,
-    /// The log index since which invoices are turned on. Orders that were due before it are not invoiced.
+    /// The log index since which invoices are turned on. Orders that were due before it are only invoiced on
+    /// request.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub enabled_after: Option<u64>,
 }

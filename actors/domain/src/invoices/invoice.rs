@@ -23,7 +23,7 @@ const BY_CANCELLED_NUMBER: u8 = 4;
 /// The numbers are stored in list keys: append only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
-#[schemars(inline)]
+#[schemars(inline, description = "")]
 pub enum InvoiceType {
     Invoice,
     CreditNote,
@@ -53,11 +53,15 @@ impl InvoiceType {
 #[serde(deny_unknown_fields)]
 pub struct InvoiceParty {
     pub name: String,
+    /// The buyer's company.
     pub company: Option<String>,
+    /// The address as it is printed.
     pub address_lines: Vec<String>,
-    /// Empty if it is unknown.
+    /// ISO 3166-1; empty if it is unknown.
     pub country: String,
+    /// The seller's national tax number.
     pub tax_no: Option<String>,
+    /// The VAT id.
     pub vat_id: Option<String>,
 }
 
@@ -74,19 +78,23 @@ pub enum InvoiceLineType {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct InvoiceLine {
+    /// `WITHHELD` is the price of free items that the buyer keeps after a return.
     #[serde(rename = "type")]
     pub kind: InvoiceLineType,
-    /// Position in the order, from 1; 0 unless it is an item.
+    /// The position of an item in its order, from 1; otherwise 0.
     pub line_id: u32,
     pub sku_code: String,
     pub name: String,
     /// 0 for money without units.
     pub quantity: i64,
-    /// Without tax, like the discount.
+    /// The price of one unit, without tax and before discounts.
     pub unit_price_minor: i64,
+    /// The discounts on the whole line, without tax.
     pub discount_minor: i64,
     pub tax_rate_ppm: u32,
+    /// The tax, in minor units.
     pub tax_minor: i64,
+    /// With tax and after discounts, in minor units.
     pub gross_minor: i64,
 }
 
@@ -94,8 +102,11 @@ pub struct InvoiceLine {
 #[serde(deny_unknown_fields)]
 pub struct RateTotal {
     pub tax_rate_ppm: u32,
+    /// Without tax, in minor units.
     pub net_minor: i64,
+    /// The tax, in minor units.
     pub tax_minor: i64,
+    /// With tax and after discounts, in minor units.
     pub gross_minor: i64,
 }
 
@@ -117,7 +128,9 @@ impl RateTotal {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CorrectedInvoice {
+    /// The number of the invoice.
     pub number: String,
+    /// Its date of issue.
     pub issued_on: String,
     /// Whether the credit note takes back all that was left, so that the invoice is no longer valid.
     pub is_cancelled: bool,
@@ -135,39 +148,54 @@ pub struct InvoiceWording {
     pub point_without_euro: bool,
 }
 
-/// Dates are days in the shop's time zone. The amounts of a credit note are those that it takes back.
+/// An invoice or a credit note. It never changes. The amounts of a credit note are those that it takes back.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Invoice {
     #[serde(rename = "type")]
     pub kind: InvoiceType,
+    /// Unique, and without gaps in its series.
     pub number: String,
+    /// The date of issue, in the shop's time zone.
     pub issued_on: String,
+    /// The date on which the last parcel has left, if that was before the invoice.
     pub supplied_on: Option<String>,
+    /// The date on which the order was paid in full, if that was before the invoice.
     pub paid_on: Option<String>,
     #[serde(with = "as_text")]
     #[schemars(with = "OrderId")]
     pub order_id: OrderId,
+    /// The short number of the order.
     pub order_number: String,
     /// The version of the order that this document and the earlier ones add up to.
     pub order_version: u64,
     #[serde(with = "as_text")]
     #[schemars(with = "AccountId")]
     pub customer_id: AccountId,
+    /// The invoice to which a credit note belongs.
     pub corrects: Option<CorrectedInvoice>,
+    /// The refund that has caused a credit note.
     pub refund_id: Option<DocumentId<Refund>>,
+    /// The language of the PDF: the buyer's, or else the shop's.
     pub language: ShopLanguage,
+    /// As in the settings at the time of the invoice.
     pub seller: InvoiceParty,
     pub buyer: InvoiceParty,
     #[serde(with = "currency_text")]
     #[schemars(with = "Currency")]
     pub currency: Currency,
     pub lines: Vec<InvoiceLine>,
+    /// The sums for each rate of tax.
     pub rates: Vec<RateTotal>,
+    /// Without tax, in minor units.
     pub net_minor: i64,
+    /// The tax, in minor units.
     pub tax_minor: i64,
+    /// With tax and after discounts, in minor units.
     pub gross_minor: i64,
+    /// As in the settings when the invoice was issued.
     pub exemption_note: Option<String>,
+    /// As in the settings when the invoice was issued.
     pub footer: Option<String>,
     /// `None` for the built-in wording of `language`.
     #[serde(default, skip_serializing_if = "Option::is_none")]

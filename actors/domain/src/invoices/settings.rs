@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::tax_ids::vat_id;
 use crate::{
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction},
+    form,
     lengths::NAME_CHARS_MAX,
     pricing::{CheckedRule, RuleCheck, RuleFault},
 };
@@ -21,7 +22,6 @@ const BLOCK_LINES_MAX: usize = 8;
 #[schemars(inline)]
 pub enum InvoiceTrigger {
     Paid,
-    /// The last parcel has left.
     Shipped,
     Manual,
 }
@@ -29,22 +29,44 @@ pub enum InvoiceTrigger {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct InvoiceSettings {
-    /// Credit notes for existing invoices are issued in any case.
+    /// Whether orders get invoices. Those that have one get their credit notes in any case.
     pub enabled: bool,
+    /// When an order is invoiced automatically: once it is paid in full, once its last parcel has left, or
+    /// never.
     pub issue_when: InvoiceTrigger,
+    /// The seller's full legal name. Required if invoices are on.
+    #[schemars(transform = form::name)]
     pub seller_name: Option<String>,
+    /// The seller's address in up to 8 lines. Required if invoices are on.
+    #[schemars(transform = form::example("Teestraße 1\n80331 München"))]
     pub seller_address: Option<String>,
+    /// The seller's national tax number.
+    #[schemars(transform = form::name)]
     pub tax_no: Option<String>,
+    /// The seller's VAT id, beginning with the country.
+    #[schemars(transform = form::example("DE123456789"))]
     pub vat_id: Option<String>,
+    /// Up to 8 lines at the end of each document, such as the register and the bank account.
+    #[schemars(transform = form::example("Amtsgericht München, HRB 12345"))]
     pub footer: Option<String>,
-    /// Printed on documents that have an amount without tax.
+    /// The reason why no tax is charged. It is printed on documents with an amount at 0 %.
+    #[schemars(transform = form::example("Steuerfrei nach § 19 UStG"))]
     pub exemption_note: Option<String>,
+    /// The beginning of the numbers: up to 16 of `A-Z a-z 0-9 - _ /`, not ending in a digit.
+    #[schemars(transform = form::example("INV-"))]
     pub invoice_prefix: String,
+    /// The beginning of the numbers: up to 16 of `A-Z a-z 0-9 - _ /`, not ending in a digit.
+    #[schemars(transform = form::example("CR-"))]
     pub credit_note_prefix: String,
+    /// Whether the year follows the prefix, and each later year begins at 1.
     pub yearly: bool,
+    /// The count with which a prefix begins that was never used.
+    #[schemars(range(min = 1, max = FIRST_INVOICE_NUMBER_MAX))]
     pub first_invoice_number: u64,
+    /// The count with which a prefix begins that was never used.
+    #[schemars(range(min = 1, max = FIRST_INVOICE_NUMBER_MAX))]
     pub first_credit_note_number: u64,
-    /// Whether the storefront asks for a 发票抬头.
+    /// Whether the storefront asks for the title of a Chinese tax invoice.
     pub collects_fapiao: bool,
 }
 

@@ -10,25 +10,29 @@ use agora_api_base::{
         check::Check,
         fields::required,
         headers::{Reading, if_match},
+        inputs::{GivenOrder, Label},
         parameters::switch,
     },
     response::{
+        page::PageView,
         problem::{ApiResult, Code, Success},
         reply::Reply,
         schema::{about, one_of},
+        text::Text,
     },
     shared::billing::{BillingBody, concealed, revealed},
 };
 use agora_domain::{
-    Command, Document, Order,
+    Command, Currency, Document, Order, OrderId,
     command::CODE_CHARS_MAX,
     document::ListKey,
     invoices::{BillingDetails, InvoiceLine, OrderBilling, RateTotal, invoice_refusal, valid_invoice},
     people::Permission,
 };
 use http::{Method, header::IF_MATCH};
-use serde::Deserialize;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
 use crate::{
     access::{own_order, sees_buyers},
@@ -44,28 +48,28 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::OrdersRead)
             .open_to(OpenTo::AlsoOrderToken)
             .about("Returns the billing data of an order.")
-            .gives("OrderBilling"),
+            .returns::<OrderBillingView>(),
         Endpoint::write(Method::PUT, BILLING, "replaceOrderBilling", put)
             .needs(Permission::OrdersWrite)
             .or_needs(&[Permission::PaymentsWrite])
             .open_to(OpenTo::AlsoOrderToken)
             .about("Replaces the billing data of an order. What is on an issued invoice or fapiao must stay.")
-            .takes("NewBillingDetails")
+            .body::<BillingBody>()
             .may_fail_with(&[Code::InvalidTransition, Code::VersionMismatch])
-            .gives("OrderBilling"),
+            .returns::<OrderBillingView>(),
         Endpoint::get("/api/v2/fapiao-requests", Access::Shop, "listFapiaoRequests", list)
             .needs(Permission::OrdersRead)
             .about("Lists the orders whose buyers want a fapiao, the oldest order first.")
             .reads(&["limit", "cursor", "status", "due"])
             .describes(parameter)
-            .gives("OrderBillingPage"),
+            .returns::<PageView<OrderBillingView>>(),
         Endpoint::write(Method::POST, "/api/v2/fapiao-requests/{order_no}/number", "recordFapiao", record)
             .needs(Permission::OrdersWrite)
             .or_needs(&[Permission::PaymentsWrite])
             .about("Records the number that the tax system has given to the fapiao of an order, or removes it.")
-            .takes("FapiaoNumber")
+            .body::<FapiaoNumber>()
             .may_fail_with(&[Code::InvalidTransition, Code::VersionMismatch])
-            .gives("OrderBilling"),
+            .returns::<OrderBillingView>(),
     ]
 }
 
@@ -98,26 +102,72 @@ fn gross_minor(charges: &[InvoiceLine]) -> i64 {
     charges.iter().map(|line| line.gross_minor).sum()
 }
 
-/// Returns what is stored. The response to a write has no more, so that a retry gets the same.
-fn stored_view(call: &Call, billing: &OrderBilling) -> Value {
-    let mut body = json!(billing);
-    body["order_no"] = billing.order_id.number().into();
-    body["details"] = json!(sees_buyers(call).then(|| revealed(&call.api, billing.details.clone())));
-    body
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "OrderBilling")]
+struct OrderBillingView {
+    order_id: Text<OrderId>,
+    #[schemars(with = "GivenOrder")]
+    order_no: String,
+    /// Null for clients that do not see the addresses of orders, and not in events.
+    details: Option<BillingDetails>,
+    /// The number that the tax system has given to the fapiao; null while there is none.
+    fapiao_no: Option<String>,
+    /// What the order charged for when the number was recorded. If `order.gross_minor` differs, the fapiao must
+    /// be corrected.
+    fapiao_gross_minor: Option<i64>,
+    /// The order as it is now. Only when reading.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    order: Option<BilledOrderView>,
+    /// For the optional `If-Match` of an edit; 0 while nothing is stored. Only when reading one order.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    version: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    log_index: Option<u64>,
 }
 
-fn full_view(call: &Call, view: &ReadView, billing: &OrderBilling) -> ApiResult<Value> {
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
+struct BilledOrderView {
+    /// Its short number.
+    number: String,
+    status: &'static str,
+    /// Whether it was paid in full.
+    is_paid: bool,
+    /// Whether it has a valid invoice, so that address, company and VAT id are fixed.
+    is_invoiced: bool,
+    currency: Text<Currency>,
+    /// What it charges for after refunds, in minor units.
+    gross_minor: i64,
+    /// That amount for each rate of tax.
+    rates: Vec<RateTotal>,
+}
+
+/// Returns what is stored. The response to a write has no more, so that a retry gets the same.
+fn stored_view(call: &Call, billing: &OrderBilling) -> OrderBillingView {
+    OrderBillingView {
+        order_id: Text(billing.order_id),
+        order_no: billing.order_id.number(),
+        details: sees_buyers(call).then(|| revealed(&call.api, billing.details.clone())),
+        fapiao_no: billing.fapiao_no.clone(),
+        fapiao_gross_minor: billing.fapiao_gross_minor,
+        order: None,
+        version: None,
+        log_index: None,
+    }
+}
+
+fn full_view(call: &Call, view: &ReadView, billing: &OrderBilling) -> ApiResult<OrderBillingView> {
     let order = own_order(call, view, billing.order_id)?;
     let charges = view.charges(&order)?;
     let mut body = stored_view(call, billing);
-    body["order"] = json!({
-        "number": view.short_number(order.id)?,
-        "status": order.status().as_str(),
-        "is_paid": order.is_paid(),
-        "is_invoiced": valid_invoice(&contents(&documents_of(view, order.id)?)?).is_some(),
-        "currency": order.total.currency.as_str(),
-        "gross_minor": gross_minor(&charges),
-        "rates": RateTotal::of(&charges),
+    body.order = Some(BilledOrderView {
+        number: view.short_number(order.id)?,
+        status: order.status().as_str(),
+        is_paid: order.is_paid(),
+        is_invoiced: valid_invoice(&contents(&documents_of(view, order.id)?)?).is_some(),
+        currency: Text(order.total.currency),
+        gross_minor: gross_minor(&charges),
+        rates: RateTotal::of(&charges),
     });
     Ok(body)
 }
@@ -127,13 +177,13 @@ async fn read(call: Call) -> ApiResult<Reply> {
     let view = call.view(Reading::One).await?;
     let (billing, version) = billing_of(&call.api, &view, &own_order(&call, &view, id)?)?;
     let mut body = full_view(&call, &view, &billing)?;
-    body["version"] = version.into();
+    body.version = Some(version);
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
 }
 
 async fn list(call: Call) -> ApiResult<Reply> {
     let only_due = only_due(&call)?;
-    let show = |view: &ReadView, document: &Document| -> ApiResult<Option<Value>> {
+    let show = |view: &ReadView, document: &Document| -> ApiResult<Option<OrderBillingView>> {
         let billing: OrderBilling = document.read()?;
         let order = own_order(&call, view, billing.order_id)?;
         if only_due && !is_due(&billing, &order, &view.charges(&order)?) {
@@ -141,7 +191,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
         }
         full_view(&call, view, &billing).map(Some)
     };
-    sorted_page::<OrderBilling, Value>(&call, fapiao_list(&call)?, false, show).await
+    sorted_page::<OrderBilling, _>(&call, fapiao_list(&call)?, false, show).await
 }
 
 /// Stores the billing data as `edit` leaves it. `sent` is the content of the request.
@@ -162,7 +212,7 @@ async fn change(
     let key = call.key_of_content(format!("{id}{sent}").as_bytes())?;
     let written = call.write_under(key, Command::Document(billing.put(version))).await?;
     let mut body = stored_view(call, &written_document(&written)?.read()?);
-    body["log_index"] = written.index.into();
+    body.log_index = Some(written.index);
     Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
 }
 
@@ -183,18 +233,19 @@ async fn put(mut call: Call) -> ApiResult<Reply> {
     .await
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(extend("required" = ["fapiao_no"]))]
 struct FapiaoNumber {
     #[serde(deserialize_with = "required")]
-    fapiao_no: Option<String>,
+    fapiao_no: Option<Label<CODE_CHARS_MAX>>,
 }
 
 async fn record(mut call: Call) -> ApiResult<Reply> {
     let FapiaoNumber { fapiao_no } = parse(&call.body().await?)?;
     let mut check = Check::default();
-    let number = fapiao_no.and_then(|text| check.label(format_args!("/fapiao_no"), &text, CODE_CHARS_MAX));
-    let number = check.done(Some(number))?;
+    let number = check.read("/fapiao_no", fapiao_no);
+    let number = check.done(number)?;
     change(&call, json_text(&number), move |view, order, billing| {
         if billing.details.fapiao.is_none() {
             return Err(refused(&invoice_refusal(

@@ -14,26 +14,29 @@ use agora_api_base::{
         body::{parse, parse_or_empty},
         check::Check,
         headers::Reading,
+        inputs::GivenOrder,
         parameters::like,
     },
     response::{
+        page::PageView,
         problem::{ApiResult, Code, FieldError, Problem, Success, WasApplied},
         reply::Reply,
         schema::{about, one_of},
         time::ShopZone,
     },
-    shared::billing::{BillingField, concealed},
+    shared::billing::{BillingBody, concealed},
 };
 use agora_domain::{
     Command, Document, OrderId,
     document::{DocumentBody, DocumentId, DocumentRequest, ListKey},
-    invoices::{BillingDetails, Invoice, InvoiceType, invoice_refusal, valid_invoice},
+    invoices::{BillingDetails, Invoice, InvoiceParty, InvoiceType, invoice_refusal, valid_invoice},
     people::Permission,
 };
 use agora_papers::{FontFiles, invoice_file_name, invoice_pdf};
 use http::Method;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
 use crate::{
     access::{check_sees_buyers, own_order, sees_buyers},
@@ -51,7 +54,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::OrdersWrite)
             .or_needs(&[Permission::PaymentsWrite])
             .may_fail_with(&[Code::NotFound, Code::InvalidTransition, Code::LimitExceeded])
-            .gives("Invoice")
+            .returns::<InvoiceView>()
     };
     vec![
         reading(Endpoint::get(INVOICES, Access::Shop, "listInvoices", list))
@@ -59,20 +62,20 @@ pub fn endpoints() -> Vec<Endpoint> {
             .reads(&["limit", "cursor", "type", "number", "order_no", "issued_gte", "issued_lte"])
             .describes(parameter)
             .may_fail_with(&[Code::NotFound])
-            .gives("InvoicePage"),
+            .returns::<PageView<InvoiceView>>(),
         writing(Endpoint::write(Method::POST, INVOICES, "issueInvoice", issue))
             .about("Returns the valid invoice of an order, and issues it if there is none.")
-            .takes("NewInvoice"),
+            .body::<NewInvoice>(),
         reading(Endpoint::get("/api/v2/invoices/{invoice_id}", Access::Shop, "getInvoice", read))
             .about("Returns an invoice or a credit note.")
-            .gives("Invoice"),
+            .returns::<InvoiceView>(),
         reading(Endpoint::get("/api/v2/invoices/{invoice_id}/pdf", Access::Shop, "printInvoice", print))
             .about("Returns an invoice or a credit note as PDF.")
             .may_fail_with(&[Code::NotFound])
             .gives_pdf(),
         writing(Endpoint::write(Method::POST, "/api/v2/invoices/{invoice_id}/correct", "correctInvoice", correct))
             .about("Cancels an invoice by a credit note, and returns a new one with the present buyer and seller.")
-            .may_take("InvoiceCorrection"),
+            .optional_body::<InvoiceCorrection>(),
     ]
 }
 
@@ -117,17 +120,29 @@ impl InvoiceSelection {
     }
 }
 
-fn shown(call: &Call, view: &ReadView, document: &Document, invoice: Invoice) -> ApiResult<Value> {
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Invoice")]
+struct InvoiceView {
+    #[schemars(with = "GivenOrder")]
+    order_no: String,
+    /// The number of the credit note that has cancelled this invoice.
+    cancelled_by: Option<String>,
+    /// Only for clients that see the addresses of orders, and not in events.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    buyer: Option<InvoiceParty>,
+    #[serde(flatten)]
+    invoice: DocumentView<Invoice>,
+}
+
+fn shown(call: &Call, view: &ReadView, document: &Document, invoice: Invoice) -> ApiResult<InvoiceView> {
     let cancellation = view.latest::<Invoice>(Invoice::cancelling(&invoice.number))?;
     let invoice = readable(&call.api, invoice);
-    let (buyer, order_no) = (json!(invoice.buyer), invoice.order_id.number());
-    let mut body = json!(DocumentView::with(invoice, document, document.index));
-    body["order_no"] = order_no.into();
-    body["cancelled_by"] = json!(cancellation.map(|(_, note)| note.number));
-    if sees_buyers(call) {
-        body["buyer"] = buyer;
-    }
-    Ok(body)
+    Ok(InvoiceView {
+        order_no: invoice.order_id.number(),
+        cancelled_by: cancellation.map(|(_, note)| note.number),
+        buyer: sees_buyers(call).then(|| invoice.buyer.clone()),
+        invoice: DocumentView::with(invoice, document, document.index),
+    })
 }
 
 async fn list(call: Call) -> ApiResult<Reply> {
@@ -137,12 +152,12 @@ async fn list(call: Call) -> ApiResult<Reply> {
         let missing = || Problem::invalid(FieldError::parameter("order_no", "REQUIRED", message));
         call.check_order(selection.order.ok_or_else(missing)?).await?;
     }
-    let show = |view: &ReadView, document: &Document| -> ApiResult<Option<Value>> {
+    let show = |view: &ReadView, document: &Document| -> ApiResult<Option<InvoiceView>> {
         let invoice: Invoice = document.read()?;
         let is_shown = selection.has(&invoice) && call.may_use_order(invoice.order_id, invoice.customer_id);
         is_shown.then(|| shown(&call, view, document, invoice)).transpose()
     };
-    sorted_page::<Invoice, Value>(&call, selection.key, true, show).await
+    sorted_page::<Invoice, _>(&call, selection.key, true, show).await
 }
 
 fn own_invoice(call: &Call, view: &ReadView, id: DocumentId<Invoice>) -> ApiResult<(Document, Invoice)> {
@@ -180,23 +195,31 @@ impl Part for InvoiceFonts {
     }
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewInvoice {
-    order_no: String,
+    order_no: GivenOrder,
 }
 
 async fn issue(mut call: Call) -> ApiResult<Reply> {
     let NewInvoice { order_no } = parse(&call.body().await?)?;
     let mut check = Check::default();
-    let order = call.order_named(&order_no)?.or_else(|| check.order_no(format_args!("/order_no"), &order_no));
+    let order = call.order_named(&order_no.0)?.or_else(|| check.read("/order_no", order_no));
     write(&call, check.done(order)?, None, None).await
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct InvoiceCorrection {
+    /// Replaces the order's billing address, company and VAT id. Its fapiao title stays unless `fapiao` is an
+    /// object; that of an issued fapiao cannot change.
+    billing: Option<BillingBody>,
 }
 
 async fn correct(mut call: Call) -> ApiResult<Reply> {
     let id = path_id::<Invoice>(&call)?;
-    let details =
-        parse_or_empty::<BillingField>(&call.body().await?)?.checked()?.map(|given| concealed(&call.api, given));
+    let InvoiceCorrection { billing } = parse_or_empty(&call.body().await?)?;
+    let details = billing.map(|given| given.checked("/billing")).transpose()?.map(|given| concealed(&call.api, given));
     let (_, invoice) = own_invoice(&call, &identity::read(&call.api, Consistency::Linearizable, None).await?, id)?;
     write(&call, invoice.order_id, Some(&invoice.number), details.as_ref()).await
 }

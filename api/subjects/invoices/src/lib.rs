@@ -6,16 +6,14 @@ mod exports;
 mod invoices;
 mod issuer;
 mod job;
-mod schemas;
 mod settings;
+
 use agora_api_base::{
     endpoint::Endpoint,
-    response::{descriptions::described, schema::union},
     subject::{Chapter, Subject},
 };
-use serde_json::Value;
 
-pub const SUBJECT: Subject = Subject { chapter: CHAPTER, start: job::start, ..Subject::new(endpoints, schemas) };
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, start: job::start, ..Subject::of(endpoints) };
 
 const CHAPTER: Chapter = Chapter {
     title: "Invoices",
@@ -27,11 +25,4 @@ const CHAPTER: Chapter = Chapter {
 
 fn endpoints() -> Vec<Endpoint> {
     [settings::endpoints(), invoices::endpoints(), billing::endpoints(), exports::endpoints()].concat()
-}
-
-fn schemas() -> Value {
-    described(
-        union([settings::schemas(), schemas::of_invoices(), schemas::of_billing()]),
-        include_str!("descriptions.txt"),
-    )
 }
