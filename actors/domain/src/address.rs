@@ -5,17 +5,20 @@ use serde::{Deserialize, Serialize};
 
 /// Stored in the rows of orders, so its fields must never change. Optional fields are empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(description = "")]
 pub struct Address {
-    /// Name of the recipient.
+    /// The recipient.
     pub name: String,
     pub phone: String,
-    /// ISO 3166-1 code, such as `CN`.
+    /// ISO 3166-1, such as CN or US.
     pub country: String,
-    /// ISO 3166-2 code, such as `CN-33`. With the country, it determines tax and shipping fee.
+    /// ISO 3166-2, such as CN-33 or US-NY. With the country, it determines tax and shipping fee.
     pub region: Option<String>,
     pub city: String,
     pub district: String,
+    /// Street, number and the like.
     pub line1: String,
+    /// Street, number and the like.
     pub line2: String,
     pub postal_code: String,
 }

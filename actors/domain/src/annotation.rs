@@ -23,7 +23,7 @@ pub const METADATA_VALUE_CHARS_MAX: usize = 500;
 /// Sent between nodes: append only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-#[schemars(inline)]
+#[schemars(inline, description = "")]
 pub enum AnnotatedKind {
     Order,
     Customer,
@@ -86,9 +86,13 @@ impl AnnotatedKind {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Annotation {
+    /// The kind of the annotated object.
     pub object: AnnotatedKind,
+    /// The id of the annotated object.
     pub object_id: String,
+    /// Its id in another system; null for none.
     pub external_id: Option<String>,
+    /// Texts that programs have stored on it.
     pub metadata: BTreeMap<String, String>,
 }
 

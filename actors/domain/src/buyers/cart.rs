@@ -73,21 +73,27 @@ pub struct CartLine {
 /// The part of an address that determines tax and shipping fee.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[schemars(inline)]
+#[schemars(inline, description = "")]
 pub struct CartArea {
+    /// ISO 3166-1, such as CN.
     pub country: String,
+    /// ISO 3166-2, such as CN-33.
     pub region: Option<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Cart {
-    /// Id of the account, as text because it is the code of an open cart. `None` for a guest.
+    /// The buyer's account; null for a guest.
+    ///
+    /// It is text, because it is the code of an open cart.
+    #[schemars(with = "Option<AccountId>")]
     user_id: Option<String>,
     pub status: CartStatus,
     /// In the order in which they were added; no SKU twice.
     pub lines: Vec<CartLine>,
     pub coupon_codes: Vec<String>,
+    /// Its country and region decide tax and shipping fee.
     pub destination: Option<CartArea>,
     /// The method may have been deleted since.
     pub shipping_method_id: Option<DocumentId<ShippingMethod>>,
@@ -96,7 +102,10 @@ pub struct Cart {
     /// The code of the agent who has invited the buyer. It may have become invalid since.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub invite_code: Option<String>,
+    /// The order that its checkout has placed.
+    #[schemars(with = "Option<crate::Uid>")]
     pub order_no: Option<String>,
+    /// When it is deleted, unless it changes before.
     pub expires_at: Timestamp,
 }
 

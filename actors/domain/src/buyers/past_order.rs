@@ -3,13 +3,14 @@
 //! Nothing else refers to it, and it has no actions and no due time. So it moves no stock and no
 //! money, and is in no ledger or task. Reports count it in a channel of its own.
 
-use schemars::JsonSchema;
+use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::{Deserialize, Serialize};
 
 use super::past_order_lists::{self, PastOrderTerm};
 use crate::{
     address::Address,
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, ListKey, NoAction, PersonalData},
+    form,
     id::AccountId,
     json_text::{currency_text, optional_id},
     lengths::{CODE_CHARS_MAX, TEXT_CHARS_MAX},
@@ -51,10 +52,15 @@ pub enum PastShippingStatus {
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub struct PastLine {
+    #[schemars(transform = form::example("Green tea"))]
     pub name: String,
     /// The code in the old shop. This shop need not have such a SKU.
+    #[schemars(transform = form::example("TEA-1"))]
     pub sku_code: Option<String>,
+    #[schemars(transform = form::quantity)]
     pub quantity: u32,
+    /// For one unit, before discounts.
+    #[schemars(transform = form::price)]
     pub unit_price_minor: Option<i64>,
 }
 
@@ -62,7 +68,9 @@ pub struct PastLine {
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub struct PastParcel {
+    #[schemars(default, transform = form::example("DHL"))]
     pub carrier: String,
+    #[schemars(transform = form::example("JD0001"))]
     pub tracking_no: String,
 }
 
@@ -70,49 +78,119 @@ pub struct PastParcel {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PastOrder {
-    /// Names the old shop, such as `shopify`.
+    /// Names the old shop, in up to 64 characters.
+    #[schemars(transform = form::example("shopify"))]
     pub source: String,
-    /// As the old shop has shown it, such as `#1001`.
+    /// The number in the old shop, of up to 64 characters. It is unique within its source, ignoring
+    /// case and a leading `#`.
+    #[schemars(transform = form::example("#1001"))]
     pub number: String,
+    /// The account in which the order is shown.
     #[serde(default, with = "optional_id")]
     #[schemars(with = "Option<AccountId>")]
     pub customer_id: Option<AccountId>,
+    #[schemars(default, transform = form::example("ada@example.com"))]
     pub email: String,
-    /// Of the buyer, who need not be in an address.
+    /// The name of the buyer, who need not be in an address.
     #[serde(default)]
+    #[schemars(transform = form::example("Ada King"))]
     pub name: String,
+    /// The telephone number of the buyer.
     #[serde(default)]
+    #[schemars(transform = form::example("+49 30 0000003"))]
     pub phone: String,
+    /// When the old shop took the order.
     pub placed_at: Timestamp,
+    /// When it was paid, if that is known.
     pub paid_at: Option<Timestamp>,
+    /// When it was shipped, if that is known.
     pub shipped_at: Option<Timestamp>,
+    /// When it was cancelled, if that is known.
     pub cancelled_at: Option<Timestamp>,
-    /// Many files do not say when an order was cancelled.
+    /// Whether the order was cancelled.
+    ///
+    /// Many files do not say when.
+    #[schemars(default)]
     pub cancelled: bool,
+    /// As in the old shop.
+    #[schemars(transform = form::preset("UNKNOWN"))]
     pub payment_status: PastPaymentStatus,
+    /// As in the old shop.
+    #[schemars(transform = form::preset("UNKNOWN"))]
     pub shipping_status: PastShippingStatus,
+    #[schemars(default)]
     pub lines: Vec<PastLine>,
     #[serde(with = "currency_text")]
     #[schemars(with = "Currency")]
+    #[schemars(transform = form::shop_currency)]
     pub currency: Currency,
+    /// The sum of all discounts.
+    #[schemars(default, transform = form::price)]
     pub discount_minor: i64,
+    /// The shipping fee.
+    #[schemars(default, transform = form::price)]
     pub shipping_minor: i64,
+    /// The tax that the total contains.
+    #[schemars(default, transform = form::price)]
     pub tax_minor: i64,
+    /// What the buyer was charged. The parts need not add up to it.
+    #[schemars(transform = form::price)]
     pub total_minor: i64,
+    /// What the old shop has refunded.
+    #[schemars(default, transform = form::price)]
     pub refunded_minor: i64,
+    /// The codes that were used in the old shop.
+    #[schemars(default, transform = form::example("SPRING"))]
     pub coupon_codes: Vec<String>,
+    /// Where the order was sent. Any part may be empty.
+    #[schemars(default, schema_with = "address_schema")]
     pub shipping_address: Option<Address>,
+    /// Who was charged. Any part may be empty.
+    #[schemars(default, schema_with = "address_schema")]
     pub billing_address: Option<Address>,
+    /// Its name in the old shop.
+    #[schemars(default, transform = form::example("Standard"))]
     pub shipping_method: String,
+    /// Its name in the old shop.
+    #[schemars(default, transform = form::example("Credit card"))]
     pub payment_method: String,
-    /// Only for staff.
+    /// Identifies the payment at its provider. Only for staff.
+    #[schemars(default, transform = form::example("c1001.1"))]
     pub payment_reference: String,
+    /// Carriers and tracking numbers. They are not tracked.
+    #[schemars(default)]
     pub parcels: Vec<PastParcel>,
     /// Only for staff.
+    #[schemars(default, transform = form::example("Left with a neighbour"))]
     pub note: String,
     /// [`Self::code_of`], set by [`Self::with_code`].
     #[serde(default)]
+    #[schemars(skip)]
     pub code: String,
+}
+
+/// The schema of an optional [`Address`] of which any part may be unknown.
+fn address_schema(generator: &mut SchemaGenerator) -> Schema {
+    let mut schema = Address::json_schema(generator);
+    schema.insert("type".to_owned(), ["object", "null"].into());
+
+    let fields = &mut schema.ensure_object()["properties"];
+    for (name, example) in [
+        ("name", "Ada King"),
+        ("phone", "+49 30 0000003"),
+        ("country", "DE"),
+        ("city", "Berlin"),
+        ("district", "Mitte"),
+        ("line1", "Beispielweg 1"),
+        ("line2", "2nd floor"),
+        ("postal_code", "10115"),
+    ] {
+        fields[name]["default"] = "".into();
+        fields[name]["examples"] = [example].into();
+    }
+    fields["region"]["description"] = "ISO 3166-2 code, or a name.".into();
+    fields["region"]["examples"] = ["DE-BE"].into();
+    schema
 }
 
 impl PastOrder {

@@ -11,7 +11,7 @@ use crate::{
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LineUnits {
-    /// Position in the order, from 1.
+    /// Position of the line in its order, from 1.
     pub line_id: u32,
     pub quantity: u32,
 }

@@ -5,6 +5,7 @@ use std::{
     sync::Arc,
 };
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -147,7 +148,8 @@ pub struct Overtimes {
 }
 
 /// A remark that buyers never see.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline, description = "")]
 pub struct StaffNote {
     pub text: String,
     /// Name of the member of staff; empty for a program.

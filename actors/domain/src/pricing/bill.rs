@@ -4,6 +4,7 @@
 //! needs no rule or setting that may have changed since. All amounts are in minor units of
 //! [`Bill::currency`]. The id of a line is its position, from 1.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::rules::{
@@ -111,11 +112,14 @@ pub struct AppliedPromotion {
 }
 
 /// The least that a customer must keep of a promotion's lines to remain entitled to its gifts.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline, description = "")]
 pub struct GiftCondition {
+    /// The minimum number of units.
     pub min_quantity: u32,
+    /// The minimum amount, in minor units; null for none.
     pub min_minor: Option<i64>,
-    /// The amount with which each of [`AppliedPromotion::line_ids`] was counted.
+    /// The amount with which each of `line_ids` was counted, in minor units.
     pub amounts: Vec<i64>,
 }
 

@@ -1,5 +1,6 @@
 //! The result of pricing: the bill, its explanation, and what an order must reserve to get it.
 
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{
@@ -53,28 +54,32 @@ pub enum CouponUse {
 }
 
 /// A promotion or coupon that does not apply, as the API returns it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[schemars(description = "")]
 pub struct RejectedRule {
     /// Id of the promotion or flash sale.
     #[serde(skip)]
     pub id: Option<Uid>,
     #[serde(skip)]
     pub name: Option<String>,
-    /// Code of the promotion; `None` if the coupon itself is invalid.
+    /// The code of the promotion; null if the coupon itself is invalid.
     pub code: Option<String>,
-    /// The code as the buyer entered it, in upper case.
+    /// As the buyer has entered it, in upper case; null for an automatic promotion.
     pub coupon_code: Option<String>,
+    /// The first check that has failed, such as `MIN_SPEND`.
     pub reason: RejectionReason,
     /// The minimum that was missed, in units or minor units.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub needed: Option<i64>,
+    /// What counts towards `needed`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub have: Option<i64>,
-    /// Code of the promotion with which it cannot be combined.
+    /// The code of the promotion with which it cannot be combined.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub by: Option<String>,
     /// The gift that is out of stock.
     #[serde(with = "optional_id", skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<SkuId>")]
     pub sku_id: Option<SkuId>,
 }
 

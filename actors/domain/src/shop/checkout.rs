@@ -20,67 +20,81 @@ const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct CheckoutSettings {
-    /// The methods that buyers can choose, in the order in which they are offered.
+    /// Those that buyers can choose, in the order in which they are offered. Default: `balance`.
     pub payment_methods: Vec<PaymentMethod>,
-    /// Maximum total for cash on delivery, in minor units of the shop's currency.
+    /// The maximum total for cash on delivery, in minor units of the shop's currency.
     pub cash_on_delivery_max_minor: i64,
-    /// Free text that tells buyers where to send a bank transfer.
+    /// Tells buyers where to send a transfer.
     pub bank_details: String,
-    /// Time to pay an order with units of a flash sale.
+    /// The maximum time to pay an order of a flash sale. Default: 5m.
     pub flash_order_overtime: TimeSpan,
-    /// Time to pay by bank transfer.
+    /// The time to pay by transfer. Default: 3d; a setup makes it 7d.
     pub bank_transfer_overtime: TimeSpan,
-    /// Time from the shipment after which an order counts as received.
+    /// The time from the shipment to `COMPLETED`. Default: 10d.
     pub confirm_overtime: TimeSpan,
-    /// Time after which a completed order is closed. `None` means 7 days, but never for plain
-    /// orders, whose clients may not know the status `CLOSED`.
+    /// The time from `COMPLETED` to `CLOSED`. Null means 7 days, and never for plain orders.
+    ///
+    /// The clients of plain orders may not know the status `CLOSED`.
     pub finish_overtime: Option<TimeSpan>,
-    /// Whether visitors can register and order, and not only the shop's own programs and staff.
+    /// Whether visitors can register and order. Default: true.
     pub public_checkout: bool,
-    /// Maximum totals for cash on delivery in other currencies, by their codes, in minor units.
+    /// The maximums in other currencies, in minor units by their codes. In a patch, null removes
+    /// one.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub cash_on_delivery_max: BTreeMap<String, i64>,
-    /// Whether another currency without a maximum is refused. Otherwise it has the shop's number.
+    /// Whether a currency without a maximum is refused. Otherwise the shop's number applies.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub cash_on_delivery_listed_only: bool,
-    /// Whether cash that is confirmed between the first and the last parcel must state its amount.
+    /// Whether cash that is confirmed between the first and the last parcel must state its
+    /// `amount`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub early_cash_needs_amount: bool,
-    /// Maximum total that a visitor pays by transfer, for orders in the shop's currency.
+    /// The maximum total that a visitor pays by transfer, in minor units; null for no limit.
+    ///
+    /// It applies to orders in the shop's currency.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bank_transfer_max_minor: Option<i64>,
-    /// Share of a SKU's units that visitors' unpaid orders may hold for long, in basis points.
+    /// The share of a SKU's units that visitors' unpaid orders hold for over an hour, in basis
+    /// points; null for no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unpaid_share_max_bps: Option<u32>,
-    /// Units of a SKU that each network may order beyond that share, in a shop that guests cannot pay at once.
+    /// The units of a SKU that each network may order whatever the unpaid share, if the shop has no
+    /// online payment; null means 5.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unpaid_allowance_units: Option<u32>,
-    /// Maximum number of unpaid orders of all guests in one network, whatever their e-mail addresses.
+    /// The unpaid orders of all guests in one network; null for no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unpaid_orders_per_network_max: Option<u32>,
-    /// Maximum number of times that visitors in one network leave a SKU's whole stock unpaid, see
-    /// [`super::AbandonedHolds`]. With it, the unpaid share also limits the short holds of each network.
+    /// How often the visitors in one network can hold a SKU's whole stock without paying; null for
+    /// no limit.
+    ///
+    /// See [`super::AbandonedHolds`]. With it, the unpaid share also limits the short holds of each
+    /// network.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub abandoned_holds_max: Option<u32>,
-    /// Maximum quantity of one SKU in a visitor's order.
+    /// The units of one SKU in a visitor's order; null for no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub line_quantity_max: Option<u32>,
-    /// Maximum number of coupons in a visitor's order. Those for free shipping do not count.
+    /// The coupons in a visitor's order, without those for free shipping; null for no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub coupons_per_order_max: Option<u32>,
-    /// Whether visitors cannot order SKUs with a price of 0, unless the shop allows free orders.
+    /// Whether visitors cannot order SKUs with a price of 0, unless `allow_free_orders` is set.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub free_skus_blocked: bool,
-    /// Whether visitors cannot order while the shop has shipping methods and all are paused.
+    /// Whether visitors cannot order while all shipping methods are paused.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub paused_shipping_blocked: bool,
-    /// Whether a reset of the password removes an unverified profile by default, also after a payment.
+    /// Whether a reset of the password without `keeps_profile` also removes the profile of an
+    /// unverified customer who has paid.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub unproven_profiles_removed: bool,
-    /// The countries to which visitors can order. Empty for all.
+    /// The countries to which visitors can order, in ISO 3166-1. Without any, they can order to
+    /// all.
     #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(inner(pattern("^[A-Z]{2}$")))]
     pub countries: Vec<String>,
-    /// `None` if visitors are not asked to accept the terms.
+    /// Whether visitors accept the terms and the page on returns by a notice or by ticking a box.
+    /// Default: they are not asked.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub consent: Option<ConsentMode>,
 }

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind},
+    form,
     id::{OrderId, OrderSerial},
     people::{AuditTopic, Permission},
     typed::plain_code,
@@ -18,24 +19,33 @@ pub const FIRST_ORDER_NUMBER: u64 = 1001;
 pub const ORDER_NUMBER_START_MAX: u64 = 9_999_999_999;
 pub const ORDER_PREFIX_CHARS_MAX: usize = 8;
 
+/// How the short numbers of new orders are made. Existing orders keep theirs.
+///
 /// There is always exactly one such document.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct OrderNumbering {
-    /// That of new orders. Empty for none.
+    /// Up to 8 capital letters and digits, beginning with a letter. Empty for none.
     pub prefix: String,
-    /// New orders have at least this number.
+    /// New orders have at least this number. Numbers never go back, so a lower one has no effect.
     pub start_at: u64,
-    /// All prefixes that the shop has had, each once, oldest first.
+    /// All prefixes that the shop has had, oldest first. There can be 31.
     pub prefixes: Vec<String>,
 }
 
 /// Changes the fields that it has.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
+#[schemars(rename = "OrderNumbering")]
 pub struct NumberingChange {
+    #[schemars(transform = form::example("TEA"), pattern(prefix_pattern()))]
     pub prefix: Option<String>,
+    #[schemars(range(min = FIRST_ORDER_NUMBER, max = ORDER_NUMBER_START_MAX))]
     pub start_at: Option<u64>,
+}
+
+fn prefix_pattern() -> String {
+    format!("^([A-Z][A-Z0-9]{{0,{}}})?$", ORDER_PREFIX_CHARS_MAX - 1)
 }
 
 impl Default for OrderNumbering {

@@ -57,20 +57,25 @@ pub enum MethodObstacle {
 impl MethodObstacle {
     /// Returns the fields by which programs and pages explain it.
     pub fn details(self, method: PaymentMethod) -> Value {
-        let because = |reason: &str| json!({"provider": method, "reason": reason});
+        let mut details = json!({"provider": method, "reason": self.reason()});
         match self {
-            Self::NotOffered => because("NOT_OFFERED"),
-            Self::Presale => because("PRESALE"),
-            Self::FlashSale => because("FLASH_SALE"),
-            Self::Currency => because("CURRENCY"),
-            Self::TotalAbove(max) => {
-                json!({"provider": method, "reason": "TOTAL_ABOVE", "max": money_object::value(max)})
-            }
-            Self::UnpaidStock => because("UNPAID_STOCK"),
-            Self::CarrierCollects => because("CARRIER_COLLECTS"),
-            Self::BelowMinimum(minimum) => {
-                json!({"provider": method, "reason": "BELOW_MINIMUM", "minimum": money_object::value(minimum)})
-            }
+            Self::TotalAbove(max) => details["max"] = money_object::value(max),
+            Self::BelowMinimum(minimum) => details["minimum"] = money_object::value(minimum),
+            _ => {}
+        }
+        details
+    }
+
+    pub fn reason(self) -> &'static str {
+        match self {
+            Self::NotOffered => "NOT_OFFERED",
+            Self::Presale => "PRESALE",
+            Self::FlashSale => "FLASH_SALE",
+            Self::Currency => "CURRENCY",
+            Self::TotalAbove(_) => "TOTAL_ABOVE",
+            Self::UnpaidStock => "UNPAID_STOCK",
+            Self::CarrierCollects => "CARRIER_COLLECTS",
+            Self::BelowMinimum(_) => "BELOW_MINIMUM",
         }
     }
 

@@ -10,11 +10,10 @@ use agora_domain::{
     payments::Refund,
 };
 use http::{Method, header::IF_MATCH};
-use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::{
-    fields,
+    fields::{self, AnnotationPatch},
     resources::{AnnotatedResource, RESOURCES},
 };
 use crate::{
@@ -23,8 +22,8 @@ use crate::{
     request::{
         body::parse,
         check::Check,
-        fields::present,
         headers::{self, Expected, Reading},
+        inputs::Omittable,
     },
     response::{
         problem::{ApiResult, Code, FieldError, Problem, Success, WasApplied},
@@ -35,31 +34,22 @@ use crate::{
 pub fn endpoints() -> Vec<Endpoint> {
     let of_resource = |resource: &'static AnnotatedResource| {
         let (path, reading, changing) = resource.annotation;
-        let patch = |path: &'static str, operation: &'static str, schema: &'static str| {
+        let patch = |path: &'static str, operation: &'static str| {
             Endpoint::write(Method::PATCH, path, operation, move |call: Call| change(call, resource))
                 .needs(resource.write_permission)
                 .about("Changes its external id, or some keys of its metadata.")
-                .takes("AnnotationPatch")
+                .body::<AnnotationPatch>()
                 .may_fail_with(&[Code::VersionMismatch])
-                .gives(schema)
         };
         let get = Endpoint::get(path, Access::Shop, reading, move |call: Call| read(call, resource))
             .needs(resource.kind.read_permission())
             .about("Returns its external id and its metadata.")
-            .gives("Annotation");
-        let plain = resource.plain_patch.map(|name| patch(path.trim_end_matches("/annotation"), name, resource.schema));
-        [get, patch(path, changing, "Annotation")].into_iter().chain(plain)
+            .returns::<Annotation>();
+        // Its wrapper responds with the resource, and declares that.
+        let plain = resource.plain_patch.map(|name| patch(path.trim_end_matches("/annotation"), name));
+        [get, patch(path, changing).returns::<Annotation>()].into_iter().chain(plain)
     };
     RESOURCES.iter().flat_map(of_resource).collect()
-}
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct AnnotationPatch {
-    #[serde(default, deserialize_with = "present")]
-    external_id: Option<Value>,
-    #[serde(default, deserialize_with = "present")]
-    metadata: Option<Value>,
 }
 
 async fn read(call: Call, resource: &'static AnnotatedResource) -> ApiResult<Reply> {
@@ -70,7 +60,8 @@ async fn read(call: Call, resource: &'static AnnotatedResource) -> ApiResult<Rep
 
 async fn change(mut call: Call, resource: &'static AnnotatedResource) -> ApiResult<Reply> {
     let (kind, object) = (resource.kind, object_of(&call, resource)?);
-    let AnnotationPatch { external_id, metadata } = parse(&call.body().await?)?;
+    let AnnotationPatch { external_id: Omittable(external_id), metadata: Omittable(metadata) } =
+        parse(&call.body().await?)?;
     let mut check = Check::default();
     if external_id.is_none() && metadata.is_none() {
         check.wrong(format_args!(""), "REQUIRED", format_args!("must have at least one field"));

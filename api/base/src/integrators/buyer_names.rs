@@ -1,12 +1,13 @@
 //! Accepts `customer_id` in the request bodies that have an older name for the buyer.
 
 use agora_domain::{AccountId, id::PrefixedId};
+use schemars::JsonSchema;
 use serde_json::{Map, Value};
 
 use crate::{
     endpoint::{Call, Endpoint, Handler},
     request::{body::fields_if_any, check::Check},
-    response::{problem::ApiResult, reply::Reply, schema::about},
+    response::{problem::ApiResult, reply::Reply},
 };
 
 /// The schemas of requests, each with its name for the buyer.
@@ -20,13 +21,10 @@ const OLDER_NAMES: [(&str, &str); 7] = [
     ("StaffPatch", "account_id"),
 ];
 
-pub fn declare(schemas: &mut Value) {
-    for (schema, older) in OLDER_NAMES {
-        let fields = &mut schemas[schema]["properties"];
-        fields["customer_id"] = about(fields[older].clone(), &format!("Another name for `{older}`."));
-    }
-    let buyer = &mut schemas["NewOrder"]["properties"]["customer_id"];
-    buyer["description"] = "The buyer's account. Either this or `user_id` is required.".into();
+#[derive(JsonSchema)]
+pub struct BuyerField {
+    /// Another name for the `user_id` or `account_id` of this request.
+    pub customer_id: Option<AccountId>,
 }
 
 pub fn wrap(mut endpoint: Endpoint) -> Endpoint {
@@ -34,6 +32,9 @@ pub fn wrap(mut endpoint: Endpoint) -> Endpoint {
     if let Some((_, older)) = OLDER_NAMES.into_iter().find(|(name, _)| Some(*name) == schema) {
         let is_batch = schema != endpoint.request_name();
         endpoint.wrap(move |call, next| handle(call, next, older, is_batch));
+        if !is_batch {
+            return endpoint.body_also::<BuyerField>();
+        }
     }
     endpoint
 }

@@ -1,4 +1,6 @@
-//! The fields `external_id` and `metadata` in requests, responses and schemas.
+//! The fields `external_id` and `metadata` in requests and responses.
+
+use std::collections::BTreeMap;
 
 use agora_domain::{
     annotation::{
@@ -7,13 +9,28 @@ use agora_domain::{
     },
     command::NAME_CHARS_MAX,
 };
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::resources::RESOURCES;
-use crate::{
-    request::check::Check,
-    response::schema::{about, body, label, object, one_of, or_null, string, text},
+use crate::request::{
+    check::Check,
+    inputs::{FreeText, Label, Omittable},
 };
+
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct AnnotationPatch {
+    /// Its id in another system, unique among its kind; null for none. Not for buyers.
+    #[schemars(with = "Option<Label<NAME_CHARS_MAX>>")]
+    pub external_id: Omittable<Value>,
+    /// Texts of your own. Other keys are kept. Null or an empty text removes a key, and null for the
+    /// whole removes all. Not for buyers.
+    #[schemars(with = "Option<BTreeMap<String, Option<FreeText<METADATA_VALUE_CHARS_MAX>>>>")]
+    #[schemars(extend("maxProperties" = METADATA_KEYS_MAX))]
+    #[schemars(extend("x-rule" = format!("A key has up to {METADATA_KEY_CHARS_MAX} characters.")))]
+    pub metadata: Omittable<Value>,
+}
 
 /// Checks the two fields of a request. `at` points to the object that has them.
 pub fn read(
@@ -71,54 +88,21 @@ fn read_entry(check: &mut Check, at: &str, key: String, value: Value) -> Option<
     }
 }
 
-/// Adds the fields that have a value to a resource.
-pub fn show(resource: &mut Value, annotation: &Annotation) {
-    if let Some(id) = &annotation.external_id {
-        resource["external_id"] = json!(id);
-    }
-    if !annotation.metadata.is_empty() {
-        resource["metadata"] = json!(annotation.metadata);
-    }
+#[derive(Serialize, JsonSchema)]
+pub struct ShownAnnotation<'a> {
+    /// Its id in another system. For staff and programs, if there is any, except after an action.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    external_id: Option<&'a str>,
+    /// Texts that programs have stored on it. For staff and programs, if there is any, except after
+    /// an action.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    metadata: &'a BTreeMap<String, String>,
 }
 
-pub fn declare(schemas: &mut Value) {
-    let map = || json!({"type": "object", "additionalProperties": string()});
-    let given_id = about(
-        or_null(label(NAME_CHARS_MAX)),
-        "Its id in another system, unique among its kind; null for none. Not for buyers.",
-    );
-    let given_metadata = json!({
-        "type": ["object", "null"],
-        "additionalProperties": or_null(text(METADATA_VALUE_CHARS_MAX)),
-        "maxProperties": METADATA_KEYS_MAX,
-        "description": format!(
-            "Texts of your own, by keys of up to {METADATA_KEY_CHARS_MAX} characters. Other keys are kept. Null or \
-             an empty text removes a key, and null for the whole removes all. Not for buyers."
-        ),
-    });
-    let shown = |what: &str| format!("{what} For staff and programs, if there is any, except after an action.");
-    for resource in &RESOURCES {
-        let (request, response) = resource.creation;
-        for name in [request].into_iter().chain(resource.patch) {
-            schemas[name]["properties"]["metadata"] = given_metadata.clone();
-            if resource.kind != AnnotatedKind::Product {
-                schemas[name]["properties"]["external_id"] = given_id.clone();
-            }
-        }
-        for name in [resource.schema, response] {
-            schemas[name]["properties"]["metadata"] = about(map(), &shown("Texts that programs have stored on it."));
-        }
-        if resource.kind != AnnotatedKind::Product {
-            for name in [resource.schema, response] {
-                schemas[name]["properties"]["external_id"] = about(string(), &shown("Its id in another system."));
-            }
-        }
+/// Adds the fields that have a value to a resource.
+pub fn show(resource: &mut Value, annotation: &Annotation) {
+    let shown = ShownAnnotation { external_id: annotation.external_id.as_deref(), metadata: &annotation.metadata };
+    if let (Value::Object(resource), Value::Object(shown)) = (resource, json!(shown)) {
+        resource.extend(shown);
     }
-    schemas["AnnotationPatch"] = body([("external_id?", given_id), ("metadata?", given_metadata)]);
-    schemas["Annotation"] = object([
-        ("object", about(one_of(&AnnotatedKind::ALL.map(AnnotatedKind::as_str)), "The kind of the annotated object.")),
-        ("object_id", about(string(), "The id of the annotated object.")),
-        ("external_id", about(or_null(string()), "Its id in another system; null for none.")),
-        ("metadata", about(map(), "Texts that programs have stored on it.")),
-    ]);
 }

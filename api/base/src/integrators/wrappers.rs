@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 use super::{
     annotations::object_of,
-    fields,
+    fields::{self, AnnotationPatch, ShownAnnotation},
     products::products_with,
     resources::{AnnotatedResource, RESOURCES},
 };
@@ -36,23 +36,29 @@ const PAGE_PARAMETERS: [&str; 6] = ["external_id", "limit", "cursor", "count", "
 
 pub fn wrap(mut endpoints: Vec<Endpoint>) -> Vec<Endpoint> {
     for resource in &RESOURCES {
-        let one = endpoints.iter().find(|endpoint| endpoint.operation == resource.read.0).map(Endpoint::handler);
-        let one = one.expect("every annotated resource can be read");
+        let reading = endpoints.iter().find(|endpoint| endpoint.operation == resource.read.0);
+        let reading = reading.expect("every annotated resource can be read").clone();
+        let one = reading.handler();
+
         for endpoint in &mut endpoints {
             let gives = endpoint.response_name().filter(|_| endpoint.method == Method::GET);
-            if endpoint.request_name() == Some(resource.creation.0) {
+            if endpoint.request_name() == Some(resource.creation) {
+                *endpoint = endpoint.clone().body_also::<AnnotationPatch>().returns_also::<ShownAnnotation>();
                 endpoint.wrap(move |call, next| create(call, next, resource.kind));
             } else if endpoint.request_name() == Some("NewOrders") && resource.kind == AnnotatedKind::Order {
                 endpoint.wrap(create_orders);
             } else if Some(endpoint.operation) == resource.plain_patch {
+                endpoint.response.clone_from(&reading.response);
                 let one = Arc::clone(&one);
                 endpoint.wrap(move |call, next| plain_patch(call, next, Arc::clone(&one), resource));
             } else if gives == Some(resource.schema) {
+                *endpoint = endpoint.clone().returns_also::<ShownAnnotation>();
                 endpoint.wrap(move |call, next| read(call, next, resource));
             } else if gives == Some(resource.page_schema) {
                 let (one, names) = (Arc::clone(&one), endpoint.query);
                 endpoint.wrap(move |call, next| list(call, next, Arc::clone(&one), resource, names));
             } else if resource.patch.is_some() && endpoint.request_name() == resource.patch {
+                *endpoint = endpoint.clone().body_also::<AnnotationPatch>();
                 endpoint.wrap(move |call, next| patch(call, next, resource));
             }
         }

@@ -5,159 +5,92 @@ use std::collections::BTreeMap;
 use agora_actors::Quote;
 use agora_domain::{
     Currency, Money, SkuId,
-    document::{DocumentBody, DocumentId},
+    document::DocumentId,
     media::PictureHash,
-    pricing::{
-        AppliedPromotion, Bill, FlashSale, GiftCondition, PromotionType, RejectedRule, RejectionReason, ShippingMethod,
-    },
+    pricing::{AppliedPromotion, Bill, FlashSale, GiftCondition, PromotionType, RejectedRule, ShippingMethod},
     rejection::Shortage,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::{Map, Value};
 
 use crate::response::{
     money::MoneyView,
-    problem::write_shortages,
-    schema::{boolean, count, hex, id, list, maybe_count, object, of, one_of, open_object, or_null, string, time},
+    problem::{ShortageView, write_shortages},
     text::Text,
     time::Time,
 };
-
-/// Returns the schemas of the fields of [`BillView`].
-pub fn bill_fields() -> Vec<(&'static str, Value)> {
-    vec![
-        ("currency", string()),
-        ("prices_include_tax", boolean()),
-        ("shipping", or_null(of("ShippingCharge"))),
-        ("shipping_method", or_null(object([("id", id(ShippingMethod::KIND.id_prefix)), ("name", string())]))),
-        ("totals", of("BillTotals")),
-        ("promotions", list("AppliedPromotion")),
-        ("promotion_names", json!({"type": "object", "additionalProperties": string()})),
-        ("payments", list("PresalePayment")),
-    ]
-}
-
-/// Returns the schemas of the fields of [`BillLineView`].
-pub fn bill_line_fields() -> Vec<(&'static str, Value)> {
-    let mut fields = vec![
-        ("line_id", count()),
-        ("sku_id", id("sku_")),
-        ("quantity", count()),
-        ("price_list", or_null(string())),
-        ("discounts", list("LineDiscount")),
-        ("tax_rate_ppm", count()),
-        ("gift", boolean()),
-    ];
-    fields.extend(["list_price", "unit_price", "total", "discount", "tax", "payable"].map(amount));
-    fields
-}
-
-fn amount(name: &str) -> (&str, Value) {
-    (name, of("Money"))
-}
-
-pub fn schemas() -> Value {
-    let counts = || json!({"type": "array", "items": count()});
-    json!({
-        "Quote": object(bill_fields().into_iter().chain([
-            ("lines", list("QuoteLine")),
-            ("rejected", list("RejectedRule")),
-            ("shortages", list("Shortage")),
-            ("warnings", list("QuoteWarning")),
-            ("quote_index", count()),
-        ])),
-        "QuoteLine": object(bill_line_fields().into_iter().chain([
-            ("sku_code", string()),
-            ("name", string()),
-            ("picture", or_null(hex(64))),
-            amount("agent_price?"),
-        ])),
-        "QuoteWarning": object([("code", string()), ("detail", string()), ("details", open_object([]))]),
-        "LineDiscount": object([("code", string()), amount("amount")]),
-        "ShippingCharge": object([
-            amount("fee"),
-            amount("discount"),
-            ("tax_rate_ppm", count()),
-            amount("tax"),
-            amount("payable"),
-        ]),
-        "BillTotals": object(["items", "discount", "shipping", "tax", "grand_total"].map(amount)),
-        "AppliedPromotion": object([
-            ("code", string()),
-            ("type", one_of(&PromotionType::NAMES)),
-            ("coupon_code", or_null(string())),
-            ("line_ids", counts()),
-            amount("amount"),
-            ("capped", boolean()),
-            ("gift_line_ids?", counts()),
-            ("keep?", object([("min_quantity", count()), ("min_minor", maybe_count()), ("amounts", counts())])),
-            ("flash_sale_id?", id(FlashSale::KIND.id_prefix)),
-        ]),
-        "RejectedRule": object([
-            ("code", or_null(string())),
-            ("coupon_code", or_null(string())),
-            ("reason", one_of(&RejectionReason::NAMES)),
-            ("needed?", count()),
-            ("have?", count()),
-            ("by?", string()),
-            ("sku_id?", id("sku_")),
-        ]),
-        "PresalePayment": object([
-            ("kind", one_of(&["DEPOSIT", "BALANCE"])),
-            amount("amount"),
-            ("from?", time()),
-            ("until?", time()),
-        ]),
-    })
-}
 
 fn money(bill: &Bill, minor: i64) -> MoneyView {
     Money::new(minor, bill.currency).into()
 }
 
 /// All of a bill but its lines.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline, description = "")]
 pub struct BillView<'a> {
     currency: Text<Currency>,
     prices_include_tax: bool,
+    /// Null without a shipping method.
     shipping: Option<ShippingChargeView>,
+    /// Null without a shipping method.
     shipping_method: Option<ChosenMethodView<'a>>,
     totals: BillTotalsView,
+    /// Those that apply, in the order of their application.
     promotions: Vec<AppliedPromotionView<'a>>,
-    /// By code.
     promotion_names: BTreeMap<&'a str, &'a str>,
+    /// Deposit and balance, if it is a presale.
     payments: Vec<PresalePaymentView>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ShippingCharge")]
 struct ShippingChargeView {
+    /// Before `discount`.
     fee: MoneyView,
+    /// From promotions of free shipping.
     discount: MoneyView,
     tax_rate_ppm: u32,
     tax: MoneyView,
+    /// After `discount`, including tax.
     payable: MoneyView,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
 struct ChosenMethodView<'a> {
     id: DocumentId<ShippingMethod>,
     name: &'a str,
 }
 
-#[derive(Serialize)]
-struct BillTotalsView {
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "BillTotals")]
+pub struct BillTotalsView {
+    /// The lines before discounts.
     items: MoneyView,
+    /// The discounts on the lines, without those on shipping.
     discount: MoneyView,
+    /// The shipping fee after its discounts.
     shipping: MoneyView,
     tax: MoneyView,
+    /// What the buyer pays: `payable` of all lines and of shipping.
     grand_total: MoneyView,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 #[serde(tag = "kind", rename_all = "UPPERCASE")]
+#[schemars(rename = "PresalePayment")]
 enum PresalePaymentView {
-    Deposit { amount: MoneyView },
-    Balance { amount: MoneyView, from: Time, until: Time },
+    Deposit {
+        amount: MoneyView,
+    },
+    Balance {
+        amount: MoneyView,
+        /// The start of the time in which the balance can be paid.
+        from: Time,
+        /// The end of the time in which the balance can be paid.
+        until: Time,
+    },
 }
 
 impl<'a> BillView<'a> {
@@ -196,17 +129,25 @@ impl<'a> BillView<'a> {
     }
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "AppliedPromotion")]
 struct AppliedPromotionView<'a> {
+    /// The code of the promotion or flash sale.
     code: &'a str,
     #[serde(rename = "type")]
     kind: PromotionType,
+    /// The coupon that has activated it; null if it is automatic.
     coupon_code: Option<&'a str>,
+    /// The lines that it has counted, even if they got no discount.
     line_ids: &'a [u32],
+    /// Its whole discount.
     amount: MoneyView,
+    /// Whether the shop's cap on discounts has reduced the amount.
     capped: bool,
+    /// The lines that it has added as gifts.
     #[serde(skip_serializing_if = "<[u32]>::is_empty")]
     gift_line_ids: &'a [u32],
+    /// What must remain after a refund for the gifts to stay free.
     #[serde(skip_serializing_if = "Option::is_none")]
     keep: Option<&'a GiftCondition>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -229,7 +170,7 @@ impl<'a> AppliedPromotionView<'a> {
     }
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 pub struct BillLineView<'a> {
     line_id: usize,
     sku_id: Text<SkuId>,
@@ -237,17 +178,24 @@ pub struct BillLineView<'a> {
     list_price: MoneyView,
     unit_price: MoneyView,
     price_list: Option<&'a str>,
+    /// `unit_price` × `quantity`, before discounts.
     total: MoneyView,
+    /// The sum of `discounts`.
     discount: MoneyView,
+    /// The part of each promotion.
     discounts: Vec<LineDiscountView<'a>>,
     tax_rate_ppm: u32,
     tax: MoneyView,
+    /// After discounts, including tax.
     payable: MoneyView,
+    /// Whether a promotion has added the line.
     gift: bool,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "LineDiscount")]
 struct LineDiscountView<'a> {
+    /// The code of the promotion or flash sale.
     code: &'a str,
     amount: MoneyView,
 }
@@ -278,34 +226,49 @@ impl<'a> BillLineView<'a> {
     }
 }
 
-#[derive(Serialize)]
+/// The bill that an order would have now. It reserves nothing.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Quote")]
 pub struct QuoteView<'a> {
+    /// The purchased items in the order of the request, then the gifts.
     lines: Vec<QuoteLineView<'a>>,
     #[serde(flatten)]
     bill: BillView<'a>,
+    /// The coupons and promotions that do not apply. An order with such a coupon is rejected.
     rejected: &'a [RejectedRule],
+    /// Missing stock, for which an order would be rejected.
     #[serde(serialize_with = "write_shortages")]
+    #[schemars(with = "Vec<ShortageView>")]
     shortages: &'a [Shortage],
+    /// Exceeded limits, for which an order would be rejected.
     warnings: Vec<QuoteWarningView<'a>>,
+    /// Log index of the data from which it was calculated.
     quote_index: u64,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "QuoteLine")]
 struct QuoteLineView<'a> {
     #[serde(flatten)]
     amounts: BillLineView<'a>,
     sku_code: &'a str,
     name: &'a str,
     picture: Option<Text<PictureHash>>,
+    /// The unit price of the buyer's tier, if the buyer is an agent who is credited the difference.
     #[serde(skip_serializing_if = "Option::is_none")]
     agent_price: Option<MoneyView>,
 }
 
 /// An error with which an order would be rejected.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "QuoteWarning", description = "")]
 struct QuoteWarningView<'a> {
+    /// The code with which an order would be rejected.
     code: &'a str,
+    /// The reason, in English.
     detail: &'a str,
+    /// The compared values, as in that rejection.
+    #[schemars(with = "Map<String, Value>")]
     details: Value,
 }
 

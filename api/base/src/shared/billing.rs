@@ -7,6 +7,7 @@ use agora_domain::{
     invoices::{BillingDetails, FapiaoHolder, FapiaoKind, FapiaoTitle, chinese_tax_no, vat_id},
 };
 use bytes::Bytes;
+use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -21,20 +22,28 @@ use crate::{
     vault::KeyVault,
 };
 
-/// The schema `NewBillingDetails`.
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "NewBillingDetails")]
 pub struct BillingBody {
+    /// The billing address, with a street, and a name unless there is a company. Default: the
+    /// address of the order.
     address: Option<AddressBody>,
+    /// The buyer's company.
+    #[schemars(length(max = NAME_CHARS_MAX))]
     company: Option<String>,
+    /// The buyer's VAT id. Only its format is checked, and it does not change the tax.
     vat_id: Option<String>,
+    /// Requests a Chinese tax invoice.
     fapiao: Option<FapiaoTitle>,
 }
 
 /// A body that has nothing but the field `billing`.
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(description = "")]
 pub struct BillingField {
+    /// For the order's invoice.
     billing: Option<BillingBody>,
 }
 

@@ -3,41 +3,46 @@
 use std::{borrow::Cow, fmt};
 
 use agora_domain::{SkuId, order::LINES_MAX, sku::QUANTITY_UNITS_MAX};
-use serde::Deserialize;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Deserializer};
 
-use crate::{
-    request::{check::Check, fields::Whole},
-    response::schema::{body, id, of},
-};
+use crate::request::{check::Check, fields::Whole, inputs::Unchecked};
 
 /// Maximum number of lines of an order or receipt, before lines of the same SKU are added up.
 pub const ITEMS_MAX: usize = 1_000;
 
-pub fn schemas() -> Value {
-    let quantity = json!({"type": "integer", "minimum": 1, "maximum": QUANTITY_UNITS_MAX});
-    json!({
-        "Item": body([("sku_id", id("sku_")), ("quantity", quantity)]),
-    })
-}
-
-/// Returns the schema of all lines of a request body.
-pub fn lines_schema() -> Value {
-    json!({
-        "type": "array",
-        "items": of("Item"),
-        "minItems": 1,
-        "maxItems": LINES_MAX,
-        "description": format!("Lines of the same SKU are added up. With such lines, up to {ITEMS_MAX} are accepted."),
-    })
-}
-
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Item<'a> {
     #[serde(borrow)]
+    #[schemars(with = "SkuId")]
     sku_id: Cow<'a, str>,
+    #[schemars(range(min = 1, max = QUANTITY_UNITS_MAX))]
     quantity: Whole,
+}
+
+/// All lines of a body that borrows nothing from its request.
+#[derive(Debug, Default, JsonSchema)]
+#[schemars(inline, description = "", extend("minItems" = 1, "maxItems" = LINES_MAX, "x-rule" = lines_rule()))]
+pub struct GivenItems(pub Vec<Item<'static>>);
+
+fn lines_rule() -> String {
+    format!("Lines of the same SKU are added up. With such lines, up to {ITEMS_MAX} are accepted.")
+}
+
+impl<'de> Deserialize<'de> for GivenItems {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let owned = |item: Item<'_>| Item { sku_id: item.sku_id.into_owned().into(), quantity: item.quantity };
+        Ok(Self(Vec::deserialize(deserializer)?.into_iter().map(owned).collect()))
+    }
+}
+
+impl Unchecked for GivenItems {
+    type Valid = Vec<(SkuId, u32)>;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Self::Valid> {
+        check.items(at, &self.0)
+    }
 }
 
 impl Check {

@@ -3,21 +3,33 @@
 use std::{collections::BTreeMap, fmt};
 
 use agora_domain::{OrderId, id::PrefixedId, order::LineUnits, sku::QUANTITY_UNITS_MAX};
+use schemars::{JsonSchema, Schema};
 use serde::Deserialize;
+use serde_json::json;
 
 use crate::{
     endpoint::Call,
-    request::{check::Check, fields::Whole},
-    response::problem::ApiResult,
+    request::{check::Check, inputs::Ranged},
+    response::{problem::ApiResult, schema::about},
     shared::items::ITEMS_MAX,
 };
 
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "ReturnedLine", transform = add_older_name)]
 pub struct LineUnitsBody {
-    line_id: Whole,
+    line_id: Ranged<u32, 1, { ITEMS_MAX as i64 }>,
     #[serde(alias = "qty")]
-    quantity: Whole,
+    quantity: Ranged<u32, 1, { QUANTITY_UNITS_MAX as i64 }>,
+}
+
+/// Declares `qty`, because a derived schema has no aliases.
+fn add_older_name(schema: &mut Schema) {
+    if let Some(fields) = schema.get_mut("properties") {
+        fields["qty"] = about(fields["quantity"].clone(), "Deprecated: use `quantity`.");
+    }
+    schema.insert("required".to_owned(), json!(["line_id"]));
+    schema.insert("anyOf".to_owned(), json!([{"required": ["quantity"]}, {"required": ["qty"]}]));
 }
 
 impl Check {
@@ -36,9 +48,9 @@ impl Check {
             return Vec::new();
         }
         let units = lines.iter().enumerate().filter_map(|(row, line)| {
-            let line_id = self.whole(format_args!("{at}/{row}/line_id"), line.line_id, 1, ITEMS_MAX as i64);
-            let quantity = self.whole(format_args!("{at}/{row}/quantity"), line.quantity, 1, QUANTITY_UNITS_MAX.into());
-            Some((line_id? as u32, quantity? as u32))
+            let line_id = self.read(format_args!("{at}/{row}/line_id"), line.line_id);
+            let quantity = self.read(format_args!("{at}/{row}/quantity"), line.quantity);
+            line_id.zip(quantity)
         });
         units.collect()
     }

@@ -1,20 +1,13 @@
-//! The statuses of an order: their schema, their names for people, and the allowed transitions.
+//! The statuses of an order: their names for people, and the allowed transitions.
 
 use agora_domain::{Order, OrderStatus};
 use agora_language::{Language, TextArea};
+use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
-use serde_json::{Value, json};
-
-use crate::response::schema::one_of;
-
-pub fn schemas() -> Value {
-    json!({
-        "OrderStatus": one_of(&OrderStatus::ALL.map(OrderStatus::as_str)),
-    })
-}
 
 /// The statuses that may follow the current one, serialized as a list of names.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, JsonSchema)]
+#[schemars(inline, description = "")]
 pub struct Transitions(pub &'static [OrderStatus]);
 
 impl Serialize for Transitions {

@@ -1,5 +1,7 @@
 //! Postal addresses in request bodies and responses.
 
+use std::fmt;
+
 use agora_domain::{
     address::Address,
     command::NAME_CHARS_MAX,
@@ -7,61 +9,48 @@ use agora_domain::{
     pricing::{country_of_region, is_country},
     typed::plain_code,
 };
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
 
-use crate::{
-    request::check::Check,
-    response::schema::{body, object, string, text},
+use crate::request::{
+    check::Check,
+    inputs::{FreeText, Unchecked},
 };
 
-pub fn schemas() -> Value {
-    let line = || text(NAME_CHARS_MAX);
-    let region = json!({"type": ["string", "null"], "description": "ISO 3166-2, such as CN-33 or US-NY."});
-    json!({
-        "NewAddress": body([
-            ("name?", line()),
-            ("phone?", line()),
-            ("country", json!({"type": "string", "description": "ISO 3166-1, such as CN or US."})),
-            ("region?", region.clone()),
-            ("city?", line()),
-            ("district?", line()),
-            ("line1?", line()),
-            ("line2?", line()),
-            ("postal_code?", line()),
-        ]),
-        "Address": object([
-            ("name", string()),
-            ("phone", string()),
-            ("country", string()),
-            ("region", region),
-            ("city", string()),
-            ("district", string()),
-            ("line1", string()),
-            ("line2", string()),
-            ("postal_code", string()),
-        ]),
-    })
-}
+type AddressLine = Option<FreeText<NAME_CHARS_MAX>>;
 
 /// Only the country is required, because a quote needs no more.
-#[derive(Debug, Default, Deserialize)]
+#[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "NewAddress", description = "")]
 pub struct AddressBody {
-    name: Option<String>,
-    phone: Option<String>,
+    /// The recipient.
+    name: AddressLine,
+    phone: AddressLine,
+    /// ISO 3166-1, such as CN or US.
     country: String,
+    /// ISO 3166-2, such as CN-33 or US-NY.
     region: Option<String>,
-    city: Option<String>,
-    district: Option<String>,
-    line1: Option<String>,
-    line2: Option<String>,
-    postal_code: Option<String>,
+    city: AddressLine,
+    district: AddressLine,
+    /// Street, number and the like.
+    line1: AddressLine,
+    /// Street, number and the like.
+    line2: AddressLine,
+    postal_code: AddressLine,
 }
 
 impl AddressBody {
     pub fn of_city(country: String, region: Option<String>, city: Option<String>, phone: Option<String>) -> Self {
-        Self { country, region, city, phone, ..Self::default() }
+        Self { country, region, city: city.map(FreeText), phone: phone.map(FreeText), ..Self::default() }
+    }
+}
+
+impl Unchecked for AddressBody {
+    type Valid = Address;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Address> {
+        check.address(&at.to_string(), self)
     }
 }
 
@@ -80,20 +69,21 @@ impl Check {
             let message = format_args!("must be the code of a region of the country, such as CN-33 or US-NY");
             self.wrong(format_args!("{at}/region"), "INVALID", message);
         }
-        let mut line = |name: &str, text: Option<String>| {
-            let text = text.as_deref().map(str::trim).filter(|text| !text.is_empty());
+        let mut line = |name: &str, text: AddressLine| {
+            let text = text.as_ref().map(|text| text.0.trim()).filter(|text| !text.is_empty());
             text.and_then(|text| self.label(format_args!("{at}/{name}"), text, NAME_CHARS_MAX)).unwrap_or_default()
         };
+        let plain = |code: AddressLine| code.map(|code| FreeText(plain_code(&code.0)));
         Some(Address {
             name: line("name", given.name),
-            phone: line("phone", given.phone.as_deref().map(plain_code)),
+            phone: line("phone", plain(given.phone)),
             country,
             region,
             city: line("city", given.city),
             district: line("district", given.district),
             line1: line("line1", given.line1),
             line2: line("line2", given.line2),
-            postal_code: line("postal_code", given.postal_code.as_deref().map(plain_code)),
+            postal_code: line("postal_code", plain(given.postal_code)),
         })
     }
 

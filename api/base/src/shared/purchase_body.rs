@@ -3,78 +3,79 @@
 use std::borrow::Cow;
 
 use agora_domain::{
-    AccountId, Money, Uid,
+    AccountId, Currency, Money, Uid,
     agents::Agent,
     command::{CODE_CHARS_MAX, COUPONS_MAX, TEXT_CHARS_MAX},
-    document::{DocumentBody, DocumentId},
+    document::DocumentId,
     id::PrefixedId,
+    order::PaymentMethod,
     pricing::ShippingMethod,
     purchase::{Destination, Purchase, QUEUE_PASSES_MAX, QueuePass},
 };
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
 
 use crate::{
     endpoint::Call,
-    request::check::Check,
+    request::{
+        check::Check,
+        inputs::{Label, List},
+    },
     response::{
-        money::Amount,
+        money::GivenMoney,
         problem::{ApiResult, Code, Problem},
-        schema::{body, currency, filled_text, id, label, money, of, string, text},
     },
     shared::{
-        items::{self, Item},
+        items::{GivenItems, Item},
         postal_address::AddressBody,
         queue_tokens::open_queue_token,
     },
 };
 
-/// Returns the schema of [`PurchaseBody`].
-pub fn purchase_fields() -> Value {
-    body([
-        ("user_id?", id("acc_")),
-        ("items", items::lines_schema()),
-        ("coupon_codes?", json!({"type": ["array", "null"], "items": label(CODE_CHARS_MAX), "maxItems": COUPONS_MAX})),
-        ("address?", of("NewAddress")),
-        ("address_id?", filled_text(CODE_CHARS_MAX)),
-        ("shipping_method_id?", id(ShippingMethod::KIND.id_prefix)),
-        ("currency?", currency()),
-        ("expected_total?", money(0)),
-        ("payment_provider?", of("PaymentMethod")),
-        ("queue_tokens?", json!({"type": "array", "items": string(), "maxItems": QUEUE_PASSES_MAX})),
-        ("note?", text(TEXT_CHARS_MAX)),
-    ])
-}
+/// The schema of the codes that [`Check::coupon_codes`] accepts.
+pub type CouponCodes = List<Label<CODE_CHARS_MAX>, COUPONS_MAX>;
 
 /// Has no prices, so a request that sends one is rejected.
-#[derive(Debug, Default, Deserialize)]
+#[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "QuoteRequest", bound = "", description = "")]
 pub struct PurchaseBody<'a, User = Option<Cow<'a, str>>> {
-    /// Optional in a quote, required in an order.
+    /// The buyer's account, which an order requires. Without it, a quote is for a buyer who has not
+    /// ordered before.
+    #[schemars(with = "Option<AccountId>")]
     pub user_id: User,
     #[serde(borrow)]
+    #[schemars(with = "GivenItems")]
     pub items: Vec<Item<'a>>,
+    #[schemars(with = "Option<CouponCodes>")]
     pub coupon_codes: Option<Vec<String>>,
+    /// Its country and region decide tax and shipping fee.
     pub address: Option<Box<AddressBody>>,
+    #[schemars(length(min = 1, max = CODE_CHARS_MAX))]
     pub address_id: Option<String>,
+    /// Without it there is no shipping fee.
+    #[schemars(with = "Option<DocumentId<ShippingMethod>>")]
     pub shipping_method_id: Option<String>,
+    /// Default: that of the SKUs' own prices.
+    #[schemars(with = "Option<Currency>")]
     pub currency: Option<String>,
-    #[serde(borrow)]
-    pub expected_total: Option<Amount<'a>>,
+    pub expected_total: Option<GivenMoney>,
+    #[schemars(with = "Option<PaymentMethod>")]
     pub payment_provider: Option<String>,
+    #[schemars(length(max = QUEUE_PASSES_MAX))]
     pub queue_tokens: Option<Vec<String>>,
+    /// The buyer's note.
+    #[schemars(length(max = TEXT_CHARS_MAX))]
     pub note: Option<String>,
     /// Must be taken out by an endpoint that accepts it.
+    #[schemars(skip)]
     pub reservation_id: Option<String>,
+    /// The agent who earns with the order, unless the buyer has one. It binds nobody, and changes
+    /// no price. Not for buyers.
+    ///
     /// Must be taken out by an endpoint that accepts it, for [`Call::seller`].
+    #[schemars(with = "Option<DocumentId<Agent>>")]
     pub agent_id: Option<String>,
-}
-
-/// Returns the schema of [`PurchaseBody`] with `agent_id`.
-pub fn purchase_fields_with_agent() -> Value {
-    let mut fields = purchase_fields();
-    fields["properties"]["agent_id"] = id(Agent::KIND.id_prefix);
-    fields
 }
 
 impl Call {
@@ -181,7 +182,7 @@ impl Check {
         self.id::<DocumentId<ShippingMethod>>(format_args!("{at}/shipping_method_id"), &id?).map(PrefixedId::uid)
     }
 
-    pub fn expected_total(&mut self, at: &str, total: Option<Amount<'_>>) -> Option<Money> {
-        self.money(format_args!("{at}/expected_total"), &total?, false)
+    pub fn expected_total(&mut self, at: &str, total: Option<GivenMoney>) -> Option<Money> {
+        self.read(format_args!("{at}/expected_total"), total?)
     }
 }

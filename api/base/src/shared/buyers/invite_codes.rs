@@ -7,6 +7,7 @@ use agora_domain::{
     document::DocumentId,
     id::PrefixedId,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::{
@@ -20,8 +21,9 @@ use crate::{
 pub const INVITE_CODE_CHARS_MAX: usize = 32;
 
 /// What has become of the invite code of a sign-in.
-#[derive(Clone, Copy, Debug, Serialize)]
+#[derive(Clone, Copy, Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline, description = "")]
 pub enum InvitationResult {
     Accepted,
     /// The code is not valid, or cannot bind this customer.
