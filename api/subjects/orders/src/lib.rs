@@ -8,12 +8,10 @@ mod past_orders;
 use agora_api_base::{
     access::shop_pass::behind_gate,
     endpoint::Endpoint,
-    response::{descriptions::described, schema::union},
     subject::{Chapter, Subject},
 };
-use serde_json::Value;
 
-pub const SUBJECT: Subject = Subject { chapter: CHAPTER, ..Subject::new(endpoints, schemas) };
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, ..Subject::of(endpoints) };
 
 const CHAPTER: Chapter = Chapter {
     title: "Orders",
@@ -39,18 +37,4 @@ fn endpoints() -> Vec<Endpoint> {
         numbering::endpoints(),
     ]
     .concat()
-}
-
-fn schemas() -> Value {
-    let schemas = union([
-        buyers::carts::schemas(),
-        buyers::cart_view::schemas(),
-        buyers::checkout::schemas(),
-        buyers::refused_carts::schemas(),
-        orders::place::schemas(),
-        orders::schemas(),
-        past_orders::schemas(),
-        numbering::schemas(),
-    ]);
-    described(schemas, include_str!("descriptions.txt"))
 }

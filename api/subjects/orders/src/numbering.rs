@@ -2,15 +2,12 @@
 
 use agora_api_base::{
     access::auth::Access,
-    documents::{
-        forms::{
-            form::{FieldType, FormField, SchemaPurpose, form_schema, optional, required},
-            replace,
-            write::RuleWrite,
-        },
-        json_text,
-    },
+    documents::json_text,
     endpoint::{Call, Endpoint},
+    forms::{
+        Form, PatchBody, RuleWrite,
+        replace::{self, ReplacedView},
+    },
     request::headers::Reading,
     response::{problem::ApiResult, reply::Reply},
 };
@@ -19,45 +16,37 @@ use agora_domain::{
     document::{DocumentBody, DocumentOperation},
     id::OrderSerial,
     people::Permission,
-    shop::{FIRST_ORDER_NUMBER, NumberingChange, ORDER_NUMBER_START_MAX, ORDER_PREFIX_CHARS_MAX, OrderNumbering},
+    shop::{FIRST_ORDER_NUMBER, NumberingChange, ORDER_PREFIX_CHARS_MAX, OrderNumbering},
 };
 use http::Method;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::Value;
 
 const PATH: &str = "/api/v2/config/order-numbers";
-const PREFIX: FieldType = FieldType::Text("TEA");
-const START: FieldType = FieldType::Whole(FIRST_ORDER_NUMBER.cast_signed()..=ORDER_NUMBER_START_MAX.cast_signed());
+
+static FORM: Form<NumberingChange> = Form::plain();
+
+#[derive(Serialize, JsonSchema)]
+struct NextNumber {
+    /// What the next order will probably get. Only in reads.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    next_short_no: Option<String>,
+}
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get(PATH, Access::Shop, "getOrderNumbering", read)
             .needs(Permission::SettingsRead)
             .about("Returns how the short numbers of new orders are made.")
-            .gives("OrderNumbering"),
+            .returns::<ReplacedView<OrderNumbering, NextNumber>>(),
         Endpoint::write(Method::PATCH, PATH, "changeOrderNumbering", change)
             .needs(Permission::SettingsWrite)
             .about("Changes the prefix or the start, if `If-Match` names their version. `null` restores a default.")
             .versioned()
-            .takes("OrderNumberingPatch")
-            .gives("OrderNumbering"),
+            .body::<PatchBody<NumberingChange>>()
+            .returns::<ReplacedView<OrderNumbering, NextNumber>>(),
     ]
-}
-
-fn fields() -> Vec<FormField> {
-    vec![optional("prefix", PREFIX), optional("start_at", START)]
-}
-
-pub fn schemas() -> Value {
-    let shown = [
-        required("prefix", PREFIX),
-        required("start_at", START),
-        required("prefixes", PREFIX.list()),
-        optional("next_short_no", FieldType::Text("TEA-1042")),
-    ];
-    let response = replace::schemas::<OrderNumbering>("OrderNumbering", &shown)["OrderNumbering"].take();
-    let mut patch = form_schema(&fields(), SchemaPurpose::Patch);
-    patch["properties"]["prefix"]["pattern"] = format!("^([A-Z][A-Z0-9]{{0,{}}})?$", ORDER_PREFIX_CHARS_MAX - 1).into();
-    json!({"OrderNumbering": response, "OrderNumberingPatch": patch})
 }
 
 async fn read(call: Call) -> ApiResult<Reply> {
@@ -66,15 +55,14 @@ async fn read(call: Call) -> ApiResult<Reply> {
     let next =
         OrderSerial { count: rows.next_order_count()?.max(numbering.start_at), prefix: numbering.prefix_place() };
     // The next number tells how many orders the whole shop has.
-    let more =
-        if call.report_scope().is_some() { json!({}) } else { json!({"next_short_no": numbering.text_of(next)}) };
+    let more = NextNumber { next_short_no: call.report_scope().is_none().then(|| numbering.text_of(next)) };
     replace::show_stored::<OrderNumbering>(&rows, OrderNumbering::KIND.only_id(), more)
 }
 
 /// The change is an action, so that only the leader adds to the list of prefixes.
 fn command(write: &RuleWrite) -> ApiResult<Command> {
     let change = write.read(|reader| {
-        let read = reader.object("", &fields(), &write.given, &Value::Null)?;
+        let read = reader.content(&FORM, &write.given, &Value::Null)?;
         let prefix = read["prefix"].as_str().unwrap_or_default();
         if !OrderNumbering::is_prefix(prefix) {
             let chars_max = ORDER_PREFIX_CHARS_MAX;
@@ -94,5 +82,5 @@ fn command(write: &RuleWrite) -> ApiResult<Command> {
 
 async fn change(mut call: Call) -> ApiResult<Reply> {
     let written = replace::receive(&mut call, OrderNumbering::KIND.only_id()).await?.submit(&call, command).await?;
-    replace::show_written::<OrderNumbering>(&written, json!({}))
+    replace::show_written::<OrderNumbering>(&written, ())
 }

@@ -8,7 +8,6 @@ use agora_api_base::{
         money::MoneyView,
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{boolean, count, id, list, object, of, one_of, or_null, string, time},
         text::Text,
     },
     shared::{
@@ -22,128 +21,141 @@ use agora_api_providers::registry::is_connected;
 use agora_domain::{
     AccountId, Money, OrderId, SkuId,
     buyers::{Cart, CartArea, CartLine, CartStatus},
-    document::{DocumentBody, DocumentId},
+    document::DocumentId,
     order::PaymentMethod,
     pricing::ShippingMethod,
     shop::{MethodObstacle, ShippedGoods},
     time::Timestamp,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
 
 use super::cart_quote::{CartQuote, find_sku, is_for_sale};
 
 /// Number of orderable units at or below which a cart warns.
 const LOW_STOCK_UNITS: u64 = 5;
 
-pub fn schemas() -> Value {
-    json!({
-        "Cart": object([
-            ("id", id(Cart::KIND.id_prefix)),
-            ("token?", string()),
-            ("status", one_of(&["OPEN", "MERGED", "CHECKED_OUT"])),
-            ("user_id", or_null(id("acc_"))),
-            ("email", or_null(string())),
-            ("invite_code?", string()),
-            ("version", count()),
-            ("expires_at", time()),
-            ("order_no", or_null(string())),
-            ("order_token?", string()),
-            ("lines", list("CartLine")),
-            ("coupon_codes", json!({"type": "array", "items": string()})),
-            ("destination", or_null(object([("country", string()), ("region", or_null(string()))]))),
-            ("shipping_method_id", or_null(string())),
-            ("quote", or_null(of("Quote"))),
-            ("has_goods_to_ship", boolean()),
-            ("needs_country", boolean()),
-            ("needs_address", boolean()),
-            ("needs_shipping", boolean()),
-            ("shipping_methods", list("ShippingOption")),
-            ("payment_methods", list("PaymentMethod")),
-            ("unavailable_payment_methods", list("UnavailablePaymentMethod")),
-            ("warnings", list("CartWarning")),
-        ]),
-        "UnavailablePaymentMethod": object([
-            ("provider", of("PaymentMethod")),
-            ("reason", string()),
-            ("max?", of("Money")),
-            ("minimum?", of("Money")),
-            ("sku_id?", id("sku_")),
-            ("quantity_max?", count()),
-        ]),
-        "CartLine": object([
-            ("sku_id", id("sku_")),
-            ("code", string()),
-            ("name", string()),
-            ("quantity", count()),
-            ("sellable", boolean()),
-            ("unit_price", of("Money")),
-            ("product_slug", or_null(string())),
-            ("picture", or_null(string())),
-        ]),
-        "CartWarning": object([
-            ("code", string()),
-            ("detail", string()),
-            ("sku_id?", id("sku_")),
-            ("available?", count()),
-            ("previous?", of("Money")),
-            ("current?", of("Money")),
-        ]),
-    })
-}
-
-#[derive(Serialize)]
-struct CartView<'a> {
+/// It reserves no stock and fixes no price.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Cart")]
+pub struct CartView<'a> {
     id: DocumentId<Cart>,
+    /// The bearer token of a guest's new cart.
     #[serde(skip_serializing_if = "Option::is_none")]
     token: Option<String>,
     status: CartStatus,
+    /// Null for a guest.
     user_id: Option<Text<AccountId>>,
+    /// That of a guest. Null for a client without `customers:read` or `orders:write`.
     email: Option<String>,
+    /// An agent's code. It counts for one order of a guest, and binds a customer who has no agent
+    /// at the checkout.
     #[serde(skip_serializing_if = "Option::is_none")]
     invite_code: Option<String>,
+    /// For `cart_version` of the checkout.
     version: u64,
+    /// When it is deleted, unless it changes before.
     expires_at: Timestamp,
+    /// The order that its checkout has placed.
     order_no: Option<String>,
     /// For a guest who has lost the response to the checkout.
     #[serde(skip_serializing_if = "Option::is_none")]
     order_token: Option<String>,
+    /// In the order in which they were added.
     lines: Vec<CartLineView>,
     coupon_codes: Vec<String>,
+    /// Its country and region decide tax and shipping fee.
     destination: Option<CartArea>,
     shipping_method_id: Option<DocumentId<ShippingMethod>>,
+    /// Calculated for this response. It can be null, see `warnings`.
     quote: Option<QuoteView<'a>>,
+    /// False if neither a line nor a gift needs shipping.
     has_goods_to_ship: bool,
+    /// Whether the checkout requires an address with at least `country`, and `region` where tax
+    /// rates name regions.
     needs_country: bool,
+    /// Whether the checkout requires an address with `name` and `line1`.
     needs_address: bool,
+    /// Whether the checkout requires a shipping method.
     needs_shipping: bool,
+    /// Those that deliver to `destination`, with their fees.
     shipping_methods: Vec<ShippingOptionView>,
+    /// Those that the checkout accepts.
     payment_methods: Vec<PaymentMethod>,
-    unavailable_payment_methods: Vec<Value>,
-    warnings: Vec<Value>,
+    /// Those that the shop offers, but not for this cart.
+    unavailable_payment_methods: Vec<UnavailablePaymentMethod>,
+    /// What the buyer should know before the checkout.
+    warnings: Vec<CartWarning>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "CartLine")]
 struct CartLineView {
     sku_id: Text<SkuId>,
+    /// The `sku_code`.
     code: String,
     name: String,
     quantity: u32,
+    /// If false, the quote omits the line. Remove it to check out.
     sellable: bool,
     unit_price: MoneyView,
+    /// For a link to its product; null without one.
     product_slug: Option<String>,
     picture: Option<String>,
 }
 
-fn show_obstacle(obstacle: MethodObstacle, method: PaymentMethod, priced: &CartQuote) -> Value {
-    let mut details = obstacle.details(method);
+#[derive(Default, Serialize, JsonSchema)]
+struct CartWarning {
+    /// `PRICE_CHANGED`, `LOW_STOCK`, or the code with which an order would be rejected.
+    code: &'static str,
+    /// The reason, in English.
+    detail: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    sku_id: Option<Text<SkuId>>,
+    /// The units that can be ordered.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    available: Option<u64>,
+    /// The unit price before and after it has changed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    previous: Option<MoneyView>,
+    /// The unit price before and after it has changed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    current: Option<MoneyView>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct UnavailablePaymentMethod {
+    provider: PaymentMethod,
+    /// As in `details.reason` of the rejection, such as `BELOW_MINIMUM`.
+    reason: &'static str,
+    /// The limit that the total misses.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    max: Option<MoneyView>,
+    /// The limit that the total misses.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    minimum: Option<MoneyView>,
+    /// With `UNPAID_STOCK`, the first SKU with too many units. It can be a gift or a component of a
+    /// bundle.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    sku_id: Option<Text<SkuId>>,
+    /// The units of this SKU that can be ordered with this method.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    quantity_max: Option<u64>,
+}
+
+fn show_obstacle(obstacle: MethodObstacle, provider: PaymentMethod, priced: &CartQuote) -> UnavailablePaymentMethod {
     // A huge quantity, which another limit refuses, must not disclose the stock.
-    let limit = priced.quote.as_ref().filter(|quote| quote.exceeded.is_empty()).and_then(|quote| quote.unpaid_limit);
-    if let (MethodObstacle::UnpaidStock, Some((sku, units))) = (obstacle, limit) {
-        details["sku_id"] = sku.to_string().into();
-        details["quantity_max"] = units.into();
+    let quote = priced.quote.as_ref().filter(|quote| quote.exceeded.is_empty());
+    let limit = quote.and_then(|quote| quote.unpaid_limit).filter(|_| obstacle == MethodObstacle::UnpaidStock);
+
+    UnavailablePaymentMethod {
+        provider,
+        reason: obstacle.reason(),
+        max: if let MethodObstacle::TotalAbove(max) = obstacle { Some(max.into()) } else { None },
+        minimum: if let MethodObstacle::BelowMinimum(minimum) = obstacle { Some(minimum.into()) } else { None },
+        sku_id: limit.map(|(sku, _)| Text(sku)),
+        quantity_max: limit.map(|(_, units)| units),
     }
-    details
 }
 
 /// Returns the response with a cart. Only that for a new cart of a guest contains its token, so that
@@ -252,34 +264,36 @@ fn warnings(
     priced: &CartQuote,
     lines: &[CartLine],
     quantity_max: u32,
-) -> ApiResult<Vec<Value>> {
+) -> ApiResult<Vec<CartWarning>> {
     let obstacle = priced.obstacle.iter().map(Problem::from);
-    let mut all: Vec<Value> =
-        obstacle.map(|problem| json!({"code": problem.code.as_str(), "detail": problem.detail})).collect();
+    let mut all: Vec<CartWarning> = obstacle
+        .map(|problem| CartWarning {
+            code: problem.code.as_str(),
+            detail: problem.detail.into(),
+            ..CartWarning::default()
+        })
+        .collect();
     // A presale does not depend on the stock.
     let is_presale =
         priced.quote.as_ref().is_some_and(|quote| quote.priced.bill.presale.is_some() && quote.shortages.is_empty());
     for &CartLine { sku_id, quantity, seen_price } in lines {
-        let mut warn = |code: &str, detail: String, mut fields: Value| {
-            fields["code"] = code.into();
-            fields["detail"] = detail.into();
-            fields["sku_id"] = sku_id.to_string().into();
-            all.push(fields);
-        };
+        let warning = |code, detail| CartWarning { code, detail, sku_id: Some(Text(sku_id)), ..CartWarning::default() };
         if !priced.purchase.items.contains(&(sku_id, quantity)) {
-            warn(Code::SkuNotSellable.as_str(), "no longer for sale: remove it to check out".into(), json!({}));
+            all.push(warning(Code::SkuNotSellable.as_str(), "no longer for sale: remove it to check out".into()));
             continue;
         }
         let previous = Money::from(seen_price);
         if let Some(current) = priced.unit_price(sku_id).filter(|current| *current != previous) {
-            let prices = json!({"previous": MoneyView::from(previous), "current": MoneyView::from(current)});
-            warn(Code::PriceChanged.as_str(), format!("the price has changed from {previous} to {current}"), prices);
+            let changed =
+                warning(Code::PriceChanged.as_str(), format!("the price has changed from {previous} to {current}"));
+            all.push(CartWarning { previous: Some(previous.into()), current: Some(current.into()), ..changed });
         }
         let available = view.orderable_units(rules, sku_id, priced.purchase.account)?;
         let is_short = available < u64::from(quantity);
         if !is_presale && quantity <= quantity_max && (is_short || available <= LOW_STOCK_UNITS) {
             let code = if is_short { Code::InventoryShortage.as_str() } else { "LOW_STOCK" };
-            warn(code, format!("requested {quantity}, available {available}"), json!({"available": available}));
+            let detail = format!("requested {quantity}, available {available}");
+            all.push(CartWarning { available: Some(available), ..warning(code, detail) });
         }
     }
     Ok(all)

@@ -14,22 +14,20 @@ use agora_api_base::{
     request::{
         body::{parse, parse_or_empty},
         check::Check,
-        fields::{Whole, nullable},
         headers::Reading,
+        inputs::{GivenId, Omittable, Ranged},
     },
     response::{
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
-        schema::{body, filled_text, id, of, or_null, string},
     },
-    shared::{buyers::cart_access::StoredCart, postal_address::AddressBody},
+    shared::{buyers::cart_access::StoredCart, postal_address::AddressBody, purchase_body::CouponCodes},
 };
 use agora_domain::{
     AccountId, Command, SkuId, Uid,
     agents::Agent,
     buyers::{BuyerRequest, Cart, CartAction, CartArea, CartChoice, CartLine},
-    command::{CODE_CHARS_MAX, COUPONS_MAX},
-    document::{DocumentBody, DocumentOperation, DocumentRequest},
+    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
     id::PrefixedId,
     people::Permission,
     pricing::{Coupon, ShippingMethod},
@@ -37,12 +35,12 @@ use agora_domain::{
     time::Timestamp,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
 
 use super::{
     cart_quote::{CartQuote, find_sku, is_for_sale},
-    cart_view::show_cart,
+    cart_view::{CartView, show_cart},
 };
 
 const ONE: &str = "/api/v2/carts/{cart_id}";
@@ -57,107 +55,93 @@ pub fn endpoints() -> Vec<Endpoint> {
             .open_to(OpenTo::Customers)
             .requires(Access::Visitor)
             .about("Creates a guest's cart with its token. For an account, returns its open cart or creates one.")
-            .may_take("NewCart")
-            .makes("Cart"),
+            .optional_body::<NewCart>()
+            .creates::<CartView>(),
         Endpoint::get(ONE, Access::Shop, "getCart", read)
             .needs(Permission::OrdersRead)
             .open_to(OpenTo::AlsoCartToken)
             .about("Returns a cart with current prices and warnings.")
-            .gives("Cart"),
+            .returns::<CartView>(),
         Endpoint::write(Method::PATCH, ONE, "changeCart", patch)
             .needs(Permission::OrdersWrite)
             .open_to(OpenTo::AlsoCartToken)
             .about("Sets the coupon codes, the destination, the shipping method, an invite code or a guest's e-mail address.")
-            .takes("CartPatch")
-            .gives("Cart"),
+            .body::<CartPatch>()
+            .returns::<CartView>(),
         Endpoint::write(Method::PUT, LINE, "setCartLine", put_line)
             .needs(Permission::OrdersWrite)
             .open_to(OpenTo::AlsoCartToken)
             .about("Sets the quantity of a SKU and accepts its current price. 0 removes the line.")
-            .takes("CartQuantity")
-            .gives("Cart"),
+            .body::<CartQuantity>()
+            .returns::<CartView>(),
         Endpoint::write(Method::DELETE, LINE, "deleteCartLine", async |call: Call| set_line(&call, 0).await)
             .needs(Permission::OrdersWrite)
             .open_to(OpenTo::AlsoCartToken)
             .about("Removes a SKU from a cart.")
-            .gives("Cart"),
+            .returns::<CartView>(),
         Endpoint::write(Method::POST, "/api/v2/carts/{cart_id}/merge", "mergeCarts", merge)
             .needs(Permission::OrdersWrite)
             .open_to(OpenTo::Customers)
             .about("Moves a guest's cart into this one. A SKU that is in both gets the larger quantity.")
-            .takes("CartMerge")
-            .gives("Cart"),
+            .body::<CartMerge>()
+            .returns::<CartView>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "NewCart": body([("user_id?", id("acc_")), ("invite_code?", string())]),
-        "CartQuantity": body([("quantity", json!({"type": "integer", "minimum": 0, "maximum": QUANTITY_UNITS_MAX}))]),
-        "CartMerge": body([("cart_token", string())]),
-        "CartPatch": body([
-            ("coupon_codes?", json!({"type": ["array", "null"], "items": filled_text(CODE_CHARS_MAX), "maxItems": COUPONS_MAX})),
-            ("destination?", or_null(of("NewAddress"))),
-            ("shipping_method_id?", or_null(id(ShippingMethod::KIND.id_prefix))),
-            ("email?", or_null(string())),
-            ("invite_code?", or_null(string())),
-        ]),
-    })
-}
-
-#[derive(Default, Deserialize)]
+#[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewCart {
-    user_id: Option<String>,
+    /// For staff and programs: returns this account's open cart, and creates it if necessary.
+    user_id: Option<GivenId<AccountId>>,
+    /// An agent's code for the cart. An invalid one is left out.
     invite_code: Option<String>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct CartQuantity {
-    quantity: Whole,
+    /// Replaces the quantity of the line. 0 removes it.
+    quantity: Ranged<u32, 0, { QUANTITY_UNITS_MAX as i64 }>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct CartMerge {
+    /// The token of the guest's cart that is merged into this one.
     cart_token: String,
 }
 
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
 struct CartPatch {
-    #[serde(default, deserialize_with = "nullable")]
-    coupon_codes: Option<Option<Vec<String>>>,
-    #[serde(default, deserialize_with = "nullable")]
-    destination: Option<Option<AddressBody>>,
-    #[serde(default, deserialize_with = "nullable")]
-    shipping_method_id: Option<Option<String>>,
-    #[serde(default, deserialize_with = "nullable")]
-    email: Option<Option<String>>,
-    #[serde(default, deserialize_with = "nullable")]
-    invite_code: Option<Option<String>>,
+    #[schemars(with = "Option<CouponCodes>")]
+    coupon_codes: Omittable<Option<Vec<String>>>,
+    destination: Omittable<Option<AddressBody>>,
+    shipping_method_id: Omittable<Option<GivenId<DocumentId<ShippingMethod>>>>,
+    /// That of a guest.
+    email: Omittable<Option<String>>,
+    invite_code: Omittable<Option<String>>,
 }
 
 impl CartPatch {
     fn into_choices(self) -> ApiResult<Vec<CartChoice>> {
         let (mut check, mut choices) = (Check::default(), Vec::new());
-        if let Some(typed) = self.coupon_codes {
+        if let Some(typed) = self.coupon_codes.0 {
             let codes = check.coupon_codes("", typed.unwrap_or_default());
             choices.push(CartChoice::CouponCodes(codes.iter().map(|code| Coupon::normal_code(code)).collect()));
         }
-        if let Some(given) = self.destination {
+        if let Some(given) = self.destination.0 {
             let address = given.and_then(|given| check.address("/destination", given));
             choices
                 .push(CartChoice::Destination(address.map(|to| CartArea { country: to.country, region: to.region })));
         }
-        if let Some(id) = self.shipping_method_id {
-            choices.push(CartChoice::ShippingMethod(check.shipping_method("", id).map(Into::into)));
+        if let Some(id) = self.shipping_method_id.0 {
+            choices.push(CartChoice::ShippingMethod(check.value("/shipping_method_id", id)));
         }
-        if let Some(email) = self.email {
+        if let Some(email) = self.email.0 {
             choices.push(CartChoice::Email(email.and_then(|email| check.buyer_email(&email))));
         }
-        if let Some(typed) = self.invite_code {
+        if let Some(typed) = self.invite_code.0 {
             choices.push(CartChoice::InviteCode(typed.as_deref().map(Agent::normal_code)));
         }
         check.done(Some(choices))
@@ -168,7 +152,7 @@ async fn open(mut call: Call) -> ApiResult<Reply> {
     call.check_public()?;
     let given = parse_or_empty::<NewCart>(&call.body().await?)?;
     let mut check = Check::default();
-    let named = given.user_id.and_then(|id| check.id::<AccountId>(format_args!("/user_id"), &id));
+    let named = check.value("/user_id", given.user_id);
     let own = if let Principal::Customer(own) = call.principal() { Some(own) } else { None };
     let account = check.done(Some(named))?.or(own);
     let invite_code = match given.invite_code {
@@ -262,8 +246,8 @@ fn remove_repeats(codes: &mut Vec<String>) {
 async fn put_line(mut call: Call) -> ApiResult<Reply> {
     let given = parse::<CartQuantity>(&call.body().await?)?;
     let mut check = Check::default();
-    let quantity = check.whole(format_args!("/quantity"), given.quantity, 0, QUANTITY_UNITS_MAX.into());
-    set_line(&call, check.done(quantity.and_then(|units| u32::try_from(units).ok()))?).await
+    let quantity = check.read("/quantity", given.quantity);
+    set_line(&call, check.done(quantity)?).await
 }
 
 async fn set_line(call: &Call, quantity: u32) -> ApiResult<Reply> {

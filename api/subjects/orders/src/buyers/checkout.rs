@@ -8,16 +8,20 @@ use agora_api_base::{
     access::{identity::read, permissions::OpenTo},
     documents::json_text,
     endpoint::{Call, Endpoint, odd_answer, written_document},
-    request::{body::parse, check::Check, fields::Whole},
+    request::{
+        body::parse,
+        check::Check,
+        fields::Whole,
+        inputs::{FreeText, GivenPaymentMethod},
+    },
     response::{
-        money::Amount,
+        money::GivenMoney,
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
-        schema::{about, body, filled_text, id, money, of, string, text},
     },
     shared::{
         approvals::approval_rules,
-        billing::{billed, take_billing},
+        billing::{BillingField, billed, take_billing},
         buyers::{
             cart_access::{StoredCart, check_not_disabled, guest_with},
             language::remember_language,
@@ -28,18 +32,19 @@ use agora_api_base::{
 use agora_domain::{
     AccountId, Answer, Command,
     buyers::{BuyerRequest, Cart, Customer},
-    command::{CODE_CHARS_MAX, TEXT_CHARS_MAX},
-    document::DocumentBody,
+    command::CODE_CHARS_MAX,
+    document::DocumentId,
     people::Permission,
     pricing::ShippingMethod,
     purchase::{Destination, Purchase, QUEUE_PASSES_MAX},
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::{cart_quote::purchase_of, cart_view::gets_guest_tokens};
-use crate::orders::{self, OrderView, hidden_codes::has_hidden_code, replies::ORDERS};
+use crate::orders::{OrderView, hidden_codes::has_hidden_code, replies::ORDERS};
 
 /// A version that no cart has.
 const NO_VERSION: u64 = 0;
@@ -50,47 +55,37 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::OrdersWrite)
             .open_to(OpenTo::AlsoCartToken)
             .about("Orders the contents of a cart and closes it. A guest also gets the token of the order.")
-            .takes("CartCheckout")
+            .body::<CartCheckout>()
+            .body_also::<BillingField>()
             .may_fail_with(&[Code::ConsentRequired])
-            .makes("CartOrder"),
+            .creates::<CartOrderView>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    let mut order = orders::schemas()["Order"].take();
-    order["properties"]["order_token"] = string();
-    json!({
-        "CartOrder": order,
-        "CartCheckout": body([
-            ("cart_version?", json!({"type": "integer", "minimum": 1})),
-            ("accepted_terms?", string()),
-            ("expected_total?", money(0)),
-            ("email?", string()),
-            ("address?", of("NewAddress")),
-            ("address_id?", filled_text(CODE_CHARS_MAX)),
-            ("billing?", about(of("NewBillingDetails"), "For the order's invoice.")),
-            ("shipping_method_id?", id(ShippingMethod::KIND.id_prefix)),
-            ("payment_provider?", of("PaymentMethod")),
-            ("queue_tokens?", json!({"type": "array", "items": string(), "maxItems": QUEUE_PASSES_MAX})),
-            ("note?", text(TEXT_CHARS_MAX)),
-        ]),
-    })
-}
-
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct CartCheckout<'a> {
+struct CartCheckout {
+    /// The `version` that the buyer has seen. Any other is rejected with 409 `QUOTE_STALE`.
+    #[schemars(range(min = 1))]
     cart_version: Option<Whole>,
+    /// `consent.revision` of `/storefront/pages`, once the buyer has ticked the box.
     accepted_terms: Option<String>,
-    #[serde(borrow)]
-    expected_total: Option<Amount<'a>>,
+    expected_total: Option<GivenMoney>,
+    /// Required for a guest, unless the cart has one.
     email: Option<String>,
+    /// Required if the cart has `needs_country` or `needs_address`, unless `address_id` is given.
     address: Option<AddressBody>,
+    #[schemars(length(min = 1, max = CODE_CHARS_MAX))]
     address_id: Option<String>,
+    /// Required if the cart has `needs_shipping` and no method.
+    #[schemars(with = "Option<DocumentId<ShippingMethod>>")]
     shipping_method_id: Option<String>,
-    payment_provider: Option<String>,
+    /// One of the cart's `payment_methods`. Guests have no wallet, and need another method.
+    payment_provider: Option<GivenPaymentMethod>,
+    #[schemars(length(max = QUEUE_PASSES_MAX))]
     queue_tokens: Option<Vec<String>>,
-    note: Option<String>,
+    /// The buyer's note.
+    note: Option<FreeText>,
 }
 
 /// A valid [`CartCheckout`].
@@ -101,15 +96,17 @@ struct CheckoutChoices {
     purchase: Purchase,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "CartOrder")]
 struct CartOrderView<'a> {
     #[serde(flatten)]
     order: OrderView<'a>,
+    /// Lets a guest read, pay and cancel this order. It does not expire.
     #[serde(skip_serializing_if = "Option::is_none")]
     order_token: Option<String>,
 }
 
-impl CartCheckout<'_> {
+impl CartCheckout {
     fn into_choices(self, call: &Call) -> ApiResult<CheckoutChoices> {
         let mut check = Check::default();
         let version =
@@ -119,11 +116,9 @@ impl CartCheckout<'_> {
             destination: check.destination("", self.address, self.address_id),
             shipping_method: check.shipping_method("", self.shipping_method_id),
             expected_total: check.expected_total("", self.expected_total),
-            payment_method: self
-                .payment_provider
-                .and_then(|text| check.payment_method(format_args!("/payment_provider"), &text)),
+            payment_method: check.value("/payment_provider", self.payment_provider),
             queue_passes: call.queue_passes(&mut check, "", &self.queue_tokens.unwrap_or_default()),
-            note: check.text(format_args!("/note"), self.note).unwrap_or_default(),
+            note: check.value("/note", self.note).unwrap_or_default(),
             ..Purchase::default()
         };
         check.done(Some(CheckoutChoices { seen_version: version.map(i64::unsigned_abs), email, purchase }))
@@ -151,7 +146,7 @@ fn with_address_errors(call: &Call, body: &[u8], problem: Box<Problem>) -> Box<P
 async fn check_out(mut call: Call) -> ApiResult<Reply> {
     let sent = call.body().await?;
     let (bytes, billing) = take_billing(sent.clone()).map_err(|problem| with_address_errors(&call, &sent, problem))?;
-    let mut given = parse::<CartCheckout<'_>>(&bytes)?;
+    let mut given = parse::<CartCheckout>(&bytes)?;
     let accepted_terms = given.accepted_terms.take();
     let chosen = given.into_choices(&call)?;
     let (StoredCart { id, version, cart }, view) = StoredCart::latest(&call).await?;

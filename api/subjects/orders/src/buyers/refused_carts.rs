@@ -14,19 +14,19 @@ use agora_api_base::{
         money::MoneyView,
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{count, id, list, object, of, string},
     },
     state::ApiState,
 };
 use agora_api_providers::registry::is_connected;
 use agora_domain::{
     buyers::{Cart, CartStatus},
-    document::{DocumentBody, DocumentId},
+    document::DocumentId,
     order::PaymentMethod,
     people::Permission,
     quota::QuotaKey,
 };
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use super::cart_quote::purchase_of;
 
@@ -48,21 +48,33 @@ pub fn endpoints() -> Vec<Endpoint> {
                 "Lists the open carts that the shop's limits refuse, among the latest 500 carts of seven days. \
                  After 5,000 lines, it skips carts with more than ten.",
             )
-            .gives("RefusedCarts"),
+            .returns::<RefusedCarts>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    let line = object([("name", string()), ("quantity", count())]);
-    json!({
-        "RefusedCarts": object([("data", list("RefusedCart"))]),
-        "RefusedCart": object([
-            ("id", id(Cart::KIND.id_prefix)),
-            ("lines", json!({"type": "array", "items": line})),
-            ("total", of("Money")),
-            ("reasons", json!({"type": "array", "items": string()})),
-        ]),
-    })
+#[derive(Serialize, JsonSchema)]
+struct RefusedCarts {
+    /// The latest first.
+    data: Vec<RefusedCart>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct RefusedCart {
+    id: DocumentId<Cart>,
+    /// With the present names of their SKUs.
+    lines: Vec<RefusedCartLine>,
+    /// At the present prices.
+    total: MoneyView,
+    /// Such as `UNPAID_STOCK`, `TOTAL_ABOVE` or `LINE_QUANTITY`, as in `details.reason` of a
+    /// rejection.
+    reasons: BTreeSet<&'static str>,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
+struct RefusedCartLine {
+    name: String,
+    quantity: u32,
 }
 
 async fn read(call: Call) -> ApiResult<Reply> {
@@ -72,10 +84,10 @@ async fn read(call: Call) -> ApiResult<Reply> {
 
     let api = call.api.clone();
     let carts = call.api.shop.run_blocking(move || refused_carts(&api, &view)).await.map_err(Problem::storage)??;
-    Ok(Reply::json(Success::Ok, &json!({"data": carts})).read(index, staleness))
+    Ok(Reply::json(Success::Ok, &RefusedCarts { data: carts }).read(index, staleness))
 }
 
-fn refused_carts(api: &ApiState, view: &ReadView) -> ApiResult<Vec<Value>> {
+fn refused_carts(api: &ApiState, view: &ReadView) -> ApiResult<Vec<RefusedCart>> {
     let rules = api.shop.rules()?;
     let now_ms = api.shop.wall_ms();
     let options = QuoteOptions { now_ms, simulation: None, for_visitor: true };
@@ -99,18 +111,14 @@ fn refused_carts(api: &ApiState, view: &ReadView) -> ApiResult<Vec<Value>> {
 
         let Ok(quote) = api.shop.quote(view, &purchase_of(&cart), &options)? else { continue };
         let mut reasons = reasons_against(&quote, &rules, &methods);
-        reasons.extend(is_held_unpaid(view, &quote)?.then(|| "HELD_UNPAID".to_owned()));
+        reasons.extend(is_held_unpaid(view, &quote)?.then_some("HELD_UNPAID"));
         if reasons.is_empty() {
             continue;
         }
 
-        let lines = quote.lines.iter().map(|line| json!({"name": line.name, "quantity": line.quantity}));
-        refused.push(json!({
-            "id": DocumentId::<Cart>::from(document.id),
-            "lines": lines.collect::<Value>(),
-            "total": MoneyView::from(quote.priced.bill.grand_total()),
-            "reasons": reasons,
-        }));
+        let total = quote.priced.bill.grand_total().into();
+        let lines = quote.lines.into_iter().map(|line| RefusedCartLine { name: line.name, quantity: line.quantity });
+        refused.push(RefusedCart { id: document.id.into(), lines: lines.collect(), total, reasons });
     }
     Ok(refused)
 }
@@ -126,10 +134,10 @@ fn is_held_unpaid(view: &ReadView, quote: &Quote) -> ApiResult<bool> {
 }
 
 /// Returns nothing if the cart can be ordered, or if its goods are missing anyway.
-fn reasons_against(quote: &Quote, rules: &ShopRules, methods: &[PaymentMethod]) -> BTreeSet<String> {
+fn reasons_against(quote: &Quote, rules: &ShopRules, methods: &[PaymentMethod]) -> BTreeSet<&'static str> {
     let bill = &quote.priced.bill;
     if !rules.for_visitors().excess_lines(bill).is_empty() {
-        return BTreeSet::from(["LINE_QUANTITY".to_owned()]);
+        return BTreeSet::from(["LINE_QUANTITY"]);
     }
     if !quote.shortages.is_empty() || bill.grand_total().minor == 0 {
         return BTreeSet::new();
@@ -139,7 +147,7 @@ fn reasons_against(quote: &Quote, rules: &ShopRules, methods: &[PaymentMethod]) 
     let mut reasons = BTreeSet::new();
     for &method in methods {
         let Some(obstacle) = rules.checkout.obstacle(method, &case) else { return BTreeSet::new() };
-        reasons.extend(obstacle.details(method)["reason"].as_str().map(str::to_owned));
+        reasons.insert(obstacle.reason());
     }
     reasons
 }

@@ -3,13 +3,18 @@
 use agora_actors::ReadView;
 use agora_api_base::response::problem::ApiResult;
 use agora_domain::{Order, agents::Agent, document::DocumentId, order::OrderAgents};
+use schemars::JsonSchema;
 use serde::Serialize;
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
 pub struct OrderAgentView {
+    /// The distance from the buyer; 0 for the credit of an agent's own purchase.
     level: u32,
+    /// The agent at this level when the order was placed.
     agent_id: DocumentId<Agent>,
     name: String,
+    /// In hundredths of a per cent; 0 at level 0, and for an agent who was not active.
     rate_bps: u32,
 }
 

@@ -1,73 +1,54 @@
-//! Request bodies of `/orders`, their schemas, and their conversion to commands.
+//! Request bodies of `/orders`, and their conversion to commands.
 
 use agora_api_base::{
-    request::check::Check,
-    response::{
-        money::Amount,
-        problem::ApiResult,
-        schema::{body, boolean, money, of, one_of, text},
-    },
+    request::{check::Check, inputs::FreeText},
+    response::{money::GivenMoney, problem::ApiResult},
     shared::postal_address::AddressBody,
 };
 use agora_domain::{
     Command, OrderId, ShippingDetails,
-    command::TEXT_CHARS_MAX,
     order::{Instalment, OrderAction, OrderCorrection, PaymentMethod, PaymentRequest, Provider, StaffOrderAction},
 };
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
 
 use super::staff_bodies::staff_command;
 
-pub fn schemas() -> Value {
-    json!({
-        "Cancellation": body([("reason?", text(TEXT_CHARS_MAX)), ("refund_deposit?", boolean())]),
-        "Payment": body([
-            ("provider", one_of(&["balance", "cash_on_delivery", "mock"])),
-            ("expected_total?", money(0)),
-            ("kind?", of("Instalment")),
-        ]),
-        "PaymentMethod": one_of(&PaymentMethod::ALL.map(PaymentMethod::as_str)),
-        "Instalment": one_of(&["DEPOSIT", "BALANCE"]),
-        "AddressChange": body([("address", of("NewAddress")), ("keep_price?", boolean())]),
-        "Shipment": body(["carrier?", "tracking_no?", "note?"].map(|name| (name, text(TEXT_CHARS_MAX)))),
-    })
-}
-
-/// `POST /orders/{no}/cancel`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Cancellation {
-    reason: Option<String>,
+    /// The buyer sees it.
+    reason: Option<FreeText>,
     /// Returns a deposit that the presale would keep. Only for staff.
     refund_deposit: Option<bool>,
 }
 
-/// `POST /orders/{no}/pay`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct Payment<'a> {
+pub struct Payment {
+    #[schemars(extend("enum" = ["balance", "cash_on_delivery", "mock"]))]
     provider: String,
-    #[serde(borrow)]
-    expected_total: Option<Amount<'a>>,
+    expected_total: Option<GivenMoney>,
+    /// For a presale: the instalment, so that a repeated deposit does not pay the balance.
     kind: Option<Instalment>,
 }
 
-/// `POST /orders/{no}/ship`
-#[derive(Debug, Deserialize)]
+/// Ships all that is left of an order, without a parcel. `POST /shipments` creates a tracked one.
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Shipment {
-    carrier: Option<String>,
-    tracking_no: Option<String>,
-    note: Option<String>,
+    carrier: Option<FreeText>,
+    /// It is neither checked nor tracked.
+    tracking_no: Option<FreeText>,
+    note: Option<FreeText>,
 }
 
-/// `POST /orders/{no}/address`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AddressChange {
+    /// It must have the same shipping fee and tax rates, unless `keep_price` is true.
     address: AddressBody,
-    /// Accepts an address with another shipping fee or tax. Only for staff.
+    /// Accepts another fee or tax, and leaves all amounts as they are. Only for staff.
     keep_price: Option<bool>,
 }
 
@@ -76,7 +57,7 @@ impl Cancellation {
     /// 400 with all errors of the body.
     pub fn into_command(self, order: OrderId) -> ApiResult<Command> {
         let mut check = Check::default();
-        let reason = check.text(format_args!("/reason"), self.reason);
+        let reason = check.read("/reason", self.reason.unwrap_or_default());
         check.done(reason.map(|reason| match self.refund_deposit {
             Some(true) => staff_command(order, StaffOrderAction::CancelWithRefund { reason }),
             _ => Command::CancelOrder { order, reason },
@@ -84,7 +65,7 @@ impl Cancellation {
     }
 }
 
-impl Payment<'_> {
+impl Payment {
     /// Returns the oldest command for this payment. It never confirms cash or a bank transfer.
     ///
     /// # Errors
@@ -138,7 +119,7 @@ impl Shipment {
     /// 400 with all errors of the body.
     pub fn into_command(self, order: OrderId) -> ApiResult<Command> {
         let mut check = Check::default();
-        let mut text = |at: &str, given| check.text(format_args!("{at}"), given).unwrap_or_default();
+        let mut text = |at: &str, given: Option<FreeText>| check.value(at, given).unwrap_or_default();
         let details = ShippingDetails {
             carrier: text("/carrier", self.carrier),
             tracking_no: text("/tracking_no", self.tracking_no),

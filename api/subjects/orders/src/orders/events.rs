@@ -1,20 +1,11 @@
 //! The events of orders in the change feed.
 
-use agora_api_base::{access::auth::Caller, response::money::MoneyView, shared::bill_views::BillView};
-use agora_domain::{
-    OrderEvent, OrderStatus, Uid,
-    document::DocumentId,
-    fulfilment::Shipment,
-    order::{Cause, Line, OrderRefund, Part, Reduction},
-    payments::{Payment, Refund, Reversal},
-};
-use serde_json::{Value, json};
+use agora_api_base::components::DeriveSchema;
+use agora_domain::{OrderEvent, OrderStatus, order::Part};
 
-use super::{
-    goods_views::{describe_exchange, describe_hold, describe_parcel},
-    history::{ShipmentView, cause},
-};
+use super::event_data::{OrderEditedData, OrderPlacedData, OrderStepData, with_parts};
 
+const CREATED: &str = "order.order.created";
 const EDITED: &str = "order.order.edited";
 const RELEASED: &str = "order.order.released";
 const ADDRESS_CHANGED: &str = "order.order.address_changed";
@@ -75,7 +66,7 @@ pub fn order_event_types() -> impl Iterator<Item = &'static str> {
 
 fn type_of_status(status: OrderStatus) -> &'static str {
     match status {
-        OrderStatus::Created => "order.order.created",
+        OrderStatus::Created => CREATED,
         OrderStatus::Paying => "order.order.paying",
         OrderStatus::Confirmed => "order.order.confirmed",
         OrderStatus::DepositPaid => "order.order.deposit_paid",
@@ -134,104 +125,10 @@ pub fn order_event_type(event: &OrderEvent) -> &'static str {
     }
 }
 
-/// Returns the data of an event.
-pub fn describe_order(event: &OrderEvent, caller: Caller) -> Value {
-    let status = event.status().as_str();
-    let mut data = match event {
-        OrderEvent::Placed { id, account, lines, total, held, ttl_ms, note }
-        | OrderEvent::PlacedWithPictures { id, account, lines, total, held, ttl_ms, note, .. }
-        | OrderEvent::PlacedWithParts { id, account, lines, total, held, ttl_ms, note, .. } => json!({
-            "order_id": id.to_string(),
-            "order_no": id.number(),
-            "user_id": account.to_string(),
-            "lines": describe_lines(lines),
-            "grand_total": MoneyView::from(*total),
-            "held": held,
-            "ttl_ms": ttl_ms,
-            "note": note,
-        }),
-        OrderEvent::Edited { lines, total, .. } => {
-            json!({"lines": describe_lines(lines), "grand_total": MoneyView::from(*total)})
-        }
-        OrderEvent::Moved { cause: why, note, .. } | OrderEvent::Stepped { cause: why, note, .. } => {
-            json!({"status": status, "cause": cause(*why), "note": note})
-        }
-        OrderEvent::Shipped(details) => {
-            let shipment = ShipmentView::from(details);
-            json!({"status": status, "cause": cause(Cause::Request), "note": details.text(), "shipment": shipment})
-        }
-    };
-    for (name, value) in event.parts().iter().filter_map(|part| describe_part(part, caller)) {
-        data[name] = value;
+pub fn order_event_schema(event_type: &str) -> DeriveSchema {
+    match event_type {
+        CREATED => with_parts::<OrderPlacedData>,
+        EDITED => with_parts::<OrderEditedData>,
+        _ => with_parts::<OrderStepData>,
     }
-    data
-}
-
-fn describe_lines(lines: &[Line]) -> Value {
-    let describe = |line: &Line| {
-        json!({
-            "sku_id": line.sku.to_string(),
-            "sku_code": line.code,
-            "quantity": line.quantity,
-            "unit_price": MoneyView::from(line.unit_price),
-            "total": MoneyView::from(line.total),
-        })
-    };
-    lines.iter().map(describe).collect()
-}
-
-fn describe_refund(refund: &OrderRefund) -> Value {
-    json!({"id": DocumentId::<Refund>::from(refund.id), "amount_minor": refund.amount_minor(), "lines": refund.lines()})
-}
-
-fn describe_reduction(reduction: &Reduction) -> Value {
-    json!({
-        "amount_minor": reduction.shares.amount_minor(),
-        "lines": reduction.lines(),
-        "shipped": reduction.is_shipped,
-        "completes_payment": reduction.completes_payment,
-    })
-}
-
-/// Returns the field that a part adds to the data of its event.
-fn describe_part(part: &Part, caller: Caller) -> Option<(&'static str, Value)> {
-    let payment_id = |id: Uid| json!(DocumentId::<Payment>::from(id));
-    let refund_id = |id: Uid| json!(DocumentId::<Refund>::from(id));
-    Some(match part {
-        Part::ShippingDetails(details) => ("shipment", json!(ShipmentView::from(details))),
-        Part::Bill(bill) if !bill.is_plain() => ("bill", json!(BillView::of(bill))),
-        Part::Address(address) => ("address", json!(caller.shown_order_address(address.as_ref().clone()))),
-        Part::PaymentMethod(method) => ("payment_provider", json!(method)),
-        Part::Receipt(paid) => ("payment", json!({"provider": paid.method, "amount": MoneyView::from(paid.amount)})),
-        Part::PartialReceipt(paid) => {
-            ("payment", json!({"provider": paid.method, "amount": MoneyView::from(paid.amount), "partial": true}))
-        }
-        Part::Reduction(reduction) => ("reduction", describe_reduction(reduction)),
-        Part::KeptDeposit(shares) => ("kept_deposit_minor", json!(shares.amount_minor())),
-        Part::DepositForfeited => ("deposit_forfeited", json!(true)),
-        Part::StaffNote(note) => ("staff_note", json!(note)),
-        Part::Tags(tags) => ("tags", json!(tags)),
-        Part::Manual { waived_minor, .. } => ("manual", json!({"waived_minor": waived_minor})),
-        Part::AttemptOpened(attempt) => ("opened_payment_id", payment_id(attempt.payment)),
-        Part::AttemptEnded(payment) => ("ended_payment_id", payment_id(*payment)),
-        Part::ReceiptSource(source) => ("payment_id", payment_id(source.payment)),
-        Part::RefundRequested(refund) => ("requested_refund_id", refund_id(*refund)),
-        Part::RefundRejected(refund) => ("rejected_refund_id", refund_id(*refund)),
-        Part::Refund(refund) => ("refund", describe_refund(refund)),
-        Part::RefundUndone(refund) => ("undone_refund_id", refund_id(refund.id)),
-        Part::PaidOut(paid) => ("paid_out_refund_id", refund_id(paid.refund)),
-        Part::Allocation(reserved) => ("allocation", json!(reserved)),
-        Part::Parcel(parcel) => ("parcel", describe_parcel(parcel)),
-        Part::ParcelDelivered(id) => ("delivered_shipment_id", json!(DocumentId::<Shipment>::from(*id))),
-        Part::Reversal(mark) => ("reversal_id", json!(DocumentId::<Reversal>::from(mark.reversal))),
-        Part::InTransit(payment) => ("payment_id", payment_id(*payment)),
-        Part::TransferGrace(ms) => ("transfer_grace_ms", json!(ms)),
-        Part::TestPayment(_) => ("test", json!(true)),
-        Part::Withdrawn(withdrawn) => ("unshipped_lines", json!(withdrawn.lines)),
-        Part::Case(hold) if !hold.is_split() => ("aftersale", describe_hold(hold)),
-        Part::AddsTo(first) => ("adds_to", json!(first.number())),
-        Part::Addition(id) => ("additions", json!([id.number()])),
-        Part::Replaces(exchange) => ("replaces", describe_exchange(*exchange)),
-        _ => return None,
-    })
 }

@@ -1,59 +1,92 @@
 //! The parcels and the after-sales cases of an order, in responses and events.
 
-use agora_api_base::response::time::Time;
+use agora_api_base::response::{text::Text, time::Time};
 use agora_domain::{
-    Order,
+    Order, SkuId, Uid,
     aftersales::Aftersale,
     document::DocumentId,
     fulfilment::Shipment,
-    order::{CaseHold, Parcel, Replaces},
+    order::{CaseHold, LineUnits, Parcel, Replaces},
 };
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
 
-#[derive(Debug, Serialize)]
+#[derive(Serialize, JsonSchema)]
 pub struct OrderGoodsView {
+    /// Its parcels.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    shipments: Vec<Value>,
+    shipments: Vec<OrderParcelView>,
+    /// Its after-sales cases.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    aftersales: Vec<Value>,
+    aftersales: Vec<OrderCaseView>,
+    /// If it is the replacement of an exchange: the case and the original order.
     #[serde(skip_serializing_if = "Option::is_none")]
-    replaces: Option<Value>,
+    replaces: Option<ReplacedOrderView>,
+    /// The number of the order to which this one adds items.
     #[serde(skip_serializing_if = "Option::is_none")]
-    adds_to: Option<String>,
+    adds_to: Option<Text<Uid>>,
+    /// The numbers of the orders that add items to this one.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    additions: Vec<String>,
+    additions: Vec<Text<Uid>>,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
+struct OrderParcelView {
+    id: DocumentId<Shipment>,
+    lines: Vec<LineUnits>,
+    delivered: bool,
+    time: Time,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
+pub struct OrderCaseView {
+    id: DocumentId<Aftersale>,
+    /// An open case keeps its units from being shipped or refunded, and pauses the order's timers.
+    open: bool,
+    /// Whether the units of the case have been shipped.
+    shipped: bool,
+    lines: Vec<LineUnits>,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
+pub struct ReplacedOrderView {
+    order_no: Text<Uid>,
+    aftersale_id: DocumentId<Aftersale>,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
+pub struct SkuUnitsView {
+    pub sku_id: Text<SkuId>,
+    pub quantity: u32,
 }
 
 impl From<&Order> for OrderGoodsView {
     fn from(order: &Order) -> Self {
         let shipments = order.parts_with_steps().filter_map(|(step, part)| {
             let Parcel { shipment, lines, .. } = part.as_parcel()?;
-            let (id, delivered) = (DocumentId::<Shipment>::from(*shipment), order.is_parcel_delivered(*shipment));
-            Some(json!({"id": id, "lines": lines, "delivered": delivered, "time": Time(step.at_ms)}))
+            let delivered = order.is_parcel_delivered(*shipment);
+            Some(OrderParcelView { id: (*shipment).into(), lines: lines.clone(), delivered, time: Time(step.at_ms) })
         });
         Self {
             shipments: shipments.collect(),
             aftersales: order.cases().into_iter().map(describe_hold).collect(),
             replaces: order.replaces().map(describe_exchange),
-            adds_to: order.adds_to().map(|first| first.number()),
-            additions: order.additions().map(|id| id.number()).collect(),
+            adds_to: order.adds_to().map(|first| Text(first.0)),
+            additions: order.additions().map(|id| Text(id.0)).collect(),
         }
     }
 }
 
-pub fn describe_hold(hold: &CaseHold) -> Value {
-    let (id, mut lines) = (DocumentId::<Aftersale>::from(hold.case), hold.units());
+pub fn describe_hold(hold: &CaseHold) -> OrderCaseView {
+    let mut lines = hold.units();
     lines.retain(|line| line.quantity > 0);
-    json!({"id": id, "open": hold.is_open, "shipped": hold.is_shipped, "lines": lines})
+    OrderCaseView { id: hold.case.into(), open: hold.is_open, shipped: hold.is_shipped, lines }
 }
 
-pub fn describe_exchange(Replaces { case, order }: Replaces) -> Value {
-    json!({"order_no": order.number(), "aftersale_id": DocumentId::<Aftersale>::from(case)})
-}
-
-pub fn describe_parcel(Parcel { shipment, location, lines, units }: &Parcel) -> Value {
-    let units: Value = units.iter().map(|(sku, units)| json!({"sku_id": sku.to_string(), "quantity": units})).collect();
-    let id = DocumentId::<Shipment>::from(*shipment);
-    json!({"shipment_id": id, "location_id": location, "lines": lines, "units": units})
+pub fn describe_exchange(Replaces { case, order }: Replaces) -> ReplacedOrderView {
+    ReplacedOrderView { order_no: Text(order.0), aftersale_id: case.into() }
 }

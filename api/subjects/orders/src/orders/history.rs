@@ -5,14 +5,16 @@ use agora_api_base::{
     shared::actor_view::ActorView,
 };
 use agora_domain::{
-    Order, ShippingDetails,
+    Order, OrderStatus, ShippingDetails,
     order::{Cause, Part},
     people::Actor,
 };
+use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
 /// How an order was shipped, without the empty fields.
-#[derive(Debug, Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "OrderShipment", description = "")]
 pub struct ShipmentView<'a> {
     #[serde(skip_serializing_if = "str::is_empty")]
     carrier: &'a str,
@@ -29,36 +31,44 @@ impl<'a> From<&'a ShippingDetails> for ShipmentView<'a> {
 }
 
 /// An order, and the actors of its steps if they are shown.
-#[derive(Debug)]
+#[derive(JsonSchema)]
+#[schemars(inline, with = "Vec<OrderStepView<'static>>", description = "")]
 pub struct History<'a>(pub &'a Order, pub Vec<ActorView>);
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "OrderStep")]
+struct OrderStepView<'a> {
+    #[schemars(with = "OrderStatus")]
+    status: &'static str,
+    time: Time,
+    log_index: u64,
+    /// `EXPIRED` for a step of a timer.
+    cause: StepCause,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    actor: Option<Text<Actor>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    actor_name: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    actor_label: Option<&'a str>,
+    /// What the step has changed besides the status.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    change: Option<StepChange>,
+    /// Such as the reason for a cancellation.
+    #[serde(skip_serializing_if = "str::is_empty")]
+    note: &'a str,
+    /// The details that were sent with `ship`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    shipment: Option<ShipmentView<'a>>,
+}
 
 impl Serialize for History<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        #[derive(Serialize)]
-        struct View<'a> {
-            status: &'static str,
-            time: Time,
-            log_index: u64,
-            cause: &'static str,
-            #[serde(skip_serializing_if = "Option::is_none")]
-            actor: Option<Text<Actor>>,
-            #[serde(skip_serializing_if = "Option::is_none")]
-            actor_name: Option<&'a str>,
-            #[serde(skip_serializing_if = "Option::is_none")]
-            actor_label: Option<&'a str>,
-            #[serde(skip_serializing_if = "Option::is_none")]
-            change: Option<&'static str>,
-            #[serde(skip_serializing_if = "str::is_empty")]
-            note: &'a str,
-            #[serde(skip_serializing_if = "Option::is_none")]
-            shipment: Option<ShipmentView<'a>>,
-        }
         let mut previous = None;
         serializer.collect_seq((1..).zip(&self.0.steps).filter_map(|(number, step)| {
             let keeps_status = previous.replace(step.status) == Some(step.status);
             // Not flattened, because that would slow down the response to every order.
             let actor = self.1.get(number - 1);
-            Some(View {
+            Some(OrderStepView {
                 status: step.status.as_str(),
                 time: Time(step.at_ms),
                 log_index: step.index,
@@ -78,24 +88,43 @@ impl Serialize for History<'_> {
     }
 }
 
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
+enum StepChange {
+    Lines,
+    Address,
+    Payment,
+    Refund,
+    Shipment,
+    Reduction,
+}
+
 /// Returns what a step changes that keeps the status. Steps that move no money and change
 /// nothing for the buyer are left out.
-fn change(part: &Part) -> Option<&'static str> {
+fn change(part: &Part) -> Option<StepChange> {
     match part {
-        Part::Replaced { .. } => Some("LINES"),
-        Part::Address(_) => Some("ADDRESS"),
-        Part::Receipt(_) | Part::PartialReceipt(_) => Some("PAYMENT"),
-        Part::Reduction(_) => Some("REDUCTION"),
-        Part::Refund(_) => Some("REFUND"),
-        Part::Parcel(_) => Some("SHIPMENT"),
+        Part::Replaced { .. } => Some(StepChange::Lines),
+        Part::Address(_) => Some(StepChange::Address),
+        Part::Receipt(_) | Part::PartialReceipt(_) => Some(StepChange::Payment),
+        Part::Reduction(_) => Some(StepChange::Reduction),
+        Part::Refund(_) => Some(StepChange::Refund),
+        Part::Parcel(_) => Some(StepChange::Shipment),
         _ => None,
     }
 }
 
-/// The reason of a change of status, as a name for the API.
-pub fn cause(cause: Cause) -> &'static str {
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
+pub enum StepCause {
+    Request,
+    Expired,
+}
+
+pub fn cause(cause: Cause) -> StepCause {
     match cause {
-        Cause::Request => "REQUEST",
-        Cause::Expired => "EXPIRED",
+        Cause::Request => StepCause::Request,
+        Cause::Expired => StepCause::Expired,
     }
 }

@@ -6,18 +6,22 @@ use agora_actors::{QuoteOptions, ReadView};
 use agora_api_base::{
     access::{auth::Access, order_tokens::order_token, tokens::pay_token_is_valid},
     endpoint::{Call, Endpoint, odd_answer},
-    request::{body::parse, check::Check, fields::Whole, headers::Reading},
+    request::{
+        body::parse,
+        check::Check,
+        headers::Reading,
+        inputs::{GivenId, Label, Ranged},
+    },
     response::{
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
-        schema::{body, boolean, id, label, list_of, object, of, or_null, string, time, whole},
         time::Time,
     },
     shared::{
         approvals::approval_rules,
         bill_views::QuoteView,
-        billing::{billed, take_billing},
-        purchase_body::{PurchaseBody, purchase_fields_with_agent},
+        billing::{BillingField, billed, take_billing},
+        purchase_body::PurchaseBody,
         settings::settings_in,
     },
 };
@@ -30,15 +34,16 @@ use agora_domain::{
     people::Permission,
     pricing::{ManualDiscount, ManualTerms, WHOLE_BPS},
     purchase::{Purchase, PurchaseRequest},
-    shop::{ORDER_OVERTIME_MAX, ORDER_OVERTIME_MIN},
 };
 use http::Method;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 
 use super::{
+    checkout_settings::TimeToPay,
     hidden_codes::{codes_of, has_hidden_code},
     replies::{ORDERS, show_written},
+    views::OrderView,
 };
 
 pub fn endpoints() -> Vec<Endpoint> {
@@ -46,83 +51,96 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::write(Method::POST, "/api/v2/orders/manual", "placeManualOrder", place)
             .needs(Permission::OrdersWrite)
             .about("Places an order with days to pay. Own prices, a discount and an own fee also need `refunds:write`.")
-            .takes("NewManualOrder")
-            .makes("Order"),
+            .body::<NewManualOrder>()
+            .body_also::<BillingField>()
+            .creates::<OrderView>(),
         Endpoint::act(Method::POST, "/api/v2/orders/manual/quote", "getManualQuote", quote)
             .needs(Permission::OrdersWrite)
             .requires(Access::Shop)
             .about("Returns what a manual order would cost, and warns if it waives more than you may.")
-            .takes("NewManualOrder")
-            .gives("Quote"),
+            .body::<NewManualOrder>()
+            .body_also::<BillingField>()
+            .returns::<QuoteView>(),
         Endpoint::get("/api/v2/orders/{order_no}/payment-link", Access::Shop, "getPaymentLink", payment_link)
             .needs(Permission::OrdersWrite)
             .about("Returns the link with which the buyer pays an order in any browser.")
             .may_fail_with(&[Code::InvalidTransition])
-            .gives("PaymentLink"),
+            .returns::<PaymentLink>(),
         Endpoint::get("/api/v2/orders/{order_no}/link", Access::Shop, "getOrderLink", order_link)
             .needs(Permission::OrdersWrite)
             .about("Returns the link that opens an order in any browser, for a buyer who has lost it.")
-            .gives("LinkToOrder"),
+            .returns::<LinkToOrder>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    let price = body([("sku_id", id("sku_")), ("price_minor", whole(0, AMOUNT_MINOR_MAX))]);
-    let discount = body([
-        ("off_minor?", whole(1, AMOUNT_MINOR_MAX)),
-        ("off_bps?", whole(1, WHOLE_BPS.into())),
-        ("reason", label(NAME_CHARS_MAX)),
-    ]);
-    json!({
-        "NewManualOrder": body([
-            ("order", purchase_fields_with_agent()),
-            ("billing?", of("NewBillingDetails")),
-            ("unit_prices?", list_of(price, 0, LINES_MAX)),
-            ("discount?", discount),
-            ("shipping_fee_minor?", whole(0, AMOUNT_MINOR_MAX)),
-            ("automatic_promotions?", boolean()),
-            ("time_to_pay?", json!({"type": "string", "examples": ["7d"]})),
-        ]),
-        "PaymentLink": object([("url", or_null(string())), ("pay_by", time())]),
-        "LinkToOrder": object([("url", or_null(string()))]),
-    })
-}
-
-#[derive(Deserialize)]
+/// Amounts are in minor units of the order's currency, and include tax if the shop's prices do.
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewManualOrder<'a> {
+    /// As for `POST /orders`. A quote needs no `user_id`.
     #[serde(borrow)]
+    #[schemars(schema_with = "PurchaseBody::<String>::json_schema")]
     order: PurchaseBody<'a>,
+    /// Replace the prices of some of the items.
+    #[schemars(length(max = LINES_MAX))]
     unit_prices: Option<Vec<OwnPriceBody>>,
+    /// Comes off the goods after all promotions and coupons.
     discount: Option<OwnDiscountBody>,
-    shipping_fee_minor: Option<Whole>,
+    /// Replaces the fee of the shipping method, and automatic free shipping.
+    shipping_fee_minor: Option<Ranged<i64, 0, AMOUNT_MINOR_MAX>>,
+    /// Whether promotions without a coupon apply. Default: true without `unit_prices`.
     automatic_promotions: Option<bool>,
-    time_to_pay: Option<String>,
+    /// Default: `bank_transfer_overtime`, or the shorter time of a flash sale.
+    #[schemars(extend("examples" = ["7d"]))]
+    time_to_pay: Option<TimeToPay>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 struct OwnPriceBody {
-    sku_id: String,
-    price_minor: Whole,
+    sku_id: GivenId<SkuId>,
+    /// For one unit.
+    price_minor: Ranged<i64, 0, AMOUNT_MINOR_MAX>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 struct OwnDiscountBody {
-    off_minor: Option<Whole>,
-    off_bps: Option<Whole>,
-    reason: String,
+    /// An amount. If the goods cost less, they become free.
+    off_minor: Option<Ranged<i64, 1, AMOUNT_MINOR_MAX>>,
+    /// A percentage in basis points: 1000 is 10%.
+    off_bps: Option<Ranged<u32, 1, { WHOLE_BPS as i64 }>>,
+    /// The name of the discount, which the buyer sees.
+    reason: Label<NAME_CHARS_MAX>,
 }
 
-fn read_prices(check: &mut Check, given: &[OwnPriceBody], items: &[(SkuId, u32)]) -> Vec<(SkuId, i64)> {
+#[derive(Serialize, JsonSchema)]
+struct PaymentLink {
+    /// Only a path without the setting `public_url`. Staff who need a second person get one only
+    /// for a manual order, and it only reads and pays. Null for their other orders, and for staff
+    /// who may not read a coupon code of the order.
+    url: Option<String>,
+    /// The end of the time to pay.
+    pay_by: Time,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct LinkToOrder {
+    /// Only a path without the setting `public_url`. It has the same token as the link to pay, and
+    /// is null for the same staff.
+    url: Option<String>,
+}
+
+fn read_prices(check: &mut Check, given: Vec<OwnPriceBody>, items: &[(SkuId, u32)]) -> Vec<(SkuId, i64)> {
     if given.len() > LINES_MAX {
         check.wrong(format_args!("/unit_prices"), "TOO_MANY", format_args!("must have at most {LINES_MAX} items"));
     }
     let mut prices: Vec<(SkuId, i64)> = Vec::new();
-    for (row, price) in given.iter().take(LINES_MAX).enumerate() {
-        let sku = check.id::<SkuId>(format_args!("/unit_prices/{row}/sku_id"), &price.sku_id);
-        let minor = check.whole(format_args!("/unit_prices/{row}/price_minor"), price.price_minor, 0, AMOUNT_MINOR_MAX);
+    for (row, price) in given.into_iter().take(LINES_MAX).enumerate() {
+        let sku = check.read(format_args!("/unit_prices/{row}/sku_id"), price.sku_id);
+        let minor = check.read(format_args!("/unit_prices/{row}/price_minor"), price.price_minor);
         let Some((sku, minor)) = sku.zip(minor) else { continue };
         if items.iter().all(|item| item.0 != sku) || prices.iter().any(|known| known.0 == sku) {
             let message = format_args!("must be an item of the order that has no other price");
@@ -137,12 +155,11 @@ fn read_discount(check: &mut Check, given: &OwnDiscountBody) -> Option<ManualDis
     if given.off_minor.is_some() == given.off_bps.is_some() {
         check.wrong(format_args!("/discount"), "INVALID", format_args!("must have either an amount or a percentage"));
     }
-    let off_minor =
-        given.off_minor.and_then(|minor| check.whole(format_args!("/discount/off_minor"), minor, 1, AMOUNT_MINOR_MAX));
-    let off_bps =
-        given.off_bps.and_then(|bps| check.whole(format_args!("/discount/off_bps"), bps, 1, WHOLE_BPS.into()));
-    let reason = check.label(format_args!("/discount/reason"), given.reason.trim(), NAME_CHARS_MAX)?;
-    Some(ManualDiscount { off_minor, off_bps: off_bps.and_then(|bps| u32::try_from(bps).ok()), reason })
+    Some(ManualDiscount {
+        off_minor: check.value("/discount/off_minor", given.off_minor),
+        off_bps: check.value("/discount/off_bps", given.off_bps),
+        reason: check.label(format_args!("/discount/reason"), given.reason.0.trim(), NAME_CHARS_MAX)?,
+    })
 }
 
 pub(super) fn check_may_set(call: &Call, terms: &ManualTerms) -> ApiResult<()> {
@@ -165,17 +182,13 @@ fn read(call: &Call, bytes: &[u8]) -> ApiResult<(Purchase, Arc<ManualTerms>, Opt
     let seller = call.seller(&mut check, "/order", order.agent_id.take())?;
     let purchase = call.purchase(&mut check, "/order", order);
     let items = purchase.as_ref().map_or(&[][..], |purchase| &purchase.items[..]);
-    let unit_prices = read_prices(&mut check, &given.unit_prices.unwrap_or_default(), items);
-    let time_to_pay = given
-        .time_to_pay
-        .and_then(|text| check.time_span(format_args!("/time_to_pay"), &text, ORDER_OVERTIME_MIN, ORDER_OVERTIME_MAX));
+    let unit_prices = read_prices(&mut check, given.unit_prices.unwrap_or_default(), items);
+    let time_to_pay = check.value("/time_to_pay", given.time_to_pay);
     let terms = ManualTerms {
         automatic_promotions: given.automatic_promotions.unwrap_or(unit_prices.is_empty()),
         unit_prices,
         discount: given.discount.and_then(|discount| read_discount(&mut check, &discount)),
-        shipping_fee_minor: given
-            .shipping_fee_minor
-            .and_then(|minor| check.whole(format_args!("/shipping_fee_minor"), minor, 0, AMOUNT_MINOR_MAX)),
+        shipping_fee_minor: check.value("/shipping_fee_minor", given.shipping_fee_minor),
         time_to_pay_ms: time_to_pay.map(|span| span.ms),
     };
     let purchase = check.done(purchase)?;
@@ -216,7 +229,7 @@ async fn payment_link(call: Call) -> ApiResult<Reply> {
         order.pay_until_ms().ok_or_else(|| Problem::new(Code::InvalidTransition, "the order waits for no payment"))?;
 
     let url = url_for_staff(&call, &view, &order)?;
-    Ok(Reply::json(Success::Ok, &json!({"url": url, "pay_by": Time(until_ms)})).read(view.index(), view.staleness()))
+    Ok(Reply::json(Success::Ok, &PaymentLink { url, pay_by: Time(until_ms) }).read(view.index(), view.staleness()))
 }
 
 async fn order_link(call: Call) -> ApiResult<Reply> {
@@ -225,7 +238,7 @@ async fn order_link(call: Call) -> ApiResult<Reply> {
     let order = view.order(id)?.ok_or_else(|| Problem::not_found(OrderId::KIND, id.number()))?;
 
     let url = url_for_staff(&call, &view, &order)?;
-    Ok(Reply::json(Success::Ok, &json!({"url": url})).read(view.index(), view.staleness()))
+    Ok(Reply::json(Success::Ok, &LinkToOrder { url }).read(view.index(), view.staleness()))
 }
 
 /// With the order's token, staff could act as the buyer. With either token, they could read hidden codes.

@@ -3,6 +3,7 @@
 mod agent_views;
 mod bodies;
 mod checkout_settings;
+mod event_data;
 mod events;
 mod export;
 mod goods_views;
@@ -14,7 +15,6 @@ pub mod place;
 mod progress_views;
 mod removals;
 pub mod replies;
-mod schemas;
 mod staff_bodies;
 mod steps;
 mod views;
@@ -32,9 +32,10 @@ use agora_api_base::{
         parameters,
     },
     response::{
+        page::CountedPageView,
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{about, filled_text, id, merge, of, one_of},
+        schema::{about, filled_text, id, of, one_of},
     },
     shared::buyers::language::buyer_language,
 };
@@ -46,7 +47,8 @@ use list::{LIST_PARAMETERS, expands_customer, list};
 use replies::ORDERS;
 use views::sees_remarks;
 
-pub use events::{describe_order, order_event_type, order_event_types};
+pub use event_data::describe_order;
+pub use events::{order_event_schema, order_event_type, order_event_types};
 pub use export::{EXPORT_PARAMETERS, export_orders};
 pub use views::OrderView;
 
@@ -60,12 +62,12 @@ pub fn endpoints() -> Vec<Endpoint> {
             .reads(LIST_PARAMETERS)
             .describes(order_parameter)
             .packed()
-            .gives("OrderPage"),
+            .returns::<CountedPageView<OrderView>>(),
         Endpoint::get("/api/v2/me/orders", Access::Customer, "listMyOrders", list)
             .about("Lists the customer's orders, by default the newest first.")
             .reads(LIST_PARAMETERS)
             .describes(order_parameter)
-            .gives("OrderPage"),
+            .returns::<CountedPageView<OrderView>>(),
         Endpoint::get("/api/v2/orders/export", Access::Shop, "exportOrders", export_orders)
             .needs(Permission::OrdersRead)
             .for_one_account()
@@ -81,14 +83,14 @@ pub fn endpoints() -> Vec<Endpoint> {
             .reads(&["expand", "actors", "as_of"])
             .shows_past(read_past)
             .describes(order_parameter)
-            .gives("Order"),
+            .returns::<OrderView>(),
         Endpoint::get("/api/v2/orders/by-idempotency-key/{key}", Access::Shop, "getOrderByKey", by_key)
             .needs(Permission::OrdersRead)
             .open_to(OpenTo::Customers)
             .for_one_account()
             .about("Returns the order that was placed under an idempotency key, or the rejection of the request.")
             .describes(order_parameter)
-            .gives("Order"),
+            .returns::<OrderView>(),
     ];
     reads
         .into_iter()
@@ -121,17 +123,6 @@ pub fn order_parameter(name: &str) -> Option<Value> {
         "key" => about(filled_text(headers::KEY_CHARS_MAX), "The `Idempotency-Key` of the `POST /orders`."),
         _ => return None,
     })
-}
-
-pub fn schemas() -> Value {
-    merge([
-        bodies::schemas(),
-        checkout_settings::schemas(),
-        manual::schemas(),
-        removals::schemas(),
-        staff_bodies::schemas(),
-        schemas::schemas(),
-    ])
 }
 
 /// The optional parts of an order in a response.

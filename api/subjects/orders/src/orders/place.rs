@@ -8,30 +8,31 @@ use agora_api_base::{
     endpoint::{Call, Endpoint, odd_answer},
     request::{body::parse, check::Check},
     response::{
-        money::Amount,
+        money::GivenMoney,
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{about, body, boolean, id, of},
+        schema::{about, id},
     },
     shared::{
-        billing::{billed, take_billing},
-        items::Item,
+        billing::{BillingField, billed, take_billing},
+        items::GivenItems,
         postal_address::AddressBody,
-        purchase_body::{PurchaseBody, purchase_fields_with_agent},
+        purchase_body::{CouponCodes, PurchaseBody},
     },
 };
 use agora_domain::{
     Answer, Command, ItemAnswer, Order,
-    command::BATCH_ORDERS_MAX,
+    command::{BATCH_ORDERS_MAX, CODE_CHARS_MAX},
     document::{DocumentBody, DocumentId, TERMS_LEVEL},
     id::PrefixedId,
     people::Permission,
+    pricing::ShippingMethod,
     purchase::{NamedAgent, OrderAddition, OrderEdit, PurchaseRequest},
     stock::Reservation,
 };
 use http::Method;
+use schemars::{JsonSchema, Schema};
 use serde::Deserialize;
-use serde_json::{Value, json};
 
 use super::{
     hidden_codes::{check_destination, codes_of},
@@ -47,86 +48,86 @@ pub fn endpoints() -> Vec<Endpoint> {
             .open_to(OpenTo::Customers)
             .for_one_account()
             .about("Places an order and reserves its stock. A rejection lists every SKU without enough stock.")
-            .takes("NewOrder")
+            .body::<NewOrder>()
+            .body_also::<BillingField>()
             .may_fail_with(&[Code::ConsentRequired])
-            .makes("Order"),
+            .creates::<OrderView>(),
         Endpoint::write(Method::POST, "/api/v2/orders/batch", "placeOrders", place_many)
             .needs(Permission::OrdersWrite)
             .for_one_account()
             .about("Places up to 100 orders under one idempotency key. Each is accepted or rejected independently.")
-            .takes("NewOrders")
-            .gives("OrderResults"),
+            .body::<NewOrders>()
+            .returns::<BatchView>(),
         Endpoint::write(Method::POST, "/api/v2/orders/{order_no}/lines:edit", "editOrder", edit)
             .needs(Permission::OrdersWrite)
             .about("Replaces the items of an unpaid order. It keeps its terms, and added units have today's price.")
-            .takes("OrderEdit")
-            .gives("Order"),
+            .body::<EditBody>()
+            .returns::<OrderView>(),
         Endpoint::write(Method::POST, "/api/v2/orders/{order_no}/lines:add", "addToOrder", add)
             .needs(Permission::OrdersWrite)
             .about("Adds items to a paid or confirmed order before its shipment, as a linked order for the difference.")
-            .takes("OrderAddition")
-            .makes("Order"),
+            .body::<AdditionBody>()
+            .creates::<OrderView>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    let mut order = purchase_fields_with_agent();
-    order["properties"]["reservation_id"] = id(Reservation::KIND.id_prefix);
-    order["properties"]["billing"] = about(of("NewBillingDetails"), "For the order's invoice. Not in a batch.");
-    let orders = json!({"type": "array", "items": of("NewOrder"), "minItems": 1, "maxItems": BATCH_ORDERS_MAX});
-    let editable = ["items", "coupon_codes?", "address?", "address_id?", "shipping_method_id?", "expected_total?"];
-    let field = |name: &'static str| (name, order["properties"][name.trim_end_matches('?')].clone());
-    let addition = body(["items", "expected_total?"].map(field));
-    let mut edit = body(editable.map(field));
-    edit["properties"]["reprice"] = boolean();
-    json!({
-        "OrderEdit": edit,
-        "OrderAddition": addition,
-        "NewOrder": order,
-        "NewOrders": body([("orders", orders)]),
-    })
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(transform = add_reservation)]
+struct NewOrder<'a>(
+    #[serde(borrow)]
+    #[schemars(schema_with = "PurchaseBody::<String>::json_schema")]
+    PurchaseBody<'a, Cow<'a, str>>,
+);
+
+fn add_reservation(schema: &mut Schema) {
+    let text = "A reservation whose units the order takes over. Needs `stock:write`.";
+    schema.ensure_object()["properties"]["reservation_id"] = about(id(Reservation::KIND.id_prefix), text);
 }
 
-/// `POST /orders`
-pub type NewOrder<'a> = PurchaseBody<'a, Cow<'a, str>>;
-
-/// `POST /orders/batch`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewOrders<'a> {
+    /// Each is placed or rejected by itself.
     #[serde(borrow)]
+    #[schemars(length(min = 1, max = BATCH_ORDERS_MAX))]
     orders: Vec<NewOrder<'a>>,
 }
 
-/// `POST /orders/{no}/lines:edit`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct EditBody<'a> {
-    #[serde(borrow)]
-    items: Vec<Item<'a>>,
+#[schemars(rename = "OrderEdit")]
+struct EditBody {
+    /// All purchased items, without gifts.
+    items: GivenItems,
+    /// Default: that of the order.
+    #[schemars(with = "Option<CouponCodes>")]
     coupon_codes: Option<Vec<String>>,
+    /// Default: that of the order.
     address: Option<AddressBody>,
+    #[schemars(length(min = 1, max = CODE_CHARS_MAX))]
     address_id: Option<String>,
+    /// Default: that of the order.
+    #[schemars(with = "Option<DocumentId<ShippingMethod>>")]
     shipping_method_id: Option<String>,
+    /// Prices the whole order by the current rules, instead of keeping its terms. Default: false.
     reprice: Option<bool>,
-    #[serde(borrow)]
-    expected_total: Option<Amount<'a>>,
+    expected_total: Option<GivenMoney>,
 }
 
-/// `POST /orders/{no}/lines:add`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct AdditionBody<'a> {
-    #[serde(borrow)]
-    items: Vec<Item<'a>>,
-    #[serde(borrow)]
-    expected_total: Option<Amount<'a>>,
+#[schemars(rename = "OrderAddition")]
+struct AdditionBody {
+    /// Only the further items.
+    items: GivenItems,
+    expected_total: Option<GivenMoney>,
 }
 
 async fn place(mut call: Call) -> ApiResult<Reply> {
     let (body, billing) = take_billing(call.body().await?)?;
     let mut check = Check::default();
-    let mut given = parse::<NewOrder>(&body)?;
+    let NewOrder(mut given) = parse(&body)?;
     let reservation = given.reservation_id.take();
     let reservation =
         reservation.and_then(|id| check.id::<DocumentId<Reservation>>(format_args!("/reservation_id"), &id));
@@ -169,7 +170,7 @@ async fn place_many(mut call: Call) -> ApiResult<Reply> {
         return check.done(None);
     }
     let (mut purchases, mut sellers) = (Vec::with_capacity(orders.len()), Vec::with_capacity(orders.len()));
-    for (row, mut order) in orders.into_iter().enumerate() {
+    for (row, NewOrder(mut order)) in orders.into_iter().enumerate() {
         let at = format!("/orders/{row}");
         sellers.push(call.seller(&mut check, &at, order.agent_id.take())?);
         purchases.extend(call.purchase(&mut check, &at, order));
@@ -213,7 +214,7 @@ async fn edit(mut call: Call) -> ApiResult<Reply> {
     let mut check = Check::default();
     let edit = OrderEdit {
         order,
-        items: check.items(format_args!("/items"), &given.items).unwrap_or_default(),
+        items: check.value("/items", given.items),
         coupon_codes: given.coupon_codes.map(|codes| check.coupon_codes("", codes)),
         destination: check.destination("", given.address, given.address_id),
         shipping_method: check.shipping_method("", given.shipping_method_id),
@@ -250,7 +251,7 @@ async fn add(mut call: Call) -> ApiResult<Reply> {
     let body = call.body().await?;
     let given = parse::<AdditionBody>(&body)?;
     let mut check = Check::default();
-    let items = check.items(format_args!("/items"), &given.items).unwrap_or_default();
+    let items = check.value("/items", given.items);
     let expected_total = check.expected_total("", given.expected_total);
     let addition = check.done(Some(OrderAddition { order, items, expected_total }))?;
 

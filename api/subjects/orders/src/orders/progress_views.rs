@@ -1,86 +1,114 @@
 //! The fields of an order that a plain order does not have, and those that only staff see.
 
-use std::collections::BTreeMap;
-
 use agora_api_base::response::{money::MoneyView, text::Text, time::Time};
 use agora_domain::{
-    Money, Order, OrderStatus, SkuId,
+    Money, Order, OrderStatus,
     address::Address,
     document::DocumentId,
     order::{LineUnits, Part, PaymentMethod},
     payments::{Payment, Refund, Reversal},
 };
+use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::goods_views::OrderGoodsView;
+use super::goods_views::{OrderGoodsView, SkuUnitsView};
 
 /// Where the order goes, what has been paid, and what it waits for.
-#[derive(Debug, Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(description = "")]
 pub struct OrderProgressView {
+    /// Without `customers:read`, `shipments:write` or `orders:write`, staff see only country and
+    /// region.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) address: Option<Address>,
+    /// The amount of the next payment. Absent once it is paid or cancelled.
     #[serde(skip_serializing_if = "Option::is_none")]
     amount_due: Option<MoneyView>,
+    /// With cash on delivery, between the first and the last parcel: the part of `amount_due` that
+    /// the parcels so far collect.
     #[serde(skip_serializing_if = "Option::is_none")]
     due_for_shipped: Option<MoneyView>,
+    /// The attempts to pay that have not ended.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     open_payment_ids: Vec<DocumentId<Payment>>,
+    /// True while the buyer's bank processes a payment, for which the order waits.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     payment_in_transit: bool,
+    /// True if it was paid with test keys or the mock.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     test: bool,
+    /// Its disputes, and refunds that were made at the provider.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     reversal_ids: Vec<DocumentId<Reversal>>,
+    /// True while a dispute prevents refunds.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     disputed: bool,
+    /// The money that has arrived.
     receipts: Vec<PaymentReceiptView>,
+    /// Units or fees that were taken out before the order was paid in full.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     reductions: Vec<ReductionView>,
+    /// The sum of `reductions`.
     #[serde(skip_serializing_if = "Option::is_none")]
     reduced: Option<MoneyView>,
+    /// Its approved refunds.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     refunds: Vec<OrderRefundView>,
+    /// The sum of `refunds`.
     #[serde(skip_serializing_if = "Option::is_none")]
     refunded: Option<MoneyView>,
+    /// The refund that waits for approval. Until then, the order cannot be shipped or cancelled.
     #[serde(skip_serializing_if = "Option::is_none")]
     requested_refund_id: Option<DocumentId<Refund>>,
+    /// The money that staff must pay back, and then confirm with `confirm-refund`.
     #[serde(skip_serializing_if = "Option::is_none")]
     refund_due: Option<MoneyView>,
+    /// Whether the deposit of a presale is returned if the balance is not paid.
     #[serde(skip_serializing_if = "Option::is_none")]
     deposit_refundable: Option<bool>,
+    /// The deposit that the shop keeps even if the paid order is cancelled.
     #[serde(skip_serializing_if = "Option::is_none")]
     deposit_kept_on_cancel: Option<MoneyView>,
+    /// The units that it waits for, as backorders or in a presale, before it can be shipped.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    awaited_stock: Vec<AwaitedUnitsView>,
+    awaited_stock: Vec<SkuUnitsView>,
     #[serde(flatten)]
     goods: OrderGoodsView,
-    deadlines: BTreeMap<&'static str, Time>,
+    /// The times of its next automatic steps.
+    deadlines: OrderDeadlines,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
 struct PaymentReceiptView {
     provider: PaymentMethod,
     amount: MoneyView,
     time: Time,
     #[serde(skip_serializing_if = "Option::is_none")]
     payment_id: Option<DocumentId<Payment>>,
+    /// True if it arrived after the order had expired, and has revived it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     late: bool,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
 struct ReductionView {
+    /// What the order no longer charges for.
     amount: MoneyView,
     tax: MoneyView,
+    /// The shipping fee that was waived.
     shipping: MoneyView,
     /// The price of gifts that the remaining units do not earn.
     withheld: MoneyView,
     lines: Vec<LineUnits>,
+    /// Whether the units had been shipped.
     shipped: bool,
     time: Time,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
 struct OrderRefundView {
     id: DocumentId<Refund>,
     amount: MoneyView,
@@ -89,10 +117,33 @@ struct OrderRefundView {
     time: Time,
 }
 
-#[derive(Debug, Serialize)]
-struct AwaitedUnitsView {
-    sku_id: Text<SkuId>,
-    quantity: u32,
+#[derive(Serialize, JsonSchema)]
+#[serde(untagged)]
+#[schemars(inline)]
+enum OrderDeadlines {
+    Payment {
+        /// The end of the time to pay.
+        pay_by: Time,
+    },
+    Transfer {
+        /// Until then, a late bank transfer revives this expired order.
+        transfer_until: Time,
+    },
+    Balance {
+        /// The time in which the balance of a presale is paid.
+        balance_from: Time,
+        /// The time in which the balance of a presale is paid.
+        balance_until: Time,
+    },
+    Confirmation {
+        /// When it counts as received and becomes `COMPLETED`.
+        confirm_at: Time,
+    },
+    Closing {
+        /// When it becomes `CLOSED`.
+        close_at: Time,
+    },
+    Nothing {},
 }
 
 impl From<&Order> for OrderProgressView {
@@ -145,39 +196,49 @@ impl From<&Order> for OrderProgressView {
             refund_due: order.manual_refund().filter(|_| status == OrderStatus::Refunding).map(MoneyView::from),
             deposit_refundable: order.presale().map(|_| order.is_deposit_refundable()),
             deposit_kept_on_cancel: order.deposit_to_keep().map(MoneyView::from),
-            awaited_stock: awaited.map(|(sku, quantity)| AwaitedUnitsView { sku_id: Text(sku), quantity }).collect(),
+            awaited_stock: awaited.map(|(sku, quantity)| SkuUnitsView { sku_id: Text(sku), quantity }).collect(),
             goods: order.into(),
-            deadlines: deadlines(order).into_iter().map(|(name, at_ms)| (name, Time(at_ms))).collect(),
+            deadlines: deadlines(order),
         }
     }
 }
 
-fn deadlines(order: &Order) -> Vec<(&'static str, i64)> {
+fn deadlines(order: &Order) -> OrderDeadlines {
     match (order.status(), order.presale(), order.due()) {
-        (OrderStatus::Created | OrderStatus::Paying, ..) => vec![("pay_by", order.expires_ms())],
-        (OrderStatus::DepositPaid | OrderStatus::AwaitingBalance, Some(presale), _) => {
-            vec![("balance_from", presale.balance_from_ms), ("balance_until", presale.balance_until_ms)]
+        (OrderStatus::Created | OrderStatus::Paying, ..) => {
+            OrderDeadlines::Payment { pay_by: Time(order.expires_ms()) }
         }
-        (OrderStatus::Shipped | OrderStatus::Delivered, _, Some(due)) => vec![("confirm_at", due.at_ms)],
-        (OrderStatus::Completed, _, Some(due)) => vec![("close_at", due.at_ms)],
-        (OrderStatus::Cancelled, ..) => {
-            Vec::from_iter(order.transfer_until_ms().map(|at_ms| ("transfer_until", at_ms)))
+        (OrderStatus::DepositPaid | OrderStatus::AwaitingBalance, Some(presale), _) => OrderDeadlines::Balance {
+            balance_from: Time(presale.balance_from_ms),
+            balance_until: Time(presale.balance_until_ms),
+        },
+        (OrderStatus::Shipped | OrderStatus::Delivered, _, Some(due)) => {
+            OrderDeadlines::Confirmation { confirm_at: Time(due.at_ms) }
         }
-        _ => Vec::new(),
+        (OrderStatus::Completed, _, Some(due)) => OrderDeadlines::Closing { close_at: Time(due.at_ms) },
+        (OrderStatus::Cancelled, ..) => match order.transfer_until_ms() {
+            Some(at_ms) => OrderDeadlines::Transfer { transfer_until: Time(at_ms) },
+            None => OrderDeadlines::Nothing {},
+        },
+        _ => OrderDeadlines::Nothing {},
     }
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Serialize, JsonSchema)]
 pub struct StaffRemarksView<'a> {
+    /// Hidden from buyers, and from keys for one account.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     staff_notes: Vec<StaffNoteView<'a>>,
+    /// Hidden from buyers, and from keys for one account.
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     tags: &'a [String],
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
 struct StaffNoteView<'a> {
     text: &'a str,
+    /// The name of the member of staff; empty for a program.
     author: &'a str,
     time: Time,
 }

@@ -4,11 +4,10 @@ use std::sync::Arc;
 
 use agora_api_base::{
     endpoint::{Call, Endpoint},
-    request::{body::parse, check::Check, headers::Reading},
+    request::{body::parse, check::Check, headers::Reading, inputs::FreeText},
     response::{
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{body, boolean, of, text},
     },
     shared::{
         items::ITEMS_MAX,
@@ -17,15 +16,14 @@ use agora_api_base::{
 };
 use agora_domain::{
     At, Command, Entity, Order, OrderCommand, OrderId, Uid,
-    command::TEXT_CHARS_MAX,
     document::AUDIT_LEVEL,
     id::PrefixedId,
     order::{OrderAction, OrderCorrection, OrderRefusal, Removal},
     people::Permission,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
 
 use super::{replies::show_written, views::OrderView};
 
@@ -37,26 +35,21 @@ pub fn endpoint() -> Endpoint {
              amount due. With `dry_run=true`, only returns the order as it would be.",
         )
         .reads(&["dry_run"])
-        .takes("LineRemoval")
-        .gives("Order")
+        .body::<RemovalBody>()
+        .returns::<OrderView>()
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "LineRemoval": body([
-            ("lines?", json!({"type": "array", "items": of("ReturnedLine"), "maxItems": ITEMS_MAX})),
-            ("shipping?", boolean()),
-            ("reason?", text(TEXT_CHARS_MAX)),
-        ]),
-    })
-}
-
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "LineRemoval")]
 struct RemovalBody {
+    /// The unshipped units to release. Required unless `shipping` is true.
+    #[schemars(length(max = ITEMS_MAX))]
     lines: Option<Vec<LineUnitsBody>>,
+    /// Waives the shipping fee.
     shipping: Option<bool>,
-    reason: Option<String>,
+    /// The buyer sees it.
+    reason: Option<FreeText>,
 }
 
 impl RemovalBody {
@@ -67,7 +60,7 @@ impl RemovalBody {
             check.wrong(format_args!("/lines"), "REQUIRED", format_args!("must have a line, unless shipping is true"));
         }
         let lines = merged_lines(check.line_units(format_args!("/lines"), &lines));
-        let reason = check.text(format_args!("/reason"), self.reason);
+        let reason = check.read("/reason", self.reason.unwrap_or_default());
         Ok(Box::new(Removal { lines, is_shipped: false, shipping, reason: check.done(reason)? }))
     }
 }

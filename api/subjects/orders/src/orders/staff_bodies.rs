@@ -1,42 +1,23 @@
-//! Bodies of the requests to an order that only staff may send, and their schemas.
+//! Bodies of the requests to an order that only staff may send.
 
 use agora_api_base::{
-    request::check::Check,
-    response::{
-        money::Amount,
-        problem::ApiResult,
-        schema::{body, boolean, filled_text, label, money, of, one_of, text},
+    request::{
+        check::Check,
+        inputs::{FreeText, Label},
     },
+    response::{money::GivenMoney, problem::ApiResult},
 };
 use agora_domain::{
     Command, OrderId,
-    command::TEXT_CHARS_MAX,
     order::{Instalment, OrderAction, OrderCorrection, PaymentRequest, StaffNote, StaffOrderAction},
 };
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
 
 /// Maximum number of tags of one order.
 const TAGS_MAX: usize = 20;
 /// Maximum number of characters in a tag.
 const TAG_CHARS_MAX: usize = 40;
-
-pub fn schemas() -> Value {
-    json!({
-        "PaymentConfirmation": body([
-            ("provider", one_of(&["cash_on_delivery", "bank_transfer"])),
-            ("amount?", money(1)),
-            ("expected_total?", money(0)),
-            ("kind?", of("Instalment")),
-            ("reference?", text(TEXT_CHARS_MAX)),
-            ("shared?", boolean()),
-        ]),
-        "RefundConfirmation": body([("reference?", text(TEXT_CHARS_MAX))]),
-        "HoldReason": body([("reason?", text(TEXT_CHARS_MAX))]),
-        "NewStaffNote": body([("text", filled_text(TEXT_CHARS_MAX))]),
-        "OrderTags": body([("tags", json!({"type": "array", "items": label(TAG_CHARS_MAX), "maxItems": TAGS_MAX}))]),
-    })
-}
 
 pub fn staff_command(order: OrderId, action: StaffOrderAction) -> Command {
     Command::OrderAction { order, action: OrderAction::Staff(action) }
@@ -47,21 +28,24 @@ fn note(text: String) -> Option<StaffNote> {
     (!text.trim().is_empty()).then(|| StaffNote { text, author: String::new() })
 }
 
-/// `POST /orders/{no}/confirm-payment`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct PaymentConfirmation<'a> {
+pub struct PaymentConfirmation {
+    #[schemars(extend("enum" = ["cash_on_delivery", "bank_transfer"]))]
     provider: String,
-    #[serde(borrow)]
-    amount: Option<Amount<'a>>,
-    #[serde(borrow)]
-    expected_total: Option<Amount<'a>>,
+    /// The money that has arrived. Default: all of `amount_due`.
+    amount: Option<GivenMoney<1>>,
+    expected_total: Option<GivenMoney>,
+    /// For a presale: the instalment, so that a repeated deposit does not pay the balance.
     kind: Option<Instalment>,
-    reference: Option<String>,
+    /// Such as the number of a bank statement. The same method and reference count once.
+    reference: Option<FreeText>,
+    /// Confirms that this money pays several orders. Without it, a shop that is set up rejects a
+    /// reference that another order has.
     shared: Option<bool>,
 }
 
-impl PaymentConfirmation<'_> {
+impl PaymentConfirmation {
     pub fn into_command(self, order: OrderId) -> ApiResult<Command> {
         let mut check = Check::default();
         let method = check.payment_method(format_args!("/provider"), &self.provider);
@@ -72,9 +56,9 @@ impl PaymentConfirmation<'_> {
                 format_args!("must be cash_on_delivery or bank_transfer; use /pay or /payments for other methods"),
             );
         }
-        let amount = self.amount.and_then(|given| check.refund_amount(&given));
+        let amount = check.value("/amount", self.amount);
         let expected_total = check.expected_total("", self.expected_total);
-        let reference = check.text(format_args!("/reference"), self.reference);
+        let reference = check.read("/reference", self.reference.unwrap_or_default());
         let (method, reference) = check.done(method.zip(reference))?;
         let payment = PaymentRequest { method, expected_total, instalment: self.kind, reference };
         let action = match amount {
@@ -88,47 +72,47 @@ impl PaymentConfirmation<'_> {
     }
 }
 
-/// `POST /orders/{no}/confirm-refund`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RefundConfirmation {
-    reference: Option<String>,
+    /// Such as the number of a bank statement. The buyer sees it.
+    reference: Option<FreeText>,
 }
 
 impl RefundConfirmation {
     pub fn into_command(self, order: OrderId) -> ApiResult<Command> {
         let mut check = Check::default();
-        let reference = check.text(format_args!("/reference"), self.reference);
+        let reference = check.read("/reference", self.reference.unwrap_or_default());
         Ok(staff_command(order, StaffOrderAction::ConfirmRefund { reference: check.done(reference)? }))
     }
 }
 
-/// `POST /orders/{no}/hold`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct HoldReason {
-    reason: Option<String>,
+    /// Hidden from the buyer.
+    reason: Option<FreeText>,
 }
 
 impl HoldReason {
     pub fn into_command(self, order: OrderId) -> ApiResult<Command> {
         let mut check = Check::default();
-        let reason = check.text(format_args!("/reason"), self.reason);
+        let reason = check.read("/reason", self.reason.unwrap_or_default());
         Ok(staff_command(order, StaffOrderAction::Hold(note(check.done(reason)?))))
     }
 }
 
-/// `POST /orders/{no}/notes`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewStaffNote {
-    text: String,
+    #[schemars(length(min = 1))]
+    text: FreeText,
 }
 
 impl NewStaffNote {
     pub fn into_command(self, order: OrderId) -> ApiResult<Command> {
         let mut check = Check::default();
-        let note = check.text(format_args!("/text"), Some(self.text)).map(note);
+        let note = check.read("/text", self.text).map(note);
         if note == Some(None) {
             check.wrong(format_args!("/text"), "REQUIRED", format_args!("must not be blank"));
         }
@@ -136,11 +120,12 @@ impl NewStaffNote {
     }
 }
 
-/// `POST /orders/{no}/tags`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OrderTags {
-    tags: Vec<String>,
+    /// Replace all tags of the order.
+    #[schemars(length(max = TAGS_MAX))]
+    tags: Vec<Label<TAG_CHARS_MAX>>,
 }
 
 impl OrderTags {
@@ -154,8 +139,8 @@ impl OrderTags {
             );
         }
         let mut tags = Vec::new();
-        for (row, tag) in self.tags.iter().enumerate().take(TAGS_MAX) {
-            let tag = check.label(format_args!("/tags/{row}"), tag, TAG_CHARS_MAX).filter(|tag| !tags.contains(tag));
+        for (row, tag) in self.tags.into_iter().enumerate().take(TAGS_MAX) {
+            let tag = check.read(format_args!("/tags/{row}"), tag).filter(|tag| !tags.contains(tag));
             tags.extend(tag);
         }
         check.done(Some(staff_command(order, StaffOrderAction::Tag(tags))))

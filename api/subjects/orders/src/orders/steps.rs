@@ -25,59 +25,60 @@ use super::{
     hidden_codes::check_destination,
     replies::show_written,
     staff_bodies::{HoldReason, NewStaffNote, OrderTags, PaymentConfirmation, RefundConfirmation, staff_command},
+    views::OrderView,
 };
 
 pub fn endpoints() -> Vec<Endpoint> {
     let endpoints = [
         step("/api/v2/orders/{order_no}/cancel", "cancelOrder", Cancellation::into_command).needs(Permission::OrdersWrite).open_to(OpenTo::AlsoOrderToken).for_one_account()
             .about("Cancels an order and releases its stock and money. Repeating this has no further effect.")
-            .may_take("Cancellation"),
+            .optional_body::<Cancellation>(),
         raw_step("/api/v2/orders/{order_no}/pay", "payOrder", |body, order| {
             parse::<Payment>(body)?.into_command(order)
         }).needs(Permission::OrdersWrite).open_to(OpenTo::AlsoOrderToken).for_one_account()
         .about("Pays the amount that is due, or chooses cash on delivery.")
-        .takes("Payment"),
+        .body::<Payment>(),
         raw_step("/api/v2/orders/{order_no}/confirm-payment", "confirmPayment", |body, order| {
             parse::<PaymentConfirmation>(body)?.into_command(order)
         }).needs(Permission::WalletsWrite)
         .about("Confirms that the amount that is due, or a part of it, has arrived in cash or by bank transfer.")
-        .takes("PaymentConfirmation"),
+        .body::<PaymentConfirmation>(),
         step("/api/v2/orders/{order_no}/confirm-refund", "confirmRefund", RefundConfirmation::into_command).needs(Permission::WalletsWrite)
             .about("Confirms that the cash or bank transfer of a cancelled order has been paid back.")
-            .may_take("RefundConfirmation"),
+            .optional_body::<RefundConfirmation>(),
         step("/api/v2/orders/{order_no}/ship", "shipOrder", Shipment::into_command).needs(Permission::ShipmentsWrite)
             .about("Marks an order as shipped. It must be paid, or to be paid on delivery.")
-            .may_take("Shipment"),
+            .optional_body::<Shipment>(),
         staff_step("/api/v2/orders/{order_no}/deliver", "deliverOrder", StaffOrderAction::Deliver).needs(Permission::ShipmentsWrite)
             .about("Records that the carrier has delivered an order."),
         step("/api/v2/orders/{order_no}/confirm-receipt", "confirmReceipt", |Nothing {}, order| {
             Ok(Command::ConfirmReceipt { order })
         }).needs(Permission::OrdersWrite).open_to(OpenTo::AlsoOrderToken).for_one_account()
         .about("Confirms that a shipped order has arrived, and completes it.")
-        .may_take("Nothing"),
+        .optional_body::<Nothing>(),
         staff_step("/api/v2/orders/{order_no}/close", "closeOrder", StaffOrderAction::Close).needs(Permission::OrdersWrite)
             .about("Closes a completed order, or a shipped one whose cash on delivery will not arrive."),
         step("/api/v2/orders/{order_no}/hold", "holdOrder", HoldReason::into_command).needs(Permission::OrdersWrite)
             .about("Blocks the shipment of an order. The reason becomes a staff note.")
-            .may_take("HoldReason"),
+            .optional_body::<HoldReason>(),
         staff_step("/api/v2/orders/{order_no}/release", "releaseOrder", StaffOrderAction::Release).needs(Permission::OrdersWrite)
             .about("Allows the shipment of an order that is on hold."),
         step("/api/v2/orders/{order_no}/address", "changeOrderAddress", AddressChange::into_command).needs(Permission::OrdersWrite).open_to(OpenTo::AlsoOrderToken)
             .about("Replaces the address of an order before its shipment, if fee and tax stay the same or staff keep the price.")
-            .takes("AddressChange"),
+            .body::<AddressChange>(),
         step("/api/v2/orders/{order_no}/notes", "addOrderNote", NewStaffNote::into_command).needs(Permission::OrdersWrite)
             .about("Adds a note that the buyer does not see.")
-            .takes("NewStaffNote"),
+            .body::<NewStaffNote>(),
         step("/api/v2/orders/{order_no}/tags", "setOrderTags", OrderTags::into_command).needs(Permission::OrdersWrite)
             .about("Replaces the tags of an order. The buyer does not see them.")
-            .takes("OrderTags"),
+            .body::<OrderTags>(),
     ];
-    endpoints.map(|endpoint| endpoint.gives("Order")).into()
+    endpoints.map(|endpoint| endpoint.returns::<OrderView>()).into()
 }
 
 /// An action of staff that has no parameters.
 fn staff_step(path: &'static str, operation: &'static str, action: StaffOrderAction) -> Endpoint {
-    step(path, operation, move |Nothing {}, order| Ok(staff_command(order, action.clone()))).may_take("Nothing")
+    step(path, operation, move |Nothing {}, order| Ok(staff_command(order, action.clone()))).optional_body::<Nothing>()
 }
 
 /// A step whose body counts as `{}` if it is missing.

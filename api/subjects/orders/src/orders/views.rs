@@ -11,15 +11,16 @@ use agora_api_base::{
     },
     shared::{
         actor_view::ActorNames,
-        bill_views::{BillLineView, BillView},
+        bill_views::{BillLineView, BillTotalsView, BillView},
         order_status::{Transitions, fulfilment_status, payment_and_refund_status, status_text},
     },
 };
 use agora_domain::{
-    AccountId, Order, OrderId, SkuId, Uid, agents::Agent, buyers::Customer, document::DocumentId, media::PictureHash,
-    order::PaymentMethod, people::Permission, pricing::Bill,
+    AccountId, Order, OrderId, OrderStatus, SkuId, Uid, agents::Agent, buyers::Customer, document::DocumentId,
+    media::PictureHash, order::PaymentMethod, people::Permission, pricing::Bill,
 };
 use agora_language::Language;
+use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
 use super::{
@@ -28,46 +29,68 @@ use super::{
     progress_views::{OrderProgressView, StaffRemarksView},
 };
 
-#[derive(Serialize)]
+/// A plain order, which is paid from the wallet and has no address and no rule, omits most optional
+/// fields.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Order")]
 pub struct OrderView<'a> {
     id: Text<OrderId>,
+    /// The id without its prefix.
     order_no: Text<Uid>,
     #[serde(skip_serializing_if = "Option::is_none")]
     short_no: Option<String>,
     user_id: Text<AccountId>,
+    /// The buyer's present address, when staff or a program read the order. Masked like other
+    /// contact data.
     #[serde(skip_serializing_if = "Option::is_none")]
     email: Option<String>,
+    /// Only with `expand=customer`.
     #[serde(skip_serializing_if = "Option::is_none")]
     customer: Option<OrderCustomerView>,
+    #[schemars(with = "OrderStatus")]
     status: &'static str,
+    /// The status for people, in the language of `Accept-Language`.
     status_text: &'a str,
+    /// `PARTIALLY_PAID` after a partial receipt or a deposit.
+    #[schemars(extend("enum" = ["UNPAID", "PARTIALLY_PAID", "PAID", "REFUNDED"]))]
     payment_status: &'static str,
+    /// `DELIVERED` once all its parcels are.
+    #[schemars(extend("enum" = ["UNFULFILLED", "PARTIALLY_SHIPPED", "SHIPPED", "DELIVERED"]))]
     fulfilment_status: &'static str,
+    /// `PENDING` if it is refunded in full, but not paid out yet.
+    #[schemars(extend("enum" = ["NONE", "PARTIAL", "PENDING", "FULL"]))]
     refund_status: &'static str,
+    /// The statuses that it can reach next.
     allowed_transitions: Transitions,
     #[serde(skip_serializing_if = "Option::is_none")]
     payment_provider: Option<PaymentMethod>,
+    /// When the order expires if it is unpaid.
     expire_time: Time,
-    /// A bill has totals of its own.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    totals: Option<TotalsView>,
     #[serde(flatten)]
-    bill: Option<BillView<'a>>,
+    prices: OrderPrices<'a>,
+    /// As they were sold, followed by the gifts. Refunds and reductions do not change them.
     lines: Lines<'a>,
+    /// The buyer's note.
     note: &'a str,
+    /// Present if it was placed with `POST /orders/manual`. Its buyer chooses the payment method.
     #[serde(skip_serializing_if = "Option::is_none")]
     manual: Option<ManualView>,
+    /// The present carrier of its shipping method. Only when staff or a program read one order.
     #[serde(skip_serializing_if = "Option::is_none")]
     carrier: Option<String>,
     #[serde(flatten)]
     progress: Option<OrderProgressView>,
     #[serde(flatten)]
     remarks: Option<StaffRemarksView<'a>>,
+    /// Those who earn with the order. Only in reads, with `agents:read`, and never for buyers.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     agents: Vec<OrderAgentView>,
+    /// The agent whose stock receives the goods.
     #[serde(skip_serializing_if = "Option::is_none")]
     restock_agent_id: Option<DocumentId<Agent>>,
+    /// Its steps, oldest first. The buyer sees them.
     history: History<'a>,
+    /// True if the order already had the result of the request.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     no_change: bool,
     version: u64,
@@ -77,98 +100,115 @@ pub struct OrderView<'a> {
 }
 
 /// The customer of an order, with the present name.
-#[derive(Debug, Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "OrderCustomer", description = "")]
 struct OrderCustomerView {
     id: Text<AccountId>,
     name: String,
 }
 
-#[derive(Debug, Serialize)]
-struct ManualView {
-    waived_minor: i64,
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
+pub struct ManualView {
+    /// What own prices, the discount and an own shipping fee take off, in minor units.
+    pub waived_minor: i64,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[serde(untagged)]
+enum OrderPrices<'a> {
+    Plain {
+        /// As it was sold, before refunds and reductions.
+        #[schemars(schema_with = "BillTotalsView::json_schema", extend("required" = ["items", "grand_total"]))]
+        totals: TotalsView,
+    },
+    Billed(Box<BillView<'a>>),
+}
+
+#[derive(Serialize)]
 struct TotalsView {
     items: MoneyView,
     grand_total: MoneyView,
 }
 
-#[derive(Debug)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "OrderLine")]
+struct OrderLineView<'a> {
+    #[serde(flatten)]
+    sold: SoldUnits<'a>,
+    /// The unit price of the buyer's tier, if the buyer is an agent who is credited the difference.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    agent_price: Option<MoneyView>,
+    picture: Option<Text<PictureHash>>,
+    /// Units that were refunded.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    refunded_quantity: Option<u32>,
+    /// Units that reductions have taken out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    removed_quantity: Option<u32>,
+    /// Units in parcels, including those that were refunded afterwards.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    shipped_quantity: Option<u32>,
+    /// Units that were neither shipped, refunded nor removed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unshipped_quantity: Option<u32>,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(untagged)]
+enum SoldUnits<'a> {
+    Billed {
+        #[serde(flatten)]
+        amounts: BillLineView<'a>,
+        /// As at the time of the order.
+        sku_code: &'a str,
+        /// As at the time of the order.
+        name: &'a str,
+    },
+    Plain {
+        sku_id: Text<SkuId>,
+        sku_code: &'a str,
+        name: &'a str,
+        quantity: u32,
+        unit_price: MoneyView,
+        total: MoneyView,
+    },
+}
+
+#[derive(JsonSchema)]
+#[schemars(inline, with = "Vec<OrderLineView<'static>>")]
 struct Lines<'a>(&'a Order, Option<&'a Bill>);
 
 impl Serialize for Lines<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        #[derive(Serialize)]
-        struct View<'a> {
-            sku_id: Text<SkuId>,
-            sku_code: &'a str,
-            name: &'a str,
-            quantity: u32,
-            unit_price: MoneyView,
-            total: MoneyView,
-            #[serde(skip_serializing_if = "Option::is_none")]
-            agent_price: Option<MoneyView>,
-            picture: Option<Text<PictureHash>>,
-            #[serde(skip_serializing_if = "Option::is_none")]
-            refunded_quantity: Option<u32>,
-            #[serde(skip_serializing_if = "Option::is_none")]
-            removed_quantity: Option<u32>,
-            #[serde(skip_serializing_if = "Option::is_none")]
-            shipped_quantity: Option<u32>,
-            #[serde(skip_serializing_if = "Option::is_none")]
-            unshipped_quantity: Option<u32>,
-        }
-        #[derive(Serialize)]
-        struct Billed<'a> {
-            #[serde(flatten)]
-            amounts: BillLineView<'a>,
-            #[serde(skip_serializing_if = "Option::is_none")]
-            agent_price: Option<MoneyView>,
-            sku_code: &'a str,
-            name: &'a str,
-            picture: Option<Text<PictureHash>>,
-            #[serde(skip_serializing_if = "Option::is_none")]
-            refunded_quantity: Option<u32>,
-            #[serde(skip_serializing_if = "Option::is_none")]
-            removed_quantity: Option<u32>,
-            #[serde(skip_serializing_if = "Option::is_none")]
-            shipped_quantity: Option<u32>,
-            #[serde(skip_serializing_if = "Option::is_none")]
-            unshipped_quantity: Option<u32>,
-        }
-        let refunded = |at: usize| Some(self.0.refunded_quantity(at as u32 + 1)).filter(|units| *units > 0);
-        let removed = |at: usize| Some(self.0.removed_quantity(at as u32 + 1)).filter(|units| *units > 0);
-        let agent_price = |at: usize| self.0.agent_price(at as u32 + 1).map(MoneyView::from);
-        let progress = if self.0.parcels().next().is_some() { self.0.line_progress() } else { Vec::new() };
-        if let Some(bill) = self.1 {
-            return serializer.collect_seq(self.0.lines_with_pictures().enumerate().map(|(at, (line, picture))| {
-                Billed {
-                    amounts: BillLineView::of(bill, at),
-                    agent_price: agent_price(at),
-                    sku_code: &line.code,
-                    name: &line.name,
-                    picture: picture.map(Text),
-                    refunded_quantity: refunded(at),
-                    removed_quantity: removed(at),
-                    shipped_quantity: progress.get(at).map(|line| line.shipped),
-                    unshipped_quantity: progress.get(at).map(|line| line.unshipped),
-                }
-            }));
-        }
-        serializer.collect_seq(self.0.lines_with_pictures().enumerate().map(|(at, (line, picture))| View {
-            sku_id: Text(line.sku),
-            sku_code: &line.code,
-            name: &line.name,
-            quantity: line.quantity,
-            unit_price: MoneyView::from(line.unit_price),
-            total: MoneyView::from(line.total),
-            agent_price: agent_price(at),
-            picture: picture.map(Text),
-            refunded_quantity: refunded(at),
-            removed_quantity: removed(at),
-            shipped_quantity: progress.get(at).map(|line| line.shipped),
-            unshipped_quantity: progress.get(at).map(|line| line.unshipped),
+        let Self(order, bill) = self;
+        let progress = if order.parcels().next().is_some() { order.line_progress() } else { Vec::new() };
+
+        serializer.collect_seq(order.lines_with_pictures().enumerate().map(|(at, (line, picture))| {
+            let line_id = at as u32 + 1;
+            OrderLineView {
+                sold: match bill {
+                    Some(bill) => SoldUnits::Billed {
+                        amounts: BillLineView::of(bill, at),
+                        sku_code: &line.code,
+                        name: &line.name,
+                    },
+                    None => SoldUnits::Plain {
+                        sku_id: Text(line.sku),
+                        sku_code: &line.code,
+                        name: &line.name,
+                        quantity: line.quantity,
+                        unit_price: line.unit_price.into(),
+                        total: line.total.into(),
+                    },
+                },
+                agent_price: order.agent_price(line_id).map(MoneyView::from),
+                picture: picture.map(Text),
+                refunded_quantity: Some(order.refunded_quantity(line_id)).filter(|units| *units > 0),
+                removed_quantity: Some(order.removed_quantity(line_id)).filter(|units| *units > 0),
+                shipped_quantity: progress.get(at).map(|line| line.shipped),
+                unshipped_quantity: progress.get(at).map(|line| line.unshipped),
+            }
         }))
     }
 }
@@ -197,8 +237,10 @@ impl<'a> OrderView<'a> {
             allowed_transitions: Transitions(order.allowed_transitions()),
             payment_provider: order.payment_method(),
             expire_time: Time(order.expires_ms()),
-            totals: bill.is_none().then_some(TotalsView { items: total, grand_total: total }),
-            bill: bill.map(BillView::of),
+            prices: match bill {
+                Some(bill) => OrderPrices::Billed(Box::new(BillView::of(bill))),
+                None => OrderPrices::Plain { totals: TotalsView { items: total, grand_total: total } },
+            },
             lines: Lines(order, bill),
             note: &order.note,
             manual: order.manual_terms().map(|(_, waived_minor)| ManualView { waived_minor }),
@@ -296,21 +338,24 @@ fn last_index(order: &Order) -> u64 {
 }
 
 /// The result of one order of a batch.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "OrderResult", description = "")]
 pub struct BatchItemView<'a> {
-    /// HTTP status that the order would have had as a single request, such as 201 or 409.
+    /// The HTTP status that it would have had as a single request.
     pub status: u16,
-    /// The order, if it was placed.
+    /// Present if it was placed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub order: Option<OrderView<'a>>,
-    /// The reason, if it was not placed.
+    /// Present if it was rejected.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub problem: Option<ProblemView<'a>>,
 }
 
 /// The results of a batch, in the order of the request.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "OrderResults", description = "")]
 pub struct BatchView<'a> {
+    /// One for each order, in the order of the request.
     pub results: Vec<BatchItemView<'a>>,
     /// Index of the log entry that contains the results.
     pub log_index: u64,

@@ -2,12 +2,12 @@
 //! permissions for customers.
 
 mod export;
-mod form;
 
 use agora_api_base::{
     access::auth::{Access, Caller},
-    documents::{self, DocumentView, forms::routes, path_id},
+    documents::{self, DocumentView, path_id, remove_fields},
     endpoint::{Call, Endpoint},
+    forms::{Form, routes, without_faults},
     request::{cursor::Cursor, headers::Reading, parameters, query::Query},
     response::{
         page::PageView,
@@ -24,41 +24,45 @@ use agora_domain::{
     id::PrefixedId,
     people::Permission,
 };
+use schemars::{JsonSchema, Schema};
 use serde_json::{Value, json};
-
-pub use self::form::schemas;
-use self::form::{FORM, STAFF_FIELDS};
 
 const ALL: &str = "/api/v2/past-orders";
 const ONE: &str = "/api/v2/past-orders/{past_order_id}";
+/// The fields that the customer does not see.
+const STAFF_FIELDS: [&str; 2] = ["note", "payment_reference"];
+
+static FORM: Form<PastOrder> = Form::new(|order, reader| without_faults(order.with_code(), reader));
+
+#[derive(JsonSchema)]
+#[schemars(transform = |schema: &mut Schema| remove_fields(schema, &STAFF_FIELDS))]
+struct MyPastOrder(#[schemars(schema_with = "DocumentView::<PastOrder>::json_schema")] ());
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         routes::create(&FORM, ALL, "recordPastOrder")
             .needs(Permission::CustomersWrite)
-            .about("Records an order that another shop has taken. It moves no stock and no money.")
-            .takes("NewPastOrder")
-            .makes("PastOrder"),
+            .about("Records an order that another shop has taken. It moves no stock and no money."),
         Endpoint::get(ALL, Access::Shop, "listPastOrders", list)
             .needs(Permission::CustomersRead)
             .about("Lists past orders by their original date, newest first.")
             .reads(&["limit", "cursor", "customer_id", "q"])
             .describes(parameter)
-            .gives("PastOrderPage"),
+            .returns::<PageView<DocumentView<PastOrder>>>(),
         Endpoint::get(ONE, Access::Shop, "getPastOrder", read)
             .needs(Permission::CustomersRead)
             .about("Returns a past order.")
-            .gives("PastOrder"),
+            .returns::<DocumentView<PastOrder>>(),
         documents::delete::<PastOrder>(ONE, "deletePastOrder")
             .needs(Permission::CustomersWrite)
             .about("Deletes a past order. Its number can then be imported again."),
         Endpoint::get("/api/v2/me/past-orders", Access::Customer, "listMyPastOrders", list)
             .about("Lists the customer's past orders by their original date, newest first.")
             .reads(&["limit", "cursor"])
-            .gives("MyPastOrderPage"),
+            .returns::<PageView<MyPastOrder>>(),
         Endpoint::get("/api/v2/me/past-orders/{past_order_id}", Access::Customer, "getMyPastOrder", read)
             .about("Returns one of the customer's past orders.")
-            .gives("MyPastOrder"),
+            .returns::<MyPastOrder>(),
         Endpoint::get("/api/v2/exports/past-orders", Access::Shop, "exportPastOrders", async |call: Call| {
             let query = call.query()?;
             let filter = PastOrderFilter::new(call.caller, customer(&query)?, query.search_text()?.as_deref());
