@@ -11,7 +11,6 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{about, boolean, list, object, one_of},
         tables::catch_up,
     },
     state::ApiState,
@@ -28,7 +27,8 @@ use agora_domain::{
     pricing::{RuleSet, RuleStatus, STANDARD_TAX_CLASS, country_of_region},
 };
 use agora_views::ViewExtent;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use crate::{
     finding::find,
@@ -36,26 +36,6 @@ use crate::{
     rows::{ProductTile, StoreRows, TILES_MAX},
 };
 
-/// In the order in which a merchant takes them.
-const STEPS: [&str; 17] = [
-    "SETUP",
-    "PRODUCT",
-    "PAYMENT",
-    "SHIPPING",
-    "TAX",
-    "LOGO",
-    "LEGAL_PAGES",
-    "ICP_NUMBER",
-    "CONTACT",
-    "MAIL_CHANNEL",
-    "PUBLIC_URL",
-    "ALERT_RECIPIENT",
-    "SECOND_ALERT_CHANNEL",
-    "SELLER",
-    "SENDER_ADDRESS",
-    "RETURN_ADDRESS",
-    "OPEN",
-];
 /// The countries in which a shop is advised to have a page that says who runs it.
 const WITH_IMPRINT: &str =
     "AT BE BG CH CN CY CZ DE DK EE ES FI FR GB GR HR HU IE IS IT JP LI LT LU LV MT NL NO PL PT RO SE SI SK";
@@ -65,24 +45,52 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/setup/checklist", Access::Shop, "getSetupChecklist", read)
             .needs(Permission::SettingsRead)
             .about("Lists what a shop needs before visitors can buy, and what is advised.")
-            .gives("SetupChecklist"),
+            .returns::<SetupChecklist>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    let roles = json!({"type": "array", "items": one_of(LegalRole::NAMES)});
-    json!({
-        "SetupChecklist": object([
-            ("is_ready", about(boolean(), "Whether all required steps are done.")),
-            ("steps", about(list("SetupStep"), "Those that apply to the shop's country, in the order to take them.")),
-            ("missing_pages", about(roles, "The advised roles that no published page has.")),
-        ]),
-        "SetupStep": object([
-            ("code", about(one_of(&STEPS), "The subject of the step.")),
-            ("is_required", about(boolean(), "False for advice.")),
-            ("is_done", about(boolean(), "Calculated for each request, so a step can become open again.")),
-        ]),
-    })
+#[derive(Serialize, JsonSchema)]
+struct SetupChecklist {
+    /// Whether all required steps are done.
+    is_ready: bool,
+    /// Those that apply to the shop's country, in the order to take them.
+    steps: Vec<ChecklistStep>,
+    /// The advised roles that no published page has.
+    missing_pages: Vec<LegalRole>,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "SetupStep")]
+struct ChecklistStep {
+    /// The subject of the step.
+    code: SetupTopic,
+    /// False for advice.
+    is_required: bool,
+    /// Calculated for each request, so a step can become open again.
+    is_done: bool,
+}
+
+#[derive(PartialEq, Serialize, JsonSchema)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
+enum SetupTopic {
+    Setup,
+    Product,
+    Payment,
+    Shipping,
+    Tax,
+    Logo,
+    LegalPages,
+    IcpNumber,
+    Contact,
+    MailChannel,
+    PublicUrl,
+    AlertRecipient,
+    SecondAlertChannel,
+    Seller,
+    SenderAddress,
+    ReturnAddress,
+    Open,
 }
 
 async fn read(call: Call) -> ApiResult<Reply> {
@@ -95,7 +103,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
     Ok(Reply::json(Success::Ok, &body).read(index, staleness))
 }
 
-fn checklist(api: &ApiState, rows: &StoreRows) -> ApiResult<Value> {
+fn checklist(api: &ApiState, rows: &StoreRows) -> ApiResult<SetupChecklist> {
     let (view, rules) = (rows.view(), &rows.offers.rules);
     let set = rules.pricing.set();
     let country = set.trade.country.as_str();
@@ -121,31 +129,34 @@ fn checklist(api: &ApiState, rows: &StoreRows) -> ApiResult<Value> {
         || invoices.seller_address.is_some();
     let alert_ways = alert_ways(api, rows)?;
     let steps = [
-        ("SETUP", false, rules.is_set_up),
-        ("PRODUCT", true, !products.is_empty()),
-        ("PAYMENT", true, can_guests_pay(rows)?),
-        ("SHIPPING", needs_shipping, ships_at_home(set)),
-        ("TAX", false, has_tax_at_home(set)),
-        ("LOGO", false, look.logo.is_some()),
-        ("LEGAL_PAGES", false, missing_pages.is_empty()),
-        ("ICP_NUMBER", false, look.icp_number.is_some()),
-        ("CONTACT", false, look.contact.email.is_some() || look.contact.phone.is_some()),
+        (SetupTopic::Setup, false, rules.is_set_up),
+        (SetupTopic::Product, true, !products.is_empty()),
+        (SetupTopic::Payment, true, can_guests_pay(rows)?),
+        (SetupTopic::Shipping, needs_shipping, ships_at_home(set)),
+        (SetupTopic::Tax, false, has_tax_at_home(set)),
+        (SetupTopic::Logo, false, look.logo.is_some()),
+        (SetupTopic::LegalPages, false, missing_pages.is_empty()),
+        (SetupTopic::IcpNumber, false, look.icp_number.is_some()),
+        (SetupTopic::Contact, false, look.contact.email.is_some() || look.contact.phone.is_some()),
         // Only the active channel has the name of its medium as its code.
-        ("MAIL_CHANNEL", false, view.document_by_code::<NotificationChannel>(Medium::Email.as_str())?.is_some()),
-        ("PUBLIC_URL", false, rows.settings.public_url.is_some()),
-        ("ALERT_RECIPIENT", false, !alert_ways.is_empty()),
+        (
+            SetupTopic::MailChannel,
+            false,
+            view.document_by_code::<NotificationChannel>(Medium::Email.as_str())?.is_some(),
+        ),
+        (SetupTopic::PublicUrl, false, rows.settings.public_url.is_some()),
+        (SetupTopic::AlertRecipient, false, !alert_ways.is_empty()),
         // An outage of the mail server cannot be reported by e-mail.
-        ("SECOND_ALERT_CHANNEL", false, alert_ways.iter().any(|way| *way != Medium::Email.as_str())),
-        ("SELLER", false, invoices.seller_name.is_some() && invoices.seller_address.is_some()),
-        ("SENDER_ADDRESS", false, has_sender),
-        ("RETURN_ADDRESS", false, !view.return_address(rules)?.is_empty()),
-        ("OPEN", true, rules.opening.is_open() && rows.takes_orders),
+        (SetupTopic::SecondAlertChannel, false, alert_ways.iter().any(|way| *way != Medium::Email.as_str())),
+        (SetupTopic::Seller, false, invoices.seller_name.is_some() && invoices.seller_address.is_some()),
+        (SetupTopic::SenderAddress, false, has_sender),
+        (SetupTopic::ReturnAddress, false, !view.return_address(rules)?.is_empty()),
+        (SetupTopic::Open, true, rules.opening.is_open() && rows.takes_orders),
     ];
     let is_ready = steps.iter().all(|(_, is_required, is_done)| *is_done || !is_required);
-    let steps = steps.into_iter().filter(|(code, ..)| *code != "ICP_NUMBER" || country == "CN");
-    let steps =
-        steps.map(|(code, is_required, is_done)| json!({"code": code, "is_required": is_required, "is_done": is_done}));
-    Ok(json!({"is_ready": is_ready, "steps": steps.collect::<Value>(), "missing_pages": missing_pages}))
+    let steps = steps.into_iter().filter(|(code, ..)| *code != SetupTopic::IcpNumber || country == "CN");
+    let steps = steps.map(|(code, is_required, is_done)| ChecklistStep { code, is_required, is_done });
+    Ok(SetupChecklist { is_ready, steps: steps.collect(), missing_pages })
 }
 
 /// Returns the names of the media through which an alert reaches somebody.

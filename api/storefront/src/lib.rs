@@ -69,7 +69,6 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Code, Problem},
         reply::write_retry_headers,
-        schema::union,
         tables::catch_up,
     },
     state::ApiState,
@@ -111,7 +110,6 @@ use self::{
 pub const SUBJECT: Subject = Subject {
     kinds: KINDS,
     endpoints: || [(json::SUBJECT.endpoints)(), preview::endpoints(make_requested), root_files::endpoints()].concat(),
-    schemas: || union([(json::SUBJECT.schemas)(), look_json::schemas(), preview::schemas(), root_files::schemas()]),
     ..json::SUBJECT
 };
 

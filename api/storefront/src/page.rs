@@ -3,9 +3,11 @@
 use agora_api_base::{response::problem::ApiResult, shared::markdown, state::ApiState};
 use agora_domain::{
     Uid,
-    content::{LegalRole, Page, PageLink},
+    content::{ConsentMode, LegalRole, Page, PageLink},
 };
 use maud::{Markup, PreEscaped, html};
+use schemars::JsonSchema;
+use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::{
@@ -62,13 +64,23 @@ fn rendered(visit: &Visit, page: &Page) -> WrittenPage {
     WrittenPage { slug: page.slug.clone(), path: page.path(), title: title.to_owned(), description, main }
 }
 
-/// Returns how buyers accept the terms: null if they are not asked, or if there are no terms.
-pub fn consent(rows: &StoreRows) -> ApiResult<Value> {
-    let Some(mode) = rows.offers.rules.checkout.consent else { return Ok(Value::Null) };
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
+pub struct AskedConsent {
+    /// With `CHECKBOX`, the checkout requires `accepted_terms`.
+    mode: ConsentMode,
+    /// The value of `accepted_terms`. It changes with the pages.
+    revision: String,
+    /// The roles of the pages that the buyer accepts.
+    roles: Vec<LegalRole>,
+}
+
+/// Returns how buyers accept the terms: `None` if they are not asked, or if there are no terms.
+pub fn consent(rows: &StoreRows) -> ApiResult<Option<AskedConsent>> {
+    let Some(mode) = rows.offers.rules.checkout.consent else { return Ok(None) };
     let links = rows.view().pages_with(&LegalRole::ACCEPTED)?;
     let roles: Vec<_> = links.iter().filter_map(|link| link.page.as_ref()?.role).collect();
-    let consent = json!({"mode": mode, "revision": PageLink::revision(&links), "roles": roles});
-    Ok(if links.is_empty() { Value::Null } else { consent })
+    Ok((!links.is_empty()).then(|| AskedConsent { mode, revision: PageLink::revision(&links), roles }))
 }
 
 /// Returns the element that `buying/legal.js` reads, if the shop has legal pages.

@@ -6,14 +6,13 @@ use std::sync::Arc;
 
 use agora_api_base::{
     access::auth::Access,
-    documents::forms::{replace::IGNORED, write::RuleWrite},
     endpoint::{Call, Endpoint},
+    forms::{NewBody, RuleWrite, replace::IGNORED},
     long_work::WorkTurn,
     request::{headers::Reading, parameters::like},
     response::{
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{about, count, list, object, one_of, or_null, string},
     },
     state::ApiState,
 };
@@ -27,7 +26,9 @@ use agora_domain::{
 };
 use axum::{body::to_bytes, response::Response};
 use http::{Method, Request, header::LOCATION};
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::Value;
 
 use crate::{look::ShownLook, menus::ShownLink, rows::StoreRows, visit::Visit};
 
@@ -46,31 +47,42 @@ pub fn endpoints(make: MakePage) -> Vec<Endpoint> {
             .about("Checks a look, and returns a page of the storefront with it. Stores nothing.")
             .reads(&["path"])
             .describes(path)
-            .takes("NewShopLook")
-            .gives("LookPreview"),
+            .body::<NewBody<ShopLook>>()
+            .returns::<LookPreview>(),
         Endpoint::get("/api/v2/config/look/links", Access::Shop, "listLookLinks", saved_links)
             .needs(Permission::CatalogRead)
             .about("Lists the pages, categories and products that the look names, and whether buyers see them.")
-            .gives("LookLinks"),
+            .returns::<LookLinks>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "LookLink": object([
-            ("pointer", about(string(), "JSON Pointer to the id in the look.")),
-            ("id", string()),
-            ("name", about(or_null(string()), "The target's present name; null if it was deleted.")),
-            ("status", about(one_of(&["SHOWN", "UNPUBLISHED", "DELETED"]), "Buyers see only those that are `SHOWN`.")),
-        ]),
-        "LookLinks": object([("data", list("LookLink"))]),
-        "LookPreview": object([
-            ("html", about(string(), "The whole page, for the attribute `srcdoc` of a frame on the shop's origin.")),
-            ("status", about(count(), "The HTTP status of the page.")),
-            ("location", about(or_null(string()), "With status 301: the path to request instead.")),
-            ("links", about(list("LookLink"), "The pages, categories and products that the look names.")),
-        ]),
-    })
+#[derive(Serialize, JsonSchema)]
+struct LookLink {
+    /// JSON Pointer to the id in the look.
+    pointer: String,
+    id: String,
+    /// The target's present name; null if it was deleted.
+    name: Option<String>,
+    /// Buyers see only those that are `SHOWN`.
+    #[schemars(extend("enum" = ["SHOWN", "UNPUBLISHED", "DELETED"]))]
+    status: &'static str,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct LookLinks {
+    data: Vec<LookLink>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct LookPreview<'a> {
+    /// The whole page, for the attribute `srcdoc` of a frame on the shop's origin.
+    html: &'a str,
+    /// The HTTP status of the page.
+    status: u16,
+    /// With status 301: the path to request instead.
+    location: Option<&'a str>,
+    /// The pages, categories and products that the look names.
+    links: Vec<LookLink>,
 }
 
 /// Runs `work` as a page is made: in its turn, and on a thread that may block.
@@ -85,7 +97,7 @@ async fn with_rows<T: Send + 'static>(
 
 async fn saved_links(call: Call) -> ApiResult<Reply> {
     with_rows(&call, |_, rows| {
-        let body = json!({"data": links(&rows)?});
+        let body = LookLinks { data: links(&rows)? };
         Ok(Reply::json(Success::Ok, &body).read(rows.index(), rows.view().staleness()))
     })
     .await
@@ -113,12 +125,12 @@ async fn preview(mut call: Call, make: MakePage) -> ApiResult<Reply> {
     .await?;
     let (head, body) = response.into_parts();
     let html = to_bytes(body, PAGE_BYTES_MAX).await.map_err(Problem::storage)?;
-    let shown = json!({
-        "html": String::from_utf8_lossy(&html),
-        "status": head.status.as_u16(),
-        "location": head.headers.get(LOCATION).and_then(|address| address.to_str().ok()),
-        "links": links,
-    });
+    let shown = LookPreview {
+        html: &String::from_utf8_lossy(&html),
+        status: head.status.as_u16(),
+        location: head.headers.get(LOCATION).and_then(|address| address.to_str().ok()),
+        links,
+    };
     Ok(Reply::json(Success::Ok, &shown))
 }
 
@@ -140,7 +152,7 @@ fn targets(look: &ShopLook) -> Vec<(String, String)> {
     all
 }
 
-fn links(rows: &StoreRows) -> ApiResult<Vec<Value>> {
+fn links(rows: &StoreRows) -> ApiResult<Vec<LookLink>> {
     let mut links = Vec::new();
     for (pointer, id) in rows.look.as_deref().map(|look| targets(&look.content)).unwrap_or_default() {
         let Some(target) = LinkTarget::parse(&id) else { continue };
@@ -158,7 +170,7 @@ fn links(rows: &StoreRows) -> ApiResult<Vec<Value>> {
         };
         let reason = if name.is_some() { "UNPUBLISHED" } else { "DELETED" };
         let status = if is_shown { "SHOWN" } else { reason };
-        links.push(json!({"pointer": pointer, "id": id, "name": name, "status": status}));
+        links.push(LookLink { pointer, id, name, status });
     }
     Ok(links)
 }

@@ -7,16 +7,23 @@ use agora_domain::{
     pricing::{RuleSet, RuleStatus, TaxClass},
 };
 use maud::{Markup, html};
+use schemars::JsonSchema;
+use serde::Serialize;
 
-use crate::{look::text_in, visit::Visit};
+use crate::{look::text_in, look_json::TranslatedText, visit::Visit};
 
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "StorefrontPriceNote")]
 pub struct PriceNote {
-    /// `None` if the shop charges no tax.
+    /// Null if the shop charges no tax.
     pub includes_tax: Option<bool>,
+    /// Whether a shipping method has a fee.
     pub has_shipping_fees: bool,
     /// The merchant's own words about tax.
+    #[schemars(with = "Option<TranslatedText>")]
     pub tax_note: Option<LookText>,
     /// The path of the page that lists the fees.
+    #[serde(skip)]
     pub shipping_page: Option<String>,
 }
 

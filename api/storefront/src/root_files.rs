@@ -4,65 +4,31 @@
 pub mod kind;
 
 use agora_api_base::{
-    access::auth::Access,
-    documents::forms::{
-        form::{FieldType, FormField, required},
-        reader::{Form, without_faults},
-        replace,
-    },
-    endpoint::{Call, Endpoint},
-    request::headers::Reading,
-    response::{problem::ApiResult, reply::Reply},
+    endpoint::Endpoint,
+    forms::{Form, replace, without_faults},
+    response::problem::ApiResult,
     state::ApiState,
     web,
 };
 use agora_domain::{document::DocumentBody, people::Permission};
 use axum::response::Response;
-use http::{Method, StatusCode};
-use serde_json::{Value, json};
+use http::StatusCode;
 
 use self::kind::RootFiles;
 use crate::{rows::StoreRows, visit::Visit};
 
 const PATH: &str = "/api/v2/config/root-files";
-const FORM: Form<RootFiles> = Form::new(fields, without_faults);
+static FORM: Form<RootFiles> = Form::new(without_faults);
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
-        Endpoint::get(PATH, Access::Shop, "getRootFiles", read)
+        replace::read::<RootFiles>(PATH, "getRootFiles")
             .needs(Permission::SettingsRead)
-            .about("Returns the files by which services such as WeChat verify the shop's domain.")
-            .gives("RootFiles"),
-        Endpoint::write(Method::PUT, PATH, "replaceRootFiles", put)
+            .about("Returns the files by which services such as WeChat verify the shop's domain."),
+        replace::write(&FORM, PATH, "replaceRootFiles")
             .needs(Permission::SettingsWrite)
-            .about("Sets all files that verify the shop's domain, if `If-Match` names their version.")
-            .versioned()
-            .takes("NewRootFiles")
-            .gives("RootFiles"),
+            .about("Sets all files that verify the shop's domain, if `If-Match` names their version."),
     ]
-}
-
-pub fn schemas() -> Value {
-    replace::schemas::<RootFiles>("RootFiles", &fields())
-}
-
-fn fields() -> Vec<FormField> {
-    let file = vec![
-        required("name", FieldType::Line("MP_verify_a1B2c3.txt"))
-            .about("Letters, digits, `-` and `_`, followed by `.txt`, `.html` or `.xml`."),
-        required("text", FieldType::Text("a1B2c3")).about("The content, of at most 2,000 bytes."),
-    ];
-    let files = required("files", FieldType::Object(file).list()).items(0..=RootFiles::FILES_MAX);
-    vec![files.about("Each is served to everybody at `/{name}`, as plain text.")]
-}
-
-async fn read(call: Call) -> ApiResult<Reply> {
-    let rows = call.view(Reading::One).await?;
-    replace::show_stored::<RootFiles>(&rows, RootFiles::KIND.only_id(), json!({}))
-}
-
-async fn put(call: Call) -> ApiResult<Reply> {
-    replace::put(&FORM, call, RootFiles::KIND.only_id(), |_| Ok(())).await
 }
 
 /// Returns the file that a visit asks for, if there is one. As plain text, it runs no script on the

@@ -29,6 +29,8 @@ use agora_domain::{
     shop::{GeneralSettings, ShopLanguage},
 };
 use agora_views::ViewExtent;
+use schemars::JsonSchema;
+use serde::Serialize;
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
@@ -129,7 +131,9 @@ pub struct ProductTile {
 }
 
 /// How soon a buyer can have something, the best first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline, description = "")]
 pub enum ShownAvailability {
     InStock,
     Backorder,

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use agora_domain::{
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, ListKey, NoAction},
+    form,
     id::Uid,
     people::{AuditTopic, Permission},
     pricing::{CheckedRule, RuleCheck, RuleFault},
@@ -15,7 +16,9 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ShopWords {
-    /// By the storefront's English text.
+    /// Plain texts of one line, by their English defaults. Each has the `{placeholders}` of its
+    /// default. With `{n}`, it may have two forms: `singular|plural`.
+    #[schemars(transform = form::example("Basket"), extend("maxProperties" = ShopWords::TEXTS_MAX))]
     pub texts: BTreeMap<String, String>,
 }
 

@@ -2,8 +2,9 @@
 //!
 //! It reads the same [`StoreRows`] as the pages, and so has their products, prices and limits.
 
+mod bodies;
 mod pages;
-mod schemas;
+mod parameters;
 mod views;
 mod words;
 
@@ -15,6 +16,7 @@ use agora_api_base::{
         permissions::OpenTo,
         shop_pass::behind_gate,
     },
+    documents::json_text,
     endpoint::{Call, Endpoint},
     long_work::WorkTurn,
     request::{cursor::Cursor, headers::Reading, query::Query},
@@ -22,7 +24,6 @@ use agora_api_base::{
         page::{CountView, CountedPageView, PageView, is_counted},
         problem::{ApiResult, Code, Problem},
         reply::Reply,
-        schema::union,
         tables::catch_up,
     },
     state::ApiState,
@@ -35,10 +36,11 @@ use http::{
     StatusCode,
     header::{CACHE_CONTROL, VARY},
 };
-use serde_json::{Value, json};
 
 use self::{
-    schemas::{PAGE_PRODUCTS_MAX, parameter},
+    bodies::{StorefrontCategories, StorefrontProduct, StorefrontProductPage, StorefrontShop, StorefrontVariantNames},
+    pages::{StorefrontPage, StorefrontPages},
+    parameters::{PAGE_PRODUCTS_MAX, parameter},
     views::{CatalogueJson, property, variant_name},
 };
 use crate::{
@@ -46,7 +48,7 @@ use crate::{
     finding::find,
     language,
     list_choice::ListChoice,
-    look_json::with_look,
+    own_frame::OwnFrame,
     rows::{CategoryId, StoreRows, TILES_MAX, or_standby_rows},
     tiles::TilePage,
 };
@@ -58,7 +60,7 @@ const DESCRIPTIONS_BYTES_MAX: usize = 1024 * 1024;
 /// Maximum number of characters of an unknown slug that an error repeats.
 const SLUG_SHOWN_CHARS_MAX: usize = 80;
 
-pub const SUBJECT: Subject = Subject { chapter: CHAPTER, ..Subject::new(endpoints, all_schemas) };
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, ..Subject::of(endpoints) };
 
 const CHAPTER: Chapter = Chapter {
     title: "Catalogue",
@@ -72,12 +74,12 @@ fn endpoints() -> Vec<Endpoint> {
     let endpoints = [
         Endpoint::get("/api/v2/storefront/shop", Access::Visitor, "getStorefrontShop", shop)
             .about("Returns the shop's name, currency, languages, look and contact, and whether it takes orders.")
-            .gives("StorefrontShop"),
+            .returns::<StorefrontShop>(),
         Endpoint::get("/api/v2/storefront/categories", Access::Visitor, "listStorefrontCategories", categories)
             .about("Lists the categories that buyers see, each after its parent.")
             .reads(&["parent"])
             .may_fail_with(&[Code::NotFound])
-            .gives("StorefrontCategories"),
+            .returns::<StorefrontCategories>(),
         Endpoint::get("/api/v2/storefront/products", Access::Visitor, "listStorefrontProducts", products)
             .about("Lists or searches the published products, with the buyer's prices.")
             .reads(&[
@@ -94,14 +96,14 @@ fn endpoints() -> Vec<Endpoint> {
                 "count",
             ])
             .may_fail_with(&[Code::NotFound])
-            .gives("StorefrontProductPage"),
+            .returns::<StorefrontProductPage>(),
         Endpoint::get("/api/v2/storefront/products/{slug}", Access::Visitor, "getStorefrontProduct", product)
             .about("Returns a published product with its variants and the buyer's prices.")
-            .gives("StorefrontProduct"),
+            .returns::<StorefrontProduct>(),
         Endpoint::get("/api/v2/storefront/variants", Access::Visitor, "listStorefrontVariants", variants)
             .about("Returns the titles and named options of SKUs, for the lines of a cart or an order.")
             .reads(&["sku_ids"])
-            .gives("StorefrontVariantNames"),
+            .returns::<StorefrontVariantNames>(),
     ];
     let opened = |endpoint: Endpoint| {
         endpoint.needs(Permission::CatalogRead).open_to(OpenTo::AlsoCartToken).for_one_account().describes(parameter)
@@ -109,18 +111,14 @@ fn endpoints() -> Vec<Endpoint> {
     let of_pages = [
         Endpoint::get("/api/v2/storefront/pages", Access::Visitor, "listStorefrontPages", written_pages)
             .about("Lists the published pages, and what buyers accept with an order.")
-            .gives("StorefrontPages"),
+            .returns::<StorefrontPages>(),
         Endpoint::get("/api/v2/storefront/pages/{slug}", Access::Visitor, "getStorefrontPage", written_page)
             .about("Returns a published page.")
-            .gives("StorefrontPage"),
+            .returns::<StorefrontPage>(),
     ];
     let of_pages = of_pages.map(|endpoint| opened(endpoint).reads(&["lang"]).describes(pages::parameter));
     let catalogue = behind_gate(Vec::from(endpoints.map(opened)));
     catalogue.into_iter().chain(of_pages).chain(words::endpoints()).chain(checklist::endpoints()).collect()
-}
-
-fn all_schemas() -> Value {
-    union([schemas::schemas(), pages::schemas(), words::schemas(), checklist::schemas()])
 }
 
 fn language_of_pages(call: &Call) -> ApiResult<ShopLanguage> {
@@ -131,7 +129,7 @@ fn language_of_pages(call: &Call) -> ApiResult<ShopLanguage> {
 async fn written_pages(call: Call) -> ApiResult<Reply> {
     let language = language_of_pages(&call)?;
     let only_legal = call.check_open().is_err();
-    answer(&call, 0, move |_, shown| pages::all(shown, language, only_legal)).await
+    answer(&call, 0, move |_, shown| Ok(json_text(&pages::all(shown, language, only_legal)?))).await
 }
 
 async fn written_page(call: Call) -> ApiResult<Reply> {
@@ -140,17 +138,20 @@ async fn written_page(call: Call) -> ApiResult<Reply> {
     let admitted = call.check_open();
     answer(&call, 0, move |_, shown| {
         let page = pages::one(shown, &slug, language);
-        let is_legal = page.as_ref().is_ok_and(|page| page["role"].is_string());
-        if is_legal { page } else { admitted.and(page) }
+        let is_legal = page.as_ref().is_ok_and(|page| page.link.role.is_some());
+        if !is_legal {
+            admitted?;
+        }
+        Ok(json_text(&page?))
     })
     .await
 }
 
-/// Responds with what `make` returns for rows that contain the entry `index`.
+/// Responds with the JSON that `make` returns for rows that contain the entry `index`.
 async fn answer(
     call: &Call,
     index: u64,
-    make: impl FnOnce(&ApiState, &CatalogueJson<'_>) -> ApiResult<Value> + Send + 'static,
+    make: impl FnOnce(&ApiState, &CatalogueJson<'_>) -> ApiResult<String> + Send + 'static,
 ) -> ApiResult<Reply> {
     let customer = if let Principal::Customer(account) = call.principal() { Some(account) } else { None };
     // Before the turn, because a client can make this wait with `Min-Index`.
@@ -165,7 +166,7 @@ async fn answer(
         let wanted = language::accepted(&headers, &rows.offers.rules.languages);
         let rows = rows.in_language(wanted)?;
         let body = make(&api, &CatalogueJson { rows: &rows, origin: shop_address(&headers).unwrap_or_default() })?;
-        Ok(Reply::file(serve_text(&headers, StatusCode::OK, "application/json", body.to_string())))
+        Ok(Reply::file(serve_text(&headers, StatusCode::OK, "application/json", body)))
     });
     let reply = made.await??;
     let reply = reply.read(index, staleness).with_header(VARY, "accept-encoding, accept-language, authorization");
@@ -185,7 +186,7 @@ fn check_visible(rows: &StoreRows, category: Option<CategoryId>) -> ApiResult<()
 }
 
 async fn shop(call: Call) -> ApiResult<Reply> {
-    answer(&call, 0, |_, shown| with_look(shown.shop(), shown.rows, &shown.origin)).await
+    answer(&call, 0, |_, shown| Ok(json_text(&shown.shop(&OwnFrame::read(shown.rows)?)))).await
 }
 
 async fn categories(call: Call) -> ApiResult<Reply> {
@@ -202,7 +203,7 @@ async fn categories(call: Call) -> ApiResult<Reply> {
                 data.push(shown.category(&link, parent));
             }
         }
-        Ok(json!({"data": data, "is_complete": parents.is_empty()}))
+        Ok(json_text(&StorefrontCategories { data, is_complete: parents.is_empty() }))
     })
     .await
 }
@@ -239,17 +240,15 @@ async fn products(call: Call) -> ApiResult<Reply> {
             api.cursors.seal_ranked(&list, Cursor { after: last.uid().0, index: rows.index() }, key)
         });
         let data = page.tiles.iter().map(|tile| shown.tile(tile)).collect();
-        let properties =
-            has_properties.then(|| page.properties.iter().map(|values| property(values)).collect::<Value>());
+        let properties = has_properties.then(|| page.properties.iter().map(|values| property(values)).collect());
         let count = page.count.filter(|_| is_counted);
-        let page = PageView::<Value> { data, has_more: next_cursor.is_some(), next_cursor, as_of_index: rows.index() };
+        let page = PageView { data, has_more: next_cursor.is_some(), next_cursor, as_of_index: rows.index() };
         let count = count.map(|count| CountView { value: count as u64, exact: true });
-        let mut body = json!(CountedPageView { page, count });
-        body["is_exact_match"] = is_exact.into();
-        if let Some(properties) = properties {
-            body["properties"] = properties;
-        }
-        Ok(body)
+        Ok(json_text(&StorefrontProductPage {
+            page: CountedPageView { page, count },
+            is_exact_match: is_exact,
+            properties,
+        }))
     })
     .await
 }
@@ -260,7 +259,7 @@ async fn product(call: Call) -> ApiResult<Reply> {
         let missing = || Problem::not_found("product", slug.chars().take(SLUG_SHOWN_CHARS_MAX).collect::<String>());
         let mut product = shown.rows.product(&slug)?.ok_or_else(missing)?;
         shown.rows.explain(&mut product, |_| true)?;
-        shown.product(&product)
+        Ok(json_text(&shown.product(&product)?))
     })
     .await
 }
@@ -278,7 +277,7 @@ async fn variants(call: Call) -> ApiResult<Reply> {
             };
             data.extend(product.as_ref().and_then(|product| variant_name(product, sku)));
         }
-        Ok(json!({"data": data}))
+        Ok(json_text(&StorefrontVariantNames { data }))
     })
     .await
 }

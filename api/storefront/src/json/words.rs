@@ -1,25 +1,28 @@
 //! `/words/{language}`: the texts of the storefront, and the merchant's replacements for them.
 
+use std::collections::BTreeSet;
+
 use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
-    documents::forms::{
-        form::{FieldType, FormField, required},
-        reader::{Form, without_faults},
-        replace,
-    },
     endpoint::{Call, Endpoint},
+    forms::{
+        Form, NewBody,
+        replace::{self, ReplacedView},
+        without_faults,
+    },
     request::{body::pointer_step, check::Check, headers::Reading},
     response::{
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{self, about, list, merge, object, or_null, string},
+        schema::{self, about},
     },
 };
 use agora_domain::{people::Permission, shop::ShopLanguage};
 use agora_language::{CatalogueText, Languages, Plural, TextArea::Storefront, placeholders, text_fault};
 use http::Method;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use crate::shop_words::ShopWords;
 
@@ -30,44 +33,40 @@ pub fn endpoints() -> [Endpoint; 3] {
         Endpoint::get(PATH, Access::Shop, "getShopWords", read)
             .needs(Permission::CatalogRead)
             .about("Returns the merchant's replacements for texts of the storefront in a language.")
-            .gives("ShopWords"),
+            .returns::<ReplacedView<ShopWords>>(),
         Endpoint::write(Method::PUT, PATH, "replaceShopWords", put)
             .needs(Permission::CatalogWrite)
             .about("Sets all replacements of a language, if `If-Match` names their version.")
             .versioned()
-            .takes("NewShopWords")
-            .gives("ShopWords"),
+            .body::<NewBody<ShopWords>>()
+            .returns::<ReplacedView<ShopWords>>(),
         Endpoint::get("/api/v2/words/{language}/texts", Access::Shop, "listStorefrontTexts", all)
             .needs(Permission::CatalogRead)
             .about("Lists all texts of the storefront in a language, with their defaults and replacements.")
-            .gives("StorefrontTexts"),
+            .returns::<StorefrontTexts>(),
     ];
     let language =
         |name: &str| (name == "language").then(|| about(schema::language(), "A language of the storefront."));
     endpoints.map(|endpoint| endpoint.describes(language))
 }
 
-pub fn schemas() -> Value {
-    let names = json!({"type": "array", "items": string()});
-    let texts = json!({
-        "StorefrontTexts": object([("data", list("StorefrontText"))]),
-        "StorefrontText": object([
-            ("key", about(string(), "The English default, by which `texts` names it.")),
-            ("default", about(string(), "The text in this language.")),
-            ("replacement", about(or_null(string()), "The merchant's text, if there is one.")),
-            ("placeholders", about(names, "The names that a replacement must have in braces.")),
-        ]),
-    });
-    merge([replace::schemas::<ShopWords>("ShopWords", &fields()), texts])
+static FORM: Form<ShopWords> = Form::new(without_faults);
+
+#[derive(Serialize, JsonSchema)]
+struct StorefrontTexts {
+    data: Vec<StorefrontText>,
 }
 
-const FORM: Form<ShopWords> = Form::new(fields, without_faults);
-
-fn fields() -> Vec<FormField> {
-    vec![required("texts", FieldType::ByCode(Box::new(FieldType::Text("Basket")), ShopWords::TEXTS_MAX)).about(
-        "Plain texts of one line, by their English defaults. Each has the `{placeholders}` of its default. With \
-         `{n}`, it may have two forms: `singular|plural`.",
-    )]
+#[derive(Serialize, JsonSchema)]
+struct StorefrontText {
+    /// The English default, by which `texts` names it.
+    key: &'static str,
+    /// The text in this language.
+    default: String,
+    /// The merchant's text, if there is one.
+    replacement: Option<String>,
+    /// The names that a replacement must have in braces.
+    placeholders: BTreeSet<&'static str>,
 }
 
 fn language_of(call: &Call) -> ApiResult<ShopLanguage> {
@@ -87,7 +86,7 @@ fn stored(rows: &ReadView, language: ShopLanguage) -> ApiResult<ShopWords> {
 async fn read(call: Call) -> ApiResult<Reply> {
     let language = language_of(&call)?;
     let rows = call.view(Reading::One).await?;
-    replace::show_stored::<ShopWords>(&rows, ShopWords::id_of(language), json!(stored(&rows, language)?))
+    replace::show_stored::<ShopWords>(&rows, ShopWords::id_of(language), stored(&rows, language)?)
 }
 
 async fn put(call: Call) -> ApiResult<Reply> {
@@ -109,16 +108,15 @@ async fn all(call: Call) -> ApiResult<Reply> {
     let rows = call.view(Reading::One).await?;
     let own = stored(&rows, language)?.texts;
     let languages = call.api.languages();
-    let item = |key: &str| {
+    let item = |key: &'static str| {
         let default = match languages.get(language).find(Storefront, key) {
             Some(text @ CatalogueText::Forms(_)) => [text.form(Plural::One), text.form(Plural::Other)].join("|"),
             text => text.map_or(key, |text| text.form(Plural::Other)).to_owned(),
         };
-        let (replacement, names) = (own.get(key), placeholders(key));
-        json!({"key": key, "default": default, "replacement": replacement, "placeholders": names})
+        StorefrontText { key, default, replacement: own.get(key).cloned(), placeholders: placeholders(key) }
     };
-    let data: Vec<Value> = Languages::keys(Storefront).into_iter().map(item).collect();
-    Ok(Reply::json(Success::Ok, &json!({"data": data})).read(rows.index(), rows.staleness()))
+    let data = Languages::keys(Storefront).into_iter().map(item).collect();
+    Ok(Reply::json(Success::Ok, &StorefrontTexts { data }).read(rows.index(), rows.staleness()))
 }
 
 fn fault_of(key: &str, text: &str) -> Option<String> {

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use agora_api_base::kinds::FIXED_PAGES;
 use agora_domain::{
     document::{DocumentBody, DocumentKind, NoAction, TERMS_LEVEL},
+    form,
     pricing::{CheckedRule, RuleCheck, RuleFault},
 };
 use schemars::JsonSchema;
@@ -16,6 +17,8 @@ const TEXT_BYTES_MAX: usize = 2_000;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RootFiles {
+    /// Each is served to everybody at `/{name}`, as plain text.
+    #[schemars(length(max = RootFiles::FILES_MAX))]
     pub files: Vec<RootFile>,
 }
 
@@ -23,7 +26,11 @@ pub struct RootFiles {
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub struct RootFile {
+    /// Letters, digits, `-` and `_`, followed by `.txt`, `.html` or `.xml`.
+    #[schemars(transform = form::line("MP_verify_a1B2c3.txt"))]
     pub name: String,
+    /// The content, of at most 2,000 bytes.
+    #[schemars(transform = form::example("a1B2c3"))]
     pub text: String,
 }
 
