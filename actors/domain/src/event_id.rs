@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 /// Written as `evt_{index}_{sub}`, and in no other way.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(into = "String", try_from = "String")]
-#[schemars(inline)]
+#[schemars(inline, description = "")]
 pub struct EventId {
     pub index: u64,
     pub sub: u32,

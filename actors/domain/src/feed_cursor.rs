@@ -14,14 +14,14 @@ use crate::{
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct FeedCursor {
-    /// Such as `notifier`, or the id of a webhook.
+    /// Such as `notifier`, or the id of a webhook or a sink.
     pub consumer: String,
     /// Log index of the last entry that was handled.
     pub after: u64,
     /// Number of events of the next entry that were handled too.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub events: Option<u64>,
-    /// Time up to which events cause e-mails to buyers, in milliseconds. Only the notifier has it.
+    /// Unix time up to which events cause e-mails to buyers, in milliseconds. Only the notifier has it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mail_until_ms: Option<i64>,
 }

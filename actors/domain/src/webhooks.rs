@@ -3,15 +3,29 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::form;
+
+/// Maximum number of servers of one broker.
+pub const SERVERS_MAX: usize = 10;
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub struct NatsTarget {
-    /// Each as `host:port`.
+    /// Each as `host:port`. They are tried in this order.
+    #[schemars(length(min = 1, max = SERVERS_MAX), transform = form::example("localhost:4222"))]
     pub servers: Vec<String>,
+    /// Whether connections must be encrypted.
+    #[schemars(transform = form::preset(true))]
     pub tls: bool,
+    /// An event has the subject `{subject_prefix}.{type}`. A stream must store these subjects.
+    #[schemars(transform = form::preset("agora"), transform = form::example("agora"))]
     pub subject_prefix: String,
+    /// How the shop signs in, with the sink's `secret`.
+    #[schemars(transform = form::preset("NONE"))]
     pub auth: NatsAuth,
+    /// The user to whom a password belongs.
+    #[schemars(transform = form::example("shop"))]
     pub username: Option<String>,
 }
 
@@ -32,11 +46,20 @@ pub enum NatsAuth {
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub struct KafkaTarget {
-    /// Each as `host:port`.
+    /// Each as `host:port`. They are tried in this order.
+    #[schemars(length(min = 1, max = SERVERS_MAX), transform = form::example("localhost:9092"))]
     pub servers: Vec<String>,
+    /// Whether connections must be encrypted.
+    #[schemars(transform = form::preset(true))]
     pub tls: bool,
+    /// It receives all events.
+    #[schemars(transform = form::preset("agora"), transform = form::example("agora-events"))]
     pub topic: String,
+    /// How the shop signs in, with the sink's `secret`.
+    #[schemars(transform = form::preset("NONE"))]
     pub auth: KafkaAuth,
+    /// The user to whom a password belongs.
+    #[schemars(transform = form::example("shop"))]
     pub username: Option<String>,
 }
 

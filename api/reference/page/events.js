@@ -1,4 +1,4 @@
-// The event types, and the data of each. Their schemas are not in the OpenAPI document, and are loaded when they are shown.
+// The event types, and the data of each. Their schemas are loaded when they are shown.
 
 import { t } from '../../console/lib/i18n.js';
 import { html, useEffect, useState } from '../../console/lib/ui.js';
@@ -81,7 +81,7 @@ export function EventTypePage({ reference: { document }, name }) {
   const found = types.body?.data.find((/** @type {EventType} */ one) => [one.type, ...one.aliases].includes(name));
   const path = found && `${TYPES}/${found.type}/${found.version}`;
   const { body, error } = useLoaded(path);
-  // Its definitions are copies of the document's schemas.
+  // Its definitions can differ from the document's schemas of the same names.
   const schema = body && JSON.parse(JSON.stringify(body).replaceAll('#/$defs/', '#/components/schemas/'));
   return html`
     <article class="stack resource">
@@ -99,7 +99,7 @@ export function EventTypePage({ reference: { document }, name }) {
           <${Tags} of=${found} />
         </div>
         <h2>${t('Fields of {name}', { name: 'data' })}</h2>
-        <${Fields} document=${document} schema=${schema} isReturned />
+        <${Fields} document=${{ components: { schemas: schema.$defs } }} schema=${schema} isReturned />
         <h2>${t('Fields of every event')}</h2>
         <${Fields} document=${document} schema=${document.components.schemas.Event} isReturned />
       `}

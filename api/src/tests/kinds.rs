@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use agora_api_base::components::SchemaSet;
 use agora_api_people::privacy::redact_content;
 use agora_domain::{
     document::{
@@ -97,9 +98,11 @@ fn encrypted_fields_are_declared_and_can_be_rewritten() {
     for rules in kinds() {
         let kind = rules.kind.name;
         let declared: Vec<_> = rules.encrypted.iter().filter_map(|pointer| pointer.split('/').nth(1)).collect();
-        for name in rules.field_names().unwrap_or(rules.secrets) {
+        let schema = SchemaSet::of_responses().add(rules.schema);
+        let names = schema["properties"].as_object().unwrap().keys().map(String::as_str);
+        for name in names.chain(rules.secrets.iter().copied()) {
             let is_encrypted = name.starts_with("encrypted_") || name.starts_with("sealed_");
-            assert!(!is_encrypted || declared.contains(name), "add /{name} to ENCRYPTED of {kind}");
+            assert!(!is_encrypted || declared.contains(&name), "add /{name} to ENCRYPTED of {kind}");
         }
         assert!(declared.iter().all(|name| rules.secrets.contains(name)), "{kind} shows an encrypted field");
         assert!(declared.is_empty() || rules.kind.event_verbs.contains(&"changed"), "{kind} lacks a verb");

@@ -2,12 +2,12 @@
 
 use std::sync::OnceLock;
 
+use schemars::{Schema, SchemaGenerator};
 use serde_json::Value;
 
 use super::{
     any_content::AnyContent,
     body::{DOCUMENTS_LEVEL, DocumentBody, DocumentKind, SELLING_LEVEL},
-    field_names::field_names,
     lists::{DocumentList, DocumentReference, ListKey, ListLimit},
     request::{DocumentOperation, DocumentRequest},
 };
@@ -192,12 +192,13 @@ pub struct DocumentRules {
     pub limit: Option<ListLimit>,
     /// [`DocumentBody::IS_BOOKKEEPING`]
     pub is_bookkeeping: bool,
+    /// The schema of the content, including its secrets.
+    pub schema: fn(&mut SchemaGenerator) -> Schema,
     pub(super) bytes_max: usize,
     pub(super) is_removed_when_due: bool,
     pub(super) parse: fn(&str) -> serde_json::Result<Box<dyn AnyContent>>,
     pub(super) initial: fn() -> Option<Box<dyn AnyContent>>,
     referrers: fn(Uid) -> Vec<DocumentList>,
-    field_names: fn() -> Option<&'static [&'static str]>,
 }
 
 /// A content as it is stored, and its list keys.
@@ -221,12 +222,12 @@ impl DocumentRules {
             encrypted: T::ENCRYPTED,
             limit: T::LIMIT,
             is_bookkeeping: T::IS_BOOKKEEPING,
+            schema: T::json_schema,
             bytes_max: T::BYTES_MAX,
             is_removed_when_due: T::IS_REMOVED_WHEN_DUE,
             parse: |text| Ok(Box::new(T::parse(text)?)),
             initial: || Some(Box::new(T::initial()?)),
             referrers: T::referrers,
-            field_names: field_names::<T>,
         }
     }
 
@@ -261,11 +262,6 @@ impl DocumentRules {
     /// Returns [`DocumentBody::initial`] as JSON, which is `null` for most kinds.
     pub fn initial(&self) -> Value {
         (self.initial)().and_then(|content| content.json().ok()?.parse().ok()).unwrap_or_default()
-    }
-
-    /// Returns the names of the fields of the content, or `None` if it has a flattened field.
-    pub fn field_names(&self) -> Option<&'static [&'static str]> {
-        (self.field_names)()
     }
 
     /// Returns the text form of an id of this kind.

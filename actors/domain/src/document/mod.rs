@@ -17,7 +17,6 @@ pub mod body;
 mod decide;
 mod due;
 mod entity;
-mod field_names;
 mod id;
 pub mod kinds;
 mod lists;

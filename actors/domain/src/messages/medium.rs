@@ -19,6 +19,7 @@ pub enum Medium {
 }
 
 impl Medium {
+    pub const OF_CHANNELS: [Self; 6] = [Self::Email, Self::Sms, Self::Wechat, Self::Dingtalk, Self::Wecom, Self::Slack];
     pub const ALL: [Self; 7] =
         [Self::Email, Self::Sms, Self::Wechat, Self::Dingtalk, Self::Wecom, Self::Slack, Self::Inbox];
 

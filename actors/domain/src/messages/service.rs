@@ -22,17 +22,6 @@ pub enum ChannelService {
 }
 
 impl ChannelService {
-    pub const ALL: [Self; 8] = [
-        Self::Smtp,
-        Self::Aliyun,
-        Self::Webhook,
-        Self::Wechat,
-        Self::Dingtalk,
-        Self::Wecom,
-        Self::Slack,
-        Self::Preview,
-    ];
-
     /// Returns the name that the API uses.
     pub fn as_str(self) -> &'static str {
         match self {

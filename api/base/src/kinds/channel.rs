@@ -13,21 +13,30 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::scene::{Audience, Scene};
+use crate::response::text::Trace;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NotificationChannel {
+    /// How messages reach their recipient. It follows from `service`, except that `PREVIEW` can also be for `SMS`.
+    #[schemars(with = "String", extend("enum" = Medium::OF_CHANNELS))]
     pub medium: Medium,
+    /// Who delivers the messages. `WEBHOOK` is your own gateway for SMS, and `PREVIEW` sends nothing.
     pub service: ChannelService,
     pub name: String,
     pub status: ChannelStatus,
-    /// The history in which it was created or last resumed, as 32 hexadecimal digits.
+    /// The history of the shop in which it was created or last resumed.
+    #[schemars(with = "Trace")]
     pub lineage: String,
-    /// Scenes for buyers and staff. Use [`Self::carries`], which also knows the others.
+    /// The scenes for buyers and staff that it sends. A new channel has all that its medium reaches. E-mail
+    /// always sends those about access to accounts and orders.
+    ///
+    /// Use [`Self::carries`], which also knows those.
     pub scenes: Vec<Scene>,
-    /// The e-mail addresses or phone numbers that get the scenes for staff.
+    /// For `EMAIL` and `SMS`, the addresses or phone numbers that get the scenes for staff. A new `SMTP`
+    /// channel has the first owner by default.
     pub staff_recipients: Vec<String>,
-    /// The fields of the service that are not secret, such as its host.
+    /// The fields of the service that are not secret, such as `host`.
     pub settings: BTreeMap<String, String>,
     /// The secret fields, encrypted with a key that only the nodes' configuration has.
     pub encrypted_keys: String,

@@ -41,7 +41,10 @@ pub use self::{
     sms_challenge::{SmsChallenge, SmsChallengeAction},
     template::NotificationTemplate,
     template_text::{LINK_VARIABLE, TemplateText, has_link_variable, scene_variables},
-    webhook::{WEBHOOKS_MAX, Webhook, WebhookAction, WebhookChange, WebhookFault, WebhookReplay, WebhookStatus},
+    webhook::{
+        INDEX_MAX, TYPES_MAX, WEBHOOKS_MAX, Webhook, WebhookAction, WebhookChange, WebhookFault, WebhookReplay,
+        WebhookStatus,
+    },
 };
 
 pub(crate) static KINDS: &[DocumentRules] = &[

@@ -124,10 +124,14 @@ pub enum Addressee {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Notification {
+    /// The occasion of the message.
     pub scene: Scene,
+    /// The way in which it is delivered.
     pub medium: Medium,
+    /// `FAILED` if the service has refused it, `DEAD_LETTER` if all retries have failed, `DROPPED` if the shop
+    /// has decided not to send it.
     pub status: NotificationStatus,
-    /// `None` until it is sent, if any channel of its medium may send it.
+    /// Null until it is sent, if any channel of its medium may send it.
     pub channel_id: Option<String>,
     /// The customer who receives it. Messages to staff have none.
     #[serde(with = "optional_id")]
@@ -136,7 +140,7 @@ pub struct Notification {
     pub staff_id: Option<DocumentId<Staff>>,
     /// Replaces the recipient's own address.
     pub address: Option<String>,
-    /// `None` for the language that the recipient has when it is sent.
+    /// Null for the language that the recipient has when it is sent.
     pub language: Option<ShopLanguage>,
     #[serde(with = "optional_id")]
     #[schemars(with = "Option<OrderId>")]
@@ -147,12 +151,15 @@ pub struct Notification {
     pub about_id: Option<String>,
     /// What a later change of that object must not alter, such as the status of a case.
     pub detail: Option<String>,
+    /// The kind of problem that an alert reports.
     pub problem: Option<OpsProblem>,
     /// Id of the event that it announces.
     pub event_id: Option<String>,
+    /// The message of which it is a copy.
     pub resend_of: Option<DocumentId<Notification>>,
     /// The history of the cluster in which it was created. No other one sends it.
     pub lineage: String,
+    /// The time of its first attempt.
     pub send_at: Timestamp,
     pub calls: CallAttempts,
     /// The service's receipt, or the reason why it was not sent.

@@ -15,16 +15,21 @@ use serde::{Deserialize, Serialize};
 
 use super::webhook::Webhook;
 
+/// The events of one object that a receiver has not accepted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ParkedDelivery {
+    /// The webhook that sends them.
     pub webhook_id: DocumentId<Webhook>,
+    /// One that is `DEAD` is no longer retried, and no longer delays the later events of its object.
     pub status: ParkedStatus,
     /// In the order in which they are sent; never empty. A dead delivery has one.
     pub events: Vec<WaitingEvent>,
     /// Failed attempts to send the first event.
     pub attempts: u32,
+    /// Why the last attempt has failed.
     pub last_error: String,
+    /// The time of the next retry.
     pub next_attempt_at: Option<Timestamp>,
     /// When a dead delivery is removed.
     pub expires_at: Option<Timestamp>,

@@ -41,9 +41,11 @@ pub struct RestockRequest {
     #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
     pub email: String,
+    /// The language of the e-mail.
     pub language: ShopLanguage,
     pub status: RestockStatus,
     pub expires_at: Timestamp,
+    /// When its e-mail was created, or it was withdrawn.
     pub ended_at: Option<Timestamp>,
     /// See [`Self::hash_of_token`]. Without it, only the owner of the mailbox can withdraw the request.
     pub token_hash: Option<String>,

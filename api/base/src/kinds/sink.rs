@@ -6,47 +6,73 @@ use agora_domain::{
     bucket::{BucketTarget, check_word},
     command::NAME_CHARS_MAX,
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListKey, ListLimit},
+    form,
     people::{AuditTopic, Permission},
     pricing::{CheckedRule, RuleCheck, RuleFault},
     time::Timestamp,
-    webhooks::{KafkaAuth, KafkaTarget, NatsAuth, NatsTarget, host_and_port},
+    webhooks::{KafkaAuth, KafkaTarget, NatsAuth, NatsTarget, SERVERS_MAX, host_and_port},
 };
-use schemars::JsonSchema;
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
-use super::webhook::{WebhookFault, WebhookStatus};
+use super::webhook::{INDEX_MAX, TYPES_MAX, WebhookFault, WebhookStatus};
+use crate::response::text::Trace;
 
 /// Exactly one of `nats`, `kafka` and `s3` is present. The fields after `from_index` are set by the shop.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(description = "")]
 pub struct Sink {
+    #[schemars(transform = form::name)]
     pub name: String,
-    /// Event types and patterns, as they were given.
+    /// Event types, prefixes such as `order.*`, or `*`.
+    #[schemars(length(min = 1, max = TYPES_MAX), transform = form::preset(["*"]), transform = form::example("order.*"))]
     pub types: Vec<String>,
+    /// A person has stopped one that is `PAUSED`, and the shop one that is `DISABLED`. Both can continue where
+    /// they stopped.
+    #[schemars(schema_with = "status_schema", transform = form::preset("ACTIVE"))]
     pub status: WebhookStatus,
+    /// A stream of NATS JetStream. A sink has exactly one of `nats`, `kafka` and `s3`.
     pub nats: Option<NatsTarget>,
+    /// A topic of Kafka.
     pub kafka: Option<KafkaTarget>,
+    /// A bucket with the interface of Amazon S3, which receives files of NDJSON.
     pub s3: Option<BucketTarget>,
-    /// Minimum interval between objects in a bucket, unless they are full.
+    /// Minimum interval between the files of a bucket, unless they are full. Brokers ignore it.
+    #[schemars(range(min = 1, max = 3_600), transform = form::preset(60))]
     pub batch_seconds: u64,
-    /// The password, token or secret key, encrypted with the secret of the nodes.
+    /// The password, token, credentials or key. It is never returned, and needed again for other servers.
+    ///
+    /// It is stored encrypted with the secret of the nodes.
+    #[schemars(transform = form::example("the password"))]
     pub secret: Option<String>,
-    /// It receives only the events that a client with these permissions may read.
+    /// It receives only the events that these allow. Default: all read permissions of its creator.
     #[serde(default)]
+    #[schemars(transform = form::fixed, transform = form::preset(Value::Null))]
     pub permissions: Vec<Permission>,
-    /// The first log index whose events are sent.
+    /// The first log index whose events are sent; 1 for the whole history. Default: the next one.
     #[serde(default)]
+    #[schemars(range(min = 1, max = INDEX_MAX), transform = form::fixed, transform = form::preset(Value::Null))]
     pub from_index: u64,
-    /// The id of the member of staff or of the key that answers for the target, or `shop`.
+    /// The member of staff or the key that has set its target or resumed it, or `shop`. It is disabled when
+    /// that client loses its permissions.
     #[serde(default)]
+    #[schemars(skip_deserializing)]
     pub managed_by: String,
-    /// The history in which it may send, as 32 hex digits.
+    /// The history in which it may send.
     #[serde(default)]
+    #[schemars(skip_deserializing, with = "Trace")]
     pub lineage: String,
-    /// Whether the target has yet to learn that the history has changed.
+    /// Whether `cluster.history.changed` has yet to be delivered.
     #[serde(default)]
+    #[schemars(skip_deserializing)]
     pub announces_restore: bool,
+    /// Why the shop has disabled it. An outage is never a reason.
+    #[schemars(skip_deserializing)]
     pub disabled_reason: Option<WebhookFault>,
+    /// Set when nothing has succeeded for 15 minutes: the time of the first failure.
+    #[schemars(skip_deserializing)]
     pub failing_since: Option<Timestamp>,
 }
 
@@ -63,7 +89,6 @@ pub enum SinkAction {
 impl Sink {
     /// Maximum number of sinks in a shop. The leader reads the feed for each.
     pub const SINKS_MAX: usize = 20;
-    pub const SERVERS_MAX: usize = 10;
 
     /// Whether the secret goes to the same servers in the same way.
     pub fn has_servers_of(&self, other: &Self) -> bool {
@@ -92,9 +117,17 @@ impl Sink {
     }
 }
 
+/// A client cannot disable a sink.
+fn status_schema(generator: &mut SchemaGenerator) -> Schema {
+    if generator.contract().is_serialize() {
+        return WebhookStatus::json_schema(generator);
+    }
+    json_schema!({"type": "string", "enum": [WebhookStatus::Active, WebhookStatus::Paused]})
+}
+
 fn check_broker(check: &mut RuleCheck, at: &str, servers: &[String], username: Option<&str>, needs_username: bool) {
-    if !(1..=Sink::SERVERS_MAX).contains(&servers.len()) {
-        let message = format!("must have 1 to {} items", Sink::SERVERS_MAX);
+    if !(1..=SERVERS_MAX).contains(&servers.len()) {
+        let message = format!("must have 1 to {} items", SERVERS_MAX);
         check.add(format_args!("{at}/servers"), "WRONG_LENGTH", message);
     }
     for (row, server) in servers.iter().enumerate() {

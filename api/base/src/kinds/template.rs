@@ -22,16 +22,24 @@ use super::{
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NotificationTemplate {
+    /// Scene, medium and language. Only one template has it.
+    ///
     /// See [`Self::code_of`].
     pub code: String,
+    /// The occasion of the message.
     pub scene: Scene,
+    /// The way in which the message reaches its recipient.
     pub medium: Medium,
+    /// The language of the recipients who get this text.
     pub language: ShopLanguage,
+    /// One line with `{{variables}}`. Empty for `SMS` and `WECHAT`, and required otherwise.
     pub subject: String,
+    /// Plain text with `{{variables}}`. A line whose variables are all empty is omitted. In an e-mail, `# `
+    /// begins a heading. Empty for `WECHAT`, and required otherwise.
     pub body: String,
-    /// The template that Aliyun or WeChat has approved.
+    /// The template that Aliyun or WeChat has approved. Required for `WECHAT`.
     pub provider_template_id: Option<String>,
-    /// A template for each field of the provider's template.
+    /// A text with `{{variables}}` for each field of the provider's template.
     pub parameters: BTreeMap<String, String>,
 }
 

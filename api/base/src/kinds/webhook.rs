@@ -11,34 +11,50 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+use crate::response::text::Trace;
+
 /// Maximum number of webhooks in a shop. The leader reads the feed for each.
 pub const WEBHOOKS_MAX: usize = 50;
+/// Maximum number of event types and patterns of a webhook or a sink.
+pub const TYPES_MAX: usize = 50;
+/// The largest whole number that JavaScript represents exactly.
+pub const INDEX_MAX: i64 = (1 << 53) - 1;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Webhook {
     pub name: Option<String>,
+    /// Where the messages are posted. Redirects are not followed.
     pub url: String,
-    /// Event types and patterns, as they were given.
+    /// Event types, prefixes such as `order.*`, or `*`.
     pub types: Vec<String>,
+    /// A person has stopped one that is `PAUSED`, and the shop one that is `DISABLED`. Both can continue where
+    /// they stopped.
     pub status: WebhookStatus,
+    /// Why the shop has disabled it.
     pub disabled_reason: Option<WebhookFault>,
+    /// Set when nothing has succeeded for 15 minutes: the time of the first failure.
     pub failing_since: Option<Timestamp>,
-    /// It receives only the events that a client with these permissions may read.
+    /// It receives only the events that these allow. Default: all read permissions of its creator.
     pub permissions: Vec<Permission>,
-    /// The id of the member of staff or of the key that answers for the address, or `shop`.
+    /// The member of staff or the key that has set its address or resumed it, or `shop`. It is disabled when
+    /// that client loses its permissions.
     pub managed_by: String,
-    /// The history in which it may send, as 32 hex digits.
+    /// The history in which it may send.
+    #[schemars(with = "Trace")]
     pub lineage: String,
-    /// Whether the receiver has yet to learn that the history has changed.
+    /// Whether `cluster.history.changed` has yet to be delivered.
     pub announces_restore: bool,
-    /// Log index after which its events begin. A change moves it past the handled entries: the cursor
-    /// can be far behind them, and the next leader would find old events of new types there.
+    /// Log index after which its events begin. A `PATCH` moves it past those that were handled.
+    ///
+    /// The cursor can be far behind them, and the next leader would find old events of new types there.
     pub start_index: u64,
+    /// The replay in progress.
     pub replay: Option<WebhookReplay>,
     /// Encrypted with the secret of the nodes, like the next field.
     pub sealed_secret: String,
     pub sealed_previous_secret: Option<String>,
+    /// Until when messages are also signed with the previous secret.
     pub previous_secret_expires_at: Option<Timestamp>,
 }
 
@@ -71,7 +87,9 @@ pub enum WebhookFault {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct WebhookReplay {
+    /// The first log index whose events are sent.
     pub from_index: u64,
+    /// The last one.
     pub to_index: u64,
     /// Tells replays apart, and has no order. From 1 to 2^53 - 1.
     pub number: u64,

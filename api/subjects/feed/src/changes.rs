@@ -20,15 +20,15 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{self, about, count, object, one_of, open_object, string, time, whole},
+        schema::{self, about, count, whole},
     },
     shared::actor_view::actor_schema,
 };
-use agora_domain::{document::all_kinds, people::Permission};
+use agora_domain::people::Permission;
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
-use crate::pages::{EVENTS_DEFAULT, EVENTS_MAX, TYPES_TEXT, check_place, lineage, page, wanted};
+use crate::pages::{ChangesView, EVENTS_DEFAULT, EVENTS_MAX, TYPES_TEXT, check_place, lineage, page, wanted};
 
 /// Pause between reads of a long poll for some event types.
 const FILTER_PAUSE: Duration = Duration::from_millis(20);
@@ -44,7 +44,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             )
             .reads(&["after", "limit", "wait", "types", "type", "actor", "readable_only", "lineage"])
             .describes(parameter)
-            .gives("Changes"),
+            .returns::<ChangesView>(),
     ]
 }
 
@@ -75,40 +75,6 @@ fn parameter(name: &str) -> Option<Value> {
             "description": "The `lineage` of the previous page. 410 if the cluster has a different history now.",
         }),
         _ => return None,
-    })
-}
-
-pub fn schemas() -> Value {
-    let mut aggregates = vec!["sku", "order", "account", "claim", "quota"];
-    aggregates.extend(all_kinds().map(|rules| rules.kind.name));
-    json!({
-        "Event": object([
-            ("id", json!({"type": "string", "examples": ["evt_120331_4"]})),
-            ("index", count()),
-            ("sub", count()),
-            ("type", string()),
-            ("version", count()),
-            ("aggregate", one_of(&aggregates)),
-            ("aggregate_id", string()),
-            ("aggregate_version", count()),
-            ("time", time()),
-            ("actor?", actor_schema()),
-            ("data", open_object([])),
-            ("stock?", object([
-                ("on_hand_pre", count()),
-                ("on_hand_post", count()),
-                ("reserved_pre", count()),
-                ("reserved_post", count()),
-            ])),
-            ("trace_id", schema::hex(32)),
-            ("prev_hash", schema::hex(64)),
-        ]),
-        "Changes": object([
-            ("data", schema::list("Event")),
-            ("head_index", count()),
-            ("next_after", count()),
-            ("lineage", schema::hex(32)),
-        ]),
     })
 }
 

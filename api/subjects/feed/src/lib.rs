@@ -10,15 +10,12 @@ mod pages;
 
 use agora_api_base::{
     endpoint::Endpoint,
-    response::{descriptions::described, schema::union},
     subject::{Chapter, Subject},
 };
-use serde_json::Value;
 
 pub use self::pages::from_hex;
 
-pub const SUBJECT: Subject =
-    Subject { chapter: CHAPTER, write_metrics: live::write_metrics, ..Subject::new(endpoints, schemas) };
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, write_metrics: live::write_metrics, ..Subject::of(endpoints) };
 
 const CHAPTER: Chapter = Chapter {
     title: "Data",
@@ -36,11 +33,6 @@ const CHAPTER: Chapter = Chapter {
 };
 
 fn endpoints() -> Vec<Endpoint> {
-    [changes::endpoints(), lookup::endpoints(), live::endpoints(), audit::endpoints()].concat()
-}
-
-fn schemas() -> Value {
-    let schemas =
-        union([changes::schemas(), lookup::schemas(), event_schemas::schemas(), live::schemas(), audit::schemas()]);
-    described(schemas, include_str!("descriptions.txt"))
+    [changes::endpoints(), lookup::endpoints(), event_schemas::endpoints(), live::endpoints(), audit::endpoints()]
+        .concat()
 }

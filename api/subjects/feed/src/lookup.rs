@@ -6,7 +6,7 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     request::{cursor::Cursor, headers::Reading, parameters},
     response::{
-        page::{self, PageView},
+        page::PageView,
         problem::{ApiResult, Problem, Success},
         reply::Reply,
         schema::{about, hex, string},
@@ -14,7 +14,7 @@ use agora_api_base::{
     shared::actor_view::actor_schema,
 };
 use agora_domain::{EventId, Uid, document::DocumentBody, fact::Fact, people::Permission, pricing::Coupon};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::{
     audit::{indexes, object_id},
@@ -35,12 +35,12 @@ pub fn endpoints() -> Vec<Endpoint> {
             )
             .reads(&PARAMETERS)
             .describes(parameter)
-            .gives("EventPage"),
+            .returns::<PageView<EventView>>(),
         Endpoint::get("/api/v2/events/{event_id}", Access::Shop, "getEvent", show)
             .needs(Permission::ChangesRead)
             .about("Returns an event.")
             .describes(parameter)
-            .gives("Event"),
+            .returns::<EventView>(),
     ]
 }
 
@@ -54,10 +54,6 @@ fn parameter(name: &str) -> Option<Value> {
         "event_id" => parameters::like("evt_120331_4", "The id of the event."),
         _ => return None,
     })
-}
-
-pub fn schemas() -> Value {
-    json!({"EventPage": page::schema("Event")})
 }
 
 async fn show(call: Call) -> ApiResult<Reply> {

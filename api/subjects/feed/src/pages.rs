@@ -13,6 +13,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::people::Actor;
+use schemars::JsonSchema;
 use serde::Serialize;
 use tokio::time::Instant;
 
@@ -35,14 +36,14 @@ pub const TYPES_TEXT: &str = "Event types, their aliases or prefixes such as `or
 const HINT: &str =
     "read the current state with Min-Index set to head_index, then continue with after=head_index and this lineage";
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Changes")]
 pub struct ChangesView {
     pub data: Vec<EventView>,
-    /// Index of the last entry that this node has applied.
+    /// The index of the last entry that this node has applied.
     pub head_index: u64,
-    /// Value of `after` for the next request.
+    /// The `after` of the next request. Store it together with `lineage`.
     pub next_after: u64,
-    /// Identity of the cluster's history. It changes when the cluster is restored.
     pub lineage: Text<Trace>,
 }
 

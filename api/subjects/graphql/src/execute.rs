@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use crate::{
-    errors::{error_of, too_many},
+    errors::{GraphResponse, error_of, too_many},
     limits::{DATA_BYTES_MAX, NODES_MAX, too_many_nodes},
     links::{AS_OF, QUERY},
     plan::{GraphPlan, GraphSelection},
@@ -47,7 +47,7 @@ impl GraphBudget {
 
 /// Returns the GraphQL response of a run that has ended early.
 pub fn aborted(call: &Call, problem: &Problem) -> String {
-    json!({"errors": [error_of(call, problem)], "data": null}).to_string()
+    json!(GraphResponse { errors: vec![error_of(call, problem)], data: Some(Value::Null) }).to_string()
 }
 
 /// Returns the GraphQL response or the limit that has ended the run, and the newest log index that it has

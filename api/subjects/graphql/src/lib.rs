@@ -20,7 +20,7 @@ use agora_api_base::subject::{Chapter, Subject};
 pub use self::routes::endpoints;
 
 /// Its [`endpoints`] need those of all other subjects.
-pub const SUBJECT: Subject = Subject { chapter: CHAPTER, ..Subject::new(Vec::new, routes::schemas) };
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, ..Subject::of(Vec::new) };
 
 const CHAPTER: Chapter = Chapter {
     title: "Data",

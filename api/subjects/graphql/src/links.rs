@@ -1,6 +1,10 @@
 //! The fields that read: each names its REST operation, whose other parameters become its arguments.
 
-use agora_api_base::response::schema::{about, count, object, of, one_of, order_no, string};
+use agora_api_base::{components::SchemaSet, documents::remove_fields};
+use agora_api_feed::events::EventView;
+use agora_domain::OrderStatus;
+use schemars::JsonSchema;
+use serde::Serialize;
 use serde_json::Value;
 
 pub const QUERY: &str = "Query";
@@ -125,30 +129,52 @@ pub struct GraphTopic {
 
 pub const EVENTS: &str = "events";
 
+// The updates of both topics, from the frames of the feed.
+#[derive(Serialize, JsonSchema)]
+pub struct GraphUpdate<'a> {
+    /// The first update is `ready`. After `gap`, read again what you show: updates were lost.
+    #[schemars(with = "String")]
+    pub kind: &'a Value,
+    /// The log index of the change.
+    #[schemars(with = "Option<u64>")]
+    pub index: &'a Value,
+    /// The `resumeAfter` of a subscription that continues after this update.
+    #[schemars(with = "u64")]
+    pub resume_after: &'a Value,
+    /// In `ready` and `gap`: send it together with `resumeAfter`.
+    #[schemars(with = "Option<String>")]
+    pub lineage: &'a Value,
+    #[schemars(with = "Option<EventView>")]
+    pub event: &'a Value,
+    #[schemars(with = "Option<String>")]
+    pub order_no: &'a Value,
+    /// Present if it is new.
+    #[schemars(with = "Option<OrderStatus>")]
+    pub status: &'a Value,
+}
+
+fn update_schema(kinds: &[&str], omitted_fields: &[&str]) -> Value {
+    let mut schema = SchemaSet::of_responses().add(GraphUpdate::json_schema);
+    schema["properties"]["kind"]["enum"] = [&["ready", "gap"], kinds].concat().into();
+    if let Ok(schema) = (&mut schema).try_into() {
+        remove_fields(schema, omitted_fields);
+    }
+    schema
+}
+
 pub fn topics() -> [GraphTopic; 2] {
-    let update = |kinds: &[&str], own: Vec<(&'static str, Value)>| {
-        let kind = "The first update is `ready`. After `gap`, read again what you show: updates were lost.";
-        let shared = [
-            ("kind", about(one_of(&[&["ready", "gap"][..], kinds].concat()), kind)),
-            ("index?", about(count(), "The log index of the change.")),
-            ("resume_after", about(count(), "The `resumeAfter` of a subscription that continues after this update.")),
-            ("lineage?", about(string(), "In `ready` and `gap`: send it together with `resumeAfter`.")),
-        ];
-        object(shared.into_iter().chain(own))
-    };
-    let of_order = vec![("order_no?", order_no()), ("status?", about(of("OrderStatus"), "Present if it is new."))];
     [
         GraphTopic {
             name: EVENTS,
             about: "The events of the change feed. Needs `changes:read`.",
             filter: ("types", "Event types or prefixes such as `order.*`, separated by commas. Default: `*`."),
-            update: ("EventUpdate", update(&["event"], vec![("event?", of("Event"))])),
+            update: ("EventUpdate", update_schema(&["event"], &["order_no", "status"])),
         },
         GraphTopic {
             name: "orderUpdates",
             about: "Changes of the orders that the client may read, and of their payments, refunds and shipments.",
             filter: ("customerId", "Selects the orders of one account."),
-            update: ("OrderUpdate", update(&["order_status_updated", "order_changed"], of_order)),
+            update: ("OrderUpdate", update_schema(&["order_status_updated", "order_changed"], &["event"])),
         },
     ]
 }

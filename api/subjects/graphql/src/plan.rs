@@ -18,6 +18,7 @@ use async_graphql::{
     },
 };
 use futures_util::StreamExt;
+use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use tokio::runtime::Handle;
@@ -37,13 +38,17 @@ const EMBEDDED_ITEMS: usize = 5;
 /// Maximum estimate of the values in an introspection. The standard one has about 90,000.
 const SCHEMA_VALUES_MAX: usize = 150_000;
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "GraphqlRequest")]
 pub struct GraphRequest {
+    /// The GraphQL document.
     pub query: String,
+    /// The operation to run, if the document has several.
     pub operation_name: Option<String>,
+    /// The values of the operation's variables.
     pub variables: Option<Map<String, Value>>,
-    /// Only its type is checked.
+    /// Is ignored.
     #[serde(rename = "extensions")]
     pub _extensions: Option<Map<String, Value>>,
 }

@@ -8,10 +8,9 @@ use agora_api_base::{
     long_work::WorkTurn,
     request::{body, headers::Reading, parameters, query::Query},
     response::{
-        descriptions::described,
         problem::{ApiResult, Code, FieldError, Problem},
         reply::Reply,
-        schema::{about, object, open_object, or_null, string},
+        schema::{about, string},
     },
 };
 use agora_domain::{json_reader::from_json, people::Permission};
@@ -19,7 +18,7 @@ use http::{HeaderMap, Method, header::ACCEPT};
 use serde_json::{Map, Value, json};
 
 use crate::{
-    errors::{error_of, invalid},
+    errors::{GraphResponse, error_of, invalid},
     execute::{GraphBudget, aborted, execute},
     limits::{DATA_BYTES_MAX, SMALL_RESPONSE_BYTES_MAX},
     links::QUERY,
@@ -38,12 +37,12 @@ const READERS: [Permission; 4] =
 pub fn endpoints(rest: RestApi) -> Vec<Endpoint> {
     let for_readers = |endpoint: Endpoint| {
         let endpoint = endpoint.requires(Access::Visitor).needs(Permission::OrdersRead).or_needs(&READERS);
-        endpoint.open_to(OpenTo::AlsoGuestTokens).for_one_account().gives("GraphqlResponse")
+        endpoint.open_to(OpenTo::AlsoGuestTokens).for_one_account().returns::<GraphResponse>()
     };
     vec![
         for_readers(Endpoint::act(Method::POST, PATH, "queryGraphql", move |call| post(call, rest)))
             .about("Runs a GraphQL query. Each field needs the permission of its REST endpoint.")
-            .takes("GraphqlRequest"),
+            .body::<GraphRequest>(),
         for_readers(Endpoint::get(PATH, Access::Visitor, "queryGraphqlInUrl", move |call| get(call, rest)))
             .about("Runs a GraphQL query that is in the URL.")
             .reads(&["query", "operationName", "variables", "extensions"])
@@ -67,21 +66,6 @@ fn parameter(name: &str) -> Option<Value> {
         "ticket" => parameters::required(about(string(), "From `POST /ws/ticket`.")),
         _ => return None,
     })
-}
-
-pub fn schemas() -> Value {
-    let any = || or_null(open_object([]));
-    let error = open_object([("message", string()), ("extensions", open_object([]))]);
-    let schemas = json!({
-        "GraphqlRequest": object([
-            ("query", string()),
-            ("operationName?", or_null(string())),
-            ("variables?", any()),
-            ("extensions?", any()),
-        ]),
-        "GraphqlResponse": object([("data?", any()), ("errors?", json!({"type": "array", "items": error}))]),
-    });
-    described(schemas, include_str!("descriptions.txt"))
 }
 
 async fn sdl(rest: RestApi) -> ApiResult<Reply> {
@@ -128,7 +112,7 @@ async fn answer(call: &Arc<Call>, rest: RestApi, request: GraphRequest) -> ApiRe
     };
     // Clients of plain JSON cannot tell a GraphQL response with another status from that of a proxy.
     let status = (content_type == GRAPHQL_JSON).then_some(Code::ValidationFailed);
-    Ok(Reply::text(json!({"errors": errors}).to_string(), content_type).failed_with(status))
+    Ok(Reply::text(json!(GraphResponse { errors, data: None }).to_string(), content_type).failed_with(status))
 }
 
 /// Returns the newer media type if the client names it, and does not prefer plain JSON.

@@ -27,7 +27,7 @@ use crate::{
     errors::{error_of, invalid},
     execute::{GraphBudget, aborted, execute},
     limits::{SMALL_RESPONSE_BYTES_MAX, TEXT_BYTES_MAX},
-    links::{EVENTS, QUERY},
+    links::{EVENTS, GraphUpdate, QUERY},
     plan::{GraphPlan, GraphRequest, GraphSelection, prepare},
     schema::{RestApi, ShopGraph},
 };
@@ -212,15 +212,15 @@ impl GraphSocket {
     /// Sends the frames of the feed as updates, and lets the subscription wait for more.
     async fn send_updates(&mut self, stream: GraphStream, frames: Vec<Value>) -> ApiResult<()> {
         for frame in frames.into_iter().filter(|frame| frame["event"] != "notification") {
-            let update = json!({
-                "kind": frame["event"],
-                "index": frame["index"],
-                "resume_after": frame["resume_after"],
-                "lineage": frame["lineage"],
-                "event": frame["data"],
-                "order_no": frame["data"]["order_no"],
-                "status": frame["data"]["status"],
-            });
+            let update = GraphUpdate {
+                kind: &frame["event"],
+                index: &frame["index"],
+                resume_after: &frame["resume_after"],
+                lineage: &frame["lineage"],
+                event: &frame["data"],
+                order_no: &frame["data"]["order_no"],
+                status: &frame["data"]["status"],
+            };
             let root = json!({&stream.plan.fields[0].name: update});
             let view = self.checked_view()?;
             let (result, _) = execute(self.graph, &self.call, &stream.plan, root, view, &mut self.budget).await?;

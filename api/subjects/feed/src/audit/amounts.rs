@@ -6,10 +6,7 @@ use agora_actors::{
     ReadView,
     read::{AuditEvent, AuditRecord, EarlierState},
 };
-use agora_api_base::response::{
-    money::MoneyView,
-    schema::{object, of},
-};
+use agora_api_base::response::money::MoneyView;
 use agora_domain::{
     AccountId, Change, Currency, DocumentEvent, Money, Order, OrderEvent, OrderId, OrderStatus, SkuEvent, SkuId, Uid,
     aftersales::{Aftersale, InspectedUnits},
@@ -24,8 +21,8 @@ use agora_domain::{
     stock::{SkuPolicy, Transfer},
 };
 use agora_storage::{Error, Result};
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
 
 use AmountKind::{
     BundleContents, BundlePrice, CouponsReturned, Damaged, Discounted, Dispatched, Fees, ForeignGoods, Gifts, InWallet,
@@ -36,8 +33,9 @@ use AmountKind::{
 
 use super::waived_shipping::{lost_free_shipping, waived_shipping};
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 enum AmountKind {
     Unpaid,
     Waived,
@@ -74,52 +72,14 @@ enum AmountKind {
     Fees,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "AuditAmount")]
 pub struct AuditAmountView {
     kind: AmountKind,
     amount: MoneyView,
 }
 
 type KindsAndAmounts = Vec<(AmountKind, Money)>;
-
-pub fn schema() -> Value {
-    let kinds = [
-        Unpaid,
-        Waived,
-        Lost,
-        Damaged,
-        BundleContents,
-        BundlePrice,
-        SpentSince,
-        InWallet,
-        PaidBack,
-        PaidOut,
-        CouponsReturned,
-        MarkedDamaged,
-        WrittenOff,
-        LostInTransit,
-        Missing,
-        TakenOut,
-        SalePrice,
-        UsualPrice,
-        Gifts,
-        Discounted,
-        Regrouped,
-        Reviewed,
-        Redirected,
-        NotRefunded,
-        Replaced,
-        Restocked,
-        ForeignGoods,
-        Dispatched,
-        NotDelivered,
-        ShippingWaived,
-        StillExpected,
-        ToRefund,
-        Fees,
-    ];
-    object([("kind", json!({"type": "string", "enum": kinds.as_slice()})), ("amount", of("Money"))])
-}
 
 /// Returns the amounts of one event of a record, at most one for each kind and currency.
 ///

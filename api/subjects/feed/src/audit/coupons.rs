@@ -8,7 +8,6 @@ use agora_actors::{
 use agora_api_base::response::{
     money::MoneyView,
     problem::{ApiResult, Problem},
-    schema::{count, object, of, open_object},
 };
 use agora_domain::{
     Change, DocumentEvent, Money,
@@ -16,19 +15,21 @@ use agora_domain::{
     id::PrefixedId,
     pricing::{Coupon, CouponBatch, Promotion},
 };
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::Value;
+use serde_json::{Map, Value};
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
 pub struct IssuedCouponsView {
+    /// Their number.
     count: i64,
+    /// The most that they are worth together. Absent if their discount grows with the order.
     #[serde(skip_serializing_if = "Option::is_none")]
     worth: Option<MoneyView>,
+    /// The fields of their promotion at that time.
+    #[schemars(with = "Map<String, Value>")]
     promotion: Promotion,
-}
-
-pub fn schema() -> Value {
-    object([("count", count()), ("worth?", of("Money")), ("promotion", open_object([]))])
 }
 
 /// Returns the new coupons of a record, which all belong to one batch. Those that an order claims for

@@ -24,8 +24,9 @@ use agora_domain::{
     people::Permission,
     stock::SkuPolicy,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 use super::{
     amounts::{AuditAmountView, amounts_of, unpriced_units_of},
@@ -39,37 +40,48 @@ const NAMES: [&str; 5] = ["title", "name", "file_name", "email", "code"];
 const DERIVED: &[&str] =
     &["history", "version", "log_index", "updated_at", "status_text", "allowed_transitions", "deadlines"];
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "AuditChange")]
 pub struct AuditChangeView {
+    /// Such as `order.order.paid`.
     #[serde(rename = "type")]
     kind: Cow<'static, str>,
+    /// The kind of the object that has changed.
     aggregate: &'static str,
+    /// The id of that object.
     aggregate_id: String,
-    /// False if the client may not read the object. All following fields are then empty.
+    /// False if the client may not read the object. The change then has no values.
     readable: bool,
     #[serde(flatten)]
     values: ChangedValues,
 }
 
-#[derive(Default, Serialize)]
+#[derive(Default, Serialize, JsonSchema)]
 struct ChangedValues {
-    /// The name by which people know the object.
+    /// The title, name, code or number of the object.
     #[serde(skip_serializing_if = "Option::is_none")]
     name: Option<String>,
-    /// The fields that differ. `null` if the object did not exist.
+    /// The fields that differ; null for a new object.
+    #[schemars(with = "Option<Map<String, Value>>")]
     before: Value,
-    /// The fields that differ. `null` if the object was removed.
+    /// The fields that differ; null for a deleted object.
+    #[schemars(with = "Option<Map<String, Value>>")]
     after: Value,
-    /// The names of the secret fields that differ.
+    /// The names of the secret fields that have changed. Their values are never shown.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     secrets: Vec<&'static str>,
-    /// The data of the event, as in the feed. Absent if it would repeat `after`.
+    /// For orders, stock and wallets: the data of the event.
     #[serde(skip_serializing_if = "Value::is_null")]
+    #[schemars(with = "Map<String, Value>")]
     data: Value,
+    /// The money at stake, where the fields do not show it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     amounts: Vec<AuditAmountView>,
+    /// The units priced 0 that an order takes from stock, that a bundle contains, or that count as 0 in the
+    /// `amounts` of stock. Absent without any.
     #[serde(skip_serializing_if = "Option::is_none")]
     unpriced_units: Option<u64>,
+    /// The promotions, flash sales and price lists that the change concerns, or that a customer's new level gives.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     offers: Vec<AuditOfferView>,
 }

@@ -21,15 +21,14 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     request::{cursor::Cursor, headers::Reading, parameters, query::Query},
     response::{
-        page::{self, PageView},
+        page::PageView,
         problem::{ApiResult, FieldError, Problem, Success},
         reply::Reply,
-        schema::{boolean, count, hex, list, object, open_object, or_null, string, time},
         text::{Text, Trace},
         time::{ShopZone, Time},
     },
     shared::{
-        actor_view::{ActorNames, ActorView, actor_schema, with_actor},
+        actor_view::{ActorNames, ActorView, actor_schema},
         settings::settings_in,
     },
 };
@@ -39,6 +38,7 @@ use agora_domain::{
     document::all_kinds,
     people::{Actor, AuditTopic, Permission},
 };
+use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -55,7 +55,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             )
             .reads(&["actor", "object", "topic_in", "created_gte", "created_lt", "created_lte", "limit", "cursor"])
             .describes(parameter)
-            .gives("AuditPage"),
+            .returns::<AuditPageView>(),
     ]
 }
 
@@ -69,59 +69,40 @@ fn parameter(name: &str) -> Option<Value> {
     }
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "AuditAmount": amounts::schema(),
-        "AuditChange": object([
-            ("type", string()),
-            ("aggregate", string()),
-            ("aggregate_id", string()),
-            ("readable", boolean()),
-            ("name?", string()),
-            ("before", or_null(open_object([]))),
-            ("after", or_null(open_object([]))),
-            ("secrets?", json!({"type": "array", "items": string()})),
-            ("data?", open_object([])),
-            ("amounts?", list("AuditAmount")),
-            ("unpriced_units?", count()),
-            ("offers?", list("AuditOffer")),
-        ]),
-        "AuditOffer": offers::schema(),
-        "ForeignPrice": offers::foreign_price_schema(),
-        "AuditRecord": with_actor(object([
-            ("id", string()),
-            ("log_index", count()),
-            ("time", time()),
-            ("address?", string()),
-            ("password_reset?", with_actor(object([("time", time())]))),
-            ("coupons?", coupons::schema()),
-            ("trace_id", hex(32)),
-            ("changes", list("AuditChange")),
-        ])),
-        "AuditPage": page::schema("AuditRecord"),
-    })
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "AuditPage")]
+struct AuditPageView {
+    #[serde(flatten)]
+    page: PageView<AuditRecordView>,
 }
 
-#[derive(Serialize)]
+/// The changes of one request.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "AuditRecord")]
 struct AuditRecordView {
-    /// The log index and the `sub` of the first event, as in `120331.4`.
+    /// The log index and the `sub` of its first event, as in `120331.4`.
     id: String,
     log_index: u64,
     time: Time,
     #[serde(flatten)]
     actor: ActorView,
+    /// The client's network address.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
     address: Option<IpAddr>,
-    /// The member of staff who may have acted as this customer.
+    /// The member of staff who has reset this customer's password, and so may have acted as the customer.
     #[serde(skip_serializing_if = "Option::is_none")]
     password_reset: Option<PasswordResetView>,
+    /// The coupons that the request has printed or issued. Needs `promotions:read`.
     #[serde(skip_serializing_if = "Option::is_none")]
     coupons: Option<IssuedCouponsView>,
     trace_id: Text<Trace>,
+    /// One for each event.
     changes: Vec<AuditChangeView>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
 struct PasswordResetView {
     #[serde(flatten)]
     actor: ActorView,
@@ -210,8 +191,8 @@ async fn records(call: Call) -> ApiResult<Reply> {
         let data: ApiResult<Vec<_>> = page.items.iter().map(|one| describe(&call, &rows, &mut names, one)).collect();
         let next = Cursor { after: u128::from(next.0) << 32 | u128::from(next.1), index: rows.index() };
         let next_cursor = page.more.then(|| call.api.cursors.seal(&name, next));
-        let body = PageView { data: data?, has_more: page.more, next_cursor, as_of_index: rows.index() };
-        Ok(Reply::json(Success::Ok, &body).read(rows.index(), rows.staleness()))
+        let page = PageView { data: data?, has_more: page.more, next_cursor, as_of_index: rows.index() };
+        Ok(Reply::json(Success::Ok, &AuditPageView { page }).read(rows.index(), rows.staleness()))
     });
     read.await.map_err(Problem::storage)?
 }

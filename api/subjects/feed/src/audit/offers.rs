@@ -12,7 +12,6 @@ use agora_api_base::{
     response::{
         money::MoneyView,
         problem::{ApiResult, Problem},
-        schema::{count, list, object, of, open_object, string},
     },
 };
 use agora_domain::{
@@ -26,51 +25,48 @@ use agora_domain::{
     quota::QuotaKey,
     stock::SkuPolicy,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use super::coupons::worth_minor;
 
 /// Maximum number of price lists, and of promotions, that are shown for a level or for categories.
 const NAMING_OFFERS_MAX: usize = 10;
 
-#[derive(Default, Serialize)]
+#[derive(Default, Serialize, JsonSchema)]
+#[schemars(rename = "AuditOffer")]
 pub struct AuditOfferView {
+    /// The name of the promotion, flash sale or price list.
     name: String,
+    /// The most that one order saves, or one unit if the offer sets prices. Absent if that has no maximum.
     #[serde(skip_serializing_if = "Option::is_none")]
     worth: Option<MoneyView>,
+    /// The units priced 0 among a promotion's gifts, also in bundles. `worth` omits them. Absent without any.
     #[serde(skip_serializing_if = "Option::is_none")]
     unpriced_units: Option<u64>,
+    /// The limit of a promotion's orders, or of a flash sale's units.
     #[serde(skip_serializing_if = "Option::is_none")]
     uses_max: Option<u64>,
+    /// The discount that a promotion has given in its own currency until now, also to unpaid orders.
     #[serde(skip_serializing_if = "Option::is_none")]
     given: Option<MoneyView>,
+    /// The fields of a promotion.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Map<String, Value>")]
     promotion: Option<Promotion>,
+    /// For each other currency in which its SKUs are priced, the unit that it sells at the lowest rate.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     foreign_prices: Vec<ForeignPriceView>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ForeignPrice")]
 struct ForeignPriceView {
+    /// The price of one unit in the offer; 0 for a gift.
     price: MoneyView,
+    /// The present price of the SKU, or of a bundle's components if that is more.
     usual: MoneyView,
-}
-
-pub fn foreign_price_schema() -> Value {
-    object([("price", of("Money")), ("usual", of("Money"))])
-}
-
-pub fn schema() -> Value {
-    object([
-        ("name", string()),
-        ("worth?", of("Money")),
-        ("unpriced_units?", count()),
-        ("uses_max?", count()),
-        ("given?", of("Money")),
-        ("promotion?", open_object([])),
-        ("foreign_prices?", list("ForeignPrice")),
-    ])
 }
 
 /// Returns the offers that an event of the entry `index` changes or opens to somebody.

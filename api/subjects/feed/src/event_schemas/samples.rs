@@ -1,11 +1,12 @@
 //! Invented events, for a shop that has none of a type yet. They are derived from the schemas.
 
-use agora_api_base::response::time::Time;
+use agora_api_base::{components::referred_name, response::time::Time};
 use agora_domain::document::all_kinds;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde_json::{Map, Value, json};
 
-use super::{COMPONENTS, data_schema};
-use crate::events::{DATA_VERSION, all_types};
+use super::DerivedSchema;
+use crate::events::{DATA_VERSION, EventView, all_types};
 
 /// The part of all ids after their prefix. It dates from 1970, so no object has it.
 const UID: &str = "00000000000000000000000001";
@@ -15,36 +16,38 @@ const DEPTH_MAX: usize = 4;
 const USUAL: [&str; 4] = ["order_id", "order_no", "user_id", "grand_total"];
 
 struct EventSampler<'a> {
-    components: &'a Value,
+    named: &'a Map<String, Value>,
     /// The status that the last part of the type names, such as `PAID`.
     status: String,
     now_ms: i64,
 }
 
-/// Returns an invented event, or `None` if the type is unknown. `components` are the schemas of the
-/// OpenAPI document.
-pub fn sample_event(event_type: &str, components: &Value, now_ms: i64) -> Option<Value> {
-    let aggregate = all_types().find(|one| one.name == event_type)?.aggregate;
+/// Returns an invented event, or `None` if the type is unknown.
+pub fn sample_event(event_type: &str, now_ms: i64) -> Option<Value> {
+    let known = all_types().find(|one| one.name == event_type)?;
+    let aggregate = known.aggregate;
     let prefix = match aggregate {
         "order" => "ord_",
         "sku" => "sku_",
         "account" => "acc_",
         _ => all_kinds().find(|rules| rules.kind.name == aggregate).map_or("", |rules| rules.kind.id_prefix),
     };
-    let sampler = EventSampler { components, status: event_type.rsplit('.').next()?.to_uppercase(), now_ms };
-    let mut event = sampler.value("", &components["Event"], 0);
+
+    let data = DerivedSchema::of_data(&known, false);
+    let sampler = EventSampler { named: &data.named, status: event_type.rsplit('.').next()?.to_uppercase(), now_ms };
+    let mut event = sampler.value("", &DerivedSchema::new(EventView::json_schema).inlined(), 0);
     event["type"] = event_type.into();
     event["version"] = DATA_VERSION.into();
     event["aggregate"] = aggregate.into();
     event["aggregate_id"] = format!("{prefix}{UID}").into();
-    event["data"] = sampler.value("", &data_schema(aggregate, event_type, components), 0);
+    event["data"] = sampler.value("", &data.root, 0);
     Some(event)
 }
 
 impl EventSampler<'_> {
     fn value(&self, name: &str, schema: &Value, depth: usize) -> Value {
-        if let Some(target) = schema["$ref"].as_str().and_then(|reference| reference.strip_prefix(COMPONENTS)) {
-            return self.value(name, &self.components[target], depth);
+        if let Some(target) = referred_name(schema) {
+            return self.value(name, &self.named[target], depth);
         }
         if let Some(options) = schema["oneOf"].as_array().or(schema["anyOf"].as_array()) {
             let is_null = usual_text(name).is_none() && options.iter().any(|option| option["type"] == "null");
@@ -68,7 +71,7 @@ impl EventSampler<'_> {
                 at_least.min(schema["maximum"].as_i64().unwrap_or(at_least)).into()
             }
             Some("boolean") => false.into(),
-            // The field can be null, or can have any value.
+            // The field can have any value.
             Some(_) | None => Value::Null,
         }
     }
@@ -77,7 +80,7 @@ impl EventSampler<'_> {
         let required = schema["required"].as_array().into_iter().flatten().filter_map(Value::as_str);
         let usual = USUAL.into_iter().filter(|name| schema["properties"].get(*name).is_some());
         let field = |name: &str| (name.to_owned(), self.value(name, &schema["properties"][name], depth + 1));
-        let mut fields: serde_json::Map<_, _> = required.map(field).collect();
+        let mut fields: Map<_, _> = required.map(field).collect();
         fields.extend(usual.map(field));
         fields.into()
     }

@@ -2,20 +2,20 @@
 
 use std::borrow::Cow;
 
-use agora_api_base::{access::auth::Caller, shared::account_kind::account_kind};
+use agora_api_base::access::auth::Caller;
 use agora_api_orders::orders::describe_order;
-use agora_api_stock::stock::describe_movement;
 use agora_domain::{
-    AccountEvent, Change, ClaimEvent, DocumentEvent, Money, OrderId, QuotaEvent, SkuEvent, SkuId, SkuTerms, Uid,
-    annotation::AnnotatedKind,
-    claim::{self, ORDER_RECEIPTS},
-    document::{DocumentBody, DocumentRules, all_kinds, hide_secrets},
+    Change, DocumentEvent, Uid,
+    document::{DocumentBody, DocumentRules, hide_secrets},
     pricing::Coupon,
     quota::QuotaKey,
 };
 use serde_json::{Value, json};
 
-use super::types::event_type;
+use super::{
+    entities::{describe_account, describe_claim, describe_quota, describe_sku},
+    types::event_type,
+};
 
 /// An event in the terms of the API.
 pub struct EventDescription {
@@ -67,75 +67,10 @@ fn describe_document(id: Uid, event: &DocumentEvent) -> (&'static str, String, V
     (rules.kind.name, rules.id_text(id), data)
 }
 
-fn describe_claim(event: &ClaimEvent) -> Value {
-    let (ClaimEvent::Taken { name, owner } | ClaimEvent::Released { name, owner }) = event;
-    let (realm, _) = claim::parts(name);
-    // A realm is named after the kind of its owners, such as `location_code` or `product_sku`.
-    let owners = realm.rsplit_once('_').map(|(owners, _)| owners);
-    let rules = all_kinds().find(|rules| owners == Some(rules.kind.name));
-    let owner = match (AnnotatedKind::ALL.into_iter().find(|kind| kind.realm() == realm), rules) {
-        (Some(annotated), _) => annotated.id_text(*owner),
-        (None, Some(rules)) => rules.id_text(*owner),
-        (None, None) if realm == ORDER_RECEIPTS => OrderId(*owner).number(),
-        (None, None) => SkuId(*owner).to_string(),
-    };
-    json!({"name": name, "owner": owner})
-}
-
-fn describe_quota(event: &QuotaEvent) -> Value {
-    match event {
-        QuotaEvent::Used { by, amount, limit } => {
-            // JavaScript cannot represent the number that stands for no limit.
-            let limit = (*limit < u64::MAX).then_some(limit);
-            json!({"by": by.to_string(), "amount": amount, "limit": limit})
-        }
-        QuotaEvent::Released { by, amount } => json!({"by": by.to_string(), "amount": amount}),
-    }
-}
-
-fn money(money: &Money) -> Value {
-    json!({"amount": money.minor, "currency": money.currency.as_str()})
-}
-
-pub fn terms(terms: &SkuTerms) -> Value {
-    json!({
-        "sku_code": terms.code,
-        "name": terms.name,
-        "price": money(&terms.price),
-        "sellable": terms.sellable,
-    })
-}
-
-fn of_order(order: OrderId, name: &str, value: &Value) -> Value {
-    json!({"order_id": order.to_string(), "order_no": order.number(), name: value})
-}
-
-fn describe_sku(event: &SkuEvent) -> Value {
-    match event {
-        SkuEvent::Created { terms: now, .. } | SkuEvent::Changed { terms: now } => terms(now),
-        SkuEvent::Moved(movement) => describe_movement(movement),
-        SkuEvent::Received { quantity, reason } => json!({"quantity": quantity, "reason": reason}),
-        SkuEvent::Adjusted { delta, reason } => json!({"delta": delta, "reason": reason}),
-        SkuEvent::Reserved { order, quantity }
-        | SkuEvent::Released { order, quantity }
-        | SkuEvent::Shipped { order, quantity } => of_order(*order, "quantity", &json!(quantity)),
-    }
-}
-
-fn describe_account(event: &AccountEvent) -> Value {
-    match event {
-        AccountEvent::Created { kind, name, .. } => json!({"name": name, "kind": account_kind(*kind)}),
-        AccountEvent::Adjusted { amount, reason } => json!({"amount": money(amount), "reason": reason}),
-        AccountEvent::Held { order, amount }
-        | AccountEvent::HoldReleased { order, amount }
-        | AccountEvent::Captured { order, amount }
-        | AccountEvent::Paid { order, amount }
-        | AccountEvent::Refunded { order, amount } => of_order(*order, "amount", &money(amount)),
-    }
-}
-
 #[cfg(test)]
 mod tests {
+    use agora_domain::ClaimEvent;
+
     use super::*;
 
     #[test]

@@ -61,6 +61,10 @@ pub struct KnownEventType {
     pub is_bookkeeping: bool,
 }
 
+pub fn aggregates() -> Vec<&'static str> {
+    ["sku", "order", "account", "claim", "quota"].into_iter().chain(all_kinds().map(|rules| rules.kind.name)).collect()
+}
+
 pub fn all_types() -> impl Iterator<Item = KnownEventType> {
     let fixed = TYPES.into_iter().flat_map(|(aggregate, names)| names.iter().map(move |name| (*name, aggregate)));
     let fixed = order_event_types().map(|name| (name, "order")).chain(fixed);

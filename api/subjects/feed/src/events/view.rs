@@ -7,54 +7,105 @@ use agora_api_base::{
     access::{auth::Caller, readers::may_read},
     response::{
         money::MoneyView,
+        schema::merge,
         text::{Text, Trace},
         time::Time,
     },
 };
 use agora_domain::{
-    Change, EventId, OrderId, Uid, agents::Commission, annotation::AnnotatedKind, buyers::Customer,
+    AccountId, Change, EventId, OrderId, Uid, agents::Commission, annotation::AnnotatedKind, buyers::Customer,
     document::DocumentBody, fulfilment::Shipment, id::PrefixedId, payments::Refund, people::Actor,
 };
 use agora_storage::{Error, Result};
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 use super::{
     data::{EventDescription, describe},
-    types::DATA_VERSION,
+    types::{DATA_VERSION, aggregates},
 };
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Event")]
 pub struct EventView {
+    /// `evt_{index}_{sub}`. No other event has it, not even after a restore.
+    #[schemars(extend("examples" = ["evt_120331_4"]))]
     pub id: String,
+    /// The index of its log entry.
     pub index: u64,
+    /// Its position among the events of the entry, from 1.
     pub sub: u32,
+    /// Such as `order.order.paid`.
     #[serde(rename = "type")]
     pub kind: Cow<'static, str>,
-    /// Version of the format of `data`.
+    /// The version of the format of `data`.
     version: u32,
+    /// The kind of the object that has changed.
+    #[schemars(extend("enum" = aggregates()))]
     aggregate: &'static str,
+    /// The id of that object.
     aggregate_id: String,
+    /// The version of the object after the event.
     aggregate_version: u64,
     time: Time,
-    /// Absent in events from before feature level 8.
+    // Absent in events from before feature level 8.
     #[serde(skip_serializing_if = "Option::is_none")]
     actor: Option<Text<Actor>>,
+    /// Depends on `type`: see `/schemas/events/{type}/{version}`. Empty for a client that may not read the object.
+    #[schemars(with = "Map<String, Value>")]
     data: Value,
-    /// Stock before and after the event, if the event changed it.
+    /// Present if the event has changed the stock of a SKU.
     #[serde(skip_serializing_if = "Option::is_none")]
     stock: Option<StockMoveView>,
     trace_id: Text<Trace>,
-    /// Hash of the audit chain before this entry.
+    /// The hash of the audit chain before this entry.
+    #[schemars(extend("pattern" = "^[0-9a-f]{64}$"))]
     prev_hash: String,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
 struct StockMoveView {
+    /// The units before the event.
     on_hand_pre: u64,
+    /// The units after the event.
     on_hand_post: u64,
+    /// The units before the event.
     reserved_pre: u64,
+    /// The units after the event.
     reserved_post: u64,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub struct PushedEventView {
+    #[serde(flatten)]
+    event: EventView,
+    lineage: Text<Trace>,
+    /// The same as `time`.
+    timestamp: Time,
+    /// The external id of the object as of this event, if it has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    external_id: Option<String>,
+}
+
+/// The fields that the data of an order has in every pushed event.
+#[derive(Serialize, JsonSchema)]
+pub struct PushedOrderFields {
+    /// Only in pushed events, such as webhooks.
+    order_no: Text<Uid>,
+    /// Only in pushed events, such as webhooks.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    short_no: Option<String>,
+    /// Only in pushed events, such as webhooks.
+    user_id: Text<AccountId>,
+    /// As of this event. Only in pushed events, such as webhooks.
+    grand_total: MoneyView,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub struct CommissionEventFields {
+    order_no: Text<Uid>,
 }
 
 pub fn event_id(index: u64, sub: u32) -> String {
@@ -73,30 +124,31 @@ pub fn event_at(view: &ReadView, index: u64, sub: u32) -> Result<Option<FeedItem
 /// # Errors
 /// Storage errors, and a view that is older than the event.
 pub fn pushed_event(view: &ReadView, item: &FeedItem, caller: Caller, lineage: u128) -> Result<Value> {
-    let mut pushed = json!(event(item, caller));
-    pushed["lineage"] = json!(Text(Trace(lineage)));
-    pushed["timestamp"] = json!(Time(item.time_ms));
+    let mut event = event(item, caller);
     if let Change::Order(id, _) = &item.fact.change
         && may_read(caller, &item.fact.change)
     {
         let order = view.order(*id)?.filter(|order| order.version() >= item.fact.version);
         let order = order.ok_or_else(|| Error::corrupt(format!("the rows do not have {id} as of its event")))?;
-        let (order, data) = (order.at_version(item.fact.version), &mut pushed["data"]);
-        data["order_no"] = json!(id.number());
-        if let Some(short_no) = view.order_numbering()?.counted(*id) {
-            data["short_no"] = json!(short_no);
-        }
-        data["user_id"] = json!(order.account.to_string());
-        data["grand_total"] = json!(MoneyView::from(order.total));
+        let order = order.at_version(item.fact.version);
+        let fields = PushedOrderFields {
+            order_no: Text(id.0),
+            short_no: view.order_numbering()?.counted(*id),
+            user_id: Text(order.account),
+            grand_total: order.total.into(),
+        };
+        event.data = merge([event.data, json!(fields)]);
     }
+
+    let mut pushed =
+        PushedEventView { event, lineage: Text(Trace(lineage)), timestamp: Time(item.time_ms), external_id: None };
     if let Some((kind, object)) = annotated_object(&item.fact.change)
         && caller.account.is_none()
         && caller.permissions.has(kind.read_permission())
-        && let Some(id) = view.annotation_as_of(kind, object, item.index)?.and_then(|found| found.external_id)
     {
-        pushed["external_id"] = json!(id);
+        pushed.external_id = view.annotation_as_of(kind, object, item.index)?.and_then(|found| found.external_id);
     }
-    Ok(pushed)
+    Ok(json!(pushed))
 }
 
 /// Products are absent: their external id is in the data of their events.
@@ -122,7 +174,7 @@ pub fn event(item: &FeedItem, caller: Caller) -> EventView {
     if aggregate == Commission::KIND.name
         && let Some(order) = data["order_id"].as_str().and_then(|id| OrderId::parse_prefixed(id).ok())
     {
-        data["order_no"] = json!(order.number());
+        data = merge([data, json!(CommissionEventFields { order_no: Text(order.0) })]);
     }
     EventView {
         id: event_id(item.index, item.sub),

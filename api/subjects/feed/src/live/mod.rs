@@ -16,6 +16,6 @@ mod socket;
 
 pub use event_stream::{stream, wants_stream};
 pub use hub::{LiveNews, LiveSubscription, stopping, write_metrics};
-pub use routes::{endpoints, events_mode, orders_mode, redeem, schemas};
+pub use routes::{endpoints, events_mode, orders_mode, redeem};
 pub use session::{LiveSession, ResumePoint};
 pub use socket::{LivePings, close, close_frame, handshake, lost};

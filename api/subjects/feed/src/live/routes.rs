@@ -13,12 +13,14 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
-        schema::{about, count, hex, id, object, one_of, string},
+        schema::{about, count, hex, id, one_of, string},
     },
 };
 use agora_domain::{AccountId, id::PrefixedId, people::Permission};
 use http::{HeaderMap, HeaderValue, Method, header::AUTHORIZATION};
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::Value;
 
 use super::{
     listeners::LiveTopic,
@@ -58,7 +60,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .open_to(OpenTo::AlsoPayToken)
             .for_one_account()
             .about("Returns a ticket that opens one WebSocket, so that the client's token appears in no URL.")
-            .gives("SocketTicket"),
+            .returns::<SocketTicketView>(),
         Endpoint::get("/api/v2/ws", Access::SignIn, "openSocket", open)
             .about("Opens a WebSocket that sends changes of orders, hints for lists, or whole events.")
             .reads(&["ticket", "mode", "types", "customer_id", "user_id", "resume_after", "lineage"])
@@ -82,13 +84,18 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-pub fn schemas() -> Value {
-    json!({"SocketTicket": object([("ticket", string()), ("expires_in", count())])})
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "SocketTicket")]
+struct SocketTicketView {
+    /// For `GET /ws`. Each node accepts it once.
+    ticket: String,
+    /// Seconds for which the ticket is valid.
+    expires_in: u64,
 }
 
 async fn create_ticket(call: Call) -> ApiResult<Reply> {
     let ticket = tickets::issue(&call.api, call.caller, call.api.shop.wall_s())?;
-    Ok(Reply::json(Success::Ok, &json!({"ticket": ticket, "expires_in": TICKET_S})))
+    Ok(Reply::json(Success::Ok, &SocketTicketView { ticket, expires_in: TICKET_S }))
 }
 
 async fn open(mut call: Call) -> ApiResult<Reply> {
