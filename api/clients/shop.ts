@@ -1,7 +1,7 @@
-// Uses the generated TypeScript client for an order, a shortage and a batch.
+// Uses the generated TypeScript client for an order, a shortage and a batch, and the types of webhooks.
 
 import createClient from "openapi-fetch";
-import type { components, paths } from "./agora.js";
+import type { components, paths, webhooks } from "./agora.js";
 
 declare const process: { argv: string[] };
 
@@ -53,3 +53,11 @@ const batch = await client.POST("/api/v2/orders/batch", {
 const statuses = batch.data?.results.map((result) => result.status);
 check(JSON.stringify(statuses) === "[201,409,201]", "another batch", batch);
 check(batch.data?.results[1]?.problem?.code === "INVENTORY_SHORTAGE", "no problem in the batch", batch);
+
+type Message = webhooks["event"]["post"]["requestBody"]["content"]["application/json"];
+
+export function paidOrder(message: Message): string | null {
+    // @ts-expect-error: there is no such type.
+    if (message.type === "order.order.payed") return null;
+    return message.type === "order.order.paid" ? message.data.order_no : null;
+}

@@ -6,6 +6,8 @@ use serde_json::{Map, Value, json};
 
 use crate::parameters;
 
+const XLSX: &str = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet";
+
 pub fn document(endpoints: &[Endpoint], schemas: &Value) -> Value {
     let mut paths: Map<String, Value> = Map::new();
     for endpoint in endpoints {
@@ -23,6 +25,7 @@ pub fn document(endpoints: &[Endpoint], schemas: &Value) -> Value {
             "license": {"name": "Apache-2.0", "identifier": "Apache-2.0"},
         },
         "paths": paths,
+        "webhooks": {"event": {"post": agora_api_webhooks::message_operation()}},
         "components": {
             "schemas": schemas,
             "parameters": parameters::request_headers(),
@@ -130,6 +133,9 @@ fn responses(endpoint: &Endpoint, is_versioned: bool) -> Value {
         None if tag(endpoint.path) == "ws" => ("101", json!({"description": endpoint.summary})),
         None => ("200", json!({"description": endpoint.summary})),
     };
+    for (media_type, schema) in file_contents(endpoint) {
+        response["content"][media_type] = json!({"schema": schema});
+    }
     response["headers"] = parameters::headers_of_success(endpoint, is_versioned);
     let mut responses = Map::new();
     responses.insert(status.to_owned(), response);
@@ -149,6 +155,18 @@ fn responses(endpoint: &Endpoint, is_versioned: bool) -> Value {
     }
     responses.insert("default".to_owned(), response_reference("Problem"));
     responses.into()
+}
+
+/// Returns the media type and the schema of each file that the query parameter `format` can select.
+fn file_contents(endpoint: &Endpoint) -> Vec<(&'static str, Value)> {
+    let format = parameters::of(endpoint).into_iter().find(|one| one["name"] == "format").unwrap_or_default();
+    let content = |choice: &Value| match choice.as_str()? {
+        "csv" => Some(("text/csv", json!({"type": "string"}))),
+        "ndjson" => Some(("application/x-ndjson", json!({"type": "string"}))),
+        "xlsx" => Some((XLSX, json!({"type": "string", "format": "binary"}))),
+        _ => None,
+    };
+    format["schema"]["enum"].as_array().into_iter().flatten().filter_map(content).collect()
 }
 
 fn response_reference(name: &str) -> Value {
@@ -213,6 +231,21 @@ mod tests {
         let told: usize =
             document["paths"].as_object().unwrap().values().map(|path| path.as_object().unwrap().len()).sum();
         assert_eq!(told, endpoints.len());
+    }
+
+    #[test]
+    fn an_endpoint_declares_the_media_type_of_each_format() {
+        let document = document();
+        let media_types = |path: &str| -> BTreeSet<&str> {
+            let content = &document["paths"][path]["get"]["responses"]["200"]["content"];
+            content.as_object().unwrap().keys().map(String::as_str).collect()
+        };
+
+        let json = BTreeSet::from(["application/json"]);
+        let files = BTreeSet::from(["text/csv", "application/x-ndjson", XLSX]);
+        assert_eq!(media_types("/api/v2/orders"), json);
+        assert_eq!(media_types("/api/v2/exports/products"), files);
+        assert_eq!(media_types("/api/v2/reports/forecast"), &json | &files);
     }
 
     #[test]

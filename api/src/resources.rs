@@ -44,7 +44,7 @@ const SUBJECTS: &[Subject] = &[
     agora_api_alerts::SUBJECT,
     configuration::SUBJECT,
     agora_api_objectives::SUBJECT,
-    Subject { chapter: CHAPTER, write_metrics: lanes::write_metrics, ..Subject::new(lanes::endpoints, lanes::schemas) },
+    Subject { chapter: CHAPTER, write_metrics: lanes::write_metrics, ..Subject::of(lanes::endpoints) },
 ];
 
 const CHAPTER: Chapter = Chapter {
@@ -66,8 +66,6 @@ pub fn set_kinds() {
 pub fn endpoints() -> Vec<Endpoint> {
     set_kinds();
     let of_subjects = SUBJECTS.iter().flat_map(|subject| (subject.endpoints)());
-    let of_subjects = of_subjects.chain(agora_api_feed::event_schemas::endpoints(schemas));
-    let of_subjects = of_subjects.chain([agora_api_webhooks::test_endpoint(schemas)]);
     let of_subjects = of_subjects.chain(agora_api_graphql::endpoints(|| (endpoints(), document())));
     let of_subjects = of_subjects.chain([smoke::endpoint(|shop, config| {
         let state = without_jobs(shop, config);
@@ -94,14 +92,15 @@ pub fn limitable_endpoints() -> Vec<(String, &'static str)> {
 
 fn schemas() -> Value {
     set_kinds();
-    let schemas = schema::union(SUBJECTS.iter().map(|subject| (subject.schemas)()).chain([smoke::schemas()]));
+    let schemas = schema::union(SUBJECTS.iter().map(|subject| (subject.schemas)()));
     let schemas = schema::merge([schemas, components::of_endpoints(&endpoints(), SchemaSet::of_responses())]);
-    descriptions::with_common_fields(warnings::declare(integrators::declare(schemas)))
+    descriptions::with_common_fields(warnings::declare(schemas))
 }
 
 /// Returns an event of a type that is invented from its schema, or `None` if the type is unknown.
 pub fn invented_event(event_type: &str, now_ms: i64) -> Option<Value> {
-    agora_api_feed::event_schemas::samples::sample_event(event_type, &schemas(), now_ms)
+    set_kinds();
+    agora_api_feed::event_schemas::samples::sample_event(event_type, now_ms)
 }
 
 pub fn document() -> Value {

@@ -91,7 +91,9 @@ function operationOf(document, path, method, given) {
       .map(status => {
         const { description, content = {} } = given.responses[status];
         const text = description === given.summary ? '' : description;
-        return { status, text, schema: content['application/json']?.schema, type: Object.keys(content)[0] };
+        // A table is CSV unless the request chooses another format.
+        const type = 'text/csv' in content ? 'text/csv' : Object.keys(content)[0];
+        return { status, text, schema: content['application/json']?.schema, type };
       }),
     failures: statuses.filter(status => status >= 400),
   };

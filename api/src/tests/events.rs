@@ -21,7 +21,10 @@ use super::{
 /// Number of events of one shop after which no more are checked. Large tests repeat theirs.
 const EVENTS_CHECKED_MAX: usize = 2_000;
 
-static SCHEMAS: LazyLock<BTreeMap<String, Value>> = LazyLock::new(|| data_schemas(&OPENAPI["components"]["schemas"]));
+static SCHEMAS: LazyLock<BTreeMap<String, Value>> = LazyLock::new(|| {
+    crate::set_kinds();
+    data_schemas()
+});
 
 /// The log index up to which the feed of a shop was checked, and the number of its events.
 struct CheckedFeed(Mutex<(u64, usize)>);
@@ -134,7 +137,7 @@ async fn every_type_has_a_public_schema_that_needs_no_other_document() {
 async fn the_sample_of_every_type_fits_its_schema() {
     let bench = Bench::with(ApiConfig::default()).await;
     for (name, schema) in &*SCHEMAS {
-        let event = sample_event(name, &OPENAPI["components"]["schemas"], 0).unwrap();
+        let event = sample_event(name, 0).unwrap();
         bench.conforms(schema, &event["data"], name);
     }
 }
@@ -143,13 +146,31 @@ async fn the_sample_of_every_type_fits_its_schema() {
 fn every_field_of_an_event_has_a_schema() {
     let mut bare = Vec::new();
     for (event_type, schema) in SCHEMAS.iter() {
-        agora_api_base::response::descriptions::visit_fields(&mut schema.clone(), "", &mut |path, field| {
+        agora_api_base::components::descriptions::visit_fields(&mut schema.clone(), "", &mut |path, field| {
             if ["type", "$ref", "oneOf", "anyOf"].iter().all(|keyword| field.get(keyword).is_none()) {
                 bare.push(format!("{path} of {event_type}"));
             }
         });
     }
-    assert!(bare.is_empty(), "add these to the response, to SECRETS or to event_schemas/documents.rs: {bare:?}");
+    assert!(bare.is_empty(), "give these a type, or add them to SECRETS: {bare:?}");
+}
+
+#[test]
+fn the_message_of_a_webhook_is_a_union_with_one_variant_for_each_form_of_data() {
+    let message = &OPENAPI["webhooks"]["event"]["post"]["requestBody"]["content"]["application/json"]["schema"];
+    let mut unlisted = SCHEMAS.clone();
+    let mut forms = Vec::new();
+    for variant in message.pointer("/allOf/1/oneOf/0/allOf/1/oneOf").unwrap().as_array().unwrap() {
+        let data = &variant["properties"]["data"];
+        for name in variant["properties"]["type"]["enum"].as_array().unwrap() {
+            assert_eq!(unlisted.remove(&text(name)).as_ref(), Some(data), "{name}");
+        }
+        assert!(!forms.contains(&data), "{data}");
+        forms.push(data);
+    }
+
+    assert!(unlisted.keys().all(|name| name.starts_with("shop.feed_cursor.")), "{:?}", unlisted.keys());
+    assert!(SCHEMAS["order.order.paid"]["required"].as_array().unwrap().contains(&json!("order_no")));
 }
 
 #[test]

@@ -16,10 +16,10 @@ use agora_api_base::{
         headers::Reading,
     },
     response::{
-        page::{self, PageView},
+        page::PageView,
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
-        schema::{about, body, count, id, list, merge, object, of, one_of, open_object, or_null, string, time},
+        schema::{about, merge, one_of},
         text::Trace,
     },
 };
@@ -29,19 +29,22 @@ use agora_api_feed::{
 };
 use agora_domain::{
     Document, EventId,
-    document::{DocumentBody, DocumentId, DocumentOperation},
+    document::{DocumentId, DocumentOperation},
     id::PrefixedId,
     people::Permission,
 };
 use http::Method;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value, json};
 use tokio::time::Instant;
 
 use crate::{
     access::find,
     attempt::{WebhookAttempt, WebhookAttemptResult},
     board::{BoardQuery, ask_leader, wait_stored},
+    message::PING,
+    schedule::WebhookProgress,
     sender::WebhookSender,
     subscription::{WebhookSubscription, id_of},
 };
@@ -55,7 +58,10 @@ pub fn endpoints() -> Vec<Endpoint> {
     let calls = [
         Endpoint::act(Method::POST, "/api/v2/webhooks/{webhook_id}/ping", "pingWebhook", ping)
             .about("Sends `webhook.ping`, and returns the attempt.")
-            .may_take("Nothing"),
+            .optional_body::<Nothing>(),
+        Endpoint::act(Method::POST, "/api/v2/webhooks/{webhook_id}/test", "testWebhook", send_test)
+            .about("Sends a copy of a recent event of a type, or else an invented one, as a test. Returns the attempt.")
+            .body::<WebhookTest>(),
         Endpoint::act(
             Method::POST,
             "/api/v2/webhook-deliveries/{parked_delivery_id}/redeliver",
@@ -63,7 +69,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             redeliver,
         )
         .about("Sends the first event of a parked or dead delivery now, and returns the attempt.")
-        .may_take("Nothing"),
+        .optional_body::<Nothing>(),
     ];
     let reads = [
         Endpoint::get("/api/v2/webhooks/{webhook_id}/deliveries", Access::Shop, "listWebhookAttempts", attempts)
@@ -71,90 +77,59 @@ pub fn endpoints() -> Vec<Endpoint> {
             .reads(&["result", "limit", "cursor"])
             .describes(parameter)
             .may_fail_with(&[Code::CursorExpired])
-            .gives("WebhookAttemptPage"),
+            .returns::<WebhookAttemptPage>(),
         Endpoint::get("/api/v2/webhooks/{webhook_id}/parked-deliveries", Access::Shop, "listParkedDeliveries", parked)
             .about("Lists the parked and dead deliveries of a webhook, newest first.")
             .reads(&["status", "limit", "cursor"])
             .describes(parameter)
             .may_fail_with(&[Code::CursorExpired])
-            .gives("ParkedDeliveryPage"),
+            .returns::<PageView<ParkedDeliveryView>>(),
         Endpoint::get("/api/v2/webhook-deliveries/{parked_delivery_id}", Access::Shop, "getParkedDelivery", read)
             .about("Returns a parked or dead delivery.")
-            .gives("ParkedDelivery"),
+            .returns::<ParkedDeliveryView>(),
     ];
     calls.map(calling).into_iter().chain(reads.map(|read| read.needs(Permission::WebhooksRead))).collect()
 }
 
-/// `components` builds the schemas of all subjects, from which an event can be invented.
-pub fn test_endpoint(components: fn() -> Value) -> Endpoint {
-    let handler = move |call| send_test(call, components);
-    calling(Endpoint::act(Method::POST, "/api/v2/webhooks/{webhook_id}/test", "testWebhook", handler))
-        .about("Sends a copy of a recent event of a type, or else an invented one, as a test. Returns the attempt.")
-        .takes("WebhookTest")
-}
-
 fn calling(endpoint: Endpoint) -> Endpoint {
-    endpoint.requires(Access::Shop).needs(Permission::WebhooksWrite).gives("WebhookAttempt")
-}
-
-fn results() -> Value {
-    one_of(&WebhookAttemptResult::ALL.map(WebhookAttemptResult::as_str))
-}
-
-fn statuses() -> Value {
-    one_of(&ParkedStatus::ALL.map(ParkedStatus::as_str))
+    endpoint.requires(Access::Shop).needs(Permission::WebhooksWrite).returns::<WebhookAttempt>()
 }
 
 fn parameter(name: &str) -> Option<Value> {
     match name {
-        "result" => Some(about(results(), "Selects by result.")),
-        "status" => Some(about(statuses(), "Selects by status.")),
+        "result" => {
+            Some(about(one_of(&WebhookAttemptResult::ALL.map(WebhookAttemptResult::as_str)), "Selects by result."))
+        }
+        "status" => Some(about(one_of(&ParkedStatus::ALL.map(ParkedStatus::as_str)), "Selects by status.")),
         _ => None,
     }
 }
 
-pub fn schemas() -> Value {
-    let headers = || json!({"type": "object", "additionalProperties": string()});
-    let mut attempts = page::schema("WebhookAttempt");
-    attempts["properties"]["progress"] = or_null(of("WebhookProgress"));
-    json!({
-        "WebhookTest": body([("type", json!({"type": "string", "examples": ["order.order.paid"]}))]),
-        "WebhookAttempt": object([
-            ("number", count()),
-            ("event_id", string()),
-            ("type", string()),
-            ("aggregate_id", or_null(string())),
-            ("at", time()),
-            ("duration_ms", count()),
-            ("result", results()),
-            ("error", or_null(string())),
-            ("request", of("WebhookRequest")),
-            ("response", or_null(of("WebhookResponse"))),
-        ]),
-        "WebhookRequest": object([("url", string()), ("headers", headers()), ("body", string())]),
-        "WebhookResponse": object([("status", count()), ("headers", headers()), ("body", string())]),
-        "WebhookProgress":
-            object([("delivered_index", count()), ("waiting", count()), ("parked", count()), ("lag_ms", count())]),
-        "WebhookAttemptPage": attempts,
-        "WaitingEvent": object([("id", string()), ("previous_id", or_null(string()))]),
-        "ParkedDelivery": documents::schema::<ParkedDelivery>(object([
-            ("webhook_id", id(Webhook::KIND.id_prefix)),
-            ("status", statuses()),
-            ("events", list("WaitingEvent")),
-            ("event?", open_object([])),
-            ("attempts", count()),
-            ("last_error", string()),
-            ("next_attempt_at", or_null(time())),
-            ("expires_at", or_null(time())),
-        ])),
-        "ParkedDeliveryPage": page::schema("ParkedDelivery"),
-    })
+#[derive(Serialize, JsonSchema)]
+struct WebhookAttemptPage {
+    #[serde(flatten)]
+    page: PageView<WebhookAttempt>,
+    /// Null until the leader has started the webhook.
+    progress: Option<WebhookProgress>,
 }
 
-#[derive(Deserialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ParkedDelivery")]
+struct ParkedDeliveryView {
+    #[serde(flatten)]
+    delivery: DocumentView<ParkedDelivery>,
+    /// The first of `events`, as it is sent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Map<String, Value>")]
+    event: Option<Value>,
+}
+
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct WebhookTest {
+    /// One event type, or its alias. The webhook need not select it.
     #[serde(rename = "type")]
+    #[schemars(extend("examples" = ["order.order.paid"]))]
     event_type: String,
 }
 
@@ -170,19 +145,17 @@ async fn attempts(call: Call) -> ApiResult<Reply> {
     data.truncate(limit);
     let next = data.last().filter(|_| has_more).map(|last| Cursor { after: last.number.into(), index: view.index() });
     let next_cursor = next.map(|next| call.api.cursors.seal(&name, next));
-    let mut body = json!(PageView { data, has_more, next_cursor, as_of_index: view.index() });
-    body["progress"] = json!(reply.progress);
+    let page = PageView { data, has_more, next_cursor, as_of_index: view.index() };
+    let body = WebhookAttemptPage { page, progress: reply.progress };
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
 }
 
-fn show(subscription: &WebhookSubscription, view: &ReadView, document: &Document) -> ApiResult<Value> {
+fn show(subscription: &WebhookSubscription, view: &ReadView, document: &Document) -> ApiResult<ParkedDeliveryView> {
     let delivery: ParkedDelivery = document.read()?;
     let first = first_event(&delivery)?;
-    let mut shown = json!(DocumentView::with(delivery, document, document.index));
-    if !view.has_lost(first.id.index..=first.id.index)? {
-        shown["event"] = subscription.message(view, first)?;
-    }
-    Ok(shown)
+    let is_lost = view.has_lost(first.id.index..=first.id.index)?;
+    let event = if is_lost { None } else { Some(subscription.message(view, first)?) };
+    Ok(ParkedDeliveryView { delivery: DocumentView::with(delivery, document, document.index), event })
 }
 
 fn first_event(delivery: &ParkedDelivery) -> ApiResult<WaitingEvent> {
@@ -241,11 +214,11 @@ async fn ping(mut call: Call) -> ApiResult<Reply> {
     let id = path_id::<Webhook>(&call)?;
     parse_or_empty::<Nothing>(&call.body().await?)?;
     let sender = sender_of(&call, &confirmed_view(&call).await?, id)?;
-    let message = sender.subscription.own_message("", "webhook.ping");
+    let message = sender.subscription.own_message("", PING);
     Ok(send_as_test(&call, id, &sender, message).await)
 }
 
-async fn send_test(mut call: Call, components: fn() -> Value) -> ApiResult<Reply> {
+async fn send_test(mut call: Call) -> ApiResult<Reply> {
     let id = path_id::<Webhook>(&call)?;
     let given = parse::<WebhookTest>(&call.body().await?)?.event_type;
     let invalid = |message: String| Problem::invalid(FieldError::body("/type", "INVALID", message));
@@ -262,7 +235,7 @@ async fn send_test(mut call: Call, components: fn() -> Value) -> ApiResult<Reply
         Some(item) => sender.subscription.message(&view, WaitingEvent { id: id_of(item), previous_id: None })?,
         None => merge([
             sender.subscription.own_message("", wanted),
-            sample_event(wanted, &components(), call.api.shop.wall_ms()).unwrap_or_default(),
+            sample_event(wanted, call.api.shop.wall_ms()).unwrap_or_default(),
         ]),
     };
     drop((view, recent));

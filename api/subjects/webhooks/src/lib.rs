@@ -1,14 +1,15 @@
 //! Events that are sent to the servers of others.
 //!
-//! Reading order: `schedule` (what is sent when), `subscription` and `sender` (one message), `jobs` (the
-//! leader's work), `board` (its memory), then the endpoints in `webhooks` and `deliveries`. `sinks`
-//! send the same events to brokers and buckets.
+//! Reading order: `schedule` (what is sent when), `subscription`, `message` and `sender` (one message),
+//! `jobs` (the leader's work), `board` (its memory), then the endpoints in `webhooks` and `deliveries`.
+//! `sinks` send the same events to brokers and buckets.
 
 mod access;
 mod attempt;
 mod board;
 mod deliveries;
 mod jobs;
+mod message;
 mod schedule;
 mod sender;
 mod sinks;
@@ -17,12 +18,10 @@ mod webhooks;
 
 use agora_api_base::{
     endpoint::Endpoint,
-    response::{descriptions::described, schema::union},
     subject::{Chapter, Subject},
 };
-use serde_json::Value;
 
-pub use crate::deliveries::test_endpoint;
+pub use crate::message::message_operation;
 
 pub const SUBJECT: Subject = Subject {
     start: |api| {
@@ -35,7 +34,7 @@ pub const SUBJECT: Subject = Subject {
     },
     feed_positions: |api| [board::feed_positions(api), sinks::feed_positions(api)].concat(),
     chapter: CHAPTER,
-    ..Subject::new(endpoints, schemas)
+    ..Subject::of(endpoints)
 };
 
 const CHAPTER: Chapter = Chapter {
@@ -51,7 +50,3 @@ fn endpoints() -> Vec<Endpoint> {
     [webhooks::endpoints(), deliveries::endpoints(), sinks::endpoints()].concat()
 }
 
-fn schemas() -> Value {
-    let own = described(union([webhooks::schemas(), deliveries::schemas()]), include_str!("descriptions.txt"));
-    union([own, sinks::schemas()])
-}

@@ -10,7 +10,7 @@ use agora_api_base::{
     kinds::{ParkedDelivery, WaitingEvent, Webhook},
     response::{
         problem::{ApiResult, Problem},
-        text::Trace,
+        text::{Text, Trace},
         time::Time,
     },
     state::ApiState,
@@ -22,7 +22,9 @@ use agora_domain::{
     id::PrefixedId,
     people::{Permission, Permissions, Staff},
 };
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
+
+use crate::message::{HISTORY_CHANGED, OwnMessage};
 
 pub struct WebhookSubscription {
     api: ApiState,
@@ -83,18 +85,18 @@ impl WebhookSubscription {
     }
 
     pub fn history_message(&self) -> Value {
-        self.own_message(&format!("history_{}", Trace(self.lineage)), "cluster.history.changed")
+        self.own_message(&format!("history_{}", Trace(self.lineage)), HISTORY_CHANGED)
     }
 
     /// Returns a message that is not in the feed.
     pub fn own_message(&self, id: &str, event_type: &str) -> Value {
-        json!({
-            "id": id,
-            "type": event_type,
-            "timestamp": Time(self.api.shop.wall_ms()),
-            "lineage": Trace(self.lineage).to_string(),
-            "previous_id": null,
-            "data": {},
+        json!(OwnMessage {
+            id,
+            event_type,
+            timestamp: Time(self.api.shop.wall_ms()),
+            lineage: Text(Trace(self.lineage)),
+            previous_id: None,
+            data: Map::new(),
         })
     }
 }

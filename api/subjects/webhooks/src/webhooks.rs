@@ -1,24 +1,23 @@
 //! `/webhooks`: creates, reads and changes webhooks.
 
+use std::fmt;
+
 use agora_actors::{Consistency, ReadView, Written};
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DocumentView, json_text, path_id, show_written},
+    documents::{self, DeletedView, DocumentView, json_text, path_id, show_written},
     endpoint::{Call, Endpoint, written_document},
-    kinds::{Webhook, WebhookAction, WebhookChange, WebhookReplay, WebhookStatus},
+    kinds::{INDEX_MAX, TYPES_MAX, Webhook, WebhookAction, WebhookChange, WebhookReplay, WebhookStatus},
     request::{
         body::{Nothing, parse, parse_or_empty},
         check::Check,
-        fields::{Whole, present},
         headers::{self, Expected, Reading},
+        inputs::{Label, Omittable, Ranged, Unchecked},
     },
     response::{
-        page,
+        page::PageView,
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{
-            body, boolean, count, hex, label, list, list_of, object, of, one_of, or_null, string, text, time, whole,
-        },
         text::Trace,
     },
 };
@@ -33,8 +32,8 @@ use agora_domain::{
     time::Timestamp,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
 
 use crate::{
     access::{find, granted},
@@ -45,11 +44,8 @@ use crate::{
 const PATH: &str = "/api/v2/webhooks";
 const ONE: &str = "/api/v2/webhooks/{webhook_id}";
 const URL_CHARS_MAX: usize = 2_048;
-pub const TYPES_MAX: usize = 50;
 /// Time for which the previous secret still signs.
 const ROTATION_MS: i64 = 24 * 60 * 60 * 1_000;
-/// The largest whole number that JavaScript represents exactly.
-pub const INDEX_MAX: i64 = (1 << 53) - 1;
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -59,141 +55,111 @@ pub fn endpoints() -> Vec<Endpoint> {
                 "Creates a webhook for the events from now on. The response contains its secret, which is never shown \
                  again. The secret depends on the Idempotency-Key, so use a new random one.",
             )
-            .takes("NewWebhook")
-            .makes("WebhookWithSecret"),
+            .body::<NewWebhook>()
+            .creates::<WebhookWithSecret>(),
         Endpoint::get(PATH, Access::Shop, "listWebhooks", list_all)
             .needs(Permission::WebhooksRead)
             .about("Lists the webhooks whose permissions the client has, oldest first.")
             .reads(&["limit", "cursor"])
-            .gives("WebhookPage"),
+            .returns::<PageView<DocumentView<Webhook>>>(),
         Endpoint::get(ONE, Access::Shop, "getWebhook", read)
             .needs(Permission::WebhooksRead)
             .about("Returns a webhook, without its secret.")
-            .gives("Webhook"),
+            .returns::<DocumentView<Webhook>>(),
         Endpoint::write(Method::PATCH, ONE, "changeWebhook", change)
             .needs(Permission::WebhooksWrite)
             .about("Changes or pauses a webhook. The events that wait go to its new address.")
             .versioned()
-            .takes("WebhookPatch")
-            .gives("Webhook"),
+            .body::<WebhookPatch>()
+            .returns::<DocumentView<Webhook>>(),
         Endpoint::write(Method::DELETE, ONE, "deleteWebhook", delete)
             .needs(Permission::WebhooksWrite)
             .about("Deletes a webhook, if `If-Match` names its version. The events that wait are not sent.")
             .versioned()
-            .gives("Deleted"),
+            .returns::<DeletedView>(),
         Endpoint::write(Method::POST, "/api/v2/webhooks/{webhook_id}/rotate-secret", "rotateWebhookSecret", rotate)
             .needs(Permission::WebhooksWrite)
             .about("Gives a webhook a new secret. For 24 hours, its messages are signed with the previous one too.")
-            .may_take("Nothing")
-            .gives("WebhookWithSecret"),
+            .optional_body::<Nothing>()
+            .returns::<WebhookWithSecret>(),
         Endpoint::write(Method::POST, "/api/v2/webhooks/{webhook_id}/resume", "resumeWebhook", resume)
             .needs(Permission::WebhooksWrite)
             .about("Lets a paused or disabled webhook continue where it stopped. After a restore, only an owner may.")
-            .may_take("Nothing")
-            .gives("Webhook"),
+            .optional_body::<Nothing>()
+            .returns::<DocumentView<Webhook>>(),
         Endpoint::write(Method::POST, "/api/v2/webhooks/{webhook_id}/replay", "replayWebhook", replay)
             .needs(Permission::WebhooksWrite)
             .about("Sends the events of a range of log indexes again, beside the new ones.")
-            .takes("NewWebhookReplay")
-            .gives("Webhook"),
+            .body::<NewWebhookReplay>()
+            .returns::<DocumentView<Webhook>>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    let url = || text(URL_CHARS_MAX);
-    let types = || list_of(json!({"type": "string", "examples": ["order.*"]}), 1, TYPES_MAX);
-    let faults = ["FAILING", "GONE", "RESTORED", "ACCESS_LOST", "SECRET_UNREADABLE"];
-    let webhook = documents::schema::<Webhook>(object([
-        ("name", or_null(string())),
-        ("url", url()),
-        ("types", types()),
-        ("status", one_of(&["ACTIVE", "PAUSED", "DISABLED"])),
-        ("disabled_reason", or_null(one_of(&faults))),
-        ("failing_since", or_null(time())),
-        ("permissions", list("Permission")),
-        ("managed_by", string()),
-        ("lineage", hex(32)),
-        ("announces_restore", boolean()),
-        ("start_index", count()),
-        ("replay", or_null(of("WebhookReplay"))),
-        ("previous_secret_expires_at", or_null(time())),
-    ]));
-    let mut with_secret = webhook.clone();
-    with_secret["properties"]["secret"] = string();
-    json!({
-        "NewWebhook": body([
-            ("name?", label(NAME_CHARS_MAX)),
-            ("url", url()),
-            ("types", types()),
-            ("permissions?", list("Permission")),
-        ]),
-        "WebhookPatch": body([
-            ("name?", label(NAME_CHARS_MAX)),
-            ("url?", url()),
-            ("types?", types()),
-            ("status?", one_of(&["ACTIVE", "PAUSED"])),
-        ]),
-        "NewWebhookReplay": body([("from_index", whole(1, INDEX_MAX)), ("to_index?", whole(1, INDEX_MAX))]),
-        "WebhookReplay": object([("from_index", count()), ("to_index", count()), ("number", count())]),
-        "Webhook": webhook,
-        "WebhookWithSecret": with_secret,
-        "WebhookPage": page::schema("Webhook"),
-    })
-}
-
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewWebhook {
-    #[serde(default, deserialize_with = "present")]
-    name: Option<String>,
+    #[serde(default)]
+    name: Omittable<Label<NAME_CHARS_MAX>>,
+    #[schemars(length(max = URL_CHARS_MAX))]
     url: String,
-    types: Vec<String>,
-    #[serde(default, deserialize_with = "present")]
-    permissions: Option<Vec<Permission>>,
+    types: GivenEventTypes,
+    #[serde(default)]
+    permissions: Omittable<Vec<Permission>>,
 }
 
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
 struct WebhookPatch {
-    #[serde(default, deserialize_with = "present")]
-    name: Option<String>,
-    #[serde(default, deserialize_with = "present")]
-    url: Option<String>,
-    #[serde(default, deserialize_with = "present")]
-    types: Option<Vec<String>>,
-    #[serde(default, deserialize_with = "present")]
-    status: Option<WebhookStatus>,
+    name: Omittable<Label<NAME_CHARS_MAX>>,
+    #[schemars(length(max = URL_CHARS_MAX))]
+    url: Omittable<String>,
+    types: Omittable<GivenEventTypes>,
+    #[schemars(with = "String", extend("enum" = [WebhookStatus::Active, WebhookStatus::Paused]))]
+    status: Omittable<WebhookStatus>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewWebhookReplay {
-    from_index: Whole,
-    #[serde(default, deserialize_with = "present")]
-    to_index: Option<Whole>,
+    /// The first log index whose events are sent.
+    from_index: Ranged<u64, 1, INDEX_MAX>,
+    /// The last one. Default and maximum: the end of the feed.
+    #[serde(default)]
+    to_index: Omittable<Ranged<u64, 1, INDEX_MAX>>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct WebhookWithSecret {
     #[serde(flatten)]
     webhook: DocumentView<Webhook>,
+    /// The key of the signatures, for a library of Standard Webhooks.
     secret: String,
 }
 
-/// Checks the fields that a new webhook and a change have in common.
-fn check_fields(call: &Call, check: &mut Check, name: Option<&str>, url: Option<&str>, types: Option<&[String]>) {
-    if let Some(name) = name {
-        check.label(format_args!("/name"), name, NAME_CHARS_MAX);
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, extend("minItems" = 1, "maxItems" = TYPES_MAX))]
+#[schemars(extend("items" = {"type": "string", "examples": ["order.*"]}))]
+struct GivenEventTypes(Vec<String>);
+
+impl Unchecked for GivenEventTypes {
+    type Valid = Vec<String>;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Vec<String>> {
+        if !(1..=TYPES_MAX).contains(&self.0.len()) {
+            check.wrong(at, "WRONG_LENGTH", format_args!("must have 1 to {TYPES_MAX} types"));
+        } else if let Err(message) = TypeFilter::parse(&self.0) {
+            check.wrong(at, "INVALID", message);
+        }
+        Some(self.0)
     }
-    if url.is_some_and(|url| url.chars().count() > URL_CHARS_MAX) {
-        check.wrong(format_args!("/url"), "TOO_LONG", format_args!("must have at most {URL_CHARS_MAX} characters"));
-    } else if let Some(Err(message)) = url.map(|url| call.api.part::<WebhookBoard>().rules.check_url(url)) {
-        check.wrong(format_args!("/url"), "INVALID", format_args!("{message}"));
-    }
-    if types.is_some_and(|types| !(1..=TYPES_MAX).contains(&types.len())) {
-        check.wrong(format_args!("/types"), "WRONG_LENGTH", format_args!("must have 1 to {TYPES_MAX} types"));
-    } else if let Some(Err(message)) = types.map(TypeFilter::parse) {
-        check.wrong(format_args!("/types"), "INVALID", format_args!("{message}"));
+}
+
+fn check_url(call: &Call, check: &mut Check, url: &str) {
+    if url.chars().count() > URL_CHARS_MAX {
+        check.wrong("/url", "TOO_LONG", format_args!("must have at most {URL_CHARS_MAX} characters"));
+    } else if let Err(message) = call.api.part::<WebhookBoard>().rules.check_url(url) {
+        check.wrong("/url", "INVALID", message);
     }
 }
 
@@ -217,9 +183,11 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
     let sent = call.body().await?;
     let NewWebhook { name, url, types, permissions } = parse(&sent)?;
     let mut check = Check::default();
-    check_fields(&call, &mut check, name.as_deref(), Some(url.as_str()), Some(types.as_slice()));
+    let name = check.value("/name", name);
+    check_url(&call, &mut check, &url);
+    let types = check.value("/types", types);
     check.done(Some(()))?;
-    let permissions = granted(&call, Webhook::KIND.name, permissions.as_deref())?;
+    let permissions = granted(&call, Webhook::KIND.name, permissions.0.as_deref())?;
     let (view, lineage) = latest(&call).await?;
     let (board, secret) = (call.api.part::<WebhookBoard>(), WebhookSecret::text_of(&call.secret("webhook", &url)?));
     let webhook = Webhook {
@@ -308,13 +276,19 @@ fn shown(written: &Written) -> ApiResult<Reply> {
 async fn change(mut call: Call) -> ApiResult<Reply> {
     let (id, expected) = (path_id::<Webhook>(&call)?, headers::if_match(&call.headers)?);
     let sent = call.body().await?;
-    let WebhookPatch { name, url, types, status } = parse(&sent)?;
+    let WebhookPatch { name, url: Omittable(url), types, status: Omittable(status) } = parse(&sent)?;
+    let is_empty = name.0.is_none() && url.is_none() && types.0.is_none() && status.is_none();
+
     let mut check = Check::default();
-    check_fields(&call, &mut check, name.as_deref(), url.as_deref(), types.as_deref());
+    let name = check.value("/name", name);
+    if let Some(url) = &url {
+        check_url(&call, &mut check, url);
+    }
+    let types = check.value("/types", types);
     if status == Some(WebhookStatus::Disabled) {
         check.wrong(format_args!("/status"), "INVALID", format_args!("must be ACTIVE or PAUSED"));
     }
-    if name.is_none() && url.is_none() && types.is_none() && status.is_none() {
+    if is_empty {
         check.wrong(format_args!(""), "REQUIRED", format_args!("must have at least one field"));
     }
     check.done(Some(()))?;
@@ -333,7 +307,7 @@ async fn delete(call: Call) -> ApiResult<Reply> {
     let (id, expected) = (path_id::<Webhook>(&call)?, headers::if_match(&call.headers)?);
     WebhookWrite::begin(&call, id).await?;
     let written = documents::change(&call, id, Some(&expected), DocumentOperation::Remove).await?;
-    let body = json!({"id": id, "deleted": true, "log_index": written.index});
+    let body = DeletedView { id: id.to_string(), deleted: true, log_index: written.index };
     Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
 }
 
@@ -366,11 +340,11 @@ async fn replay(mut call: Call) -> ApiResult<Reply> {
     let sent = call.body().await?;
     let given = parse::<NewWebhookReplay>(&sent)?;
     let mut check = Check::default();
-    let from = check.whole(format_args!("/from_index"), given.from_index, 1, INDEX_MAX);
-    let to = given.to_index.and_then(|to| check.whole(format_args!("/to_index"), to, 1, INDEX_MAX));
-    let from_index = check.done(from)?.unsigned_abs();
+    let from = check.read("/from_index", given.from_index);
+    let to = check.value("/to_index", given.to_index);
+    let from_index = check.done(from)?;
     let write = WebhookWrite::begin(&call, id).await?;
-    let to_index = to.map_or(write.head_index, |to| to.unsigned_abs().min(write.head_index));
+    let to_index = to.map_or(write.head_index, |to| to.min(write.head_index));
     let mut check = Check::default();
     if from_index > to_index {
         check.wrong(format_args!("/from_index"), "INVALID", format_args!("is after the end of the range, {to_index}"));

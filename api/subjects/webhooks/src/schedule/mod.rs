@@ -13,6 +13,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use agora_api_base::kinds::{ParkedDelivery, ParkedStatus, WaitingEvent, WebhookFault};
 use agora_domain::{EventId, Uid, time::Timestamp};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub use source::{EventSource, READ_EVENTS_MAX, SKIPPED_ENTRIES_MAX, SourceMark};
@@ -84,12 +85,15 @@ pub struct ScheduleChanges {
     pub finished_replay: Option<u64>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct WebhookProgress {
     /// All selected events up to this log index are delivered, or in stored parked deliveries.
     pub delivered_index: u64,
+    /// Events that were read from the feed and are not delivered.
     pub waiting: usize,
+    /// Objects whose events are parked.
     pub parked: usize,
+    /// Age of the oldest event that is neither delivered nor parked.
     pub lag_ms: i64,
 }
 

@@ -16,4 +16,4 @@ mod worker;
 
 pub use job::start;
 pub use progress::{feed_positions, write_metrics};
-pub use routes::{endpoints, schemas};
+pub use routes::endpoints;

@@ -14,6 +14,7 @@ use agora_api_base::{
 use agora_connectors::{OutletError, OutletFault};
 use agora_domain::{Uid, document::DocumentId, feed_cursor::FeedCursor, id::PrefixedId, time::Timestamp};
 use parking_lot::Mutex;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::{sync::Notify, time::Instant};
 
@@ -108,19 +109,32 @@ pub fn subscription(api: &ApiState, sink: &Sink) -> ApiResult<WebhookSubscriptio
     WebhookSubscription::of(api, &sink.types, &sink.permissions, &sink.managed_by)
 }
 
-pub const STATES: [&str; 4] = ["RUNNING", "RETRYING", "STOPPED", "UNKNOWN"];
+const STATES: [&str; 4] = ["RUNNING", "RETRYING", "STOPPED", "UNKNOWN"];
 
-#[derive(Serialize)]
+/// Counts and errors are in the leader's memory, so they begin again with each leader.
+#[derive(Serialize, JsonSchema)]
 pub struct SinkProgress {
+    /// `RETRYING` after a failure, `STOPPED` unless the sink is `ACTIVE`, and `UNKNOWN` until the leader has
+    /// started it or while the leader does not reply.
+    #[schemars(extend("enum" = STATES))]
     state: &'static str,
+    /// Log index up to which all its events are delivered.
     delivered_index: u64,
+    /// Log entries from its oldest waiting event to the end of the feed; 0 if none waits.
     lag_entries: u64,
+    /// Age of that event.
     lag_ms: u64,
+    /// Events that were delivered.
     sent_events: u64,
+    /// Events that were delivered without their data, because the broker has rejected their size.
     shortened_events: u64,
+    /// The time of the last delivery.
     last_sent_at: Option<Timestamp>,
+    /// Why the last failed attempt has failed, and what to do. It remains after a success.
     last_error: Option<String>,
+    /// The kind of that failure.
     last_error_code: Option<OutletFault>,
+    /// The time of that attempt.
     last_error_at: Option<Timestamp>,
 }
 

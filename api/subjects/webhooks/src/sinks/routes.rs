@@ -5,12 +5,9 @@ use std::time::Duration;
 use agora_actors::{ReadView, Written};
 use agora_api_base::{
     access::auth::Access,
-    documents::{
-        self, DocumentView,
-        forms::{routes, write::RuleWrite},
-        json_text, path_id, show_written,
-    },
+    documents::{self, DeletedView, DocumentView, json_text, path_id, show_written},
     endpoint::{Call, Endpoint, written_document},
+    forms::{NewBody, PatchBody, RuleWrite},
     kinds::{Sink, SinkAction, WebhookFault},
     request::{
         body::{Nothing, parse_or_empty},
@@ -18,10 +15,9 @@ use agora_api_base::{
         headers::{self, Reading},
     },
     response::{
-        descriptions::described,
+        page::PageView,
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{boolean, count, hex, list, object, of, one_of, or_null, string, time, union},
     },
 };
 use agora_connectors::OutletFault;
@@ -33,13 +29,14 @@ use agora_domain::{
 };
 use agora_media::bucket::BucketWriter;
 use http::Method;
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 use tokio::time::timeout;
 
 use super::{
     form::FORM,
-    progress::{STATES, SinkBoard, SinkProgress, SinkRuns, ask_leader},
+    progress::{SinkBoard, SinkProgress, SinkRuns, ask_leader},
     target::{SinkTarget, clearance},
 };
 use crate::{
@@ -59,94 +56,65 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::write(Method::POST, PATH, "createSink", create)
             .needs(Permission::WebhooksWrite)
             .about("Creates a sink, which sends events to NATS JetStream, Kafka or a bucket.")
-            .takes("NewSink")
-            .makes("Sink"),
+            .body::<NewBody<Sink>>()
+            .creates::<SinkView>(),
         Endpoint::get(PATH, Access::Shop, "listSinks", list_all)
             .needs(Permission::WebhooksRead)
             .about("Lists the sinks whose permissions the client has, with their progress, oldest first.")
             .reads(&["limit", "cursor"])
-            .gives("SinkPage"),
+            .returns::<PageView<SinkView>>(),
         Endpoint::get(ONE, Access::Shop, "getSink", read)
             .needs(Permission::WebhooksRead)
             .about("Returns a sink with its state, its lag and its last error.")
-            .gives("Sink"),
+            .returns::<SinkView>(),
         Endpoint::write(Method::PATCH, ONE, "changeSink", change)
             .needs(Permission::WebhooksWrite)
             .about("Changes or pauses a sink. The events that wait go to its new target.")
             .versioned()
-            .takes("SinkPatch")
-            .gives("Sink"),
+            .body::<PatchBody<Sink>>()
+            .returns::<SinkView>(),
         Endpoint::write(Method::DELETE, ONE, "deleteSink", delete)
             .needs(Permission::WebhooksWrite)
             .about("Deletes a sink, if `If-Match` names its version. The events that wait are not sent.")
             .versioned()
-            .gives("Deleted"),
+            .returns::<DeletedView>(),
         Endpoint::write(Method::POST, "/api/v2/sinks/{sink_id}/resume", "resumeSink", resume)
             .needs(Permission::WebhooksWrite)
             .about("Lets a paused or disabled sink continue where it stopped. After a restore, only an owner may.")
-            .may_take("Nothing")
-            .gives("Sink"),
+            .optional_body::<Nothing>()
+            .returns::<SinkView>(),
         Endpoint::act(Method::POST, "/api/v2/sinks/{sink_id}/check", "checkSink", check)
             .needs(Permission::WebhooksWrite)
             .requires(Access::Shop)
             .about("Tests the connection from this node, also of a paused sink. It sends no event.")
-            .may_take("Nothing")
-            .gives("SinkCheck"),
+            .optional_body::<Nothing>()
+            .returns::<SinkCheck>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    let mut all = routes::schemas(&FORM, "Sink", None);
-    let stored = object([
-        ("status", one_of(&["ACTIVE", "PAUSED", "DISABLED"])),
-        ("permissions", list("Permission")),
-        ("from_index", count()),
-        ("managed_by", string()),
-        ("lineage", hex(32)),
-        ("announces_restore", boolean()),
-        ("disabled_reason", or_null(one_of(&["RESTORED", "ACCESS_LOST", "SECRET_UNREADABLE"]))),
-        ("failing_since", or_null(time())),
-        ("progress?", of("SinkProgress")),
-    ]);
-    if let Some(fields) = all["Sink"]["properties"].as_object_mut() {
-        fields.remove("secret");
-        fields.extend(stored["properties"].as_object().cloned().unwrap_or_default());
-    }
-    if let Some(required) = all["Sink"]["required"].as_array_mut() {
-        required.extend(stored["required"].as_array().into_iter().flatten().filter(|name| **name != "status").cloned());
-    }
-    let others = json!({
-        "SinkProgress": object([
-            ("state", one_of(&STATES)),
-            ("delivered_index", count()),
-            ("lag_entries", count()),
-            ("lag_ms", count()),
-            ("sent_events", count()),
-            ("shortened_events", count()),
-            ("last_sent_at", or_null(time())),
-            ("last_error", or_null(string())),
-            ("last_error_code", or_null(one_of(&OutletFault::NAMES))),
-            ("last_error_at", or_null(time())),
-        ]),
-        "SinkCheck": object([
-            ("works", boolean()),
-            ("error", or_null(string())),
-            ("error_code", or_null(one_of(&OutletFault::NAMES))),
-        ]),
-    });
-    described(union([all, others]), include_str!("descriptions.txt"))
+#[derive(Serialize, JsonSchema)]
+struct SinkCheck {
+    /// Whether the target was reached and can store events.
+    works: bool,
+    /// Otherwise the reason, and what to do.
+    error: Option<String>,
+    /// The kind of that reason.
+    error_code: Option<OutletFault>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Sink")]
 struct SinkView {
     #[serde(flatten)]
     sink: DocumentView<Sink>,
-    progress: SinkProgress,
+    /// Only in reads.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    progress: Option<SinkProgress>,
 }
 
 fn show(call: &Call, view: &ReadView, document: &Document, sink: Sink, runs: &SinkRuns) -> ApiResult<SinkView> {
     let progress = SinkProgress::of(&call.api, view, document.id, &sink, runs.get(&document.id))?;
-    Ok(SinkView { sink: DocumentView::with(sink, document, document.index), progress })
+    Ok(SinkView { sink: DocumentView::with(sink, document, document.index), progress: Some(progress) })
 }
 
 fn shown(written: &Written, success: Success) -> ApiResult<Reply> {
@@ -257,7 +225,7 @@ async fn delete(call: Call) -> ApiResult<Reply> {
     let (id, expected) = (path_id::<Sink>(&call)?, headers::if_match(&call.headers)?);
     changed_sink(&call, id).await?;
     let written = documents::change(&call, id, Some(&expected), DocumentOperation::Remove).await?;
-    let body = json!({"id": id, "deleted": true, "log_index": written.index});
+    let body = DeletedView { id: id.to_string(), deleted: true, log_index: written.index };
     Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
 }
 
@@ -297,6 +265,6 @@ async fn check(mut call: Call) -> ApiResult<Reply> {
     let late = format!("no answer within {CHECK_TIMEOUT:?}: check the address, the firewall and the user's rights");
     let error =
         timeout(CHECK_TIMEOUT, test).await.map_or_else(|_| Some(OutletFault::Unreachable.error(late)), Result::err);
-    let (code, error) = error.map(|error| (error.code, error.message)).unzip();
-    Ok(Reply::json(Success::Ok, &json!({"works": error.is_none(), "error": error, "error_code": code})))
+    let (error_code, error) = error.map(|error| (error.code, error.message)).unzip();
+    Ok(Reply::json(Success::Ok, &SinkCheck { works: error.is_none(), error, error_code }))
 }
