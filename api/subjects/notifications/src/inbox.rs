@@ -6,27 +6,32 @@ use agora_api_base::{
     access::auth::{Access, Caller, Principal},
     documents::{json_text, merged_page, write_unkeyed},
     endpoint::{Call, Endpoint, written_document},
-    kinds::{MessageRecipient, Notification, NotificationChannel, RecipientAction},
-    request::{body::parse, check::Check, fields::Whole, headers::Reading},
+    kinds::{MessageRecipient, Notification, NotificationChannel, RecipientAction, Scene},
+    request::{
+        body::parse,
+        check::Check,
+        headers::Reading,
+        inputs::{Label, Ranged},
+    },
     response::{
-        page,
+        page::PageView,
         problem::{ApiResult, Code, Success},
         reply::Reply,
-        schema::{body, boolean, count, id, label, list_of, object, or_null, order_no, string, time},
+        text::Text,
         time::Time,
     },
 };
 use agora_domain::{
-    AccountId, Command, Document, KeyRef, OrderId,
+    AccountId, Command, Document, KeyRef, Uid,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     messages::Medium,
     people::Permission,
 };
 use http::{Method, header::ACCEPT_LANGUAGE};
-use serde::Deserialize;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 
-use crate::{facts::facts, log::scenes, recipients::language_of, templates};
+use crate::{facts::facts, recipients::language_of, templates};
 
 /// Number of unread messages at which counting stops.
 const UNREAD_MAX: usize = 100;
@@ -40,59 +45,76 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/me/notifications", Access::Customer, "listMyNotifications", list)
             .about("Lists the customer's messages of the last 30 days, newest first.")
             .reads(&["limit", "cursor"])
-            .gives("InboxItemPage"),
+            .returns::<PageView<InboxItem>>(),
         Endpoint::get("/api/v2/me/notifications/unread", Access::Customer, "countMyNotifications", unread)
             .about("Counts the customer's unread messages.")
-            .gives("InboxCount"),
+            .returns::<InboxCount>(),
         Endpoint::write(Method::POST, "/api/v2/me/notifications/read", "readMyNotifications", mark_read)
             .requires(Access::Customer)
             .about("Marks the customer's messages as read.")
-            .takes("InboxReading")
-            .gives("InboxMark"),
+            .body::<InboxReading>()
+            .returns::<InboxMark>(),
         Endpoint::get("/api/v2/me/inbox", Access::Staff, "listMyInbox", list)
             .about("Lists the messages to staff that the member's permissions allow, newest first.")
             .reads(&["limit", "cursor"])
-            .gives("InboxItemPage"),
+            .returns::<PageView<InboxItem>>(),
         Endpoint::get("/api/v2/me/inbox/unread", Access::Staff, "countMyInbox", unread)
             .about("Counts the messages that the member of staff has not read.")
-            .gives("InboxCount"),
+            .returns::<InboxCount>(),
         Endpoint::write(Method::POST, "/api/v2/me/inbox/read", "readMyInbox", mark_read)
             .requires(Access::Staff)
             .about("Marks messages as read, only for this member of staff.")
-            .takes("InboxReading")
-            .gives("InboxMark"),
+            .body::<InboxReading>()
+            .returns::<InboxMark>(),
         Endpoint::write(Method::POST, "/api/v2/me/wechat-subscriptions", "addMyWechatSubscriptions", subscribe)
             .requires(Access::Customer)
             .about("Records that the customer accepts one more WeChat message of each template.")
-            .takes("NewWechatSubscriptions")
-            .gives("WechatSubscriptions"),
+            .body::<NewWechatSubscriptions>()
+            .returns::<WechatSubscriptions>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    let consent = object([("template_id", string()), ("remaining", count())]);
-    json!({
-        "InboxItem": object([
-            ("id", id(Notification::KIND.id_prefix)),
-            ("scene", scenes()),
-            ("title", string()),
-            ("text", string()),
-            ("link", or_null(string())),
-            ("order_no", or_null(order_no())),
-            ("is_read", boolean()),
-            ("log_index", count()),
-            ("created_at", time()),
-        ]),
-        "InboxItemPage": page::schema("InboxItem"),
-        "InboxCount": object([("unread", count()), ("as_of_index", count())]),
-        "InboxReading": body([("through_index", json!({"type": "integer", "minimum": 0}))]),
-        "InboxMark": object([("through_index", count())]),
-        "NewWechatSubscriptions": body([
-            ("openid?", label(WECHAT_ID_CHARS_MAX)),
-            ("template_ids", list_of(label(WECHAT_ID_CHARS_MAX), 1, CONSENTS_MAX)),
-        ]),
-        "WechatSubscriptions": object([("data", json!({"type": "array", "items": consent}))]),
-    })
+#[derive(Serialize, JsonSchema)]
+struct InboxItem {
+    id: DocumentId<Notification>,
+    /// The occasion of the message.
+    scene: Scene,
+    title: String,
+    text: String,
+    /// A path of the storefront or the console.
+    link: Option<String>,
+    order_no: Option<Text<Uid>>,
+    /// Whether the reader has marked it as read.
+    is_read: bool,
+    log_index: u64,
+    created_at: Time,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct InboxCount {
+    /// Counting stops at 100.
+    unread: usize,
+    as_of_index: u64,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct InboxMark {
+    /// All messages up to this log index count as read. Send the `as_of_index` of the page that was shown.
+    through_index: u64,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct WechatSubscriptions {
+    data: Vec<WechatConsent>,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
+struct WechatConsent {
+    /// WeChat's id of the template.
+    template_id: String,
+    /// Number of messages that the customer still accepts.
+    remaining: u32,
 }
 
 /// A member of staff who is restricted to one account sees nothing of the whole shop.
@@ -115,7 +137,7 @@ fn read_index(call: &Call, view: &ReadView) -> ApiResult<u64> {
     Ok(recipient.map_or(0, |recipient| recipient.read_index))
 }
 
-fn item(call: &Call, view: &ReadView, document: &Document) -> ApiResult<Option<Value>> {
+fn item(call: &Call, view: &ReadView, document: &Document) -> ApiResult<Option<InboxItem>> {
     let message: Notification = document.read()?;
     if !is_own(call, &message) {
         return Ok(None);
@@ -134,22 +156,22 @@ fn item(call: &Call, view: &ReadView, document: &Document) -> ApiResult<Option<V
         link.truncate(link.find('#').unwrap_or(link.len()));
     }
     let rendered = templates::render(&call.api, view, message.scene, Medium::Inbox, language, &variables)?;
-    Ok(Some(json!({
-        "id": DocumentId::<Notification>::from(document.id),
-        "scene": message.scene,
-        "title": rendered.subject,
-        "text": rendered.text,
-        "link": link,
-        "order_no": message.order_id.map(OrderId::number),
-        "is_read": document.index <= read_index(call, view)?,
-        "log_index": document.index,
-        "created_at": Time(document.created_ms),
-    })))
+    Ok(Some(InboxItem {
+        id: document.id.into(),
+        scene: message.scene,
+        title: rendered.subject,
+        text: rendered.text,
+        link,
+        order_no: message.order_id.map(|id| Text(id.0)),
+        is_read: document.index <= read_index(call, view)?,
+        log_index: document.index,
+        created_at: Time(document.created_ms),
+    }))
 }
 
 async fn list(call: Call) -> ApiResult<Reply> {
     let lists = lists_of(call.caller);
-    merged_page::<Notification, Value>(&call, &lists, true, |view, document| item(&call, view, document)).await
+    merged_page::<Notification, _>(&call, &lists, true, |view, document| item(&call, view, document)).await
 }
 
 async fn unread(call: Call) -> ApiResult<Reply> {
@@ -162,57 +184,61 @@ async fn unread(call: Call) -> ApiResult<Reply> {
             unread += usize::from(is_own(&call, &document.read()?));
         }
     }
-    let body = json!({"unread": unread, "as_of_index": view.index()});
+    let body = InboxCount { unread, as_of_index: view.index() };
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct InboxReading {
-    through_index: Whole,
+    through_index: Ranged<u64, 0, { i64::MAX }>,
 }
 
 async fn mark_read(mut call: Call) -> ApiResult<Reply> {
     let bytes = call.body().await?;
     let mut check = Check::default();
-    let index = check.whole(format_args!("/through_index"), parse::<InboxReading>(&bytes)?.through_index, 0, i64::MAX);
-    let index = check.done(index)?.unsigned_abs();
+    let index = check.read("/through_index", parse::<InboxReading>(&bytes)?.through_index);
+    let index = check.done(index)?;
     let key = call.key_of_content(&index.to_be_bytes())?;
     // A later index would hide the messages that are yet to come.
     let index = index.min(call.view(Reading::One).await?.index());
-    perform(&call, key, &RecipientAction::Read { index }, |own| json!({"through_index": own.read_index})).await
+    perform(&call, key, &RecipientAction::Read { index }, |own| InboxMark { through_index: own.read_index }).await
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewWechatSubscriptions {
-    openid: Option<String>,
-    template_ids: Vec<String>,
+    /// The customer's id in the mini program. Default: the one with which the customer signs in there. Another
+    /// one than before removes the earlier consents.
+    openid: Option<Label<WECHAT_ID_CHARS_MAX>>,
+    /// The templates that the customer has accepted in `wx.requestSubscribeMessage`.
+    #[schemars(length(min = 1, max = CONSENTS_MAX))]
+    template_ids: Vec<Label<WECHAT_ID_CHARS_MAX>>,
 }
 
 async fn subscribe(mut call: Call) -> ApiResult<Reply> {
     let given = parse::<NewWechatSubscriptions>(&call.body().await?)?;
     let mut check = Check::default();
-    let openid = match &given.openid {
-        Some(openid) => check.label(format_args!("/openid"), openid, WECHAT_ID_CHARS_MAX),
+    let openid = match given.openid {
+        Some(openid) => check.read("/openid", openid),
         None => own_openid(&call, &call.view(Reading::One).await?)?,
     };
-    if given.openid.is_none() && openid.is_none() {
+    if openid.is_none() && !check.has_errors() {
         check.wrong(format_args!("/openid"), "REQUIRED", format_args!("is required"));
     }
     if !(1..=CONSENTS_MAX).contains(&given.template_ids.len()) {
         check.wrong(format_args!("/template_ids"), "OUT_OF_RANGE", format_args!("must have 1 to {CONSENTS_MAX} items"));
     }
     let mut template_ids = Vec::new();
-    for (at, id) in given.template_ids.iter().take(CONSENTS_MAX).enumerate() {
-        template_ids.extend(check.label(format_args!("/template_ids/{at}"), id, WECHAT_ID_CHARS_MAX));
+    for (at, id) in given.template_ids.into_iter().take(CONSENTS_MAX).enumerate() {
+        template_ids.extend(check.read(format_args!("/template_ids/{at}"), id));
     }
     let action = RecipientAction::Consent { openid: check.done(openid)?, template_ids };
     let key = call.key_of_content(json_text(&action).as_bytes())?;
     perform(&call, key, &action, |own| {
-        let data: Vec<_> =
-            own.consents.iter().map(|(id, left)| json!({"template_id": id, "remaining": left})).collect();
-        json!({"data": data})
+        let consents =
+            own.consents.into_iter().map(|(template_id, remaining)| WechatConsent { template_id, remaining });
+        WechatSubscriptions { data: consents.collect() }
     })
     .await
 }
@@ -227,11 +253,11 @@ fn own_openid(call: &Call, view: &ReadView) -> ApiResult<Option<String>> {
 }
 
 /// Performs an action on the caller's document, which its first action creates.
-async fn perform(
+async fn perform<V: Serialize>(
     call: &Call,
     key: KeyRef,
     action: &RecipientAction,
-    show: fn(&MessageRecipient) -> Value,
+    show: fn(MessageRecipient) -> V,
 ) -> ApiResult<Reply> {
     let id = MessageRecipient::id_of(call.caller.person()?);
     let exists = call.api.shop.read_local()?.document::<MessageRecipient>(id.into())?.is_some();
@@ -245,6 +271,6 @@ async fn perform(
     let (kind, operation) = (MessageRecipient::KIND.number, DocumentOperation::Perform(json_text(action)));
     let request = DocumentRequest { kind, id: Some(id), if_version: None, operation };
     let written = call.write_under(key, Command::Document(request)).await?;
-    let body = show(&written_document(&written)?.read()?);
+    let body = show(written_document(&written)?.read()?);
     Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
 }

@@ -21,10 +21,8 @@ mod typed_text;
 
 use agora_api_base::{
     endpoint::Endpoint,
-    response::{descriptions::described, schema::union},
     subject::{Chapter, Subject},
 };
-use serde_json::Value;
 
 pub use self::templates::{Variables, render};
 
@@ -33,7 +31,7 @@ pub const SUBJECT: Subject = Subject {
     feed_positions: jobs::feed_positions,
     write_metrics: jobs::write_metrics,
     chapter: CHAPTER,
-    ..Subject::new(endpoints, schemas)
+    ..Subject::of(endpoints)
 };
 
 const CHAPTER: Chapter = Chapter {
@@ -52,15 +50,3 @@ fn endpoints() -> Vec<Endpoint> {
         .concat()
 }
 
-fn schemas() -> Value {
-    let own = union([
-        log::schemas(),
-        resend::schemas(),
-        restock::unsubscribe::schemas(),
-        inbox::schemas(),
-        restock::routes::schemas(),
-        restock::demand::schemas(),
-    ]);
-    let own = described(own, include_str!("descriptions.txt"));
-    union([own, channels::schemas(), templates::schemas()])
-}

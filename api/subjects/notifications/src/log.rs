@@ -8,21 +8,26 @@ use agora_api_base::{
     kinds::{Audience, Notification, NotificationChannel, NotificationStatus, Scene},
     request::headers::Reading,
     response::{
-        page,
+        page::PageView,
         problem::{ApiResult, Code, Success},
         reply::Reply,
-        schema::{self, about, boolean, count, id, object, one_of, or_null, order_no, string, time},
+        schema::{about, id, one_of},
+        text::Text,
         time::Time,
     },
 };
 use agora_domain::{
-    AccountId, Document, OrderId,
-    document::{DocumentBody, DocumentId, ListKey},
+    AccountId, Document, Uid,
+    document::{DocumentId, ListKey},
     id::PrefixedId,
     messages::{ChannelService, Medium},
-    people::Permission,
+    people::{Permission, Staff},
+    shop::ShopLanguage,
+    time::Timestamp,
 };
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::Value;
 
 use crate::{
     demands::is_needless,
@@ -42,65 +47,78 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Lists the messages of the last 30 days, newest first.")
             .reads(&["status", "scene", "medium", "order_no", "customer_id", "limit", "cursor"])
             .describes(parameter)
-            .gives("NotificationPage"),
+            .returns::<PageView<NotificationView>>(),
         Endpoint::get("/api/v2/notifications/{notification_id}", Access::Shop, "getNotification", read)
             .needs(Permission::NotificationsRead)
             .about("Returns a message with its content, in which secret links are masked.")
-            .gives("Notification"),
+            .returns::<NotificationView>(),
     ]
 }
 
 fn parameter(name: &str) -> Option<Value> {
     Some(match name {
-        "status" => about(statuses(), "Selects by status."),
-        "scene" => about(scenes(), "Selects by scene."),
-        "medium" => about(media(), "Selects by medium."),
+        "status" => about(one_of(&NotificationStatus::ALL.map(NotificationStatus::as_str)), "Selects by status."),
+        "scene" => about(one_of(&Scene::ALL.map(Scene::as_str)), "Selects by scene."),
+        "medium" => about(one_of(&Medium::ALL.map(Medium::as_str)), "Selects by medium."),
         "customer_id" => about(id(AccountId::PREFIX), "Selects the messages to a customer or a guest."),
         _ => return None,
     })
 }
 
-fn statuses() -> Value {
-    one_of(&NotificationStatus::ALL.map(NotificationStatus::as_str))
+/// One message to one recipient. It is removed after 30 days.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Notification")]
+pub struct NotificationView {
+    id: DocumentId<Notification>,
+    /// The occasion of the message.
+    scene: Scene,
+    /// The way in which it is delivered.
+    medium: Medium,
+    /// `FAILED` if the service has refused it, `DEAD_LETTER` if all retries have failed, `DROPPED` if the shop
+    /// has decided not to send it.
+    status: NotificationStatus,
+    /// The channel that sends it. Null in an inbox, and for a message about an account that is not sent yet.
+    channel_id: Option<String>,
+    customer_id: Option<Text<AccountId>>,
+    staff_id: Option<DocumentId<Staff>>,
+    /// E-mail address, telephone number or openid, masked like other contact data.
+    recipient: Option<String>,
+    /// The language in which it was sent, or would be sent now.
+    language: ShopLanguage,
+    order_no: Option<Text<Uid>>,
+    /// The shipment, refund, case, stock alert, dispute, agent, balance or withdrawal that it announces, or the
+    /// object of an alert.
+    about_id: Option<String>,
+    /// The event that has caused it.
+    event_id: Option<String>,
+    /// The message of which it is a copy.
+    resend_of: Option<DocumentId<Notification>>,
+    /// The time of its first attempt.
+    send_at: Timestamp,
+    /// Whether it has failed or waited in vain, still applies, and has not been sent again.
+    is_missed: bool,
+    /// Number of attempts that have failed.
+    failures: u32,
+    /// The service's receipt, its last error, or the reason why it was dropped.
+    result: Option<String>,
+    created_at: Time,
+    updated_at: Time,
+    /// Only when one message is read, by a client that may read what it is about. It is made from the present template.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    content: Option<NotificationContent>,
 }
 
-pub fn scenes() -> Value {
-    one_of(&Scene::ALL.map(Scene::as_str))
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
+struct NotificationContent {
+    /// The subject of an e-mail, or the title.
+    subject: String,
+    text: String,
+    /// Only an e-mail has it.
+    html: Option<String>,
 }
 
-fn media() -> Value {
-    one_of(&Medium::ALL.map(Medium::as_str))
-}
-
-pub fn schemas() -> Value {
-    json!({
-        "Notification": object([
-            ("id", id(Notification::KIND.id_prefix)),
-            ("scene", scenes()),
-            ("medium", media()),
-            ("status", statuses()),
-            ("channel_id", or_null(string())),
-            ("customer_id", or_null(string())),
-            ("staff_id", or_null(string())),
-            ("recipient", or_null(string())),
-            ("language", schema::language()),
-            ("order_no", or_null(order_no())),
-            ("about_id", or_null(string())),
-            ("event_id", or_null(string())),
-            ("resend_of", or_null(string())),
-            ("send_at", time()),
-            ("is_missed", boolean()),
-            ("failures", count()),
-            ("result", or_null(string())),
-            ("created_at", time()),
-            ("updated_at", time()),
-            ("content?", object([("subject", string()), ("text", string()), ("html", or_null(string()))])),
-        ]),
-        "NotificationPage": page::schema("Notification"),
-    })
-}
-
-pub fn shown(call: &Call, view: &ReadView, document: &Document, message: &Notification) -> ApiResult<Value> {
+pub fn shown(call: &Call, view: &ReadView, document: &Document, message: &Notification) -> ApiResult<NotificationView> {
     let address = address_of(view, message)?;
     let is_to_customer = message.customer_id.is_some() || message.scene == Scene::SignInCode;
     let may_know = !is_to_customer || call.may(Permission::CustomersRead);
@@ -112,27 +130,28 @@ pub fn shown(call: &Call, view: &ReadView, document: &Document, message: &Notifi
     if let Some(address) = &address {
         result = result.map(|text| text.replace(address, recipient.as_deref().unwrap_or(MASK)));
     }
-    Ok(json!({
-        "id": DocumentId::<Notification>::from(document.id),
-        "scene": message.scene,
-        "medium": message.medium,
-        "status": message.status,
-        "channel_id": message.channel_id,
-        "customer_id": message.customer_id.map(|id| id.to_string()),
-        "staff_id": message.staff_id,
-        "recipient": recipient,
-        "language": language_of(&call.api, view, message)?,
-        "order_no": message.order_id.map(OrderId::number),
-        "about_id": message.about_id,
-        "event_id": message.event_id,
-        "resend_of": message.resend_of,
-        "send_at": message.send_at,
-        "is_missed": is_missed(&call.api, view, document.id, message)?,
-        "failures": message.calls.count,
-        "result": result,
-        "created_at": Time(document.created_ms),
-        "updated_at": Time(document.updated_ms),
-    }))
+    Ok(NotificationView {
+        id: document.id.into(),
+        scene: message.scene,
+        medium: message.medium,
+        status: message.status,
+        channel_id: message.channel_id.clone(),
+        customer_id: message.customer_id.map(Text),
+        staff_id: message.staff_id,
+        recipient,
+        language: language_of(&call.api, view, message)?,
+        order_no: message.order_id.map(|id| Text(id.0)),
+        about_id: message.about_id.clone(),
+        event_id: message.event_id.clone(),
+        resend_of: message.resend_of,
+        send_at: message.send_at,
+        is_missed: is_missed(&call.api, view, document.id, message)?,
+        failures: message.calls.count,
+        result,
+        created_at: Time(document.created_ms),
+        updated_at: Time(document.updated_ms),
+        content: None,
+    })
 }
 
 /// Whether it is a planned reminder that will be removed instead of sent.
@@ -157,7 +176,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
         status.map(NotificationStatus::list),
     ];
     let key = lists.into_iter().flatten().next().unwrap_or(ListKey::ALL);
-    sorted_page::<Notification, Value>(&call, key, true, |view, document| {
+    sorted_page::<Notification, _>(&call, key, true, |view, document| {
         let message: Notification = document.read()?;
         let is_wanted = lists.iter().flatten().all(|key| document.keys.contains(key))
             && medium.is_none_or(|medium| medium == message.medium)
@@ -173,9 +192,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
     let document = find(&view, id)?;
     let message: Notification = document.read()?;
     let mut body = shown(&call, &view, &document, &message)?;
-    if let Some(content) = content(&call, &view, &message)? {
-        body["content"] = content;
-    }
+    body.content = content(&call, &view, &message)?;
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
 }
 
@@ -195,7 +212,7 @@ fn is_preview(call: &Call, view: &ReadView, message: &Notification) -> ApiResult
     Ok(call.api.config.notifications.preview && channel.is_some_and(|one| one.service == ChannelService::Preview))
 }
 
-fn content(call: &Call, view: &ReadView, message: &Notification) -> ApiResult<Option<Value>> {
+fn content(call: &Call, view: &ReadView, message: &Notification) -> ApiResult<Option<NotificationContent>> {
     let language = language_of(&call.api, view, message)?;
     if !may_see_content(call.caller, message) {
         return Ok(None);
@@ -223,9 +240,7 @@ fn content(call: &Call, view: &ReadView, message: &Notification) -> ApiResult<Op
         order.address = order.address.take().map(|address| call.caller.shown_order_address(address));
     }
     match templates::render(&call.api, view, message.scene, message.medium, language, &variables) {
-        Ok(RenderedMessage { subject, text, html, .. }) => {
-            Ok(Some(json!({"subject": subject, "text": text, "html": html})))
-        }
+        Ok(RenderedMessage { subject, text, html, .. }) => Ok(Some(NotificationContent { subject, text, html })),
         // The same obstacle is the message's `result`.
         Err(problem) if problem.code == Code::NotDeliverable => Ok(None),
         Err(problem) => Err(problem),

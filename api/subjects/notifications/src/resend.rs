@@ -14,29 +14,29 @@ use agora_api_base::{
         body::{Nothing, parse, parse_or_empty},
         check::Check,
         headers::Reading,
+        inputs::{GivenId, GivenTime},
     },
     response::{
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{body, count, id, object, or_null, string, time},
     },
     state::ApiState,
 };
 use agora_domain::{
     Command, Uid,
     calls::CallAttempts,
-    document::{DocumentBody, DocumentId, DocumentRequest},
+    document::{DocumentId, DocumentRequest},
     id::PrefixedId,
     people::Permission,
     time::Timestamp,
 };
 use http::Method;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 
 use crate::{
     demands::{NOT_DUE, can_demand, is_needless},
-    log::{ALL, shown},
+    log::{ALL, NotificationView, shown},
     missed::{READ_MAX, code_of_copy, is_missed, prohibition},
     recipients::channel_of,
 };
@@ -46,30 +46,33 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::write(Method::POST, "/api/v2/notifications/{notification_id}/resend", "resendNotification", resend)
             .needs(Permission::NotificationsWrite)
             .about("Creates a copy of a message, which goes to the recipient's present address.")
-            .may_take("Nothing")
-            .makes("Notification"),
+            .optional_body::<Nothing>()
+            .creates::<NotificationView>(),
         Endpoint::act(Method::POST, "/api/v2/notifications/resend-failed", "resendFailedNotifications", resend_failed)
             .needs(Permission::NotificationsWrite)
             .requires(Access::Shop)
             .about("Sends the messages again that have failed since a time and still apply, each only once.")
-            .takes("FailedNotifications")
+            .body::<FailedNotifications>()
             .may_fail_with(&[Code::DuplicateExternalId])
-            .gives("ResentNotifications"),
+            .returns::<ResentNotifications>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "FailedNotifications": body([("since", time()), ("before?", or_null(id(Notification::KIND.id_prefix)))]),
-        "ResentNotifications": object([("resent", count()), ("next_before", or_null(string()))]),
-    })
+#[derive(Serialize, JsonSchema)]
+struct ResentNotifications {
+    /// Number of copies that this request has created.
+    resent: usize,
+    /// Null if all messages were examined. Otherwise repeat the request with this as `before`.
+    next_before: Option<DocumentId<Notification>>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct FailedNotifications {
-    since: String,
-    before: Option<String>,
+    /// Selects the messages that have failed at or after this time.
+    since: GivenTime,
+    /// The `next_before` of the previous response.
+    before: Option<GivenId<DocumentId<Notification>>>,
 }
 
 /// Returns the request that creates a copy, or `None` if no active channel carries the message.
@@ -140,8 +143,8 @@ fn unsent(view: &ReadView, before: Option<DocumentId<Notification>>) -> ApiResul
 async fn resend_failed(mut call: Call) -> ApiResult<Reply> {
     let given = parse::<FailedNotifications>(&call.body().await?)?;
     let mut check = Check::default();
-    let before = given.before.and_then(|text| check.id::<DocumentId<Notification>>(format_args!("/before"), &text));
-    let since = check.timestamp(format_args!("/since"), &given.since);
+    let before = check.value("/before", given.before);
+    let since = check.read("/since", given.since);
     let since = check.done(since)?;
 
     let view = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;
@@ -156,7 +159,7 @@ async fn resend_failed(mut call: Call) -> ApiResult<Reply> {
     }
 
     let next_before = ids.get(READ_MAX - 1).map(|id| DocumentId::<Notification>::from(*id));
-    let reply = json!({"resent": copies.len(), "next_before": next_before});
+    let reply = ResentNotifications { resent: copies.len(), next_before };
     if !copies.is_empty() {
         call.write_once(Command::Documents(copies)).await?;
     }

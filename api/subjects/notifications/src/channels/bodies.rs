@@ -4,7 +4,11 @@ use std::collections::BTreeMap;
 
 use agora_api_base::{
     kinds::{ChannelStatus, NotificationChannel, Scene},
-    request::{body::pointer_step, check::Check, fields::present},
+    request::{
+        body::pointer_step,
+        check::Check,
+        inputs::{FreeText, Label, Omittable},
+    },
     response::problem::ApiResult,
 };
 use agora_connectors::{MessageClient, ProviderKeys, sms_number};
@@ -12,60 +16,67 @@ use agora_domain::{
     command::NAME_CHARS_MAX,
     messages::{ChannelService, Medium},
 };
-use serde::{Deserialize, Serialize};
+use schemars::JsonSchema;
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::sending::ChannelClients;
 
 /// Maximum length of a field of the settings.
-pub const SETTING_CHARS_MAX: usize = 2_048;
+const SETTING_CHARS_MAX: usize = 2_048;
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewNotificationChannel {
     service: ChannelService,
-    #[serde(default, deserialize_with = "present")]
-    medium: Option<Medium>,
-    name: String,
     #[serde(default)]
-    status: ChannelStatus,
-    #[serde(default, deserialize_with = "present")]
-    scenes: Option<Vec<Scene>>,
-    #[serde(default, deserialize_with = "present")]
-    staff_recipients: Option<Vec<String>>,
-    #[serde(default, deserialize_with = "present")]
-    settings: Option<Value>,
+    #[schemars(with = "String", extend("enum" = Medium::OF_CHANNELS))]
+    medium: Omittable<Medium>,
+    name: Label<NAME_CHARS_MAX>,
+    #[serde(default)]
+    status: Omittable<ChannelStatus>,
+    #[serde(default)]
+    scenes: Omittable<Vec<Scene>>,
+    #[serde(default)]
+    #[schemars(length(max = NotificationChannel::STAFF_RECIPIENTS_MAX))]
+    staff_recipients: Omittable<Vec<String>>,
+    /// The address and credentials of the service. Their names depend on `service`, and an error lists them.
+    #[serde(default)]
+    #[schemars(with = "SettingChanges")]
+    settings: Omittable<Value>,
 }
 
-#[derive(Default, PartialEq, Serialize, Deserialize)]
+#[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct NotificationChannelPatch {
-    #[serde(deserialize_with = "present")]
-    name: Option<String>,
-    #[serde(deserialize_with = "present")]
-    status: Option<ChannelStatus>,
-    #[serde(deserialize_with = "present")]
-    scenes: Option<Vec<Scene>>,
-    #[serde(deserialize_with = "present")]
-    staff_recipients: Option<Vec<String>>,
-    /// The types are checked by hand, because the parser's errors would quote secrets.
-    #[serde(deserialize_with = "present")]
-    settings: Option<Value>,
+    name: Omittable<Label<NAME_CHARS_MAX>>,
+    status: Omittable<ChannelStatus>,
+    scenes: Omittable<Vec<Scene>>,
+    #[schemars(length(max = NotificationChannel::STAFF_RECIPIENTS_MAX))]
+    staff_recipients: Omittable<Vec<String>>,
+    /// The fields that change. Null removes an optional one. A new `host`, `port`, `security`, `url` or
+    /// `token_url` needs the secrets again.
+    #[schemars(with = "SettingChanges")]
+    settings: Omittable<Value>,
 }
 
-#[derive(Default, Deserialize)]
+/// The types of settings are checked by hand, because the parser's errors would quote secrets.
+type SettingChanges = BTreeMap<String, Option<FreeText<SETTING_CHARS_MAX>>>;
+
+#[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct ChannelTestMessage {
-    #[serde(deserialize_with = "present")]
-    pub recipient: Option<String>,
-    #[serde(deserialize_with = "present")]
-    pub template_id: Option<String>,
-    pub parameters: BTreeMap<String, String>,
+    /// An e-mail address, a phone number or an openid. Default: the first of `staff_recipients`. Robots need none.
+    pub recipient: Omittable<String>,
+    /// The template at Aliyun or WeChat.
+    pub template_id: Omittable<String>,
+    /// The values of that template, by name.
+    pub parameters: Omittable<BTreeMap<String, String>>,
 }
 
 impl NewNotificationChannel {
     pub fn medium(&self) -> Medium {
-        self.medium.unwrap_or(self.service.media()[0])
+        self.medium.0.unwrap_or(self.service.media()[0])
     }
 
     /// `owner` is the address that a mail server gets as its recipient for staff by default.
@@ -89,17 +100,17 @@ impl NewNotificationChannel {
         let reached = reached.filter(|scene| scene.level() <= level);
         let owner = owner.filter(|_| service == ChannelService::Smtp && medium == Medium::Email);
         let fields = NotificationChannelPatch {
-            name: Some(self.name),
-            status: None,
-            scenes: Some(self.scenes.unwrap_or_else(|| reached.collect())),
-            staff_recipients: self.staff_recipients.or(owner.map(|address| vec![address])),
-            settings: Some(self.settings.unwrap_or_else(|| json!({}))),
+            name: Omittable(Some(self.name)),
+            status: self.status,
+            scenes: Omittable(self.scenes.0.or_else(|| Some(reached.collect()))),
+            staff_recipients: Omittable(self.staff_recipients.0.or(owner.map(|address| vec![address]))),
+            settings: Omittable(self.settings.0.or_else(|| Some(json!({})))),
         };
         let empty = NotificationChannel {
             medium,
             service,
             name: String::new(),
-            status: self.status,
+            status: ChannelStatus::default(),
             lineage,
             scenes: Vec::new(),
             staff_recipients: Vec::new(),
@@ -111,26 +122,38 @@ impl NewNotificationChannel {
 }
 
 impl NotificationChannelPatch {
+    /// Returns the text by which a retry is recognised. Its hash is stored, so its form must not change.
+    pub(super) fn fingerprint(&self) -> String {
+        format!(
+            r#"{{"name":{},"status":{},"scenes":{},"staff_recipients":{},"settings":{}}}"#,
+            json!(self.name.0.as_ref().map(|name| &name.0)),
+            json!(self.status.0),
+            json!(self.scenes.0),
+            json!(self.staff_recipients.0),
+            json!(self.settings.0),
+        )
+    }
+
     pub(super) fn apply(
         self,
         mut check: Check,
         clients: &ChannelClients,
         mut channel: NotificationChannel,
     ) -> ApiResult<NotificationChannel> {
-        if self == Self::default() {
+        if self.fingerprint() == Self::default().fingerprint() {
             check.wrong(format_args!(""), "REQUIRED", format_args!("must have at least one field"));
         }
-        if let Some(name) = self.name {
-            channel.name = check.label(format_args!("/name"), &name, NAME_CHARS_MAX).unwrap_or_default();
+        if let Some(name) = self.name.0 {
+            channel.name = check.value("/name", name);
         }
-        channel.status = self.status.unwrap_or(channel.status);
-        if let Some(given) = self.scenes {
+        channel.status = self.status.0.unwrap_or(channel.status);
+        if let Some(given) = self.scenes.0 {
             channel.scenes = scenes(&mut check, channel.medium, &given);
         }
-        if let Some(given) = self.staff_recipients {
+        if let Some(given) = self.staff_recipients.0 {
             channel.staff_recipients = staff_recipients(&mut check, channel.medium, &given);
         }
-        if let Some(changes) = self.settings {
+        if let Some(changes) = self.settings.0 {
             change_settings(&mut check, clients, &mut channel, changes);
         }
         check.done(Some(channel))

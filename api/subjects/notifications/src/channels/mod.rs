@@ -6,5 +6,5 @@ mod routes;
 mod sending;
 
 pub use bodies::recipient;
-pub use routes::{endpoints, schemas};
+pub use routes::endpoints;
 pub use sending::{SEND_TIMEOUT, TURN_TIMEOUT, active, send, send_test};

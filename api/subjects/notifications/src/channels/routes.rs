@@ -1,11 +1,11 @@
-//! `/notification-channels`: endpoints, views and schemas.
+//! `/notification-channels`: endpoints and views.
 
 use std::time::Duration;
 
 use agora_actors::{Consistency, ReadView, Written};
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DocumentView, json_text, path_id},
+    documents::{self, DeletedView, DocumentView, json_text, path_id},
     endpoint::{Call, Endpoint, written_document},
     kinds::{Audience, ChannelAction, NotificationChannel, Scene},
     request::{
@@ -14,11 +14,9 @@ use agora_api_base::{
         headers::{self, Reading},
     },
     response::{
-        descriptions::described,
-        page,
+        page::PageView,
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{body, boolean, hex, label, list_of, object, one_of, or_null, string, text},
     },
     shared::settings::settings_in,
     state::ApiState,
@@ -26,19 +24,18 @@ use agora_api_base::{
 use agora_connectors::OutgoingMessage;
 use agora_domain::{
     Command, Document,
-    command::NAME_CHARS_MAX,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     messages::{ChannelService, Medium},
     people::{Permission, Role, Staff, StaffStatus},
 };
 use agora_language::{Language, TextArea};
 use http::Method;
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
 use tokio::time::timeout;
 
 use super::{
-    bodies::{ChannelTestMessage, NewNotificationChannel, NotificationChannelPatch, SETTING_CHARS_MAX, recipient},
+    bodies::{ChannelTestMessage, NewNotificationChannel, NotificationChannelPatch, recipient},
     sending::{ChannelClients, is_paused, send_test},
 };
 
@@ -56,99 +53,64 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::write(Method::POST, ALL, "createNotificationChannel", create)
             .needs(Permission::NotificationsWrite)
             .about("Adds a channel. One for e-mail also needs `staff:write`. Secrets are never returned.")
-            .takes("NewNotificationChannel")
-            .makes("NotificationChannel"),
+            .body::<NewNotificationChannel>()
+            .creates::<NotificationChannelView>(),
         Endpoint::get(ALL, Access::Shop, "listNotificationChannels", list)
             .needs(Permission::NotificationsRead)
             .about("Lists the channels, oldest first.")
             .reads(&["limit", "cursor"])
-            .gives("NotificationChannelPage"),
+            .returns::<PageView<NotificationChannelView>>(),
         Endpoint::get(ONE, Access::Shop, "getNotificationChannel", read)
             .needs(Permission::NotificationsRead)
             .about("Returns a channel.")
-            .gives("NotificationChannel"),
+            .returns::<NotificationChannelView>(),
         Endpoint::write(Method::PATCH, ONE, "changeNotificationChannel", change)
             .needs(Permission::NotificationsWrite)
             .about("Changes or disables a channel, if `If-Match` names its version. Omitted settings are kept.")
             .versioned()
-            .takes("NotificationChannelPatch")
-            .gives("NotificationChannel"),
+            .body::<NotificationChannelPatch>()
+            .returns::<NotificationChannelView>(),
         Endpoint::write(Method::DELETE, ONE, "deleteNotificationChannel", delete)
             .needs(Permission::NotificationsWrite)
             .about("Deletes a channel, if `If-Match` names its version.")
             .versioned()
-            .gives("Deleted"),
+            .returns::<DeletedView>(),
         Endpoint::act(Method::POST, CHECK, "checkNotificationChannel", check)
             .needs(Permission::NotificationsWrite)
             .requires(Access::Shop)
             .about("Sends a test message, also through a disabled channel. A failure contains the service's own error.")
-            .may_take("ChannelTestMessage")
+            .optional_body::<ChannelTestMessage>()
             .may_fail_with(&[Code::ProviderError])
-            .gives("NotificationChannelCheck"),
+            .returns::<NotificationChannelCheck>(),
         Endpoint::write(Method::POST, RESUME, "resumeNotificationChannel", resume)
             .needs(Permission::NotificationsWrite)
             .about("Lets a channel send again after a restore. This also needs `staff:write`.")
-            .may_take("Nothing")
-            .gives("NotificationChannel"),
+            .optional_body::<Nothing>()
+            .returns::<NotificationChannelView>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    let map = |values: Value| json!({"type": "object", "additionalProperties": values});
-    let array = |items: Value| json!({"type": "array", "items": items});
-    let service = || one_of(&ChannelService::ALL.map(ChannelService::as_str));
-    let media: Vec<_> = Medium::ALL.into_iter().filter(|one| *one != Medium::Inbox).map(Medium::as_str).collect();
-    let status = || one_of(&["ACTIVE", "DISABLED"]);
-    let scenes = || array(one_of(&Scene::ALL.map(Scene::as_str)));
-    let recipients = || list_of(string(), 0, NotificationChannel::STAFF_RECIPIENTS_MAX);
-    let settings = || map(or_null(text(SETTING_CHARS_MAX)));
-    let schemas = json!({
-        "NewNotificationChannel": body([
-            ("service", service()),
-            ("medium?", one_of(&media)),
-            ("name", label(NAME_CHARS_MAX)),
-            ("status?", status()),
-            ("scenes?", scenes()),
-            ("staff_recipients?", recipients()),
-            ("settings?", settings()),
-        ]),
-        "NotificationChannelPatch": body([
-            ("name?", label(NAME_CHARS_MAX)),
-            ("status?", status()),
-            ("scenes?", scenes()),
-            ("staff_recipients?", recipients()),
-            ("settings?", settings()),
-        ]),
-        "NotificationChannel": documents::schema::<NotificationChannel>(object([
-            ("medium", one_of(&media)),
-            ("service", service()),
-            ("name", string()),
-            ("status", status()),
-            ("lineage", hex(32)),
-            ("scenes", scenes()),
-            ("staff_recipients", array(string())),
-            ("settings", map(string())),
-            ("secret_fields", array(string())),
-            ("keys_status", one_of(&["OK", "UNREADABLE"])),
-            ("paused", boolean()),
-        ])),
-        "NotificationChannelPage": page::schema("NotificationChannel"),
-        "ChannelTestMessage": body([
-            ("recipient?", string()),
-            ("template_id?", string()),
-            ("parameters?", map(string())),
-        ]),
-        "NotificationChannelCheck": object([("accepted", boolean()), ("receipt", string()), ("delivered", boolean())]),
-    });
-    described(schemas, include_str!("descriptions.txt"))
+#[derive(Serialize, JsonSchema)]
+struct NotificationChannelCheck {
+    /// Always true: a message that the service rejects gets an error.
+    accepted: bool,
+    /// The response of the service.
+    receipt: String,
+    /// Whether the carrier has confirmed the delivery within seconds. Only Aliyun reports this.
+    delivered: bool,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "NotificationChannel")]
 struct NotificationChannelView {
     #[serde(flatten)]
     channel: DocumentView<NotificationChannel>,
+    /// The names of the secrets that are stored. Their values are never returned.
     secret_fields: Vec<String>,
+    /// `UNREADABLE` if the secret of the nodes no longer decrypts them.
+    #[schemars(extend("enum" = ["OK", "UNREADABLE"]))]
     keys_status: &'static str,
+    /// Whether it sends nothing because the shop was restored from a backup. An owner can resume it.
     paused: bool,
 }
 
@@ -265,7 +227,7 @@ async fn change(mut call: Call) -> ApiResult<Reply> {
     };
     // The fingerprint is that of the patch, because a retry may find another content. It is stored, so
     // it covers only a keyed hash of the secrets.
-    let patch_hash = json_text(&call.secret("notification channel", &json_text(&patch))?);
+    let patch_hash = json_text(&call.secret("notification channel", &patch.fingerprint())?);
     let key = call.key(&command(expected.fingerprint(), DocumentOperation::Patch(patch_hash)))?;
     let channel = patch.apply(Check::default(), call.api.part::<ChannelClients>(), channel)?;
     check_reader(&call, &channel)?;
@@ -283,7 +245,7 @@ async fn delete(call: Call) -> ApiResult<Reply> {
         check_owner(&call, channel.medium)?;
     }
     let written = documents::change(&call, id, Some(&expected), DocumentOperation::Remove).await?;
-    let deleted = json!({"id": id.to_string(), "deleted": true, "log_index": written.index});
+    let deleted = DeletedView { id: id.to_string(), deleted: true, log_index: written.index };
     Ok(Reply::json(Success::Ok, &deleted).written(written.index, written.replayed))
 }
 
@@ -312,7 +274,7 @@ async fn check(mut call: Call) -> ApiResult<Reply> {
     let message = test_message(&channel, given, shop_name, call.api.languages().get(language), call.api.new_trace())?;
     match timeout(CHECK_TIMEOUT, send_test(&call.api, &channel, &message)).await {
         Ok(Ok((receipt, delivered))) => {
-            Ok(Reply::json(Success::Ok, &json!({"accepted": true, "receipt": receipt, "delivered": delivered})))
+            Ok(Reply::json(Success::Ok, &NotificationChannelCheck { accepted: true, receipt, delivered }))
         }
         Ok(Err(failure)) => Err(Problem::new(Code::ProviderError, failure.to_string())),
         Err(_) => {
@@ -330,11 +292,11 @@ fn test_message(
     unique: u128,
 ) -> ApiResult<OutgoingMessage> {
     let mut check = Check::default();
-    let to = given.recipient.or_else(|| channel.staff_recipients.first().cloned());
+    let to = given.recipient.0.or_else(|| channel.staff_recipients.first().cloned());
     if to.is_none() && matches!(channel.medium, Medium::Email | Medium::Sms | Medium::Wechat) {
         check.wrong(format_args!("/recipient"), "REQUIRED", format_args!("is required"));
     }
-    if given.template_id.is_none() && matches!(channel.service, ChannelService::Aliyun | ChannelService::Wechat) {
+    if given.template_id.0.is_none() && matches!(channel.service, ChannelService::Aliyun | ChannelService::Wechat) {
         check.wrong(
             format_args!("/template_id"),
             "REQUIRED",
@@ -350,8 +312,8 @@ fn test_message(
         sender_name: shop_name,
         html: Some(maud::html! { p { (words) } }.into_string()),
         unsubscribe_url: None,
-        template_id: given.template_id,
-        parameters: given.parameters,
+        template_id: given.template_id.0,
+        parameters: given.parameters.0.unwrap_or_default(),
         exact_parameters: Vec::new(),
     };
     check.done(Some(message))

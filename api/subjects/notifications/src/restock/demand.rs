@@ -11,12 +11,14 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{about, boolean, count, id, list, object, string, time},
+        schema::{about, id},
+        text::Text,
         time::Time,
     },
 };
 use agora_domain::{SkuId, id::PrefixedId, people::Permission};
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use super::rows::next_awaited;
 
@@ -32,21 +34,28 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Lists the SKUs for which people have requested an e-mail, the most wanted first.")
             .reads(&["sku_id", "limit"])
             .describes(|name| (name == "sku_id").then(|| about(id(SkuId::PREFIX), "Selects one SKU.")))
-            .gives("StockDemandList"),
+            .returns::<StockDemandList>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "StockDemand": object([
-            ("sku_id", id(SkuId::PREFIX)),
-            ("sku_code", string()),
-            ("name", string()),
-            ("waiting", count()),
-            ("since", time()),
-        ]),
-        "StockDemandList": object([("data", list("StockDemand")), ("is_exact", boolean()), ("as_of_index", count())]),
-    })
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "StockDemand")]
+struct StockDemandView {
+    sku_id: Text<SkuId>,
+    sku_code: String,
+    name: String,
+    /// Number of addresses that wait for an e-mail.
+    waiting: usize,
+    /// Time of the oldest request that waits.
+    since: Time,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct StockDemandList {
+    data: Vec<StockDemandView>,
+    /// False if there are too many requests to count them all.
+    is_exact: bool,
+    as_of_index: u64,
 }
 
 async fn most_wanted(call: Call) -> ApiResult<Reply> {
@@ -59,7 +68,7 @@ async fn most_wanted(call: Call) -> ApiResult<Reply> {
     Ok(Reply::json(Success::Ok, &body).read(index, staleness))
 }
 
-fn ranking(view: &ReadView, only: Option<SkuId>, limit: usize) -> ApiResult<Value> {
+fn ranking(view: &ReadView, only: Option<SkuId>, limit: usize) -> ApiResult<StockDemandList> {
     let (mut ranked, mut left) = (Vec::new(), REQUESTS_MAX);
     let mut next = if only.is_some() { only } else { next_awaited(view, None)? };
     while let Some(sku) = next.filter(|_| ranked.len() < SKUS_MAX && left > 0) {
@@ -75,13 +84,13 @@ fn ranking(view: &ReadView, only: Option<SkuId>, limit: usize) -> ApiResult<Valu
     let mut data = Vec::new();
     for (Reverse(waiting), since_ms, id) in ranked.into_iter().take(limit) {
         let Some(sku) = view.sku(id)? else { continue };
-        data.push(json!({
-            "sku_id": id.to_string(),
-            "sku_code": sku.terms.code,
-            "name": sku.terms.name,
-            "waiting": waiting,
-            "since": Time(since_ms),
-        }));
+        data.push(StockDemandView {
+            sku_id: Text(id),
+            sku_code: sku.terms.code.clone(),
+            name: sku.terms.name.clone(),
+            waiting,
+            since: Time(since_ms),
+        });
     }
-    Ok(json!({"data": data, "is_exact": next.is_none() && left > 0, "as_of_index": view.index()}))
+    Ok(StockDemandList { data, is_exact: next.is_none() && left > 0, as_of_index: view.index() })
 }

@@ -13,11 +13,14 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     kinds::{RestockAction, RestockRequest, RestockStatus},
     parts::Part,
-    request::{body::parse, check::Check},
+    request::{
+        body::{Nothing, parse},
+        check::Check,
+        inputs::GivenId,
+    },
     response::{
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{body, boolean, id, object, string},
     },
     shared::buyers::language::accepted_language,
 };
@@ -28,8 +31,9 @@ use agora_domain::{
     id::PrefixedId,
     time::Timestamp,
 };
-use serde::Deserialize;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
 use tokio::{sync::Mutex, time::timeout};
 
 use super::{confirmation, mail::mailbox_in, rows::orderable_units};
@@ -55,42 +59,52 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::sign_in("/api/v2/stock/requests", "requestRestockMail", request)
             .about("Requests one e-mail for the time at which a sold-out SKU can be ordered again.")
-            .takes("NewRestockRequest")
+            .body::<NewRestockRequest>()
             .may_fail_with(&[Code::MailUnavailable, Code::NotFound, Code::InvalidTransition, Code::LimitExceeded])
-            .accepts("RestockRequested"),
+            .starts::<RestockRequested>(),
         Endpoint::sign_in("/api/v2/stock/requests/confirm", "confirmRestockRequests", confirm)
             .about("Confirms the requests of the address that was sent this link.")
-            .takes("RestockConfirmation")
+            .body::<RestockConfirmation>()
             .may_fail_with(&[Code::LinkExpired])
-            .accepts("Nothing"),
+            .starts::<Nothing>(),
         Endpoint::sign_in("/api/v2/stock/requests/withdraw", "withdrawRestockRequests", withdraw)
             .about("Withdraws the requests that were made with a token, or all of the address that was sent it.")
-            .takes("RestockWithdrawal")
-            .accepts("Nothing"),
+            .body::<RestockWithdrawal>()
+            .starts::<Nothing>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    let token = json!({"type": "string", "minLength": TOKEN_CHARS_MIN, "maxLength": TOKEN_CHARS_MAX});
-    json!({
-        "NewRestockRequest": body([("sku_id", id(SkuId::PREFIX)), ("email", string()), ("token?", token.clone())]),
-        "RestockRequested": object([("needs_confirmation?", boolean())]),
-        "RestockConfirmation": body([("token", string())]),
-        "RestockWithdrawal": body([("token", token)]),
-    })
+#[derive(Serialize, JsonSchema)]
+struct RestockRequested {
+    /// True if the request counts only after the link in an e-mail is used; otherwise absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    needs_confirmation: Option<bool>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewRestockRequest {
-    sku_id: String,
+    sku_id: GivenId<SkuId>,
+    /// The address that gets the e-mail, in the language of `Accept-Language`.
     email: String,
+    /// A secret that the client chooses, such as a UUID. It withdraws the request, unless the address was
+    /// already waiting for the SKU.
+    #[schemars(length(min = TOKEN_CHARS_MIN, max = TOKEN_CHARS_MAX))]
     token: Option<String>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct RestockToken {
+struct RestockConfirmation {
+    /// The text after `#notify=` in the e-mail.
+    token: String,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct RestockWithdrawal {
+    /// The token of a request, or that after `#stop=` in an e-mail.
+    #[schemars(length(min = TOKEN_CHARS_MIN, max = TOKEN_CHARS_MAX))]
     token: String,
 }
 
@@ -128,7 +142,8 @@ async fn request(mut call: Call) -> ApiResult<Reply> {
     call.count_write()?;
     let given = parse::<NewRestockRequest>(&call.body().await?)?;
     let mut check = Check::default();
-    let (sku, email) = (check.id::<SkuId>(format_args!("/sku_id"), &given.sku_id), check.buyer_email(&given.email));
+    let sku = check.read("/sku_id", given.sku_id);
+    let email = check.buyer_email(&given.email);
     let token_hash = given.token.map(|token| checked_hash(&mut check, &token));
     let (sku_id, email) = check.done(sku.zip(email))?;
     call.require_level(AUDIT_LEVEL)?;
@@ -173,7 +188,7 @@ async fn request(mut call: Call) -> ApiResult<Reply> {
     if let Some(mail) = mail {
         create_once(&call, &mail).await?;
     }
-    let body = if needs_confirmation { json!({"needs_confirmation": true}) } else { json!({}) };
+    let body = RestockRequested { needs_confirmation: needs_confirmation.then_some(true) };
     Ok(Reply::json(Success::Accepted, &body))
 }
 
@@ -187,7 +202,7 @@ async fn create_once<T: DocumentBody>(call: &Call, content: &T) -> ApiResult<()>
 
 async fn confirm(mut call: Call) -> ApiResult<Reply> {
     call.count_write()?;
-    let RestockToken { token } = parse(&call.body().await?)?;
+    let RestockConfirmation { token } = parse(&call.body().await?)?;
     let expired = || Problem::new(Code::LinkExpired, "the link or its request has expired: make the request again");
     let mailbox = confirmation::mailbox_in(&call.api, &token).ok_or_else(expired)?;
     let mut known =
@@ -207,7 +222,7 @@ async fn confirm(mut call: Call) -> ApiResult<Reply> {
 
 async fn withdraw(mut call: Call) -> ApiResult<Reply> {
     call.count_write()?;
-    let RestockToken { token } = parse(&call.body().await?)?;
+    let RestockWithdrawal { token } = parse(&call.body().await?)?;
     let mut check = Check::default();
     let hash = checked_hash(&mut check, &token);
     check.done(Some(()))?;

@@ -6,17 +6,20 @@ use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
     kinds::RestockRequest,
+    request::body::Nothing,
     response::{
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{about, object, string},
+        schema::{about, string},
     },
     shared::settings::settings_in,
     state::ApiState,
 };
 use agora_domain::Uid;
 use http::header::REFRESH;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::Value;
 
 use super::{
     mail::{mailbox_in, stop_token},
@@ -29,16 +32,18 @@ pub fn endpoints() -> Vec<Endpoint> {
     let all = [
         Endpoint::callback(PATH, "unsubscribeFromRestockMails", unsubscribe)
             .about("Withdraws all requests of an address, for the button of a mail program. The body is ignored.")
-            .accepts("Nothing"),
+            .starts::<Nothing>(),
         Endpoint::get(PATH, Access::SignIn, "openUnsubscribePage", open)
             .about("Leads a browser to the page that withdraws all requests of an address.")
-            .gives("UnsubscribePage"),
+            .returns::<UnsubscribePage>(),
     ];
     all.map(|one| one.reads(&["token"]).describes(parameter).may_fail_with(&[Code::LinkExpired])).into()
 }
 
-pub fn schemas() -> Value {
-    json!({"UnsubscribePage": object([("page", string())])})
+#[derive(Serialize, JsonSchema)]
+struct UnsubscribePage {
+    /// The path to which the header `Refresh` leads.
+    page: String,
 }
 
 fn parameter(name: &str) -> Option<Value> {
@@ -67,5 +72,6 @@ async fn unsubscribe(call: Call) -> ApiResult<Reply> {
 async fn open(call: Call) -> ApiResult<Reply> {
     let (token, _) = token_of(&call)?;
     let page = format!("/account#stop={token}");
-    Ok(Reply::json(Success::Ok, &json!({"page": page})).with_header(REFRESH, &format!("0; url={page}")))
+    let refresh = format!("0; url={page}");
+    Ok(Reply::json(Success::Ok, &UnsubscribePage { page }).with_header(REFRESH, &refresh))
 }

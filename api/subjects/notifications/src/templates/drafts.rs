@@ -5,11 +5,8 @@ use std::collections::BTreeMap;
 use agora_actors::ReadView;
 use agora_api_base::{
     kinds::{NotificationTemplate, Scene},
-    request::check::Check,
-    response::{
-        problem::{ApiResult, FIELD_ERRORS_MAX, FieldError, Problem},
-        schema::{self, body, one_of, or_null, text},
-    },
+    request::{check::Check, inputs::FreeText},
+    response::problem::{ApiResult, FIELD_ERRORS_MAX, FieldError, Problem},
     state::ApiState,
 };
 use agora_domain::{
@@ -17,8 +14,8 @@ use agora_domain::{
     pricing::{CheckedRule, RuleCheck},
     shop::ShopLanguage,
 };
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
 
 use super::{
     rendering::{RenderedMessage, render_template, template_in_use},
@@ -27,33 +24,25 @@ use super::{
     wording::{SendingShop, Wording, one_line},
 };
 
-#[derive(Debug, Deserialize)]
+/// A preview or a test without any of the optional fields shows the template in use.
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct TemplateDraft {
     scene: Scene,
     pub medium: Medium,
     pub language: ShopLanguage,
+    #[schemars(length(max = NotificationTemplate::LINE_CHARS_MAX))]
     subject: Option<String>,
+    #[schemars(length(max = NotificationTemplate::BODY_CHARS_MAX))]
     body: Option<String>,
+    #[schemars(length(max = NotificationTemplate::LINE_CHARS_MAX))]
     provider_template_id: Option<String>,
+    #[schemars(with = "Option<BTreeMap<String, FreeText<{ NotificationTemplate::LINE_CHARS_MAX }>>>")]
+    #[schemars(extend("maxProperties" = NotificationTemplate::PARAMETERS_MAX))]
     parameters: Option<BTreeMap<String, String>>,
 }
 
 impl TemplateDraft {
-    pub fn schema() -> Value {
-        let line = || text(NotificationTemplate::LINE_CHARS_MAX);
-        let count_max = NotificationTemplate::PARAMETERS_MAX;
-        body([
-            ("scene", one_of(&Scene::ALL.map(Scene::as_str))),
-            ("medium", one_of(&Medium::ALL.map(Medium::as_str))),
-            ("language", schema::language()),
-            ("subject?", line()),
-            ("body?", text(NotificationTemplate::BODY_CHARS_MAX)),
-            ("provider_template_id?", or_null(line())),
-            ("parameters?", json!({"type": "object", "additionalProperties": line(), "maxProperties": count_max})),
-        ])
-    }
-
     /// # Errors
     /// 400 if the shop does not have the language.
     pub fn check_language(&self, at: &str, api: &ApiState) -> ApiResult<()> {

@@ -19,5 +19,5 @@ mod wording;
 
 pub use defaults::default_text;
 pub use rendering::{RenderedMessage, can_render, render};
-pub use routes::{endpoints, schemas};
+pub use routes::endpoints;
 pub use variables::{AgentDecision, MessageLine, MessageOrder, MessageParcel, Variables};

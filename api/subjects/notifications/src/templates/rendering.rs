@@ -10,6 +10,8 @@ use agora_api_base::{
 };
 use agora_connectors::OutgoingMessage;
 use agora_domain::{messages::Medium, shop::ShopLanguage};
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use super::{
     defaults::default_template,
@@ -25,17 +27,24 @@ const SUBJECT_CHARS_MAX: usize = 250;
 /// The variables with which a reader pays or finds something.
 const EXACT_VARIABLES: [&str; 6] = ["amount", "bank_details", "link", "order_no", "reference", "tracking_no"];
 
-/// The content of a message. It can contain a token, so it is never stored.
-#[derive(Clone, Debug, Default)]
+/// The content of a message.
+///
+/// It can contain a token, so it is never stored.
+#[derive(Clone, Debug, Default, Serialize, JsonSchema)]
+#[schemars(rename = "TemplatePreview")]
 pub struct RenderedMessage {
+    #[serde(skip)]
     pub sender_name: String,
-    /// One line. Empty for SMS and WeChat.
+    /// Empty for `SMS` and `WECHAT`.
     pub subject: String,
     pub text: String,
-    /// Only e-mails have it.
+    /// The whole HTML document of an e-mail; null for other media.
     pub html: Option<String>,
+    /// The template that Aliyun or WeChat would fill.
     pub provider_template_id: Option<String>,
+    /// The values of its fields.
     pub parameters: BTreeMap<String, String>,
+    #[serde(skip)]
     pub exact_parameters: Vec<String>,
 }
 

@@ -5,19 +5,16 @@ use agora_api_base::{
     access::auth::Access,
     documents::{self, DocumentView, json_text, path_id, show_written},
     endpoint::{Call, Endpoint, written_document},
-    kinds::{
-        Audience, LINK_VARIABLE, NotificationChannel, NotificationTemplate, Scene, has_link_variable, scene_variables,
-    },
+    kinds::{Audience, LINK_VARIABLE, NotificationTemplate, Scene, has_link_variable, scene_variables},
     request::{
         body::parse,
         headers::{self, Reading},
     },
     response::{
-        descriptions::described,
-        page::{self, PageView},
+        page::PageView,
         problem::{ApiResult, Code, Success},
         reply::Reply,
-        schema::{self, about, body, boolean, id, list, object, of, one_of, or_null, string},
+        schema::{self, about, one_of},
     },
 };
 use agora_domain::{
@@ -25,15 +22,19 @@ use agora_domain::{
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
     messages::Medium,
     people::Permission,
+    shop::ShopLanguage,
 };
 use http::Method;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::Value;
 
 use super::{
     defaults::default_template,
     drafts::{TemplateDraft, previewing_shop},
+    rendering::RenderedMessage,
     samples::sample,
-    test_messages::send_test,
+    test_messages::{TemplateTest, TemplateTestResult, send_test},
     wording::{SendingShop, Wording},
 };
 
@@ -49,22 +50,22 @@ pub fn endpoints() -> Vec<Endpoint> {
             )
             .reads(&["language", "scene"])
             .describes(parameter)
-            .gives("SceneTextPage"),
+            .returns::<PageView<SceneText>>(),
         Endpoint::write(Method::POST, ALL, "createNotificationTemplate", create)
             .needs(Permission::NotificationsWrite)
             .about("Replaces the default text of one scene, medium and language.")
-            .takes("TemplateDraft")
-            .makes("NotificationTemplate"),
+            .body::<TemplateDraft>()
+            .creates::<DocumentView<NotificationTemplate>>(),
         documents::read::<NotificationTemplate>(ONE, "getNotificationTemplate")
             .needs(Permission::NotificationsRead)
             .about("Returns one of the shop's templates.")
-            .gives("NotificationTemplate"),
+            .returns::<DocumentView<NotificationTemplate>>(),
         Endpoint::write(Method::PUT, ONE, "replaceNotificationTemplate", replace)
             .versioned()
             .needs(Permission::NotificationsWrite)
             .about("Replaces a template, if `If-Match` names its version.")
-            .takes("TemplateDraft")
-            .gives("NotificationTemplate"),
+            .body::<TemplateDraft>()
+            .returns::<DocumentView<NotificationTemplate>>(),
         documents::delete::<NotificationTemplate>(ONE, "deleteNotificationTemplate")
             .needs(Permission::NotificationsWrite)
             .about("Deletes a template, so that the default applies again."),
@@ -72,15 +73,15 @@ pub fn endpoints() -> Vec<Endpoint> {
             .requires(Access::Shop)
             .needs(Permission::NotificationsRead)
             .about("Renders a draft, or the template in use, with sample values. Stores and sends nothing.")
-            .takes("TemplateDraft")
-            .gives("TemplatePreview"),
+            .body::<TemplateDraft>()
+            .returns::<RenderedMessage>(),
         Endpoint::act(Method::POST, "/api/v2/notification-templates/test-send", "testNotificationTemplate", send_test)
             .requires(Access::Shop)
             .needs(Permission::NotificationsWrite)
             .about("Sends a preview through a channel. Each request sends a message; a node sends 30 in an hour.")
-            .takes("TemplateTest")
+            .body::<TemplateTest>()
             .may_fail_with(&[Code::ProviderError, Code::ProviderUnavailable])
-            .gives("TemplateTestResult"),
+            .returns::<TemplateTestResult>(),
     ]
 }
 
@@ -92,70 +93,49 @@ fn parameter(name: &str) -> Option<Value> {
     }
 }
 
-pub fn schemas() -> Value {
-    let place = || {
-        [
-            ("scene", one_of(&Scene::ALL.map(Scene::as_str))),
-            ("medium", one_of(&Medium::ALL.map(Medium::as_str))),
-            ("language", schema::language()),
-        ]
-    };
-    let provider = || {
-        [
-            ("provider_template_id", or_null(string())),
-            ("parameters", json!({"type": "object", "additionalProperties": string()})),
-        ]
-    };
-    let texts = [("code", string()), ("subject", string()), ("body", string())];
-    let stored = object(place().into_iter().chain(texts).chain(provider()));
-    let listed = [
-        ("audience", one_of(&["BUYER", "STAFF", "MAILBOX", "PHONE"])),
-        ("variables", list("TemplateVariable")),
-        ("default", or_null(of("DefaultTemplate"))),
-        ("template", or_null(of("NotificationTemplate"))),
-    ];
-    let rendered = [("subject", string()), ("text", string()), ("html", or_null(string()))];
-    let schemas = json!({
-        "NotificationTemplate": documents::schema::<NotificationTemplate>(stored),
-        "TemplateDraft": TemplateDraft::schema(),
-        "DefaultTemplate": object([("subject", string()), ("body", string())]),
-        "TemplateVariable": object([("name", string()), ("sample", string())]),
-        "SceneText": object(place().into_iter().chain(listed)),
-        "SceneTextPage": page::schema("SceneText"),
-        "TemplatePreview": object(rendered.into_iter().chain(provider())),
-        "TemplateTest": body([
-            ("channel_id", id(NotificationChannel::KIND.id_prefix)),
-            ("recipient?", string()),
-            ("template", of("TemplateDraft")),
-        ]),
-        "TemplateTestResult": object([("receipt", string()), ("delivered", boolean())]),
-    });
-    described(schemas, include_str!("descriptions.txt"))
+#[derive(Serialize, JsonSchema)]
+struct SceneText {
+    /// The occasion of the message.
+    scene: Scene,
+    /// The way in which the message reaches its recipient.
+    medium: Medium,
+    /// The language of the recipients who get this text.
+    language: ShopLanguage,
+    /// The recipients. `MAILBOX` means the owner of an e-mail address, who gets a link to an account or an
+    /// order, and `PHONE` that of a number, who gets a code.
+    audience: Audience,
+    /// The variables that the texts may use. `link` is only for the body.
+    variables: Vec<TemplateVariable>,
+    /// The text that is sent without a template. Null for `WECHAT`.
+    default: Option<DefaultTemplate>,
+    /// The shop's own template, or null.
+    template: Option<DocumentView<NotificationTemplate>>,
 }
 
-fn scene_text(view: &ReadView, scene: Scene, wording: &Wording<'_>) -> ApiResult<Value> {
+#[derive(Serialize, JsonSchema)]
+struct TemplateVariable {
+    name: &'static str,
+    /// Its value in previews.
+    sample: String,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct DefaultTemplate {
+    /// One line with `{{variables}}`. Empty for `SMS`.
+    subject: String,
+    /// Plain text with `{{variables}}`, as in a template.
+    body: String,
+}
+
+fn scene_text(view: &ReadView, scene: Scene, wording: &Wording<'_>) -> ApiResult<SceneText> {
     let (medium, language) = (wording.medium, wording.language);
     let own = view.document_by_code::<NotificationTemplate>(&NotificationTemplate::code_of(scene, medium, language))?;
     let own = own.map(|document| DocumentView::<NotificationTemplate>::new(&document, document.index)).transpose()?;
     let names = scene_variables(scene).into_iter().chain(has_link_variable(scene, medium).then_some(LINK_VARIABLE));
-    let variables: Value = names.map(|name| json!({"name": name, "sample": wording.value(name)})).collect();
-    let default =
-        default_template(scene, medium, wording.texts()).map(|one| json!({"subject": one.subject, "body": one.body}));
-    let audience = match scene.audience() {
-        Audience::Buyer => "BUYER",
-        Audience::Staff => "STAFF",
-        Audience::Mailbox => "MAILBOX",
-        Audience::Phone => "PHONE",
-    };
-    Ok(json!({
-        "scene": scene,
-        "medium": medium,
-        "language": language,
-        "audience": audience,
-        "variables": variables,
-        "default": default,
-        "template": own,
-    }))
+    let variables = names.map(|name| TemplateVariable { name, sample: wording.value(name) }).collect();
+    let default = default_template(scene, medium, wording.texts())
+        .map(|one| DefaultTemplate { subject: one.subject, body: one.body });
+    Ok(SceneText { scene, medium, language, audience: scene.audience(), variables, default, template: own })
 }
 
 async fn list_texts(call: Call) -> ApiResult<Reply> {
@@ -212,12 +192,5 @@ async fn preview(mut call: Call) -> ApiResult<Reply> {
     let draft: TemplateDraft = parse(&call.body().await?)?;
     let view = call.view(Reading::One).await?;
     let content = draft.preview("", &call.api, &view)?;
-    let shown = json!({
-        "subject": content.subject,
-        "text": content.text,
-        "html": content.html,
-        "provider_template_id": content.provider_template_id,
-        "parameters": content.parameters,
-    });
-    Ok(Reply::json(Success::Ok, &shown).read(view.index(), view.staleness()))
+    Ok(Reply::json(Success::Ok, &content).read(view.index(), view.staleness()))
 }

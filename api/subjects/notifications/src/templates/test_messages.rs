@@ -11,7 +11,7 @@ use agora_api_base::{
     endpoint::Call,
     kinds::NotificationChannel,
     parts::Part,
-    request::{body::parse, headers::Reading},
+    request::{body::parse, headers::Reading, inputs::Omittable},
     response::{
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
@@ -25,8 +25,8 @@ use agora_domain::{
     people::{Staff, StaffStatus, email_key},
 };
 use parking_lot::Mutex;
-use serde::Deserialize;
-use serde_json::json;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use super::{defaults::default_text, drafts::TemplateDraft};
@@ -38,13 +38,25 @@ const WINDOW: Duration = Duration::from_secs(60 * 60);
 /// Maximum length of a phone number or an openid, in bytes.
 const RECIPIENT_BYTES_MAX: usize = 64;
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct TemplateTest {
+pub(super) struct TemplateTest {
+    /// A channel with the medium of the template. It may be disabled.
+    #[schemars(with = "DocumentId<NotificationChannel>")]
     channel_id: String,
+    /// The e-mail address of an active member of staff, a phone number or an openid. Omitted for group chats.
     #[serde(default)]
-    recipient: String,
+    recipient: Omittable<String>,
+    /// The draft to send.
     template: TemplateDraft,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub(super) struct TemplateTestResult {
+    /// The service's response.
+    receipt: String,
+    /// Whether the carrier has confirmed the delivery within seconds. Only Aliyun reports this.
+    delivered: bool,
 }
 
 /// The times of the latest test messages, oldest first.
@@ -103,7 +115,7 @@ pub(super) async fn send_test(mut call: Call) -> ApiResult<Reply> {
         let channel = id.map_or(Ok(None), |id| view.content::<NotificationChannel>(id.uid()))?;
         let channel = channel.filter(|channel| channel.medium == test.template.medium);
         let channel = channel.ok_or_else(|| invalid("/channel_id", "must be a channel with the template's medium"))?;
-        let recipient = checked_recipient(&view, &channel, &test.recipient)?;
+        let recipient = checked_recipient(&view, &channel, &test.recipient.0.unwrap_or_default())?;
         let mark = default_text(call.api.languages().get(test.template.language), "words", "test").to_owned();
         let mut content = test.template.preview("/template", &call.api, &view)?;
         let first = if content.subject.is_empty() { &mut content.text } else { &mut content.subject };
@@ -112,7 +124,7 @@ pub(super) async fn send_test(mut call: Call) -> ApiResult<Reply> {
     };
     call.api.part::<TemplateTestTimes>().count(Instant::now())?;
     match channels::send_test(&call.api, &channel, &message).await {
-        Ok((receipt, delivered)) => Ok(Reply::json(Success::Ok, &json!({"receipt": receipt, "delivered": delivered}))),
+        Ok((receipt, delivered)) => Ok(Reply::json(Success::Ok, &TemplateTestResult { receipt, delivered })),
         Err(SendFailure::Final(reason)) => Err(Problem::new(Code::ProviderError, reason)),
         Err(SendFailure::Temporary(reason) | SendFailure::Outage(reason)) => {
             Err(Problem::new(Code::ProviderUnavailable, reason))
