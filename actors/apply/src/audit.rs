@@ -19,7 +19,7 @@ use agora_domain::{
     AccountEvent, Change, DocumentEvent, OrderEvent, OrderStatus, SkuEvent, SkuTerms, Transaction, Uid,
     aftersales::Aftersale,
     buyers::{Cart, Customer},
-    catalogue::{Category, DescriptionFormat, ImportPart, Product},
+    catalogue::{Category, ImportPart, Product},
     document::{DocumentBody, TERMS_LEVEL},
     order::Part,
     people::Actor,
@@ -281,29 +281,12 @@ fn changes_referrer(rows: &dyn Rows, tables: &mut Tables, transaction: &Transact
     Ok(false)
 }
 
-/// Returns a product without its texts and pictures. Any other field may change what a buyer gets for
-/// a price.
-fn without_presentation(mut product: Product) -> Product {
-    for text in [&mut product.title, &mut product.slug, &mut product.description] {
-        text.clear();
-    }
-    product.description_format = DescriptionFormat::Plain;
-    product.tags.clear();
-    product.attributes.clear();
-    product.media.clear();
-    product.hidden = false;
-    for variant in &mut product.variants {
-        variant.picture = None;
-    }
-    product
-}
-
 /// Whether a new content may change what somebody pays for the same goods. Discounts also depend on
 /// the categories above a product's own, and on a customer's level.
 fn acts_like_price(event: &DocumentEvent, before: Option<&str>) -> bool {
     let after = if let DocumentEvent::Written { body, .. } = event { Some(&**body) } else { None };
     if event.kind() == Product::KIND.number {
-        let terms = |body: &str| Product::parse(body).ok().map(without_presentation);
+        let terms = |body: &str| Product::parse(body).ok().map(Product::without_presentation);
         return before.and_then(terms) != after.and_then(terms);
     }
     if event.kind() == Customer::KIND.number {

@@ -39,6 +39,8 @@ pub enum BulkStatus {
 pub struct BulkFailure {
     pub product_id: DocumentId<Product>,
     pub title: String,
+    /// `SALE_NOT_LOWER`, `SALE_ENDED`, `OTHER_CURRENCY`, `PRICE_OUT_OF_RANGE`, or the code of an
+    /// error.
     pub code: String,
     pub message: String,
 }
@@ -65,9 +67,13 @@ impl BulkFailure {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BulkResults {
+    /// The number of products that were changed.
     pub changed: usize,
+    /// The number of products that were as requested already.
     pub unchanged: usize,
+    /// The number of products that cannot be changed. Nothing of them was changed.
     pub failed: usize,
+    /// The first of those, usually about 150.
     pub failures: Vec<BulkFailure>,
 }
 
@@ -88,12 +94,14 @@ impl BulkResults {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BulkChange {
+    /// What happens to each product.
     pub change: ProductEdit,
     pub status: BulkStatus,
-    /// Number of selected products.
+    /// The number of selected products.
     pub total: usize,
+    /// Their sum is the number of products that are done.
     pub results: BulkResults,
-    /// Why it has failed as a whole.
+    /// Why it has `FAILED` as a whole.
     pub error: Option<String>,
     /// [`ImportPart::owner`] of the selection.
     pub parts: String,

@@ -40,6 +40,7 @@ pub enum CategoryStatus {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ScheduledStatus {
+    /// When the category gets the status by itself.
     pub at: Timestamp,
     pub status: CategoryStatus,
 }
@@ -48,14 +49,16 @@ pub struct ScheduledStatus {
 #[serde(deny_unknown_fields)]
 pub struct Category {
     pub name: String,
-    /// `None` for a category at the top.
+    /// Null for a category at the top.
     pub parent_id: Option<DocumentId<Category>>,
+    /// A new category is `ACTIVE` by default.
     pub status: CategoryStatus,
     /// Future changes of the status, the next one first.
     pub schedule: Vec<ScheduledStatus>,
-    /// Markdown.
+    /// Markdown, shown above its products.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub description: String,
+    /// Shown on its page.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub picture: Option<ProductPicture>,
 }

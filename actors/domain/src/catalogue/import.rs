@@ -51,11 +51,16 @@ impl ImportStatus {
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub struct ImportReading {
+    /// The encoding of a text file.
     pub encoding: String,
+    /// The decimal mark.
+    #[schemars(extend("enum" = ["point", "comma"]))]
     pub decimal: String,
     pub currency: Option<String>,
+    /// Whether prices are in euros (`major`) or in cents (`minor`).
+    #[schemars(extend("enum" = ["major", "minor"]))]
     pub unit: String,
-    /// Whether the day or the month comes first, if the file leaves that open.
+    /// Whether the day (`dmy`) or the month (`mdy`) comes first.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub dates: Option<String>,
     /// The zone of times without an offset.
@@ -82,10 +87,13 @@ pub struct ImportTable {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ImportCounts {
+    /// The number with this result.
     pub created: u64,
+    /// The number with this result.
     pub changed: u64,
-    /// The shop had them already.
+    /// The number that the shop had already.
     pub unchanged: u64,
+    /// The number with this result.
     pub failed: u64,
 }
 
@@ -115,12 +123,15 @@ impl ImportCounts {
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub struct ImportResults {
+    /// The results of this part.
     pub products: ImportCounts,
+    /// The results of this part.
     pub stock: ImportCounts,
+    /// The results of this part.
     pub prices: ImportCounts,
-    /// New products, by whether they got pictures.
+    /// New products, by whether they have got pictures.
     pub pictures: ImportCounts,
-    /// Customers, past orders or tracking numbers.
+    /// Customers, past orders or tracking numbers; absent without any.
     #[serde(default, skip_serializing_if = "ImportCounts::is_empty")]
     pub records: ImportCounts,
 }
@@ -138,34 +149,38 @@ pub struct Import {
     pub file_name: String,
     /// Size of the file in bytes.
     pub bytes: u64,
-    /// `PRODUCTS`, `STOCK`, `PRICES`, `CUSTOMERS`, `ORDERS` or `TRACKING`.
+    #[schemars(extend("enum" = ["PRODUCTS", "STOCK", "PRICES", "CUSTOMERS", "ORDERS", "TRACKING"]))]
     pub kind: String,
-    /// Name of the format for people.
+    /// The name of the recognised format, for people.
     pub format_name: String,
+    /// How the file was read: as the parameters of the same names say, or as it was recognised.
     pub answers: ImportReading,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub table: Option<ImportTable>,
-    /// Whether the prices of SKUs that exist already are changed, too, if the file has products.
+    /// Whether the prices of existing SKUs change too.
     pub update_prices: bool,
-    /// Whether new products get the pictures that the file names.
+    /// Whether the pictures of new products are downloaded.
     pub pictures: bool,
-    /// `None` if a program has started it.
+    /// The member of staff; null for a program.
     pub created_by: Option<DocumentId<Staff>>,
     /// The owner of the [`super::ImportPart`]s that contain the file.
     pub parts: String,
     pub status: ImportStatus,
-    /// Number of products and of changes of stock and prices that were tried.
+    /// The number of products, changes or records that were tried.
     pub done: u64,
-    /// Number of all of them.
+    /// The number of all products, changes or records.
     pub total: u64,
+    /// The results of all parts together.
     pub counts: ImportCounts,
+    /// The results by part.
     pub results: ImportResults,
-    /// Number of values or rows that are not imported.
+    /// The number of values or rows that are not imported.
     pub errors: u64,
+    /// The number of its problems that are only warnings.
     pub warnings: u64,
-    /// Time for which nodes have worked on it, in milliseconds.
+    /// The time for which nodes have worked on it, in milliseconds.
     pub took_ms: u64,
-    /// Why the import has failed as a whole.
+    /// Why it has failed as a whole; otherwise null.
     pub error: Option<String>,
 }
 

@@ -33,7 +33,7 @@ pub use product::{
     PRODUCT_CATEGORIES_MAX, PRODUCT_OLD_SKUS, PRODUCT_OLD_SLUGS, PRODUCT_SKUS, Product, ProductAction, ProductStatus,
     ProductVariant, TAGS_MAX, UNLISTED_SKUS, VARIANTS_MAX,
 };
-pub use product_edit::{PriceFormula, ProductEdit, SaleFormula};
+pub use product_edit::{EDITED_TAGS_MAX, PriceFormula, ProductEdit, SaleFormula};
 pub use product_request::{OmittedFields, ProductFields, RequestedSku, RequestedVariant, SkuOfVariant, sku_name};
 pub use slug::{SLUG_CHARS_MAX, numbered_slug, slug_of};
 pub use translation::{TranslatedOption, Translation};

@@ -6,8 +6,9 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ProductPicture {
-    /// Hash of the file, in 64 hexadecimal digits.
+    /// From `POST /files`.
+    #[schemars(with = "crate::media::PictureHash")]
     pub hash: String,
-    /// Describes the picture to people who cannot see it. May be empty.
+    /// Describes the picture to people who cannot see it.
     pub alt: String,
 }

@@ -39,9 +39,9 @@ pub struct ListPrice {
     #[serde(with = "as_text")]
     #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
-    /// Units that an order must have at least.
+    /// Units of the SKU that an order must have at least.
     pub min_quantity: u32,
-    /// Price per unit, in minor units of the list's currency.
+    /// For one unit, in minor units of the list's currency.
     pub price_minor: i64,
 }
 
@@ -51,18 +51,20 @@ pub struct PriceList {
     /// The merchant's own code, unique. It decides between equal prices.
     pub code: String,
     pub name: String,
+    /// It applies to orders in this currency.
     #[serde(with = "currency_text")]
     #[schemars(with = "Currency")]
     pub currency: Currency,
-    /// With the agent tiers, the customers to whom the list applies. If both are empty, it applies
-    /// to all customers.
+    /// Codes of the buyers to whom it applies. If both lists are empty, it applies to all.
     pub customer_levels: Vec<String>,
+    /// Codes of the buyers to whom it applies. If both lists are empty, it applies to all.
     pub agent_tiers: Vec<String>,
+    /// Inclusive; null for no start.
     pub starts_at: Option<Timestamp>,
-    /// The first instant at which the list does not apply any more.
+    /// Exclusive; null for no end.
     pub ends_at: Option<Timestamp>,
     pub status: PriceListStatus,
-    /// In ascending order of SKU and quantity, without duplicates.
+    /// Sorted by SKU and quantity, without duplicates.
     pub prices: Vec<ListPrice>,
 }
 
@@ -113,8 +115,9 @@ pub struct PriceQuery<'a> {
 }
 
 /// The reason why a price applies or does not. The reasons against it are in order of precedence.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum PriceReason {
     Chosen,
     NotLowest,
@@ -124,11 +127,6 @@ pub enum PriceReason {
     WrongCustomer,
     /// The order has fewer units than the price requires.
     MinQuantity,
-}
-
-impl PriceReason {
-    pub const NAMES: [&'static str; 7] =
-        ["CHOSEN", "NOT_LOWEST", "WRONG_CURRENCY", "NOT_STARTED", "ENDED", "WRONG_CUSTOMER", "MIN_QUANTITY"];
 }
 
 /// A price that a SKU has for some customers, quantities or times.
@@ -259,7 +257,6 @@ mod tests {
             .map(|one| {
                 let list = one.price_list.as_deref().unwrap_or("-");
                 let why = serde_json::to_value(one.why).unwrap();
-                assert!(PriceReason::NAMES.contains(&why.as_str().unwrap()));
                 format!("{list} {} from {}: {}", one.price.minor / 100, one.min_quantity, why.as_str().unwrap())
             })
             .collect();

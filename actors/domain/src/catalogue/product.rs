@@ -61,13 +61,13 @@ const BY_STATUS: u8 = 1;
 const BY_CATEGORY_AND_STATUS: u8 = 3;
 const HIDDEN_LIST: u8 = 6;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+/// A draft is not published yet, and an archived product is no longer offered.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum ProductStatus {
-    /// Not published yet. Its SKUs cannot be ordered.
+    #[default]
     Draft,
     Active,
-    /// No longer offered. Its SKUs cannot be ordered.
     Archived,
 }
 
@@ -89,22 +89,28 @@ impl DescriptionFormat {
 /// One SKU of a product.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct ProductVariant {
     #[serde(with = "as_text")]
     #[schemars(with = "SkuId")]
     pub sku_id: SkuId,
-    /// One value for each of [`Product::options`], such as `100 g`.
+    /// One value for each of the product's `options`, such as `100 g`.
     pub options: Vec<String>,
     pub barcode: Option<String>,
+    /// In grams, for shipping fees by weight.
     pub weight_g: Option<u32>,
-    /// [`ProductPicture::hash`] of the picture that shows this variant.
+    /// The `hash` of the product's picture that shows this variant.
+    #[schemars(with = "Option<crate::media::PictureHash>")]
     pub picture: Option<String>,
-    /// `None` means true.
+    /// If false, it can always be ordered, and orders move no stock. Default: true.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub counts_stock: Option<bool>,
-    /// `None` means true.
+    /// If false, it adds no weight or fee, and needs no address. Default: true.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub needs_shipping: Option<bool>,
+    /// Whether orders can wait for stock, up to the `backorder_cap` of its policy if there is one.
+    /// Default: false.
+    ///
     /// `None` if it has never been true. Otherwise orders may be waiting for a delivery.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub can_backorder: Option<bool>,
@@ -132,35 +138,39 @@ impl ProductVariant {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Product {
     pub title: String,
-    /// The name in addresses of the shop. No other product has the same one.
+    /// Its unique name in addresses of the storefront.
     pub slug: String,
+    /// A text in `description_format`, which may have several lines.
     pub description: String,
+    /// Default: `PLAIN`, which responses omit. A patch without it keeps the format.
     #[serde(default, skip_serializing_if = "DescriptionFormat::is_plain")]
     pub description_format: DescriptionFormat,
+    /// Only the SKUs of an `ACTIVE` product can be ordered.
     pub status: ProductStatus,
     pub category_ids: Vec<DocumentId<Category>>,
     pub tags: Vec<String>,
     /// Properties that all variants share, such as `Origin`.
     pub attributes: BTreeMap<String, String>,
-    /// Names of the properties in which the variants differ, such as `Size`.
+    /// The names of the properties in which the variants differ, such as `Size`.
     pub options: Vec<String>,
+    /// One for each SKU.
     pub variants: Vec<ProductVariant>,
     /// The first picture is shown in lists.
     pub media: Vec<ProductPicture>,
-    /// Id of the product in another system, from which it was imported.
+    /// The product's id in another system; null for none.
     pub external_id: Option<String>,
-    /// Code of a class in the tax settings; `None` for the standard class.
+    /// A class of `/config/tax`. Without one, `standard` applies.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tax_class: Option<String>,
-    /// Positions in [`Self::variants`] of the SKUs that cannot be ordered only because the product
-    /// is not active. They can be again when it is published.
+    /// Positions in `variants` of the SKUs that are on sale again once the product is published.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub paused_variants: Vec<u16>,
-    /// Whether buyers find the product only by its address.
+    /// Whether buyers find it only by its address, and not in lists, searches or the sitemap.
+    /// Default: false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub hidden: bool,
 }
@@ -179,25 +189,21 @@ impl Product {
     /// The list of the hidden products, which are also in all their other lists.
     pub const HIDDEN: ListKey = ListKey { list: HIDDEN_LIST, value: 0 };
 
-    /// Returns a new product before its first fields are set.
-    pub(super) fn empty() -> Self {
-        Self {
-            title: String::new(),
-            slug: String::new(),
-            description: String::new(),
-            description_format: DescriptionFormat::Plain,
-            status: ProductStatus::Draft,
-            category_ids: Vec::new(),
-            tags: Vec::new(),
-            attributes: BTreeMap::new(),
-            options: Vec::new(),
-            variants: Vec::new(),
-            media: Vec::new(),
-            external_id: None,
-            tax_class: None,
-            paused_variants: Vec::new(),
-            hidden: false,
+    /// Returns the product without its texts and pictures. Any other field may change what a buyer
+    /// gets for a price.
+    pub fn without_presentation(mut self) -> Self {
+        for text in [&mut self.title, &mut self.slug, &mut self.description] {
+            text.clear();
         }
+        self.description_format = DescriptionFormat::Plain;
+        self.tags.clear();
+        self.attributes.clear();
+        self.media.clear();
+        self.hidden = false;
+        for variant in &mut self.variants {
+            variant.picture = None;
+        }
+        self
     }
 
     /// Returns the description as buyers see it. `origin` is put before its paths.

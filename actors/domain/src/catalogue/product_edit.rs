@@ -12,6 +12,7 @@ use super::{
 };
 use crate::{
     document::{CodedRefusal, DocumentId, RefusalCode},
+    form,
     json_text::currency_text,
     money::{AMOUNT_MINOR_MAX, Currency, Money},
     pricing::{RuleSet, STANDARD_TAX_CLASS, WHOLE_BPS, round},
@@ -20,16 +21,28 @@ use crate::{
     time::Timestamp,
 };
 
+/// Maximum number of tags that one change adds, and that it removes.
+pub const EDITED_TAGS_MAX: usize = 10;
+
 /// Computes a price from another one. It has one of `to_minor`, `by_minor` and `by_bps`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub struct PriceFormula {
+    /// This price. Give one of `to_minor`, `by_minor` and `by_bps`.
+    #[schemars(transform = form::positive_amount)]
     pub to_minor: Option<i64>,
+    /// Adds this amount.
+    #[schemars(range(min = -AMOUNT_MINOR_MAX, max = AMOUNT_MINOR_MAX))]
     pub by_minor: Option<i64>,
+    /// Adds this share: -2000 is 20% less.
+    #[schemars(range(min = -9_999, max = 100_000))]
     pub by_bps: Option<i64>,
-    /// The result is the nearest multiple of this amount, plus `ending_minor`, that does not reverse the change.
+    /// Rounds to the nearest multiple of this amount that does not reverse the change.
+    #[schemars(transform = form::positive_amount)]
     pub step_minor: Option<i64>,
+    /// Shifts the multiples: 99 with a step of 100 gives 19.99.
+    #[schemars(transform = form::price)]
     pub ending_minor: Option<i64>,
 }
 
@@ -37,9 +50,12 @@ pub struct PriceFormula {
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub struct SaleFormula {
-    /// Starts from the own price of each SKU.
+    /// Computes the sale price from the variant's own price.
     pub price: PriceFormula,
+    /// Default: at once.
     pub starts_at: Option<Timestamp>,
+    /// Default: never.
+    #[schemars(transform = form::end)]
     pub ends_at: Option<Timestamp>,
 }
 
@@ -47,18 +63,32 @@ pub struct SaleFormula {
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub struct ProductEdit {
+    /// The new status. Products are archived, not deleted.
     pub status: Option<ProductStatus>,
+    /// Categories that each product joins.
+    #[schemars(default, length(max = PRODUCT_CATEGORIES_MAX))]
     pub add_category_ids: Vec<DocumentId<Category>>,
+    /// Categories that each product leaves.
+    #[schemars(default, length(max = PRODUCT_CATEGORIES_MAX))]
     pub remove_category_ids: Vec<DocumentId<Category>>,
+    /// Tags that each product gets.
+    #[schemars(default, length(max = EDITED_TAGS_MAX), transform = form::name)]
     pub add_tags: Vec<String>,
+    /// Tags that each product loses.
+    #[schemars(default, length(max = EDITED_TAGS_MAX), transform = form::name)]
     pub remove_tags: Vec<String>,
+    /// A class of `/config/tax`, or `standard`.
+    #[schemars(transform = form::line(STANDARD_TAX_CLASS))]
     pub tax_class: Option<String>,
+    /// Computes the new price of each variant from its present one.
     pub price: Option<PriceFormula>,
+    /// Replaces the sale of each variant, after any change of its price.
     pub sale: Option<SaleFormula>,
+    /// Removes the sale of each variant.
+    #[schemars(default)]
     pub remove_sale: bool,
-    /// Currency of the amounts in the formulas.
     #[serde(with = "currency_text")]
-    #[schemars(with = "Currency")]
+    #[schemars(with = "Currency", transform = form::shop_currency)]
     pub currency: Currency,
 }
 

@@ -222,7 +222,7 @@ impl ProductFields {
     /// Returns the product with these fields, and what the request does to the SKUs of its
     /// variants. `before` is `None` for a new product. `next_id` returns the ids of new SKUs.
     pub fn apply(self, before: Option<&Product>, mut next_id: impl FnMut() -> SkuId) -> (Product, Vec<SkuOfVariant>) {
-        let mut product = before.cloned().unwrap_or_else(Product::empty);
+        let mut product = before.cloned().unwrap_or_default();
         set(&mut product.title, self.title);
         set(&mut product.slug, self.slug);
         set(&mut product.description, self.description);

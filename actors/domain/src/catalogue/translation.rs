@@ -11,6 +11,7 @@ use super::{
 };
 use crate::{
     document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentKind, DocumentReference, ListKey, NoAction},
+    form,
     id::{PrefixedId, Uid},
     people::{AuditTopic, Permission},
     shop::ShopLanguage,
@@ -24,26 +25,39 @@ const BY_CATEGORY: u8 = 2;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Translation {
-    /// The id of a product or a category, with its prefix.
+    /// The id of the product or category.
+    #[schemars(skip_deserializing)]
     pub object_id: String,
+    /// The language of these texts.
+    #[schemars(skip_deserializing)]
     pub language: ShopLanguage,
+    /// The title of a product or the name of a category.
+    #[schemars(transform = form::name)]
     pub name: Option<String>,
     /// Markdown.
+    #[schemars(transform = form::example("Von **Hand** gepflückt."))]
     pub description: Option<String>,
+    /// Names and values of a product's options.
     pub options: Vec<TranslatedOption>,
-    /// The hash of the texts from which it was translated.
+    /// The `digest` of the original that was translated. Default: that of the present one.
+    #[schemars(transform = form::example("01m7vzb9ad0000000100000005"))]
     pub original_digest: Option<String>,
 }
 
-/// The name of an option or one of its values. The original's words identify it, so it outlasts
-/// changes of the variants and of their order.
+/// The name of an option or one of its values.
+///
+/// The original's words identify it, so it outlasts changes of the variants and of their order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub struct TranslatedOption {
+    /// The name of the option in the original.
+    #[schemars(transform = form::name)]
     pub option: String,
-    /// `None` for the name of the option.
+    /// One of its values in the original; null for its name.
+    #[schemars(transform = form::name)]
     pub value: Option<String>,
+    #[schemars(transform = form::name)]
     pub text: String,
 }
 

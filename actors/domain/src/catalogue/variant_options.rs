@@ -67,7 +67,7 @@ mod tests {
             needs_shipping: None,
             can_backorder: None,
         });
-        Product { options: words("Size Colour"), variants: variants.collect(), ..Product::empty() }
+        Product { options: words("Size Colour"), variants: variants.collect(), ..Product::default() }
     }
 
     #[test]

@@ -5,6 +5,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -24,13 +25,15 @@ const SHARED_PRICES_MAX: usize = 600;
 
 type Lists = BTreeMap<Uid, Arc<PriceList>>;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct VariantSale {
     #[serde(with = "money_object")]
+    #[schemars(with = "Money")]
     pub price: Money,
+    /// Inclusive; null for no start.
     pub starts_at: Option<Timestamp>,
-    /// The first instant at which it does not apply any more.
+    /// Exclusive; null for no end.
     pub ends_at: Option<Timestamp>,
 }
 

@@ -22,26 +22,32 @@ pub const FILE_NAME_CHARS_MAX: usize = 500;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "File")]
 pub struct MediaFile {
-    /// BLAKE3 hash of the bytes, as 64 hex digits. No other file has the same one, so the same
-    /// picture is always the same file.
+    /// BLAKE3 of the content. The picture is at `/media/{hash}`.
+    ///
+    /// No other file has the same one, so the same picture is always the same file.
+    #[schemars(with = "super::PictureHash")]
     pub hash: String,
-    /// Name on the computer from which it was first uploaded. May be empty.
+    /// The name of its first upload. May be empty.
     pub name: String,
+    /// Recognised from the content.
     pub media_type: MediaType,
     /// Size in bytes.
     pub bytes: u64,
-    /// Width in pixels, as the picture is displayed.
+    /// In pixels, as the picture is displayed.
     pub width: u32,
-    /// Height in pixels, as the picture is displayed.
+    /// In pixels, as the picture is displayed.
     pub height: u32,
-    /// The order for whose after-sales case it was uploaded. `None` for the shop's own pictures.
+    /// The order for whose after-sales case it was uploaded.
     #[serde(default, skip_serializing_if = "Option::is_none", with = "optional_id")]
     #[schemars(with = "Option<OrderId>")]
     pub order_id: Option<OrderId>,
-    /// Whether its deletion was requested, and the leader has not completed it yet.
+    /// Present while its deletion is in progress.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_deleting: bool,
+    /// Present if the picture was deleted. Another upload restores it.
+    ///
     /// The document outlives the bytes, so that every node removes its copy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deleted_at: Option<Timestamp>,
@@ -82,8 +88,6 @@ pub enum MediaType {
 }
 
 impl MediaType {
-    pub const ALL: [Self; 4] = [Self::Jpeg, Self::Png, Self::WebP, Self::Gif];
-
     /// Returns the name for the header `Content-Type`.
     pub fn as_str(self) -> &'static str {
         match self {

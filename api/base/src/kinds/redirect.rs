@@ -2,6 +2,7 @@
 
 use agora_domain::{
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction},
+    form,
     people::{AuditTopic, Permission},
     pricing::{CheckedRule, RuleCheck, RuleFault},
     shop::{KEY_PARAMETERS_MAX, WebLink},
@@ -21,8 +22,14 @@ const NODE_PATHS: [&str; 6] = ["/console", "/api-docs", "/metrics", "/livez", "/
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Redirect {
+    /// The old address, of up to 1,000 characters. It is stored decoded, in lower case, and without
+    /// host and trailing slash. It cannot be changed.
+    ///
     /// A [`WebLink::key`].
+    #[schemars(transform = form::example("/pages/contact"), transform = form::fixed)]
     pub from: String,
+    /// A path of the shop or a complete HTTP or HTTPS address, of up to 1,000 characters.
+    #[schemars(transform = form::example("/p/green-tea"))]
     pub to: String,
 }
 
