@@ -1,41 +1,28 @@
 //! The JSON view of a SKU. Problems contain it too, when another request has changed the SKU.
 
-use std::sync::Arc;
+use agora_domain::{Sku, SkuId};
+use schemars::JsonSchema;
+use serde::Serialize;
 
-use agora_domain::{Sku, SkuId, SkuTerms};
-use serde::{Serialize, Serializer};
-use serde_json::Value;
-
-use crate::response::{
-    money::MoneyView,
-    schema::{boolean, count, id, object, of, string, time},
-    text::Text,
-    time::Time,
-};
-
-pub fn schema() -> Value {
-    object([
-        ("id", id("sku_")),
-        ("sku_code", string()),
-        ("name", string()),
-        ("price", of("Money")),
-        ("sellable", boolean()),
-        ("listed?", boolean()),
-        ("version", count()),
-        ("log_index", count()),
-        ("created_at", time()),
-        ("updated_at", time()),
-    ])
-}
+use crate::response::{money::MoneyView, text::Text, time::Time};
 
 /// A SKU without its stock. Stock is a separate resource with its own version, so that the `ETag`
 /// of each covers exactly what the response shows.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[schemars(rename = "Sku")]
 pub struct SkuView {
     id: Text<SkuId>,
-    #[serde(flatten)]
-    terms: TermsView,
-    /// A stored response does not contain it, so a write shows it only if the request determines it.
+    /// The merchant's own code, unique in the shop.
+    sku_code: String,
+    name: String,
+    /// Its own price for one unit, before price lists and promotions.
+    price: MoneyView,
+    /// If false, new orders are rejected. A new SKU is sellable by default.
+    sellable: bool,
+    /// If false, customers and guests cannot order it. A write returns it only if the request
+    /// determines it.
+    ///
+    /// A stored response does not contain it.
     #[serde(skip_serializing_if = "Option::is_none")]
     listed: Option<bool>,
     version: u64,
@@ -44,30 +31,16 @@ pub struct SkuView {
     updated_at: Time,
 }
 
-#[derive(Clone, Debug)]
-struct TermsView(Arc<SkuTerms>);
-
-impl Serialize for TermsView {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        #[derive(Serialize)]
-        struct View<'a> {
-            sku_code: &'a str,
-            name: &'a str,
-            price: MoneyView,
-            sellable: bool,
-        }
-        let SkuTerms { code, name, price, sellable } = &*self.0;
-        View { sku_code: code, name, price: MoneyView::from(*price), sellable: *sellable }.serialize(serializer)
-    }
-}
-
 impl SkuView {
     /// `log_index` is the index of the write's entry, or for a read, of the entry that last changed
     /// the SKU.
     pub fn new(sku: &Sku, log_index: u64) -> Self {
         Self {
             id: Text(sku.id),
-            terms: TermsView(Arc::clone(&sku.terms)),
+            sku_code: sku.terms.code.clone(),
+            name: sku.terms.name.clone(),
+            price: sku.terms.price.into(),
+            sellable: sku.terms.sellable,
             listed: None,
             version: sku.version,
             log_index,

@@ -3,33 +3,26 @@
 use agora_actors::{Consistency, ReadError, ReadView};
 use agora_api_base::{
     access::{auth::Access, identity::read},
-    documents::{
-        self, DocumentView, change,
-        forms::{
-            form::{SchemaPurpose, form_schema},
-            write::RuleWrite,
-        },
-        json_text, path_id, show_written,
-    },
+    documents::{self, DocumentView, change, json_text, path_id, show_written},
     endpoint::{Call, Endpoint, written_document},
+    forms::{FormBody, RuleWrite},
     request::{
         body::{Nothing, parse_or_empty},
         headers::Reading,
     },
     response::{
         money::MoneyView,
-        page,
+        page::PageView,
         problem::{ApiResult, FieldError, Problem, Success},
         reply::Reply,
-        schema::{count, id, list, object, of, one_of, or_null, string},
         tables::catch_up,
     },
 };
 use agora_domain::{
     AUDIT_LEVEL, Command, Document, Sku, Uid,
     catalogue::{
-        BULK_PRODUCTS_MAX, BulkAction, BulkChange, BulkFailure, BulkResults, ImportPart, Product, ProductEdit,
-        ProductFields, RequestedSku, VariantSale,
+        BULK_PRODUCTS_MAX, BulkAction, BulkChange, BulkFailure, BulkResults, Category, ImportPart, Product,
+        ProductEdit, ProductFields, ProductStatus, RequestedSku, VariantSale,
     },
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     id::PrefixedId,
@@ -43,7 +36,8 @@ use agora_views::{
     text::folded,
 };
 use http::Method;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use crate::bulk_form::{self, BulkBody};
 
@@ -59,22 +53,22 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::CatalogWrite)
             .requires(Access::Shop)
             .about("Returns what a bulk change would do now, with examples. Changes nothing.")
-            .takes("NewBulkChange")
-            .gives("BulkPreview"),
+            .body::<FormBody<BulkBody>>()
+            .returns::<BulkPreview>(),
         Endpoint::write(Method::POST, PATH, "startBulkChange", start)
             .needs(Permission::CatalogWrite)
             .about("Starts to change the selected products. Each is changed once, also if the leader changes.")
-            .takes("NewBulkChange")
-            .accepts("BulkChange"),
+            .body::<FormBody<BulkBody>>()
+            .starts::<DocumentView<BulkChange>>(),
         Endpoint::get(PATH, Access::Shop, "listBulkChanges", list_all)
             .needs(Permission::CatalogRead)
             .about("Lists bulk changes, newest first.")
             .reads(&["limit", "cursor"])
-            .gives("BulkChangePage"),
+            .returns::<PageView<DocumentView<BulkChange>>>(),
         documents::read::<BulkChange>("/api/v2/bulk-changes/{bulk_change_id}", "getBulkChange")
             .needs(Permission::CatalogRead)
             .about("Returns the progress of a bulk change, and the first products that have failed.")
-            .gives("BulkChange"),
+            .returns::<DocumentView<BulkChange>>(),
         Endpoint::get(
             "/api/v2/bulk-changes/{bulk_change_id}/failures",
             Access::Shop,
@@ -84,47 +78,55 @@ pub fn endpoints() -> Vec<Endpoint> {
         .needs(Permission::CatalogRead)
         .about("Lists all products that have failed in a bulk change. They are kept for 30 days.")
         .reads(&["limit", "cursor"])
-        .gives("BulkFailurePage"),
+        .returns::<PageView<BulkFailure>>(),
         Endpoint::write(Method::POST, "/api/v2/bulk-changes/{bulk_change_id}/cancel", "cancelBulkChange", cancel)
             .needs(Permission::CatalogWrite)
             .about("Stops a bulk change, unless it has ended. Products that were changed stay so.")
-            .may_take("Nothing")
-            .gives("BulkChange"),
+            .optional_body::<Nothing>()
+            .returns::<DocumentView<BulkChange>>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    let strings = |item: Value| json!({"type": "array", "items": item});
-    let sale = || or_null(of("VariantSale"));
-    json!({
-        "NewBulkChange": form_schema(&bulk_form::fields(), SchemaPurpose::New),
-        "BulkChange": documents::schema::<BulkChange>(object([
-            ("change", form_schema(&bulk_form::edit_fields(), SchemaPurpose::Response)),
-            ("status", one_of(&["RUNNING", "COMPLETED", "CANCELLED", "FAILED"])),
-            ("total", count()),
-            ("results", of("BulkResults")),
-            ("error", or_null(string())),
-        ])),
-        "BulkChangePage": page::schema("BulkChange"),
-        "BulkResults": object([("changed", count()), ("unchanged", count()), ("failed", count()), ("failures", list("BulkFailure"))]),
-        "BulkFailure": object([("product_id", id("prd_")), ("title", string()), ("code", string()), ("message", string())]),
-        "BulkFailurePage": page::schema("BulkFailure"),
-        "BulkPreview": object([("total", count()), ("results", of("BulkResults")), ("on_sale", count()), ("examples", list("BulkExample"))]),
-        "BulkExample": object([
-            ("product_id", id("prd_")),
-            ("title", string()),
-            ("before", of("BulkValues")),
-            ("after", of("BulkValues")),
-        ]),
-        "BulkValues": object([
-            ("status", of("ProductStatus")),
-            ("category_ids", strings(id("cat_"))),
-            ("tags", strings(string())),
-            ("tax_class", or_null(string())),
-            ("variants", list("BulkVariant")),
-        ]),
-        "BulkVariant": object([("sku_code", string()), ("price", of("Money")), ("sale", sale())]),
-    })
+#[derive(Serialize, JsonSchema)]
+struct BulkPreview {
+    /// The number of selected products.
+    total: usize,
+    /// Their sum is the number of products that are done.
+    results: BulkResults,
+    /// The number of products that would keep a running or planned sale while their usual price
+    /// changes.
+    on_sale: u64,
+    /// The first 10 products that would change.
+    examples: Vec<BulkExample>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct BulkExample {
+    product_id: DocumentId<Product>,
+    title: String,
+    /// The product as it is.
+    before: BulkValues,
+    /// The product as it would be.
+    after: BulkValues,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct BulkValues {
+    status: ProductStatus,
+    category_ids: Vec<DocumentId<Category>>,
+    tags: Vec<String>,
+    /// Null for the standard class.
+    tax_class: Option<String>,
+    /// The first 10.
+    variants: Vec<BulkVariant>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct BulkVariant {
+    sku_code: String,
+    price: MoneyView,
+    /// Its sale, if one is running or planned.
+    sale: Option<VariantSale>,
 }
 
 /// Returns the change and its products.
@@ -249,7 +251,13 @@ async fn preview(mut call: Call) -> ApiResult<Reply> {
     Ok(Reply::json(Success::Ok, &rehearsal.await.map_err(Problem::storage)??).read(index, staleness))
 }
 
-fn rehearse(rows: &ReadView, rules: &RuleSet, edit: &ProductEdit, products: &[Uid], now_ms: i64) -> ApiResult<Value> {
+fn rehearse(
+    rows: &ReadView,
+    rules: &RuleSet,
+    edit: &ProductEdit,
+    products: &[Uid],
+    now_ms: i64,
+) -> ApiResult<BulkPreview> {
     let (mut results, mut examples, mut on_sale) = (BulkResults::default(), Vec::new(), 0_u64);
     for id in products.iter().copied().map(DocumentId::<Product>::from) {
         let product: Product = documents::find(rows, id)?.read()?;
@@ -265,13 +273,13 @@ fn rehearse(rows: &ReadView, rules: &RuleSet, edit: &ProductEdit, products: &[Ui
                 if examples.len() < EXAMPLES_MAX {
                     let [before, after] = [&ProductFields::default(), &fields]
                         .map(|fields| values(&product, &skus, fields, rules, now_ms));
-                    examples.push(json!({"product_id": id, "title": product.title, "before": before, "after": after}));
+                    examples.push(BulkExample { product_id: id, title: product.title, before, after });
                 }
             }
             Err(refusal) => results.add_failure(BulkFailure::new(id.uid(), product.title, refusal)),
         }
     }
-    Ok(json!({"total": products.len(), "results": results, "on_sale": on_sale, "examples": examples}))
+    Ok(BulkPreview { total: products.len(), results, on_sale, examples })
 }
 
 fn new_price(fields: &ProductFields, at: usize) -> Option<Money> {
@@ -280,19 +288,18 @@ fn new_price(fields: &ProductFields, at: usize) -> Option<Money> {
 }
 
 /// Returns what a bulk change can change of a product, after `fields` were set.
-fn values(product: &Product, skus: &[Sku], fields: &ProductFields, rules: &RuleSet, now_ms: i64) -> Value {
+fn values(product: &Product, skus: &[Sku], fields: &ProductFields, rules: &RuleSet, now_ms: i64) -> BulkValues {
     let variant = |(at, sku): (usize, &Sku)| {
         let price = new_price(fields, at).unwrap_or(sku.terms.price);
         let new_sale = fields.sales.iter().find(|(of, _)| *of == at).map(|(_, sale)| *sale);
         let sale = new_sale.unwrap_or_else(|| VariantSale::of(&rules.price_lists, sku.id, now_ms));
-        json!({"sku_code": sku.terms.code, "price": MoneyView::from(price), "sale": sale})
+        BulkVariant { sku_code: sku.terms.code.clone(), price: price.into(), sale }
     };
-    let variants: Vec<Value> = skus.iter().enumerate().take(EXAMPLES_MAX).map(variant).collect();
-    json!({
-        "status": fields.status.unwrap_or(product.status),
-        "category_ids": fields.category_ids.as_ref().unwrap_or(&product.category_ids),
-        "tags": fields.tags.as_ref().unwrap_or(&product.tags),
-        "tax_class": fields.tax_class.as_ref().or(product.tax_class.as_ref()).filter(|class| !class.is_empty()),
-        "variants": variants,
-    })
+    BulkValues {
+        status: fields.status.unwrap_or(product.status),
+        category_ids: fields.category_ids.as_ref().unwrap_or(&product.category_ids).clone(),
+        tags: fields.tags.as_ref().unwrap_or(&product.tags).clone(),
+        tax_class: fields.tax_class.as_ref().or(product.tax_class.as_ref()).filter(|class| !class.is_empty()).cloned(),
+        variants: skus.iter().enumerate().take(EXAMPLES_MAX).map(variant).collect(),
+    }
 }

@@ -8,15 +8,16 @@ use agora_api_base::{
     request::{
         check::Check,
         cursor::Cursor,
-        fields::{nullable, present, required},
+        fields::required,
         headers::Reading,
+        inputs::{GivenId, GivenTime, Label, List, Markdown, Omittable},
         query::Query,
     },
     response::{
-        page::{self, PageView},
+        page::PageView,
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{about, body, id, label, list, object, of, one_of, or_null, string, text, time},
+        schema::{about, id, string},
     },
 };
 use agora_domain::{
@@ -27,8 +28,9 @@ use agora_domain::{
     id::PrefixedId,
     people::Permission,
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::product_bodies::PictureBody;
 
@@ -43,15 +45,15 @@ pub fn endpoints() -> Vec<Endpoint> {
         documents::create(PATH, "createCategory", NewCategory::into_body)
             .needs(Permission::CatalogWrite)
             .about("Creates a category, at the top or below another one.")
-            .takes("NewCategory")
-            .makes("Category"),
+            .body::<NewCategory>()
+            .creates::<DocumentView<Category>>(),
         documents::list::<Category>(PATH, "listCategories", selected)
             .needs(Permission::CatalogRead)
             .for_one_account()
             .about("Lists all categories, or those directly below `parent_id`, oldest first.")
             .reads(&["parent_id", "limit", "cursor"])
             .describes(parameter)
-            .gives("CategoryPage"),
+            .returns::<PageView<DocumentView<Category>>>(),
         // Before the endpoints of one category, whose paths also match this one.
         Endpoint::get("/api/v2/categories/tree", Access::Shop, "listCategoryTree", tree)
             .needs(Permission::CatalogRead)
@@ -62,17 +64,17 @@ pub fn endpoints() -> Vec<Endpoint> {
             )
             .reads(&["root_id", "limit", "cursor"])
             .describes(parameter)
-            .gives("CategoryTreePage"),
+            .returns::<CategoryTreePage>(),
         documents::read::<Category>(ONE, "getCategory")
             .needs(Permission::CatalogRead)
             .for_one_account()
             .about("Returns a category.")
-            .gives("Category"),
+            .returns::<DocumentView<Category>>(),
         documents::patch::<Category, _>(ONE, "changeCategory", CategoryPatch::into_changes)
             .needs(Permission::CatalogWrite)
             .about("Changes some fields of a category, if `If-Match` names its version.")
-            .takes("CategoryPatch")
-            .gives("Category"),
+            .body::<CategoryPatch>()
+            .returns::<DocumentView<Category>>(),
         documents::perform::<Category, _>(
             "/api/v2/categories/{category_id}/move",
             "moveCategory",
@@ -80,8 +82,8 @@ pub fn endpoints() -> Vec<Endpoint> {
         )
         .needs(Permission::CatalogWrite)
         .about("Moves a category with everything below it. It cannot be moved below itself.")
-        .takes("CategoryMove")
-        .gives("Category"),
+        .body::<CategoryMove>()
+        .returns::<DocumentView<Category>>(),
         documents::delete::<Category>(ONE, "deleteCategory")
             .needs(Permission::CatalogWrite)
             .about("Deletes a category that has no subcategories, if `If-Match` names its version."),
@@ -98,112 +100,49 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-pub fn schemas() -> Value {
-    let picture = || ("picture?", or_null(of("ProductPicture")));
-    let description = || ("description?", text(DESCRIPTION_CHARS_MAX));
-    let mut patch = body([
-        ("name?", label(NAME_CHARS_MAX)),
-        ("status?", of("CategoryStatus")),
-        ("schedule?", schedule()),
-        description(),
-        picture(),
-    ]);
-    patch["minProperties"] = 1.into();
-    let fields = || {
-        object([
-            ("name", string()),
-            ("parent_id", parent()),
-            ("status", of("CategoryStatus")),
-            ("schedule", list("ScheduledStatus")),
-            ("description?", string()),
-            ("picture?", of("ProductPicture")),
-        ])
-    };
-    let mut in_tree = documents::schema::<Category>(fields());
-    in_tree["properties"]["depth"] = json!({"type": "integer", "minimum": 1, "description": "1 for the first level."});
-    if let Some(required) = in_tree["required"].as_array_mut() {
-        required.push("depth".into());
-    }
-    json!({
-        "NewCategory": body([
-            ("name", label(NAME_CHARS_MAX)),
-            ("parent_id?", parent()),
-            ("status?", of("CategoryStatus")),
-            ("schedule?", schedule()),
-            description(),
-            picture(),
-        ]),
-        "CategoryPatch": patch,
-        "CategoryMove": body([("parent_id", parent())]),
-        "CategoryStatus": one_of(&["ACTIVE", "HIDDEN"]),
-        "ScheduledStatus": body([("at", time()), ("status", of("CategoryStatus"))]),
-        "Category": documents::schema::<Category>(fields()),
-        "CategoryPage": page::schema("Category"),
-        "CategoryInTree": in_tree,
-        "CategoryTreePage": page::schema("CategoryInTree"),
-    })
-}
-
-fn parent() -> Value {
-    let mut parent = id(Category::KIND.id_prefix);
-    parent["type"] = json!(["string", "null"]);
-    parent["description"] = "null: at the top.".into();
-    parent
-}
-
-fn schedule() -> Value {
-    let mut schedule = list("ScheduledStatus");
-    schedule["maxItems"] = SCHEDULE_MAX.into();
-    schedule["description"] = "Times at which the status changes, each a different one.".into();
-    schedule
-}
-
-/// `POST /categories`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewCategory {
-    name: String,
-    parent_id: Option<String>,
-    #[serde(default, deserialize_with = "present")]
-    status: Option<CategoryStatus>,
-    #[serde(default, deserialize_with = "present")]
-    schedule: Option<Vec<NewScheduledStatus>>,
-    #[serde(default, deserialize_with = "present")]
-    description: Option<String>,
+    name: Label<NAME_CHARS_MAX>,
+    parent_id: Option<GivenId<CategoryId>>,
+    #[serde(default)]
+    status: Omittable<CategoryStatus>,
+    /// Times at which the status changes, each a different one.
+    #[serde(default)]
+    schedule: NewSchedule,
+    #[serde(default)]
+    description: Markdown<DESCRIPTION_CHARS_MAX>,
     picture: Option<PictureBody>,
 }
 
-/// `PATCH /categories/{category_id}`
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+#[schemars(extend("minProperties" = 1))]
 struct CategoryPatch {
-    #[serde(default, deserialize_with = "present")]
-    name: Option<String>,
-    #[serde(default, deserialize_with = "present")]
-    status: Option<CategoryStatus>,
-    #[serde(default, deserialize_with = "present")]
-    schedule: Option<Vec<NewScheduledStatus>>,
-    #[serde(default, deserialize_with = "present")]
-    description: Option<String>,
-    /// `null` removes it.
-    #[serde(default, deserialize_with = "nullable")]
-    picture: Option<Option<PictureBody>>,
+    name: Omittable<Label<NAME_CHARS_MAX>>,
+    status: Omittable<CategoryStatus>,
+    /// Times at which the status changes, each a different one.
+    schedule: Omittable<NewSchedule>,
+    description: Omittable<Markdown<DESCRIPTION_CHARS_MAX>>,
+    picture: Omittable<Option<PictureBody>>,
 }
 
-/// `POST /categories/{category_id}/move`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(extend("required" = ["parent_id"]))]
 struct CategoryMove {
-    /// `null` moves the category to the top. It must not be missing, because that could be a
-    /// mistake.
+    /// Null moves the category to the top. It must not be missing, because that could be a mistake.
     #[serde(deserialize_with = "required")]
-    parent_id: Option<String>,
+    parent_id: Option<GivenId<CategoryId>>,
 }
 
-#[derive(Debug, Deserialize)]
+type NewSchedule = List<NewScheduledStatus, SCHEDULE_MAX>;
+
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "ScheduledStatus")]
 struct NewScheduledStatus {
-    at: String,
+    at: GivenTime,
     status: CategoryStatus,
 }
 
@@ -212,13 +151,15 @@ impl NewCategory {
     /// 400 with all errors of the body.
     fn into_body(self) -> ApiResult<Category> {
         let mut check = Check::default();
-        let name = check.label(format_args!("/name"), &self.name, NAME_CHARS_MAX);
-        let parent_id = self.parent_id.and_then(|parent| check.id(format_args!("/parent_id"), &parent));
-        let status = self.status.unwrap_or(CategoryStatus::Active);
-        let schedule = sorted(&mut check, self.schedule.unwrap_or_default());
-        let description = self.description.map(|text| checked_description(&mut check, text)).unwrap_or_default();
-        let picture = self.picture.map(|picture| picture.checked(&mut check, "/picture"));
-        check.done(name.map(|name| Category { name, parent_id, status, schedule, description, picture }))
+        let category = Category {
+            name: check.value("/name", self.name),
+            parent_id: check.value("/parent_id", self.parent_id),
+            status: self.status.0.unwrap_or(CategoryStatus::Active),
+            schedule: sorted(&mut check, self.schedule),
+            description: check.value("/description", self.description),
+            picture: check.value("/picture", self.picture),
+        };
+        check.done(Some(category))
     }
 }
 
@@ -226,13 +167,14 @@ impl CategoryPatch {
     /// # Errors
     /// 400 with all errors of the body.
     fn into_changes(self) -> ApiResult<FieldChanges> {
-        let (mut check, mut changes) = (Check::default(), FieldChanges::default());
-        changes.set("name", self.name.map(|name| check.label(format_args!("/name"), &name, NAME_CHARS_MAX)));
-        changes.set("status", self.status);
-        changes.set("schedule", self.schedule.map(|schedule| sorted(&mut check, schedule)));
-        changes.set("description", self.description.map(|text| checked_description(&mut check, text)));
-        let picture = self.picture.map(|given| given.map(|picture| picture.checked(&mut check, "/picture")));
-        changes.set("picture", picture);
+        let mut check = Check::default();
+        let mut changes = FieldChanges::default();
+
+        changes.read(&mut check, "name", self.name);
+        changes.set("status", self.status.0);
+        changes.set("schedule", self.schedule.0.map(|schedule| sorted(&mut check, schedule)));
+        changes.read(&mut check, "description", self.description);
+        changes.read(&mut check, "picture", self.picture);
         changes.done(check)
     }
 }
@@ -242,25 +184,21 @@ impl CategoryMove {
     /// 400 for an invalid id.
     fn into_action(self) -> ApiResult<CategoryAction> {
         let mut check = Check::default();
-        let parent_id = self.parent_id.and_then(|parent| check.id(format_args!("/parent_id"), &parent));
+        let parent_id = check.value("/parent_id", self.parent_id);
         check.done(Some(CategoryAction::Move { parent_id }))
     }
 }
 
-fn checked_description(check: &mut Check, text: String) -> String {
-    check.markdown(format_args!("/description"), text, DESCRIPTION_CHARS_MAX).unwrap_or_default()
-}
-
 /// Checks scheduled changes and sorts them by time.
-fn sorted(check: &mut Check, schedule: Vec<NewScheduledStatus>) -> Vec<ScheduledStatus> {
+fn sorted(check: &mut Check, List(schedule): NewSchedule) -> Vec<ScheduledStatus> {
     if schedule.len() > SCHEDULE_MAX {
         let (at, count) = (format_args!("/schedule"), schedule.len());
         check.wrong(at, "TOO_MANY", format_args!("must have at most {SCHEDULE_MAX} changes, has {count}"));
         return Vec::new();
     }
     let mut sorted: Vec<ScheduledStatus> = Vec::with_capacity(schedule.len());
-    for (row, next) in schedule.iter().enumerate() {
-        let Some(at) = check.timestamp(format_args!("/schedule/{row}/at"), &next.at) else { continue };
+    for (row, next) in schedule.into_iter().enumerate() {
+        let Some(at) = check.read(format_args!("/schedule/{row}/at"), next.at) else { continue };
         if sorted.iter().any(|other| other.at == at) {
             check.wrong(format_args!("/schedule/{row}/at"), "DUPLICATE", format_args!("{at} is there twice"));
         }
@@ -279,11 +217,19 @@ fn selected(query: &Query<'_>) -> ApiResult<ListKey> {
     Ok(parent.map_or(ListKey::ALL, Category::below))
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "CategoryInTree")]
 struct InTree {
     #[serde(flatten)]
     category: DocumentView<Category>,
+    /// 1 for the first level.
     depth: usize,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct CategoryTreePage {
+    #[serde(flatten)]
+    page: PageView<InTree>,
 }
 
 async fn tree(call: Call) -> ApiResult<Reply> {
@@ -305,7 +251,7 @@ async fn tree(call: Call) -> ApiResult<Reply> {
     }
     let last = walk.path.last().map(|last| last.uid().0);
     let has_more = data.len() == limit && walk.next()?.is_some();
-    let body = PageView {
+    let page = PageView {
         data,
         has_more,
         next_cursor: last
@@ -313,7 +259,7 @@ async fn tree(call: Call) -> ApiResult<Reply> {
             .map(|after| call.api.cursors.seal(&name, Cursor { after, index: view.index() })),
         as_of_index: view.index(),
     };
-    Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+    Ok(Reply::json(Success::Ok, &CategoryTreePage { page }).read(view.index(), view.staleness()))
 }
 
 /// Visits each category before those below it.

@@ -12,6 +12,7 @@ pub mod product_bodies;
 mod product_copies;
 mod product_list;
 mod product_search;
+mod product_view;
 mod products;
 mod redirects;
 mod skus;
@@ -19,12 +20,10 @@ mod translations;
 
 use agora_api_base::{
     endpoint::Endpoint,
-    response::{descriptions::described, schema::union},
     subject::{Chapter, Subject},
 };
-use serde_json::Value;
 
-pub const SUBJECT: Subject = Subject { chapter: CHAPTER, start: jobs::start, ..Subject::new(endpoints, schemas) };
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, start: jobs::start, ..Subject::of(endpoints) };
 
 const CHAPTER: Chapter = Chapter {
     title: "Catalogue",
@@ -57,22 +56,4 @@ fn endpoints() -> Vec<Endpoint> {
         redirects::endpoints(),
     ]
     .concat()
-}
-
-fn schemas() -> Value {
-    let schemas = union([
-        skus::schemas(),
-        product_search::schemas(),
-        products::schemas(),
-        product_list::schemas(),
-        product_copies::schemas(),
-        bulk_changes::schemas(),
-        price_lists::schemas(),
-        prices::schemas(),
-        categories::schemas(),
-        translations::schemas(),
-        markdown::schemas(),
-        redirects::schemas(),
-    ]);
-    described(schemas, include_str!("descriptions.txt"))
 }

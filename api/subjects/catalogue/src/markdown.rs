@@ -3,17 +3,20 @@
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
-    request::{body::parse, check::Check},
+    request::{body::parse, check::Check, inputs::FreeText},
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{body, object, or_null, string, text},
     },
 };
-use agora_domain::{document::BODY_BYTES_MAX, markdown::render, people::Permission};
+use agora_domain::{
+    document::BODY_BYTES_MAX,
+    markdown::{RenderedText, render},
+    people::Permission,
+};
 use http::Method;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -21,28 +24,31 @@ pub fn endpoints() -> Vec<Endpoint> {
             .requires(Access::Shop)
             .needs(Permission::CatalogRead)
             .about("Renders a formatted text as the storefront does. Stores nothing.")
-            .takes("MarkdownDraft")
-            .gives("MarkdownPreview"),
+            .body::<MarkdownDraft>()
+            .returns::<MarkdownPreview>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "MarkdownDraft": body([("text", text(BODY_BYTES_MAX))]),
-        "MarkdownPreview": object([("html", string()), ("plain", string()), ("fault", or_null(string()))]),
-    })
-}
-
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct MarkdownDraft {
-    text: String,
+    text: FreeText<BODY_BYTES_MAX>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct MarkdownPreview {
+    /// Safe to show, also if there is a fault. Its highest heading is `h2`.
+    html: String,
+    /// The words without marks, as search engines get them.
+    plain: String,
+    /// Why the text could not be saved, and what to do; null if it can.
+    fault: Option<&'static str>,
 }
 
 async fn preview(mut call: Call) -> ApiResult<Reply> {
     let MarkdownDraft { text } = parse(&call.body().await?)?;
     let mut check = Check::default();
-    let text = check.long_text(format_args!("/text"), text, BODY_BYTES_MAX);
-    let shown = render(&check.done(text)?, "");
-    Ok(Reply::json(Success::Ok, &json!({"html": shown.html, "plain": shown.plain, "fault": shown.fault})))
+    let text = check.read("/text", text);
+    let RenderedText { html, plain, fault, .. } = render(&check.done(text)?, "");
+    Ok(Reply::json(Success::Ok, &MarkdownPreview { html, plain, fault }))
 }

@@ -5,10 +5,7 @@ use agora_api_base::{
     documents::{self, DocumentView, path_id},
     endpoint::Call,
     request::as_of::not_yet,
-    response::{
-        money::MoneyView,
-        problem::{ApiResult, Problem},
-    },
+    response::problem::{ApiResult, Problem},
     shared::sku_view::SkuView,
 };
 use agora_domain::{
@@ -16,9 +13,10 @@ use agora_domain::{
     catalogue::{PriceList, Product},
     document::{DocumentBody, DocumentId},
     id::PrefixedId,
-    money::comparable_prices,
 };
 use serde_json::{Value, json};
+
+use crate::product_view::ProductView;
 
 pub fn sku(call: &Call, past: &mut ShopPast<'_>) -> ApiResult<Value> {
     let id = call.id::<SkuId>("sku_id")?;
@@ -32,21 +30,9 @@ pub fn price_list(call: &Call, past: &mut ShopPast<'_>) -> ApiResult<Value> {
     Ok(json!(DocumentView::<PriceList>::new(&list, list.index)?))
 }
 
-/// Returns a product with the own price of each variant.
 pub fn product(past: &mut ShopPast<'_>, present: Document) -> ApiResult<Value> {
     let document = earlier::<Product>(past, present)?;
-    let product: Product = document.read()?;
-    let (mut shown, mut prices) = (json!(DocumentView::<Product>::new(&document, document.index)?), Vec::new());
-    for (at, sku) in past.rows().skus_of(&product)?.iter().enumerate() {
-        let Some(then) = past.terms(sku)? else { continue };
-        let variant = &mut shown["variants"][at];
-        variant["price"] = json!(MoneyView::from(then.terms.price));
-        variant["sellable"] = (then.terms.sellable || product.paused_skus().any(|paused| paused == sku.id)).into();
-        prices.push(then.terms.price);
-    }
-    shown["price"] = json!(comparable_prices(prices, None).first().copied().map(MoneyView::from));
-    shown["skus"] = product.variants.len().into();
-    Ok(shown)
+    Ok(json!(ProductView::earlier(past, &document)?))
 }
 
 fn earlier<T: DocumentBody>(past: &ShopPast<'_>, present: Document) -> ApiResult<Document> {

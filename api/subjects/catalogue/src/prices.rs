@@ -8,7 +8,7 @@ use agora_api_base::{
         money::MoneyView,
         problem::{ApiResult, Code, Details, FieldError, Problem, Success},
         reply::Reply,
-        schema::{about, count, currency, filled_text, id, list, object, of, one_of, time, whole},
+        schema::{about, currency, filled_text, id, time, whole},
         time::timestamp,
     },
 };
@@ -20,6 +20,7 @@ use agora_domain::{
     people::Permission,
     sku::QUANTITY_UNITS_MAX,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -33,7 +34,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Returns the price of a SKU for a customer, with all other prices and why they do not apply.")
             .reads(&["sku_id", "customer_id", "level", "tier", "qty", "at", "currency"])
             .describes(parameter)
-            .gives("ResolvedPrice"),
+            .returns::<ResolvedPriceView>(),
     ]
 }
 
@@ -55,29 +56,24 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "ResolvedPrice": object([("price", of("Money")), ("candidates", list("PriceCandidate"))]),
-        "PriceCandidate": object([
-            ("price_list", json!({"type": ["string", "null"], "description": "`null` for the SKU's own price."})),
-            ("min_quantity", count()),
-            ("price", of("Money")),
-            ("why", one_of(&PriceReason::NAMES)),
-        ]),
-    })
-}
-
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ResolvedPrice")]
 struct ResolvedPriceView {
+    /// The lowest price for one unit that applies, before promotions and flash sales.
     price: MoneyView,
+    /// The SKU's own price and its entries in price lists.
     candidates: Vec<CandidateView>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "PriceCandidate")]
 struct CandidateView {
+    /// `null` for the SKU's own price.
     price_list: Option<String>,
+    /// Units of the SKU that an order must have at least.
     min_quantity: u32,
     price: MoneyView,
+    /// `CHOSEN`, or why this price does not apply.
     why: PriceReason,
 }
 

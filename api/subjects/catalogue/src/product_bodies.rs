@@ -1,108 +1,109 @@
 //! The request bodies of `/products`, and their conversion to commands.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+};
 
 use agora_api_base::{
     request::{
         check::Check,
-        fields::{Whole, nullable, present},
+        inputs::{FreeText, GivenId, Label, List, Omittable, Ranged, Unchecked},
     },
-    response::{money::Amount, problem::ApiResult, time::ShopZone},
+    response::{money::GivenMoney, problem::ApiResult, time::ShopZone},
 };
 use agora_domain::{
     SkuId,
     catalogue::{
-        ATTRIBUTES_MAX, DESCRIPTION_CHARS_MAX, DescriptionFormat, OPTIONS_MAX, OmittedFields, PICTURES_MAX,
+        ATTRIBUTES_MAX, Category, DESCRIPTION_CHARS_MAX, DescriptionFormat, OPTIONS_MAX, OmittedFields, PICTURES_MAX,
         PRICE_CODE_CHARS_MAX, PRODUCT_CATEGORIES_MAX, ProductFields, ProductPicture, ProductStatus, RequestedSku,
         RequestedVariant, SLUG_CHARS_MAX, TAGS_MAX, VARIANTS_MAX, VariantSale, slug_of,
     },
     command::{CODE_CHARS_MAX, NAME_CHARS_MAX},
+    document::DocumentId,
+    id::PrefixedId,
+    media::PictureHash,
     sku::QUANTITY_UNITS_MAX,
 };
+use schemars::JsonSchema;
 use serde::Deserialize;
 
 /// Maximum number of characters in a tag, in the name or value of an option or attribute, and in
 /// the description of a picture.
 pub const PROPERTY_CHARS_MAX: usize = 200;
 /// Maximum weight of a unit: one tonne.
-pub const WEIGHT_G_MAX: i64 = 1_000_000;
+const WEIGHT_G_MAX: i64 = 1_000_000;
 
-/// `POST /products` and `PATCH /products/{product_id}`
-#[derive(Debug, Default, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct ProductBody<'a> {
-    #[serde(default, deserialize_with = "present")]
-    title: Option<String>,
-    /// `null` for a slug that is made from the title.
-    #[serde(default, deserialize_with = "nullable")]
-    slug: Option<Option<String>>,
-    #[serde(default, deserialize_with = "present")]
-    description: Option<String>,
-    #[serde(default, deserialize_with = "present")]
-    description_format: Option<DescriptionFormat>,
-    #[serde(default, deserialize_with = "present")]
-    status: Option<ProductStatus>,
-    #[serde(default, deserialize_with = "present")]
-    category_ids: Option<Vec<String>>,
-    #[serde(default, deserialize_with = "present")]
-    tags: Option<Vec<String>>,
-    #[serde(default, deserialize_with = "present")]
-    attributes: Option<BTreeMap<String, String>>,
-    #[serde(default, deserialize_with = "present")]
-    options: Option<Vec<String>>,
-    #[serde(default, borrow, deserialize_with = "present")]
-    variants: Option<Vec<VariantBody<'a>>>,
-    #[serde(default, deserialize_with = "present")]
-    media: Option<Vec<PictureBody>>,
-    /// `null` removes it.
-    #[serde(default, deserialize_with = "nullable")]
-    external_id: Option<Option<String>>,
-    /// `null` for the standard class.
-    #[serde(default, deserialize_with = "nullable")]
-    tax_class: Option<Option<String>>,
-    #[serde(default, deserialize_with = "present")]
-    hidden: Option<bool>,
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(extend("required" = ["title"]))]
+pub(crate) struct NewProduct(pub(crate) ProductBody);
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(extend("minProperties" = 1))]
+pub(crate) struct ProductPatch(pub(crate) ProductBody);
+
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+#[schemars(inline)]
+pub struct ProductBody {
+    title: Omittable<Label<NAME_CHARS_MAX>>,
+    /// Its unique name in addresses, in lower case with hyphens. Null makes one from the title.
+    #[schemars(length(min = 1, max = SLUG_CHARS_MAX), extend("examples" = ["longjing-green-tea"]))]
+    slug: Omittable<Option<String>>,
+    description: Omittable<FreeText<DESCRIPTION_CHARS_MAX>>,
+    description_format: Omittable<DescriptionFormat>,
+    status: Omittable<ProductStatus>,
+    category_ids: Omittable<List<GivenId<DocumentId<Category>>, PRODUCT_CATEGORIES_MAX>>,
+    tags: Omittable<List<Label<PROPERTY_CHARS_MAX>, TAGS_MAX>>,
+    #[schemars(extend("maxProperties" = ATTRIBUTES_MAX))]
+    attributes: Omittable<BTreeMap<String, FreeText<PROPERTY_CHARS_MAX>>>,
+    options: Omittable<List<Label<PROPERTY_CHARS_MAX>, OPTIONS_MAX>>,
+    /// All that the product has afterwards. One with a `sku_id` keeps the fields that it omits.
+    variants: Omittable<List<VariantBody, VARIANTS_MAX>>,
+    media: Omittable<List<PictureBody, PICTURES_MAX>>,
+    external_id: Omittable<Option<Label<NAME_CHARS_MAX>>>,
+    tax_class: Omittable<Option<Label<PRICE_CODE_CHARS_MAX>>>,
+    hidden: Omittable<bool>,
 }
 
 /// A variant with an existing SKU, which has an id, or a new one, which has a code and a price.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct VariantBody<'a> {
-    sku_id: Option<String>,
-    code: Option<String>,
-    #[serde(borrow)]
-    price: Option<Amount<'a>>,
-    on_hand: Option<Whole>,
-    #[serde(default, deserialize_with = "nullable")]
-    options: Option<Option<Vec<String>>>,
-    #[serde(default, deserialize_with = "nullable")]
-    barcode: Option<Option<String>>,
-    #[serde(default, deserialize_with = "nullable")]
-    weight_g: Option<Option<Whole>>,
-    #[serde(default, deserialize_with = "nullable")]
-    picture: Option<Option<String>>,
-    #[serde(default, deserialize_with = "present")]
-    counts_stock: Option<bool>,
-    #[serde(default, deserialize_with = "present")]
-    needs_shipping: Option<bool>,
-    #[serde(default, deserialize_with = "present")]
-    can_backorder: Option<bool>,
-    #[serde(default, deserialize_with = "present")]
-    sellable: Option<bool>,
-    #[serde(default, borrow, deserialize_with = "nullable")]
-    sale: Option<Option<VariantSaleBody<'a>>>,
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+#[schemars(rename = "RequestedVariant")]
+struct VariantBody {
+    /// An existing SKU. Without it, `code` and `price` create one.
+    sku_id: Option<GivenId<SkuId>>,
+    /// The `sku_code` of a new SKU.
+    code: Option<Label<CODE_CHARS_MAX>>,
+    /// The price of one unit.
+    price: Option<GivenMoney>,
+    /// The first stock of a new SKU. Default: 0.
+    on_hand: Option<Ranged<u32, 0, { QUANTITY_UNITS_MAX as i64 }>>,
+    options: Omittable<Option<List<FreeText<PROPERTY_CHARS_MAX>, OPTIONS_MAX>>>,
+    barcode: Omittable<Option<Label<CODE_CHARS_MAX>>>,
+    weight_g: Omittable<Option<Ranged<u32, 0, WEIGHT_G_MAX>>>,
+    picture: Omittable<Option<GivenPictureHash>>,
+    counts_stock: Omittable<bool>,
+    needs_shipping: Omittable<bool>,
+    can_backorder: Omittable<bool>,
+    sellable: Omittable<bool>,
+    /// Replaces its sale; null removes it. The price must be below the variant's own.
+    sale: Omittable<Option<NewVariantSale>>,
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct VariantSaleBody<'a> {
-    #[serde(borrow)]
-    price: Amount<'a>,
+struct NewVariantSale {
+    price: GivenMoney,
+    /// A time, or a date in the time zone of the shop: the first day.
     starts_at: Option<String>,
+    /// A time, or a date in the time zone of the shop: the last day.
     ends_at: Option<String>,
 }
 
-impl VariantSaleBody<'_> {
+impl NewVariantSale {
     fn read(&self, check: &mut Check, at: &str, zone: &ShopZone) -> Option<VariantSale> {
         let [starts_at, ends_at] = [("starts_at", &self.starts_at), ("ends_at", &self.ends_at)].map(|(name, text)| {
             check.window_bound(format_args!("{at}/{name}"), text.as_deref()?, name == "ends_at", zone)
@@ -110,51 +111,74 @@ impl VariantSaleBody<'_> {
         if let Some((start, _)) = starts_at.zip(ends_at).filter(|(start, end)| start >= end) {
             check.wrong(format_args!("{at}/ends_at"), "OUT_OF_RANGE", format_args!("must be after starts_at, {start}"));
         }
-        Some(VariantSale { price: check.money(format_args!("{at}/price"), &self.price, false)?, starts_at, ends_at })
+        Some(VariantSale { price: check.read(format_args!("{at}/price"), self.price.clone())?, starts_at, ends_at })
     }
 }
 
-impl VariantBody<'_> {
+impl VariantBody {
     fn omitted(&self) -> OmittedFields {
         let exists = self.sku_id.is_some();
         OmittedFields {
-            options: exists && self.options.is_none(),
-            barcode: exists && self.barcode.is_none(),
-            weight_g: exists && self.weight_g.is_none(),
-            picture: exists && self.picture.is_none(),
+            options: exists && self.options.0.is_none(),
+            barcode: exists && self.barcode.0.is_none(),
+            weight_g: exists && self.weight_g.0.is_none(),
+            picture: exists && self.picture.0.is_none(),
         }
     }
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "ProductPicture")]
 pub(crate) struct PictureBody {
-    hash: String,
+    hash: GivenPictureHash,
     #[serde(default)]
-    alt: String,
+    alt: FreeText<PROPERTY_CHARS_MAX>,
 }
 
-impl PictureBody {
-    pub(crate) fn checked(self, check: &mut Check, at: &str) -> ProductPicture {
-        ProductPicture {
-            hash: checked_hash(check, &format!("{at}/hash"), self.hash),
-            alt: check.long_text(format_args!("{at}/alt"), self.alt, PROPERTY_CHARS_MAX).unwrap_or_default(),
-        }
+impl Unchecked for PictureBody {
+    type Valid = ProductPicture;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<ProductPicture> {
+        Some(ProductPicture {
+            hash: check.value(format_args!("{at}/hash"), self.hash),
+            alt: check.value(format_args!("{at}/alt"), self.alt),
+        })
     }
 }
 
-impl ProductBody<'_> {
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline, with = "PictureHash")]
+struct GivenPictureHash(String);
+
+impl Unchecked for GivenPictureHash {
+    type Valid = String;
+
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<String> {
+        if self.0.len() != 64 || !self.0.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f')) {
+            check.wrong(at, "INVALID", "must be a hash of 64 hexadecimal digits");
+        }
+        Some(self.0)
+    }
+}
+
+impl ProductBody {
+    fn variants(&self) -> impl Iterator<Item = &VariantBody> {
+        self.variants.0.iter().flat_map(|variants| &variants.0)
+    }
+
     /// Returns [`ProductFields::sales`], which the other conversions leave empty.
     ///
     /// # Errors
     /// 400 with all errors of the sales.
     pub fn sales(&self, zone: impl FnOnce() -> ApiResult<ShopZone>) -> ApiResult<Vec<(usize, Option<VariantSale>)>> {
-        if self.variants.iter().flatten().all(|variant| variant.sale.is_none()) {
+        if self.variants().all(|variant| variant.sale.0.is_none()) {
             return Ok(Vec::new());
         }
         let (mut check, mut sales, zone) = (Check::default(), Vec::new(), zone()?);
-        for (row, variant) in self.variants.iter().flatten().take(VARIANTS_MAX).enumerate() {
-            if let Some(sale) = &variant.sale {
+        for (row, variant) in self.variants().take(VARIANTS_MAX).enumerate() {
+            if let Some(sale) = &variant.sale.0 {
                 let at = format!("/variants/{row}/sale");
                 sales.push((row, sale.as_ref().and_then(|sale| sale.read(&mut check, &at, &zone))));
             }
@@ -166,11 +190,11 @@ impl ProductBody<'_> {
     /// 400 with all errors of the body.
     pub fn into_new(mut self) -> ApiResult<ProductFields> {
         let mut check = Check::default();
-        if self.title.is_none() {
-            check.wrong(format_args!("/title"), "REQUIRED", format_args!("missing field `title`"));
+        if self.title.0.is_none() {
+            check.wrong("/title", "REQUIRED", "missing field `title`");
         }
         // Without options, no variant can have a value for one.
-        self.options.get_or_insert_default();
+        self.options.0.get_or_insert_default();
         let fields = self.into_fields(&mut check, &[]);
         check.done(Some(fields))
     }
@@ -181,76 +205,63 @@ impl ProductBody<'_> {
     /// 400 with all errors of the body, and if it changes nothing.
     pub fn into_changes(self, has_annotation: bool) -> ApiResult<(ProductFields, Vec<OmittedFields>)> {
         let mut check = Check::default();
-        let omitted: Vec<_> = self.variants.iter().flatten().map(|variant| variant.omitted()).collect();
+        let omitted: Vec<_> = self.variants().map(VariantBody::omitted).collect();
         let fields = self.into_fields(&mut check, &omitted);
         if fields == ProductFields::default() && !has_annotation {
-            check.wrong(format_args!(""), "REQUIRED", format_args!("must have at least one field"));
+            check.wrong("", "REQUIRED", "must have at least one field");
         }
         check.done(Some((fields, omitted)))
     }
 
     /// Converts the fields. Those with errors have any value.
     fn into_fields(self, check: &mut Check, omitted: &[OmittedFields]) -> ProductFields {
-        let label = |check: &mut Check, at: &str, text: String| {
-            check.label(format_args!("{at}"), &text, NAME_CHARS_MAX).unwrap_or_default()
-        };
-        let options = self.options.map(|options| unique_labels(check, "/options", options, OPTIONS_MAX));
-        let variants = self.variants.map(|variants| variants_of(check, variants, options.as_deref(), omitted));
-        let is_markdown = self.description_format == Some(DescriptionFormat::Markdown);
+        let options = self.options.0.map(|options| unique_labels(check, "/options", options));
+        let variants = self.variants.0.map(|variants| variants_of(check, variants, options.as_deref(), omitted));
+        let is_markdown = self.description_format.0 == Some(DescriptionFormat::Markdown);
+
         ProductFields {
-            omitted: Vec::new(),
-            sales: Vec::new(),
-            translations: Vec::new(),
-            title: self.title.map(|title| label(check, "/title", title)),
-            slug: self.slug.map(|slug| slug.map_or_else(String::new, |slug| checked_slug(check, slug))),
-            description: self.description.map(|text| {
+            title: self.title.0.map(|title| check.value("/title", title)),
+            slug: self.slug.0.map(|slug| slug.map_or_else(String::new, |slug| checked_slug(check, slug))),
+            description: self.description.0.map(|text| {
                 let read = if is_markdown { Check::markdown } else { Check::long_text };
-                read(check, format_args!("/description"), text, DESCRIPTION_CHARS_MAX).unwrap_or_default()
+                read(check, format_args!("/description"), text.0, DESCRIPTION_CHARS_MAX).unwrap_or_default()
             }),
-            description_format: self.description_format,
-            status: self.status,
-            hidden: self.hidden,
-            category_ids: self.category_ids.map(|given| {
-                limit(check, "/category_ids", given.len(), PRODUCT_CATEGORIES_MAX);
-                let mut ids = Vec::new();
-                for (row, id) in given.iter().take(PRODUCT_CATEGORIES_MAX).enumerate() {
-                    let id = check.id(format_args!("/category_ids/{row}"), id);
-                    ids.extend(id.filter(|id| !ids.contains(id)));
-                }
-                ids
+            description_format: self.description_format.0,
+            status: self.status.0,
+            hidden: self.hidden.0,
+            category_ids: check.value("/category_ids", self.category_ids).map(|ids| {
+                let mut seen = BTreeSet::new();
+                ids.into_iter().filter(|id| seen.insert(id.uid())).collect()
             }),
-            tags: self.tags.map(|tags| {
+            tags: self.tags.0.map(|mut tags| {
                 // A tag that is there twice has no other meaning than one that is there once.
                 let mut seen = BTreeSet::new();
-                let tags = tags.into_iter().filter(|tag| seen.insert(tag.clone())).collect();
-                unique_labels(check, "/tags", tags, TAGS_MAX)
+                tags.0.retain(|tag| seen.insert(tag.0.clone()));
+                unique_labels(check, "/tags", tags)
             }),
-            attributes: self.attributes.inspect(|attributes| {
-                limit(check, "/attributes", attributes.len(), ATTRIBUTES_MAX);
-                for (name, value) in attributes.iter().take(ATTRIBUTES_MAX) {
-                    // A JSON pointer writes these two characters as escapes.
-                    let at = format!("/attributes/{}", name.replace('~', "~0").replace('/', "~1"));
-                    check.label(format_args!("{at}"), name, PROPERTY_CHARS_MAX);
-                    check.long_text(format_args!("{at}"), value.clone(), PROPERTY_CHARS_MAX);
-                }
-            }),
+            attributes: self.attributes.0.map(|attributes| checked_attributes(check, attributes)),
             options,
             variants,
-            media: self.media.map(|media| pictures_of(check, media)),
-            external_id: self.external_id.map(|id| id.map_or_else(String::new, |id| label(check, "/external_id", id))),
-            tax_class: self.tax_class.map(|class| {
-                class
-                    .and_then(|class| check.label(format_args!("/tax_class"), &class, PRICE_CODE_CHARS_MAX))
-                    .unwrap_or_default()
-            }),
+            media: check.value("/media", self.media),
+            external_id: self.external_id.0.map(|id| check.value("/external_id", id).unwrap_or_default()),
+            tax_class: self.tax_class.0.map(|class| check.value("/tax_class", class).unwrap_or_default()),
+            ..ProductFields::default()
         }
     }
 }
 
-fn limit(check: &mut Check, at: &str, count: usize, count_max: usize) {
-    if count > count_max {
-        check.wrong(format_args!("{at}"), "TOO_MANY", format_args!("must have at most {count_max}, has {count}"));
+fn checked_attributes(
+    check: &mut Check,
+    given: BTreeMap<String, FreeText<PROPERTY_CHARS_MAX>>,
+) -> BTreeMap<String, String> {
+    let mut attributes = BTreeMap::new();
+    for (name, value) in List::<_, ATTRIBUTES_MAX>(Vec::from_iter(given)).limited(check, "/attributes") {
+        // A JSON pointer writes these two characters as escapes.
+        let at = format!("/attributes/{}", name.replace('~', "~0").replace('/', "~1"));
+        check.label(format_args!("{at}"), &name, PROPERTY_CHARS_MAX);
+        attributes.insert(name, check.value(at, value));
     }
+    attributes
 }
 
 fn checked_slug(check: &mut Check, slug: String) -> String {
@@ -261,106 +272,94 @@ fn checked_slug(check: &mut Check, slug: String) -> String {
             "must have 1 to {SLUG_CHARS_MAX} letters and digits in lower case, with a hyphen between words, such as \
              {example}"
         );
-        check.wrong(format_args!("/slug"), "INVALID", message);
+        check.wrong("/slug", "INVALID", message);
     }
     slug
 }
 
-fn unique_labels(check: &mut Check, at: &str, labels: Vec<String>, count_max: usize) -> Vec<String> {
-    limit(check, at, labels.len(), count_max);
-    for (row, label) in labels.iter().take(count_max).enumerate() {
-        check.label(format_args!("{at}/{row}"), label, PROPERTY_CHARS_MAX);
-        if labels[..row].contains(label) {
-            check.wrong(format_args!("{at}/{row}"), "DUPLICATE", format_args!("is there twice"));
+/// Returns all labels, also invalid ones, because the values of variants are counted against them.
+fn unique_labels<const MAX: usize>(
+    check: &mut Check,
+    at: &str,
+    given: List<Label<PROPERTY_CHARS_MAX>, MAX>,
+) -> Vec<String> {
+    let labels: Vec<String> = given.0.iter().map(|label| label.0.clone()).collect();
+    for (row, label) in given.limited(check, at).into_iter().enumerate() {
+        check.read(format_args!("{at}/{row}"), label);
+        if labels[..row].contains(&labels[row]) {
+            check.wrong(format_args!("{at}/{row}"), "DUPLICATE", "is there twice");
         }
     }
     labels
 }
 
-fn checked_hash(check: &mut Check, at: &str, hash: String) -> String {
-    if hash.len() != 64 || !hash.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f')) {
-        check.wrong(format_args!("{at}"), "INVALID", format_args!("must be a hash of 64 hexadecimal digits"));
-    }
-    hash
-}
-
-fn pictures_of(check: &mut Check, media: Vec<PictureBody>) -> Vec<ProductPicture> {
-    limit(check, "/media", media.len(), PICTURES_MAX);
-    let pictures = media.into_iter().take(PICTURES_MAX).enumerate();
-    pictures.map(|(row, picture)| picture.checked(check, &format!("/media/{row}"))).collect()
-}
-
 /// Converts the variants. `options` are the names of the options, if the request has them, too.
 fn variants_of(
     check: &mut Check,
-    variants: Vec<VariantBody<'_>>,
+    variants: List<VariantBody, VARIANTS_MAX>,
     options: Option<&[String]>,
     omitted: &[OmittedFields],
 ) -> Vec<RequestedVariant> {
-    limit(check, "/variants", variants.len(), VARIANTS_MAX);
     let (mut ids, mut codes) = (BTreeSet::new(), BTreeSet::new());
     let mut requested = Vec::new();
-    for (row, mut variant) in variants.into_iter().take(VARIANTS_MAX).enumerate() {
+    for (row, mut variant) in variants.limited(check, "/variants").into_iter().enumerate() {
         let at = format!("/variants/{row}");
-        let values = variant.options.take().flatten().unwrap_or_default();
-        let (count, keeps_values) = (values.len(), omitted.get(row).is_some_and(|omitted| omitted.options));
+        let values = variant.options.0.take().flatten().unwrap_or_default();
+        let (count, keeps_values) = (values.0.len(), omitted.get(row).is_some_and(|omitted| omitted.options));
         if let Some(options) = options.filter(|options| options.len() != count && !keeps_values) {
             let message = format_args!("must have one value for each of the {} options, has {count}", options.len());
             check.wrong(format_args!("{at}/options"), "WRONG_LENGTH", message);
         }
-        limit(check, &format!("{at}/options"), count, OPTIONS_MAX);
-        for (column, value) in values.iter().take(OPTIONS_MAX).enumerate() {
+        let values = values.limited(check, format_args!("{at}/options"));
+        for (column, FreeText(value)) in values.iter().enumerate() {
             if !value.is_empty() {
                 check.label(format_args!("{at}/options/{column}"), value, PROPERTY_CHARS_MAX);
             }
         }
-        let sku = sku_of(check, &at, &variant);
+        let sku = sku_of(check, &at, &mut variant);
         let is_new = match &sku {
             Some(RequestedSku::Existing { id, .. }) => ids.insert(*id),
             Some(RequestedSku::New { code, .. }) => codes.insert(code.clone()),
             None => true,
         };
         if !is_new {
-            check.wrong(format_args!("{at}"), "DUPLICATE", format_args!("another variant has the same SKU"));
+            check.wrong(format_args!("{at}"), "DUPLICATE", "another variant has the same SKU");
         }
-        let barcode = variant.barcode.flatten();
-        let barcode = barcode.and_then(|text| check.label(format_args!("{at}/barcode"), &text, CODE_CHARS_MAX));
-        let weight_g = variant.weight_g.flatten();
-        let weight_g = weight_g.and_then(|weight| check.whole(format_args!("{at}/weight_g"), weight, 0, WEIGHT_G_MAX));
+
+        let barcode = check.value(format_args!("{at}/barcode"), variant.barcode).flatten();
+        let weight_g = check.value(format_args!("{at}/weight_g"), variant.weight_g).flatten();
         requested.extend(sku.map(|sku| RequestedVariant {
             sku,
-            options: values,
+            options: values.into_iter().map(|value| value.0).collect(),
             barcode,
-            weight_g: weight_g.and_then(|weight| u32::try_from(weight).ok()),
-            picture: variant.picture.flatten().map(|hash| checked_hash(check, &format!("{at}/picture"), hash)),
-            counts_stock: variant.counts_stock,
-            needs_shipping: variant.needs_shipping,
-            can_backorder: variant.can_backorder,
-            sellable: variant.sellable,
+            weight_g,
+            picture: check.value(format_args!("{at}/picture"), variant.picture).flatten(),
+            counts_stock: variant.counts_stock.0,
+            needs_shipping: variant.needs_shipping.0,
+            can_backorder: variant.can_backorder.0,
+            sellable: variant.sellable.0,
         }));
     }
     requested
 }
 
-fn sku_of(check: &mut Check, at: &str, variant: &VariantBody<'_>) -> Option<RequestedSku> {
-    let price = variant.price.as_ref().map(|price| check.money(format_args!("{at}/price"), price, false));
-    match (&variant.sku_id, &variant.code) {
+fn sku_of(check: &mut Check, at: &str, variant: &mut VariantBody) -> Option<RequestedSku> {
+    let price = variant.price.take().map(|price| check.read(format_args!("{at}/price"), price));
+    match (variant.sku_id.take(), variant.code.take()) {
         (Some(id), None) => {
             if variant.on_hand.is_some() {
                 let message = format_args!("is only for a new SKU: change the stock with POST /api/v2/stock/adjust");
                 check.wrong(format_args!("{at}/on_hand"), "INVALID", message);
             }
-            let id = check.id::<SkuId>(format_args!("{at}/sku_id"), id)?;
+            let id = check.read(format_args!("{at}/sku_id"), id)?;
             Some(RequestedSku::Existing { id, price: price.flatten() })
         }
         (None, Some(code)) => {
             if price.is_none() {
-                check.wrong(format_args!("{at}/price"), "REQUIRED", format_args!("a new SKU needs a price"));
+                check.wrong(format_args!("{at}/price"), "REQUIRED", "a new SKU needs a price");
             }
-            let units_max = i64::from(QUANTITY_UNITS_MAX);
-            let on_hand = variant.on_hand.map(|units| check.whole(format_args!("{at}/on_hand"), units, 0, units_max));
-            let code = check.label(format_args!("{at}/code"), code, CODE_CHARS_MAX)?;
-            let on_hand_units = on_hand.flatten().and_then(|units| u32::try_from(units).ok()).unwrap_or(0);
+            let on_hand_units = check.value(format_args!("{at}/on_hand"), variant.on_hand).unwrap_or(0);
+            let code = check.read(format_args!("{at}/code"), code)?;
             Some(RequestedSku::New { code, price: price??, on_hand_units })
         }
         _ => {

@@ -6,11 +6,15 @@ use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     documents::{self, json_text, path_id, show_written},
     endpoint::{Call, Endpoint, written_document},
-    request::{as_sent::SentRequest, body::parse_or_empty, check::Check, fields::present},
+    request::{
+        as_sent::SentRequest,
+        body::parse_or_empty,
+        check::Check,
+        inputs::{Label, Omittable},
+    },
     response::{
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{body, label},
     },
 };
 use agora_domain::{
@@ -22,10 +26,11 @@ use agora_domain::{
     people::Permission,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::json;
 
-use crate::products::PATH;
+use crate::{product_view::ProductView, products::PATH};
 
 /// The highest number that is appended to a code.
 const COPIES_MAX: usize = 1_000;
@@ -37,27 +42,24 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::write(Method::POST, "/api/v2/products/{product_id}/duplicate", "duplicateProduct", duplicate)
             .needs(Permission::CatalogWrite)
             .about("Creates a draft like a product, with new SKUs that have no stock, barcodes or sale prices.")
-            .may_take("ProductCopy")
-            .makes("Product"),
+            .optional_body::<ProductCopy>()
+            .creates::<ProductView>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    json!({"ProductCopy": body([("title?", label(NAME_CHARS_MAX))])})
-}
-
-#[derive(Debug, Default, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct ProductCopyBody {
-    #[serde(default, deserialize_with = "present")]
-    title: Option<String>,
+struct ProductCopy {
+    /// Default: that of the original.
+    #[serde(default)]
+    title: Omittable<Label<NAME_CHARS_MAX>>,
 }
 
 async fn duplicate(mut call: Call) -> ApiResult<Reply> {
     let id = path_id::<Product>(&call)?;
-    let ProductCopyBody { title } = parse_or_empty(&call.body().await?)?;
+    let ProductCopy { title } = parse_or_empty(&call.body().await?)?;
     let mut check = Check::default();
-    let title = title.and_then(|title| check.label(format_args!("/title"), &title, NAME_CHARS_MAX));
+    let title = check.value("/title", title);
     let title = check.done(Some(title))?;
     call.require_level(AUDIT_LEVEL)?;
     let rows = call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?;

@@ -9,7 +9,7 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     request::{cursor::Cursor, headers::Reading, parameters, query::Query},
     response::{
-        page::{self, CountView, CountedPageView, PageView, is_counted},
+        page::{CountView, CountedPageView, PageView, is_counted},
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
         schema::{about, id, of},
@@ -28,9 +28,9 @@ use agora_views::{
     skus::LOW_STOCK_UNITS,
     text::folded,
 };
-use serde_json::{Value, json};
+use serde_json::Value;
 
-use crate::products::{PATH, ProductView};
+use crate::{product_view::ProductView, products::PATH};
 
 type ProductId = DocumentId<Product>;
 
@@ -56,7 +56,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             "cursor",
         ])
         .describes(parameter)
-        .gives("ProductPage");
+        .returns::<CountedPageView<ProductView>>();
     vec![endpoint]
 }
 
@@ -70,10 +70,6 @@ fn parameter(name: &str) -> Option<Value> {
         "sort" => parameters::sorting(&["created_at", "-created_at", "-updated_at", "title"]),
         _ => return None,
     })
-}
-
-pub fn schemas() -> Value {
-    json!({ "ProductPage": page::counted_schema("Product") })
 }
 
 fn read_filter(query: &Query<'_>) -> ApiResult<ProductFilter> {

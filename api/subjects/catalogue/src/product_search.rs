@@ -9,17 +9,17 @@ use agora_api_base::{
     request::{cursor::Cursor, headers::Reading, parameters},
     response::{
         money::MoneyView,
-        page::{self, CountView, CountedPageView, PageView, is_counted},
+        page::{CountView, CountedPageView, PageView, is_counted},
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{about, boolean, count, id, list, object, of, one_of, string},
+        schema::{about, id},
         text::Text,
     },
     shared::product_search::ProductSearch,
 };
 use agora_domain::{
     Uid,
-    catalogue::Category,
+    catalogue::{Category, Product},
     document::{AUDIT_LEVEL, DocumentBody, DocumentId},
     id::PrefixedId,
     money::AMOUNT_MINOR_MAX,
@@ -29,8 +29,9 @@ use agora_views::{
     Closeness, ShopTables, ViewExtent,
     products::{Facet, FacetCounts, ProductEntry, ProductMatches, ProductQuery, ProductSorting},
 };
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 const FACETS: [(&str, Facet); 3] =
     [("category_id", Facet::Category), ("tag", Facet::Tag), ("attribute", Facet::Attributes)];
@@ -54,7 +55,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                 "cursor",
             ])
             .describes(parameter)
-            .gives("FoundProducts"),
+            .returns::<FoundProductsView>(),
     ]
 }
 
@@ -71,57 +72,45 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-pub fn schemas() -> Value {
-    let mut found = page::counted_schema("FoundProduct");
-    found["properties"]["facets"] = list("Facet");
-    found["properties"]["match"] = one_of(&["corrected", "partial"]);
-    json!({
-        "FoundProducts": found,
-        "FoundProduct": object([
-            ("id", id("prd_")),
-            ("title", string()),
-            ("slug", string()),
-            ("category_ids", json!({"type": "array", "items": id("cat_")})),
-            ("tags", json!({"type": "array", "items": string()})),
-            ("picture?", string()),
-            ("price", json!({"oneOf": [of("Money"), {"type": "null"}]})),
-            ("available", count()),
-            ("always_available?", boolean()),
-            ("skus", count()),
-        ]),
-        "Facet": object([
-            ("name", one_of(&FACETS.map(|(name, _)| name))),
-            ("attribute?", string()),
-            ("values", json!({"type": "array", "items": object([("value", string()), ("count", count())])})),
-        ]),
-    })
-}
-
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "FoundProducts")]
 struct FoundProductsView {
     #[serde(flatten)]
     page: CountedPageView<FoundProductView>,
+    /// Present with the parameter `facets`.
     #[serde(skip_serializing_if = "Option::is_none")]
     facets: Option<Vec<FacetView>>,
+    /// Present if nothing matches `q` exactly. The products then match with a typing error
+    /// (`corrected`), or have only some of the words (`partial`).
     #[serde(rename = "match", skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("enum" = ["corrected", "partial"]))]
     second_try: Option<&'static str>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "FoundProduct")]
 struct FoundProductView {
+    #[schemars(with = "DocumentId<Product>")]
     id: String,
     title: String,
+    /// Its unique name in addresses of the storefront.
     slug: String,
     category_ids: Vec<Text<DocumentId<Category>>>,
     tags: Vec<String>,
-    /// Hash of the first picture.
+    /// Hash of the first picture, which is at `/media/{hash}`.
     #[serde(skip_serializing_if = "Option::is_none")]
     picture: Option<String>,
+    /// The lowest price that a guest pays now for one unit that can be ordered. If it is sold out,
+    /// that of a variant for sale; null without any.
     price: Option<MoneyView>,
+    /// The units that can be ordered of all its variants, including backorders and presales. A
+    /// variant without a limit counts with its stock.
     available: u64,
+    /// True if a variant can be ordered without a limit, because it is not counted or allows any
+    /// number of backorders.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     always_available: bool,
-    /// Number of SKUs.
+    /// The number of its SKUs.
     skus: usize,
 }
 
@@ -143,17 +132,25 @@ impl From<&ProductEntry> for FoundProductView {
     }
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Facet")]
 struct FacetView {
+    /// The property by which the found products are counted.
+    #[schemars(extend("enum" = FACETS.map(|(name, _)| name)))]
     name: &'static str,
+    /// The name of the attribute, if `name` is `attribute`.
     #[serde(skip_serializing_if = "Option::is_none")]
     attribute: Option<String>,
+    /// The values that occur.
     values: Vec<FacetValueView>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
 struct FacetValueView {
+    /// A category's id, a tag, or a value of the attribute.
     value: String,
+    /// The number of found products with this value.
     count: u64,
 }
 

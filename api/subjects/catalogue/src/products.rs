@@ -1,62 +1,52 @@
 //! `/products`: what customers see of SKUs. [`crate::product_list`] has the list of products.
 
-use agora_actors::{Consistency, GuestPricing, ListedVariant, ReadView, Written, shown_prices, spawn_blocking};
+use agora_actors::{Consistency, GuestPricing, ReadView, Written, spawn_blocking};
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DocumentView, change, change_under, json_text, path_id, show_written},
+    documents::{change, change_under, json_text, path_id, show_written},
     endpoint::{Call, Endpoint, odd_answer},
     request::{
-        as_of,
         body::{Nothing, parse, parse_or_empty},
         check::Check,
         headers::{self, Expected, NO_VERSION, Reading},
         parameters,
     },
     response::{
-        money::MoneyView,
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{
-            about, body, boolean, count, hex, id, label, list, money, object, of, one_of, or_null, string, text, time,
-            whole,
-        },
         time::ShopZone,
     },
     shared::{markdown, opening_stock::check_opening_stock, settings::settings_in},
 };
 use agora_domain::{
     Answer, Command, Document, KeyRef,
-    catalogue::{
-        ATTRIBUTES_MAX, DESCRIPTION_CHARS_MAX, DescriptionFormat, OPTIONS_MAX, OmittedFields, PICTURES_MAX,
-        PRICE_CODE_CHARS_MAX, PRODUCT_CATEGORIES_MAX, PriceList, Product, ProductAction, ProductFields, SLUG_CHARS_MAX,
-        TAGS_MAX, VARIANTS_MAX,
-    },
-    command::{CODE_CHARS_MAX, NAME_CHARS_MAX},
+    catalogue::{DescriptionFormat, OmittedFields, Product, ProductAction, ProductFields},
     document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
     id::PrefixedId,
-    money::comparable_prices,
     people::Permission,
-    sku::QUANTITY_UNITS_MAX,
 };
 use http::Method;
-use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
-use crate::product_bodies::{PROPERTY_CHARS_MAX, ProductBody, WEIGHT_G_MAX};
+use crate::{
+    product_bodies::{NewProduct, ProductPatch},
+    product_view::ProductView,
+};
 
 pub const PATH: &str = "/api/v2/products";
 const ONE: &str = "/api/v2/products/{product_id}";
 
 pub fn endpoints() -> Vec<Endpoint> {
     let action = |path: &'static str, operation: &'static str, action: fn() -> ProductAction| {
-        Endpoint::write(Method::POST, path, operation, move |call: Call| perform(call, action())).may_take("Nothing")
+        Endpoint::write(Method::POST, path, operation, move |call: Call| perform(call, action()))
+            .optional_body::<Nothing>()
     };
     vec![
         Endpoint::write(Method::POST, PATH, "createProduct", create)
             .needs(Permission::CatalogWrite)
             .about("Creates a product, and the SKUs of its variants that have a code instead of an id.")
-            .takes("NewProduct")
-            .makes("Product"),
+            .body::<NewProduct>()
+            .creates::<ProductView>(),
         Endpoint::get(ONE, Access::Shop, "getProduct", read)
             .needs(Permission::CatalogRead)
             .for_one_account()
@@ -64,209 +54,28 @@ pub fn endpoints() -> Vec<Endpoint> {
             .reads(&["as_of"])
             .shows_past(|call, past| named(call, past.rows()).and_then(|present| crate::past::product(past, present)))
             .describes(parameter)
-            .gives("Product"),
+            .returns::<ProductView>(),
         Endpoint::write(Method::PATCH, ONE, "changeProduct", patch)
             .needs(Permission::CatalogWrite)
             .about("Changes some fields of a product, and the prices of its SKUs, if `If-Match` names its version.")
             .versioned()
-            .takes("ProductPatch")
-            .gives("Product"),
+            .body::<ProductPatch>()
+            .returns::<ProductView>(),
         action("/api/v2/products/{product_id}/publish", "publishProduct", || ProductAction::Publish)
             .needs(Permission::CatalogWrite)
             .about("Shows a product to customers. Its SKUs that were for sale before it was archived are so again.")
-            .gives("Product"),
+            .returns::<ProductView>(),
         action("/api/v2/products/{product_id}/archive", "archiveProduct", || ProductAction::Archive {
             paused_variants: Vec::new(),
         })
         .needs(Permission::CatalogWrite)
         .about("Takes a product with all its SKUs off sale.")
-        .gives("Product"),
+        .returns::<ProductView>(),
     ]
 }
 
 fn parameter(name: &str) -> Option<Value> {
     (name == "product_id").then(|| parameters::like("longjing-green-tea", "The id or the slug of the product."))
-}
-
-pub fn schemas() -> Value {
-    let texts = |schema: Value, max: usize| json!({"type": "array", "items": schema, "maxItems": max});
-    let attributes = || json!({"type": "object", "additionalProperties": text(PROPERTY_CHARS_MAX)});
-    let slug = || json!({"type": ["string", "null"], "minLength": 1, "maxLength": SLUG_CHARS_MAX, "examples": ["longjing-green-tea"]});
-    let barcode = || or_null(label(CODE_CHARS_MAX));
-    let fields = |title: &'static str| {
-        body([
-            (title, label(NAME_CHARS_MAX)),
-            ("slug?", slug()),
-            ("description?", text(DESCRIPTION_CHARS_MAX)),
-            ("description_format?", of("DescriptionFormat")),
-            ("status?", of("ProductStatus")),
-            ("category_ids?", texts(id("cat_"), PRODUCT_CATEGORIES_MAX)),
-            ("tags?", texts(label(PROPERTY_CHARS_MAX), TAGS_MAX)),
-            (
-                "attributes?",
-                json!({"type": "object", "additionalProperties": text(PROPERTY_CHARS_MAX), "maxProperties": ATTRIBUTES_MAX}),
-            ),
-            ("options?", texts(label(PROPERTY_CHARS_MAX), OPTIONS_MAX)),
-            ("variants?", texts(of("RequestedVariant"), VARIANTS_MAX)),
-            ("media?", texts(of("ProductPicture"), PICTURES_MAX)),
-            ("tax_class?", or_null(label(PRICE_CODE_CHARS_MAX))),
-            ("external_id?", or_null(label(NAME_CHARS_MAX))),
-            ("hidden?", boolean()),
-        ])
-    };
-    let mut patch = fields("title?");
-    patch["minProperties"] = 1.into();
-    let strings = || json!({"type": "array", "items": string()});
-    json!({
-        "NewProduct": fields("title"),
-        "ProductPatch": patch,
-        "ProductStatus": one_of(&["DRAFT", "ACTIVE", "ARCHIVED"]),
-        "DescriptionFormat": one_of(&["PLAIN", "MARKDOWN"]),
-        "RequestedVariant": body([
-            ("sku_id?", id("sku_")),
-            ("code?", label(CODE_CHARS_MAX)),
-            ("price?", money(0)),
-            ("on_hand?", json!({"type": "integer", "minimum": 0, "maximum": QUANTITY_UNITS_MAX})),
-            ("options?", or_null(texts(text(PROPERTY_CHARS_MAX), OPTIONS_MAX))),
-            ("barcode?", barcode()),
-            ("weight_g?", or_null(whole(0, WEIGHT_G_MAX))),
-            ("picture?", or_null(hex(64))),
-            ("counts_stock?", boolean()),
-            ("needs_shipping?", boolean()),
-            ("can_backorder?", boolean()),
-            ("sellable?", boolean()),
-            ("sale?", or_null(of("NewVariantSale"))),
-        ]),
-        "NewVariantSale": body([("price", money(0)), ("starts_at?", or_null(string())), ("ends_at?", or_null(string()))]),
-        "VariantSale": object([("price", of("Money")), ("starts_at", or_null(time())), ("ends_at", or_null(time()))]),
-        "ProductVariant": object([
-            ("sku_id", id("sku_")),
-            ("options", strings()),
-            ("barcode", or_null(string())),
-            ("weight_g", or_null(count())),
-            ("picture", or_null(hex(64))),
-            ("counts_stock?", boolean()),
-            ("needs_shipping?", boolean()),
-            ("can_backorder?", boolean()),
-            ("sellable?", boolean()),
-            ("price?", about(of("Money"), "Only with `as_of`: the price of its SKU at that time.")),
-            ("sale?", of("VariantSale")),
-        ]),
-        "ProductPicture": body([("hash", hex(64)), ("alt?", text(PROPERTY_CHARS_MAX))]),
-        "Product": documents::schema::<Product>(as_of::with_fields(object([
-            ("title", string()),
-            ("slug", string()),
-            ("description", string()),
-            ("description_format?", of("DescriptionFormat")),
-            ("status", of("ProductStatus")),
-            ("category_ids", json!({"type": "array", "items": id("cat_")})),
-            ("tags", strings()),
-            ("attributes", attributes()),
-            ("options", strings()),
-            ("variants", list("ProductVariant")),
-            ("media", list("ProductPicture")),
-            ("tax_class?", string()),
-            ("external_id", or_null(string())),
-            ("paused_variants?", json!({"type": "array", "items": count()})),
-            ("hidden?", boolean()),
-            ("available?", count()),
-            ("price?", or_null(of("Money"))),
-            ("current_price?", of("Money")),
-            ("sale_prices?", list("SalePrice")),
-            ("skus?", count()),
-        ]))),
-        "SalePrice": object([("sku_id", id("sku_")), ("price", of("Money")), ("price_list_id?", id("prl_")), ("price_list_name?", string()), ("has_promotion?", boolean())]),
-    })
-}
-
-/// A variant that costs a guest less than its own price.
-#[derive(Debug, Serialize)]
-struct SalePriceView {
-    sku_id: String,
-    price: MoneyView,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    price_list_id: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    price_list_name: Option<String>,
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    has_promotion: bool,
-}
-
-/// A product with what is known of its SKUs.
-#[derive(Debug, Serialize)]
-pub struct ProductView {
-    #[serde(flatten)]
-    document: Value,
-    available: u64,
-    price: Option<MoneyView>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    current_price: Option<MoneyView>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    sale_prices: Vec<SalePriceView>,
-    skus: usize,
-}
-
-impl ProductView {
-    /// # Errors
-    /// 500 when the product or a SKU cannot be read.
-    pub fn read(view: &ReadView, pricing: &GuestPricing, document: &Document) -> ApiResult<Self> {
-        let product: Product = document.read()?;
-        let categories = pricing.categories(view, &product)?;
-        let (mut available, mut own_prices, mut for_sale, mut sale_prices) =
-            (0_u64, Vec::new(), Vec::new(), Vec::new());
-        for variant in &product.variants {
-            let Some(sku) = view.sku(variant.sku_id)? else { continue };
-            let offer = pricing.offer(view, &ListedVariant::new(variant, &sku), &categories)?;
-            available = available.saturating_add(sku.available_units());
-            own_prices.push(sku.terms.price);
-            for_sale.extend(offer.is_for_sale.then_some((offer.unit.price, offer.units)));
-            if offer.unit.price != sku.terms.price {
-                sale_prices.push(SalePriceView {
-                    sku_id: sku.id.to_string(),
-                    price: offer.unit.price.into(),
-                    price_list_id: offer.unit.price_list.map(|id| DocumentId::<PriceList>::from(id).to_string()),
-                    price_list_name: offer
-                        .unit
-                        .price_list
-                        .and_then(|id| pricing.price_list_name(id))
-                        .map(str::to_owned),
-                    has_promotion: offer.unit.price.minor < offer.unit.before_promotions_minor,
-                });
-            }
-        }
-        let price = comparable_prices(own_prices, None).first().copied();
-        let current_price = shown_prices(&for_sale, Some(pricing.currency())).first().copied();
-        let mut shown = json!(DocumentView::<Product>::new(document, document.index)?);
-        // Clients send variants back as they have read them, which must work during an upgrade.
-        if view.state().feature_level >= AUDIT_LEVEL {
-            add_switches(&mut shown, view, pricing, &product)?;
-        }
-        Ok(Self {
-            document: shown,
-            available,
-            price: price.map(MoneyView::from),
-            current_price: current_price.filter(|_| current_price != price).map(MoneyView::from),
-            sale_prices,
-            skus: product.variants.len(),
-        })
-    }
-}
-
-/// Adds the switches that have their default, which is not stored, those of the SKUs, and the sales.
-fn add_switches(shown: &mut Value, view: &ReadView, pricing: &GuestPricing, product: &Product) -> ApiResult<()> {
-    shown["hidden"] = product.hidden.into();
-    for (at, variant) in product.variants.iter().enumerate() {
-        let is_on_sale = view.sku(variant.sku_id)?.is_some_and(|sku| sku.terms.sellable);
-        let shown = &mut shown["variants"][at];
-        shown["counts_stock"] = variant.counts_stock().into();
-        shown["needs_shipping"] = variant.needs_shipping().into();
-        shown["can_backorder"] = variant.can_backorder().into();
-        shown["sellable"] = (is_on_sale || product.paused_skus().any(|sku| sku == variant.sku_id)).into();
-        if let Some(sale) = pricing.sale_of(variant.sku_id) {
-            shown["sale"] = json!(sale);
-        }
-    }
-    Ok(())
 }
 
 fn show(written: &Written, success: Success) -> ApiResult<(Reply, DocumentId<Product>)> {
@@ -280,8 +89,7 @@ fn shop_zone(call: &Call) -> ApiResult<ShopZone> {
 }
 
 async fn create(mut call: Call) -> ApiResult<Reply> {
-    let body = call.body().await?;
-    let body = parse::<ProductBody>(&body)?;
+    let NewProduct(body) = parse(&call.body().await?)?;
     let sales = body.sales(|| shop_zone(&call))?;
     let fields = ProductFields { sales, ..body.into_new()? };
     check_opening_stock(&call, &fields).await?;
@@ -294,8 +102,7 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
 
 async fn patch(mut call: Call) -> ApiResult<Reply> {
     let (id, expected) = (path_id::<Product>(&call)?, headers::if_match(&call.headers)?);
-    let body = call.body().await?;
-    let body = parse::<ProductBody>(&body)?;
+    let ProductPatch(body) = parse(&call.body().await?)?;
     let sales = body.sales(|| shop_zone(&call))?;
     let (fields, omitted) = body.into_changes(call.has_annotation())?;
     let fields = ProductFields { sales, ..fields };
@@ -329,7 +136,7 @@ async fn check_kept_format(
     };
     let mut check = Check::default();
     if stored.read::<Product>()?.description_format == DescriptionFormat::Markdown {
-        check.wrong(format_args!("/description"), "INVALID", format_args!("{advice}"));
+        check.wrong("/description", "INVALID", format_args!("{advice}"));
     }
     check.done(Some(()))
 }

@@ -3,17 +3,12 @@
 use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
-    documents::{
-        self, DocumentView,
-        forms::{
-            form::{FieldType, FormField, required},
-            reader::{Form, RuleReader},
-            routes,
-        },
-    },
+    documents::{self, DocumentView},
     endpoint::{Call, Endpoint},
+    forms::{Form, RuleReader, routes},
     kinds::Redirect,
     response::{
+        page::PageView,
         problem::ApiResult,
         reply::Reply,
         schema::{about, string},
@@ -21,7 +16,6 @@ use agora_api_base::{
     shared::redirects::redirect_target,
 };
 use agora_domain::{Document, document::ListKey, people::Permission};
-use serde_json::Value;
 
 const ALL: &str = "/api/v2/redirects";
 const ONE: &str = "/api/v2/redirects/{redirect_id}";
@@ -30,46 +24,27 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         routes::create(&FORM, ALL, "createRedirect")
             .needs(Permission::SettingsWrite)
-            .about("Creates a redirect for an address at which the storefront has no page.")
-            .takes("NewRedirect")
-            .makes("Redirect"),
+            .about("Creates a redirect for an address at which the storefront has no page."),
         Endpoint::get(ALL, Access::Shop, "listRedirects", list)
             .needs(Permission::SettingsRead)
             .about("Lists redirects, newest first.")
             .reads(&["limit", "cursor", "q"])
             .describes(|name| (name == "q").then(|| about(string(), "A part of either address.")))
-            .gives("RedirectPage"),
+            .returns::<PageView<DocumentView<Redirect>>>(),
         documents::read::<Redirect>(ONE, "getRedirect")
             .needs(Permission::SettingsRead)
             .about("Returns a redirect.")
-            .gives("Redirect"),
+            .returns::<DocumentView<Redirect>>(),
         routes::patch(&FORM, ONE, "changeRedirect")
             .needs(Permission::SettingsWrite)
-            .about("Changes the target of a redirect, if `If-Match` names its version.")
-            .takes("RedirectPatch")
-            .gives("Redirect"),
+            .about("Changes the target of a redirect, if `If-Match` names its version."),
         documents::delete::<Redirect>(ONE, "deleteRedirect")
             .needs(Permission::SettingsWrite)
             .about("Deletes a redirect."),
     ]
 }
 
-pub fn schemas() -> Value {
-    routes::schemas(&FORM, "Redirect", None)
-}
-
-const FORM: Form<Redirect> = Form::new(fields, checked);
-
-fn fields() -> Vec<FormField> {
-    vec![
-        required("from", FieldType::Text("/pages/contact")).fixed().about(
-            "The old address, of up to 1,000 characters. It is stored decoded, in lower case, and without host and \
-             trailing slash. It cannot be changed.",
-        ),
-        required("to", FieldType::Text("/p/green-tea"))
-            .about("A path of the shop or a complete HTTP or HTTPS address, of up to 1,000 characters."),
-    ]
-}
+static FORM: Form<Redirect> = Form::new(checked);
 
 fn checked(Redirect { from, to }: Redirect, reader: &mut RuleReader<'_>) -> ApiResult<Redirect> {
     let (redirect, rows) = (Redirect::new(&from, &to), reader.rows);

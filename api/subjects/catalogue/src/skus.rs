@@ -1,27 +1,24 @@
 //! `/skus`: the products for sale and their prices.
 
-use std::borrow::Cow;
-
 use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint, odd_answer},
     request::{
-        as_of,
         body::parse,
         check::Check,
         cursor::Cursor,
-        fields::present,
         headers::{self, Expected, NO_VERSION, Reading},
+        inputs::{Label, Omittable},
     },
     response::{
-        money::Amount,
-        page::{self, PageView},
+        money::GivenMoney,
+        page::PageView,
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{about, body, boolean, filled_text, label, money},
+        schema::{about, filled_text},
     },
-    shared::sku_view::{self, SkuView},
+    shared::sku_view::SkuView,
 };
 use agora_domain::{
     Answer, Command, Sku, SkuId,
@@ -30,8 +27,9 @@ use agora_domain::{
     people::Permission,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 const LIST: &str = "skus";
 
@@ -39,26 +37,26 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::write(Method::POST, "/api/v2/skus", "createSku", create).needs(Permission::CatalogWrite)
             .about("Creates a SKU without stock. No other SKU may have the same code.")
-            .takes("NewSku")
-            .makes("Sku"),
+            .body::<NewSku>()
+            .creates::<SkuView>(),
         Endpoint::get("/api/v2/skus", Access::Shop, "listSkus", list).needs(Permission::CatalogRead).for_one_account()
             .about("Lists SKUs, oldest first.")
             .reads(&["external_id", "limit", "cursor"])
-            .gives("SkuPage"),
+            .returns::<PageView<SkuView>>(),
         Endpoint::get("/api/v2/skus/{sku_id}", Access::Shop, "getSku", read).needs(Permission::CatalogRead).for_one_account()
             .about("Returns a SKU.")
             .reads(&["as_of"])
             .shows_past(crate::past::sku)
-            .gives("Sku"),
+            .returns::<SkuView>(),
         Endpoint::write(Method::PATCH, "/api/v2/skus/{sku_id}", "changeSku", change).needs(Permission::CatalogWrite)
             .about("Changes the name, the price, `sellable` or `listed` of a SKU, if `If-Match` names its current version.")
             .versioned()
-            .takes("SkuPatch")
-            .gives("Sku"),
+            .body::<SkuPatch>()
+            .returns::<SkuView>(),
         Endpoint::get("/api/v2/skus/by-code/{code}", Access::Shop, "getSkuByCode", by_code).needs(Permission::CatalogRead).for_one_account()
             .about("Returns the SKU with the given code.")
             .describes(parameter)
-            .gives("Sku"),
+            .returns::<SkuView>(),
     ]
 }
 
@@ -66,81 +64,53 @@ fn parameter(name: &str) -> Option<Value> {
     (name == "code").then(|| about(filled_text(CODE_CHARS_MAX), "The `sku_code`."))
 }
 
-pub fn schemas() -> Value {
-    let mut patch = body([
-        ("name?", label(NAME_CHARS_MAX)),
-        ("price?", money(0)),
-        ("sellable?", boolean()),
-        ("listed?", boolean()),
-    ]);
-    patch["minProperties"] = 1.into();
-    json!({
-        "NewSku": body([
-            ("sku_code", label(CODE_CHARS_MAX)),
-            ("name", label(NAME_CHARS_MAX)),
-            ("price", money(0)),
-            ("sellable?", boolean()),
-        ]),
-        "SkuPatch": patch,
-        "Sku": as_of::with_fields(sku_view::schema()),
-        "SkuPage": page::schema("Sku"),
-    })
-}
-
-/// `POST /skus`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct NewSku<'a> {
-    #[serde(borrow)]
-    sku_code: Cow<'a, str>,
-    #[serde(borrow)]
-    name: Cow<'a, str>,
-    #[serde(borrow)]
-    price: Amount<'a>,
+struct NewSku {
+    sku_code: Label<CODE_CHARS_MAX>,
+    name: Label<NAME_CHARS_MAX>,
+    price: GivenMoney,
     sellable: Option<bool>,
 }
 
-/// `PATCH /skus/{id}`
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct SkuPatch<'a> {
-    #[serde(default, borrow, deserialize_with = "present")]
-    name: Option<Cow<'a, str>>,
-    #[serde(default, borrow, deserialize_with = "present")]
-    price: Option<Amount<'a>>,
-    #[serde(default, deserialize_with = "present")]
-    sellable: Option<bool>,
-    #[serde(default, deserialize_with = "present")]
-    listed: Option<bool>,
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+#[schemars(extend("minProperties" = 1))]
+struct SkuPatch {
+    name: Omittable<Label<NAME_CHARS_MAX>>,
+    price: Omittable<GivenMoney>,
+    sellable: Omittable<bool>,
+    listed: Omittable<bool>,
 }
 
-impl NewSku<'_> {
+impl NewSku {
     /// # Errors
     /// 400 with all errors of the body.
-    pub fn into_command(self) -> ApiResult<Command> {
+    fn into_command(self) -> ApiResult<Command> {
         let mut check = Check::default();
-        let code = check.label(format_args!("/sku_code"), &self.sku_code, CODE_CHARS_MAX);
-        let name = check.label(format_args!("/name"), &self.name, NAME_CHARS_MAX);
-        let price = check.money(format_args!("/price"), &self.price, false);
+        let code = check.read("/sku_code", self.sku_code);
+        let name = check.read("/name", self.name);
+        let price = check.read("/price", self.price);
         let sellable = self.sellable.unwrap_or(true);
         let parts = code.zip(name).zip(price);
         check.done(parts.map(|((code, name), price)| Command::CreateSku { code, name, price, sellable }))
     }
 }
 
-impl SkuPatch<'_> {
+impl SkuPatch {
     /// # Errors
     /// 400 with all errors of the body.
-    pub fn into_command(self, sku: SkuId, expected_version: u64, has_annotation: bool) -> ApiResult<Command> {
+    fn into_command(self, sku: SkuId, expected_version: u64, has_annotation: bool) -> ApiResult<Command> {
         let mut check = Check::default();
-        let is_empty = self.name.is_none() && self.price.is_none() && self.sellable.is_none() && self.listed.is_none();
+        let is_empty =
+            self.name.0.is_none() && self.price.0.is_none() && self.sellable.0.is_none() && self.listed.0.is_none();
         if is_empty && !has_annotation {
-            check.wrong(format_args!(""), "REQUIRED", format_args!("must have name, price, sellable or listed"));
+            check.wrong("", "REQUIRED", "must have name, price, sellable or listed");
         }
-        let name = self.name.and_then(|name| check.label(format_args!("/name"), &name, NAME_CHARS_MAX));
-        let price = self.price.and_then(|price| check.money(format_args!("/price"), &price, false));
-        let sellable = self.sellable;
-        check.done(Some(match self.listed {
+        let name = check.value("/name", self.name);
+        let price = check.value("/price", self.price);
+        let sellable = self.sellable.0;
+        check.done(Some(match self.listed.0 {
             Some(listed) => Command::ListSku { sku, expected_version, price, name, sellable, listed },
             None => Command::ChangeSku { sku, expected_version, price, name, sellable },
         }))
@@ -160,7 +130,7 @@ async fn change(mut call: Call) -> ApiResult<Reply> {
     let expected = headers::if_match(&call.headers)?;
     let body = call.body().await?;
     let given = parse::<SkuPatch>(&body)?;
-    let listed = given.listed;
+    let listed = given.listed.0;
     let mut command = given.into_command(sku, expected.fingerprint(), call.has_annotation())?;
     let key = call.key(&command)?;
     if let Command::ChangeSku { expected_version, .. } | Command::ListSku { expected_version, .. } = &mut command {

@@ -5,26 +5,21 @@ use std::collections::BTreeSet;
 use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
-    documents::{
-        self,
-        forms::{
-            form::{FieldType, FormField, optional, required, several},
-            reader::{Form, RuleReader},
-            replace,
-            write::RuleWrite,
-        },
-        json_text,
-    },
+    documents::{self, DeletedView, json_text},
     endpoint::{Call, Endpoint},
+    forms::{
+        Form, NewBody, RuleReader, RuleWrite,
+        replace::{self, ReplacedView},
+    },
     request::{
         headers::{self, Reading},
         parameters,
     },
     response::{
-        page,
+        page::PageView,
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{self, about, object, of, one_of, or_null, string, union},
+        schema::{self, about, one_of},
     },
 };
 use agora_domain::{
@@ -37,6 +32,7 @@ use agora_domain::{
     shop::ShopLanguage,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -44,7 +40,7 @@ const ONE: &str = "/api/v2/translations/{object_id}/{language}";
 const STATUSES: &[&str] = &["MISSING", "OUTDATED", "INCOMPLETE", "CURRENT"];
 /// Fields of responses that a request may contain, so that a client can send back what it has read.
 const IGNORED: [&str; 4] = ["object_id", "language", "status", "original"];
-const FORM: Form<Translation> = Form::new(fields, checked);
+static FORM: Form<Translation> = Form::new(checked);
 
 pub fn endpoints() -> Vec<Endpoint> {
     let endpoints = [
@@ -52,22 +48,22 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::CatalogRead)
             .about("Lists all products or categories, newest first, with the state of their translation.")
             .reads(&["object", "status", "limit", "cursor"])
-            .gives("TranslationStatePage"),
+            .returns::<PageView<TranslationState>>(),
         Endpoint::get(ONE, Access::Shop, "getTranslation", read)
             .needs(Permission::CatalogRead)
             .about("Returns a translation beside its original. One that is missing has the version 0.")
-            .gives("Translation"),
+            .returns::<ReplacedView<Translation, Option<BesideOriginal>>>(),
         Endpoint::write(Method::PUT, ONE, "replaceTranslation", put)
             .needs(Permission::CatalogWrite)
             .about("Creates or replaces a translation, if `If-Match` names its version.")
             .versioned()
-            .takes("NewTranslation")
-            .gives("Translation"),
+            .body::<NewBody<Translation>>()
+            .returns::<ReplacedView<Translation, Option<BesideOriginal>>>(),
         Endpoint::write(Method::DELETE, ONE, "deleteTranslation", delete)
             .needs(Permission::CatalogWrite)
             .about("Deletes a translation, so that buyers see the original.")
             .versioned()
-            .gives("Deleted"),
+            .returns::<DeletedView>(),
     ];
     endpoints.map(|endpoint| endpoint.describes(parameter)).into()
 }
@@ -82,45 +78,31 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-pub fn schemas() -> Value {
-    let mut schemas = replace::schemas::<Translation>("Translation", &fields());
-    let added = [string(), schema::language(), one_of(STATUSES), of("OriginalTexts")];
-    for (name, schema) in IGNORED.into_iter().zip(added) {
-        schemas["Translation"]["properties"][name] = schema;
-    }
-    let option = object([("name", string()), ("values", json!({"type": "array", "items": string()}))]);
-    let others = json!({
-        "OriginalTexts": object([
-            ("name", string()),
-            ("description", string()),
-            ("description_format", of("DescriptionFormat")),
-            ("options", json!({"type": "array", "items": option})),
-            ("digest", string()),
-        ]),
-        "TranslationState": object([
-            ("object_id", string()),
-            ("name", string()),
-            ("translated_name", or_null(string())),
-            ("status", one_of(STATUSES)),
-        ]),
-        "TranslationStatePage": page::schema("TranslationState"),
-    });
-    union([schemas, others])
+#[derive(Serialize, JsonSchema)]
+struct BesideOriginal {
+    /// The id of the product or category.
+    object_id: String,
+    /// The language of these texts.
+    language: ShopLanguage,
+    /// `OUTDATED` if the original has changed since; `INCOMPLETE` without the name, the description
+    /// or the name of an option. Responses to writes omit it.
+    #[schemars(extend("enum" = STATUSES))]
+    status: &'static str,
+    /// The present texts of the product or category. Responses to writes omit it.
+    original: OriginalTexts,
 }
 
-fn fields() -> Vec<FormField> {
-    let option = vec![
-        required("option", FieldType::Name).about("The name of the option in the original."),
-        optional("value", FieldType::Name).about("One of its values in the original; null for its name."),
-        required("text", FieldType::Name),
-    ];
-    vec![
-        optional("name", FieldType::Name).about("The title of a product or the name of a category."),
-        optional("description", FieldType::Text("Von **Hand** gepflückt.")).about("Markdown."),
-        several("options", FieldType::Object(option)).about("Names and values of a product's options."),
-        optional("original_digest", FieldType::Text("01m7vzb9ad0000000100000005"))
-            .about("The `digest` of the original that was translated. Default: that of the present one."),
-    ]
+#[derive(Serialize, JsonSchema)]
+struct TranslationState {
+    /// The id of the product or category.
+    object_id: String,
+    name: String,
+    /// Null if buyers see the original's.
+    translated_name: Option<String>,
+    /// `OUTDATED` if the original has changed since; `INCOMPLETE` without the name, the description
+    /// or the name of an option.
+    #[schemars(extend("enum" = STATUSES))]
+    status: &'static str,
 }
 
 fn checked(mut translation: Translation, reader: &mut RuleReader<'_>) -> ApiResult<Translation> {
@@ -145,18 +127,23 @@ fn checked(mut translation: Translation, reader: &mut RuleReader<'_>) -> ApiResu
 }
 
 /// The texts that can be translated.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct OriginalTexts {
     name: String,
     description: String,
+    /// The format of this `description`. A translated one is always Markdown.
     description_format: DescriptionFormat,
+    /// Empty for a category.
     options: Vec<OriginalOption>,
+    /// Changes with these texts.
     digest: String,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
 struct OriginalOption {
     name: String,
+    /// Each value that a variant has.
     values: Vec<String>,
 }
 
@@ -254,12 +241,15 @@ async fn list(call: Call) -> ApiResult<Reply> {
         let known = |name: &str| STATUSES.iter().copied().find(|status| *status == name);
         names.split(',').map(known).collect::<Option<Vec<_>>>()
     })?;
-    let show = |rows: &ReadView, document: &Document| -> ApiResult<Option<Value>> {
+    let show = |rows: &ReadView, document: &Document| -> ApiResult<Option<TranslationState>> {
         let (original, translation) = (OriginalTexts::of(document)?, rows.translation(document.id, language)?);
         let status = original.status(translation.as_ref());
         let name = translation.and_then(|translation| translation.name);
-        Ok(wanted.as_ref().is_none_or(|wanted| wanted.contains(&status)).then(|| {
-            json!({"object_id": id_text(document), "name": original.name, "translated_name": name, "status": status})
+        Ok(wanted.as_ref().is_none_or(|wanted| wanted.contains(&status)).then(|| TranslationState {
+            object_id: id_text(document),
+            name: original.name,
+            translated_name: name,
+            status,
         }))
     };
     if is_category == Some(true) {
@@ -275,9 +265,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
     let document = place.original(&rows)?;
     let original = OriginalTexts::of(&document)?;
     let status = original.status(rows.translation(place.object, place.language)?.as_ref());
-    let more = json!({
-        "object_id": id_text(&document), "language": place.language, "status": status, "original": original,
-    });
+    let more = BesideOriginal { object_id: id_text(&document), language: place.language, status, original };
     replace::show_stored::<Translation>(&rows, place.id(), more)
 }
 
@@ -292,7 +280,7 @@ async fn put(mut call: Call) -> ApiResult<Reply> {
         let original = write.read(|reader| {
             let original = place.original(reader.rows)?;
             if !place.is_category && !translation.apply(&mut original.read::<Product>()?) {
-                reader.wrong("/options", "DUPLICATE", format_args!("must give each value of an option another text"));
+                reader.wrong("/options", "DUPLICATE", "must give each value of an option another text");
             }
             Ok(Some(original))
         })?;
@@ -302,13 +290,13 @@ async fn put(mut call: Call) -> ApiResult<Reply> {
         }
         write.request::<Translation>(DocumentOperation::Put(json_text(&translation))).map(Command::Document)
     };
-    replace::show_written::<Translation>(&write.submit(&call, command).await?, json!({}))
+    replace::show_written::<Translation>(&write.submit(&call, command).await?, ())
 }
 
 async fn delete(call: Call) -> ApiResult<Reply> {
     let id = DocumentId::<Translation>::from(TranslationPlace::of(&call)?.id());
     let expected = headers::if_match(&call.headers)?;
     let written = documents::change(&call, id, Some(&expected), DocumentOperation::Remove).await?;
-    let body = json!({"id": id, "deleted": true, "log_index": written.index});
+    let body = DeletedView { id: id.to_string(), deleted: true, log_index: written.index };
     Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
 }

@@ -8,26 +8,26 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     request::{
         body::{parse, plain},
-        fields::present,
         headers,
+        inputs::Omittable,
     },
     response::{
-        descriptions::described,
-        page,
+        page::PageView,
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
-        schema::{about, body, boolean, count, hex, id, object, one_of, string, text, time, union},
+        schema::{about, text},
     },
     slots::WorkSlots,
 };
 use agora_domain::{
     Command,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
-    media::{FILE_NAME_CHARS_MAX, MediaFile, MediaType},
+    media::{FILE_NAME_CHARS_MAX, MediaFile},
     people::Permission,
 };
 use agora_media::{download::URL_CHARS_MAX, picture::media_type};
 use http::Method;
+use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -51,18 +51,18 @@ pub fn endpoints() -> Vec<Endpoint> {
             )
             .reads(&["name"])
             .describes(parameter)
-            .takes("PictureAddress")
+            .body::<PictureAddress>()
             .takes_file()
-            .makes("File"),
+            .creates::<DocumentView<MediaFile>>(),
         Endpoint::get(PATH, Access::Shop, "listFiles", list)
             .needs(Permission::CatalogRead)
             .about("Lists uploaded pictures, oldest first.")
             .reads(&["limit", "cursor"])
-            .gives("FilePage"),
+            .returns::<PageView<DocumentView<MediaFile>>>(),
         documents::read::<MediaFile>(ONE, "getFile")
             .needs(Permission::CatalogRead)
             .about("Describes an uploaded picture. `/media/{hash}` returns the picture itself.")
-            .gives("File"),
+            .returns::<DocumentView<MediaFile>>(),
     ];
     [own, unused::endpoints()].concat()
 }
@@ -70,25 +70,6 @@ pub fn endpoints() -> Vec<Endpoint> {
 fn parameter(name: &str) -> Option<Value> {
     (name == "name")
         .then(|| about(text(FILE_NAME_CHARS_MAX), "The name of the file, unless the picture is known already."))
-}
-
-pub fn schemas() -> Value {
-    let schemas = json!({
-        "File": documents::schema::<MediaFile>(object([
-            ("hash", hex(64)),
-            ("name", string()),
-            ("media_type", one_of(&MediaType::ALL.map(MediaType::as_str))),
-            ("bytes", count()),
-            ("width", count()),
-            ("height", count()),
-            ("order_id?", id("ord_")),
-            ("is_deleting?", boolean()),
-            ("deleted_at?", time()),
-        ])),
-        "FilePage": page::schema("File"),
-        "PictureAddress": body([("url", text(URL_CHARS_MAX)), ("name?", text(FILE_NAME_CHARS_MAX))]),
-    });
-    described(union([schemas, unused::schemas()]), include_str!("descriptions.txt"))
 }
 
 /// `GET /files`, without the photos of buyers.
@@ -101,12 +82,15 @@ async fn list(call: Call) -> ApiResult<Reply> {
 }
 
 /// A picture to download.
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct PictureAddress {
+    /// The shop downloads the picture from here. By default, only public servers are allowed.
+    #[schemars(length(max = URL_CHARS_MAX))]
     url: String,
-    #[serde(default, deserialize_with = "present")]
-    name: Option<String>,
+    #[serde(default)]
+    #[schemars(length(max = FILE_NAME_CHARS_MAX))]
+    name: Omittable<String>,
 }
 
 /// `POST /files`. Before it responds, the picture is on two nodes, or in the object store.
@@ -121,7 +105,7 @@ async fn upload(mut call: Call) -> ApiResult<Reply> {
     // Some clients declare every body as JSON, also that of a picture.
     let stored = if headers::is_json(&call.headers, call.method()) && media_type(&body).is_err() {
         let PictureAddress { url, name: given } = parse(&plain(body)?)?;
-        let name = match given {
+        let name = match given.0 {
             Some(name) => file_name(&name, |code, message| FieldError::body("/name", code, message))?,
             None => name,
         };

@@ -25,8 +25,7 @@ use agora_api_base::subject::{Chapter, Subject};
 
 pub use self::{copies::original, progress::check_removable, routes::router};
 
-pub const SUBJECT: Subject =
-    Subject { chapter: CHAPTER, start: jobs::start, ..Subject::new(files::endpoints, files::schemas) };
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, start: jobs::start, ..Subject::of(files::endpoints) };
 
 const CHAPTER: Chapter = Chapter {
     title: "Catalogue",

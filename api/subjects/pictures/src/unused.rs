@@ -15,7 +15,6 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{boolean, count, list, object},
     },
     state::ApiState,
 };
@@ -30,7 +29,8 @@ use agora_domain::{
 };
 use futures_util::future::join_all;
 use http::Method;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
 use tokio::time::Instant;
 
 use crate::state::Pictures;
@@ -47,27 +47,42 @@ type StoredFile = (Document, MediaFile);
 pub fn endpoints() -> Vec<Endpoint> {
     let deleting = |endpoint: Endpoint| {
         let endpoint = endpoint.needs(Permission::CatalogWrite).requires(Access::Shop);
-        endpoint.may_fail_with(&[Code::InUse, Code::NotFound]).gives("DeletedFiles")
+        endpoint.may_fail_with(&[Code::InUse, Code::NotFound]).returns::<DeletedFiles>()
     };
     vec![
         Endpoint::get("/api/v2/files/unused", Access::Shop, "listUnusedFiles", list_unused)
             .needs(Permission::CatalogRead)
             .about("Counts the pictures that nothing shows and that are older than a day, and lists the largest.")
             .reads(&["limit"])
-            .gives("UnusedFiles"),
+            .returns::<UnusedFiles>(),
         deleting(Endpoint::act(Method::POST, "/api/v2/files/delete-unused", "deleteUnusedFiles", delete_all))
             .about("Deletes up to 5,000 unused pictures from all nodes, or from the object store.")
-            .may_take("Nothing"),
+            .optional_body::<Nothing>(),
         deleting(Endpoint::act(Method::DELETE, "/api/v2/files/{file_id}", "deleteFile", delete_one))
             .about("Deletes a picture, also a recent one, unless something shows it."),
     ]
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "UnusedFiles": object([("data", list("File")), ("recent", list("File")), ("files", count()), ("bytes", count())]),
-        "DeletedFiles": object([("files", count()), ("bytes", count()), ("has_more", boolean())]),
-    })
+#[derive(Serialize, JsonSchema)]
+struct UnusedFiles {
+    data: Vec<DocumentView<MediaFile>>,
+    /// The newest unused pictures of the last day. They are not counted, and can only be deleted
+    /// one by one.
+    recent: Vec<DocumentView<MediaFile>>,
+    /// The number of all unused pictures that are older than a day. `data` has the largest.
+    files: usize,
+    /// Their size, without their thumbnails.
+    bytes: u64,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct DeletedFiles {
+    /// The number of pictures whose deletion this request has begun.
+    files: u64,
+    /// Their size, without their thumbnails.
+    bytes: u64,
+    /// True if more pictures are unused: repeat the request.
+    has_more: bool,
 }
 
 /// Returns the pictures that any document or order names. Reads all of them, one request at a time.
@@ -154,8 +169,7 @@ async fn list_unused(call: Call) -> ApiResult<Reply> {
     let show = |(document, file): StoredFile| DocumentView::with(file, &document, document.index);
     let data: Vec<_> = unused.into_iter().take(limit).map(show).collect();
     let recent: Vec<_> = recent.into_iter().take(limit).map(show).collect();
-    Ok(Reply::json(Success::Ok, &json!({"data": data, "recent": recent, "files": files, "bytes": bytes}))
-        .read(index, None))
+    Ok(Reply::json(Success::Ok, &UnusedFiles { data, recent, files, bytes }).read(index, None))
 }
 
 /// Returns the latest rows. The file of an import is compressed, so its pictures are unknown.
@@ -207,7 +221,7 @@ async fn delete(call: &Call, unused: &[StoredFile]) -> ApiResult<Reply> {
             }
         }
     }
-    Ok(Reply::json(Success::Ok, &json!({"files": files, "bytes": bytes, "has_more": unused.len() > DELETED_MAX})))
+    Ok(Reply::json(Success::Ok, &DeletedFiles { files, bytes, has_more: unused.len() > DELETED_MAX }))
 }
 
 async fn begin_deletion(call: &Call, (document, file): &StoredFile) -> ApiResult<Written> {
