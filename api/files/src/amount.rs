@@ -3,12 +3,14 @@
 use std::borrow::Cow;
 
 use agora_domain::{Currency, Money, money::AMOUNT_MINOR_MAX};
+use schemars::JsonSchema;
 use serde::{Serialize, Serializer, ser::SerializeStruct};
 
 use crate::escape::unescape_code;
 
 /// A price, in JSON as in the API: `{"amount": 1990, "currency": "EUR"}`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, JsonSchema)]
+#[schemars(inline, description = "", with = "Money")]
 pub struct PriceTag(pub Money);
 
 impl Serialize for PriceTag {

@@ -3,6 +3,7 @@
 
 use std::collections::HashMap;
 
+use schemars::JsonSchema;
 use serde::Serialize;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_128};
 
@@ -39,11 +40,14 @@ const ROWS_MAX: usize = 2_000_000;
 const NEW: [&str; 7] = ["new ", "nuovo ", "nuova ", "neuer ", "nouveau ", "nuevo ", "新"];
 
 /// How a plain table is read.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[schemars(rename = "ImportedTable")]
 pub struct PlainTable {
+    /// What it has. `changes` are those of the stock and the prices of existing SKUs.
     pub mode: TableMode,
     /// Whether the fields are those of an earlier import with the same header.
     pub is_remembered: bool,
+    /// All columns, in the order of the file.
     pub columns: Vec<AssignedColumn>,
     /// Hash of the names of all columns, in their order.
     #[serde(skip)]
@@ -63,13 +67,18 @@ pub struct PlainTable {
     bare_weight: Option<ColumnIndex>,
 }
 
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[schemars(rename = "ImportedColumn")]
 pub struct AssignedColumn {
+    /// As in the header; may be empty.
     pub name: String,
+    /// What the column means. The parameter `map` changes it.
     pub field: ColumnField,
-    /// Whether the field is only a proposal.
+    /// Whether the field is only a proposal, which `map` must confirm or change.
     pub is_open: bool,
+    /// False if it has no field, or one that the mode does not use.
     pub is_imported: bool,
+    /// Its first different values.
     pub samples: Vec<String>,
 }
 

@@ -5,6 +5,7 @@ use std::{
     sync::Arc,
 };
 
+use schemars::JsonSchema;
 use serde::Serialize;
 
 pub use crate::amount::PriceTag;
@@ -18,8 +19,9 @@ use crate::{
 pub const UNTAXED_CLASS: &str = "zero-rate";
 
 /// Whether customers see a product.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
 pub enum Visibility {
     #[default]
     Draft,
@@ -68,16 +70,18 @@ pub fn yes_or_no(word: &str) -> Option<bool> {
 }
 
 /// A product of a file.
-#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, JsonSchema)]
 pub struct ImportedProduct {
-    /// Row and line of its first row.
+    /// The row as a spreadsheet shows it, from 1.
     pub row: u64,
+    /// The line of the text file on which the row begins, from 1.
     pub line: u64,
-    /// The product's own id in the file, which is the same in every export of that shop.
+    /// Its own id in the file, which is the same in every export of that shop.
     pub external_id: String,
+    /// Its name in addresses; null if the file has none.
     pub slug: Option<String>,
     pub title: String,
-    /// May contain HTML, unless `is_plain_text`.
+    /// It may contain HTML. `request` has its plain text.
     pub description: String,
     /// Whether the description contains no HTML, even if it looks like it.
     #[serde(skip)]
@@ -88,31 +92,43 @@ pub struct ImportedProduct {
     pub status: Visibility,
     /// Whether it is in no list of the storefront.
     pub hidden: bool,
-    /// `None` for the standard class.
+    /// Null for the standard class.
     pub tax_class: Option<String>,
     /// Paths such as `Kitchen > Cups`.
     pub categories: Vec<String>,
-    /// Paths of the hidden ones among its categories and those above them.
+    /// The paths of those that are created as hidden.
+    #[schemars(extend("items" = {"type": "string", "examples": ["Outlet"]}))]
     pub hidden_categories: Vec<String>,
     pub tags: Vec<String>,
+    /// Properties that all variants share.
     pub attributes: BTreeMap<String, String>,
-    /// Names of the options, such as `Size`.
+    /// The names of the options, such as `Size`.
     pub options: Vec<String>,
-    /// Addresses of pictures.
+    /// Their addresses.
     pub pictures: Vec<String>,
+    /// One for each SKU.
     pub variants: Vec<ImportedVariant>,
     /// Descriptions of pictures, by their addresses.
     #[serde(skip)]
     pub picture_texts: BTreeMap<String, String>,
-    /// The external id that it gets in place of `external_id`. Empty for none.
+    /// The texts that Agora's file has for fields of the API, by their names. Empty for none.
     #[serde(skip)]
-    pub other_id: Option<String>,
+    pub plain_fields: Vec<(&'static str, String)>,
     /// Whether its only variant is a SKU without a product, whose name is the title.
     #[serde(skip)]
     pub is_bare_sku: bool,
 }
 
 impl ImportedProduct {
+    /// Returns one of the [`Self::plain_fields`], or what the product gets without it.
+    pub(crate) fn plain_field(&self, name: &str) -> &str {
+        match self.plain_fields.iter().find(|(own, _)| *own == name) {
+            Some((_, text)) => text,
+            None if name == "external_id" => &self.external_id,
+            None => "",
+        }
+    }
+
     /// Adds a variant. Many products have only one, for which `push` would take the memory of four.
     pub(crate) fn add_variant(&mut self, variant: ImportedVariant) {
         if self.variants.is_empty() {
@@ -152,28 +168,34 @@ pub struct ImportedSafety {
 }
 
 /// A variant of a product, which becomes a SKU.
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
 pub struct ImportedVariant {
+    /// The row as a spreadsheet shows it, from 1.
     pub row: u64,
+    /// The line of the text file on which the row begins, from 1.
     pub line: u64,
     pub sku_code: String,
     /// One value for each option of the product.
     pub options: Vec<String>,
     pub price: PriceTag,
-    /// `None` if the file does not say how many units there are.
+    /// Null if the file does not say how many units there are.
     pub on_hand: Option<u64>,
-    /// Whether the stock is counted. If not, the variant is never sold out.
+    /// Whether the stock is counted. It becomes `counts_stock`.
     pub is_tracked: bool,
     /// Whether more than the stock can be ordered.
     pub can_backorder: bool,
+    /// False for downloads and services.
     pub needs_shipping: bool,
+    /// False if it is switched off.
     pub sellable: bool,
-    /// Address of its own picture.
+    /// The address of its own picture.
     pub picture: Option<String>,
     pub barcode: Option<String>,
+    /// In grams.
     pub weight_g: Option<u64>,
-    /// A higher price that is shown crossed out.
+    /// A higher price that is shown crossed out. It is not imported.
     pub compare_at: Option<PriceTag>,
+    /// A lower price, which is written to a price list.
     pub sale: Option<SalePrice>,
     /// The units of `on_hand` that are at named locations. The others are at the default one.
     #[serde(skip)]
@@ -228,28 +250,36 @@ impl ImportedVariant {
 }
 
 /// A lower price, which may be limited in time.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[schemars(inline)]
 pub struct SalePrice {
     pub price: PriceTag,
-    /// Dates in the form `2026-12-31`.
+    /// Its first and last day, such as 2026-12-31; null for no limit.
     pub from: Option<String>,
+    /// Its first and last day, such as 2026-12-31; null for no limit.
     pub until: Option<String>,
 }
 
 /// A change of the stock of one SKU.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct ImportedStock {
+    /// The row as a spreadsheet shows it, from 1.
     pub row: u64,
+    /// The line of the text file on which the row begins, from 1.
     pub line: u64,
     pub sku_code: String,
-    /// Whether the file has no code, and it was made from handle and options.
+    /// Whether the file has no code, so that it was made from `handle` and `options`.
     pub is_code_generated: bool,
+    /// The name of the product in the file.
     pub handle: Option<String>,
+    /// The values of the variant, by the names of the options.
+    ///
     /// Shared by all locations of a row.
     pub options: Arc<BTreeMap<String, String>>,
+    /// The name of the location in the file.
     pub location: Option<String>,
     pub quantity: u64,
-    /// The stock when the file was exported.
+    /// The stock when the file was exported. It is only set if it has not changed since.
     pub expected_quantity: Option<u64>,
 }
 
@@ -276,14 +306,15 @@ pub struct PriceTerms {
 }
 
 /// A new price of one SKU.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct ImportedPrice {
+    /// The row as a spreadsheet shows it, from 1.
     pub row: u64,
+    /// The line of the text file on which the row begins, from 1.
     pub line: u64,
     pub sku_code: String,
     pub price: PriceTag,
-    /// The region, store view or customer group for which the price is valid. `None` means the
-    /// price of the SKU itself. [`Catalogue::price_lists`] returns all others.
+    /// The region, store view or customer group of the price; null for the SKU's own.
     pub list: Option<String>,
     /// Units that an order must have at least.
     #[serde(skip)]

@@ -4,6 +4,7 @@
 use std::{fmt, str::FromStr};
 
 use agora_domain::Currency;
+use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
 use crate::{
@@ -134,7 +135,8 @@ const OPTIONS: &[&str] = &[
 ];
 
 /// The meaning of a column.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, JsonSchema)]
+#[schemars(inline, with = "String", extend("enum" = ColumnField::ALL.as_slice()))]
 pub enum ColumnField {
     Sku,
     Title,
@@ -433,8 +435,9 @@ pub fn is_purchase(key: &str) -> bool {
 }
 
 /// What a plain table does.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
+#[schemars(inline)]
 pub enum TableMode {
     /// Creates the products that the shop does not have.
     Products,

@@ -45,6 +45,7 @@ mod records;
 mod redirects;
 mod report;
 mod request;
+mod row_issue;
 mod sale_columns;
 mod sheet;
 mod shelf;
@@ -80,8 +81,9 @@ pub use records::{
     ImportedAddress, ImportedCustomer, ImportedLine, ImportedOrder, ImportedParcel, ImportedStatus, Moment,
 };
 pub use redirects::{RedirectFileError, RedirectRow, RedirectTable, read_redirects};
-pub use report::{FileReport, OrderTotals};
+pub use report::{FileReport, OrderTotals, RecordOutcome};
 pub use request::{ProductRequest, request_key};
+pub use row_issue::RowIssue;
 pub use shelf::{AmountUnit, BadAmountUnit, CODE_OPTION};
 pub use source::{PickedRows, ReadFile, any_row, pick_rows, read};
 pub use statements::{ExpectedStatement, StatementError, read_statement};

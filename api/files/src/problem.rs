@@ -1,5 +1,6 @@
 //! Problems of single rows: where they are, what they mean, and what happens to the row.
 
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::{escape::shorten, table::CellPlace};
@@ -82,8 +83,9 @@ pub enum ProblemCode {
 }
 
 /// What happens to the row.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum Effect {
     /// The row is not imported. All other rows are.
     Skipped,
@@ -93,8 +95,9 @@ pub enum Effect {
     Kept,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
+#[schemars(inline)]
 pub enum Severity {
     Error,
     Warning,

@@ -1,6 +1,7 @@
 //! Questions about what a file leaves open, and the user's answers.
 
 use agora_domain::{Currency, Money};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::{
@@ -34,8 +35,9 @@ pub struct ImportAnswers {
 }
 
 /// The subject of a question, as in `--encoding` or `?encoding=`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
+#[schemars(inline)]
 pub enum QuestionId {
     Encoding,
     Decimal,
@@ -61,22 +63,27 @@ impl QuestionId {
 }
 
 /// Something that the file does not say.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[schemars(rename = "ImportQuestion")]
 pub struct Question {
+    /// The parameter that answers it.
     pub id: QuestionId,
     pub text: &'static str,
     /// Whether it must be answered before the import.
     pub is_open: bool,
     /// The answer with which the file was read.
     pub answer: String,
+    /// The possible answers; none for `map`.
     pub options: Vec<AnswerChoice>,
 }
 
 /// One possible answer.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[schemars(inline)]
 pub struct AnswerChoice {
+    /// For the parameter.
     pub value: String,
-    /// The value in words.
+    /// The answer in words.
     pub label: String,
     /// What a part of the file means with this answer.
     pub preview: String,

@@ -9,12 +9,14 @@ use agora_domain::{
     buyers::{PastParcel, PastPaymentStatus, PastShippingStatus},
     time::Timestamp,
 };
+use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
 use crate::amount::PriceTag;
 
 /// A point in time, in JSON as in the API: `2026-11-10T16:00:00.000Z`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, JsonSchema)]
+#[schemars(inline, description = "")]
 pub struct Moment(pub Timestamp);
 
 impl fmt::Display for Moment {
@@ -30,9 +32,10 @@ impl Serialize for Moment {
 }
 
 /// An address as the file has it. Any part may be empty.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct ImportedAddress {
     pub name: String,
+    /// As in the file.
     pub company: String,
     pub phone: String,
     /// ISO 3166-1 code, such as `CN`, or empty.
@@ -41,25 +44,30 @@ pub struct ImportedAddress {
     pub region: String,
     pub city: String,
     pub district: String,
+    /// As in the file.
     pub line1: String,
+    /// As in the file.
     pub line2: String,
     pub postal_code: String,
 }
 
 /// A customer of a file, who has an e-mail address, a telephone number or both.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct ImportedCustomer {
+    /// The row as a spreadsheet shows it, from 1.
     pub row: u64,
+    /// The line of the text file on which the row begins, from 1.
     pub line: u64,
-    /// The id in the file, or else the e-mail address, or else the telephone number.
+    /// The id in the file, or else the e-mail address or the telephone number.
     pub external_id: String,
     /// In lower case. No other customer of the file has it.
     pub email: Option<String>,
     pub phone: Option<String>,
     /// May be empty.
     pub name: String,
-    /// Consent to marketing by e-mail. `None` if the file does not say.
+    /// The consent to marketing by e-mail or by SMS; null if the file does not say.
     pub accepts_marketing: Option<bool>,
+    /// The consent to marketing by e-mail or by SMS; null if the file does not say.
     pub accepts_sms_marketing: Option<bool>,
     pub tags: Vec<String>,
     pub note: String,
@@ -74,8 +82,9 @@ pub struct ImportedCustomer {
 }
 
 /// How far an order had come when the file was written.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
 pub enum ImportedStatus {
     /// Not paid.
     Created,
@@ -87,10 +96,11 @@ pub enum ImportedStatus {
 }
 
 /// An order that another shop has taken.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct ImportedOrder {
-    /// Row and line of its first row.
+    /// The row as a spreadsheet shows it, from 1.
     pub row: u64,
+    /// The line of the text file on which the row begins, from 1.
     pub line: u64,
     /// All its rows, which can be far apart.
     #[serde(skip)]
@@ -102,28 +112,38 @@ pub struct ImportedOrder {
     /// The number that the buyer knows, such as `#1001`. No other order of the file has it in the same source.
     pub number: String,
     pub status: ImportedStatus,
+    /// As in the file, or else what follows from `status` and the dates.
     pub payment_status: PastPaymentStatus,
+    /// As in the file, or else what follows from `status` and the dates.
     pub shipping_status: PastShippingStatus,
+    /// Whether it was cancelled, also if it was then refunded.
     pub is_cancelled: bool,
     /// Whether the file has no word for any status, so that they are assumed.
     #[serde(skip)]
     pub is_status_assumed: bool,
     pub created_at: Moment,
+    /// Null if the file has none.
     pub paid_at: Option<Moment>,
+    /// Null if the file has none.
     pub shipped_at: Option<Moment>,
+    /// Null if the file has none.
     pub cancelled_at: Option<Moment>,
     /// In lower case.
     pub email: Option<String>,
     pub phone: Option<String>,
     /// Name of the buyer. May be empty.
     pub name: String,
+    /// Null if the file has none.
     pub shipping_address: Option<ImportedAddress>,
+    /// Null if the file has none.
     pub billing_address: Option<ImportedAddress>,
     /// Empty if the file has only totals.
     pub lines: Vec<ImportedLine>,
     /// Sum of the lines, before the discount. If they have no prices, it follows from the total.
     pub subtotal: PriceTag,
+    /// As in the file, for the whole order.
     pub discount: PriceTag,
+    /// As in the file, for the whole order.
     pub shipping: PriceTag,
     pub tax: PriceTag,
     /// Whether `tax` is contained in the other amounts.
@@ -131,20 +151,27 @@ pub struct ImportedOrder {
     /// What the buyer was charged. If it differs from the sum of the parts by more than rounding, the
     /// file has a problem that says so.
     pub total: PriceTag,
+    /// As in the file, for the whole order.
+    ///
     /// At most `total`.
     pub refunded: PriceTag,
+    /// Their codes.
     pub coupons: Vec<String>,
+    /// Null if the file has none.
     pub payment_method: Option<String>,
+    /// Null if the file has none.
     pub payment_reference: Option<String>,
+    /// Null if the file has none.
     pub shipping_method: Option<String>,
+    /// The tracking numbers of all its rows.
     pub parcels: Vec<PastParcel>,
     pub note: String,
 }
 
 /// An item of a past order.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct ImportedLine {
-    /// `None` for tips and other items without a SKU.
+    /// Null for tips and other items without a SKU.
     pub sku_code: Option<String>,
     /// Never empty.
     pub title: String,
@@ -154,14 +181,16 @@ pub struct ImportedLine {
     #[serde(skip)]
     pub has_price: bool,
     pub unit_price: PriceTag,
-    /// Price of all units, before discounts.
+    /// The price of all units, before discounts.
     pub total: PriceTag,
 }
 
 /// A tracking number of an order. An order can have several.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct ImportedParcel {
+    /// The row as a spreadsheet shows it, from 1.
     pub row: u64,
+    /// The line of the text file on which the row begins, from 1.
     pub line: u64,
     /// The number or the id of the order, as the file has it.
     pub order_no: String,

@@ -5,20 +5,24 @@
 
 use std::collections::{BTreeMap, HashSet};
 
-use agora_domain::{Currency, Money};
+use agora_domain::{
+    Money,
+    catalogue::{ImportCounts, ImportReading},
+};
+use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
 use crate::{
-    amount::DecimalMark,
     assignment::PlainTable,
     catalogue::{Catalogue, ImportedPrice, ImportedProduct, ImportedStock, PriceTag},
     fields::{ColumnField, TableMode},
     formats::ImportKind,
     price_lists::ImportedPriceList,
-    problem::{ProblemCode, RowProblem},
+    problem::ProblemCode,
     question::{ImportAnswers, Question, QuestionId, about_mode},
     records::{ImportedCustomer, ImportedOrder, ImportedParcel},
     request::ProductRequest,
+    row_issue::RowIssue,
     shelf::AmountUnit,
     source::ReadFile,
     stock_columns::stock_location,
@@ -26,74 +30,109 @@ use crate::{
 };
 
 /// The contents of a file, its problems and questions.
-#[derive(Debug, Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ImportPreview")]
 pub struct FileReport<'a> {
     kind: ImportKind,
+    /// The name of the recognised format, for programs, such as `shopify_products`.
     format: &'static str,
+    /// The name of the recognised format, for people.
     format_name: &'static str,
+    /// The structure of the file.
     file: FileFacts<'a>,
+    /// How a plain table is read; null for the format of a program.
     table: Option<&'a PlainTable>,
-    answers: UsedAnswers,
+    /// How the file was read: as the parameters of the same names say, or as it was recognised.
+    answers: ImportReading,
+    /// What the file leaves open.
     questions: &'a [Question],
+    /// What the whole file contains.
     counts: Counts,
+    /// Shows whether the amounts are read correctly; null without any.
     prices: Option<PriceRange>,
+    /// The first of them, as they would be imported.
+    #[schemars(with = "Vec<ListedProduct<'static>>")]
     products: ListedProducts<'a>,
+    /// The first of them, as they would be imported.
     stock: &'a [ImportedStock],
+    /// The first of them, as they would be imported.
     price_rows: &'a [ImportedPrice],
+    /// The price lists that it would write.
     price_lists: Vec<PriceListSummary>,
-    customers: &'a [ImportedCustomer],
-    orders: &'a [ImportedOrder],
-    parcels: &'a [ImportedParcel],
-    /// Sums of all orders, for each currency.
+    /// The first of them, as the file has them.
+    customers: Vec<ListedRecord<'a, ImportedCustomer>>,
+    /// The first of them, as the file has them.
+    orders: Vec<ListedRecord<'a, ImportedOrder>>,
+    /// The first of them, as the file has them.
+    parcels: Vec<ListedRecord<'a, ImportedParcel>>,
+    /// The sums of all orders, for each currency.
     totals: Vec<OrderTotals>,
-    issues: &'a [RowProblem],
-    /// Number of problems that are not in `issues`.
+    /// What the import would do now. Only for customers, past orders and tracking numbers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    plan: Option<ImportCounts>,
+    /// The first problems.
+    issues: Vec<RowIssue>,
+    /// The number of further problems.
     issues_left_out: u64,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
 struct FileFacts<'a> {
+    /// The encoding of a text file.
     encoding: String,
+    /// Null for XML and workbooks.
     delimiter: Option<char>,
+    /// The row with the names of the columns; null for XML.
     header_row: Option<u64>,
+    /// The number of rows with contents below the header.
     rows: u64,
+    /// The columns that are not imported.
     ignored_columns: &'a [String],
 }
 
-/// The answers with which the file was read.
-#[derive(Debug, Serialize)]
-struct UsedAnswers {
-    encoding: String,
-    decimal: DecimalMark,
-    #[serde(serialize_with = "currency_code")]
-    currency: Option<Currency>,
-    unit: AmountUnit,
-}
-
-#[derive(Debug, Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
 struct Counts {
+    /// Their number in the whole file.
     products: usize,
+    /// Their number in the whole file.
     variants: usize,
+    /// Their number in the whole file.
     images: usize,
+    /// Their number in the whole file.
     stock: usize,
+    /// Their number in the whole file.
     prices: usize,
+    /// Their number in the whole file.
     price_lists: usize,
+    /// Their number in the whole file.
     customers: usize,
-    /// Customers who accept marketing by e-mail.
+    /// The number of customers who accept marketing by e-mail.
     subscribers: usize,
+    /// Their number in the whole file.
     orders: usize,
+    /// Their number in the whole file.
     order_lines: usize,
+    /// Their number in the whole file.
     parcels: usize,
+    /// The number of rows that change nothing.
     unchanged: u64,
+    /// Their number in the whole file.
     errors: u64,
+    /// Their number in the whole file.
     warnings: u64,
 }
 
 /// The sums of the orders of a file in one currency.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[schemars(rename = "ImportedTotal")]
 pub struct OrderTotals {
+    /// The number of orders in this currency.
     pub orders: usize,
+    /// The sum for these orders.
     pub total: PriceTag,
+    /// The sum for these orders.
     pub refunded: PriceTag,
 }
 
@@ -112,28 +151,34 @@ impl Catalogue {
 }
 
 /// A price list that the import creates or changes.
-#[derive(Debug, Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
 struct PriceListSummary {
     name: String,
-    /// Number of prices.
+    /// The number of prices.
     prices: usize,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
 struct PriceRange {
+    /// Of the prices in the file.
     lowest: PriceTag,
+    /// Of the prices in the file.
     median: PriceTag,
+    /// Of the prices in the file.
     highest: PriceTag,
 }
 
-#[derive(Debug)]
 struct ListedProducts<'a>(&'a [ImportedProduct]);
 
 /// A product, and the request that creates it.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ImportedProduct")]
 struct ListedProduct<'a> {
     #[serde(flatten)]
     product: &'a ImportedProduct,
+    /// The `POST /products` that creates it.
     request: ProductRequest,
 }
 
@@ -143,14 +188,70 @@ impl Serialize for ListedProducts<'_> {
     }
 }
 
-fn currency_code<S: Serializer>(currency: &Option<Currency>, serializer: S) -> Result<S::Ok, S::Error> {
-    currency.as_ref().map(Currency::as_str).serialize(serializer)
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "{T}")]
+struct ListedRecord<'a, T> {
+    #[serde(flatten)]
+    record: &'a T,
+    /// What the import would do. A parcel is `CREATED` if it ships its order, and `CHANGED` if a
+    /// shipment gets its number.
+    ///
+    /// Only a report that was made without a shop lacks it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(!skip_serializing_if, with = "RecordOutcome")]
+    outcome: Option<RecordOutcome>,
+}
+
+#[derive(Clone, Copy, Serialize, JsonSchema)]
+#[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
+pub enum RecordOutcome {
+    Created,
+    Changed,
+    Unchanged,
+    Failed,
+}
+
+impl FileReport<'_> {
+    /// Sets the outcome of a customer, a past order or a parcel, if it is listed.
+    pub fn set_outcome(&mut self, at: usize, outcome: RecordOutcome) {
+        if let Some(customer) = self.customers.get_mut(at) {
+            customer.outcome = Some(outcome);
+        } else if let Some(order) = self.orders.get_mut(at) {
+            order.outcome = Some(outcome);
+        } else if let Some(parcel) = self.parcels.get_mut(at) {
+            parcel.outcome = Some(outcome);
+        }
+    }
+
+    /// Adds what an import of records would do. `warnings` also counts those of the file itself.
+    pub fn add_plan(&mut self, plan: ImportCounts, warnings: u64, issues: Vec<RowIssue>) {
+        self.plan = Some(plan);
+        self.counts.errors += plan.failed;
+        self.counts.warnings = warnings;
+
+        self.issues.extend(issues);
+        self.issues.sort_by_key(|issue| issue.row);
+        self.issues_left_out = (self.counts.errors + warnings).saturating_sub(self.issues.len() as u64);
+    }
 }
 
 impl ReadFile {
+    /// Returns the answers with which the file was read, without those about times.
+    pub fn reading(&self) -> ImportReading {
+        ImportReading {
+            encoding: self.encoding.name(),
+            decimal: self.terms.mark.name().to_owned(),
+            currency: self.terms.currency.map(|currency| currency.to_string()),
+            unit: if self.terms.unit == AmountUnit::Minor { "minor" } else { "major" }.to_owned(),
+            dates: None,
+            time_zone: None,
+        }
+    }
+
     /// Returns the whole result, with at most `listed_max` items in each list of contents.
     pub fn report(&self, listed_max: usize) -> FileReport<'_> {
-        let Self { catalogue, problems, terms, .. } = self;
+        let Self { catalogue, problems, .. } = self;
         let (prices, lists) = (catalogue.price_range(), catalogue.price_lists());
         let summary = |list: &ImportedPriceList| PriceListSummary {
             name: list.name(),
@@ -168,12 +269,7 @@ impl ReadFile {
                 ignored_columns: &self.ignored_columns,
             },
             table: self.table.as_ref(),
-            answers: UsedAnswers {
-                encoding: self.encoding.name(),
-                decimal: terms.mark,
-                currency: terms.currency,
-                unit: terms.unit,
-            },
+            answers: self.reading(),
             questions: &self.questions,
             counts: Counts {
                 products: catalogue.products.len(),
@@ -200,11 +296,12 @@ impl ReadFile {
             stock: first(&catalogue.stock, listed_max),
             price_rows: first(&catalogue.prices, listed_max),
             price_lists: first(&lists, listed_max).iter().map(summary).collect(),
-            customers: first(&catalogue.customers, listed_max),
-            orders: first(&catalogue.orders, listed_max),
-            parcels: first(&catalogue.parcels, listed_max),
+            customers: first_records(&catalogue.customers, listed_max),
+            orders: first_records(&catalogue.orders, listed_max),
+            parcels: first_records(&catalogue.parcels, listed_max),
             totals: catalogue.order_totals(),
-            issues: &problems.kept,
+            plan: None,
+            issues: problems.kept.iter().cloned().map(RowIssue::from).collect(),
             issues_left_out: (problems.errors + problems.warnings).saturating_sub(problems.kept.len() as u64),
         }
     }
@@ -286,6 +383,10 @@ impl ReadFile {
     pub fn has_open_questions(&self) -> bool {
         self.questions.iter().any(|question| question.is_open)
     }
+}
+
+fn first_records<T>(records: &[T], count_max: usize) -> Vec<ListedRecord<'_, T>> {
+    records.iter().take(count_max).map(|record| ListedRecord { record, outcome: None }).collect()
 }
 
 fn first<T>(items: &[T], count_max: usize) -> &[T] {

@@ -4,6 +4,7 @@ use agora_domain::{
     catalogue::slug_of,
     markdown::{move_pictures, picture_at},
 };
+use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Value, json};
 use xxhash_rust::xxh3::xxh3_128;
@@ -12,10 +13,13 @@ use crate::{catalogue::ImportedProduct, html::plain_text};
 
 /// A request that creates something for an import, such as a product with its SKUs: `POST
 /// /api/v2/products`.
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[schemars(inline)]
 pub struct ProductRequest {
-    /// Idempotency key, which depends on the contents alone.
+    /// An idempotency key, which depends on the contents alone.
     pub key: String,
+    /// A `NewProduct`.
+    #[schemars(with = "serde_json::Map<String, Value>")]
     pub body: Value,
 }
 
@@ -87,7 +91,7 @@ impl ImportedProduct {
             "attributes": self.attributes,
             "options": self.options,
             "variants": variants.collect::<Vec<_>>(),
-            "external_id": self.other_id.as_ref().map_or(Some(&self.external_id), |id| (!id.is_empty()).then_some(id)),
+            "external_id": self.external_id,
         });
         if self.markdown.is_some() {
             body["description_format"] = "MARKDOWN".into();
@@ -97,6 +101,9 @@ impl ImportedProduct {
         }
         if let Some(class) = &self.tax_class {
             body["tax_class"] = class.as_str().into();
+        }
+        for (name, text) in &self.plain_fields {
+            body[name] = json!((!text.is_empty()).then_some(text));
         }
         ProductRequest { key: request_key(&self.external_id, &body), body }
     }

@@ -7,4 +7,5 @@ mod lists;
 mod products;
 
 pub use lists::{PriceFile, PriceRow, StockFile, StockRow};
-pub use products::{ProductFile, ProductLayout};
+pub(crate) use products::plain_columns;
+pub use products::{ProductFile, ProductLayout, plain_fields_of};

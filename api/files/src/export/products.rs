@@ -5,72 +5,94 @@ use std::{
     io::{self, Write},
 };
 
-use agora_domain::{Currency, catalogue::CategoryStatus, markdown::to_exported_html};
+use agora_domain::{
+    Currency,
+    catalogue::{CategoryStatus, Product},
+    markdown::to_exported_html,
+};
 use agora_tables::{TableColumn, TableFormat, TableWriter};
+use serde_json::json;
 
+use self::CellSource::{CategoryRow, EachRow, FirstRow, OptionName, OptionValue, PlainField, Policy, Safety, Variant};
 use crate::{
-    catalogue::{ImportedCategory, ImportedProduct, ImportedVariant, Visibility},
+    catalogue::{ImportedCategory, ImportedPolicy, ImportedProduct, ImportedSafety, ImportedVariant, Visibility},
     escape::{category_levels, join_list, join_pair},
     html::{html_of, plain_text},
 };
 
-/// Number of options for which Agora's file has columns.
-const OPTIONS_MAX: usize = 5;
 /// Number of options that Shopify knows.
 const SHOPIFY_OPTIONS_MAX: usize = 3;
 
-const COLUMNS: &[TableColumn] = &[
-    TableColumn::code("Product id"),
-    TableColumn::code("Slug"),
-    TableColumn::text("Title"),
-    TableColumn::text("Description"),
-    TableColumn::code("Status"),
-    TableColumn::text("Categories"),
-    TableColumn::text("Tags"),
-    TableColumn::text("Attributes"),
-    TableColumn::text("Pictures"),
-    TableColumn::text("Option 1 name"),
-    TableColumn::code("Option 1 value"),
-    TableColumn::text("Option 2 name"),
-    TableColumn::code("Option 2 value"),
-    TableColumn::text("Option 3 name"),
-    TableColumn::code("Option 3 value"),
-    TableColumn::text("Option 4 name"),
-    TableColumn::code("Option 4 value"),
-    TableColumn::text("Option 5 name"),
-    TableColumn::code("Option 5 value"),
-    TableColumn::code("SKU"),
-    TableColumn::code("Barcode"),
-    TableColumn::number("Weight (g)"),
-    TableColumn::number("Price"),
-    TableColumn::number("Compare-at price"),
-    TableColumn::code("Currency"),
-    TableColumn::number("Stock"),
-    TableColumn::code("Counts stock"),
-    TableColumn::code("Can backorder"),
-    TableColumn::code("Needs shipping"),
-    TableColumn::code("Sellable"),
-    TableColumn::text("Variant picture"),
-    TableColumn::code("Hidden"),
-    TableColumn::code("Tax class"),
-    TableColumn::text("Hidden categories"),
-    TableColumn::code("External id"),
-    TableColumn::text("Picture descriptions"),
-    TableColumn::text("Stock by location"),
-    TableColumn::number("Limit per customer"),
-    TableColumn::number("Backorder limit"),
-    TableColumn::number("Presale quota"),
-    TableColumn::text("Bundle"),
-    TableColumn::text("Safety stock"),
-    TableColumn::number("Alert threshold"),
-    TableColumn::code("Service level"),
-    TableColumn::number("Lead time (days)"),
-    TableColumn::number("Sales window (days)"),
-    TableColumn::number("Safety stock limit"),
-    TableColumn::text("SKU name"),
-    TableColumn::text("Category schedule"),
-    TableColumn::code("Description format"),
-    TableColumn::code("Row type"),
+/// The contents of a column of Agora's file.
+enum CellSource {
+    /// A text that the stored product and the API have under this name. Export and import need no
+    /// other code for it.
+    PlainField(&'static str),
+    EachRow(fn(&ImportedProduct) -> Cell<'_>),
+    FirstRow(fn(&ImportedProduct) -> Cell<'_>),
+    OptionName(usize),
+    OptionValue(usize),
+    Variant(fn(&ImportedVariant) -> Cell<'_>),
+    Policy(fn(&ImportedPolicy) -> Cell<'_>),
+    Safety(fn(&ImportedSafety) -> Cell<'_>),
+    CategoryRow,
+}
+
+const COLUMNS: &[(TableColumn, CellSource)] = &[
+    (TableColumn::code("Product id"), EachRow(|product| Cell::from(&product.external_id))),
+    (TableColumn::code("Slug"), FirstRow(|product| optional(product.slug.as_deref()))),
+    (TableColumn::text("Title"), FirstRow(|product| Cell::from(&product.title))),
+    (TableColumn::text("Description"), FirstRow(description)),
+    (TableColumn::code("Status"), FirstRow(|product| product.status.name().into())),
+    (TableColumn::text("Categories"), FirstRow(|product| join(&product.categories))),
+    (TableColumn::text("Tags"), FirstRow(|product| join(&product.tags))),
+    (TableColumn::text("Attributes"), FirstRow(attributes)),
+    (TableColumn::text("Pictures"), FirstRow(|product| join(&product.pictures))),
+    (TableColumn::text("Option 1 name"), OptionName(0)),
+    (TableColumn::code("Option 1 value"), OptionValue(0)),
+    (TableColumn::text("Option 2 name"), OptionName(1)),
+    (TableColumn::code("Option 2 value"), OptionValue(1)),
+    (TableColumn::text("Option 3 name"), OptionName(2)),
+    (TableColumn::code("Option 3 value"), OptionValue(2)),
+    (TableColumn::text("Option 4 name"), OptionName(3)),
+    (TableColumn::code("Option 4 value"), OptionValue(3)),
+    (TableColumn::text("Option 5 name"), OptionName(4)),
+    (TableColumn::code("Option 5 value"), OptionValue(4)),
+    (TableColumn::code("SKU"), Variant(|variant| Cell::from(&variant.sku_code))),
+    (TableColumn::code("Barcode"), Variant(|variant| optional(variant.barcode.as_deref()))),
+    (TableColumn::number("Weight (g)"), Variant(|variant| number(variant.weight_g))),
+    (TableColumn::number("Price"), Variant(|variant| variant.price.0.major().to_string().into())),
+    (TableColumn::number("Compare-at price"), Variant(|variant| number(variant.compare_at.map(|tag| tag.0.major())))),
+    (TableColumn::code("Currency"), Variant(|variant| variant.price.0.currency.as_str().into())),
+    (TableColumn::number("Stock"), Variant(|variant| number(variant.on_hand))),
+    (TableColumn::code("Counts stock"), Variant(|variant| flag(variant.is_tracked))),
+    (TableColumn::code("Can backorder"), Variant(|variant| flag(variant.can_backorder))),
+    (TableColumn::code("Needs shipping"), Variant(|variant| flag(variant.needs_shipping))),
+    (TableColumn::code("Sellable"), Variant(|variant| flag(variant.sellable))),
+    (TableColumn::text("Variant picture"), Variant(|variant| optional(variant.picture.as_deref()))),
+    (TableColumn::code("Hidden"), FirstRow(|product| flag(product.hidden))),
+    (TableColumn::code("Tax class"), FirstRow(|product| optional(product.tax_class.as_deref()))),
+    (TableColumn::text("Hidden categories"), FirstRow(|product| join(&product.hidden_categories))),
+    (TableColumn::code("External id"), PlainField("external_id")),
+    (TableColumn::text("Picture descriptions"), FirstRow(picture_texts)),
+    (TableColumn::text("Stock by location"), Variant(|variant| pairs(&variant.located))),
+    (TableColumn::number("Limit per customer"), Policy(|policy| number(policy.purchase_cap_per_user))),
+    (TableColumn::number("Backorder limit"), Policy(|policy| number(policy.backorder_cap))),
+    (TableColumn::number("Presale quota"), Policy(|policy| number(policy.presale_quota))),
+    (TableColumn::text("Bundle"), Policy(|policy| pairs(&policy.bundle))),
+    (TableColumn::text("Safety stock"), Safety(|safety| pairs(&safety.levels))),
+    (TableColumn::number("Alert threshold"), Safety(|safety| number(safety.low_threshold))),
+    (TableColumn::code("Service level"), Safety(|safety| number(safety.service_level.as_ref()))),
+    (TableColumn::number("Lead time (days)"), Safety(|safety| number(safety.lead_time_days))),
+    (TableColumn::number("Sales window (days)"), Safety(|safety| number(safety.window_days))),
+    (TableColumn::number("Safety stock limit"), Safety(|safety| number(safety.quantity_max))),
+    (TableColumn::text("SKU name"), Variant(|variant| optional(variant.sku_name.as_deref()))),
+    (TableColumn::text("Category schedule"), CategoryRow),
+    (
+        TableColumn::code("Description format"),
+        FirstRow(|product| optional(product.markdown.as_ref().and(Some("MARKDOWN")))),
+    ),
+    (TableColumn::code("Row type"), EachRow(|product| optional(product.is_bare_sku.then_some("sku")))),
 ];
 
 const SHOPIFY_COLUMNS: &[TableColumn] = &[
@@ -130,6 +152,10 @@ fn pairs<T: ToString>(pairs: &[(String, T)]) -> Cell<'static> {
     join(pairs.iter().map(|(name, value)| join_pair(name, &value.to_string())))
 }
 
+fn optional(text: Option<&str>) -> Cell<'_> {
+    text.unwrap_or_default().into()
+}
+
 fn flag(is_set: bool) -> Cell<'static> {
     if is_set { "TRUE" } else { "FALSE" }.into()
 }
@@ -144,7 +170,8 @@ impl<W: Write> ProductFile<W> {
     /// # Errors
     /// When the output cannot be written.
     pub fn begin(output: W, format: TableFormat, layout: ProductLayout) -> io::Result<Self> {
-        let columns = if layout == ProductLayout::Agora { COLUMNS } else { SHOPIFY_COLUMNS };
+        let own: Vec<_> = COLUMNS.iter().map(|(column, _)| *column).collect();
+        let columns = if layout == ProductLayout::Agora { &own } else { SHOPIFY_COLUMNS };
         Ok(Self { table: TableWriter::begin(output, format, "Products", columns)?, layout })
     }
 
@@ -204,7 +231,7 @@ impl<W: Write> ProductFile<W> {
 
 /// Returns the position of one of the [`COLUMNS`].
 fn position(name: &str) -> usize {
-    COLUMNS.iter().position(|column| column.name == name).expect("the file has the column")
+    COLUMNS.iter().position(|(column, _)| column.name == name).expect("the file has the column")
 }
 
 fn description(product: &ImportedProduct) -> Cell<'_> {
@@ -215,71 +242,43 @@ fn description(product: &ImportedProduct) -> Cell<'_> {
     }
 }
 
+fn attributes(product: &ImportedProduct) -> Cell<'_> {
+    join(product.attributes.iter().map(|(name, value)| join_pair(name, value)))
+}
+
+fn picture_texts(product: &ImportedProduct) -> Cell<'_> {
+    let texts = product.pictures.iter().map(|url| product.picture_texts.get(url).map_or("", String::as_str));
+    if product.picture_texts.is_empty() { Cell::default() } else { join(texts) }
+}
+
 fn own_cells<'a>(product: &'a ImportedProduct, variant: Option<&'a ImportedVariant>, is_first: bool) -> Vec<Cell<'a>> {
-    let mut cells: Vec<Cell<'a>> = vec![product.external_id.as_str().into()];
-    if is_first {
-        cells.extend([
-            product.slug.as_deref().unwrap_or_default().into(),
-            product.title.as_str().into(),
-            description(product),
-            product.status.name().into(),
-            join(&product.categories),
-            join(&product.tags),
-            join(product.attributes.iter().map(|(name, value)| join_pair(name, value))),
-            join(&product.pictures),
-        ]);
-    } else {
-        cells.resize(9, Cell::default());
-    }
-    for option in 0..OPTIONS_MAX {
-        cells.push(product.options.get(option).filter(|_| is_first).map_or("", String::as_str).into());
-        cells.push(variant.and_then(|variant| variant.options.get(option)).map_or("", String::as_str).into());
-    }
-    if let Some(variant) = variant {
-        let price = variant.price.0;
-        cells.extend([
-            variant.sku_code.as_str().into(),
-            variant.barcode.as_deref().unwrap_or_default().into(),
-            number(variant.weight_g),
-            price.major().to_string().into(),
-            number(variant.compare_at.map(|compare| compare.0.major())),
-            price.currency.to_string().into(),
-            number(variant.on_hand),
-            flag(variant.is_tracked),
-            flag(variant.can_backorder),
-            flag(variant.needs_shipping),
-            flag(variant.sellable),
-            variant.picture.as_deref().unwrap_or_default().into(),
-        ]);
-    }
-    cells.resize(position("Hidden"), Cell::default());
-    if is_first {
-        let texts = product.pictures.iter().map(|url| product.picture_texts.get(url).map_or("", String::as_str));
-        cells.extend([
-            flag(product.hidden),
-            product.tax_class.as_deref().unwrap_or_default().into(),
-            join(&product.hidden_categories),
-            product.other_id.as_deref().unwrap_or(&product.external_id).into(),
-            if product.picture_texts.is_empty() { Cell::default() } else { join(texts) },
-        ]);
-    }
-    cells.resize(position("Stock by location"), Cell::default());
-    cells.extend(variant.map(|variant| pairs(&variant.located)));
-    if let Some(policy) = variant.and_then(|variant| variant.policy.as_deref()) {
-        cells.extend([policy.purchase_cap_per_user, policy.backorder_cap, policy.presale_quota].map(number));
-        cells.push(pairs(&policy.bundle));
-    }
-    cells.resize(position("Safety stock"), Cell::default());
-    if let Some(safety) = variant.and_then(|variant| variant.safety.as_deref()) {
-        cells.extend([pairs(&safety.levels), number(safety.low_threshold), number(safety.service_level.as_ref())]);
-        cells.extend([safety.lead_time_days, safety.window_days, safety.quantity_max].map(number));
-    }
-    cells.resize(position("SKU name"), Cell::default());
-    cells.push(variant.and_then(|variant| variant.sku_name.as_deref()).unwrap_or_default().into());
-    cells.resize(position("Description format"), Cell::default());
-    cells.push(if is_first && product.markdown.is_some() { "MARKDOWN" } else { "" }.into());
-    cells.push(if product.is_bare_sku { "sku" } else { "" }.into());
-    cells
+    let first = is_first.then_some(product);
+    let cell = |source: &CellSource| match source {
+        PlainField(name) => Some(first?.plain_field(name).into()),
+        EachRow(cell) => Some(cell(product)),
+        FirstRow(cell) => first.map(cell),
+        OptionName(at) => first?.options.get(*at).map(Cell::from),
+        OptionValue(at) => variant?.options.get(*at).map(Cell::from),
+        Variant(cell) => variant.map(cell),
+        Policy(cell) => variant?.policy.as_deref().map(cell),
+        Safety(cell) => variant?.safety.as_deref().map(cell),
+        CategoryRow => None,
+    };
+    COLUMNS.iter().map(|(_, source)| cell(source).unwrap_or_default()).collect()
+}
+
+/// Returns the names of the column and of the field for each [`CellSource::PlainField`].
+pub(crate) fn plain_columns() -> impl Iterator<Item = (&'static str, &'static str)> {
+    COLUMNS.iter().filter_map(|(column, source)| match source {
+        PlainField(field) => Some((column.name, *field)),
+        _ => None,
+    })
+}
+
+/// Returns [`ImportedProduct::plain_fields`] of a stored product.
+pub fn plain_fields_of(product: &Product) -> Vec<(&'static str, String)> {
+    let content = json!(product);
+    plain_columns().map(|(_, field)| (field, content[field].as_str().unwrap_or_default().to_owned())).collect()
 }
 
 /// Returns the options that Shopify can hold: the last one contains all further ones.

@@ -32,6 +32,7 @@ mod wix;
 mod woocommerce;
 
 use agora_domain::Currency;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::{
@@ -43,8 +44,9 @@ use crate::{
 pub use merchant_feed::FIELDS as FEED_FIELDS;
 
 /// What a file changes in the shop.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
+#[schemars(inline)]
 pub enum ImportKind {
     Products,
     Stock,

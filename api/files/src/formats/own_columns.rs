@@ -14,9 +14,10 @@ use serde_json::Number;
 use crate::{
     catalogue::{ImportedCategory, ImportedPolicy, ImportedProduct, ImportedSafety, ImportedVariant},
     escape::{split_marked, split_pair, unescape_text},
+    export::plain_columns,
     problem::ProblemCode,
     shelf::{Shelf, list, one_line},
-    table::{Cells, ColumnIndex, Columns},
+    table::{Cells, ColumnIndex, Columns, key},
 };
 
 /// Maximum of a limit in a policy, as in the API.
@@ -24,7 +25,7 @@ const LIMIT_UNITS_MAX: u64 = 1_000_000_000;
 
 #[derive(Default)]
 pub struct OwnColumns {
-    external_id: Option<ColumnIndex>,
+    plain_fields: Vec<(&'static str, ColumnIndex)>,
     picture_texts: Option<ColumnIndex>,
     description_format: Option<ColumnIndex>,
     located: Option<ColumnIndex>,
@@ -54,7 +55,9 @@ fn quantities(cells: &Cells<'_>, column: Option<ColumnIndex>) -> Option<Vec<(Str
 impl OwnColumns {
     pub fn take(columns: &mut Columns) -> Self {
         Self {
-            external_id: columns.take(&["external id"]),
+            plain_fields: plain_columns()
+                .filter_map(|(name, field)| Some((field, columns.take(&[&key(name)])?)))
+                .collect(),
             picture_texts: columns.take(&["picture descriptions"]),
             description_format: columns.take(&["description format"]),
             located: columns.take(&["stock by location"]),
@@ -106,8 +109,13 @@ impl OwnColumns {
         product.is_bare_sku = cells.text(self.row_type).eq_ignore_ascii_case("sku");
         let is_markdown = cells.text(self.description_format).eq_ignore_ascii_case("markdown");
         product.markdown = is_markdown.then(|| product.description.clone());
-        let id = shelf.text(cells, self.external_id);
-        product.other_id = (self.external_id.is_some() && id != product.external_id).then_some(id);
+        for (field, column) in &self.plain_fields {
+            let text = shelf.text(cells, Some(*column));
+            // Defaults are left out, so that a new column does not change the keys of requests.
+            if text != product.plain_field(field) {
+                product.plain_fields.push((field, text));
+            }
+        }
         let texts = split_marked(unescape_text(cells.text(self.picture_texts)), ',');
         let texts = pictures.into_iter().zip(texts).filter(|(_, text)| !text.is_empty());
         product.picture_texts = texts.collect();

@@ -9,15 +9,12 @@ mod redirects;
 
 use agora_api_base::{
     endpoint::Endpoint,
-    response::{descriptions::described, schema::union},
     subject::{Chapter, Subject},
 };
-use serde_json::Value;
 
 pub use self::imports::mentions::{can_name_buyers, matching_parts};
 
-pub const SUBJECT: Subject =
-    Subject { chapter: CHAPTER, start: jobs::worker::start, ..Subject::new(endpoints, schemas) };
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, start: jobs::worker::start, ..Subject::of(endpoints) };
 
 const CHAPTER: Chapter = Chapter {
     title: "Data",
@@ -29,9 +26,4 @@ const CHAPTER: Chapter = Chapter {
 
 fn endpoints() -> Vec<Endpoint> {
     [imports::endpoints(), exports::endpoints(), redirects::endpoints()].concat()
-}
-
-fn schemas() -> Value {
-    let schemas = union([imports::schemas(), exports::schemas(), redirects::schemas()]);
-    described(schemas, include_str!("descriptions.txt"))
 }

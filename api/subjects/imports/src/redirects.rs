@@ -12,7 +12,6 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, FieldError, Problem, Success},
         reply::Reply,
-        schema::{about, count, list, object, one_of, string},
     },
     shared::{pages::ShopPages, redirects::redirect_target},
 };
@@ -20,8 +19,9 @@ use agora_domain::{AUDIT_LEVEL, Uid, document::DocumentOperation, people::Permis
 use agora_files::{RedirectFileError, RedirectRow, TextEncoding, read_redirects};
 use futures_util::future::join_all;
 use http::Method;
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 use tokio::time::Instant;
 
 use crate::former_addresses::former_addresses;
@@ -31,6 +31,8 @@ const FILE_BYTES_MAX: usize = 4 * 1_024 * 1_024;
 const FILE_TIMEOUT: Duration = Duration::from_secs(60);
 /// Number of redirects that are written at the same time.
 const WRITES_AT_ONCE: usize = 32;
+const PROBLEM_CODES: [&str; 6] =
+    ["INVALID", "DUPLICATE", "TOO_MANY_CELLS", "TEXT_DAMAGED", "NOT_SAVED", "MISSING_PAGE"];
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -41,7 +43,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .reads(&["encoding"])
             .describes(parameter)
             .takes_file()
-            .gives("RedirectImport"),
+            .returns::<RedirectImport>(),
     ]
 }
 
@@ -49,47 +51,33 @@ fn parameter(name: &str) -> Option<Value> {
     (name == "encoding").then(|| parameters::like("gb18030", "The encoding of a text file, if an error asks for it."))
 }
 
-pub fn schemas() -> Value {
-    let rows = |text| about(count(), text);
-    json!({
-        "RedirectImport": object([
-            ("created", rows("The number of new redirects.")),
-            ("changed", rows("The number of redirects that have got another target.")),
-            ("unchanged", rows("The number that the shop had already.")),
-            ("ignored_columns", about(json!({"type": "array", "items": string()}), "The columns that are not imported.")),
-            ("problems", about(list("RedirectProblem"), "The rows that are not imported.")),
-            ("missing_pages", about(list("RedirectProblem"), "The imported rows whose new address has no page.")),
-        ]),
-        "RedirectProblem": object([
-            ("row", rows("The row as a spreadsheet shows it, from 1.")),
-            ("code", about(one_of(&["INVALID", "DUPLICATE", "TOO_MANY_CELLS", "TEXT_DAMAGED", "NOT_SAVED", "MISSING_PAGE"]), "For programs.")),
-            ("value", about(string(), "The address that has the problem.")),
-            ("message", string()),
-            ("key", about(string(), "The message with `{placeholders}` for its values.")),
-            ("values", about(
-                json!({"type": "object", "additionalProperties": string()}),
-                "The text of each placeholder.",
-            )),
-        ]),
-    })
-}
-
-#[derive(Default, Serialize)]
+#[derive(Default, Serialize, JsonSchema)]
 struct RedirectImport {
+    /// The number of new redirects.
     created: u64,
+    /// The number of redirects that have got another target.
     changed: u64,
+    /// The number that the shop had already.
     unchanged: u64,
+    /// The columns that are not imported.
     ignored_columns: Vec<String>,
+    /// The rows that are not imported.
     problems: Vec<RedirectProblem>,
+    /// The imported rows whose new address has no page.
     missing_pages: Vec<RedirectProblem>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct RedirectProblem {
+    /// The row as a spreadsheet shows it, from 1.
     row: u64,
+    /// For programs.
+    #[schemars(extend("enum" = PROBLEM_CODES))]
     code: &'static str,
+    /// The address that has the problem.
     value: String,
     #[serde(flatten, serialize_with = "agora_language::write_with_key")]
+    #[schemars(with = "agora_language::KeyedMessage<'static>")]
     message: String,
 }
 

@@ -30,7 +30,7 @@ use agora_domain::{
 use agora_files::{
     ImportedCategory, ImportedPolicy, ImportedProduct, ImportedSafety, ImportedVariant, PriceTag, Visibility,
     category_levels, category_path,
-    export::{PriceFile, PriceRow, ProductFile, ProductLayout, StockFile, StockRow},
+    export::{PriceFile, PriceRow, ProductFile, ProductLayout, StockFile, StockRow, plain_fields_of},
 };
 use agora_tables::TableFormat;
 
@@ -167,7 +167,7 @@ impl ExportedShop<'_> {
     fn bare_sku(&self, sku: &Sku) -> io::Result<ImportedProduct> {
         Ok(ImportedProduct {
             external_id: sku.id.to_string(),
-            other_id: Some(String::new()),
+            plain_fields: plain_fields_of(&Product::default()),
             title: sku.terms.name.clone(),
             status: Visibility::Active,
             hidden: !self.rows.is_listed(sku.id).map_err(io::Error::other)?,
@@ -182,10 +182,10 @@ impl ExportedShop<'_> {
     }
 
     fn product(&mut self, document: &Document) -> io::Result<ImportedProduct> {
-        let product: Product = document.read().map_err(io::Error::other)?;
+        let mut product: Product = document.read().map_err(io::Error::other)?;
         let mut variants = Vec::with_capacity(product.variants.len());
         let paused: Vec<_> = product.paused_skus().collect();
-        for variant in product.variants {
+        for variant in std::mem::take(&mut product.variants) {
             let Some(sku) = self.rows.sku(variant.sku_id).map_err(io::Error::other)? else { continue };
             let of_sku = self.variant(&sku, variant.counts_stock())?;
             let has_own_name = sku.terms.name != sku_name(&product.title, &variant.options);
@@ -212,8 +212,7 @@ impl ExportedShop<'_> {
             move_pictures(&product.description, &mut |path| picture_at(path).map(|(hash, _)| self.picture(hash)))
         });
         Ok(ImportedProduct {
-            row: 0,
-            line: 0,
+            plain_fields: plain_fields_of(&product),
             external_id: DocumentId::<Product>::from(document.id).to_string(),
             slug: Some(product.slug),
             title: product.title,
@@ -235,8 +234,7 @@ impl ExportedShop<'_> {
             pictures: product.media.iter().map(|media| self.picture(&media.hash)).collect(),
             variants,
             picture_texts: described.map(|media| (self.picture(&media.hash), media.alt.clone())).collect(),
-            other_id: Some(product.external_id.unwrap_or_default()),
-            is_bare_sku: false,
+            ..ImportedProduct::default()
         })
     }
 }

@@ -16,7 +16,7 @@ use agora_api_base::{
 };
 use agora_api_orders::orders::{EXPORT_PARAMETERS, export_orders, order_parameter};
 use agora_domain::people::Permission;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -78,6 +78,3 @@ fn products_parameter(name: &str) -> Option<Value> {
     })
 }
 
-pub fn schemas() -> Value {
-    json!({})
-}

@@ -13,7 +13,7 @@ use agora_files::ImportKind;
 /// The kind of a file is only known after it was read, so each of these opens the endpoints too.
 pub const FOR_RECORDS: &[Permission] = &[CustomersWrite, ShipmentsWrite];
 
-pub const KINDS: [ImportKind; 6] = [
+const KINDS: [ImportKind; 6] = [
     ImportKind::Products,
     ImportKind::Stock,
     ImportKind::Prices,

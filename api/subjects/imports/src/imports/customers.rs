@@ -7,11 +7,10 @@ use agora_domain::{
     buyers::{BuyerRequest, Customer, CustomerAction, CustomerOrigin, CustomerStatus, ImportedDetails, MovedCustomer},
     document::{DocumentBody, DocumentOperation, DocumentRequest},
 };
-use agora_files::ImportedCustomer;
+use agora_files::{ImportedCustomer, RowIssue};
 
 use super::{
     addresses::address,
-    row_issue::RowIssue,
     writer::{Done, RowPlan, StepPlan},
 };
 

@@ -20,13 +20,12 @@ use agora_api_base::{
     },
 };
 use agora_domain::{Uid, catalogue::Import, document::DocumentBody, id::PrefixedId};
-use agora_files::{Problems, RowProblem};
+use agora_files::{Problems, RowIssue, RowProblem};
 use serde_json::Value;
 
 use super::{
     access::check_may_read,
     parts::{new_part, parts},
-    row_issue::RowIssue,
     writer::{ImportWriter, StoppedImport},
 };
 

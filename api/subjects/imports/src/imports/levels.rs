@@ -9,12 +9,9 @@ use agora_domain::{
     sku::{LocationId, MoveKind, ON_HAND_UNITS_MAX},
     stock::StockRequest,
 };
-use agora_files::{ImportedPrice, ImportedProduct, ImportedStock, StockTarget};
+use agora_files::{ImportedPrice, ImportedProduct, ImportedStock, RowIssue, StockTarget};
 
-use super::{
-    row_issue::RowIssue,
-    writer::{Done, ImportWriter, StepPlan, StoppedImport},
-};
+use super::writer::{Done, ImportWriter, StepPlan, StoppedImport};
 
 /// Reason of the stock movements.
 const REASON: &str = "import";

@@ -33,19 +33,21 @@ pub mod policies;
 mod preview;
 pub mod price_lists;
 pub mod products;
-mod record_schemas;
 pub mod records;
-pub mod row_issue;
-mod schemas;
 mod start;
 mod tables;
 pub mod writer;
 
-use agora_api_base::{access::auth::Access, documents, endpoint::Endpoint, response::problem::Code};
+use agora_api_base::{
+    access::auth::Access,
+    documents::{self, DocumentView},
+    endpoint::Endpoint,
+    request::body::Nothing,
+    response::{page::PageView, problem::Code},
+};
 use agora_domain::{catalogue::Import, people::Permission};
+use agora_files::{FileReport, RowIssue};
 use http::Method;
-
-pub use self::schemas::schemas;
 
 const ONE: &str = "/api/v2/imports/{import_id}";
 
@@ -59,7 +61,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             )
             .reads(&["encoding", "decimal", "currency", "unit", "map", "mode", "dates", "update_prices", "products"])
             .describes(preview::parameter)
-            .gives("ImportPreview"),
+            .returns::<FileReport<'static>>(),
         Endpoint::write(Method::POST, start::PATH, "startImport", start::start)
             .needs(Permission::CatalogWrite)
             .or_needs(access::FOR_RECORDS)
@@ -81,24 +83,24 @@ pub fn endpoints() -> Vec<Endpoint> {
             .describes(preview::parameter)
             .takes_file()
             .may_fail_with(&[Code::LimitExceeded])
-            .accepts("Import"),
+            .starts::<DocumentView<Import>>(),
         Endpoint::get(start::PATH, Access::Shop, "listImports", list::list)
             .needs(Permission::CatalogRead)
             .or_needs(access::FOR_RECORDS)
             .about("Lists imports, newest first.")
             .reads(&["limit", "cursor"])
-            .gives("ImportPage"),
+            .returns::<PageView<DocumentView<Import>>>(),
         documents::read::<Import>(ONE, "getImport")
             .needs(Permission::CatalogRead)
             .or_needs(access::FOR_RECORDS)
             .about("Returns an import with its progress and results.")
-            .gives("Import"),
+            .returns::<DocumentView<Import>>(),
         Endpoint::get("/api/v2/imports/{import_id}/problems", Access::Shop, "listImportProblems", issues::list)
             .needs(Permission::CatalogRead)
             .or_needs(access::FOR_RECORDS)
             .about("Lists the rows and values of an import's file that were not imported, or need a check.")
             .reads(&["limit", "cursor"])
-            .gives("ImportIssuePage"),
+            .returns::<PageView<RowIssue>>(),
         Endpoint::get(
             "/api/v2/imports/{import_id}/failed-rows",
             Access::Shop,
@@ -112,7 +114,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::CatalogWrite)
             .or_needs(access::FOR_RECORDS)
             .about("Stops an import. What was imported already stays.")
-            .may_take("Nothing")
-            .gives("Import"),
+            .optional_body::<Nothing>()
+            .returns::<DocumentView<Import>>(),
     ]
 }

@@ -12,12 +12,9 @@ use agora_domain::{
     fulfilment::{CarrierCode, NewShipment, Shipment, ShipmentRequest, TrackingNo, TrackingStatus},
     order::Part,
 };
-use agora_files::ImportedParcel;
+use agora_files::{ImportedParcel, RowIssue};
 
-use super::{
-    row_issue::RowIssue,
-    writer::{Done, RowPlan, StepPlan},
-};
+use super::writer::{Done, RowPlan, StepPlan};
 
 /// Maximum number of rows of one order.
 const ROWS_MAX: usize = 10;

@@ -8,13 +8,12 @@ use agora_domain::{
     document::{BODY_BYTES_MAX, DocumentBody, DocumentOperation, DocumentRequest},
     pricing::CheckedRule,
 };
-use agora_files::ImportedOrder;
+use agora_files::{ImportedOrder, RowIssue};
 
 use super::{
     addresses::address,
     customers,
     past_order_updates::{difference, is_older, keep_absent},
-    row_issue::RowIssue,
     writer::{Done, RowPlan, StepPlan},
 };
 

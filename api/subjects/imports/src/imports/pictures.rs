@@ -12,14 +12,13 @@ use agora_domain::{
     id::PrefixedId,
     media::MediaFile,
 };
-use agora_files::ImportedProduct;
+use agora_files::{ImportedProduct, RowIssue};
 use parking_lot::Mutex;
 use serde_json::json;
 use tokio::time::{Instant, sleep};
 
 use super::{
     parts::step_key,
-    row_issue::RowIssue,
     writer::{ATTEMPTS_MAX, Done, ImportWriter, StepPlan, StoppedImport},
 };
 

@@ -9,11 +9,10 @@ use agora_domain::{
     sku::QUANTITY_UNITS_MAX,
     stock::{BundleComponent, SafetyLevel, SafetyMode, SafetyPolicy, SkuPolicy},
 };
-use agora_files::{Catalogue, ImportedPolicy, ImportedSafety};
+use agora_files::{Catalogue, ImportedPolicy, ImportedSafety, RowIssue};
 
 use super::{
     levels::{ShopLocations, unknown},
-    row_issue::RowIssue,
     writer::{Done, ImportWriter, StepPlan, StoppedImport},
 };
 

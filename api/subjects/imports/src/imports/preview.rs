@@ -134,7 +134,7 @@ pub async fn preview(mut call: Call) -> ApiResult<Reply> {
             let records = Records::prepare(&call.api, &file, call.principal().public_name()).await?;
             let shop = call.api.shop.clone();
             let report = call.api.shop.run_blocking(move || -> ApiResult<String> {
-                Ok(records.preview(&shop.read_local()?, &file, listed)?.to_string())
+                serde_json::to_string(&records.preview(&shop.read_local()?, &file, listed)?).map_err(Problem::storage)
             });
             report.await.map_err(Problem::storage)??
         }

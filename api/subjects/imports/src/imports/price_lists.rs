@@ -20,12 +20,11 @@ use agora_domain::{
     document::{DocumentBody, DocumentOperation, DocumentRequest},
     time::Timestamp,
 };
-use agora_files::{ExportedPriceList, ImportedPriceList, PriceListChange, ProductRequest, ReadFile};
+use agora_files::{ExportedPriceList, ImportedPriceList, PriceListChange, ProductRequest, ReadFile, RowIssue};
 
 use super::{
     levels::unknown,
-    row_issue::RowIssue,
-    writer::{ATTEMPTS_MAX, Done, ImportWriter, StoppedImport, is_conflict},
+    writer::{ATTEMPTS_MAX, Done, ImportWriter, StoppedImport, is_conflict, issue_of},
 };
 
 /// Which SKUs get prices in lists.
@@ -74,7 +73,7 @@ pub async fn write(
                         is_outdated = true;
                         break;
                     }
-                    Answer::Refused(rejection) => return Ok((Err(RowIssue::rejected(rejection)), issues)),
+                    Answer::Refused(rejection) => return Ok((Err(issue_of(rejection)), issues)),
                     _ if result == Done::Created => {}
                     _ => result = done,
                 },

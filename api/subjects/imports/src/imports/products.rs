@@ -16,13 +16,12 @@ use agora_domain::{
     document::{DocumentBody, DocumentOperation, DocumentRequest},
     markdown::to_plain,
 };
-use agora_files::{CODE_OPTION, Catalogue, ImportedPrice, ImportedProduct, ImportedVariant, ReadFile};
+use agora_files::{CODE_OPTION, Catalogue, ImportedPrice, ImportedProduct, ImportedVariant, ReadFile, RowIssue};
 
 use super::{
     categories::Categories,
     levels::{self, ShopLocations},
     price_lists,
-    row_issue::RowIssue,
     writer::{Done, ImportWriter, StepPlan, StoppedImport},
 };
 

@@ -4,20 +4,15 @@
 use std::sync::Arc;
 
 use agora_actors::{ReadView, ShopRules};
-use agora_api_base::{
-    response::problem::{ApiResult, Problem},
-    state::ApiState,
-};
+use agora_api_base::{response::problem::ApiResult, state::ApiState};
 use agora_domain::catalogue::ImportCounts;
-use agora_files::{Catalogue, ReadFile};
+use agora_files::{Catalogue, FileReport, ReadFile, RecordOutcome, RowIssue};
 use parking_lot::Mutex;
-use serde_json::{Value, json};
 
 use super::{
     customers, order_numbers,
     parcels::ParcelRows,
     past_orders,
-    row_issue::RowIssue,
     writer::{Done, ImportWriter, RowPlan, StepPlan, StepResult, StoppedImport},
 };
 
@@ -121,37 +116,28 @@ impl Records {
     ///
     /// # Errors
     /// 500 when the rows cannot be read.
-    pub fn preview(&self, view: &ReadView, file: &ReadFile, listed_max: usize) -> ApiResult<Value> {
-        let mut report = serde_json::to_value(file.report(listed_max)).map_err(Problem::storage)?;
-        let mut issues: Vec<Value> = file.problems.kept.iter().map(|problem| json!(problem)).collect();
+    pub fn preview<'a>(&self, view: &ReadView, file: &'a ReadFile, listed_max: usize) -> ApiResult<FileReport<'a>> {
+        let mut report = file.report(listed_max);
+        let mut issues = Vec::new();
         let (mut counts, mut warnings) = (ImportCounts::default(), file.problems.warnings);
         for at in 0..count(&file.catalogue) {
             let (plan, found) = self.plan(view, file, 0, at)?;
             let (outcome, counted) = match &plan {
-                Ok(StepPlan::Write(_, Done::Created)) => ("CREATED", &mut counts.created),
-                Ok(StepPlan::Write(..)) => ("CHANGED", &mut counts.changed),
-                Ok(StepPlan::Nothing) => ("UNCHANGED", &mut counts.unchanged),
-                Err(_) => ("FAILED", &mut counts.failed),
+                Ok(StepPlan::Write(_, Done::Created)) => (RecordOutcome::Created, &mut counts.created),
+                Ok(StepPlan::Write(..)) => (RecordOutcome::Changed, &mut counts.changed),
+                Ok(StepPlan::Nothing) => (RecordOutcome::Unchanged, &mut counts.unchanged),
+                Err(_) => (RecordOutcome::Failed, &mut counts.failed),
             };
             *counted += 1;
             let error = plan.err().filter(|_| file.problems.errors + counts.failed <= ISSUES_MAX);
             let room = usize::try_from(ISSUES_MAX.saturating_sub(warnings)).unwrap_or_default();
             warnings += found.len() as u64;
             let kept = error.into_iter().chain(found.into_iter().take(room));
-            issues.extend(kept.map(|issue| json!(placed(&file.catalogue, at, issue))));
-            for list in ["customers", "orders", "parcels"] {
-                if let Some(listed) = report[list].get_mut(at) {
-                    listed["outcome"] = outcome.into();
-                }
-            }
+            issues.extend(kept.map(|issue| placed(&file.catalogue, at, issue)));
+            report.set_outcome(at, outcome);
         }
-        issues.sort_by_key(|issue| issue["row"].as_u64());
-        let errors = file.problems.errors + counts.failed;
-        report["counts"]["errors"] = errors.into();
-        report["counts"]["warnings"] = warnings.into();
-        report["issues_left_out"] = (errors + warnings).saturating_sub(issues.len() as u64).into();
-        report["issues"] = issues.into();
-        report["plan"] = json!(counts);
+
+        report.add_plan(counts, warnings, issues);
         Ok(report)
     }
 }

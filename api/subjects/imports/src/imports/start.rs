@@ -28,7 +28,7 @@ use agora_domain::{
     media::FILE_NAME_CHARS_MAX,
     people::Permission,
 };
-use agora_files::{AmountUnit, ImportAnswers, ImportKind, ReadFile};
+use agora_files::{ImportAnswers, ImportKind, ReadFile};
 use serde_json::json;
 use tokio::time::Instant;
 
@@ -62,12 +62,9 @@ impl FilePlan {
             // All answers are stored, so that the file is read in the same way whatever changes in the
             // shop in the meantime.
             answers: ImportReading {
-                encoding: file.encoding.name(),
-                decimal: file.terms.mark.name().to_owned(),
-                currency: file.terms.currency.map(|currency| currency.as_str().to_owned()),
-                unit: if file.terms.unit == AmountUnit::Minor { "minor" } else { "major" }.to_owned(),
                 dates: given.dates.map(|order| order.name().to_owned()),
                 time_zone: given.time_zone.clone().filter(|_| access::has_records(file.kind)),
+                ..file.reading()
             },
             total: steps(&file.catalogue, pictures),
             changes_stock: !file.catalogue.stock.is_empty()

@@ -16,9 +16,10 @@ use agora_domain::{
     document::{DocumentBody, DocumentOperation, DocumentRequest, RefusalCode, state::UnreadableBody},
     people::{Actor, Requester},
 };
+use agora_files::RowIssue;
 use tokio::time::{Instant, sleep};
 
-use super::{pace::Pace, parts::step_key, row_issue::RowIssue};
+use super::{pace::Pace, parts::step_key};
 
 /// Number of times that a step is planned again because somebody else has changed the same product.
 pub const ATTEMPTS_MAX: u64 = 5;
@@ -127,7 +128,7 @@ impl ImportWriter {
                             attempt += 1;
                             continue;
                         }
-                        Answer::Refused(rejection) => return Ok(Err(RowIssue::rejected(&rejection))),
+                        Answer::Refused(rejection) => return Ok(Err(issue_of(&rejection))),
                         Answer::Document(document) if document.version == 1 => return Ok(Ok(Done::Created)),
                         _ => return Ok(Ok(Done::Changed)),
                     }
@@ -142,7 +143,7 @@ impl ImportWriter {
             match self.submit(key, command).await? {
                 Ok(Written { answer: Answer::Refused(rejection), .. }) => {
                     if !is_conflict(&rejection) || attempt == ATTEMPTS_MAX {
-                        return Ok(Err(RowIssue::rejected(&rejection)));
+                        return Ok(Err(issue_of(&rejection)));
                     }
                     attempt += 1;
                 }
@@ -230,6 +231,11 @@ impl ImportWriter {
     fn admit(&self, hash: u128) -> Result<(), WriteError> {
         self.api.shop.admit(|| hash)
     }
+}
+
+pub fn issue_of(rejection: &Rejection) -> RowIssue {
+    let problem = Problem::rejected(rejection, 0, 0, false);
+    RowIssue::of(problem.code.as_str(), problem.detail.into_owned())
 }
 
 /// Whether the shop has changed between the plan of a step and its decision.

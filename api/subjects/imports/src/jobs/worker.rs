@@ -18,7 +18,9 @@ use agora_domain::{
     id::PrefixedId,
     people::{Actor, Origin, Requester},
 };
-use agora_files::{Catalogue, ImportAnswers, ImportKind, ImportedPrice, ImportedPriceList, ReadFile, StockTarget};
+use agora_files::{
+    Catalogue, ImportAnswers, ImportKind, ImportedPrice, ImportedPriceList, ReadFile, RowIssue, StockTarget,
+};
 use futures_util::{StreamExt, stream::FuturesOrdered};
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 
@@ -34,7 +36,6 @@ use crate::imports::{
     price_lists::{self, PriceRules},
     products,
     records::{self, Records},
-    row_issue::RowIssue,
     writer::{Done, ImportWriter, StepResult, StoppedImport},
 };
 

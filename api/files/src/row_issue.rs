@@ -1,8 +1,10 @@
 //! The reason why a row of a file was not imported.
 
-use agora_api_base::response::problem::Problem;
-use agora_domain::Rejection;
+use schemars::JsonSchema;
 use serde::Serialize;
+use serde_json::json;
+
+use crate::problem::{Effect, RowProblem, Severity};
 
 /// Maximum number of characters of a value or a message. A cell can contain a whole picture, and each
 /// issue must fit into a document.
@@ -15,20 +17,36 @@ fn shortened(text: &str) -> String {
     }
 }
 
-/// The reason why something in the file was not written. Has the fields of [`agora_files::RowProblem`].
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+/// A problem of a row, found when the file was read or when its contents were written.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[schemars(rename = "ImportIssue")]
 pub struct RowIssue {
-    row: u64,
+    /// The row as a spreadsheet shows it, from 1.
+    pub row: u64,
+    /// The line of the text file on which the row begins, from 1.
     line: u64,
+    /// The name of the column in the file.
     column: String,
+    /// The content of the cell.
     value: String,
-    severity: &'static str,
-    effect: &'static str,
+    severity: Severity,
+    /// What the import does with the value or the row.
+    effect: Effect,
+    /// For programs.
     code: String,
-    /// Tells apart the causes that one code has.
+    /// Tells apart the causes of `UNKNOWN_SKU` and of `IN_USE`.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("enum" = ["LEADING_ZEROS", "SKU_OF_OTHER_PRODUCT"]))]
     cause: Option<&'static str>,
     message: String,
+}
+
+impl From<RowProblem> for RowIssue {
+    fn from(problem: RowProblem) -> Self {
+        let RowProblem { row, line, column, value, severity, effect, code, message } = problem;
+        let code = json!(code).as_str().unwrap_or_default().to_owned();
+        Self { row, line, column, value, severity, effect, code, cause: None, message }
+    }
 }
 
 impl RowIssue {
@@ -38,8 +56,8 @@ impl RowIssue {
             line: 0,
             column: String::new(),
             value: String::new(),
-            severity: "error",
-            effect: "SKIPPED",
+            severity: Severity::Error,
+            effect: Effect::Skipped,
             code: code.to_owned(),
             cause: None,
             message: shortened(&message.into()),
@@ -48,17 +66,12 @@ impl RowIssue {
 
     /// Something that is missing, although its row was imported.
     pub fn warning(code: &str, message: impl Into<String>) -> Self {
-        Self { severity: "warning", effect: "CHANGED", ..Self::of(code, message) }
-    }
-
-    pub fn rejected(rejection: &Rejection) -> Self {
-        let problem = Problem::rejected(rejection, 0, 0, false);
-        Self::of(problem.code.as_str(), problem.detail.into_owned())
+        Self { severity: Severity::Warning, effect: Effect::Changed, ..Self::of(code, message) }
     }
 
     /// Whether something is not imported because of it.
     pub fn is_error(&self) -> bool {
-        self.severity == "error"
+        self.severity == Severity::Error
     }
 
     /// Returns the message after the name of its column.
