@@ -9,6 +9,7 @@ use agora_domain::{
 };
 use agora_storage::snapshot::SnapshotHeader;
 use jiff::{SignedDuration, Timestamp};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::{
@@ -78,14 +79,18 @@ pub struct RestorePoint {
 }
 
 /// The archived writes after a point.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
+#[schemars(inline)]
 pub struct LostWrites {
+    /// All of them.
     pub writes: u64,
+    /// The orders that they place.
     pub orders: u64,
+    /// The payments of orders that they record.
     pub payments: u64,
-    /// The ids of the customers whose erasure would be undone.
+    /// The ids of the customers who must be erased again after the restore.
     pub erased_customers: Vec<String>,
-    /// False if there may be more: the archive has a gap, or is too long to be read.
+    /// False if there may be more, because the archive has a gap or is too long to be read.
     pub is_complete: bool,
     #[serde(skip)]
     pub archived_ms: Option<i64>,

@@ -6,6 +6,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use agora_storage::{backup::Backup, snapshot::SnapshotHeader};
 use blake3::Hash;
 use parking_lot::Mutex;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use crate::{
@@ -16,8 +17,9 @@ use crate::{
 
 const NAME_PATTERN: &str = "backup-%Y%m%dT%H%M%SZ";
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum BackupCause {
     Request,
     Schedule,

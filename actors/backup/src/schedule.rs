@@ -2,6 +2,7 @@
 //! restore cannot bring back a shorter retention.
 
 use agora_domain::time::{DAY_MS, HOUR_MS, MINUTE_MS};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -16,14 +17,20 @@ pub const SCHEDULE: &str = "state/schedule";
 /// Time between the first backup and the first drill.
 const FIRST_DRILL_MS: i64 = 10 * MINUTE_MS;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct BackupSchedule {
+    /// The interval between full backups.
+    #[schemars(range(min = 1, max = BackupSchedule::HOURS_MAX))]
     pub every_hours: i64,
     /// The hour of the shop's day from which the intervals are counted.
+    #[schemars(range(min = 0, max = 23))]
     pub hour: i64,
+    /// The number of days in which any point can be restored.
+    #[schemars(range(min = 1, max = BackupSchedule::DAYS_MAX))]
     pub keep_days: i64,
-    /// 0 means only on request.
+    /// The interval between drills; 0 for none.
+    #[schemars(range(min = 0, max = BackupSchedule::DAYS_MAX))]
     pub drill_every_days: i64,
 }
 
@@ -34,6 +41,9 @@ impl Default for BackupSchedule {
 }
 
 impl BackupSchedule {
+    pub const HOURS_MAX: i64 = 168;
+    pub const DAYS_MAX: i64 = 366;
+
     /// Returns the first scheduled time after `time_ms`, in a zone that is `offset_ms` ahead of UTC.
     pub fn next_ms(&self, time_ms: i64, offset_ms: i64) -> i64 {
         let interval_ms = self.every_hours.max(1) * HOUR_MS;

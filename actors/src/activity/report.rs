@@ -3,6 +3,7 @@
 use std::{cmp::Reverse, collections::BTreeMap, time::Duration};
 
 use agora_domain::{Kind, Uid};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
@@ -28,11 +29,16 @@ pub struct ActivityReport {
     pub entities: Vec<(Kind, Uid, EntityActivity)>,
 }
 
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "ActorKind")]
 pub struct KindActivity {
+    #[schemars(extend("enum" = ["sku", "order", "account", "claim", "document", "quota"]))]
     pub kind: String,
+    /// Entities in the leader's memory.
     pub in_memory: u64,
+    /// Commands in mailboxes and queues.
     pub undecided: usize,
+    /// Commands since the leader's process started.
     pub decided: u64,
 }
 

@@ -4,6 +4,7 @@ use std::{borrow::Cow, collections::VecDeque, sync::Arc, time::Duration};
 
 use agora_domain::people::Actor;
 use agora_raft::{Counter, Histogram};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
@@ -12,8 +13,9 @@ pub const DECISIONS_MAX: usize = 4_096;
 /// Maximum number of decided commands of one entity in a report, and of waiting ones.
 pub const SHOWN_MAX: usize = 50;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum CommandResult {
     Granted,
     Refused,

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Number of latest calls that count. The breaker opens when half of them have failed.
@@ -14,8 +15,9 @@ const PROBE_PAUSE: Duration = Duration::from_secs(2);
 const UNPROBED_MAX: Duration = Duration::from_secs(5 * 60);
 
 /// Sent between nodes: append only. The numbers are those of the metric.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum BreakerState {
     Closed = 0,
     /// A call is in flight whose success would close the breaker.

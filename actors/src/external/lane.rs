@@ -12,6 +12,7 @@ use std::{
 use agora_domain::{At, Change, DocumentEvent};
 use agora_storage::{Result, rows::Rows};
 use parking_lot::{Mutex, RwLock};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
 
@@ -23,19 +24,23 @@ use super::{
 };
 
 /// A lane as one node sees it. Sent between nodes, so its fields must never change.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct LaneStatus {
     pub name: String,
+    /// `OPEN` while calls are paused after failures or the service refuses all of them, `HALF_OPEN`
+    /// while paused calls are tried again.
     pub breaker: BreakerState,
+    /// The number of calls in progress.
     pub in_flight: u64,
     /// Calls that are due and not in flight. Very long queues are not counted to their end.
     pub waiting: u64,
-    /// Time for which the oldest waiting call has been due.
+    /// How long the oldest due call has waited, in milliseconds.
     pub delay_ms: u64,
     /// Calls that the service has accepted since the node started.
     pub succeeded: u64,
     /// Calls that were refused or had no result since the node started.
     pub failed: u64,
+    /// Why the last failed call has failed.
     pub last_error: Option<String>,
     /// Whether the service refuses all calls. It is not sent, so only the leader itself has it.
     #[serde(skip)]

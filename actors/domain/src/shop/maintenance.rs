@@ -27,10 +27,11 @@ pub struct MaintenancePlan {
 #[serde(deny_unknown_fields)]
 pub struct MaintenanceWindow {
     pub name: String,
-    /// Plain text for buyers.
+    /// Plain text that buyers see.
     pub reason: String,
-    /// The reason by the tag of a language.
+    /// The reason in other languages, by their tags, such as `de`.
     pub translations: BTreeMap<String, String>,
+    /// From when the writes of buyers and programs are refused.
     pub starts_at: Timestamp,
     /// The expected end, and the real one of a past window.
     pub ends_at: Timestamp,

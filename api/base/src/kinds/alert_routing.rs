@@ -2,11 +2,16 @@
 //! because they are needed most when nothing can be written.
 
 use agora_domain::{
-    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction},
+    document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentKind, NoAction},
+    form,
     people::Permission,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+
+use super::channel::NotificationChannel;
+
+const DELAY_MINUTES_MAX: u32 = 24 * 60;
 
 /// The most urgent level sorts first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
@@ -21,9 +26,16 @@ pub enum AlertLevel {
 /// There is always exactly one such document.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
+#[schemars(description = "")]
 pub struct AlertRouting {
+    /// They replace the default of their receiver. By default, a channel with the scene `ops.alert`
+    /// sends at once: e-mail all levels, group chats up to `P3`, SMS up to `P2`.
+    #[schemars(length(min = 0, max = AlertRouting::ROUTES_MAX))]
     pub routes: Vec<AlertRoute>,
+    /// Rules that never raise an alert.
     pub disabled_rules: Vec<String>,
+    /// Opens, acknowledges and resolves incidents. After a restore, it is paused until the routing
+    /// is saved again.
     pub pagerduty: Option<PagerDutyRoute>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub encrypted_routing_key: Option<String>,
@@ -35,13 +47,19 @@ pub struct AlertRouting {
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub struct AlertRoute {
+    /// A notification channel. It does not need the scene `ops.alert`.
+    ///
     /// The route has no effect while this channel is disabled or deleted.
+    #[schemars(with = "DocumentId<NotificationChannel>")]
     pub channel_id: String,
-    /// `None` means the channel's own recipients.
+    /// An e-mail address or a phone number. Default: the channel's `staff_recipients`.
+    #[schemars(transform = form::example("oncall@example.com"))]
     pub recipient: Option<String>,
     /// The least urgent level that is sent.
+    #[schemars(transform = form::preset("P2"))]
     pub level: AlertLevel,
-    /// Time for which an alert must be unacknowledged first.
+    /// Escalation: only alerts that are unacknowledged at this age are sent.
+    #[schemars(default, range(min = 0, max = DELAY_MINUTES_MAX))]
     pub after_minutes: u32,
 }
 
@@ -49,9 +67,19 @@ pub struct AlertRoute {
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub struct PagerDutyRoute {
+    /// The address of the Events API v2.
+    #[schemars(transform = form::example("https://events.pagerduty.com/v2/enqueue"))]
     pub url: String,
+    /// The least urgent level that is sent.
+    #[schemars(transform = form::preset("P2"))]
     pub level: AlertLevel,
+    /// Escalation: only alerts that are unacknowledged at this age are sent.
+    #[schemars(default, range(min = 0, max = DELAY_MINUTES_MAX))]
     pub after_minutes: u32,
+}
+
+impl AlertRouting {
+    pub const ROUTES_MAX: usize = 20;
 }
 
 impl DocumentBody for AlertRouting {

@@ -11,8 +11,9 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BackupChange {
+    /// The names of the backups that the request has deleted.
     pub deleted_backups: Vec<String>,
-    /// Such as `keep_days: 30 → 7`.
+    /// Each changed field of the schedule with both values, such as `keep_days: 30 → 7`.
     pub schedule_changes: Vec<String>,
     /// The time of the state from which a restored, recovered or promoted shop has continued.
     pub restored_state_at: Option<Timestamp>,

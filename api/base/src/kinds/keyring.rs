@@ -43,7 +43,10 @@ pub enum KeyStage {
 pub struct KeyringKey {
     /// The beginning of a hash of the key.
     pub key_id: String,
+    /// A `REPLACED` key admits no node. The tokens of a `RETIRED` one are valid only for what is
+    /// older, and those of a `REVOKED` one for nothing.
     pub status: KeyStage,
+    /// When the key got this status.
     pub since: Timestamp,
     /// Log index of the rows on which the status was decided.
     pub since_index: u64,
@@ -52,6 +55,7 @@ pub struct KeyringKey {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct KeyringState {
+    /// Encrypts stored secrets, payees' accounts and buyers' tax numbers.
     pub cipher: SecretCipher,
     /// In the order of their installation. Empty until the first change.
     pub keys: Vec<KeyringKey>,
