@@ -17,6 +17,7 @@ mod metrics;
 mod openapi;
 mod parameters;
 mod resources;
+pub mod responses;
 mod scheme;
 mod serve;
 mod smoke;
@@ -43,8 +44,7 @@ pub use agora_api_base::{
     response::time::time_zone_name,
     state::ApiState,
 };
-pub use agora_api_cluster::audit_chain::chain_view;
-pub use agora_api_cluster::backups::{archive_before_stop, backups_view, is_backing_up, open_library, plan_view};
+pub use agora_api_cluster::backups::{archive_before_stop, is_backing_up, open_library};
 pub use agora_api_cluster::health::withdraw_readiness;
 pub use agora_api_cluster::standby::watch_promotion;
 pub use agora_api_cluster::telemetry;

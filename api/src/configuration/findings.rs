@@ -10,17 +10,30 @@ use agora_domain::{
     order::PaymentMethod,
     people::{Role, Staff, StaffStatus},
 };
-use serde::Deserialize;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 
 const CLOCK_SKEW_MS_MAX: u64 = 500;
 /// Number of the oldest members of staff among whom the first owner is searched.
 const OLDEST_STAFF_MAX: usize = 1_000;
 
 /// A check that fails. The message says what to do.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConfigFinding {
     pub check: String,
+    pub message: String,
+}
+
+/// A check that fails.
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(rename = "ConfigFinding")]
+pub struct ConfigFindingView {
+    /// The name of the check, such as `disk_free`.
+    pub check: String,
+    /// `error` if the node's profile requires this check.
+    #[schemars(extend("enum" = ["error", "warning"]))]
+    pub level: String,
     pub message: String,
 }
 
@@ -38,9 +51,9 @@ impl ConfigFinding {
         self.check == Self::FILE || is_production && self.check != Self::ADVICE
     }
 
-    pub fn view(&self, is_production: bool) -> Value {
+    pub fn view(&self, is_production: bool) -> ConfigFindingView {
         let level = if self.is_error(is_production) { "error" } else { "warning" };
-        json!({"check": self.check, "level": level, "message": self.message})
+        ConfigFindingView { check: self.check.clone(), level: level.to_owned(), message: self.message.clone() }
     }
 
     pub fn log(&self) {

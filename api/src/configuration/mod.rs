@@ -17,33 +17,30 @@ use agora_api_base::{
     prometheus::MetricsPage,
     request::body::{Nothing, parse_or_empty},
     response::{
-        descriptions::described,
         problem::{ApiResult, FieldError, Problem, Success},
         reply::Reply,
-        schema::{boolean, count, list, object, one_of, string},
     },
     state::ApiState,
     subject::{Chapter, Subject},
 };
-use agora_domain::people::Permission;
-pub use findings::ConfigFinding;
+use agora_domain::{form, people::Permission};
 use http::Method;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 
-pub const SUBJECT: Subject = Subject {
-    chapter: Chapter { title: "Operation", tags: &[] },
-    start,
-    write_metrics,
-    ..Subject::new(endpoints, schemas)
-};
+pub use self::findings::ConfigFinding;
+use self::findings::ConfigFindingView;
+
+pub const SUBJECT: Subject =
+    Subject { chapter: Chapter { title: "Operation", tags: &[] }, start, write_metrics, ..Subject::of(endpoints) };
 
 /// Maximum number of attempts to read current rows for the checks after a start.
 const START_ATTEMPTS_MAX: usize = 60;
 
 /// The configuration file of a running node.
 pub trait ConfigFile: Send + Sync {
-    /// Returns the values in force, each as a `ConfigValue`.
-    fn values(&self) -> Vec<Value>;
+    /// Returns the values in force.
+    fn values(&self) -> Vec<ConfigValue>;
     /// Checks the values and the host, which may block.
     fn findings(&self) -> Vec<ConfigFinding>;
     fn last_reload(&self) -> ReloadOutcome;
@@ -82,43 +79,63 @@ fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/cluster/config", Access::Admin, "getNodeConfiguration", show)
             .needs(Permission::ClusterRead)
             .about("Returns this node's configuration without secrets, and the checks for production that fail.")
-            .gives("NodeConfiguration"),
+            .returns::<NodeConfiguration>(),
         Endpoint::act(Method::POST, "/api/v2/cluster/config/reload", "reloadNodeConfiguration", reload)
             .needs(Permission::ClusterWrite)
             .about("Makes this node read its configuration again. A file with a problem changes nothing.")
-            .may_take("Nothing")
-            .gives("ConfigReload"),
+            .optional_body::<Nothing>()
+            .returns::<ConfigReload>(),
     ]
 }
 
-fn schemas() -> Value {
-    let texts = || json!({"type": "array", "items": string()});
-    let keys = |example: &str| json!({"type": "array", "items": {"type": "string", "examples": [example]}});
-    let schemas = json!({
-        "NodeConfiguration": object([
-            ("node", count()),
-            ("profile", one_of(&["standard", "production"])),
-            ("values", list("ConfigValue")),
-            ("needs_restart", texts()),
-            ("reload_problems", texts()),
-            ("findings", list("ConfigFinding")),
-        ]),
-        "ConfigValue": object([
-            ("key", string()),
-            ("value", string()),
-            ("source", one_of(&["default", "file", "environment", "secret_file", "command"])),
-            ("secret", boolean()),
-            ("reloadable", boolean()),
-        ]),
-        "ConfigFinding": object([("check", string()), ("level", one_of(&["error", "warning"])), ("message", string())]),
-        "ConfigReload": object([
-            ("node", count()),
-            ("applied", keys("log.level")),
-            ("needs_restart", keys("storage.cache_bytes")),
-            ("warnings", texts()),
-        ]),
-    });
-    described(schemas, include_str!("descriptions.txt"))
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct NodeConfiguration {
+    /// The node that has responded.
+    pub node: u64,
+    /// With `production`, the node refuses weak settings and the mock provider.
+    #[schemars(extend("enum" = ["standard", "production"]))]
+    pub profile: String,
+    /// The values in force.
+    pub values: Vec<ConfigValue>,
+    /// The keys that the last reload has found changed, and that apply only after a restart.
+    pub needs_restart: Vec<String>,
+    /// Why the last reload was refused. Empty after one that has succeeded.
+    pub reload_problems: Vec<String>,
+    /// The checks for production that fail, whatever the profile.
+    pub findings: Vec<ConfigFindingView>,
+}
+
+/// One key of the configuration.
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct ConfigValue {
+    /// Section and name, such as `log.level`.
+    pub key: String,
+    /// As text. Secrets, e-mail addresses and addresses with credentials are `(hidden)`.
+    pub value: String,
+    /// `secret_file` and `command` are secrets that the file only names.
+    #[schemars(extend("enum" = ["default", "file", "environment", "secret_file", "command"]))]
+    pub source: String,
+    /// Whether the value is never shown.
+    pub secret: bool,
+    /// Whether a reload applies a change.
+    pub reloadable: bool,
+}
+
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct ConfigReload {
+    /// The node that has responded.
+    pub node: u64,
+    /// The keys whose new values are now in force.
+    #[schemars(transform = form::example("log.level"))]
+    pub applied: Vec<String>,
+    /// The keys that the last reload has found changed, and that apply only after a restart.
+    #[schemars(transform = form::example("storage.cache_bytes"))]
+    pub needs_restart: Vec<String>,
+    /// Valid values that are probably mistakes.
+    pub warnings: Vec<String>,
 }
 
 async fn show(call: Call) -> ApiResult<Reply> {
@@ -126,14 +143,14 @@ async fn show(call: Call) -> ApiResult<Reply> {
     let body = call.api.shop.run_blocking(move || {
         let (last, is_production) = (from_file(&api, |file| file.last_reload()), api.config.is_production);
         let findings = [from_file(&api, |file| file.findings()), findings::of_shop(&api)].concat();
-        json!({
-            "node": api.node,
-            "profile": if is_production { "production" } else { "standard" },
-            "values": from_file(&api, |file| file.values()),
-            "needs_restart": last.needs_restart,
-            "reload_problems": last.problems,
-            "findings": Vec::from_iter(findings.iter().map(|finding| finding.view(is_production))),
-        })
+        NodeConfiguration {
+            node: api.node,
+            profile: if is_production { "production" } else { "standard" }.to_owned(),
+            values: from_file(&api, |file| file.values()),
+            needs_restart: last.needs_restart,
+            reload_problems: last.problems,
+            findings: Vec::from_iter(findings.iter().map(|finding| finding.view(is_production))),
+        }
     });
     let body = body.await.map_err(Problem::storage)?;
     Ok(Reply::json(Success::Ok, &body))
@@ -148,7 +165,7 @@ async fn reload(mut call: Call) -> ApiResult<Reply> {
         let detail = format!("node {} keeps its configuration: {}", call.api.node, problems.join("; "));
         return Err(Problem::invalid(FieldError::body("", "INVALID", detail)));
     }
-    let body = json!({"node": call.api.node, "applied": applied, "needs_restart": needs_restart, "warnings": warnings});
+    let body = ConfigReload { node: call.api.node, applied, needs_restart, warnings };
     Ok(Reply::json(Success::Ok, &body))
 }
 

@@ -8,10 +8,10 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     request::{cursor::Cursor, headers::Reading},
     response::{
-        page::{self, PageView},
+        page::PageView,
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{about, count, id, object, one_of, string, time},
+        schema::{about, id, one_of},
         time::Time,
     },
 };
@@ -28,11 +28,14 @@ use agora_domain::{
     people::Permission,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 /// Maximum number of dead letters of one kind that are read for a page or a count.
 const READS_MAX: usize = 1_000;
+const KIND_NAMES: [&str; 5] =
+    [Payment::KIND.name, Refund::KIND.name, Shipment::KIND.name, ShippingReport::KIND.name, Withdrawal::KIND.name];
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -43,7 +46,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             )
             .reads(&["lane", "limit", "cursor"])
             .describes(parameter)
-            .gives("DeadLetterPage"),
+            .returns::<PageView<DeadLetterView>>(),
         Endpoint::write(
             Method::POST,
             "/api/v2/lanes/dead-letters/{dead_letter_id}/redeliver",
@@ -53,7 +56,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         .needs(Permission::PaymentsWrite)
         .about("Repeats the call of a dead letter under the same number, so it cannot move money twice.")
         .describes(parameter)
-        .gives("Redelivery"),
+        .returns::<RedeliveryView>(),
     ]
 }
 
@@ -65,29 +68,21 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "DeadLetter": object([
-            ("id", string()),
-            ("kind", one_of(&[Payment::KIND.name, Refund::KIND.name, Shipment::KIND.name, ShippingReport::KIND.name, Withdrawal::KIND.name])),
-            ("lane", string()),
-            ("order_no", about(string(), "Empty for a withdrawal.")),
-            ("failures", count()),
-            ("last_error", string()),
-            ("updated_at", time()),
-        ]),
-        "DeadLetterPage": page::schema("DeadLetter"),
-        "Redelivery": object([("id", string()), ("log_index", count())]),
-    })
-}
-
-#[derive(Serialize)]
+/// A call that is no longer repeated until somebody redelivers it.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "DeadLetter")]
 pub struct DeadLetterView {
+    /// The id of the payment, the refund or the shipment.
     id: String,
+    #[schemars(extend("enum" = KIND_NAMES))]
     kind: &'static str,
+    /// The provider or carrier service.
     pub lane: &'static str,
+    /// Empty for a withdrawal.
     order_no: String,
+    /// The number of consecutive failures.
     failures: u32,
+    /// Why the last call has failed.
     last_error: String,
     updated_at: Time,
 }
@@ -169,6 +164,13 @@ fn lane_names() -> Vec<&'static str> {
         .collect()
 }
 
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Redelivery")]
+struct RedeliveryView {
+    id: String,
+    log_index: u64,
+}
+
 async fn redeliver(call: Call) -> ApiResult<Reply> {
     let id = call.param("dead_letter_id");
     let command = if let Ok(shipment) = DocumentId::parse_prefixed(id) {
@@ -189,6 +191,6 @@ async fn redeliver(call: Call) -> ApiResult<Reply> {
         Command::Payment(PaymentCommand::CallNow { payment: payment.uid() })
     };
     let written = call.write(command).await?;
-    let body = json!({"id": id, "log_index": written.index});
+    let body = RedeliveryView { id: id.to_owned(), log_index: written.index };
     Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
 }

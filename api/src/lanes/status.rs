@@ -9,13 +9,12 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{count, list, object, one_of, or_null, string},
     },
     state::ApiState,
 };
 use agora_domain::people::Permission;
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
 
 use super::dead_letters;
 
@@ -24,31 +23,23 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/lanes", Access::Shop, "listLanes", show)
             .needs(Permission::PaymentsRead)
             .about("Returns the state of the leader's calls to each external service.")
-            .gives("Lanes"),
+            .returns::<LaneList>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "Lane": object([
-            ("name", string()),
-            ("breaker", one_of(&["CLOSED", "HALF_OPEN", "OPEN"])),
-            ("in_flight", count()),
-            ("waiting", count()),
-            ("delay_ms", count()),
-            ("succeeded", count()),
-            ("failed", count()),
-            ("last_error", or_null(string())),
-            ("dead_letters", count()),
-        ]),
-        "Lanes": object([("data", list("Lane"))]),
-    })
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Lanes")]
+struct LaneList {
+    data: Vec<LaneView>,
 }
 
-#[derive(Serialize)]
+/// The calls to one payment provider or carrier service.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Lane")]
 struct LaneView {
     #[serde(flatten)]
     status: LaneStatus,
+    /// The number of calls that are no longer repeated.
     dead_letters: u64,
 }
 
@@ -61,7 +52,7 @@ fn with_dead_letters(view: &ReadView, lanes: Vec<LaneStatus>) -> ApiResult<Vec<L
 async fn show(call: Call) -> ApiResult<Reply> {
     let view = call.view(Reading::Many).await?;
     let lanes = call.api.shop.lanes(call.deadline).await?;
-    let body = json!({"data": with_dead_letters(&view, lanes)?});
+    let body = LaneList { data: with_dead_letters(&view, lanes)? };
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
 }
 

@@ -21,7 +21,6 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{about, boolean, count, list, object, one_of, string},
     },
     slots::WorkSlots,
 };
@@ -32,13 +31,16 @@ use agora_domain::{
     people::{Permission, Role},
 };
 use http::Method;
-use serde_json::{Value, json};
+use serde_json::Value;
 use tokio::time::Instant;
 
-pub use self::buyer::invented_deliveries;
 use self::{
     branch::Assemble,
     steps::{BRANCH, LIVE, SmokeSteps, require},
+};
+pub use self::{
+    buyer::invented_deliveries,
+    steps::{SmokeStep, SmokeTest},
 };
 
 /// Maximum time for the reports to reach the rows.
@@ -51,25 +53,8 @@ pub fn endpoint(assemble: Assemble) -> Endpoint {
     Endpoint::act(Method::POST, "/api/v2/cluster/smoke", "runSmokeTest", move |call| run(call, assemble))
         .needs(Permission::ClusterWrite)
         .about("Commits a write and reads a report, then signs in, orders and pays in a discarded branch of the shop.")
-        .takes("Nothing")
-        .gives("SmokeTest")
-}
-
-pub fn schemas() -> Value {
-    json!({
-        "SmokeTest": object([
-            ("node", about(count(), "The tested node, which is the one that responds.")),
-            ("passed", about(boolean(), "Whether all steps have passed.")),
-            ("steps", about(list("SmokeStep"), "Those that depend on a failed one are missing.")),
-        ]),
-        "SmokeStep": object([
-            ("name", string()),
-            ("on", about(one_of(&[LIVE, BRANCH]), "The live shop, or a branch of it in the node's memory.")),
-            ("passed", about(boolean(), "Whether it had the expected result.")),
-            ("detail", about(string(), "What it has proven, or why it has failed.")),
-            ("duration_ms", about(count(), "The time that it took.")),
-        ]),
-    })
+        .body::<Nothing>()
+        .returns::<SmokeTest>()
 }
 
 async fn run(mut call: Call, assemble: Assemble) -> ApiResult<Reply> {
@@ -92,7 +77,7 @@ async fn run(mut call: Call, assemble: Assemble) -> ApiResult<Reply> {
         });
         steps = buying.await.map_err(Problem::storage)?;
     }
-    Ok(Reply::json(Success::Ok, &json!({"node": call.api.node, "passed": steps.passed, "steps": steps.steps})))
+    Ok(Reply::json(Success::Ok, &SmokeTest { node: call.api.node, passed: steps.passed, steps: steps.steps }))
 }
 
 /// Cancels an order that cannot exist. The refusal takes the path of every write, but has no event.

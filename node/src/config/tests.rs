@@ -468,7 +468,7 @@ fn every_value_has_its_source_and_no_secret_is_shown() {
     let config = Config::parse(&dir.path().join("n1.toml"), &text, &env).unwrap();
     assert!(config.operation.is_production);
     assert_eq!(config.values.revealed("keys.admin"), STRONG_B);
-    let shown = serde_json::json!(config.values);
+    let shown = serde_json::json!(config.values.shown());
     for (key, value, source) in [
         ("node.id", "1", "file"),
         ("node.profile", "production", "environment"),

@@ -3,6 +3,7 @@
 
 use std::fmt;
 
+use agora_api::responses::{ConfigValue, variant_name};
 use serde::Serialize;
 
 use super::{
@@ -26,7 +27,7 @@ pub enum ValueSource {
     Command,
 }
 
-#[derive(Clone, Serialize)]
+#[derive(Clone)]
 pub struct EffectiveValue {
     pub key: String,
     /// The value without secrets.
@@ -34,7 +35,6 @@ pub struct EffectiveValue {
     pub source: ValueSource,
     pub secret: bool,
     pub reloadable: bool,
-    #[serde(skip)]
     pub revealed: String,
 }
 
@@ -45,7 +45,7 @@ impl fmt::Debug for EffectiveValue {
 }
 
 /// All keys in the order of a file, or none if the file is not TOML.
-#[derive(Clone, Debug, Default, Serialize)]
+#[derive(Clone, Debug, Default)]
 pub struct EffectiveValues(pub Vec<EffectiveValue>);
 
 impl EffectiveValues {
@@ -60,6 +60,18 @@ impl EffectiveValues {
             }
         }
         Self(values)
+    }
+
+    /// Returns the values without secrets.
+    pub fn shown(&self) -> Vec<ConfigValue> {
+        let shown = |EffectiveValue { key, value, source, secret, reloadable, .. }| ConfigValue {
+            key,
+            value,
+            source: variant_name(source),
+            secret,
+            reloadable,
+        };
+        self.0.iter().cloned().map(shown).collect()
     }
 
     pub fn revealed(&self, key: &str) -> &str {

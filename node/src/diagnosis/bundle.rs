@@ -57,7 +57,8 @@ pub async fn run(args: &BundleArgs) -> anyhow::Result<()> {
     match config {
         Some(Ok(config)) if !survey.nodes.contains_key(&config.node_id) => {
             let lines = logs::last_lines_of_file(&config);
-            nodes[config.node_id.to_string()] = json!({"config": {"values": config.values}, "log": {"lines": lines}});
+            let values = config.values.shown();
+            nodes[config.node_id.to_string()] = json!({"config": {"values": values}, "log": {"lines": lines}});
         }
         Some(Err(error)) if error.values.0.is_empty() => return Err(error.into()),
         // An invalid value may be a secret in a wrong line.
@@ -78,7 +79,7 @@ pub async fn run(args: &BundleArgs) -> anyhow::Result<()> {
         "created_at": now.to_string(),
         "program": format!("agora {} for {OS} on {ARCH}", env!("CARGO_PKG_VERSION")),
         "missing": missing,
-        "doctor": only_texts("doctor", findings.into(), "level check"),
+        "doctor": only_texts("doctor", json!(findings), "level check"),
         "nodes": nodes,
     });
     write_new(&[(path.clone(), format!("{bundle:#}\n"))]).context("name another file with --output")?;

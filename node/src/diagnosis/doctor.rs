@@ -8,14 +8,18 @@ use std::{
     fmt::Write,
 };
 
+use agora_api::responses::{
+    AlertOverview, ClusterStatus, MaintenanceNotices, MemberView, NodeConfiguration, UpgradeView,
+};
 use agora_domain::document::AUDIT_LEVEL;
 use anyhow::ensure;
+use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::survey::{ALERTS, CONFIG, Survey};
 use crate::{
     cli::ClusterAccess,
-    terminal::output::{counted, list, print, text},
+    terminal::output::{counted, print, typed},
 };
 
 const ERROR: &str = "error";
@@ -23,12 +27,19 @@ const WARNING: &str = "warning";
 const MANUAL: &str = "deploy/docs";
 
 /// Errors sort first.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 struct Finding {
     level: &'static str,
     check: String,
     problem: String,
     advice: String,
+}
+
+#[derive(Serialize)]
+pub(super) struct ReportedFinding {
+    #[serde(flatten)]
+    finding: Finding,
+    nodes: BTreeSet<u64>,
 }
 
 impl Finding {
@@ -45,33 +56,30 @@ fn finding(level: &'static str, check: &str, problem: &str, advice: &str) -> Fin
 }
 
 /// Turns one response of a node into findings.
-type Examine = fn(&Value) -> Vec<Finding>;
+type Examine = fn(&Value) -> anyhow::Result<Vec<Finding>>;
 
 const OF_EACH_NODE: [(&str, Examine); 4] = [
-    (ALERTS, of_alerts),
-    (CONFIG, of_config),
-    ("/api/v2/storefront/maintenance", of_maintenance),
-    ("/api/v2/cluster/upgrade", of_upgrade),
+    (ALERTS, |body| Ok(of_alerts(&typed(body)?))),
+    (CONFIG, |body| Ok(of_config(&typed(body)?))),
+    ("/api/v2/storefront/maintenance", |body| Ok(of_maintenance(&typed(body)?))),
+    ("/api/v2/cluster/upgrade", |body| Ok(of_upgrade(&typed(body)?))),
 ];
 
 pub async fn run(access: &ClusterAccess) -> anyhow::Result<()> {
     let survey = Survey::take(access).await?;
     let findings = examine(&survey).await;
-    let errors = findings.iter().filter(|finding| finding["level"] == ERROR).count() as u64;
+    let errors = findings.iter().filter(|one| one.finding.level == ERROR).count() as u64;
     let mut out = String::new();
     if access.json {
         writeln!(out, "{}", json!({"ok": errors == 0, "findings": findings}))?;
     } else {
         let manual = installed_manual().unwrap_or_else(|| MANUAL.to_owned());
-        for one in &findings {
-            let nodes = list(one, "nodes").iter().fold(String::new(), |all, id| format!("{all} n{id}"));
-            let level = text(one, "level").to_uppercase();
+        for ReportedFinding { finding: one, nodes } in &findings {
+            let nodes = nodes.iter().fold(String::new(), |all, id| format!("{all} n{id}"));
+            let level = one.level.to_uppercase();
             let source = if nodes.is_empty() { nodes } else { format!(" (reported by{nodes})") };
-            writeln!(out, "{level:<8}{}: {}{source}", text(one, "check"), text(one, "problem"))?;
-            text(one, "advice")
-                .replace(MANUAL, &manual)
-                .lines()
-                .try_for_each(|line| writeln!(out, "        {line}"))?;
+            writeln!(out, "{level:<8}{}: {}{source}", one.check, one.problem)?;
+            one.advice.replace(MANUAL, &manual).lines().try_for_each(|line| writeln!(out, "        {line}"))?;
         }
         let (nodes, warnings) = (survey.nodes.len() as u64, findings.len() as u64 - errors);
         let [nodes, errors, warnings] = [counted(nodes, "node"), counted(errors, ERROR), counted(warnings, WARNING)];
@@ -89,9 +97,9 @@ fn installed_manual() -> Option<String> {
 }
 
 /// Returns each finding once, with the nodes that report it.
-pub(super) async fn examine(survey: &Survey) -> Vec<Value> {
-    let statuses: Vec<&Value> = survey.nodes.values().map(|node| &node.status).collect();
-    let of_all: Vec<Finding> = if statuses.iter().all(|status| status["voters"] == 0) {
+pub(super) async fn examine(survey: &Survey) -> Vec<ReportedFinding> {
+    let statuses: Vec<&ClusterStatus> = survey.nodes.values().map(|node| &node.status).collect();
+    let of_all: Vec<Finding> = if statuses.iter().all(|status| status.voters == 0) {
         vec![not_formed(&survey.failures)]
     } else {
         of_quorum(&statuses).into_iter().chain(of_members(&survey.status, &survey.missing)).collect()
@@ -106,9 +114,13 @@ pub(super) async fn examine(survey: &Survey) -> Vec<Value> {
         }
         for (path, examine) in OF_EACH_NODE {
             let body = node.get(path).await;
-            profiles.extend(body.as_ref().ok().and_then(|body| body["profile"].as_str()).map(str::to_owned));
+            if path == CONFIG
+                && let Ok(body) = &body
+            {
+                profiles.extend(typed::<NodeConfiguration>(body).map(|config| config.profile));
+            }
             let has_alerts = path == ALERTS && body.is_ok();
-            let findings = body.map(|body| examine(&body)).unwrap_or_else(|error| {
+            let findings = body.and_then(|body| examine(&body)).unwrap_or_else(|error| {
                 vec![finding(WARNING, "not_checked", &format!("{path}: {error:#}"), "Repeat the command.")]
             });
             for one in findings {
@@ -121,30 +133,27 @@ pub(super) async fn examine(survey: &Survey) -> Vec<Value> {
         let advice = "Give all the same node.profile: deploy/docs/production.md";
         found.insert(finding(WARNING, "profiles", "only some nodes refuse test money", advice), BTreeSet::new());
     }
-    let shown = found.into_iter().map(|(Finding { level, check, problem, advice }, nodes)| {
-        json!({"level": level, "check": check, "nodes": nodes, "problem": problem, "advice": advice})
-    });
-    shown.collect()
+    found.into_iter().map(|(finding, nodes)| ReportedFinding { finding, nodes }).collect()
 }
 
 /// Returns why a node's own checks would say nothing about the shop. `newest` is the status with the most data.
-fn why_unchecked(own: &Value, newest: &Value) -> Option<Finding> {
-    let member = list(newest, "members").iter().find(|member| member["id"] == own["node"])?;
-    if own["applied_index"] == 0 && newest["applied_index"] != 0 {
-        let level = if member["health"] == "unreachable" { ERROR } else { WARNING };
+fn why_unchecked(own: &ClusterStatus, newest: &ClusterStatus) -> Option<Finding> {
+    let member = newest.member(own.node)?;
+    if own.applied_index == 0 && newest.applied_index != 0 {
+        let level = if member.is_unreachable() { ERROR } else { WARNING };
         let advice = "A new node is still copying. One that has lost its data is refused, as its log says: \
                       stop it, and replace it under a new id: deploy/docs/nodes.md#replace-a-node";
-        return Some(finding(level, "no_data", &format!("node {} runs, but has no data", own["node"]), advice));
+        return Some(finding(level, "no_data", &format!("node {} runs, but has no data", own.node), advice));
     }
-    let is_older = (1..u64::from(AUDIT_LEVEL)).contains(&member["feature_level"].as_u64()?);
+    let is_older = (1..AUDIT_LEVEL).contains(&member.feature_level);
     let problem = "a release before 0.8 reports neither alerts nor its configuration";
     is_older.then(|| finding(WARNING, "not_checked", problem, "Upgrade it: deploy/docs/upgrade.md"))
 }
 
-fn of_upgrade(upgrade: &Value) -> Vec<Finding> {
+fn of_upgrade(upgrade: &UpgradeView) -> Vec<Finding> {
     let problem = "the upgrade is not finished, so the new release's features and settings are not available";
     let advice = "When you no longer need the way back, run `agora upgrade --finish`: deploy/docs/upgrade.md";
-    Vec::from_iter((upgrade["finished"] == false).then(|| finding(WARNING, "upgrade", problem, advice)))
+    Vec::from_iter((!upgrade.finished).then(|| finding(WARNING, "upgrade", problem, advice)))
 }
 
 fn not_formed(failures: &[String]) -> Finding {
@@ -154,25 +163,23 @@ fn not_formed(failures: &[String]) -> Finding {
     finding(ERROR, "not_formed", "no node that responds belongs to a cluster yet", &advice)
 }
 
-fn of_proxy(status: &Value) -> Option<Finding> {
-    let problem = format!("all buyers behind the proxy {} share one limit", status["unlisted_proxy"].as_str()?);
+fn of_proxy(status: &ClusterStatus) -> Option<Finding> {
+    let problem = format!("all buyers behind the proxy {} share one limit", status.unlisted_proxy.as_ref()?);
     let advice = "If it is yours, add it to limits.proxies on every node, and reload: deploy/docs/load-balancer.md";
     Some(finding(WARNING, "proxy", &problem, advice))
 }
 
-fn of_quorum(statuses: &[&Value]) -> Option<Finding> {
-    let number = |status: &Value, name: &str| status[name].as_u64().unwrap_or(0);
-    let lineages: BTreeSet<_> =
-        statuses.iter().filter(|one| number(one, "applied_index") > 0).map(|one| text(one, "lineage")).collect();
+fn of_quorum(statuses: &[&ClusterStatus]) -> Option<Finding> {
+    let lineages: BTreeSet<_> = statuses.iter().filter(|one| one.applied_index > 0).map(|one| &one.lineage.0).collect();
     if lineages.len() > 1 {
         let advice = "Check the addresses. After a restore, stop the old nodes at once: deploy/docs/restore.md";
         return Some(finding(ERROR, "lineage", "the nodes belong to different histories", advice));
     }
-    if statuses.iter().any(|one| one["leader"].is_u64() && number(one, "voters_reached") >= number(one, "quorum")) {
+    if statuses.iter().any(|one| one.leader.is_some() && one.voters_reached >= one.quorum) {
         return None;
     }
-    let newest = statuses.iter().max_by_key(|one| (number(one, "commit_index"), number(one, "last_log_index")))?;
-    let last_resort = if newest["role"] == "learner" {
+    let newest = statuses.iter().max_by_key(|one| (one.commit_index, one.last_log_index))?;
+    let last_resort = if newest.role == "learner" {
         "promote it with `agora standby promote`: deploy/docs/standby.md"
     } else {
         "stop it, and run `agora recover --config /etc/agora/node.toml` on its host: deploy/docs/restore.md#last-resort"
@@ -181,15 +188,15 @@ fn of_quorum(statuses: &[&Value]) -> Option<Finding> {
         "Start the other nodes, or repair the network between them. That loses nothing.\n\
          Of those that respond, node {} has the newest data (entry {}).\n\
          Only if a majority has lost its data for good, {last_resort}",
-        newest["node"], newest["last_log_index"]
+        newest.node, newest.last_log_index
     );
     Some(finding(ERROR, "quorum", "no node that responds has a leader and a majority, so none accepts writes", &advice))
 }
 
-fn of_members(status: &Value, missing: &BTreeMap<u64, String>) -> Vec<Finding> {
+fn of_members(status: &ClusterStatus, missing: &BTreeMap<u64, String>) -> Vec<Finding> {
     let mut found = Vec::new();
     for (id, reason) in missing {
-        let is_well = list(status, "members").iter().any(|member| member["id"] == *id && member["health"] == "ok");
+        let is_well = status.member(*id).is_some_and(MemberView::is_healthy);
         let (level, advice) = if is_well {
             (WARNING, "The other nodes reach it. Check http.advertise and its firewall, or run this on its host.")
         } else {
@@ -197,13 +204,13 @@ fn of_members(status: &Value, missing: &BTreeMap<u64, String>) -> Vec<Finding> {
         };
         found.push(finding(level, "member", &format!("node {id} was not checked: {reason}"), advice));
     }
-    let voters = status["voters"].as_u64().unwrap_or(0);
+    let voters = status.voters as u64;
     if voters == 1 || voters.is_multiple_of(2) {
         let survived = counted(voters.saturating_sub(1) / 2, "node");
         let problem = format!("with {}, the shop survives the loss of {survived}", counted(voters, "voter"));
         found.push(finding(WARNING, "voters", &problem, "Run three or five voters: deploy/docs/nodes.md"));
     }
-    let versions = list(status, "members").iter().filter_map(|member| member["version"].as_str());
+    let versions = status.members.iter().map(|member| member.version.as_str());
     let versions: BTreeSet<&str> = versions.filter(|version| !version.is_empty()).collect();
     if versions.len() > 1 {
         let problem = format!("the nodes run the releases {}", Vec::from_iter(versions).join(" and "));
@@ -212,26 +219,18 @@ fn of_members(status: &Value, missing: &BTreeMap<u64, String>) -> Vec<Finding> {
     found
 }
 
-fn joined(object: &Value, name: &str) -> String {
-    list(object, name).iter().filter_map(Value::as_str).collect::<Vec<_>>().join(", ")
-}
-
-fn of_alerts(alerts: &Value) -> Vec<Finding> {
+fn of_alerts(alerts: &AlertOverview) -> Vec<Finding> {
     let mut found = Vec::new();
-    for alert in list(alerts, "data") {
-        let [level, rule, title] = ["level", "rule", "title"].map(|name| text(alert, name));
-        let silenced = if alert["silenced"] == true { ", silenced" } else { "" };
-        let problem = format!("{title} ({level}{silenced}) {}", joined(alert, "instances"));
-        let lines = [&alert["cause"]].into_iter().chain(list(alert, "advice")).chain([&alert["runbook_url"]]);
-        let advice = lines.filter_map(Value::as_str).collect::<Vec<_>>().join("\n");
-        found.push(finding(
-            if level == "P1" || level == "P2" { ERROR } else { WARNING },
-            &rule,
-            problem.trim(),
-            &advice,
-        ));
+    for alert in &alerts.data {
+        let runbook = &alert.runbook;
+        let silenced = if alert.silenced { ", silenced" } else { "" };
+        let problem = format!("{} ({}{silenced}) {}", runbook.title, runbook.level, alert.instances.join(", "));
+        let lines = [&runbook.cause].into_iter().chain(&runbook.advice).chain([&runbook.runbook_url]);
+        let advice = Vec::from_iter(lines.cloned()).join("\n");
+        let level = if runbook.level == "P1" || runbook.level == "P2" { ERROR } else { WARNING };
+        found.push(finding(level, &runbook.rule, problem.trim(), &advice));
     }
-    if list(alerts, "receivers").is_empty() {
+    if alerts.receivers.is_empty() {
         found.push(finding(
             WARNING,
             "receivers",
@@ -242,28 +241,29 @@ fn of_alerts(alerts: &Value) -> Vec<Finding> {
     found
 }
 
-fn of_config(config: &Value) -> Vec<Finding> {
-    let checked = list(config, "findings").iter().map(|one| {
-        let level = if one["level"] == ERROR { ERROR } else { WARNING };
-        finding(level, &text(one, "check"), &text(one, "message"), "")
+fn of_config(config: &NodeConfiguration) -> Vec<Finding> {
+    let checked = config.findings.iter().map(|one| {
+        let level = if one.level == ERROR { ERROR } else { WARNING };
+        finding(level, &one.check, &one.message, "")
     });
     let pending = [
         (
             ERROR,
             "reload_problems",
+            &config.reload_problems,
             "The node would not start with this file. Correct it, and run `agora config reload`.",
         ),
-        (WARNING, "needs_restart", "Restart one node after the other to apply these keys."),
+        (WARNING, "needs_restart", &config.needs_restart, "Restart one node after the other to apply these keys."),
     ];
-    let pending = pending.map(|(level, name, advice)| finding(level, name, &joined(config, name), advice));
-    let lacks_store = list(config, "values").iter().any(|one| one["key"] == "backup.store" && one["value"] == "node");
-    let backups = (lacks_store && config["profile"] == "production")
+    let pending = pending.map(|(level, name, items, advice)| finding(level, name, &items.join(", "), advice));
+    let lacks_store = config.values.iter().any(|one| one.key == "backup.store" && one.value == "node");
+    let backups = (lacks_store && config.profile == "production")
         .then(|| finding(WARNING, "backups", "no backup is made by itself", "Set backup.store: deploy/docs/backup.md"));
     checked.chain(pending.into_iter().filter(|one| !one.problem.is_empty())).chain(backups).collect()
 }
 
-fn of_maintenance(notices: &Value) -> Vec<Finding> {
-    let Some(end) = notices["active"]["ends_at"].as_str() else { return Vec::new() };
+fn of_maintenance(notices: &MaintenanceNotices) -> Vec<Finding> {
+    let Some(end) = notices.active.as_ref().map(|notice| notice.ends_at) else { return Vec::new() };
     let problem = format!("new orders are refused; the expected end is {end}");
     vec![finding(WARNING, "maintenance", &problem, "When the work is done, run `agora maintenance end`.")]
 }
@@ -274,7 +274,15 @@ mod tests {
 
     #[test]
     fn without_a_quorum_the_newest_survivor_is_named() {
-        let status = |node: u64, reached: u64, commit: u64, last: u64| json!({"node": node, "leader": 1, "voters_reached": reached, "quorum": 3, "commit_index": commit, "last_log_index": last});
+        let status = |node: u64, reached: usize, commit: u64, last: u64| ClusterStatus {
+            node,
+            leader: Some(1),
+            voters_reached: reached,
+            quorum: 3,
+            commit_index: commit,
+            last_log_index: last,
+            ..ClusterStatus::default()
+        };
         // A former leader can have many entries that were never committed.
         let advice = of_quorum(&[&status(1, 2, 7, 30), &status(2, 2, 9, 10)]).unwrap().advice;
         assert!(
@@ -286,17 +294,22 @@ mod tests {
 
     #[test]
     fn a_forgotten_proxy_and_store_of_backups_are_named() {
-        assert!(of_proxy(&json!({"unlisted_proxy": "10.0.0.4"})).unwrap().problem.contains("10.0.0.4"));
+        assert!(
+            of_proxy(&typed(&json!({"unlisted_proxy": "10.0.0.4"})).unwrap()).unwrap().problem.contains("10.0.0.4")
+        );
         let with = |store: &str| json!({"profile": "production", "values": [{"key": "backup.store", "value": store}]});
-        assert_eq!(of_config(&with("node"))[0].check, "backups");
-        assert!(of_config(&with("s3")).is_empty() && of_proxy(&json!({})).is_none());
+        assert_eq!(of_config(&typed(&with("node")).unwrap())[0].check, "backups");
+        assert!(of_config(&typed(&with("s3")).unwrap()).is_empty() && of_proxy(&typed(&json!({})).unwrap()).is_none());
     }
 
     #[test]
     fn an_alert_is_the_same_whatever_its_value() {
         let alert = |instance: &str| {
-            of_alerts(&json!({"data": [{"rule": "Errors", "level": "P2", "silenced": true, "instances": [instance]}]}))
-                .remove(0)
+            let alert = json!({
+                "rule": "Errors", "level": "P2", "since": "2026-12-17T22:00:00.000Z", "acknowledged": false,
+                "silenced": true, "instances": [instance],
+            });
+            of_alerts(&typed(&json!({"data": [alert]})).unwrap()).remove(0)
         };
         let first = alert("node=1: 56 %");
         assert!(first.is_same_alert(&alert("node=1: 57 %")) && !first.is_same_alert(&alert("node=2: 56 %")));
@@ -307,19 +320,23 @@ mod tests {
     fn an_empty_node_an_older_one_and_an_unfinished_upgrade_are_named() {
         let reason = |applied: u64, health: &str, level: u32| {
             let newest = json!({"applied_index": 9, "members": [{"id": 2, "health": health, "feature_level": level}]});
-            let found = why_unchecked(&json!({"node": 2, "applied_index": applied}), &newest);
+            let own = ClusterStatus { node: 2, applied_index: applied, ..ClusterStatus::default() };
+            let found = why_unchecked(&own, &typed(&newest).unwrap());
             found.map(|one| format!("{} {}", one.level, one.check)).unwrap_or_default()
         };
         assert_eq!([reason(0, "unreachable", 8), reason(0, "ok", 8)], ["error no_data", "warning no_data"]);
         assert_eq!([reason(9, "ok", 7), reason(9, "ok", 8)], ["warning not_checked", ""]);
-        assert_eq!([false, true].map(|finished| of_upgrade(&json!({"finished": finished})).len()), [1, 0]);
+        assert_eq!(
+            [false, true].map(|finished| of_upgrade(&typed(&json!({"finished": finished})).unwrap()).len()),
+            [1, 0]
+        );
     }
 
     #[test]
     fn a_member_behind_a_firewall_is_no_error() {
         let members = json!([{"id": 1, "health": "ok"}, {"id": 2, "health": "unreachable"}]);
         let missing = BTreeMap::from([1, 2].map(|id| (id, "refused".to_owned())));
-        let found = of_members(&json!({"voters": 4, "members": members}), &missing);
+        let found = of_members(&typed(&json!({"voters": 4, "members": members})).unwrap(), &missing);
         assert_eq!(found.iter().map(|one| one.level).collect::<Vec<_>>(), [WARNING, ERROR, WARNING]);
         assert_eq!(found[2].problem, "with 4 voters, the shop survives the loss of 1 node");
     }

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use agora_client::table::{self, figures, words};
+use agora_api::responses::{SmokeStep, SmokeTest};
+use agora_client::table::{self, figures, grouped, words};
 use anyhow::ensure;
 use http::Method;
 use serde_json::{Value, json};
@@ -10,7 +11,7 @@ use serde_json::{Value, json};
 use super::survey::Survey;
 use crate::{
     cli::SmokeArgs,
-    terminal::output::{counted, list, print, text},
+    terminal::output::{counted, or_dash, print, typed},
 };
 
 const TEST_TIMEOUT: Duration = Duration::from_secs(90);
@@ -36,27 +37,29 @@ pub async fn run(args: &SmokeArgs) -> anyhow::Result<()> {
     }
     results.extend(survey.missing.iter().filter(|(id, _)| is_wanted(**id)).map(|(id, why)| not_run(*id, why)));
     ensure!(!results.is_empty(), "--node names no member: see `agora cluster members`");
-    let failed = results.iter().filter(|result| result["passed"] != true).count();
+    let tests = results.iter().map(typed::<SmokeTest>).collect::<Result<Vec<_>, _>>()?;
+    let failed = tests.iter().filter(|test| !test.passed).count();
     if args.access.json {
         print(&format!("{}\n", json!({"passed": failed == 0, "nodes": results})))?;
     } else {
-        print(&(steps_text(&results) + SCOPE))?;
+        print(&(steps_text(tests) + SCOPE))?;
     }
     ensure!(failed == 0, "the smoke test has failed on {}: run `agora doctor`", counted(failed as u64, "node"));
     Ok(())
 }
 
 fn not_run(node: u64, reason: &str) -> Value {
-    json!({"node": node, "passed": false, "steps": [{"name": "request", "on": "live", "passed": false, "detail": reason}]})
+    let step = SmokeStep { name: "request".into(), on: "live".into(), detail: reason.into(), ..SmokeStep::default() };
+    json!(SmokeTest { node, passed: false, steps: vec![step] })
 }
 
-fn steps_text(results: &[Value]) -> String {
+fn steps_text(results: Vec<SmokeTest>) -> String {
     let mut rows = Vec::new();
     for result in results {
-        for step in list(result, "steps") {
-            let [name, place, ms, detail] = ["name", "on", "duration_ms", "detail"].map(|field| text(step, field));
-            let verdict = if step["passed"] == true { "ok" } else { "FAILED" };
-            rows.push(vec![format!("n{}", result["node"]), name, place, verdict.to_owned(), ms, detail]);
+        for step in result.steps {
+            let ms = or_dash(step.duration_ms.map(grouped));
+            let verdict = if step.passed { "ok" } else { "FAILED" };
+            rows.push(vec![format!("n{}", result.node), step.name, step.on, verdict.to_owned(), ms, step.detail]);
         }
     }
     table::render(&[words("NODE"), words("STEP"), words("ON"), words("RESULT"), figures("MS"), words("DETAIL")], &rows)

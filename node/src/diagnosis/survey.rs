@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
+use agora_api::responses::ClusterStatus;
 use agora_client::{Client, http_port::HttpPort};
 use anyhow::ensure;
 use futures_util::future::join_all;
@@ -10,7 +11,7 @@ use serde_json::Value;
 use crate::{
     cli::ClusterAccess,
     operation::access::{address, resolve_admin},
-    terminal::output::{list, text},
+    terminal::output::typed,
 };
 
 pub const ALERTS: &str = "/api/v2/cluster/alerts";
@@ -21,14 +22,14 @@ const READ_TIMEOUT: Duration = Duration::from_secs(5);
 pub struct ReachedNode {
     port: HttpPort,
     key: String,
-    pub status: Value,
+    pub status: ClusterStatus,
 }
 
 impl ReachedNode {
     async fn at(port: HttpPort, key: &str) -> anyhow::Result<(u64, Self)> {
-        let mut node = Self { port, key: key.to_owned(), status: Value::Null };
-        node.status = node.get(STATUS).await?;
-        let id = node.status["node"].as_u64().unwrap_or(0);
+        let mut node = Self { port, key: key.to_owned(), status: ClusterStatus::default() };
+        node.status = typed(&node.get(STATUS).await?).unwrap_or_default();
+        let id = node.status.node;
         ensure!(id > 0, "{} is not a node of Agora", node.port);
         Ok((id, node))
     }
@@ -50,7 +51,7 @@ pub struct Survey {
     /// The errors of the given addresses that did not respond.
     pub failures: Vec<String>,
     /// The status of the node that has applied the most.
-    pub status: Value,
+    pub status: ClusterStatus,
 }
 
 impl Survey {
@@ -64,7 +65,7 @@ impl Survey {
                 Err(error) => failures.push(format!("{error:#}")),
             }
         }
-        let Some(newest) = given.values().max_by_key(|node| node.status["applied_index"].as_u64()) else {
+        let Some(newest) = given.values().max_by_key(|node| node.status.applied_index) else {
             anyhow::bail!(
                 "no node returns its status: {}; check the addresses and the admin key, then `systemctl status agora` \
                  and `agora config check` on each host",
@@ -73,12 +74,11 @@ impl Survey {
         };
         let (status, port) = (newest.status.clone(), newest.port.clone());
         // A given address may be that of a load balancer, so a member's own is preferred.
-        let members = list(&status, "members");
-        let direct =
-            members.iter().map(async |member| ReachedNode::at(port.at(address(&text(member, "http"))?), &key).await);
+        let members = &status.members;
+        let direct = members.iter().map(async |member| ReachedNode::at(port.at(address(&member.http)?), &key).await);
         let reached = join_all(direct).await;
         let mut missing = BTreeMap::new();
-        for (id, reached) in members.iter().map(|member| member["id"].as_u64().unwrap_or(0)).zip(reached) {
+        for (id, reached) in members.iter().map(|member| member.id).zip(reached) {
             match reached {
                 Ok((found, node)) if found == id => given.extend([(id, node)]),
                 _ if given.contains_key(&id) => {}

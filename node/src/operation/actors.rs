@@ -2,16 +2,16 @@
 
 use std::{io::IsTerminal, time::Duration};
 
-use agora_client::table::{figures, render, words};
+use agora_api::responses::{ActorActivity, ActorCommand, BusyActors};
+use agora_client::table::{figures, grouped, render, words};
 use agora_domain::{Currency, Money};
-use serde_json::Value;
 
 use crate::{
     cli::ActorsCommand,
     import::upload::encode,
     operation::access::{self, TIMEOUT},
     terminal::{
-        output::{list, print, show, text},
+        output::{or_dash, print, show, typed},
         stderr,
     },
 };
@@ -33,7 +33,7 @@ pub async fn run(command: &ActorsCommand) -> anyhow::Result<()> {
             loop {
                 let shown = match answer {
                     Ok(answer) if access.json => format!("{}\n", answer.body),
-                    Ok(answer) => format!("{clear}{}", top(&answer.body)),
+                    Ok(answer) => format!("{clear}{}", top(&typed(&answer.body)?)),
                     Err(error) => {
                         stderr::say(&format!("agora: {error:#}; trying again"));
                         String::new()
@@ -50,37 +50,40 @@ pub async fn run(command: &ActorsCommand) -> anyhow::Result<()> {
 }
 
 /// Buyers choose their names, which must not control the operator's terminal.
-fn cell(object: &Value, name: &str) -> String {
-    text(object, name).replace(char::is_control, "?")
+fn cell(name: Option<&String>) -> String {
+    or_dash(name).replace(char::is_control, "?")
 }
 
-fn milliseconds(us: &Value) -> String {
-    format!("{:.2}", us.as_f64().unwrap_or(0.0) / 1e3)
+fn milliseconds(us: u64) -> String {
+    format!("{:.2}", us as f64 / 1e3)
 }
 
-fn decision(command: &Value) -> String {
-    let parts: Vec<_> = ["command", "result", "reason"].iter().filter_map(|name| command[*name].as_str()).collect();
-    parts.join(": ").to_lowercase().replace('_', " ")
+fn decision(command: &ActorCommand) -> String {
+    let parts = [&command.command].into_iter().chain(&command.result).chain(&command.reason);
+    Vec::from_iter(parts.cloned()).join(": ").to_lowercase().replace('_', " ")
 }
 
-fn top(body: &Value) -> String {
-    let row = |kind: &Value| ["kind", "in_memory", "undecided", "decided"].map(|name| cell(kind, name)).to_vec();
-    let kinds: Vec<_> = list(body, "kinds").iter().map(row).collect();
+fn top(body: &BusyActors) -> String {
+    let kinds = Vec::from_iter(body.kinds.iter().map(|one| {
+        vec![one.kind.clone(), grouped(one.in_memory), grouped(one.undecided as u64), grouped(one.decided)]
+    }));
     let kinds = render(&[words("kind"), figures("in memory"), figures("undecided"), figures("decided")], &kinds);
-    let busiest = match list(body, "data") {
+    let busiest = match body.data.as_slice() {
         [] => "none has decided anything on this leader yet\n".to_owned(),
         actors => actor_table(actors),
     };
-    format!("actors on node {}\n\n{busiest}\n{kinds}", body["leader"])
+    format!("actors on node {}\n\n{busiest}\n{kinds}", body.leader)
 }
 
-fn actor_table(actors: &[Value]) -> String {
-    let row = |actor: &Value| {
-        let mut row = vec![cell(actor, "id"), cell(&actor["state"], "name")];
-        row.extend(
-            ["commands_per_minute", "refusals_per_minute", "waiting", "in_flight"].map(|name| cell(actor, name)),
-        );
-        row.extend([milliseconds(&actor["wait_p99_us"]), decision(&actor["decisions"][0])]);
+fn actor_table(actors: &[ActorActivity]) -> String {
+    let row = |actor: &ActorActivity| {
+        let name = actor.state.as_ref().and_then(|state| state.name.as_ref()?.as_ref());
+        let counts =
+            [actor.commands_per_minute, actor.refusals_per_minute, actor.waiting as u64, actor.in_flight as u64];
+
+        let mut row = vec![actor.id.clone(), cell(name)];
+        row.extend(counts.map(grouped));
+        row.extend([milliseconds(actor.wait_p99_us), actor.decisions.first().map(decision).unwrap_or_default()]);
         row
     };
     let mut columns = vec![words("id"), words("name")];
@@ -89,28 +92,28 @@ fn actor_table(actors: &[Value]) -> String {
     render(&columns, &actors.iter().map(row).collect::<Vec<_>>())
 }
 
-fn details(actor: &Value) -> String {
-    let (mut out, state) = (actor_table(std::slice::from_ref(actor)), &actor["state"]);
-    for name in ["on_hand", "available", "status", "timer_at"].into_iter().filter(|name| !state[*name].is_null()) {
-        out += &format!("  {}: {}\n", name.replace('_', " "), cell(state, name));
-    }
-    for (name, money) in list(state, "balances").iter().map(|one| ("balance", one)).chain([("total", &state["total"])])
-    {
-        if let (Some(minor), Ok(currency)) = (money["amount"].as_i64(), text(money, "currency").parse::<Currency>()) {
-            out += &format!("  {name}: {} {currency}\n", Money::new(minor, currency).major());
+fn details(actor: &ActorActivity) -> String {
+    let mut out = actor_table(std::slice::from_ref(actor));
+    if let Some(state) = &actor.state {
+        out.extend(state.on_hand.map(|units| format!("  on hand: {}\n", grouped(units))));
+        out.extend(state.available.map(|units| format!("  available: {}\n", grouped(units))));
+        out.extend(state.status.as_ref().map(|status| format!("  status: {status}\n")));
+        out.extend(state.timer_at.flatten().map(|time| format!("  timer at: {time}\n")));
+
+        let balances = state.balances.iter().flatten().map(|one| ("balance", one));
+        for (name, money) in balances.chain(state.total.iter().map(|one| ("total", one))) {
+            if let Ok(currency) = money.currency.parse::<Currency>() {
+                out += &format!("  {name}: {} {currency}\n", Money::new(money.amount, currency).major());
+            }
         }
     }
-    let row = |command: &Value| {
-        let caller = ["actor_name", "actor_label"].into_iter().find(|name| command[*name].is_string());
-        vec![
-            cell(command, "at"),
-            milliseconds(&command["wait_us"]),
-            decision(command),
-            cell(command, caller.unwrap_or("actor")),
-        ]
+
+    let row = |command: &ActorCommand| {
+        let caller = [&command.actor_name, &command.actor_label, &command.actor].into_iter().flatten().next();
+        vec![command.at.to_string(), milliseconds(command.wait_us), decision(command), cell(caller)]
     };
-    for (field, title) in [("queue", "waits since"), ("decisions", "decided at")] {
-        let rows: Vec<_> = list(actor, field).iter().map(row).collect();
+    for (commands, title) in [(&actor.queue, "waits since"), (&actor.decisions, "decided at")] {
+        let rows: Vec<_> = commands.iter().map(row).collect();
         if !rows.is_empty() {
             out +=
                 &format!("\n{}", render(&[words(title), figures("wait ms"), words("command"), words("caller")], &rows));
@@ -126,7 +129,7 @@ mod tests {
     #[test]
     fn a_name_cannot_control_the_terminal() {
         let state = serde_json::json!({"name": "A\x1b[2J\nB", "balances": [{"amount": 150, "currency": "CNY"}]});
-        let shown = details(&serde_json::json!({"state": state}));
+        let shown = details(&typed(&serde_json::json!({"state": state})).unwrap());
         assert!(shown.contains("A?[2J?B") && shown.contains("balance: 1.50 CNY"), "{shown}");
     }
 }

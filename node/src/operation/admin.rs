@@ -7,9 +7,10 @@
 
 use std::time::Duration;
 
+use agora_api::responses::{ClusterStatus, MemberAddress, MemberList, MemberView};
 use agora_client::{
     Answer, Client,
-    table::{self, Column, figures, words},
+    table::{self, Column, figures, grouped, words},
 };
 use anyhow::{anyhow, bail};
 use http::Method;
@@ -20,7 +21,7 @@ use crate::{
     cli::{ClusterAccess, ClusterCommand},
     operation::access::{TIMEOUT, address, connect, resolve_admin},
     setup::init,
-    terminal::output::{list, show, text},
+    terminal::output::{or_dash, show, typed},
     upgrade,
 };
 
@@ -35,7 +36,7 @@ pub async fn cluster(command: &ClusterCommand) -> anyhow::Result<()> {
         ClusterCommand::Status { access } => {
             let status = status(access).await?;
             show(access, &status, status_text)?;
-            Voters::of(&status.body).check()
+            check_voters(&status)
         }
         ClusterCommand::Members { access } => {
             let members = connect(access, TIMEOUT)?.get("/api/v2/cluster/members").await?;
@@ -47,20 +48,23 @@ pub async fn cluster(command: &ClusterCommand) -> anyhow::Result<()> {
             show(access, &answer, |answer| added_text(*id, answer))
         }
         ClusterCommand::Address { id, peer, http, access } => {
-            let mut body = json!({"peer": address(peer)?.to_string()});
+            let peer = address(peer)?.to_string();
+            let mut body = json!({"peer": peer});
             if let Some(http) = http {
                 body["http"] = address(http)?.to_string().into();
             }
-            correct(access, *id, &body).await
+            correct(access, *id, &peer, &body).await
         }
         ClusterCommand::Promote { id, access } => {
             let answer =
                 change(access, Method::POST, &format!("/api/v2/cluster/members/{id}/promote"), Some(json!({}))).await?;
-            show(access, &answer, |_| format!("node {id} is a voter\n"))
+            show(access, &answer, |_: &ClusterStatus| format!("node {id} is a voter\n"))
         }
         ClusterCommand::Remove { id, access } => {
             let answer = change(access, Method::DELETE, &format!("/api/v2/cluster/members/{id}"), None).await?;
-            show(access, &answer, |_| format!("node {id} is removed; stop it, and never use its id again\n"))
+            show(access, &answer, |_: &ClusterStatus| {
+                format!("node {id} is removed; stop it, and never use its id again\n")
+            })
         }
         ClusterCommand::Upgrade(args) => upgrade::upgrade(args).await,
         ClusterCommand::Transfer { to, access } => {
@@ -68,11 +72,13 @@ pub async fn cluster(command: &ClusterCommand) -> anyhow::Result<()> {
                 Some(to) => Some(*to),
                 // The target is chosen here, so that a retry does not transfer leadership a second
                 // time.
-                None => successor(&connect(access, TIMEOUT)?.get("/api/v2/cluster/status").await?.body),
+                None => successor(&typed(&connect(access, TIMEOUT)?.get("/api/v2/cluster/status").await?.body)?),
             };
             let body = to.map_or_else(|| json!({}), |to| json!({"to": to}));
             let answer = change(access, Method::POST, "/api/v2/cluster/leader/transfer", Some(body)).await?;
-            show(access, &answer, |answer| format!("node {} leads\n", text(answer, "leader")))
+            show(access, &answer, |status: &ClusterStatus| {
+                format!("node {} leads\n", or_dash(status.leader.map(grouped)))
+            })
         }
     }
 }
@@ -100,53 +106,53 @@ async fn each(
 async fn status(access: &ClusterAccess) -> anyhow::Result<Answer> {
     const PATH: &str = "/api/v2/cluster/status";
     let first = connect(access, TIMEOUT)?.get(PATH).await?;
-    if Voters::of(&first.body).check().is_ok() {
+    if check_voters(&first).is_ok() {
         return Ok(first);
     }
     let all = each(access, LOOK_TIMEOUT, Method::GET, PATH, None).await?;
     let mut all = all.into_iter().filter_map(|answer| answer.ok()?.success().ok());
-    Ok(all.find(|status| Voters::of(&status.body).check().is_ok()).unwrap_or(first))
+    Ok(all.find(|status| check_voters(status).is_ok()).unwrap_or(first))
+}
+
+fn check_voters(status: &Answer) -> anyhow::Result<()> {
+    Voters::of(&typed(&status.body)?).check()
 }
 
 /// Returns the voter that should become the leader: the healthy follower with the highest applied
 /// index.
-fn successor(status: &Value) -> Option<u64> {
-    let leader = status.get("leader");
-    let fit = |member: &&Value| {
-        text(member, "role") == "follower" && text(member, "health") == "ok" && member.get("id") != leader
-    };
-    let applied = |member: &&Value| member.get("applied_index").and_then(Value::as_u64);
-    list(status, "members").iter().filter(fit).max_by_key(applied)?.get("id")?.as_u64()
+fn successor(status: &ClusterStatus) -> Option<u64> {
+    let fit =
+        |member: &&MemberView| member.role == "follower" && member.is_healthy() && Some(member.id) != status.leader;
+    Some(status.members.iter().filter(fit).max_by_key(|member| member.applied_index)?.id)
 }
 
 /// Sends the address of a member to every node.
-async fn correct(access: &ClusterAccess, id: u64, body: &Value) -> anyhow::Result<()> {
+async fn correct(access: &ClusterAccess, id: u64, peer: &str, body: &Value) -> anyhow::Result<()> {
     let path = format!("/api/v2/cluster/members/{id}/address");
     let answers = each(access, TIMEOUT, Method::PUT, &path, Some(body)).await?;
     let asked = answers.len();
     let (mut taken, mut failures) = (Vec::new(), Vec::new());
     for answer in answers {
         match answer.and_then(Answer::success) {
-            Ok(answer) => taken.push(answer),
+            Ok(answer) => taken.push((typed::<MemberAddress>(&answer.body)?, answer)),
             Err(error) => failures.push(format!("{error:#}")),
         }
     }
     // The shown response is the most informative one: of a node that replicated the address, else
     // of a node that knows a leader.
-    let is_replicated = |answer: &&Answer| answer.body.get("replicated") == Some(&Value::Bool(true));
-    let has_leader = |answer: &&Answer| answer.body.get("leader").is_some_and(Value::is_u64);
-    let best = taken.iter().find(is_replicated).or_else(|| taken.iter().find(has_leader)).or(taken.first());
-    let Some(best) = best else { bail!("no node accepted the address: {}", failures.join("; ")) };
-    show(access, best, |answer| corrected_text(answer, body, taken.len(), asked))
+    let replicated = taken.iter().find(|(address, _)| address.replicated);
+    let best = replicated.or_else(|| taken.iter().find(|(address, _)| address.leader.is_some())).or(taken.first());
+    let Some((_, best)) = best else { bail!("no node accepted the address: {}", failures.join("; ")) };
+    show(access, best, |answer| corrected_text(answer, peer, taken.len(), asked))
 }
 
 /// Describes how far a corrected address is known.
-fn corrected_text(answer: &Value, body: &Value, taken: usize, asked: usize) -> String {
-    let (id, peer, wanted) = (text(answer, "id"), text(answer, "peer"), text(body, "peer"));
-    let is_replicated = answer.get("replicated") == Some(&Value::Bool(true));
-    match text(answer, "leader").as_str() {
-        _ if is_replicated => format!("node {id} is at {wanted}\n"),
-        "-" => {
+fn corrected_text(answer: &MemberAddress, wanted: &str, taken: usize, asked: usize) -> String {
+    let id = grouped(answer.id);
+    let peer = &answer.peer;
+    match answer.leader {
+        _ if answer.replicated => format!("node {id} is at {wanted}\n"),
+        None => {
             format!(
                 "{taken} of {asked} nodes use {wanted} for node {id}; the others receive it when there is a leader\n"
             )
@@ -165,7 +171,7 @@ async fn change(access: &ClusterAccess, method: Method, path: &str, body: Option
 }
 
 /// Formats the table of `cluster status`, with a summary in the last line.
-fn status_text(status: &Value) -> String {
+fn status_text(status: &ClusterStatus) -> String {
     const COLUMNS: [Column; 11] = [
         words("NODE"),
         words("ADDR"),
@@ -179,21 +185,21 @@ fn status_text(status: &Value) -> String {
         figures("HEARD, MS AGO"),
         words("DIGEST"),
     ];
-    let members = list(status, "members");
-    let rows: Vec<Vec<String>> = members
+    let rows: Vec<Vec<String>> = status
+        .members
         .iter()
         .map(|member| {
             vec![
                 node_name(member),
-                text(member, "http"),
-                text(member, "role"),
-                text(member, "term"),
-                text(member, "commit_index"),
-                text(member, "applied_index"),
-                if text(member, "role") == "leader" { "-".to_owned() } else { text(member, "lag") },
-                text(member, "version"),
-                text(member, "health"),
-                text(member, "heard_ms"),
+                member.http.clone(),
+                member.role.clone(),
+                grouped(member.term),
+                grouped(member.commit_index),
+                grouped(member.applied_index),
+                if member.role == "leader" { "-".to_owned() } else { grouped(member.lag) },
+                member.version.clone(),
+                member.health.clone(),
+                or_dash(member.heard_ms.map(grouped)),
                 digest(member),
             ]
         })
@@ -210,15 +216,13 @@ fn status_text(status: &Value) -> String {
 }
 
 /// Returns a line for each member that is short of disk space.
-fn disks_text(status: &Value) -> String {
-    let line = |member: &Value| {
-        let state = member["disk"]["state"].as_str().filter(|state| *state != "ok")?;
-        let free_mib = table::grouped(member["disk"]["free_bytes"].as_u64()? >> 20);
-        Some(format!("disk of {}: {state}, {free_mib} MiB free\n", node_name(member)))
+fn disks_text(status: &ClusterStatus) -> String {
+    let line = |member: &MemberView| {
+        let disk = member.disk.as_ref().filter(|disk| disk.state != "ok")?;
+        Some(format!("disk of {}: {}, {} MiB free\n", node_name(member), disk.state, grouped(disk.free_bytes >> 20)))
     };
-    let guard =
-        if status["disk_guard"] == true { "DISK GUARD: new writes are refused until space is freed\n" } else { "" };
-    list(status, "members").iter().filter_map(line).collect::<String>() + guard
+    let guard = if status.disk_guard { "DISK GUARD: new writes are refused until space is freed\n" } else { "" };
+    status.members.iter().filter_map(line).collect::<String>() + guard
 }
 
 /// Numbers of voters in a status.
@@ -234,15 +238,12 @@ struct Voters {
 }
 
 impl Voters {
-    fn of(status: &Value) -> Voters {
-        let healths: Vec<String> = list(status, "members")
-            .iter()
-            .filter(|member| text(member, "role") != "learner")
-            .map(|member| text(member, "health"))
-            .collect();
+    fn of(status: &ClusterStatus) -> Voters {
+        let healths: Vec<String> =
+            status.members.iter().filter(|member| member.is_voter()).map(|member| member.health.clone()).collect();
         let count = |is_counted: fn(&str) -> bool| healths.iter().filter(|health| is_counted(health)).count();
         Voters {
-            leader: status.get("leader").and_then(Value::as_u64),
+            leader: status.leader,
             all: healths.len(),
             ok: count(|health| health == "ok"),
             answering: count(|health| !matches!(health, "unreachable" | "diverged")),
@@ -265,10 +266,9 @@ impl Voters {
 
 /// Describes the result of adding a node. The command is safe to repeat, so the node may already be
 /// a voter.
-fn added_text(id: u64, answer: &Value) -> String {
-    let is_it = |member: &&Value| member.get("id").and_then(Value::as_u64) == Some(id);
-    match list(answer, "members").iter().find(is_it).map(|member| text(member, "role")) {
-        Some(role) if role != "learner" => format!("node {id} is a voter already; nothing was changed\n"),
+fn added_text(id: u64, status: &ClusterStatus) -> String {
+    match status.member(id) {
+        Some(member) if member.is_voter() => format!("node {id} is a voter already; nothing was changed\n"),
         _ => format!(
             "node {id} is a learner; unless it is a standby, give it a vote when it has caught up: agora cluster promote {id}\n"
         ),
@@ -276,25 +276,26 @@ fn added_text(id: u64, answer: &Value) -> String {
 }
 
 /// Formats the name of a node, such as `n12345`. Digits of a name are not grouped.
-fn node_name(member: &Value) -> String {
-    member.get("id").and_then(Value::as_u64).map_or_else(|| "-".to_owned(), |id| format!("n{id}"))
+fn node_name(member: &MemberView) -> String {
+    format!("n{}", member.id)
 }
 
 /// Formats the digest at a member's last checkpoint with the index of that checkpoint, because
 /// digests are only comparable at equal indexes.
-fn digest(member: &Value) -> String {
-    let start: String = text(member, "digest").chars().take(DIGEST_CHARS).collect();
-    match member.pointer("/checkpoint/index").and_then(Value::as_u64) {
-        Some(index) => format!("{start}@{index}"),
+fn digest(member: &MemberView) -> String {
+    let start: String = or_dash(member.digest.as_ref()).chars().take(DIGEST_CHARS).collect();
+    match &member.checkpoint {
+        Some(checkpoint) => format!("{start}@{}", checkpoint.index),
         None => start,
     }
 }
 
-fn members_text(answer: &Value) -> String {
+fn members_text(answer: &MemberList) -> String {
     const COLUMNS: [Column; 4] = [words("NODE"), words("ROLE"), words("PEER"), words("HTTP")];
-    let rows: Vec<Vec<String>> = list(answer, "members")
+    let rows: Vec<Vec<String>> = answer
+        .members
         .iter()
-        .map(|member| vec![node_name(member), text(member, "role"), text(member, "peer"), text(member, "http")])
+        .map(|member| vec![node_name(member), member.role.clone(), member.peer.clone(), member.http.clone()])
         .collect();
     table::render(&COLUMNS, &rows)
 }
@@ -305,32 +306,42 @@ mod tests {
 
     #[test]
     fn a_status_is_a_table_and_a_sum() {
-        let member = |id: u64, role: &str, applied: Value, health: &str| {
+        let member = |id: u64, role: &str, applied: u64, health: &str| {
             json!({
                 "id": id, "http": format!("10.0.0.{id}:8081"), "role": role, "term": 3, "commit_index": 120_331,
                 "applied_index": applied, "lag": 0, "version": "0.1.0", "health": health,
-                "heard_ms": id * 120 - 120, "digest": "0123456789abcdef0123456789abcdef",
+                "heard_ms": (health == "ok").then_some(id * 120 - 120), "digest": "0123456789abcdef0123456789abcdef",
                 "checkpoint": {"index": 120_000},
             })
         };
         let status = json!({
             "leader": 1,
             "members": [
-                member(1, "leader", json!(120_331), "ok"),
-                member(2, "follower", json!(120_329), "ok"),
-                member(3, "follower", Value::Null, "unreachable"),
+                member(1, "leader", 120_331, "ok"),
+                member(2, "follower", 120_329, "ok"),
+                member(3, "follower", 0, "unreachable"),
             ],
         });
         let expected = "\
 NODE  ADDR           ROLE      TERM   COMMIT  APPLIED  LAG  VERSION  HEALTH       HEARD, MS AGO  DIGEST
 n1    10.0.0.1:8081  leader       3  120 331  120 331    -  0.1.0    ok                       0  0123456789ab@120000
 n2    10.0.0.2:8081  follower     3  120 331  120 329    0  0.1.0    ok                     120  0123456789ab@120000
-n3    10.0.0.3:8081  follower     3  120 331        -    0  0.1.0    unreachable            240  0123456789ab@120000
+n3    10.0.0.3:8081  follower     3  120 331        0    0  0.1.0    unreachable              -  0123456789ab@120000
 leader n1 · 2 of 3 voters ok, 2 needed
 ";
-        assert_eq!(status_text(&status), expected);
-        let lonely = json!({"leader": 1, "members": [member(1, "leader", json!(1), "unreachable"), status["members"][2], status["members"][1]]});
-        assert!(status_text(&lonely).ends_with("\nNO QUORUM, last leader n1 · 1 of 3 voters ok, 2 needed\n"));
+        assert_eq!(status_text(&typed(&status).unwrap()), expected);
+        let lonely = json!({"leader": 1, "members": [member(1, "leader", 1, "unreachable"), status["members"][2], status["members"][1]]});
+        assert!(
+            status_text(&typed(&lonely).unwrap())
+                .ends_with("\nNO QUORUM, last leader n1 · 1 of 3 voters ok, 2 needed\n")
+        );
+    }
+
+    #[test]
+    fn a_status_of_a_later_release_is_shown_with_its_new_values() {
+        let member = json!({"id": 1, "role": "witness", "health": "tired", "disk": {"state": "slow"}, "zone": "a"});
+        let shown = status_text(&typed(&json!({"members": [member], "zones": 1})).unwrap());
+        assert!(["witness", "tired", "disk of n1: slow"].iter().all(|word| shown.contains(word)), "{shown}");
     }
 
     #[track_caller]
@@ -339,7 +350,10 @@ leader n1 · 2 of 3 voters ok, 2 needed
         let learner = json!({"role": "learner", "health": "ok"});
         let [first, second, third] = members;
         let status = json!({"leader": leader, "members": [first, second, third, learner]});
-        assert_eq!(Voters::of(&status).check().map_err(|error| error.to_string()), expected.map_err(str::to_owned));
+        assert_eq!(
+            Voters::of(&typed(&status).unwrap()).check().map_err(|error| error.to_string()),
+            expected.map_err(str::to_owned)
+        );
     }
 
     #[test]
@@ -369,16 +383,15 @@ leader n1 · 2 of 3 voters ok, 2 needed
             member(4, "follower", "unreachable", 9),
             member(5, "learner", "ok", 9),
         ]);
-        assert_eq!(successor(&json!({"leader": 1, "members": members})), Some(3));
-        assert_eq!(successor(&json!({"leader": 1, "members": [members[0]]})), None);
+        assert_eq!(successor(&typed(&json!({"leader": 1, "members": members})).unwrap()), Some(3));
+        assert_eq!(successor(&typed(&json!({"leader": 1, "members": [members[0]]})).unwrap()), None);
     }
 
     #[test]
     fn a_corrected_address_says_who_uses_it() {
-        let body = json!({"peer": "new:1"});
         let told = |peer: &str, replicated: bool, leader: Value| {
             let answer = json!({"id": 3, "peer": peer, "replicated": replicated, "leader": leader});
-            corrected_text(&answer, &body, 2, 3)
+            corrected_text(&typed(&answer).unwrap(), "new:1", 2, 3)
         };
         assert_eq!(told("new:1", true, json!(1)), "node 3 is at new:1\n");
         assert!(
@@ -391,8 +404,8 @@ leader n1 · 2 of 3 voters ok, 2 needed
     #[test]
     fn adding_again_says_what_the_node_is_and_names_are_not_figures() {
         let answer = json!({"members": [{"id": 2, "role": "follower"}, {"id": 12_345, "role": "learner"}]});
-        assert_eq!(added_text(2, &answer), "node 2 is a voter already; nothing was changed\n");
-        assert!(added_text(12_345, &answer).starts_with("node 12345 is a learner; "));
-        assert!(members_text(&answer).contains("\nn12345  learner"));
+        assert_eq!(added_text(2, &typed(&answer).unwrap()), "node 2 is a voter already; nothing was changed\n");
+        assert!(added_text(12_345, &typed(&answer).unwrap()).starts_with("node 12345 is a learner; "));
+        assert!(members_text(&typed(&answer).unwrap()).contains("\nn12345  learner"));
     }
 }

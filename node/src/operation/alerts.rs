@@ -1,12 +1,13 @@
 //! `agora alerts …`.
 
+use agora_api::responses::{AlertOverview, AlertTest, ReceiverView};
 use anyhow::ensure;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use crate::{
     cli::AlertsCommand,
     operation::access::{TIMEOUT, connect},
-    terminal::output::{list, show, text},
+    terminal::output::{show, typed},
 };
 
 const ALERTS: &str = "/api/v2/cluster/alerts";
@@ -23,41 +24,43 @@ pub async fn run(command: &AlertsCommand) -> anyhow::Result<()> {
         AlertsCommand::Test(access) => {
             let client = connect(access, TIMEOUT)?.patient();
             let answer = client.post(&format!("{ALERTS}/test"), "alerts", &json!({})).await?;
-            show(access, &answer, |result| receivers(result, "sent"))?;
-            let all = list(&answer.body, "receivers");
-            ensure!(!all.is_empty() && all.iter().all(|one| one["last_error"].is_null()), "the test has failed");
+            show(access, &answer, |test: &AlertTest| receivers(&test.receivers, "sent"))?;
+            let all = typed::<AlertTest>(&answer.body)?.receivers;
+            ensure!(!all.is_empty() && all.iter().all(|one| one.last_error.is_none()), "the test has failed");
             Ok(())
         }
     }
 }
 
-fn overview(answer: &Value) -> String {
+fn overview(answer: &AlertOverview) -> String {
     let mut out = String::new();
-    for alert in list(answer, "data") {
-        let [level, rule, title, since, cause] =
-            ["level", "rule", "title", "since", "cause"].map(|name| text(alert, name));
-        out += &format!("{level} {rule}: {title}\n  since {since}");
-        for state in ["acknowledged", "silenced"].into_iter().filter(|state| alert[*state] == true) {
-            out += &format!(", {state}");
+    for alert in &answer.data {
+        let runbook = &alert.runbook;
+        out += &format!("{} {}: {}\n  since {}", runbook.level, runbook.rule, runbook.title, alert.since);
+        if alert.acknowledged {
+            out += ", acknowledged";
         }
-        for instance in list(alert, "instances").iter().filter_map(Value::as_str) {
+        if alert.silenced {
+            out += ", silenced";
+        }
+        for instance in &alert.instances {
             out += &format!("\n  {instance}");
         }
-        out += &format!("\n  probable cause: {cause}\n");
-        for (at, step) in list(alert, "advice").iter().filter_map(Value::as_str).enumerate() {
+        out += &format!("\n  probable cause: {}\n", runbook.cause);
+        for (at, step) in runbook.advice.iter().enumerate() {
             out += &format!("  {}. {step}\n", at + 1);
         }
     }
     if out.is_empty() {
         out += "no alert is active\n";
     }
-    format!("{out}{}", receivers(answer, "no error"))
+    format!("{out}{}", receivers(&answer.receivers, "no error"))
 }
 
-fn receivers(answer: &Value, success: &str) -> String {
+fn receivers(all: &[ReceiverView], success: &str) -> String {
     let line =
-        |one: &Value| format!("receiver {}: {}\n", text(one, "name"), one["last_error"].as_str().unwrap_or(success));
-    match list(answer, "receivers") {
+        |one: &ReceiverView| format!("receiver {}: {}\n", one.name, one.last_error.as_deref().unwrap_or(success));
+    match all {
         [] => "nobody receives alerts: add a notification channel or PagerDuty in the console\n".to_owned(),
         all => all.iter().map(line).collect(),
     }

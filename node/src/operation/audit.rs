@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use agora_actors::ReadView;
-use agora_api::chain_view;
+use agora_api::responses::AuditChainCheck;
 use agora_apply::chain_check::verify_chain;
 use agora_client::{Client, table::grouped};
 use agora_domain::books::BooksResult;
@@ -20,7 +20,7 @@ use crate::{
     operation::access::{self, KeyOf, TIMEOUT},
     recovery::{opened_backup, verify::with_stopped_rows},
     setup::init,
-    terminal::output::{counted, print, text},
+    terminal::output::{counted, or_dash, print, text, typed},
 };
 
 /// Maximum time to wait for a running node.
@@ -38,7 +38,7 @@ pub fn run_on_files(command: &AuditCommand) -> anyhow::Result<()> {
     match command {
         AuditCommand::Verify(args) => with_rows(args, |rows| {
             let view = rows.view()?;
-            show_chain(&chain_view(&verify_chain(view.as_ref())?, view.applied()), &args.access)
+            show_chain(&json!(AuditChainCheck::new(&verify_chain(view.as_ref())?, view.applied())), &args.access)
         }),
         AuditCommand::Books { args, .. } => {
             with_rows(args, |rows| show_books(&ReadView::of(rows)?.check_books()?, &args.access))
@@ -86,21 +86,26 @@ async fn request_check(client: &Client) -> anyhow::Result<BooksResult> {
     bail!("the check is still running: read {CHECKS}/{id} later")
 }
 
-fn show_chain(found: &Value, access: &ClusterAccess) -> anyhow::Result<()> {
-    let [entries, index, head] = ["entries", "as_of_index", "head"].map(|name| text(found, name));
+fn show_chain(body: &Value, access: &ClusterAccess) -> anyhow::Result<()> {
+    let found: AuditChainCheck = typed(body)?;
+    let [entries, index] = [found.entries, found.as_of_index].map(grouped);
+    let head = found.head.0;
     if access.json {
-        print(&format!("{found}\n"))?;
-    } else if found["ok"] == true {
+        print(&format!("{body}\n"))?;
+    } else if found.ok {
         print(&format!("the audit chain is valid: {entries} entries up to index {index}, head {head}\n"))?;
-        if let Some(last) = found["last_rewrite_index"].as_u64() {
-            print(&format!("rewritten entries: {}, last attested at index {last}\n", found["rewritten"]))?;
+        if let Some(last) = found.last_rewrite_index {
+            print(&format!("rewritten entries: {}, last attested at index {last}\n", found.rewritten))?;
         }
     }
-    let (changed, time) = (&found["first_changed"]["index"], text(&found["first_changed"], "time"));
+
+    let changed = found.first_changed.unwrap_or_default();
     ensure!(
-        found["ok"] == true,
-        "entry {changed} ({time}) was changed, or entries next to it are missing; the {entries} before it are \
-         valid: keep these files, and verify the other nodes and a backup"
+        found.ok,
+        "entry {} ({}) was changed, or entries next to it are missing; the {entries} before it are \
+         valid: keep these files, and verify the other nodes and a backup",
+        changed.index,
+        or_dash(changed.time)
     );
     Ok(())
 }

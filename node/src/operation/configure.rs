@@ -2,7 +2,10 @@
 
 use std::{env, fs, sync::mpsc, thread, time::Duration};
 
-use agora_api::{BackupPlace, ConfigFinding, open_library};
+use agora_api::{
+    BackupPlace, ConfigFinding, open_library,
+    responses::{ConfigReload, ConfigValue, NodeConfiguration},
+};
 use agora_client::{
     Client,
     table::{self, words},
@@ -22,7 +25,7 @@ use crate::{
     operation::access::{TIMEOUT, connect, resolve_admin},
     recovery::backup::why_not_writable,
     running::guard::{HostFacts, InspectedFile, weak_settings},
-    terminal::output::{list, print, text},
+    terminal::output::{print, typed},
 };
 
 const PATH: &str = "/api/v2/cluster/config";
@@ -67,9 +70,9 @@ async fn check(args: &ConfigCheckArgs) -> anyhow::Result<()> {
     let mut findings =
         Vec::from_iter(problems.into_iter().map(|problem| ConfigFinding::new(ConfigFinding::FILE, problem)));
     if args.running && file.loaded.is_ok() {
-        let mut node = of_running_node(&args.access).await?;
-        is_production |= args.profile.is_none() && node["profile"] == PRODUCTION;
-        findings.extend(serde_json::from_value::<Vec<ConfigFinding>>(node["findings"].take())?);
+        let node: NodeConfiguration = typed(&of_running_node(&args.access).await?)?;
+        is_production |= args.profile.is_none() && node.profile == PRODUCTION;
+        findings.extend(node.findings.into_iter().map(|one| ConfigFinding::new(&one.check, one.message)));
     } else if is_production {
         findings.extend(file.host().iter().flat_map(HostFacts::findings));
     }
@@ -123,36 +126,41 @@ fn advice(config: &Config, is_production: bool) -> Vec<String> {
 
 async fn show(access: &ClusterAccess, is_running: bool, only_changed: bool) -> anyhow::Result<()> {
     let mut shown = match &access.config {
-        Some(path) if !is_running && access.endpoints.is_empty() => json!({"values": Config::load(path)?.values}),
+        Some(path) if !is_running && access.endpoints.is_empty() => {
+            json!({"values": Config::load(path)?.values.shown()})
+        }
         _ => of_running_node(access).await?,
     };
+    // The JSON itself is filtered, so that `--json` keeps the fields of a later release.
     if only_changed && let Some(values) = shown["values"].as_array_mut() {
-        values.retain(|value| !is_default(&text(value, "key"), &text(value, "value")));
+        values.retain(|value| !typed(value).is_ok_and(|one: ConfigValue| is_default(&one.key, &one.value)));
     }
     if access.json {
         return print(&format!("{shown}\n")).map(drop);
     }
-    let row = |value: &Value| {
-        let key = text(value, "key");
-        let otherwise = if key.starts_with("keys.") { "keys reload" } else { "restart" };
-        let change = if value["reloadable"] == true { "reload" } else { otherwise };
-        vec![key, text(value, "source"), change.to_owned(), text(value, "value").replace('\n', " ")]
+
+    let node: NodeConfiguration = typed(&shown)?;
+    let row = |one: ConfigValue| {
+        let otherwise = if one.key.starts_with("keys.") { "keys reload" } else { "restart" };
+        let change = if one.reloadable { "reload" } else { otherwise };
+        vec![one.key, one.source, change.to_owned(), one.value.replace('\n', " ")]
     };
-    let rows = Vec::from_iter(list(&shown, "values").iter().map(row));
-    print(&(table::render(&["KEY", "SOURCE", "CHANGED BY", "VALUE"].map(words), &rows) + &remarks(&shown))).map(drop)
+    let rows = Vec::from_iter(node.values.into_iter().map(row));
+    let text = table::render(&["KEY", "SOURCE", "CHANGED BY", "VALUE"].map(words), &rows)
+        + &remarks("needs a restart", &node.needs_restart)
+        + &remarks("the last reload was refused", &node.reload_problems);
+    print(&text).map(drop)
 }
 
-fn remarks(answer: &Value) -> String {
-    let mut lines = String::new();
-    for (field, label) in [
-        ("applied", "applied"),
-        ("needs_restart", "needs a restart"),
-        ("warnings", "warning"),
-        ("reload_problems", "the last reload was refused"),
-    ] {
-        lines.extend(list(answer, field).iter().filter_map(Value::as_str).map(|item| format!("  {label}: {item}\n")));
-    }
-    lines
+fn reload_text(reload: &ConfigReload) -> String {
+    format!("node {} has read its file\n", reload.node)
+        + &remarks("applied", &reload.applied)
+        + &remarks("needs a restart", &reload.needs_restart)
+        + &remarks("warning", &reload.warnings)
+}
+
+fn remarks(label: &str, items: &[String]) -> String {
+    items.iter().map(|item| format!("  {label}: {item}\n")).collect()
 }
 
 async fn reload(access: &ClusterAccess) -> anyhow::Result<()> {
@@ -166,7 +174,7 @@ async fn reload(access: &ClusterAccess) -> anyhow::Result<()> {
         let answer = client.send(Method::POST, &format!("{PATH}/reload"), None, Some(&json!({}))).await;
         let shown = match answer.and_then(|answer| answer.success()) {
             Ok(answer) if access.json => format!("{}\n", answer.body),
-            Ok(answer) => format!("node {} has read its file\n{}", answer.body["node"], remarks(&answer.body)),
+            Ok(answer) => reload_text(&typed(&answer.body)?),
             Err(error) => {
                 failures.push(format!("{error:#}"));
                 continue;

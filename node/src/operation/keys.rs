@@ -2,18 +2,18 @@
 
 use std::{fs, io, time::Duration};
 
-use agora_api::{ConfiguredKeys, Keyring};
+use agora_api::{ConfiguredKeys, Keyring, responses::KeyringView};
 use agora_client::table::{self, words};
 use anyhow::Context;
 use http::Method;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use crate::{
     cli::KeysCommand,
     config::{Config, Secret},
     operation::access::connect,
     setup::init::{random_hex, write_new},
-    terminal::output::{list, print, show, text},
+    terminal::output::{or_dash, print, show},
 };
 
 const PATH: &str = "/api/v2/cluster/keys";
@@ -75,36 +75,28 @@ pub async fn run(command: &KeysCommand) -> anyhow::Result<()> {
     show(access, &answer, keyring_text)
 }
 
-fn keyring_text(keyring: &Value) -> String {
-    let ids =
-        |object: &Value, name: &str| list(object, name).iter().filter_map(Value::as_str).collect::<Vec<_>>().join(" ");
-    let key = |key: &Value| ["key_id", "status", "since"].map(|name| text(key, name)).to_vec();
-    let node = |node: &Value| {
-        let keys = ["peer_keys", "shop_keys", "admin_keys"].map(|name| ids(node, name));
-        [format!("n{}", node["node"]), text(node, "key_in_use")].into_iter().chain(keys).collect::<Vec<_>>()
+fn keyring_text(keyring: &KeyringView) -> String {
+    let keys = keyring.keys.iter().map(|key| vec![key.key_id.clone(), key.status.clone(), or_dash(key.since)]);
+    let nodes = keyring.nodes.iter().map(|node| {
+        let [peer, shop, admin] = [&node.peer_keys, &node.shop_keys, &node.admin_keys].map(|ids| ids.join(" "));
+        vec![format!("n{}", node.node), or_dash(node.key_in_use.as_ref()), peer, shop, admin]
+    });
+    let counts = match &keyring.secrets {
+        None => "being checked".to_owned(),
+        Some(all) => format!("{}, {} to encrypt again, {} unreadable", all.stored, all.pending, all.unreadable),
     };
-    let (keys, nodes, secrets) = (list(keyring, "keys"), list(keyring, "nodes"), &keyring["secrets"]);
-    let counts = match secrets {
-        Value::Null => "being checked".to_owned(),
-        _ => format!(
-            "{}, {} to encrypt again, {} unreadable",
-            secrets["stored"], secrets["pending"], secrets["unreadable"]
-        ),
-    };
+
     let mut lines = vec![
-        table::render(&["KEY", "STATUS", "SINCE"].map(words), &keys.iter().map(key).collect::<Vec<_>>()),
-        table::render(
-            &["NODE", "USES", "PEER", "SHOP", "ADMIN"].map(words),
-            &nodes.iter().map(node).collect::<Vec<_>>(),
-        ),
-        format!("stored secrets ({}): {counts}", text(keyring, "cipher")),
+        table::render(&["KEY", "STATUS", "SINCE"].map(words), &Vec::from_iter(keys)),
+        table::render(&["NODE", "USES", "PEER", "SHOP", "ADMIN"].map(words), &Vec::from_iter(nodes)),
+        format!("stored secrets ({}): {counts}", keyring.cipher),
     ];
-    if keyring["history_pending"] == true {
+    if keyring.history_pending {
         lines.push("the secrets in the audit trail are being encrypted again".to_owned());
     }
-    lines.extend(list(secrets, "unreadable_in").iter().filter_map(Value::as_str).map(|id| format!("unreadable: {id}")));
-    lines.extend(nodes.iter().filter_map(|node| node["problem"].as_str().map(str::to_owned)));
-    lines.extend(keyring["next_step"].as_str().map(|step| format!("next: {step}")));
+    lines.extend(keyring.secrets.iter().flat_map(|all| &all.unreadable_in).map(|id| format!("unreadable: {id}")));
+    lines.extend(keyring.nodes.iter().filter_map(|node| node.problem.clone()));
+    lines.extend(keyring.next_step.as_ref().map(|step| format!("next: {step}")));
     lines.join("\n") + "\n"
 }
 

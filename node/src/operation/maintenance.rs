@@ -1,56 +1,41 @@
 //! `agora maintenance …`: begins, plans and ends maintenance windows.
 
-use agora_client::{
-    Answer,
-    table::{self, words},
-};
-use agora_domain::{shop::MaintenanceWindow, time::Timestamp};
+use agora_api::responses::ListedWindows;
+use agora_client::table::{self, words};
+use agora_domain::shop::MaintenanceWindow;
 use anyhow::{Context, bail, ensure};
 use http::Method;
-use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::{
     cli::{MaintenanceCommand, WindowArgs},
     import::upload::encode,
     operation::access::{TIMEOUT, connect},
-    terminal::output::show,
+    terminal::output::{show, typed},
 };
 
 const PATH: &str = "/api/v2/cluster/maintenance";
 
-#[derive(Deserialize)]
-struct ListedWindows {
-    windows: Vec<MaintenanceWindow>,
-    as_of_time: Timestamp,
+fn active_names(plan: &ListedWindows) -> Vec<String> {
+    let active = plan.windows.iter().filter(|window| window.is_active(plan.as_of_time.ms()));
+    active.map(|window| window.name.clone()).collect()
 }
 
-impl ListedWindows {
-    fn of(answer: &Answer) -> anyhow::Result<Self> {
-        Self::deserialize(&answer.body).context("the response is no list of maintenance windows")
-    }
-
-    fn active_names(&self) -> Vec<String> {
-        let active = self.windows.iter().filter(|window| window.is_active(self.as_of_time.ms()));
-        active.map(|window| window.name.clone()).collect()
-    }
-
-    fn text(&self) -> String {
-        let now_ms = self.as_of_time.ms();
-        let row = |window: &MaintenanceWindow| {
-            let waiting = if window.is_over(now_ms) { "over" } else { "planned" };
-            let state = if window.is_active(now_ms) { "ACTIVE" } else { waiting };
-            let end = format!("{}{}", window.ends_at, if window.until_ended { ", by hand" } else { "" });
-            vec![window.name.clone(), state.to_owned(), window.starts_at.to_string(), end, window.reason.clone()]
-        };
-        let rows: Vec<_> = self.windows.iter().map(row).collect();
-        let summary = if self.active_names().is_empty() {
-            "no maintenance is active\n"
-        } else {
-            "MAINTENANCE: new orders are refused; end it with `agora maintenance end`\n"
-        };
-        table::render(&["NAME", "STATE", "START", "END", "REASON"].map(words), &rows) + summary
-    }
+fn plan_text(plan: &ListedWindows) -> String {
+    let now_ms = plan.as_of_time.ms();
+    let row = |window: &MaintenanceWindow| {
+        let waiting = if window.is_over(now_ms) { "over" } else { "planned" };
+        let state = if window.is_active(now_ms) { "ACTIVE" } else { waiting };
+        let end = format!("{}{}", window.ends_at, if window.until_ended { ", by hand" } else { "" });
+        vec![window.name.clone(), state.to_owned(), window.starts_at.to_string(), end, window.reason.clone()]
+    };
+    let rows: Vec<_> = plan.windows.iter().map(row).collect();
+    let summary = if active_names(plan).is_empty() {
+        "no maintenance is active\n"
+    } else {
+        "MAINTENANCE: new orders are refused; end it with `agora maintenance end`\n"
+    };
+    table::render(&["NAME", "STATE", "START", "END", "REASON"].map(words), &rows) + summary
 }
 
 pub async fn run(command: &MaintenanceCommand) -> anyhow::Result<()> {
@@ -59,7 +44,7 @@ pub async fn run(command: &MaintenanceCommand) -> anyhow::Result<()> {
     | MaintenanceCommand::List(access)) = command;
     let client = connect(access, TIMEOUT)?;
     let mut answer = client.get(PATH).await?;
-    let mut active = ListedWindows::of(&answer)?.active_names();
+    let mut active = active_names(&typed(&answer.body)?);
     match command {
         MaintenanceCommand::Start(args) => {
             let by_start = args.at.unwrap_or_else(jiff::Timestamp::now).strftime("%Y%m%d-%H%M%S").to_string();
@@ -77,8 +62,7 @@ pub async fn run(command: &MaintenanceCommand) -> anyhow::Result<()> {
         }
         MaintenanceCommand::List(_) => {}
     }
-    let text = ListedWindows::of(&answer)?.text();
-    show(access, &answer, |_| text)
+    show(access, &answer, plan_text)
 }
 
 fn path_of(name: &str) -> anyhow::Result<String> {
@@ -94,4 +78,19 @@ fn body_of(args: &WindowArgs) -> anyhow::Result<Value> {
         body["translations"][language] = text.into();
     }
     Ok(body)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_window_of_a_later_release_is_read() {
+        let now = "2026-12-17T22:00:00.000Z";
+        let window = json!({
+            "name": "disks", "reason": "", "translations": {}, "starts_at": now, "ends_at": now, "until_ended": true,
+            "region": "east",
+        });
+        assert_eq!(active_names(&typed(&json!({"windows": [window], "as_of_time": now})).unwrap()), ["disks"]);
+    }
 }

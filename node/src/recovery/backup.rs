@@ -4,7 +4,10 @@
 
 use std::{path::Path, time::Duration};
 
-use agora_api::{BackupConfig, BackupPlace, backups_view, open_library};
+use agora_api::{
+    BackupConfig, BackupPlace, open_library,
+    responses::{BackupCheck, BackupDrill, BackupList, BackupStatus, BackupView, SnapshotList, SnapshotView},
+};
 use agora_client::{
     Answer,
     table::{self, Column, figures, grouped, words},
@@ -26,7 +29,7 @@ use crate::{
         opened_backup,
     },
     setup::init,
-    terminal::output::{counted, list, show, text},
+    terminal::output::{counted, or_dash, show, typed},
 };
 
 /// Timeout for writing or verifying a backup. A large shop takes minutes, a slow target may take
@@ -57,15 +60,14 @@ pub fn run(command: &OnlineCommand) -> anyhow::Result<()> {
                 ensure!(dir.is_dir(), "{} is not a directory", dir.display());
                 settings = BackupConfig { dir: Some(dir.clone()), place: BackupPlace::Directory, ..settings };
             }
-            show(access, &local(backups_view(&open_library(&settings).list()?)), backups_text)
+            show(access, &local(json!(BackupList::of(&open_library(&settings).list()?))), backups_text)
         }
         OnlineCommand::Verify { backup, access } if backup.contains('/') => {
             let source = opened_backup::source(backup, config(access)?.as_ref())?;
             let rows = source.verify(&|| Ok(())).with_context(|| format!("backup {backup}"))?;
-            let (name, header) = (backup.rsplit('/').next(), source.header());
-            let digest = format!("{:032x}", header.state.digest);
-            let found = json!({"name": name, "ok": true, "index": header.index, "rows": rows, "digest": digest});
-            show(access, &local(found), verified_text)
+            let name = backup.rsplit('/').next().unwrap_or_default().to_owned();
+            let found = BackupCheck::passed(name, source.header().index, rows, source.header().state.digest);
+            show(access, &local(json!(found)), verified_text)
         }
         _ => on_one_thread(request(command)),
     }
@@ -87,7 +89,8 @@ async fn request(command: &OnlineCommand) -> anyhow::Result<()> {
         OnlineCommand::Status { access } => {
             let answer = connect(access, TIMEOUT)?.patient().get("/api/v2/cluster/backup-status").await?;
             show(access, &answer, status_text)?;
-            let is_good = list(&answer.body, "failures").is_empty() && answer.body["last_drill"]["ok"] != false;
+            let status: BackupStatus = typed(&answer.body)?;
+            let is_good = status.failures.is_empty() && status.last_drill.is_none_or(|drill| drill.ok);
             ensure!(is_good, "the backups need attention");
             Ok(())
         }
@@ -106,7 +109,7 @@ async fn request(command: &OnlineCommand) -> anyhow::Result<()> {
             let client = connect(access, BACKUP_TIMEOUT)?.patient().first_only();
             let answer = client.post("/api/v2/cluster/backup-drills", &init::random_hex(16)?, &json!({})).await?;
             show(access, &answer, drill_text)?;
-            ensure!(answer.body["ok"] == true, "the drill has failed");
+            ensure!(typed::<BackupDrill>(&answer.body)?.ok, "the drill has failed");
             Ok(())
         }
         OnlineCommand::Download { backup, output, ignore_feed_archive, access } => {
@@ -116,13 +119,16 @@ async fn request(command: &OnlineCommand) -> anyhow::Result<()> {
             let saved = local(json!({"file": output.display().to_string(), "bytes": bytes}));
             let note =
                 "it has no write after that backup: `agora backup list` shows its time, `create` makes a new one";
-            show(access, &saved, |_| format!("{} written, {} bytes\n{note}\n", output.display(), grouped(bytes)))
+            show(access, &saved, |_: &Value| {
+                format!("{} written, {} bytes\n{note}\n", output.display(), grouped(bytes))
+            })
         }
         OnlineCommand::Verify { backup, access } => {
             let client = connect(access, BACKUP_TIMEOUT)?.patient().first_only();
             let answer = client.post(&format!("{PATH}/{backup}/verify"), &init::random_hex(16)?, &json!({})).await?;
-            if answer.body["ok"] != true {
-                bail!("backup {backup} cannot be used: {}", text(&answer.body, "problem"));
+            let found: BackupCheck = typed(&answer.body)?;
+            if !found.ok {
+                bail!("backup {backup} cannot be used: {}", or_dash(found.problem));
             }
             show(access, &answer, verified_text)
         }
@@ -139,33 +145,40 @@ fn local(body: Value) -> Answer {
     Answer { status: 200, raw: body.to_string().into(), body }
 }
 
-fn created_text(made: &Value) -> String {
-    let deleted = list(made, "deleted").len();
+fn created_text(made: &BackupView) -> String {
+    let deleted = made.deleted.as_ref().map_or(0, Vec::len);
     let old = if deleted == 0 { String::new() } else { format!("; old ones deleted: {deleted}") };
-    let mut lack = match made["missing_pictures"].as_u64() {
+    let mut lack = match made.manifest.as_ref().map(|manifest| manifest.missing_pictures) {
         Some(0) => String::new(),
         Some(count) => format!("it lacks {} that no node could supply\n", counted(count, "picture")),
         None => "it is not encrypted and has no pictures: set backup.key\n".to_owned(),
     };
-    if let Some(count) = made["missing_segments"].as_u64() {
+    if let Some(count) = made.manifest.as_ref().and_then(|manifest| manifest.missing_segments) {
         lack = format!("{lack}it lacks {} of archived events: put feed/ back\n", counted(count, "segment"));
     }
-    format!("backup {}: {} bytes, index {}{old}\n{lack}", text(made, "name"), text(made, "bytes"), text(made, "index"))
+    format!("backup {}: {} bytes, index {}{old}\n{lack}", made.name, grouped(made.bytes), index_text(made))
 }
 
-fn verified_text(found: &Value) -> String {
-    let rows = found["rows"].as_u64().map_or_else(String::new, grouped);
-    format!("backup {} is complete: {rows} rows, digest {}\n", text(found, "name"), text(found, "digest"))
+fn index_text(backup: &BackupView) -> String {
+    or_dash(backup.header.as_ref().map(|header| grouped(header.index)))
 }
 
-fn backups_text(answer: &Value) -> String {
+fn verified_text(found: &BackupCheck) -> String {
+    let rows = found.rows.map_or_else(String::new, grouped);
+    let digest = or_dash(found.digest.as_ref().map(|digest| &digest.0));
+    format!("backup {} is complete: {rows} rows, digest {digest}\n", found.name)
+}
+
+fn backups_text(answer: &BackupList) -> String {
     const COLUMNS: [Column; 5] =
         [words("NAME"), words("CREATED"), figures("INDEX"), figures("BYTES"), words("LINEAGE OR PROBLEM")];
-    let row = |one: &Value| {
-        let about = if one["problem"].is_null() { text(one, "lineage") } else { text(one, "problem") };
-        vec![text(one, "name"), text(one, "created_at"), text(one, "index"), text(one, "bytes"), about]
+    let row = |one: &BackupView| {
+        let header = one.header.as_ref();
+        let created = or_dash(header.map(|header| header.created_at));
+        let about = or_dash(one.problem.as_ref().or(header.map(|header| &header.lineage.0)));
+        vec![one.name.clone(), created, index_text(one), grouped(one.bytes), about]
     };
-    let rows: Vec<Vec<String>> = list(answer, "data").iter().map(row).collect();
+    let rows: Vec<Vec<String>> = answer.data.iter().map(row).collect();
     if rows.is_empty() {
         return "no backups; agora backup create makes one\n".to_owned();
     }
@@ -179,20 +192,20 @@ pub async fn snapshot(command: &SnapshotCommand) -> anyhow::Result<()> {
             let client = connect(access, BACKUP_TIMEOUT)?.patient();
             let key = init::random_hex(16)?;
             let answer = client.post("/api/v2/cluster/snapshots", &key, &json!({})).await?;
-            show(access, &answer, |answer| snapshots_text(&json!({"data": [answer]})))
+            show(access, &answer, |made| snapshots_text(std::slice::from_ref(made)))
         }
         SnapshotCommand::List { access } => {
             let answer = connect(access, TIMEOUT)?.get("/api/v2/cluster/snapshots").await?;
-            show(access, &answer, snapshots_text)
+            show(access, &answer, |list: &SnapshotList| snapshots_text(&list.data))
         }
     }
 }
 
-fn snapshots_text(answer: &Value) -> String {
+fn snapshots_text(snapshots: &[SnapshotView]) -> String {
     const COLUMNS: [Column; 4] = [words("NAME"), figures("INDEX"), figures("TERM"), figures("BYTES")];
-    let rows: Vec<Vec<String>> = list(answer, "data")
+    let rows: Vec<Vec<String>> = snapshots
         .iter()
-        .map(|one| vec![text(one, "name"), text(one, "index"), text(one, "term"), text(one, "bytes")])
+        .map(|one| vec![one.name.clone(), grouped(one.index), grouped(one.term), grouped(one.bytes)])
         .collect();
     if rows.is_empty() {
         return "no snapshots; agora snapshot create makes one\n".to_owned();
@@ -206,7 +219,7 @@ mod tests {
 
     #[test]
     fn no_snapshots_say_how_to_make_one() {
-        assert!(snapshots_text(&json!({"data": []})).starts_with("no snapshots"));
+        assert!(snapshots_text(&[]).starts_with("no snapshots"));
     }
 
     #[test]
@@ -221,7 +234,8 @@ mod tests {
     #[test]
     fn a_damaged_backup_is_listed_with_its_problem() {
         let listed = json!({"data": [
-            {"name": "a", "bytes": 1_000, "index": 7, "created_at": "2026-12-17T22:00:00.000Z", "lineage": "0a"},
+            {"name": "a", "bytes": 1_000, "index": 7, "created_at": "2026-12-17T22:00:00.000Z", "lineage": "0a",
+             "term": 1, "digest": "0b"},
             {"name": "b", "bytes": 2, "problem": "ends too early"},
         ]});
         let expected = "\
@@ -229,6 +243,6 @@ NAME  CREATED                   INDEX  BYTES  LINEAGE OR PROBLEM
 a     2026-12-17T22:00:00.000Z      7  1 000  0a
 b     -                             -      2  ends too early
 ";
-        assert_eq!(backups_text(&listed), expected);
+        assert_eq!(backups_text(&typed(&listed).unwrap()), expected);
     }
 }

@@ -3,12 +3,13 @@
 
 use std::time::Duration;
 
+use agora_api::responses::ClusterStatus;
 use agora_client::Client;
 use agora_raft::Member;
-use serde_json::Value;
+use anyhow::ensure;
 use tokio::{net::TcpStream, time::timeout};
 
-use crate::{config::Config, operation::access::member};
+use crate::{config::Config, operation::access::member, terminal::output::typed};
 
 /// Time within which a host must accept a connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -21,18 +22,18 @@ pub struct Neighbour {
     pub id: u64,
     pub http_addr: String,
     /// Response of `/api/v2/cluster/status`; `None` if the node reports no status.
-    pub status: Option<Value>,
+    pub status: Option<ClusterStatus>,
 }
 
 impl Neighbour {
     /// Returns the node's lineage, if it reports one.
     pub fn lineage(&self) -> Option<u128> {
-        u128::from_str_radix(self.status.as_ref()?["lineage"].as_str()?, 16).ok()
+        u128::from_str_radix(&self.status.as_ref()?.lineage.0, 16).ok()
     }
 
     /// Returns the last index of the node's log, if it reports one.
     pub fn last_log(&self) -> Option<u64> {
-        self.status.as_ref()?["last_log_index"].as_u64()
+        Some(self.status.as_ref()?.last_log_index)
     }
 }
 
@@ -63,8 +64,8 @@ pub async fn running(config: &Config, members: &[Member], stored: &[Member]) -> 
         let is_new = found.iter().all(|known| known.id != member.id);
         if is_new
             && let Ok(status) = status(config, &member.http_addr).await
-            && status["node"] == member.id
-            && status["cluster"] == config.cluster.as_str()
+            && status.node == member.id
+            && status.cluster == config.cluster.as_str()
         {
             found.push(Neighbour { id: member.id, http_addr: member.http_addr.clone(), status: Some(status) });
         }
@@ -76,7 +77,9 @@ async fn accepts(addr: &str) -> bool {
     matches!(timeout(CONNECT_TIMEOUT, TcpStream::connect(addr)).await, Ok(Ok(_)))
 }
 
-async fn status(config: &Config, addr: &str) -> anyhow::Result<Value> {
+async fn status(config: &Config, addr: &str) -> anyhow::Result<ClusterStatus> {
     let client = Client::new(vec![member(config, addr)?], Some(config.admin_key.reveal()), STATUS_TIMEOUT)?;
-    Ok(client.get("/api/v2/cluster/status").await?.body)
+    let status: ClusterStatus = typed(&client.get("/api/v2/cluster/status").await?.body)?;
+    ensure!(status.node > 0, "{addr} is not a node of Agora");
+    Ok(status)
 }

@@ -18,7 +18,7 @@ use std::{
     time::{Duration, Instant, SystemTime, UNIX_EPOCH},
 };
 
-use agora_api::{open_library, plan_view};
+use agora_api::{open_library, responses::RestorePlan};
 use agora_apply::FEATURE_LEVEL;
 use agora_backup::{
     ArchiveError, BackupSource, FileCounts, LineageOrigin, RenumberedRows, RestorePoint, RestoreTarget,
@@ -53,11 +53,11 @@ pub fn run(args: &RestoreArgs) -> anyhow::Result<()> {
         return local_copy::create(dir, args.http_port, &source.header().cluster, &config, restore);
     }
     if let Some(point) = source.point().filter(|_| args.to.is_some() && args.restore_id.is_none()) {
-        let plan = plan_view(point)?;
+        let plan = RestorePlan::of(point)?;
         if !args.json {
             say(&plan_text(&plan));
         } else if !args.yes {
-            say(&format!("{plan}\n"));
+            say(&format!("{}\n", json!(plan)));
         }
         ensure!(args.yes, "nothing was changed: stop all nodes, then run\n  {} --yes", command(args, &source));
     }

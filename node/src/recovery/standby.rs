@@ -5,12 +5,13 @@
 
 use std::time::{Duration, Instant};
 
-use agora_client::{Answer, Client};
+use agora_api::responses::{ClusterStatus, HexText, StandbyPromotion};
+use agora_client::{Client, table::grouped};
 use agora_raft::promoted_lineage;
 use agora_storage::Disk;
 use anyhow::{Context, ensure};
 use http::Method;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use crate::{
     cli::PromoteArgs,
@@ -23,7 +24,7 @@ use crate::{
     running::fence,
     setup::init,
     terminal::{
-        output::{show, text},
+        output::{show, typed},
         stderr,
     },
 };
@@ -39,10 +40,12 @@ pub async fn promote(args: &PromoteArgs) -> anyhow::Result<()> {
     let client = Client::new(endpoints, Some(&key), TIMEOUT)?;
     let body = json!({"confirm": args.yes, "ignore_open_ports": args.ignore_open_ports, "cut_off": args.cut_off});
     let sent = client.send(Method::POST, "/api/v2/cluster/standby/promote", None, Some(&body)).await;
-    let plan = sent.context("the standby must run: start it, and repeat the command")?.success()?;
-    let node = text(&plan.body, "node");
-    show(&args.access, &plan, |plan| {
-        let (index, time) = (text(plan, "last_log_index"), text(plan, "last_entry_at"));
+    let answer = sent.context("the standby must run: start it, and repeat the command")?.success()?;
+    let plan: StandbyPromotion = typed(&answer.body)?;
+    let node = grouped(plan.node);
+    show(&args.access, &answer, |plan: &StandbyPromotion| {
+        let index = grouped(plan.last_log_index);
+        let time = plan.last_entry_at;
         format!("node {node} has the log up to index {index}; writes after {time} may be missing\n")
     })?;
     ensure!(
@@ -50,7 +53,7 @@ pub async fn promote(args: &PromoteArgs) -> anyhow::Result<()> {
         "nothing was changed: make sure that the first region serves no client, then repeat the command with --yes"
     );
     let deadline = Instant::now() + READY_TIMEOUT;
-    while !sells(&client, &plan.body["lineage"]).await {
+    while !sells(&client, &plan.lineage).await {
         ensure!(
             Instant::now() < deadline,
             "node {node} is not ready yet: read its log; a start completes the promotion"
@@ -66,9 +69,9 @@ pub async fn promote(args: &PromoteArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn sells(client: &Client, old_lineage: &Value) -> bool {
-    let is_promoted = |status: Answer| status.body["lineage"] != *old_lineage && status.body["reign"].is_u64();
-    client.get("/api/v2/cluster/status").await.is_ok_and(is_promoted)
+async fn sells(client: &Client, old_lineage: &HexText<32>) -> bool {
+    let is_promoted = |status: ClusterStatus| status.lineage != *old_lineage && status.reign.is_some();
+    client.get("/api/v2/cluster/status").await.and_then(|answer| typed(&answer.body)).is_ok_and(is_promoted)
 }
 
 /// Completes a stored promotion before the node starts.

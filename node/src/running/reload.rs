@@ -9,8 +9,7 @@ use std::{
     time::Duration,
 };
 
-use agora_api::{ApiState, ConfigFile, ConfigFinding, ReadKeys, ReloadOutcome};
-use serde_json::{Value, json};
+use agora_api::{ApiState, ConfigFile, ConfigFinding, ReadKeys, ReloadOutcome, responses::ConfigValue};
 use tokio::sync::Notify;
 
 use crate::{
@@ -95,8 +94,8 @@ impl RunningConfig {
 }
 
 impl ConfigFile for RunningConfig {
-    fn values(&self) -> Vec<Value> {
-        self.state().values.0.iter().map(|value| json!(value)).collect()
+    fn values(&self) -> Vec<ConfigValue> {
+        self.state().values.shown()
     }
 
     fn findings(&self) -> Vec<ConfigFinding> {

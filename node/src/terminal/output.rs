@@ -7,6 +7,7 @@ use std::io::{self, Write};
 
 use agora_client::{Answer, table};
 use anyhow::Context;
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use crate::cli::ClusterAccess;
@@ -60,15 +61,28 @@ pub fn print(text: &str) -> anyhow::Result<Output> {
 }
 
 /// Prints the response of a node: unchanged with `--json`, otherwise as formatted by `text`.
-pub fn show(access: &ClusterAccess, answer: &Answer, text: impl FnOnce(&Value) -> String) -> anyhow::Result<()> {
+pub fn show<T: DeserializeOwned>(
+    access: &ClusterAccess,
+    answer: &Answer,
+    text: impl FnOnce(&T) -> String,
+) -> anyhow::Result<()> {
     let mut out = Output::default();
     if access.json {
         out.write_all(&answer.raw)?;
         writeln!(out)?;
     } else {
-        out.write_all(text(&answer.body).as_bytes())?;
+        out.write_all(text(&typed(&answer.body)?).as_bytes())?;
     }
     Ok(())
+}
+
+/// Reads the body of a response as one of [`agora_api::responses`].
+pub fn typed<T: DeserializeOwned>(body: &Value) -> anyhow::Result<T> {
+    T::deserialize(body).context("cannot read the response: check the address, and use the release of the nodes")
+}
+
+pub fn or_dash(value: Option<impl ToString>) -> String {
+    value.map_or_else(|| "-".to_owned(), |value| value.to_string())
 }
 
 /// Returns the elements of a list in a response, or nothing if it is absent.

@@ -6,14 +6,14 @@ use std::{
     path::{self, Path, PathBuf},
 };
 
+use agora_api::responses::{ClusterStatus, MemberView, UpgradeView};
 use anyhow::{Context, anyhow, bail, ensure};
 use futures_util::future::LocalBoxFuture;
-use serde_json::Value;
 use tokio::{process::Command, time::timeout};
 
 use super::{
     hooks::Hooks,
-    nodes::{NodeClients, STATE, STATUS, number, retry},
+    nodes::{NodeClients, STATE, STATUS, retry},
     progress::{RolloutNode, RolloutProgress, RolloutStage},
     rollout::Rollout,
 };
@@ -22,7 +22,7 @@ use crate::{
     config::Config,
     operation::access::{TIMEOUT, connect, resolve_admin},
     terminal::{
-        output::{list, print, text},
+        output::{print, typed},
         signals::Signals,
     },
 };
@@ -73,7 +73,7 @@ async fn check_cluster(rollout: &Rollout<'_>) -> anyhow::Result<()> {
     if let Ok(answer) = rollout.clients.any()?.send(http::Method::GET, STATUS, None, None).await
         && answer.status < 500
     {
-        let is_same = answer.success()?.body["lineage"] == progress.lineage;
+        let is_same = typed::<ClusterStatus>(&answer.success()?.body)?.lineage.0 == progress.lineage;
         ensure!(
             is_same,
             "{} belongs to another cluster, or to this one before a restore: delete it",
@@ -125,7 +125,7 @@ async fn begin_or_resume(
         Some(saved) if saved.is_open() && saved.new_hash == hash => return Ok(saved),
         saved => saved,
     };
-    let status = connect(&args.access, TIMEOUT)?.get(STATUS).await?.body;
+    let status: ClusterStatus = typed(&connect(&args.access, TIMEOUT)?.get(STATUS).await?.body)?;
     let fresh = begin(&status, version, hash);
     match (saved, fresh) {
         // Unless the operator has completed it by hand, and there is no way back.
@@ -146,8 +146,8 @@ async fn begin_or_resume(
 }
 
 async fn is_finished(args: &UpgradeArgs, saved: &RolloutProgress) -> anyhow::Result<bool> {
-    let upgrade = connect(&args.access, TIMEOUT)?.get(STATE).await?.body;
-    Ok(number(&upgrade, "feature_level") > saved.old_level)
+    let upgrade: UpgradeView = typed(&connect(&args.access, TIMEOUT)?.get(STATE).await?.body)?;
+    Ok(upgrade.feature_level > saved.old_level)
 }
 
 /// Returns the version and the hash of a binary.
@@ -160,24 +160,27 @@ async fn identify(binary: &Path) -> anyhow::Result<(String, String)> {
 }
 
 /// Orders the members: followers, the leader, standbys.
-fn begin(status: &Value, new_version: String, new_hash: String) -> anyhow::Result<RolloutProgress> {
-    let mut members: Vec<&Value> = list(status, "members").iter().collect();
-    members.sort_by_key(|member| (member["role"] == "learner", member["role"] == "leader"));
-    let voters = members.iter().filter(|member| member["role"] != "learner").count();
+fn begin(status: &ClusterStatus, new_version: String, new_hash: String) -> anyhow::Result<RolloutProgress> {
+    let mut members: Vec<&MemberView> = status.members.iter().collect();
+    members.sort_by_key(|member| (!member.is_voter(), member.role == "leader"));
+    let voters = members.iter().filter(|member| member.is_voter()).count();
     ensure!(voters >= 3, "with fewer than three voters, the shop stops while one restarts: upgrade by hand");
-    let (old_version, mut nodes) = (text(members[0], "version"), Vec::new());
+    let old_version = members[0].version.clone();
+    let mut nodes = Vec::new();
     for member in &members {
-        let (id, version) = (number(member, "id"), text(member, "version"));
+        let MemberView { id, version, http, .. } = member;
+        ensure!(!member.is_unreachable(), "node {id} does not answer: start it, or remove it from the cluster");
         ensure!(
-            member["health"] != "unreachable",
-            "node {id} does not answer: start it, or remove it from the cluster"
-        );
-        ensure!(
-            version == old_version,
+            *version == old_version,
             "releases {old_version} and {version} are running: continue that upgrade on the host that began it, or by hand"
         );
-        let (http, votes) = (text(member, "http"), member["role"] != "learner");
-        nodes.push(RolloutNode { id, http, votes, touched: false, passed: false });
+        nodes.push(RolloutNode {
+            id: *id,
+            http: http.clone(),
+            votes: member.is_voter(),
+            touched: false,
+            passed: false,
+        });
     }
     let release = |version: &str| version.split('.').take(2).map(|part| part.parse::<u64>().ok()).collect::<Vec<_>>();
     ensure!(
@@ -186,9 +189,9 @@ fn begin(status: &Value, new_version: String, new_hash: String) -> anyhow::Resul
     );
     Ok(RolloutProgress {
         stage: RolloutStage::Trial,
-        lineage: text(status, "lineage"),
+        lineage: status.lineage.0.clone(),
         old_version,
-        old_level: number(members[0], "feature_level"),
+        old_level: members[0].feature_level,
         new_version,
         new_hash,
         trial_peer: None,
@@ -219,7 +222,7 @@ fn next_steps(progress: &RolloutProgress, watch_s: u64) -> String {
 #[cfg(test)]
 mod tests {
     use clap::Parser;
-    use serde_json::json;
+    use serde_json::{Value, json};
 
     use super::*;
     use crate::cli::Cli;
@@ -228,7 +231,7 @@ mod tests {
         let mut members = [(1, "leader"), (2, "learner"), (3, "follower"), (4, "follower")]
             .map(|(id, role)| json!({"id": id, "role": role, "version": "0.7.0", "health": "ok"}));
         change(&mut members);
-        let begun = begin(&json!({"members": members}), "0.8.0".to_owned(), String::new());
+        let begun = begin(&typed(&json!({"members": members})).unwrap(), "0.8.0".to_owned(), String::new());
         begun.map_or_else(|error| error.to_string(), |progress| next_steps(&progress, 300))
     }
 

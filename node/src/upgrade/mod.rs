@@ -13,13 +13,14 @@ mod watch;
 
 use std::time::Duration;
 
+use agora_api::responses::UpgradeView;
 use agora_client::{
     Answer, Client,
     table::{self, Column, figures, words},
 };
 use anyhow::bail;
 use http::{Method, StatusCode};
-use serde_json::{Value, json};
+use serde_json::json;
 use tokio::time::{Instant, sleep};
 
 use self::nodes::STATE;
@@ -27,7 +28,7 @@ use crate::{
     cli::UpgradeArgs,
     operation::access::{TIMEOUT, resolve_admin},
     terminal::{
-        output::{list, show, text},
+        output::{show, typed},
         stderr,
     },
 };
@@ -67,11 +68,12 @@ async fn ask(args: &UpgradeArgs) -> anyhow::Result<Answer> {
 /// Finishes the upgrade of the cluster of `agora dev`, if an earlier release has left it. A member
 /// that prevents this, such as a stopped one that the user has added, is only reported.
 pub async fn finish_after_start(client: &Client) -> anyhow::Result<()> {
-    let before = client.get(STATE).await?.body;
-    if before["finished"] == true {
+    let before: UpgradeView = typed(&client.get(STATE).await?.body)?;
+    if before.finished {
         return Ok(());
     }
-    let (level, deadline) = (text(&before, "feature_level"), Instant::now() + MEMBERS_TIMEOUT);
+    let level = before.feature_level;
+    let deadline = Instant::now() + MEMBERS_TIMEOUT;
     loop {
         let answer = client.send(Method::POST, FINISH, None, Some(&json!({}))).await?;
         if answer.status != StatusCode::CONFLICT.as_u16() {
@@ -88,22 +90,19 @@ pub async fn finish_after_start(client: &Client) -> anyhow::Result<()> {
 }
 
 /// Formats the members, the feature level in force, and the next step.
-fn upgrade_text(upgrade: &Value) -> String {
+fn upgrade_text(upgrade: &UpgradeView) -> String {
     const COLUMNS: [Column; 4] = [words("NODE"), words("VERSION"), figures("SUPPORTS LEVEL"), words("HEALTH")];
-    let cells = |member: &Value| {
-        let id = member["id"].as_u64().unwrap_or_default();
-        vec![format!("n{id}"), text(member, "version"), text(member, "feature_level"), text(member, "health")]
-    };
-    let rows: Vec<Vec<String>> = list(upgrade, "members").iter().map(cells).collect();
-    let (level, newest) = (text(upgrade, "feature_level"), text(upgrade, "newest_feature_level"));
-    let mut out = table::render(&COLUMNS, &rows);
-    if upgrade["finished"] == true {
+    let UpgradeView { feature_level: level, newest_feature_level: newest, obstacles, members, .. } = upgrade;
+    let rows = members.iter().map(|one| {
+        vec![format!("n{}", one.id), one.version.clone(), one.feature_level.to_string(), one.health.clone()]
+    });
+    let mut out = table::render(&COLUMNS, &Vec::from_iter(rows));
+    if upgrade.finished {
         out.push_str(&format!("feature level {level} is in force; there is no unfinished upgrade\n"));
         return out;
     }
     out.push_str(&format!("feature level {level} is in force, level {newest} is available\n"));
-    let obstacles = list(upgrade, "obstacles");
-    for obstacle in obstacles.iter().filter_map(Value::as_str) {
+    for obstacle in obstacles {
         out.push_str(&format!("cannot be finished yet: {obstacle}\n"));
     }
     if obstacles.is_empty() {
@@ -132,10 +131,10 @@ n2    0.1.0                 1  ok
 feature level 1 is in force, level 2 is available
 cannot be finished yet: node 2 runs release 0.1.0, which supports feature level 1 of 2: upgrade it
 ";
-        assert_eq!(upgrade_text(&upgrade), expected);
+        assert_eq!(upgrade_text(&typed(&upgrade).unwrap()), expected);
         upgrade["obstacles"] = json!([]);
-        assert!(upgrade_text(&upgrade).ends_with("agora cluster upgrade --finish\n"));
+        assert!(upgrade_text(&typed(&upgrade).unwrap()).ends_with("agora cluster upgrade --finish\n"));
         upgrade["finished"] = json!(true);
-        assert!(upgrade_text(&upgrade).ends_with("there is no unfinished upgrade\n"));
+        assert!(upgrade_text(&typed(&upgrade).unwrap()).ends_with("there is no unfinished upgrade\n"));
     }
 }

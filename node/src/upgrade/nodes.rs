@@ -4,10 +4,12 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
+use agora_api::responses::{ClusterStatus, MemberView, SmokeStep, SmokeTest};
 use agora_client::{Client, http_port::HttpPort};
 use anyhow::{Context, ensure};
 use futures_util::future::join_all;
 use http::Method;
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
@@ -16,7 +18,7 @@ use crate::{
     config::Config,
     operation::access::{self, TIMEOUT},
     setup::init,
-    terminal::output::{list, text},
+    terminal::output::{or_dash, typed},
 };
 
 /// The state of an upgrade: feature levels and releases.
@@ -62,9 +64,14 @@ impl NodeClients {
         Ok(self.one(id, &self.admin_key, READ_TIMEOUT)?.get(path).await?.body)
     }
 
+    pub async fn status(&self, id: u64) -> anyhow::Result<ClusterStatus> {
+        typed(&self.get(id, STATUS).await?)
+    }
+
     /// Returns the response of each node that gives one.
-    pub async fn get_all(&self, path: &str) -> Vec<Value> {
-        join_all(self.ports.keys().map(|id| self.get(*id, path))).await.into_iter().flatten().collect()
+    pub async fn get_all<T: DeserializeOwned>(&self, path: &str) -> Vec<T> {
+        let bodies = join_all(self.ports.keys().map(|id| self.get(*id, path))).await;
+        bodies.iter().flatten().flat_map(typed).collect()
     }
 
     /// Cancels an order that does not exist. The refusal takes the whole path of a write, through the
@@ -82,12 +89,12 @@ impl NodeClients {
         let client = Client::new(vec![port], Some(&self.admin_key), SMOKE_TIMEOUT)?.patient();
         let deadline = Instant::now() + limit;
         loop {
-            let test = client.post("/api/v2/cluster/smoke", &init::random_hex(16)?, &json!({})).await?.body;
-            if test["passed"] == true {
+            let test: SmokeTest =
+                typed(&client.post("/api/v2/cluster/smoke", &init::random_hex(16)?, &json!({})).await?.body)?;
+            if test.passed {
                 return Ok(());
             }
-            let step = list(&test, "steps").iter().rfind(|step| step["passed"] != true).unwrap_or(&test);
-            let (name, detail) = (text(step, "name"), text(step, "detail"));
+            let SmokeStep { name, detail, .. } = test.steps.into_iter().rfind(|step| !step.passed).unwrap_or_default();
             ensure!(
                 name == "report" && Instant::now() < deadline,
                 "the smoke test failed at the step {name}: {detail}; if the shop is the cause, add --no-smoke"
@@ -103,7 +110,7 @@ impl NodeClients {
     }
 
     pub async fn check_version(&self, id: u64, version: &str) -> anyhow::Result<()> {
-        let running = text(member(&self.get(id, STATUS).await?, id), "version");
+        let running = or_dash(self.status(id).await?.member(id).map(|member| &member.version));
         ensure!(running == version, "node {id} runs release {running} instead of {version}");
         Ok(())
     }
@@ -114,10 +121,10 @@ impl NodeClients {
         let ready = retry(limit, async || {
             self.check_version(id, version).await?;
             self.get(id, "/readyz").await?;
-            let status = self.get(id, STATUS).await?;
-            let newest = list(&status, "members").iter().map(|member| number(member, "commit_index")).max();
+            let status = self.status(id).await?;
+            let newest = status.members.iter().map(|member| member.commit_index).max();
             committed = committed.or(newest);
-            ensure!(Some(number(&status, "applied_index")) >= committed, "it has not caught up");
+            ensure!(Some(status.applied_index) >= committed, "it has not caught up");
             Ok(())
         });
         ready.await.with_context(|| format!("node {id} is not ready after {limit:?}"))
@@ -137,7 +144,7 @@ impl NodeClients {
 
     /// Waits until all members are healthy and have one digest, but for `except`.
     pub async fn await_agreement(&self, except: Option<u64>) -> anyhow::Result<()> {
-        retry(TIMEOUT, async || check_agreement(&self.any()?.get(STATUS).await?.body, except)).await
+        retry(TIMEOUT, async || check_agreement(&typed(&self.any()?.get(STATUS).await?.body)?, except)).await
     }
 }
 
@@ -152,41 +159,31 @@ pub async fn retry(limit: Duration, mut attempt: impl AsyncFnMut() -> anyhow::Re
     }
 }
 
-pub fn number(object: &Value, name: &str) -> u64 {
-    object[name].as_u64().unwrap_or_default()
-}
-
-/// Returns a member of a status, or `Null`.
-pub fn member(status: &Value, id: u64) -> &Value {
-    static NONE: Value = Value::Null;
-    list(status, "members").iter().find(|member| member["id"] == id).unwrap_or(&NONE)
-}
-
 /// Returns an error unless there is a leader, and all members but `except` are healthy and equal.
-fn check_agreement(status: &Value, except: Option<u64>) -> anyhow::Result<()> {
-    ensure!(status["leader"].is_u64(), "there is no leader");
-    ensure!(status["changing_members"] != true, "a membership change is in progress");
+fn check_agreement(status: &ClusterStatus, except: Option<u64>) -> anyhow::Result<()> {
+    ensure!(status.leader.is_some(), "there is no leader");
+    ensure!(!status.changing_members, "a membership change is in progress");
     let mut first = None;
-    for member in list(status, "members").iter().filter(|member| member["id"].as_u64() != except) {
-        let (id, checkpoint) = (number(member, "id"), &member["checkpoint"]);
-        ensure!(member["health"] == "ok", "node {id} is {}", text(member, "health"));
+    for member in status.members.iter().filter(|member| Some(member.id) != except) {
+        let MemberView { id, checkpoint, .. } = member;
+        ensure!(member.is_healthy(), "node {id} is {}", member.health);
         // A node has no checkpoint between its start and the next write.
-        let is_equal = checkpoint.is_null() || *first.get_or_insert(checkpoint) == checkpoint;
+        let is_equal = checkpoint.is_none() || *first.get_or_insert(checkpoint) == checkpoint;
         ensure!(is_equal, "node {id} does not have the digest of the others");
     }
     Ok(())
 }
 
 /// Returns whether another node sees this one as healthy.
-pub fn is_seen(statuses: &[Value], id: u64) -> bool {
-    statuses.iter().any(|status| status["node"] != id && member(status, id)["health"] == "ok")
+pub fn is_seen(statuses: &[ClusterStatus], id: u64) -> bool {
+    statuses.iter().any(|status| status.node != id && status.member(id).is_some_and(MemberView::is_healthy))
 }
 
 /// Returns whether stopping a node would take the majority from a cluster.
-pub fn is_needed(statuses: &[Value], id: u64) -> bool {
-    let has_majority_without = |status: &Value| {
-        let counts = |member: &&Value| member["id"] != id && member["role"] != "learner" && member["health"] == "ok";
-        list(status, "members").iter().filter(counts).count() as u64 >= number(status, "quorum")
+pub fn is_needed(statuses: &[ClusterStatus], id: u64) -> bool {
+    let has_majority_without = |status: &ClusterStatus| {
+        let counts = |member: &&MemberView| member.id != id && member.is_voter() && member.is_healthy();
+        status.members.iter().filter(counts).count() >= status.quorum
     };
     is_seen(statuses, id) && !statuses.iter().any(has_majority_without)
 }
@@ -219,11 +216,11 @@ mod tests {
     }
 
     /// The status of node 1, in a cluster of three voters and a standby.
-    fn status(healths: [&str; 3]) -> Value {
+    fn status(healths: [&str; 3]) -> ClusterStatus {
         let mut members = vec![json!({"id": 4, "role": "learner", "health": "ok"})];
         let voter = |(id, health): (u64, &str)| json!({"id": id, "health": health, "checkpoint": {"digest": "a"}});
         members.extend((1..).zip(healths).map(voter));
-        json!({"node": 1, "leader": 1, "quorum": 2, "members": members})
+        typed(&json!({"node": 1, "leader": 1, "quorum": 2, "members": members})).unwrap()
     }
 
     /// <https://github.com/hashicorp/consul/issues/2172>
@@ -246,7 +243,7 @@ mod tests {
     fn healthy_members_with_two_digests_do_not_agree() {
         let mut status = status(["ok"; 3]);
         check_agreement(&status, None).unwrap();
-        status["members"][3]["checkpoint"]["digest"] = json!("b");
+        status.members[3].checkpoint.as_mut().unwrap().digest.0 = "b".to_owned();
         assert!(check_agreement(&status, None).is_err());
     }
 }

@@ -41,7 +41,7 @@ pub struct RolloutProgress {
     pub lineage: String,
     pub old_version: String,
     /// Highest feature level that the old release supports.
-    pub old_level: u64,
+    pub old_level: u32,
     pub new_version: String,
     /// BLAKE3 of the new binary.
     pub new_hash: String,

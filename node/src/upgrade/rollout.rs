@@ -2,12 +2,13 @@
 
 use std::{fs, path::Path, time::Duration};
 
+use agora_api::responses::{ClusterStatus, UpgradeView};
 use anyhow::{Context, anyhow, ensure};
 use tokio::time::sleep;
 
 use super::{
     hooks::{FULL_WEIGHT, Hooks, weight},
-    nodes::{NodeClients, STATE, STATUS, is_needed, is_seen, member, number, retry},
+    nodes::{NodeClients, STATE, STATUS, is_needed, is_seen, retry},
     progress::{RolloutNode, RolloutProgress, RolloutStage},
     thresholds::RollbackThresholds,
     trial::{self, TrialNode},
@@ -17,7 +18,7 @@ use crate::{
     cli::UpgradeArgs,
     config::{Config, previous},
     operation::access::TIMEOUT,
-    terminal::stderr::say,
+    terminal::{output::typed, stderr::say},
 };
 
 /// Shares of its usual traffic that a switched voter receives, in percent.
@@ -54,7 +55,7 @@ impl Rollout<'_> {
         for node in &self.progress.nodes {
             self.clients.probe(node.id).await?;
         }
-        let status = self.clients.any()?.get(STATUS).await?.body;
+        let status: ClusterStatus = typed(&self.clients.any()?.get(STATUS).await?.body)?;
         TrialNode::plan(self.config, self.dir, &status, self.args.port_offset).map(|_| ())
     }
 
@@ -87,7 +88,7 @@ impl Rollout<'_> {
 
     async fn try_out(&mut self, binary: &Path) -> anyhow::Result<()> {
         self.remove_trial().await?;
-        let status = self.clients.any()?.get(STATUS).await?.body;
+        let status: ClusterStatus = typed(&self.clients.any()?.get(STATUS).await?.body)?;
         let trial = TrialNode::plan(self.config, self.dir, &status, self.args.port_offset)?;
         self.progress.trial_peer = Some(trial.peer.to_string());
         self.progress.save(self.dir)?;
@@ -154,8 +155,8 @@ impl Rollout<'_> {
     }
 
     async fn undo(&mut self) -> anyhow::Result<()> {
-        let upgrades = self.clients.get_all(STATE).await;
-        let level = upgrades.iter().map(|upgrade| number(upgrade, "feature_level")).max().unwrap_or_default();
+        let upgrades: Vec<UpgradeView> = self.clients.get_all(STATE).await;
+        let level = upgrades.iter().map(|upgrade| upgrade.feature_level).max().unwrap_or_default();
         ensure!(
             level <= self.progress.old_level,
             "the upgrade is finished, and release {} refuses feature level {level}: only a restore leads back",
@@ -165,9 +166,8 @@ impl Rollout<'_> {
             self.check_file().context("nothing was changed")?;
         }
         // The operator may have replaced a node that could not go back.
-        self.progress
-            .nodes
-            .retain(|node| upgrades.is_empty() || upgrades.iter().any(|one| !member(one, node.id).is_null()));
+        let is_member = |id| upgrades.iter().flat_map(|upgrade| &upgrade.members).any(|member| member.id == id);
+        self.progress.nodes.retain(|node| upgrades.is_empty() || is_member(node.id));
         self.progress.stage = RolloutStage::Undoing;
         tolerate(self.progress.save(self.dir));
         self.undo_nodes().await.context("going back is incomplete; correct this and repeat the command")?;
@@ -184,12 +184,13 @@ impl Rollout<'_> {
         let mut left: Vec<usize> =
             (0..self.progress.nodes.len()).filter(|at| self.progress.nodes[*at].touched).collect();
         while !left.is_empty() {
-            let (statuses, nodes) = (self.clients.get_all(STATUS).await, &self.progress.nodes);
+            let statuses: Vec<ClusterStatus> = self.clients.get_all(STATUS).await;
+            let nodes = &self.progress.nodes;
             // Voters that are down come first, because the others are needed until they are back.
             left.sort_by_key(|at| (!nodes[*at].votes, is_seen(&statuses, nodes[*at].id), nodes[*at].passed));
             let at = left.remove(0);
             let old: Vec<u64> = nodes.iter().filter(|node| node.votes && !node.touched).map(|node| node.id).collect();
-            let is_led_by_old = statuses.iter().any(|status| old.contains(&number(status, "leader")));
+            let is_led_by_old = statuses.iter().any(|status| status.leader.is_some_and(|id| old.contains(&id)));
             // A broken balancer or leader must not keep a faulty release running.
             tolerate(self.hooks.weigh(&nodes[at], 0).await);
             match old.into_iter().find(|id| !is_led_by_old && is_seen(&statuses, *id)) {
@@ -223,7 +224,8 @@ impl Rollout<'_> {
         started
             .with_context(|| format!("node {id} has not started with release {version}, and its log has the reason"))?;
         // If the new release has crashed on most voters, the first one back cannot become ready.
-        let running = self.clients.get_all(STATUS).await.iter().filter(|status| status["role"] != "learner").count();
+        let statuses: Vec<ClusterStatus> = self.clients.get_all(STATUS).await;
+        let running = statuses.iter().filter(|status| status.role != "learner").count();
         if running > self.progress.voters() / 2 {
             self.clients.await_ready(id, version, limit).await?;
         }

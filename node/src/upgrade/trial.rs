@@ -15,22 +15,23 @@ use std::{
     time::Duration,
 };
 
+use agora_api::responses::{CheckpointView, ClusterStatus, MemberView};
 use agora_client::Client;
 use anyhow::{Context, bail, ensure};
 use http::Method;
-use serde_json::{Value, json};
+use serde_json::json;
 use tokio::{
     process::{Child, Command},
     time::{Instant, sleep},
 };
 
-use super::nodes::{NodeClients, POLL, STATUS, member, number};
+use super::nodes::{NodeClients, POLL, STATUS};
 use crate::{
     cli::UpgradeArgs,
     config::{Address, Config},
     operation::access,
     setup::{fleet, init},
-    terminal::output::{list, text},
+    terminal::output::typed,
 };
 
 const MEMBERS: &str = "/api/v2/cluster/members";
@@ -58,19 +59,24 @@ pub struct TrialNode<'a> {
 
 impl<'a> TrialNode<'a> {
     /// Checks that this host has the ports and the space for a trial node.
-    pub fn plan(config: &'a Config, dir: &'a Path, status: &Value, offset: u16) -> anyhow::Result<TrialNode<'a>> {
-        let own = member(status, config.node_id);
-        ensure!(!own.is_null(), "node {} of --config is not a member of the cluster", config.node_id);
-        let beside = |listen: &Address, name: &str| -> anyhow::Result<(Address, Address)> {
+    pub fn plan(
+        config: &'a Config,
+        dir: &'a Path,
+        status: &ClusterStatus,
+        offset: u16,
+    ) -> anyhow::Result<TrialNode<'a>> {
+        let own = status.member(config.node_id);
+        let own = own.with_context(|| format!("node {} of --config is not a member of the cluster", config.node_id))?;
+        let beside = |listen: &Address, advertised: &str| -> anyhow::Result<(Address, Address)> {
             let port = listen.port().checked_add(offset).context("--port-offset is too large")?;
             let moved = |address: String| Address::new(address.rsplit_once(':').unwrap_or_default().0, port);
             let listen = moved(listen.to_string())?;
             TcpListener::bind(listen.to_string())
                 .with_context(|| format!("the trial node cannot listen on {listen}: give another --port-offset"))?;
-            Ok((moved(text(own, name))?, listen))
+            Ok((moved(advertised.to_owned())?, listen))
         };
-        let (peer, peer_listen) = beside(&config.peer_listen, "peer")?;
-        let (http, http_listen) = beside(&config.http.listen, "http")?;
+        let (peer, peer_listen) = beside(&config.peer_listen, &own.peer)?;
+        let (http, http_listen) = beside(&config.http.listen, &own.http)?;
         let (volume, stored) = (rustix::fs::statvfs(dir)?, stored_bytes(&config.data_dir));
         // A snapshot and the rows that are made from it exist together.
         let needed = (2 * stored + config.storage.free_bytes_min) >> 20;
@@ -165,7 +171,7 @@ impl<'a> TrialNode<'a> {
         loop {
             // A shop without clients would have no new checkpoint.
             clients.probe(self.config.node_id).await?;
-            let status = cluster.get(STATUS).await?.body;
+            let status: ClusterStatus = typed(&cluster.get(STATUS).await?.body)?;
             if digests.add(&status, id)? {
                 deadline = Instant::now() + SILENCE_MAX;
                 let (since, from) = *first.get_or_insert((Instant::now(), digests.index));
@@ -176,7 +182,7 @@ impl<'a> TrialNode<'a> {
             if let Some(exit) = child.try_wait()? {
                 bail!("the trial node ended with {exit}{}", fleet::tail(&self.dir.join("trial.log")));
             }
-            if member(&status, id)["health"] != "unreachable" {
+            if !status.member(id).is_some_and(MemberView::is_unreachable) {
                 reached_at = Instant::now();
             }
             ensure!(
@@ -197,9 +203,9 @@ pub async fn remove(config: &Config, dir: &Path, cluster: &Client, peer: &str) -
             removed.context("cannot delete the files of the trial node")?;
         }
     }
-    let status = cluster.get(STATUS).await?.body;
-    let learners = list(&status, "members").iter().filter(|one| one["role"] == "learner" && one["peer"] == peer);
-    for id in learners.map(|learner| number(learner, "id")).filter(|id| IDS.contains(id)) {
+    let status: ClusterStatus = typed(&cluster.get(STATUS).await?.body)?;
+    let learners = status.members.iter().filter(|one| !one.is_voter() && one.peer == peer);
+    for id in learners.map(|learner| learner.id).filter(|id| IDS.contains(id)) {
         cluster.send(Method::DELETE, &format!("{MEMBERS}/{id}"), None, None).await?.success()?;
     }
     Ok(())
@@ -222,7 +228,7 @@ fn stored_bytes(dir: &Path) -> u64 {
 
 #[derive(Default)]
 struct DigestComparison {
-    of_voters: BTreeMap<u64, Value>,
+    of_voters: BTreeMap<u64, CheckpointView>,
     /// Index of the last checkpoint that was equal.
     index: u64,
     equal: u64,
@@ -230,17 +236,17 @@ struct DigestComparison {
 
 impl DigestComparison {
     /// Returns whether node `id` has one more checkpoint in common with the voters.
-    fn add(&mut self, status: &Value, id: u64) -> anyhow::Result<bool> {
-        for voter in list(status, "members").iter().filter(|member| member["role"] != "learner") {
-            self.of_voters.insert(number(&voter["checkpoint"], "index"), voter["checkpoint"].clone());
+    fn add(&mut self, status: &ClusterStatus, id: u64) -> anyhow::Result<bool> {
+        for checkpoint in status.members.iter().filter(|member| member.is_voter()).flat_map(|voter| &voter.checkpoint) {
+            self.of_voters.insert(checkpoint.index, checkpoint.clone());
             if self.of_voters.len() > CHECKPOINTS_MAX {
                 self.of_voters.pop_first();
             }
         }
-        let own = &member(status, id)["checkpoint"];
-        let index = number(own, "index");
+        let own = status.member(id).and_then(|member| member.checkpoint.clone()).unwrap_or_default();
+        let index = own.index;
         let Some(expected) = self.of_voters.get(&index).filter(|_| index > self.index) else { return Ok(false) };
-        ensure!(own == expected, "its state at index {index} differs from that of the voters");
+        ensure!(own == *expected, "its state at index {index} differs from that of the voters");
         (self.index, self.equal) = (index, self.equal + 1);
         Ok(true)
     }
@@ -248,6 +254,8 @@ impl DigestComparison {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::Value;
+
     use super::*;
 
     #[test]
@@ -256,7 +264,7 @@ mod tests {
         let at = |index: u64, digest: &str| json!({"index": index, "digest": digest});
         let mut add = |voter: Value, trial: Value| {
             let members = json!([{"id": 1, "checkpoint": voter}, {"id": 9, "role": "learner", "checkpoint": trial}]);
-            digests.add(&json!({"members": members}), 9).ok()
+            digests.add(&typed(&json!({"members": members})).unwrap(), 9).ok()
         };
         assert_eq!(add(Value::Null, Value::Null), Some(false));
         assert_eq!(add(at(5, "a"), at(2, "z")), Some(false));

@@ -9,7 +9,7 @@ use futures_util::future::{join, join_all};
 use tokio::time::{Instant, sleep};
 
 use super::{
-    nodes::{NodeClients, STATUS},
+    nodes::NodeClients,
     progress::RolloutNode,
     thresholds::{RequestCounts, RollbackThresholds, TrafficWindow},
 };
@@ -98,8 +98,8 @@ impl StepWatch<'_> {
 
     /// Returns whether the node leads, after a transfer if one is needed.
     async fn keep_leader(&self, id: u64, transfers: &mut u32) -> anyhow::Result<bool> {
-        let Ok(status) = self.clients.get(id, STATUS).await else { return Ok(false) };
-        if status["leader"] == id {
+        let Ok(status) = self.clients.status(id).await else { return Ok(false) };
+        if status.leader == Some(id) {
             return Ok(true);
         }
         ensure!(*transfers < TRANSFERS_MAX, "it does not lead after {TRANSFERS_MAX} transfers");

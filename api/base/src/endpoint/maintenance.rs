@@ -3,12 +3,14 @@
 //! As with the [disk guard](super::disk_guard), a refusal writes nothing, and a decided key keeps its
 //! answer. Whatever has a deadline continues, so no timer has to stop.
 
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 use agora_actors::Consistency;
-use agora_domain::shop::MaintenanceWindow;
+use agora_domain::{shop::MaintenanceWindow, time::Timestamp};
 use agora_raft::BoxFuture;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
 
 use super::{Endpoint, replay::is_decided};
 use crate::{
@@ -44,13 +46,28 @@ pub(super) fn admit_replay(api: &ApiState, key_hashes: Vec<u128>) -> BoxFuture<'
             "maintenance, expected to end at {} ({}): the request had no effect, repeat it under the same key",
             window.ends_at, window.reason
         );
-        let problem = Problem::new(Code::Maintenance, detail).with(Details::Coded(public_view(window)));
+        let problem = Problem::new(Code::Maintenance, detail).with(Details::Coded(json!(PublicWindow::from(window))));
         Err(problem.after(left.min(RETRY_AFTER_MAX)))
     })
 }
 
-/// Returns what everybody may know of a window.
-pub fn public_view(window: &MaintenanceWindow) -> Value {
-    let MaintenanceWindow { reason, translations, starts_at, ends_at, .. } = window;
-    json!({"reason": reason, "translations": translations, "starts_at": starts_at, "ends_at": ends_at})
+/// The part of a maintenance window that everybody may know.
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "MaintenanceNotice")]
+pub struct PublicWindow {
+    /// Plain text that buyers see.
+    pub reason: String,
+    /// The reason in other languages, by their tags, such as `de`.
+    pub translations: BTreeMap<String, String>,
+    /// From when the writes of buyers and programs are refused.
+    pub starts_at: Timestamp,
+    /// The expected end, and the real one of a past window.
+    pub ends_at: Timestamp,
+}
+
+impl From<&MaintenanceWindow> for PublicWindow {
+    fn from(window: &MaintenanceWindow) -> Self {
+        let MaintenanceWindow { reason, translations, starts_at, ends_at, .. } = window.clone();
+        Self { reason, translations, starts_at, ends_at }
+    }
 }

@@ -23,14 +23,13 @@ mod tests;
 
 use agora_api_base::{
     endpoint::Endpoint,
-    response::{descriptions::described, schema::union},
     subject::{Chapter, Subject},
 };
 use agora_domain::document::DocumentRules;
-use serde_json::Value;
 
 pub use self::{
     jobs::{announce_stop, start_alerts},
+    routes::{AlertOverview, AlertTest, ReceiverView},
     signals::TRIAL_ID_MIN,
 };
 
@@ -38,15 +37,11 @@ pub const SUBJECT: Subject = Subject {
     kinds: KINDS,
     write_metrics: signals::write_metrics,
     chapter: Chapter { title: "Operation", tags: &[] },
-    ..Subject::new(endpoints, schemas)
+    ..Subject::of(endpoints)
 };
 
 static KINDS: &[DocumentRules] = &[DocumentRules::of::<silence::AlertSilence>()];
 
 fn endpoints() -> Vec<Endpoint> {
     [routes::endpoints(), settings::endpoints()].concat()
-}
-
-fn schemas() -> Value {
-    described(union([routes::schemas(), settings::schemas()]), include_str!("descriptions.txt"))
 }

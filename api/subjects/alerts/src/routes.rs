@@ -5,6 +5,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
+    kinds::AlertLevel,
     request::{
         body::{Nothing, parse_or_empty},
         parameters,
@@ -12,14 +13,18 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{boolean, count, list, merge, object, one_of, or_null, string, time},
-        time::Time,
     },
 };
-use agora_domain::{people::Permission, shop::ShopLanguage};
+use agora_domain::{
+    people::Permission,
+    shop::ShopLanguage,
+    time::{TimeSpan, Timestamp},
+};
 use agora_language::Languages;
 use http::{Method, header::ACCEPT_LANGUAGE};
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
 use tokio::time::timeout;
 
 use crate::{
@@ -28,7 +33,7 @@ use crate::{
     jobs::{refresh_policy, send_report},
     notices::{AlertNews, NoticeKind},
     policy::AlertPolicy,
-    rules::{AlertRule, LEVELS, RULES},
+    rules::{AlertRule, RULES},
 };
 
 /// Maximum time for a test alert.
@@ -42,94 +47,169 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/cluster/alerts", Access::Admin, "getAlerts", show)
             .needs(Permission::ClusterRead)
             .about("Returns the active alerts, the most urgent first, with their receivers and those that have ended.")
-            .gives("AlertOverview"),
+            .returns::<AlertOverview>(),
         Endpoint::act(Method::POST, "/api/v2/cluster/alerts/{rule}/acknowledge", "acknowledgeAlert", acknowledge)
             .needs(Permission::ClusterWrite)
             .or_needs(&[Permission::StaffWrite])
             .about("Stops the reminders and the escalation of an active alert, until it gets a new instance.")
             .describes(|name| (name == "rule").then(|| parameters::like("NodeLost", "The name of the alert's rule.")))
-            .may_take("Nothing")
-            .gives("AlertOverview"),
+            .optional_body::<Nothing>()
+            .returns::<AlertOverview>(),
         Endpoint::act(Method::POST, "/api/v2/cluster/alerts/test", "sendTestAlert", test)
             .needs(Permission::ClusterWrite)
             .or_needs(&[Permission::StaffWrite])
             .about("Sends a test alert from this node to every receiver, and returns the result for each.")
-            .may_take("Nothing")
-            .gives("AlertTest"),
+            .optional_body::<Nothing>()
+            .returns::<AlertTest>(),
         Endpoint::get("/api/v2/cluster/alert-rules", Access::Admin, "listAlertRules", rules)
             .needs(Permission::ClusterRead)
             .about("Lists all rules with their runbooks, in the language of `Accept-Language`, or else in English.")
-            .gives("AlertRuleList"),
+            .returns::<AlertRuleList>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    let texts = || json!({"type": "array", "items": string()});
-    let with_runbook = |more: Vec<(&'static str, Value)>| {
-        let names = [("rule", string()), ("level", one_of(LEVELS)), ("title", string())];
-        let runbook = [("cause", string()), ("advice", texts()), ("runbook_url", string())];
-        object(names.into_iter().chain(runbook).chain(more))
-    };
-    let state = vec![("instances", texts()), ("since", time()), ("acknowledged", boolean()), ("silenced", boolean())];
-    json!({
-        "ActiveAlert": with_runbook(state),
-        "AlertRule": with_runbook(vec![("condition", string()), ("for", string()), ("manual", or_null(string()))]),
-        "AlertRuleList": object([("data", list("AlertRule"))]),
-        "EndedAlert": object([("rule", string()), ("since", time()), ("ended_at", time())]),
-        "AlertReceiver": object([("id", string()), ("name", string()), ("last_error", or_null(string()))]),
-        "AlertOverview": object([
-            ("node", count()),
-            ("data", list("ActiveAlert")),
-            ("ended", list("EndedAlert")),
-            ("receivers", list("AlertReceiver")),
-        ]),
-        "AlertTest": object([("receivers", list("AlertReceiver"))]),
-    })
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct AlertOverview {
+    /// The node that responds. It also has the alerts of the nodes that it reaches.
+    pub node: u64,
+    pub data: Vec<ActiveAlertView>,
+    /// The last 100 alerts that have ended since this node started, newest first.
+    pub ended: Vec<EndedAlert>,
+    /// Each address, group chat and PagerDuty. Without any, alerts reach nobody.
+    pub receivers: Vec<ReceiverView>,
 }
 
-fn rule_view(call: &Call, policy: &AlertPolicy, rule: &AlertRule, more: Value) -> Value {
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct RunbookView {
+    /// The name of the rule, also in Prometheus.
+    pub rule: String,
+    /// Respond to `P1` within 5 minutes, to `P2` within 15, to `P3` within an hour, and to `P4` on
+    /// the next working day.
+    #[schemars(with = "AlertLevel")]
+    pub level: String,
+    pub title: String,
+    /// The probable cause.
+    pub cause: String,
+    /// The steps of the runbook.
+    pub advice: Vec<String>,
+    /// The runbook in the console. Only a path if the shop has no `public_url`.
+    pub runbook_url: String,
+}
+
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "ActiveAlert")]
+pub struct ActiveAlertView {
+    #[serde(flatten)]
+    pub runbook: RunbookView,
+    /// What is affected, as labels with the measured value, such as `node=2: 93.5 %`.
+    pub instances: Vec<String>,
+    /// The time at which the alert began.
+    pub since: Timestamp,
+    /// Whether somebody works on it, so that it is neither repeated nor escalated.
+    pub acknowledged: bool,
+    /// Whether a silence, a maintenance or a more urgent alert holds its messages back.
+    pub silenced: bool,
+}
+
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub struct EndedAlert {
+    /// The name of the rule, also in Prometheus.
+    pub rule: String,
+    /// The time at which the alert began.
+    pub since: Timestamp,
+    /// The time at which it ended.
+    pub ended_at: Timestamp,
+}
+
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(rename = "AlertReceiver")]
+pub struct ReceiverView {
+    pub id: String,
+    pub name: String,
+    /// Why the last message was not accepted; null if it was, or if there was none.
+    pub last_error: Option<String>,
+}
+
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct AlertTest {
+    /// Each address, group chat and PagerDuty. Without any, alerts reach nobody.
+    pub receivers: Vec<ReceiverView>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct AlertRuleList {
+    data: Vec<AlertRuleView>,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "AlertRule")]
+struct AlertRuleView {
+    #[serde(flatten)]
+    runbook: RunbookView,
+    /// In PromQL.
+    condition: &'static str,
+    /// The time for which the condition must hold.
+    r#for: TimeSpan,
+    /// The page that says more, relative to `deploy/docs`.
+    manual: Option<&'static str>,
+}
+
+fn runbook_view(call: &Call, policy: &AlertPolicy, rule: &AlertRule) -> RunbookView {
     // Commands name no language, and are in English.
     let english = Languages::built_in().get(ShopLanguage::ENGLISH);
     let runbook = rule.runbook(if call.headers.contains_key(ACCEPT_LANGUAGE) { &call.language } else { english });
-    let own = json!({
-        "rule": rule.name, "level": rule.level, "title": runbook.title, "cause": runbook.cause,
-        "advice": runbook.steps, "runbook_url": format!("{}{}", policy.public_url, rule.runbook_path()),
-    });
-    merge([own, more])
+    RunbookView {
+        rule: rule.name.to_owned(),
+        level: format!("{:?}", rule.level),
+        title: runbook.title.to_owned(),
+        cause: runbook.cause.to_owned(),
+        advice: runbook.steps.into_iter().map(str::to_owned).collect(),
+        runbook_url: format!("{}{}", policy.public_url, rule.runbook_path()),
+    }
 }
 
-fn receiver_view(policy: &AlertPolicy, id: &str, error: Option<String>) -> Value {
-    json!({"id": id, "name": policy.receivers[id].name, "last_error": error})
+fn receiver_view(policy: &AlertPolicy, id: &str, last_error: Option<String>) -> ReceiverView {
+    ReceiverView { id: id.to_owned(), name: policy.receivers[id].name.clone(), last_error }
 }
 
 async fn show(call: Call) -> ApiResult<Reply> {
-    Ok(Reply::json(Success::Ok, &overview(&call)))
+    Ok(Reply::json(Success::Ok, &json!(overview(&call))))
 }
 
-fn overview(call: &Call) -> Value {
+fn overview(call: &Call) -> AlertOverview {
     let (policy, now_ms) = (refresh_policy(&call.api), call.api.shop.wall_ms());
     let (board, mut data) = (board_of(&call.api), Vec::new());
     for rule in RULES.iter() {
         let Some(alert) = board.alert(rule) else { continue };
-        let state = json!({
-            "instances": alert.lines(), "since": Time(alert.since_ms),
-            "acknowledged": alert.kind == NoticeKind::Acknowledged, "silenced": board.audible(rule, now_ms).is_none(),
+        data.push(ActiveAlertView {
+            runbook: runbook_view(call, &policy, rule),
+            instances: alert.lines(),
+            since: Timestamp::clamped(alert.since_ms),
+            acknowledged: alert.kind == NoticeKind::Acknowledged,
+            silenced: board.audible(rule, now_ms).is_none(),
         });
-        data.push(rule_view(call, &policy, rule, state));
     }
-    let ended = board.history.iter().map(|one| json!({"rule": one.0, "since": Time(one.1), "ended_at": Time(one.2)}));
+
+    let ended = board.history.iter().map(|&(rule, since_ms, ended_ms)| EndedAlert {
+        rule: rule.to_owned(),
+        since: Timestamp::clamped(since_ms),
+        ended_at: Timestamp::clamped(ended_ms),
+    });
     let receivers = policy.receivers.keys().map(|id| receiver_view(&policy, id, board.last_error(id, now_ms)));
-    let (ended, receivers): (Vec<Value>, Vec<Value>) = (ended.collect(), receivers.collect());
-    json!({"node": call.api.node, "data": data, "ended": ended, "receivers": receivers})
+    AlertOverview { node: call.api.node, data, ended: ended.collect(), receivers: receivers.collect() }
 }
 
 async fn rules(call: Call) -> ApiResult<Reply> {
     let (policy, mut data) = (refresh_policy(&call.api), Vec::new());
     for rule in RULES.iter() {
-        let more = json!({"condition": rule.condition, "for": rule.wait.to_string(), "manual": rule.manual});
-        data.push(rule_view(&call, &policy, rule, more));
+        let runbook = runbook_view(&call, &policy, rule);
+        data.push(AlertRuleView { runbook, condition: rule.condition, r#for: rule.wait, manual: rule.manual });
     }
-    Ok(Reply::json(Success::Ok, &json!({"data": data})))
+    Ok(Reply::json(Success::Ok, &AlertRuleList { data }))
 }
 
 async fn acknowledge(mut call: Call) -> ApiResult<Reply> {
@@ -149,7 +229,7 @@ async fn acknowledge(mut call: Call) -> ApiResult<Reply> {
 async fn test(mut call: Call) -> ApiResult<Reply> {
     parse_or_empty::<Nothing>(&call.body().await?)?;
     let (policy, since_ms) = (refresh_policy(&call.api), call.api.shop.wall_ms());
-    let (mut sending, mut receivers) = (Vec::new(), Vec::<Value>::new());
+    let (mut sending, mut receivers) = (Vec::new(), Vec::new());
     for id in policy.receivers.keys() {
         let (api, policy, id) = (call.api.clone(), Arc::clone(&policy), id.clone());
         sending.push(tokio::spawn(async move {
@@ -166,5 +246,5 @@ async fn test(mut call: Call) -> ApiResult<Reply> {
         let view = task.await.ok();
         receivers.extend(view);
     }
-    Ok(Reply::json(Success::Ok, &json!({"receivers": receivers})))
+    Ok(Reply::json(Success::Ok, &json!(AlertTest { receivers })))
 }

@@ -6,8 +6,6 @@ use agora_api_base::kinds::AlertLevel;
 use agora_domain::time::TimeSpan;
 use agora_language::{Language, TextArea::Alerts};
 
-pub const LEVELS: &[&str] = &["P1", "P2", "P3", "P4"];
-
 /// The most urgent rules are first.
 pub static RULES: LazyLock<Vec<AlertRule>> = LazyLock::new(|| {
     let mut rules: Vec<AlertRule> = include_str!("rules.txt").split("\n[").skip(1).map(AlertRule::read).collect();

@@ -2,22 +2,17 @@
 
 use agora_api_base::{
     access::auth::Access,
-    documents::{
-        self,
-        forms::{
-            form::{FieldType, FormField, SchemaPurpose, form_schema, optional, preset, required, several},
-            reader::RuleReader,
-            replace,
-            write::RuleWrite,
-        },
-        json_text,
-    },
+    documents::{self, DocumentView, json_text},
     endpoint::{Call, Endpoint, written_document},
-    kinds::{AlertRoute, AlertRouting, NotificationChannel},
+    forms::{
+        Form, FormBody, RuleReader, RuleWrite,
+        replace::{self, ReplacedView},
+    },
+    kinds::{AlertRoute, AlertRouting, NotificationChannel, PagerDutyRoute},
     request::headers::Reading,
     response::{
-        page,
-        problem::{ApiResult, Problem, Success},
+        page::PageView,
+        problem::{ApiResult, Success},
         reply::Reply,
     },
     state::ApiState,
@@ -28,6 +23,7 @@ use agora_domain::{
     Command,
     command::NAME_CHARS_MAX,
     document::{DocumentBody, DocumentId, DocumentOperation, ListKey},
+    form,
     id::PrefixedId,
     messages::Medium,
     people::Permission,
@@ -35,22 +31,15 @@ use agora_domain::{
     time::{DAY_MS, TimeSpan, Timestamp},
 };
 use http::Method;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
-use crate::{
-    delivery::PagerDutyClient,
-    policy::lineage_text,
-    rules::{LEVELS, RULE_NAMES},
-    silence::AlertSilence,
-};
+use crate::{delivery::PagerDutyClient, policy::lineage_text, rules::RULE_NAMES, silence::AlertSilence};
 
 const ROUTING: &str = "/api/v2/cluster/alert-routing";
 const SILENCES: &str = "/api/v2/cluster/alert-silences";
 const SILENCE: &str = "/api/v2/cluster/alert-silences/{alert_silence_id}";
-/// Maximum number of routes.
-const ROUTES_MAX: usize = 20;
-/// Maximum number of rules in a silence.
-const SILENCED_MAX: usize = 200;
 const SILENCE_MS_MAX: u64 = 30 * DAY_MS.unsigned_abs();
 const ROUTING_KEY_CHARS: usize = 32;
 
@@ -59,29 +48,29 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get(ROUTING, Access::Admin, "getAlertRouting", read_routing)
             .needs(Permission::ClusterRead)
             .about("Returns who receives which alerts, beyond the defaults of the channels.")
-            .gives("AlertRouting"),
+            .returns::<ReplacedView<AlertRouting, DisabledRules>>(),
         Endpoint::write(Method::PUT, ROUTING, "replaceAlertRouting", put_routing)
             .needs(Permission::ClusterWrite)
             .or_needs(&[Permission::StaffWrite])
             .about("Replaces the routing of alerts, if `If-Match` names its version.")
             .versioned()
-            .takes("NewAlertRouting")
-            .gives("AlertRouting"),
+            .body::<FormBody<NewAlertRouting>>()
+            .returns::<ReplacedView<AlertRouting, DisabledRules>>(),
         Endpoint::write(Method::POST, SILENCES, "createAlertSilence", create_silence)
             .needs(Permission::ClusterWrite)
             .or_needs(&[Permission::StaffWrite])
             .about("Stops the messages of some rules for a time. The end of an alert that was sent is still sent.")
-            .takes("NewAlertSilence")
-            .makes("AlertSilence"),
+            .body::<FormBody<NewAlertSilence>>()
+            .creates::<DocumentView<AlertSilence>>(),
         documents::list::<AlertSilence>(SILENCES, "listAlertSilences", |_| Ok(ListKey::ALL))
             .needs(Permission::ClusterRead)
             .about("Lists the silences that have not ended, oldest first.")
             .reads(&["limit", "cursor"])
-            .gives("AlertSilencePage"),
+            .returns::<PageView<DocumentView<AlertSilence>>>(),
         documents::read::<AlertSilence>(SILENCE, "getAlertSilence")
             .needs(Permission::ClusterRead)
             .about("Returns a silence.")
-            .gives("AlertSilence"),
+            .returns::<DocumentView<AlertSilence>>(),
         documents::delete::<AlertSilence>(SILENCE, "deleteAlertSilence")
             .needs(Permission::ClusterWrite)
             .or_needs(&[Permission::StaffWrite])
@@ -90,55 +79,50 @@ pub fn endpoints() -> Vec<Endpoint> {
     all.into_iter().map(|endpoint| endpoint.requires(Access::Admin)).collect()
 }
 
-pub fn schemas() -> Value {
-    let mut all = replace::schemas::<AlertRouting>("AlertRouting", &routing_fields());
-    let stored = silence_fields(required("ends_at", FieldType::End));
-    all["NewAlertRouting"] = form_schema(&new_routing_fields(), SchemaPurpose::New);
-    all["AlertSilence"] = documents::schema::<AlertSilence>(form_schema(&stored, SchemaPurpose::Response));
-    all["NewAlertSilence"] = form_schema(&new_silence_fields(), SchemaPurpose::New);
-    all["AlertSilencePage"] = page::schema("AlertSilence");
-    all
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+struct NewAlertRouting {
+    #[schemars(length(min = 0, max = AlertRouting::ROUTES_MAX))]
+    routes: Vec<AlertRoute>,
+    #[schemars(transform = form::choice(&RULE_NAMES))]
+    disabled_rules: Vec<String>,
+    pagerduty: Option<PagerDutyRoute>,
+    /// The integration key at PagerDuty. It is never returned, and is kept as long as
+    /// `pagerduty.url` stays the same.
+    #[schemars(transform = form::example("the 32 characters from PagerDuty"))]
+    routing_key: Option<String>,
 }
 
-fn routing_fields() -> Vec<FormField> {
-    let route = |mut fields: Vec<FormField>| {
-        fields.push(preset("level", FieldType::Choice(LEVELS), "P2"));
-        fields.push(preset("after_minutes", FieldType::Whole(0..=24 * 60), 0));
-        FieldType::Object(fields)
-    };
-    let channel = required("channel_id", FieldType::document::<NotificationChannel>());
-    let recipient = optional("recipient", FieldType::Text("oncall@example.com"));
-    vec![
-        several("routes", route(vec![channel, recipient])).items(0..=ROUTES_MAX),
-        several("disabled_rules", FieldType::Choice(RULE_NAMES.as_slice())),
-        optional("pagerduty", route(vec![required("url", FieldType::Text("https://events.pagerduty.com/v2/enqueue"))])),
-    ]
+// Repeats a stored field, because only this crate knows the names of the rules.
+#[derive(Serialize, JsonSchema)]
+struct DisabledRules {
+    /// Rules that never raise an alert.
+    #[schemars(transform = form::choice(&RULE_NAMES))]
+    disabled_rules: Vec<String>,
 }
 
-fn new_routing_fields() -> Vec<FormField> {
-    [routing_fields(), vec![optional("routing_key", FieldType::Text("the 32 characters from PagerDuty"))]].concat()
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct NewAlertSilence {
+    #[schemars(length(min = 1, max = AlertSilence::RULES_MAX), transform = form::choice(&RULE_NAMES))]
+    rules: Vec<String>,
+    #[schemars(transform = form::example("node=2"))]
+    label: Option<String>,
+    #[schemars(transform = form::name)]
+    reason: String,
+    /// At most 30 days.
+    #[schemars(transform = form::duration, transform = form::preset("1h"))]
+    duration: String,
 }
 
-fn silence_fields(end: FormField) -> Vec<FormField> {
-    vec![
-        required("rules", FieldType::Choice(RULE_NAMES.as_slice()).list()).items(1..=SILENCED_MAX),
-        optional("label", FieldType::Text("node=2")),
-        required("reason", FieldType::Name),
-        end,
-    ]
-}
-
-fn new_silence_fields() -> Vec<FormField> {
-    silence_fields(preset("duration", FieldType::Duration, "1h"))
-}
-
-/// Removes a field that is not stored, and returns its text.
-fn take(content: &mut Value, name: &str) -> Option<String> {
-    Some(content.as_object_mut()?.remove(name)?.as_str()?.trim().to_owned())
-}
+static ROUTING_FORM: Form<NewAlertRouting> = Form::plain();
+static SILENCE_FORM: Form<NewAlertSilence> = Form::plain();
 
 async fn read_routing(call: Call) -> ApiResult<Reply> {
-    replace::show_stored::<AlertRouting>(&call.view(Reading::One).await?, AlertRouting::KIND.only_id(), json!({}))
+    let rows = call.view(Reading::One).await?;
+    let id = AlertRouting::KIND.only_id();
+    let AlertRouting { disabled_rules, .. } = rows.content(id)?.unwrap_or_default();
+    replace::show_stored::<AlertRouting>(&rows, id, DisabledRules { disabled_rules })
 }
 
 async fn put_routing(mut call: Call) -> ApiResult<Reply> {
@@ -148,19 +132,19 @@ async fn put_routing(mut call: Call) -> ApiResult<Reply> {
         write.request::<AlertRouting>(DocumentOperation::Put(json_text(&routing))).map(Command::Document)
     };
     let written = write.submit(&call, command).await?;
-    replace::show_written::<AlertRouting>(&written, json!({}))
+    let AlertRouting { disabled_rules, .. } = written_document(&written)?.read()?;
+    replace::show_written::<AlertRouting>(&written, DisabledRules { disabled_rules })
 }
 
 fn routing(api: &ApiState, reader: &mut RuleReader<'_>, given: &Value) -> ApiResult<Option<AlertRouting>> {
-    let mut content = reader.object("", &new_routing_fields(), given, &Value::Null)?;
-    if reader.check.has_errors() {
-        return Ok(None);
-    }
-    let mut key = take(&mut content, "routing_key");
-    let mut new = AlertRouting::parse(&content.to_string()).map_err(Problem::storage)?;
+    let Some(given) = reader.rule(&ROUTING_FORM, given, &Value::Null)? else { return Ok(None) };
+    let NewAlertRouting { routes, disabled_rules, pagerduty, routing_key } = given;
+    let mut key = routing_key.map(|key| key.trim().to_owned());
+    let mut new = AlertRouting { routes, disabled_rules, pagerduty, ..AlertRouting::default() };
+
     let mut check = RuleCheck::default();
-    check.list("/routes", &new.routes, ROUTES_MAX);
-    for (at, route) in new.routes.iter_mut().take(ROUTES_MAX).enumerate() {
+    check.list("/routes", &new.routes, AlertRouting::ROUTES_MAX);
+    for (at, route) in new.routes.iter_mut().take(AlertRouting::ROUTES_MAX).enumerate() {
         check_route(reader, at, route)?;
     }
     if let Some(route) = &new.pagerduty {
@@ -220,17 +204,15 @@ async fn create_silence(mut call: Call) -> ApiResult<Reply> {
 }
 
 fn silence(reader: &mut RuleReader<'_>, given: &Value, now_ms: i64) -> ApiResult<Option<AlertSilence>> {
-    let mut content = reader.object("", &new_silence_fields(), given, &Value::Null)?;
-    if reader.check.has_errors() {
-        return Ok(None);
-    }
-    let ms = take(&mut content, "duration").and_then(|text| text.parse::<TimeSpan>().ok()).map_or(0, |span| span.ms);
-    content["ends_at"] = json!(Timestamp::clamped(now_ms.saturating_add_unsigned(ms)));
-    let new = AlertSilence::parse(&content.to_string()).map_err(Problem::storage)?;
+    let Some(given) = reader.rule(&SILENCE_FORM, given, &Value::Null)? else { return Ok(None) };
+    let NewAlertSilence { rules, label, reason, duration } = given;
+    let ms = duration.parse::<TimeSpan>().map_or(0, |span| span.ms);
+    let new = AlertSilence { rules, label, reason, ends_at: Timestamp::clamped(now_ms.saturating_add_unsigned(ms)) };
+
     let mut check = RuleCheck::default();
     check.require((1_000..=SILENCE_MS_MAX).contains(&ms), "/duration", "must be a duration from 1s to 30d");
     check.require(!new.rules.is_empty(), "/rules", "must name at least one rule");
-    check.list("/rules", &new.rules, SILENCED_MAX);
+    check.list("/rules", &new.rules, AlertSilence::RULES_MAX);
     check.line("/reason", &new.reason, NAME_CHARS_MAX);
     let is_word = |word: &str| !word.is_empty() && word.len() <= NAME_CHARS_MAX && !word.contains([' ', '"', ',']);
     let is_label = |label: &str| label.split_once('=').is_some_and(|(name, value)| is_word(name) && is_word(value));

@@ -11,13 +11,12 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{boolean, count, maybe_count, object, string},
     },
 };
 use agora_domain::people::Permission;
 use http::Method;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
 
 use crate::cluster::{NewMember, member_parameter, node_of, refused};
 
@@ -29,44 +28,36 @@ pub fn endpoints() -> Vec<Endpoint> {
                 "Corrects the addresses of a member, even if there is no leader. `http` is unchanged if it is missing.",
             )
             .describes(member_parameter)
-            .takes("NewMemberAddress")
-            .gives("MemberAddress"),
+            .body::<NewMemberAddress>()
+            .returns::<MemberAddress>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "NewMemberAddress": object([("peer", string()), ("http?", string())]),
-        "MemberAddress": object([
-            ("id", count()),
-            ("peer", string()),
-            ("http", string()),
-            ("replicated", boolean()),
-            ("leader", maybe_count()),
-        ]),
-    })
-}
-
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewMemberAddress {
+    /// `host:port` for connections between nodes. `peer_addr` is accepted too.
     #[serde(alias = "peer_addr")]
     peer: String,
+    /// `host:port` of the API. `http_addr` is accepted too.
     #[serde(default, alias = "http_addr")]
     http: Option<String>,
 }
 
-#[derive(Serialize)]
-struct MemberAddress {
-    id: u64,
-    /// The address that this node uses. It is the old one as long as the member only responds
-    /// there.
-    peer: String,
-    http: String,
-    /// Whether the membership contains the corrected addresses. Until then only this node stores
-    /// them.
-    replicated: bool,
-    leader: Option<u64>,
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct MemberAddress {
+    pub id: u64,
+    /// `host:port` for connections between nodes.
+    ///
+    /// It is the old one as long as the member only responds there.
+    pub peer: String,
+    /// `host:port` of the API.
+    pub http: String,
+    /// Whether the membership has the corrected addresses. Until then, only this node stores them.
+    pub replicated: bool,
+    /// The id of the leader that the node knows; null for none.
+    pub leader: Option<u64>,
 }
 
 async fn correct(mut call: Call) -> ApiResult<Reply> {

@@ -13,7 +13,6 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{about, boolean, count, hex, object, or_null, time},
         time::{ShopZone, Time},
     },
     shared::settings::settings_in,
@@ -24,8 +23,12 @@ use agora_domain::{
     time::{DAY_MS, HOUR_MS, MINUTE_MS},
 };
 use http::Method;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
 use tokio::{sync::Mutex, time::sleep};
+
+use crate::wire::HexText;
 
 /// The hour of the shop's day in which the nodes verify, after the backup and the check of the books.
 const NIGHTLY_HOUR: i64 = 4;
@@ -45,43 +48,64 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::act(Method::POST, "/api/v2/cluster/audit-chain/verify", "verifyAuditChain", verify)
             .needs(Permission::ClusterWrite)
             .about("Reads the whole audit chain of this node, and names the first entry that was changed.")
-            .may_take("Nothing")
-            .gives("AuditChainCheck"),
+            .optional_body::<Nothing>()
+            .returns::<AuditChainCheck>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    let entry = object([
-        ("index", about(count(), "Its log index.")),
-        ("time", about(or_null(time()), "Its stored time; null if that is unreadable.")),
-    ]);
-    let mut head = about(hex(64), "The hash of the chain after these entries.");
-    head["examples"] = json!(["3cde88d31c019e6040e7916d37fe281139c9553cea6e3a02a451fb25c1acedb9"]);
-    json!({"AuditChainCheck": object([
-        ("ok", about(boolean(), "Whether every entry is unchanged or attested.")),
-        ("as_of_index", count()),
-        ("entries", about(count(), "The number of entries before the first changed one, or of all.")),
-        ("head", head),
-        ("rewritten", about(count(), "The number of these entries whose new content a later one attests.")),
-        ("last_rewrite_index", about(or_null(count()), "The log index of the latest such attestation.")),
-        ("first_changed", about(or_null(entry), "The first entry that was changed, or next to which entries are missing.")),
-    ])})
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct AuditChainCheck {
+    /// Whether every entry is unchanged or attested.
+    pub ok: bool,
+    pub as_of_index: u64,
+    /// The number of entries before the first changed one, or of all.
+    pub entries: u64,
+    /// The hash of the chain after these entries.
+    #[schemars(extend("examples" = ["3cde88d31c019e6040e7916d37fe281139c9553cea6e3a02a451fb25c1acedb9"]))]
+    pub head: HexText<64>,
+    /// The number of these entries whose new content a later one attests.
+    pub rewritten: u64,
+    /// The log index of the latest such attestation.
+    pub last_rewrite_index: Option<u64>,
+    /// The first entry that was changed, or next to which entries are missing.
+    pub first_changed: Option<ChangedEntryView>,
 }
 
-/// Returns the body of the response, also for a command that reads rows itself.
-pub fn chain_view(report: &ChainReport, index: u64) -> Value {
-    let head: String = report.head.iter().map(|byte| format!("{byte:02x}")).collect();
-    let changed = report.first_changed.map(|entry| json!({"index": entry.index, "time": entry.time_ms.map(Time)}));
-    json!({
-        "ok": changed.is_none(), "as_of_index": index, "entries": report.entries, "head": head,
-        "rewritten": report.rewritten, "last_rewrite_index": report.last_rewrite_index, "first_changed": changed,
-    })
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(inline)]
+pub struct ChangedEntryView {
+    /// Its log index.
+    pub index: u64,
+    /// Its stored time; null if that is unreadable.
+    #[schemars(with = "Option<Time>")]
+    pub time: Option<String>,
+}
+
+impl AuditChainCheck {
+    pub fn new(report: &ChainReport, as_of_index: u64) -> Self {
+        // An altered time can be outside the range of a `Timestamp`.
+        let text = |time_ms| json!(Time(time_ms)).as_str().map(str::to_owned);
+        let first_changed = report
+            .first_changed
+            .map(|entry| ChangedEntryView { index: entry.index, time: entry.time_ms.and_then(text) });
+        Self {
+            ok: first_changed.is_none(),
+            as_of_index,
+            entries: report.entries,
+            head: HexText::of_hash(report.head),
+            rewritten: report.rewritten,
+            last_rewrite_index: report.last_rewrite_index,
+            first_changed,
+        }
+    }
 }
 
 async fn verify(mut call: Call) -> ApiResult<Reply> {
     parse_or_empty::<Nothing>(&call.body().await?)?;
     let (report, index) = verify_own(&call.api).await?;
-    Ok(Reply::json(Success::Ok, &chain_view(&report, index)))
+    Ok(Reply::json(Success::Ok, &AuditChainCheck::new(&report, index)))
 }
 
 async fn verify_own(api: &ApiState) -> ApiResult<(ChainReport, u64)> {

@@ -23,15 +23,15 @@ use agora_api_base::{
         download::download_file,
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
-        schema::{about, boolean, count, hex, list, object, one_of, string, time, union},
-        time::Time,
+        schema::{about, boolean, string},
     },
 };
 use agora_backup::{ArchiveError, BackupCause, BackupSource, ListedBackup};
-use agora_domain::people::Permission;
+use agora_domain::{people::Permission, time::Timestamp};
 use agora_raft::BackupError;
 use agora_storage::backup::{BACKUPS_MAX, Backup, BackupDirectory, BackupTarget};
 use http::Method;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -40,26 +40,27 @@ use self::state::{BackupTask, blocking, problem};
 pub use self::{
     jobs::{archive_before_stop, start},
     state::{attach_feed_archive, is_backing_up, open_library},
-    status::{plan_view, write_metrics},
+    status::{BackupDrill, BackupStatus, RestorePlan, write_metrics},
 };
+use crate::wire::{HexText, variant_name};
 
 pub fn endpoints() -> Vec<Endpoint> {
     let own = vec![
         Endpoint::get("/api/v2/cluster/backups", Access::Admin, "listBackups", backups)
             .needs(Permission::ClusterRead)
             .about("Lists the backups in the directory of this node and in the store of the cluster, newest last.")
-            .gives("Backups"),
+            .returns::<BackupList>(),
         Endpoint::act(Method::POST, "/api/v2/cluster/backups", "createBackup", |call| audit::to_the_end(create(call)))
             .needs(Permission::ClusterWrite)
             .about("Creates a backup of the whole shop, then deletes the oldest requested backups beyond `keep`.")
-            .takes("NewBackup")
-            .makes("Backup"),
+            .body::<NewBackup>()
+            .creates::<BackupView>(),
         Endpoint::act(Method::POST, "/api/v2/cluster/backups/{name}/verify", "verifyBackup", verify)
             .needs(Permission::ClusterWrite)
             .about("Reads a whole backup and compares it with its digest.")
             .describes(parameter)
-            .may_take("Nothing")
-            .gives("BackupCheck"),
+            .optional_body::<Nothing>()
+            .returns::<BackupCheck>(),
         Endpoint::get("/api/v2/cluster/backups/{name}/download", Access::Admin, "downloadBackup", download)
             .needs(Permission::ClusterWrite)
             .about("Returns a backup with its pictures as one encrypted file.")
@@ -72,18 +73,18 @@ pub fn endpoints() -> Vec<Endpoint> {
         .needs(Permission::ClusterWrite)
         .about("Deletes a backup.")
         .describes(parameter)
-        .gives("Backups"),
+        .returns::<BackupList>(),
         Endpoint::get("/api/v2/cluster/snapshots", Access::Admin, "listSnapshots", snapshots)
             .needs(Permission::ClusterRead)
             .about("Lists the backups with fewer fields than listBackups.")
             .replaced_by("GET /api/v2/cluster/backups")
-            .gives("Snapshots"),
+            .returns::<SnapshotList>(),
         Endpoint::act(Method::POST, "/api/v2/cluster/snapshots", "createSnapshot", create_snapshot)
             .needs(Permission::ClusterWrite)
             .about("Creates a backup of the whole shop, like createBackup.")
             .replaced_by("POST /api/v2/cluster/backups")
-            .may_take("Nothing")
-            .makes("Snapshot"),
+            .optional_body::<Nothing>()
+            .creates::<SnapshotView>(),
     ];
     [own, status::endpoints()].concat()
 }
@@ -96,81 +97,65 @@ fn parameter(name: &str) -> Option<Value> {
     }
 }
 
-pub fn schemas() -> Value {
-    let names = json!({"type": "array", "items": string()});
-    let keep = json!({"type": "integer", "minimum": 1, "maximum": BACKUPS_MAX});
-    let own = json!({
-        "NewBackup": object([("keep?", keep)]),
-        "Backup": object([
-            ("name", string()),
-            ("bytes", count()),
-            ("index?", count()),
-            ("term?", count()),
-            ("created_at?", time()),
-            ("lineage?", hex(32)),
-            ("digest?", hex(32)),
-            ("key_id?", hex(16)),
-            ("cause?", one_of(&["REQUEST", "SCHEDULE", "REPAIR"])),
-            ("pictures?", count()),
-            ("missing_pictures?", count()),
-            ("missing_segments?", count()),
-            ("problem?", string()),
-            ("deleted?", names),
-        ]),
-        "Backups": object([("data", list("Backup"))]),
-        "BackupCheck": object([
-            ("name", string()),
-            ("ok", boolean()),
-            ("index?", count()),
-            ("rows?", count()),
-            ("digest?", hex(32)),
-            ("problem?", string()),
-        ]),
-        "Snapshot": object([("name", string()), ("index", count()), ("term", count()), ("bytes", count())]),
-        "Snapshots": object([("data", list("Snapshot"))]),
-    });
-    union([own, status::schemas()])
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(rename = "Backups")]
+pub struct BackupList {
+    pub data: Vec<BackupView>,
 }
 
 /// A backup: the fields of its header, or the reason why the header cannot be read.
-#[derive(Serialize)]
-struct BackupView<'a> {
-    name: &'a str,
-    bytes: u64,
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(rename = "Backup")]
+pub struct BackupView {
+    pub name: String,
+    pub bytes: u64,
     #[serde(flatten)]
-    header: Option<HeaderView>,
+    pub header: Option<HeaderView>,
     #[serde(flatten)]
-    manifest: Option<ManifestView>,
+    pub manifest: Option<ManifestView>,
+    /// Why the file is damaged.
     #[serde(skip_serializing_if = "Option::is_none")]
-    problem: Option<&'a str>,
+    pub problem: Option<String>,
+    /// The names of the older backups that its creation has removed.
     #[serde(skip_serializing_if = "Option::is_none")]
-    deleted: Option<Vec<String>>,
+    pub deleted: Option<Vec<String>>,
 }
 
-#[derive(Serialize)]
-struct HeaderView {
-    index: u64,
-    term: u64,
-    created_at: Time,
-    lineage: String,
-    digest: String,
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub struct HeaderView {
+    /// The index of the last log entry that it contains.
+    pub index: u64,
+    /// The Raft term of that entry.
+    pub term: u64,
+    pub created_at: Timestamp,
+    pub lineage: HexText<32>,
+    /// The digest of the state in it.
+    pub digest: HexText<32>,
 }
 
-#[derive(Serialize)]
-struct ManifestView {
-    key_id: String,
-    cause: BackupCause,
-    pictures: u64,
-    missing_pictures: u64,
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub struct ManifestView {
+    /// Identifies the key that encrypts it. Absent for a plain snapshot, which has no pictures.
+    pub key_id: HexText<16>,
+    /// `REPAIR` follows a drill that has found damage.
+    #[schemars(with = "BackupCause")]
+    pub cause: String,
+    /// The number of pictures in it.
+    pub pictures: u64,
+    /// The number of pictures that no node could supply.
+    pub missing_pictures: u64,
+    /// The number of segments of archived events that a file lacks, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
-    missing_segments: Option<u64>,
+    pub missing_segments: Option<u64>,
 }
 
-impl<'a> From<&'a ListedBackup> for BackupView<'a> {
-    fn from(ListedBackup { backup, manifest }: &'a ListedBackup) -> Self {
+impl From<&ListedBackup> for BackupView {
+    fn from(ListedBackup { backup, manifest }: &ListedBackup) -> Self {
         let manifest = manifest.as_ref().map(|manifest| ManifestView {
-            key_id: format!("{:016x}", manifest.key_id),
-            cause: manifest.cause,
+            key_id: HexText::of(manifest.key_id),
+            cause: variant_name(manifest.cause),
             pictures: manifest.pictures,
             missing_pictures: manifest.missing_pictures,
             missing_segments: Some(manifest.missing_segments).filter(|count| *count > 0),
@@ -178,27 +163,64 @@ impl<'a> From<&'a ListedBackup> for BackupView<'a> {
         let header = backup.header.as_ref().ok().map(|header| HeaderView {
             index: header.index,
             term: header.term,
-            created_at: Time(header.created_ms),
-            lineage: format!("{:032x}", header.lineage),
-            digest: format!("{:032x}", header.state.digest),
+            created_at: Timestamp::clamped(header.created_ms),
+            lineage: HexText::of(header.lineage),
+            digest: HexText::of(header.state.digest),
         });
-        let problem = backup.header.as_ref().err().map(String::as_str);
-        Self { name: &backup.name, bytes: backup.bytes, header, manifest, problem, deleted: None }
+        let problem = backup.header.as_ref().err().cloned();
+        Self { name: backup.name.clone(), bytes: backup.bytes, header, manifest, problem, deleted: None }
     }
 }
 
-/// Returns backups in the format of `GET /cluster/backups`, for a command that reads a backup
-/// directory itself.
-pub fn backups_view(backups: &[ListedBackup]) -> Value {
-    json!({"data": backups.iter().map(BackupView::from).collect::<Vec<_>>()})
+impl BackupList {
+    pub fn of(backups: &[ListedBackup]) -> Self {
+        Self { data: backups.iter().map(BackupView::from).collect() }
+    }
 }
 
-#[derive(Serialize)]
-struct SnapshotView {
-    name: String,
-    index: u64,
-    term: u64,
-    bytes: u64,
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct BackupCheck {
+    pub name: String,
+    /// Whether the whole file was read and matches its digest.
+    pub ok: bool,
+    /// The index of the last log entry that it contains.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub index: Option<u64>,
+    /// The number of rows that were read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rows: Option<u64>,
+    /// The digest of the state in it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub digest: Option<HexText<32>>,
+    /// Why the file is damaged.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub problem: Option<String>,
+}
+
+impl BackupCheck {
+    pub fn passed(name: String, index: u64, rows: u64, digest: u128) -> Self {
+        Self { name, ok: true, index: Some(index), rows: Some(rows), digest: Some(HexText::of(digest)), problem: None }
+    }
+}
+
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(rename = "Snapshots")]
+pub struct SnapshotList {
+    pub data: Vec<SnapshotView>,
+}
+
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(rename = "Snapshot")]
+pub struct SnapshotView {
+    pub name: String,
+    /// The index of the last log entry that it contains.
+    pub index: u64,
+    /// The Raft term of that entry.
+    pub term: u64,
+    pub bytes: u64,
 }
 
 impl From<&ListedBackup> for SnapshotView {
@@ -208,9 +230,12 @@ impl From<&ListedBackup> for SnapshotView {
     }
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewBackup {
+    /// How many requested backups of this cluster remain. Default: all in a store, and
+    /// `backup.keep` of a node's own files.
+    #[schemars(range(min = 1, max = BACKUPS_MAX))]
     keep: Option<u64>,
 }
 
@@ -251,7 +276,7 @@ async fn made(call: &Call, keep: Option<usize>) -> ApiResult<(ListedBackup, Vec<
 }
 
 async fn backups(call: Call) -> ApiResult<Reply> {
-    Ok(Reply::json(Success::Ok, &backups_view(&listed(&call).await?)))
+    Ok(Reply::json(Success::Ok, &json!(BackupList::of(&listed(&call).await?))))
 }
 
 async fn create(mut call: Call) -> ApiResult<Reply> {
@@ -288,16 +313,13 @@ async fn verify(mut call: Call) -> ApiResult<Reply> {
         }
     };
     let view = match found {
-        Ok((header, rows)) => json!({
-            "name": name, "ok": true, "index": header.index, "rows": rows,
-            "digest": format!("{:032x}", header.state.digest),
-        }),
+        Ok((header, rows)) => BackupCheck::passed(name, header.index, rows, header.state.digest),
         Err(ArchiveError::Damaged(what) | ArchiveError::Refused(what)) => {
-            json!({"name": name, "ok": false, "problem": what})
+            BackupCheck { name, problem: Some(what), ..BackupCheck::default() }
         }
         Err(error) => return Err(problem(error)),
     };
-    Ok(Reply::json(Success::Ok, &view))
+    Ok(Reply::json(Success::Ok, &json!(view)))
 }
 
 async fn download(call: Call) -> ApiResult<Reply> {
@@ -339,7 +361,7 @@ async fn delete(call: Call) -> ApiResult<Reply> {
 async fn snapshots(call: Call) -> ApiResult<Reply> {
     let mut found: Vec<SnapshotView> = listed(&call).await?.iter().map(SnapshotView::from).collect();
     found.sort_by(|one, other| one.name.cmp(&other.name));
-    Ok(Reply::json(Success::Ok, &json!({"data": found})))
+    Ok(Reply::json(Success::Ok, &json!(SnapshotList { data: found })))
 }
 
 async fn create_snapshot(mut call: Call) -> ApiResult<Reply> {

@@ -19,115 +19,65 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Code, Details, Problem, Success, WasApplied},
         reply::Reply,
-        schema::{body, boolean, count, hex, list, maybe_count, object, one_of, string},
     },
 };
 use agora_domain::people::Permission;
-use agora_raft::{CheckpointReport, DiskReport, MemberStatus, Status};
+use agora_raft::{CheckpointReport, Health, MemberStatus, Role, Status};
 use http::Method;
+use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, de};
 use serde_json::{Value, json};
 
-use crate::health::{health_word, role_word};
+use crate::{
+    health::{health_word, role_word},
+    wire::{HexText, variant_name},
+};
 
 /// Maximum length of a member's address, in characters.
 const ADDRESS_CHARS_MAX: usize = 255;
+const ROLES: [&str; 4] = ["leader", "follower", "candidate", "learner"];
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/cluster/status", Access::Admin, "getClusterStatus", status)
             .needs(Permission::ClusterRead)
             .about("Returns the status of the cluster, as far as this node knows.")
-            .gives("ClusterStatus"),
+            .returns::<ClusterStatus>(),
         Endpoint::get("/api/v2/cluster/members", Access::Admin, "listMembers", members)
             .needs(Permission::ClusterRead)
             .about("Lists the members of the cluster.")
-            .gives("Members"),
+            .returns::<MemberList>(),
         Endpoint::act(Method::POST, "/api/v2/cluster/members", "addMember", add)
             .needs(Permission::ClusterWrite)
             .about("Adds a node as a learner. Its id must never have been used before.")
-            .takes("NewMember")
-            .gives("ClusterStatus"),
+            .body::<NewMember>()
+            .returns::<ClusterStatus>(),
         Endpoint::get("/api/v2/cluster/members/{id}", Access::Admin, "getMember", member)
             .needs(Permission::ClusterRead)
             .about("Returns a member of the cluster.")
             .describes(member_parameter)
-            .gives("Member"),
+            .returns::<MemberView>(),
         Endpoint::act(Method::DELETE, "/api/v2/cluster/members/{id}", "removeMember", remove)
             .needs(Permission::ClusterWrite)
             .about("Removes a node from the cluster. Rejected if the cluster would lose its quorum.")
             .describes(member_parameter)
-            .gives("ClusterStatus"),
+            .returns::<ClusterStatus>(),
         Endpoint::act(Method::POST, "/api/v2/cluster/members/{id}/promote", "promoteMember", promote)
             .needs(Permission::ClusterWrite)
             .about("Promotes a learner that has caught up to a voter.")
             .describes(member_parameter)
-            .may_take("Nothing")
-            .gives("ClusterStatus"),
+            .optional_body::<Nothing>()
+            .returns::<ClusterStatus>(),
         Endpoint::act(Method::POST, "/api/v2/cluster/leader/transfer", "transferLeader", transfer)
             .needs(Permission::ClusterWrite)
             .about("Transfers leadership to the given voter, or to the most suitable one.")
-            .may_take("Transfer")
-            .gives("ClusterStatus"),
+            .optional_body::<LeaderTransfer>()
+            .returns::<ClusterStatus>(),
     ]
 }
 
 pub(crate) fn member_parameter(name: &str) -> Option<Value> {
     (name == "id").then(|| json!({"type": "integer", "minimum": 1, "description": "The id of the node."}))
-}
-
-pub fn schemas() -> Value {
-    let roles = one_of(&["leader", "follower", "candidate", "learner"]);
-    let maybe_text = json!({"type": ["string", "null"]});
-    let checkpoint = object([("index", count()), ("digest", hex(32)), ("chain_head", hex(64))]);
-    json!({
-        "NewMember": body([("id", json!({"type": "integer", "minimum": 1})), ("peer", string()), ("http", string())]),
-        "Transfer": body([("to?", maybe_count())]),
-        "Member": object([
-            ("id", count()),
-            ("role", roles.clone()),
-            ("peer", string()),
-            ("http", string()),
-            ("term", count()),
-            ("last_log_index", count()),
-            ("commit_index", count()),
-            ("applied_index", count()),
-            ("lag", count()),
-            ("version", string()),
-            ("feature_level", count()),
-            ("health", string()),
-            ("failure?", string()),
-            ("disk?", object([("free_bytes", count()), ("state", one_of(&["ok", "low", "full", "exhausted"]))])),
-            ("digest", maybe_text),
-            ("checkpoint", json!({"oneOf": [checkpoint, {"type": "null"}]})),
-            ("heard_ms", maybe_count()),
-        ]),
-        "Members": object([("leader", maybe_count()), ("members", list("Member"))]),
-        "ClusterStatus": object([
-            ("cluster", string()),
-            ("lineage", hex(32)),
-            ("node", count()),
-            ("role", roles),
-            ("leader", maybe_count()),
-            ("term", count()),
-            ("reign", maybe_count()),
-            ("last_log_index", count()),
-            ("commit_index", count()),
-            ("applied_index", count()),
-            ("purged_index", count()),
-            ("quorum_age_ms", maybe_count()),
-            ("health", string()),
-            ("health_detail?", string()),
-            ("unlisted_proxy?", string()),
-            ("disk_guard", boolean()),
-            ("clock_trusted", boolean()),
-            ("changing_members", boolean()),
-            ("voters", count()),
-            ("voters_reached", count()),
-            ("quorum", count()),
-            ("members", list("Member")),
-        ]),
-    })
 }
 
 /// Deserializes a node id. The handler decides whether it is a valid one.
@@ -144,12 +94,12 @@ fn maybe_node_id<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u6
     Ok(Option::<Id>::deserialize(deserializer)?.map(|Id(id)| id))
 }
 
-/// `POST /cluster/members`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewMember {
-    /// Node ids start at 1.
+    /// The id of the node.
     #[serde(deserialize_with = "node_id")]
+    #[schemars(range(min = 1))]
     pub id: u64,
     /// `host:port` for connections between nodes. The name is `peer` in responses and in the
     /// configuration; requests may also use `peer_addr`.
@@ -160,11 +110,12 @@ pub struct NewMember {
     pub http_addr: String,
 }
 
-/// `POST /cluster/leader/transfer`
-#[derive(Debug, Deserialize)]
+/// Chooses the next leader.
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "Transfer")]
 pub struct LeaderTransfer {
-    /// The new leader. If it is missing, the most suitable voter is chosen.
+    /// The id of the node. Default: the most suitable voter.
     #[serde(default, deserialize_with = "maybe_node_id")]
     pub to: Option<u64>,
 }
@@ -190,107 +141,190 @@ impl NewMember {
     }
 }
 
-#[derive(Serialize)]
-struct StatusView<'a> {
-    cluster: &'a str,
-    lineage: String,
-    node: u64,
-    role: &'static str,
-    leader: Option<u64>,
-    term: u64,
-    reign: Option<u64>,
-    last_log_index: u64,
-    commit_index: u64,
-    applied_index: u64,
-    purged_index: u64,
-    quorum_age_ms: Option<u64>,
-    health: &'static str,
-    #[serde(skip_serializing_if = "str::is_empty")]
-    health_detail: &'a str,
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct ClusterStatus {
+    /// The name of the cluster.
+    pub cluster: String,
+    pub lineage: HexText<32>,
+    /// The id of the node that responds.
+    pub node: u64,
+    #[schemars(extend("enum" = ROLES))]
+    pub role: String,
+    /// The id of the leader that the node knows; null for none.
+    pub leader: Option<u64>,
+    /// The Raft term.
+    pub term: u64,
+    /// The number of the current epoch; null unless the node leads.
+    pub reign: Option<u64>,
+    /// The index of the last entry in the node's log.
+    pub last_log_index: u64,
+    /// The highest index that the node knows to be committed.
+    pub commit_index: u64,
+    /// The index of the last entry that the node has applied.
+    pub applied_index: u64,
+    /// The last index that was removed from the node's log.
+    pub purged_index: u64,
+    /// Milliseconds since a majority last responded; null unless the node leads.
+    pub quorum_age_ms: Option<u64>,
+    /// `ok`, `stalled`, `clock_off`, `diverged`, `handing_over`, `unreachable` or `damaged`.
+    pub health: String,
+    /// The reason for a `health` other than `ok`.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub health_detail: String,
     /// A proxy in front of this node that is missing in `limits.proxies`.
     #[serde(skip_serializing_if = "Option::is_none")]
-    unlisted_proxy: Option<std::net::IpAddr>,
-    disk_guard: bool,
-    clock_trusted: bool,
-    changing_members: bool,
-    voters: usize,
-    voters_reached: usize,
-    quorum: usize,
-    members: Vec<MemberView<'a>>,
+    pub unlisted_proxy: Option<String>,
+    /// Whether new writes are refused, because no majority has disk space.
+    pub disk_guard: bool,
+    /// Whether the clocks of the voters agree.
+    pub clock_trusted: bool,
+    /// Whether a membership change is in progress.
+    pub changing_members: bool,
+    /// The number of members that vote.
+    pub voters: usize,
+    /// How many of them this node reaches, including itself.
+    pub voters_reached: usize,
+    /// How many of them are a majority.
+    pub quorum: usize,
+    pub members: Vec<MemberView>,
 }
 
-#[derive(Serialize)]
-struct MemberView<'a> {
-    id: u64,
-    role: &'static str,
-    peer: &'a str,
-    http: &'a str,
-    term: u64,
-    last_log_index: u64,
-    commit_index: u64,
-    applied_index: u64,
-    lag: u64,
-    version: &'a str,
-    feature_level: u32,
-    health: &'static str,
-    /// The reason why this node cannot reach the member.
-    #[serde(skip_serializing_if = "str::is_empty")]
-    failure: &'a str,
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(rename = "Members")]
+pub struct MemberList {
+    /// The id of the leader that the node knows; null for none.
+    pub leader: Option<u64>,
+    pub members: Vec<MemberView>,
+}
+
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(rename = "Member")]
+pub struct MemberView {
+    pub id: u64,
+    #[schemars(extend("enum" = ROLES))]
+    pub role: String,
+    /// `host:port` for connections between nodes.
+    pub peer: String,
+    /// `host:port` of the API.
+    pub http: String,
+    /// The Raft term.
+    pub term: u64,
+    /// The index of the last entry in the node's log.
+    pub last_log_index: u64,
+    /// The highest index that the node knows to be committed.
+    pub commit_index: u64,
+    /// The index of the last entry that the node has applied.
+    pub applied_index: u64,
+    /// The number of committed entries that it has not applied yet.
+    pub lag: u64,
+    /// The version of the member's program; empty if it was never seen.
+    pub version: String,
+    /// The highest level that the member's program supports; 0 if it was never seen.
+    pub feature_level: u32,
+    /// `ok`, `stalled`, `clock_off`, `diverged`, `handing_over`, `unreachable` or `damaged`.
+    pub health: String,
+    /// Why this node cannot reach it.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub failure: String,
+    /// Its last report on the disk of its data directory. Missing for releases before 0.8.
     #[serde(skip_serializing_if = "Option::is_none")]
-    disk: Option<DiskReport>,
-    /// Digest of the last checkpoint. It is also part of `checkpoint`, and repeated here to compare
-    /// members at a glance.
-    digest: Option<String>,
-    checkpoint: Option<CheckpointView>,
-    heard_ms: Option<u64>,
+    pub disk: Option<DiskView>,
+    /// The digest of the state at the checkpoint. Members with the same index have the same one.
+    pub digest: Option<String>,
+    /// Its state at its last checkpoint; null before the first.
+    pub checkpoint: Option<CheckpointView>,
+    /// Milliseconds since the member last responded to this node; null if it never did.
+    pub heard_ms: Option<u64>,
 }
 
-#[derive(Serialize)]
-struct CheckpointView {
-    index: u64,
-    digest: String,
-    chain_head: String,
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(inline)]
+pub struct DiskView {
+    /// The bytes that it can still write.
+    pub free_bytes: u64,
+    /// `low` is a warning. A `full` disk has no room for new writes, and an `exhausted` one has
+    /// used most of its reserve.
+    #[schemars(extend("enum" = ["ok", "low", "full", "exhausted"]))]
+    pub state: String,
+}
+
+#[derive(Clone, PartialEq, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(inline)]
+pub struct CheckpointView {
+    /// The index of the checkpoint entry.
+    pub index: u64,
+    /// The digest of the state at the checkpoint. Members with the same index have the same one.
+    pub digest: HexText<32>,
+    /// The head of the audit chain at this index.
+    pub chain_head: HexText<64>,
 }
 
 impl From<&CheckpointReport> for CheckpointView {
     fn from(report: &CheckpointReport) -> Self {
-        let chain_head = report.chain_head.iter().map(|byte| format!("{byte:02x}")).collect();
-        Self { index: report.index, digest: format!("{:032x}", report.digest), chain_head }
+        Self {
+            index: report.index,
+            digest: HexText::of(report.digest),
+            chain_head: HexText::of_hash(report.chain_head),
+        }
     }
 }
 
-impl<'a> MemberView<'a> {
-    fn new(member: &'a MemberStatus, status: &Status) -> Self {
+impl MemberView {
+    pub fn is_voter(&self) -> bool {
+        self.role != role_word(Role::Learner)
+    }
+
+    pub fn is_healthy(&self) -> bool {
+        self.health == health_word(Health::Ok)
+    }
+
+    pub fn is_unreachable(&self) -> bool {
+        self.health == health_word(Health::Unreachable)
+    }
+
+    fn new(member: &MemberStatus, status: &Status) -> Self {
         let checkpoint = member.checkpoint.as_ref().map(CheckpointView::from);
+        let disk = status.disks.reports.get(&member.id);
         Self {
             id: member.id,
-            role: role_word(member.role),
-            peer: &member.peer_addr,
-            http: &member.http_addr,
+            role: role_word(member.role).to_owned(),
+            peer: member.peer_addr.clone(),
+            http: member.http_addr.clone(),
             term: member.term,
             last_log_index: member.last_log,
             commit_index: member.commit,
             applied_index: member.applied,
             lag: member.lag,
-            version: &member.version,
+            version: member.version.clone(),
             feature_level: member.feature_level,
-            health: health_word(member.health),
-            failure: &member.failure,
-            disk: status.disks.reports.get(&member.id).copied(),
-            digest: checkpoint.as_ref().map(|checkpoint| checkpoint.digest.clone()),
+            health: health_word(member.health).to_owned(),
+            failure: member.failure.clone(),
+            disk: disk.map(|disk| DiskView { free_bytes: disk.free_bytes, state: variant_name(disk.state) }),
+            digest: checkpoint.as_ref().map(|checkpoint| checkpoint.digest.0.clone()),
             checkpoint,
             heard_ms: member.heard_ms,
         }
     }
 }
 
-impl<'a> From<&'a Status> for StatusView<'a> {
-    fn from(status: &'a Status) -> Self {
+impl ClusterStatus {
+    pub fn member(&self, id: u64) -> Option<&MemberView> {
+        self.members.iter().find(|member| member.id == id)
+    }
+}
+
+impl From<&Status> for ClusterStatus {
+    fn from(status: &Status) -> Self {
         Self {
-            cluster: &status.cluster,
-            lineage: format!("{:032x}", status.lineage),
+            cluster: status.cluster.clone(),
+            lineage: HexText::of(status.lineage),
             node: status.node,
-            role: role_word(status.role),
+            role: role_word(status.role).to_owned(),
             leader: status.leader,
             term: status.term,
             reign: status.reign,
@@ -299,8 +333,8 @@ impl<'a> From<&'a Status> for StatusView<'a> {
             applied_index: status.applied,
             purged_index: status.purged,
             quorum_age_ms: status.quorum_age_ms,
-            health: health_word(status.health),
-            health_detail: &status.health_detail,
+            health: health_word(status.health).to_owned(),
+            health_detail: status.health_detail.clone(),
             unlisted_proxy: None,
             disk_guard: status.disks.is_guarded,
             clock_trusted: status.clock_trusted,
@@ -315,7 +349,8 @@ impl<'a> From<&'a Status> for StatusView<'a> {
 
 fn show(call: &Call) -> Reply {
     let status = call.api.status();
-    let view = StatusView { unlisted_proxy: call.api.limits.unlisted_proxy.address(), ..StatusView::from(&status) };
+    let unlisted_proxy = call.api.limits.unlisted_proxy.address().map(|address| address.to_string());
+    let view = ClusterStatus { unlisted_proxy, ..ClusterStatus::from(&status) };
     Reply::json(Success::Ok, &view).read(status.applied, None)
 }
 
@@ -324,14 +359,9 @@ async fn status(call: Call) -> ApiResult<Reply> {
 }
 
 async fn members(call: Call) -> ApiResult<Reply> {
-    #[derive(Serialize)]
-    struct View<'a> {
-        leader: Option<u64>,
-        members: Vec<MemberView<'a>>,
-    }
     let status = call.api.status();
     let members = status.members.iter().map(|member| MemberView::new(member, &status)).collect();
-    Ok(Reply::json(Success::Ok, &View { leader: status.leader, members }))
+    Ok(Reply::json(Success::Ok, &MemberList { leader: status.leader, members }))
 }
 
 pub(crate) fn node_of(call: &Call) -> ApiResult<u64> {

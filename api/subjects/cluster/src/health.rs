@@ -18,14 +18,14 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Code, Details, Problem, Success},
         reply::Reply,
-        schema::{boolean, count, maybe_count, object, one_of, string},
     },
     state::ApiState,
 };
 use agora_raft::{DiskState, Health, Role, Status};
 use parking_lot::Mutex;
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 use tokio::time::Instant;
 
 /// Maximum number of committed entries that a ready node may not have applied yet.
@@ -56,15 +56,15 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/livez", Access::Open, "livez", live)
             .about("Returns 200 while the process is running.")
-            .gives("Alive"),
+            .returns::<Alive>(),
         Endpoint::get("/readyz", Access::Open, "readyz", ready)
             .about("Returns 200 if the node can serve requests, otherwise 503 with the reasons.")
-            .gives("Alive"),
+            .returns::<Alive>(),
         Endpoint::get("/healthz", Access::Open, "healthz", health)
             .about("Returns the state of the node in detail, always with status 200.")
             .reads(&["verbose"])
             .describes(parameter)
-            .gives("Healthz"),
+            .returns::<Healthz>(),
     ]
 }
 
@@ -74,27 +74,7 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "Alive": object([("status", string())]),
-        "Healthz": object([
-            ("status", one_of(&["ok", "degraded"])),
-            ("node", count()),
-            ("role", string()),
-            ("leader", maybe_count()),
-            ("health", string()),
-            ("reasons", json!({"type": "array", "items": string()})),
-            ("term?", count()),
-            ("last_log_index?", count()),
-            ("commit_index?", count()),
-            ("applied_index?", count()),
-            ("clock_trusted?", boolean()),
-            ("quorum_age_ms?", maybe_count()),
-        ]),
-    })
-}
-
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct Alive {
     status: &'static str,
 }
@@ -216,34 +196,64 @@ pub fn role_word(role: Role) -> &'static str {
     }
 }
 
+#[derive(Serialize, JsonSchema)]
+struct Healthz {
+    #[schemars(extend("enum" = ["ok", "degraded"]))]
+    status: &'static str,
+    /// The id of the node that responds.
+    node: u64,
+    role: &'static str,
+    /// The id of the leader that the node knows; null for none.
+    leader: Option<u64>,
+    /// `ok`, `stalled`, `clock_off`, `diverged`, `handing_over`, `unreachable` or `damaged`.
+    health: &'static str,
+    /// Why the node is `degraded`.
+    reasons: Vec<String>,
+    #[serde(flatten)]
+    verbose: Option<VerboseHealth>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct VerboseHealth {
+    /// The Raft term.
+    term: u64,
+    /// The index of the last entry in the node's log.
+    last_log_index: u64,
+    /// The highest index that the node knows to be committed.
+    commit_index: u64,
+    /// The index of the last entry that the node has applied.
+    applied_index: u64,
+    /// Whether the clocks of the voters agree.
+    clock_trusted: bool,
+    /// Milliseconds since a majority last responded; null unless the node leads.
+    #[schemars(extend("nullable" = true))]
+    quorum_age_ms: Option<u64>,
+}
+
 async fn health(call: Call) -> ApiResult<Reply> {
     let status = call.api.status();
     let (_, mut reasons) = readiness(&call.api, &status);
     if status.disks.is_guarded {
         reasons.push("no majority has disk space, so new writes are refused".to_owned());
     }
-    let mut body = json!({
-        "status": if reasons.is_empty() { "ok" } else { "degraded" },
-        "node": status.node,
-        "role": role_word(status.role),
-        "leader": status.leader,
-        "health": health_word(status.health),
-        "reasons": reasons,
+
+    let verbose = call.query()?.get("verbose").map(|_| VerboseHealth {
+        term: status.term,
+        last_log_index: status.last_log,
+        commit_index: status.commit,
+        applied_index: status.applied,
+        clock_trusted: status.clock_trusted,
+        quorum_age_ms: status.quorum_age_ms,
     });
-    if call.query()?.get("verbose").is_some()
-        && let Some(fields) = body.as_object_mut()
-    {
-        for (name, value) in [
-            ("term", json!(status.term)),
-            ("last_log_index", json!(status.last_log)),
-            ("commit_index", json!(status.commit)),
-            ("applied_index", json!(status.applied)),
-            ("clock_trusted", json!(status.clock_trusted)),
-            ("quorum_age_ms", status.quorum_age_ms.map_or(Value::Null, Value::from)),
-        ] {
-            fields.insert(name.to_owned(), value);
-        }
-    }
+    let body = Healthz {
+        status: if reasons.is_empty() { "ok" } else { "degraded" },
+        node: status.node,
+        role: role_word(status.role),
+        leader: status.leader,
+        health: health_word(status.health),
+        reasons,
+        verbose,
+    };
     Ok(Reply::json(Success::Ok, &body))
 }
 

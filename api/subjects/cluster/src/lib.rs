@@ -13,21 +13,28 @@ mod member_metrics;
 pub mod standby;
 pub mod telemetry;
 mod upgrade;
+mod wire;
 
 use agora_api_base::{
     endpoint::Endpoint,
     prometheus::MetricsPage,
-    response::{descriptions::described, schema::union},
     state::ApiState,
     subject::{Chapter, Subject},
 };
 use agora_domain::document::DocumentRules;
-use serde_json::Value;
 
-pub use self::acme::challenge_router;
+pub use self::{
+    acme::challenge_router,
+    actors::view::{ActorActivity, ActorCommand, BusyActors},
+    addresses::MemberAddress,
+    cluster::{CheckpointView, ClusterStatus, MemberList, MemberView},
+    keys::KeyringView,
+    maintenance::{ListedWindows, MaintenanceNotices},
+    upgrade::UpgradeView,
+    wire::{HexText, variant_name},
+};
 
-pub const SUBJECT: Subject =
-    Subject { kinds: KINDS, chapter: CHAPTER, start, write_metrics, ..Subject::new(endpoints, schemas) };
+pub const SUBJECT: Subject = Subject { kinds: KINDS, chapter: CHAPTER, start, write_metrics, ..Subject::of(endpoints) };
 
 static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<backups::feed_retention::kind::FeedRetention>(),
@@ -78,23 +85,4 @@ fn endpoints() -> Vec<Endpoint> {
         health::endpoints(),
     ]
     .concat()
-}
-
-fn schemas() -> Value {
-    let schemas = union([
-        cluster::schemas(),
-        addresses::schemas(),
-        acme::schemas(),
-        actors::view::schemas(),
-        audit_chain::schemas(),
-        backups::schemas(),
-        backups::feed_retention::schemas(),
-        upgrade::schemas(),
-        telemetry::schemas(),
-        keys::schemas(),
-        maintenance::schemas(),
-        standby::schemas(),
-        health::schemas(),
-    ]);
-    described(schemas, include_str!("descriptions.txt"))
 }

@@ -5,13 +5,18 @@ use std::collections::BTreeMap;
 use agora_api_base::{
     access::auth::Access,
     documents::{json_text, write_unkeyed},
-    endpoint::{Call, Endpoint, maintenance::public_view, written_document},
+    endpoint::{Call, Endpoint, maintenance::PublicWindow, written_document},
     prometheus::MetricsPage,
-    request::{body::parse, check::Check, headers::Reading, parameters::like},
+    request::{
+        body::parse,
+        check::Check,
+        headers::Reading,
+        inputs::{GivenSpan, GivenTime, Label},
+        parameters::like,
+    },
     response::{
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
-        schema::{body, boolean, label, list, object, of, or_null, string, time},
     },
     state::ApiState,
 };
@@ -19,23 +24,24 @@ use agora_domain::{
     document::{DocumentBody, DocumentOperation},
     people::Permission,
     shop::{MaintenanceAction, MaintenancePlan, MaintenanceWindow, ShopLanguage},
-    time::{TimeSpan, Timestamp},
+    time::Timestamp,
 };
 use http::Method;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::json;
 
 const ONE: &str = "/api/v2/cluster/maintenance/{name}";
 const NAME_BYTES_MAX: usize = 40;
 const REASON_CHARS_MAX: usize = 200;
 /// A longer window is more likely a wrong date.
-const DURATION_MAX: TimeSpan = TimeSpan { ms: 7 * 24 * 3_600_000 };
+const DURATION_MS_MAX: u64 = 7 * 24 * 3_600_000;
 
 pub fn endpoints() -> Vec<Endpoint> {
     let writes = [
         Endpoint::act(Method::PUT, ONE, "setMaintenance", set)
             .about("Begins or plans maintenance, or changes the window with this name.")
-            .takes("NewMaintenanceWindow"),
+            .body::<NewMaintenanceWindow>(),
         Endpoint::act(Method::DELETE, ONE, "endMaintenance", end).about("Ends a window, or cancels a planned one."),
     ];
     let writes = writes.map(|write| {
@@ -45,40 +51,18 @@ pub fn endpoints() -> Vec<Endpoint> {
             .or_needs(&[Permission::SettingsWrite])
             .describes(|_| Some(like("new-disks", "A name of your choice: up to 40 letters, digits, `-` and `_`.")))
             .may_fail_with(&[Code::NotFound, Code::LimitExceeded])
-            .gives("MaintenancePlan")
+            .returns::<ListedWindows>()
     });
     let reads = [
         Endpoint::get("/api/v2/cluster/maintenance", Access::Admin, "getMaintenancePlan", read)
             .needs(Permission::ClusterRead)
             .about("Returns the past, active and planned maintenance windows.")
-            .gives("MaintenancePlan"),
+            .returns::<ListedWindows>(),
         Endpoint::get("/api/v2/storefront/maintenance", Access::Public, "getMaintenanceNotices", notices)
             .about("Returns the active and planned maintenance as this node knows it, also without a quorum.")
-            .gives("MaintenanceNotices"),
+            .returns::<MaintenanceNotices>(),
     ];
     reads.into_iter().chain(writes).collect()
-}
-
-pub fn schemas() -> Value {
-    let translations = || json!({"type": "object", "additionalProperties": label(REASON_CHARS_MAX)});
-    let public =
-        || [("reason", string()), ("translations", translations()), ("starts_at", time()), ("ends_at", time())];
-    json!({
-        "MaintenancePlan": object([("windows", list("MaintenanceWindow")), ("as_of_time", time())]),
-        "MaintenanceWindow": object(public().into_iter().chain([("name", string()), ("until_ended", boolean())])),
-        "MaintenanceNotices": object([
-            ("active", or_null(of("MaintenanceNotice"))),
-            ("planned", list("MaintenanceNotice")),
-        ]),
-        "MaintenanceNotice": object(public()),
-        "NewMaintenanceWindow": body([
-            ("reason", label(REASON_CHARS_MAX)),
-            ("translations?", translations()),
-            ("starts_at?", time()),
-            ("duration", string()),
-            ("until_ended?", boolean()),
-        ]),
-    })
 }
 
 pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
@@ -89,14 +73,50 @@ pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     page.gauge("agora_maintenance_overdue_seconds", "Time since the expected end of active maintenance.", overdue_s);
 }
 
-#[derive(Deserialize)]
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "MaintenancePlan")]
+pub struct ListedWindows {
+    /// At most 20, by their start. The oldest past one makes room for a new one.
+    #[serde(deserialize_with = "ignoring_unknown_fields")]
+    pub windows: Vec<MaintenanceWindow>,
+    /// The time of the node that responds.
+    pub as_of_time: Timestamp,
+}
+
+/// A stored window rejects the fields of later releases. A flattened one never receives them.
+fn ignoring_unknown_fields<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<MaintenanceWindow>, D::Error> {
+    #[derive(Deserialize)]
+    struct KnownFields {
+        #[serde(flatten)]
+        window: MaintenanceWindow,
+    }
+
+    Ok(Vec::<KnownFields>::deserialize(deserializer)?.into_iter().map(|known| known.window).collect())
+}
+
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct MaintenanceNotices {
+    /// The active window with the latest expected end.
+    pub active: Option<PublicWindow>,
+    /// The windows that have not begun, the next one first.
+    pub planned: Vec<PublicWindow>,
+}
+
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewMaintenanceWindow {
-    reason: String,
+    /// Plain text that buyers see. Without control characters, and without leading or trailing
+    /// spaces.
+    reason: Label<REASON_CHARS_MAX>,
+    /// The reason in other languages, by their tags, such as `de`.
     #[serde(default)]
-    translations: BTreeMap<String, String>,
-    starts_at: Option<String>,
-    duration: String,
+    translations: BTreeMap<String, Label<REASON_CHARS_MAX>>,
+    /// From when the writes of buyers and programs are refused. Default: now.
+    starts_at: Option<GivenTime>,
+    /// The expected time from `starts_at`, such as `30m`.
+    duration: GivenSpan<1_000, DURATION_MS_MAX>,
+    /// Whether it continues after its expected end, until somebody ends it.
     #[serde(default)]
     until_ended: bool,
 }
@@ -109,19 +129,18 @@ impl NewMaintenanceWindow {
             return Err(Problem::invalid(FieldError::parameter("name", "INVALID", message)));
         }
         let (mut check, mut translations) = (Check::default(), BTreeMap::new());
-        let reason = check.label(format_args!("/reason"), self.reason.trim(), REASON_CHARS_MAX).unwrap_or_default();
+        let reason = check.label(format_args!("/reason"), self.reason.0.trim(), REASON_CHARS_MAX).unwrap_or_default();
         for (given, text) in &self.translations {
             let Some(language) = ShopLanguage::nearest(given, known.iter().copied()) else {
                 check.language(format_args!("/translations"), "INVALID", given, known);
                 break;
             };
             let tag = language.tag();
-            let text = check.label(format_args!("/translations/{tag}"), text.trim(), REASON_CHARS_MAX);
+            let text = check.label(format_args!("/translations/{tag}"), text.0.trim(), REASON_CHARS_MAX);
             translations.insert(tag.to_owned(), text.unwrap_or_default());
         }
-        let starts_at =
-            self.starts_at.and_then(|text| check.timestamp(format_args!("/starts_at"), &text)).unwrap_or(now);
-        let duration = check.time_span(format_args!("/duration"), &self.duration, TimeSpan { ms: 1_000 }, DURATION_MAX);
+        let starts_at = check.value("/starts_at", self.starts_at).unwrap_or(now);
+        let duration = check.read("/duration", self.duration);
         let ends_at = duration.map(|span| Timestamp::clamped(starts_at.ms().saturating_add_unsigned(span.ms)));
         if ends_at.is_some_and(|end| end <= now) {
             // Advising a later start would make an operator end an overdue window by mistake.
@@ -137,20 +156,20 @@ fn now(call: &Call) -> Timestamp {
     Timestamp::clamped(call.api.shop.wall_ms())
 }
 
-fn show(call: &Call, plan: &MaintenancePlan) -> Reply {
-    Reply::json(Success::Ok, &json!({"windows": plan.windows, "as_of_time": now(call)}))
+fn show(call: &Call, plan: MaintenancePlan) -> Reply {
+    Reply::json(Success::Ok, &json!(ListedWindows { windows: plan.windows, as_of_time: now(call) }))
 }
 
 async fn read(call: Call) -> ApiResult<Reply> {
     let rows = call.view(Reading::One).await?;
     let plan: MaintenancePlan = rows.content(MaintenancePlan::KIND.only_id())?.unwrap_or_default();
-    Ok(show(&call, &plan).read(rows.index(), rows.staleness()))
+    Ok(show(&call, plan).read(rows.index(), rows.staleness()))
 }
 
 async fn notices(call: Call) -> ApiResult<Reply> {
     let (plan, now_ms) = (call.api.shop.maintenance(), call.api.shop.wall_ms());
-    let planned: Vec<Value> = plan.planned(now_ms).map(public_view).collect();
-    Ok(Reply::json(Success::Ok, &json!({"active": plan.active(now_ms).map(public_view), "planned": planned})))
+    let planned = plan.planned(now_ms).map(Into::into).collect();
+    Ok(Reply::json(Success::Ok, &MaintenanceNotices { active: plan.active(now_ms).map(Into::into), planned }))
 }
 
 async fn set(mut call: Call) -> ApiResult<Reply> {
@@ -171,5 +190,5 @@ async fn perform(call: &Call, action: MaintenanceAction) -> ApiResult<Reply> {
     let (id, operation) = (MaintenancePlan::KIND.only_id(), DocumentOperation::Perform(json_text(&action)));
     let written = write_unkeyed::<MaintenancePlan>(call, Some(id), None, operation).await?;
     let plan: MaintenancePlan = written_document(&written)?.read()?;
-    Ok(show(call, &plan).written(written.index, false))
+    Ok(show(call, plan).written(written.index, false))
 }

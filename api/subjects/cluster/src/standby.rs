@@ -12,19 +12,18 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{body, boolean, count, hex, object, time},
-        time::Time,
     },
     state::ApiState,
 };
-use agora_domain::people::Permission;
+use agora_domain::{people::Permission, time::Timestamp};
 use agora_raft::{Health, Member, MemberStatus, Role, Status};
 use http::Method;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
 use tokio::{sync::watch, task::JoinSet, time::timeout};
 
-use crate::backups::is_cut_off;
+use crate::{backups::is_cut_off, wire::HexText};
 
 /// Time for which no voter may have responded, in milliseconds.
 const SILENCE_MS: u64 = 5_000;
@@ -36,32 +35,38 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::act(Method::POST, "/api/v2/cluster/standby/promote", "promoteStandby", promote)
             .needs(Permission::ClusterWrite)
             .about("Makes the standby that receives the request the shop. Rejected while a voter responds.")
-            .takes("NewStandbyPromotion")
-            .gives("StandbyPromotion"),
+            .body::<NewStandbyPromotion>()
+            .returns::<StandbyPromotion>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "NewStandbyPromotion": body([("confirm", boolean()), ("ignore_open_ports?", boolean()), ("cut_off?", boolean())]),
-        "StandbyPromotion": object([
-            ("node", count()),
-            ("lineage", hex(32)),
-            ("last_log_index", count()),
-            ("last_entry_at", time()),
-            ("started", boolean()),
-        ]),
-    })
-}
-
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewStandbyPromotion {
+    /// With `false`, the request only checks, and changes nothing.
     confirm: bool,
+    /// Promotes although something accepts connections at the address of a silent voter, such as a
+    /// proxy.
     #[serde(default)]
     ignore_open_ports: bool,
+    /// Promotes although the first region still writes to the backup store. That region is then
+    /// fenced through the store.
     #[serde(default)]
     cut_off: bool,
+}
+
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub struct StandbyPromotion {
+    /// The id of the node that responds.
+    pub node: u64,
+    /// The history that ends. The promotion is complete when the node is ready with another one.
+    pub lineage: HexText<32>,
+    /// The index of the last entry in the node's log.
+    pub last_log_index: u64,
+    /// The time of the last applied entry. Later writes may be missing.
+    pub last_entry_at: Timestamp,
+    /// Whether the node now restarts as the shop.
+    pub started: bool,
 }
 
 struct PromotionSignal(watch::Sender<Option<Member>>);
@@ -97,14 +102,14 @@ async fn promote(mut call: Call) -> ApiResult<Reply> {
         let own = Member { id: own.id, peer_addr: own.peer_addr.clone(), http_addr: own.http_addr.clone() };
         api.part::<PromotionSignal>().0.send_replace(Some(own));
     }
-    let view = json!({
-        "node": status.node,
-        "lineage": format!("{:032x}", status.lineage),
-        "last_log_index": status.last_log,
-        "last_entry_at": Time(api.shop.cluster().journal().log_time_ms()),
-        "started": request.confirm,
-    });
-    Ok(Reply::json(Success::Ok, &view))
+    let view = StandbyPromotion {
+        node: status.node,
+        lineage: HexText::of(status.lineage),
+        last_log_index: status.last_log,
+        last_entry_at: Timestamp::clamped(api.shop.cluster().journal().log_time_ms()),
+        started: request.confirm,
+    };
+    Ok(Reply::json(Success::Ok, &json!(view)))
 }
 
 /// Returns this node as a member, or the reason why it must not become the shop.

@@ -12,12 +12,12 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{about, count, list_of, object, string},
     },
 };
 use agora_domain::people::Permission;
 use parking_lot::Mutex;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
 
 /// Maximum number of kept lines of frequent events, and of the others.
 const LINES_MAX: usize = 1_000;
@@ -71,21 +71,23 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/cluster/log", Access::Admin, "getNodeLog", show)
             .needs(Permission::ClusterRead)
             .about("Returns the latest log lines of the node that responds, with personal data and secrets masked.")
-            .gives("NodeLog"),
+            .returns::<NodeLog>(),
     ]
 }
 
-pub(crate) fn schemas() -> Value {
-    json!({"NodeLog": object([
-        ("node", about(count(), "The id of the node that responds.")),
-        ("lines", about(list_of(string(), 0, 2 * LINES_MAX), "Lines since the node's start, oldest first.")),
-    ])})
+#[derive(Serialize, JsonSchema)]
+struct NodeLog {
+    /// The id of the node that responds.
+    node: u64,
+    /// Lines since the node's start, oldest first.
+    #[schemars(length(min = 0, max = 2 * LINES_MAX))]
+    lines: Vec<String>,
 }
 
 async fn show(call: Call) -> ApiResult<Reply> {
     let mut lines: Vec<String> = LINES.lock().iter().flatten().cloned().collect();
     lines.sort();
-    Ok(Reply::json(Success::Ok, &json!({"node": call.api.node, "lines": lines})))
+    Ok(Reply::json(Success::Ok, &NodeLog { node: call.api.node, lines }))
 }
 
 pub(crate) fn write_metrics(page: &mut MetricsPage) {

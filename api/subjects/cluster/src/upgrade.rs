@@ -8,14 +8,13 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{boolean, count, list, maybe_count, object, string},
     },
 };
 use agora_domain::people::Permission;
 use agora_raft::{MemberStatus, Status};
 use http::Method;
-use serde::Serialize;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 
 use crate::{cluster::refused, health::health_word};
 
@@ -24,70 +23,59 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/cluster/upgrade", Access::Admin, "getUpgrade", upgrade)
             .needs(Permission::ClusterRead)
             .about("Returns the release of each member, and whether an upgrade can be finished.")
-            .gives("Upgrade"),
+            .returns::<UpgradeView>(),
         Endpoint::act(Method::POST, "/api/v2/cluster/upgrade/finish", "finishUpgrade", finish)
             .needs(Permission::ClusterWrite)
             .about("Finishes an upgrade. Afterwards the cluster cannot return to an older release.")
-            .may_take("Nothing")
-            .gives("Upgrade"),
+            .optional_body::<Nothing>()
+            .returns::<UpgradeView>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "Upgrade": object([
-            ("feature_level", count()),
-            ("newest_feature_level", count()),
-            ("finished", boolean()),
-            ("obstacles", json!({"type": "array", "items": string()})),
-            ("members", list("UpgradeMember")),
-        ]),
-        "UpgradeMember": object([
-            ("id", count()),
-            ("version", string()),
-            ("feature_level", count()),
-            ("health", string()),
-            ("heard_ms", maybe_count()),
-        ]),
-    })
-}
-
-#[derive(Serialize)]
-struct UpgradeView<'a> {
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(rename = "Upgrade")]
+pub struct UpgradeView {
     /// The level that the cluster uses.
-    feature_level: u32,
+    pub feature_level: u32,
     /// The highest level that a member supports.
-    newest_feature_level: u32,
-    finished: bool,
+    pub newest_feature_level: u32,
+    /// Whether the cluster uses the newest level.
+    pub finished: bool,
     /// One reason for each member that prevents the upgrade from being finished.
-    obstacles: Vec<String>,
-    members: Vec<MemberUpgrade<'a>>,
+    pub obstacles: Vec<String>,
+    pub members: Vec<MemberUpgrade>,
 }
 
-#[derive(Serialize)]
-struct MemberUpgrade<'a> {
-    id: u64,
-    version: &'a str,
-    /// The highest level that this member supports; 0 if it was never seen.
-    feature_level: u32,
-    health: &'static str,
-    heard_ms: Option<u64>,
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(rename = "UpgradeMember")]
+pub struct MemberUpgrade {
+    pub id: u64,
+    /// The version of the member's program; empty if it was never seen.
+    pub version: String,
+    /// The highest level that the member's program supports; 0 if it was never seen.
+    pub feature_level: u32,
+    /// `ok`, `stalled`, `clock_off`, `diverged`, `handing_over`, `unreachable` or `damaged`.
+    pub health: String,
+    /// Milliseconds since the member last responded to this node; null if it never did.
+    pub heard_ms: Option<u64>,
 }
 
-impl<'a> From<&'a MemberStatus> for MemberUpgrade<'a> {
-    fn from(member: &'a MemberStatus) -> Self {
+impl From<&MemberStatus> for MemberUpgrade {
+    fn from(member: &MemberStatus) -> Self {
         Self {
             id: member.id,
-            version: &member.version,
+            version: member.version.clone(),
             feature_level: member.feature_level,
-            health: health_word(member.health),
+            health: health_word(member.health).to_owned(),
             heard_ms: member.heard_ms,
         }
     }
 }
 
-impl<'a> UpgradeView<'a> {
-    fn new(status: &'a Status, feature_level: u32) -> Self {
+impl UpgradeView {
+    fn new(status: &Status, feature_level: u32) -> Self {
         let newest_feature_level = status.newest_feature_level();
         let finished = feature_level >= newest_feature_level;
         Self {

@@ -6,16 +6,15 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{list, object, of, one_of, or_null, time},
         time::Time,
     },
 };
 use agora_domain::people::Permission;
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
 
 use crate::{
-    board::{ServiceBoard, maintenance_periods},
+    board::{ServiceBoard, ServiceState, maintenance_periods},
     history::WINDOW_MS,
     jobs,
     periods::PeriodSet,
@@ -27,44 +26,47 @@ pub fn endpoint() -> Endpoint {
     Endpoint::get("/api/v2/cluster/objectives", Access::Admin, "getObjectives", show)
         .needs(Permission::ClusterRead)
         .about("Returns the objectives of the cluster's services with their budgets for the last 30 days.")
-        .gives("Objectives")
+        .returns::<Objectives>()
 }
 
-pub fn schemas() -> Value {
-    let number = || json!({"type": "number"});
-    json!({
-        "Objectives": object([
-            ("measured_since", time()),
-            ("updated_at", time()),
-            ("services", list("ServiceObjectives")),
-            ("outages", list("Outage")),
-        ]),
-        "ServiceObjectives": object([
-            ("name", of("ServiceName")),
-            ("status", of("ServiceState")),
-            ("objectives", list("Objective")),
-        ]),
-        "Objective": object([
-            ("name", one_of(&OBJECTIVES)),
-            ("target", number()),
-            ("achieved", or_null(number())),
-            ("total", number()),
-            ("bad", number()),
-            ("budget", number()),
-            ("budget_remaining", number()),
-        ]),
-    })
+#[derive(Serialize, JsonSchema)]
+struct Objectives {
+    /// The time 30 days ago, or that of the first measurement if it is later.
+    measured_since: Time,
+    updated_at: Time,
+    /// All services, beginning with the whole shop.
+    services: Vec<ServiceObjectives>,
+    /// The latest 50 outages of 30 days, newest first. The public list omits those that ended
+    /// within 10 seconds.
+    outages: Vec<ServiceOutage>,
 }
 
-/// Amounts are seconds for availability, and requests otherwise.
-#[derive(Debug, Serialize)]
+#[derive(Serialize, JsonSchema)]
+struct ServiceObjectives {
+    name: ShopService,
+    status: ServiceState,
+    /// Time without an outage, responses below status 500, responses within 500 ms, and responses
+    /// within 1 s.
+    objectives: Vec<ErrorBudget>,
+}
+
+/// Amounts are seconds for `availability`, and requests otherwise.
+#[derive(Debug, Serialize, JsonSchema)]
+#[schemars(rename = "Objective")]
 pub struct ErrorBudget {
+    #[schemars(extend("enum" = OBJECTIVES))]
     pub name: &'static str,
+    /// The share that must be good, from 0 to 1.
     pub target: f64,
+    /// The share that was good; null if nothing was measured.
     pub achieved: Option<f64>,
+    /// The measured amount.
     pub total: f64,
+    /// The amount that was down, failed or slow.
     pub bad: f64,
+    /// The bad amount that the target allows: of 30 whole days, or of the measured requests.
     pub budget: f64,
+    /// The unused share of the budget; negative if the objective is missed.
     pub budget_remaining: f64,
 }
 
@@ -102,14 +104,16 @@ async fn show(call: Call) -> ApiResult<Reply> {
     let maintenance = maintenance_periods(&call.api);
     let board = ServiceBoard::of(&call.api).lock();
     let window = board.history.window(board.last.at_ms);
-    let services = ShopService::ALL.map(|service| {
-        json!({"name": service, "status": board.state(service), "objectives": budgets(&board, service, &maintenance)})
+    let services = ShopService::ALL.map(|service| ServiceObjectives {
+        name: service,
+        status: board.state(service),
+        objectives: budgets(&board, service, &maintenance).into(),
     });
-    let body = json!({
-        "measured_since": Time(window.start),
-        "updated_at": Time(window.end),
-        "services": services,
-        "outages": ServiceOutage::latest(&board, &maintenance, 0),
-    });
+    let body = Objectives {
+        measured_since: Time(window.start),
+        updated_at: Time(window.end),
+        services: services.into(),
+        outages: ServiceOutage::latest(&board, &maintenance, 0),
+    };
     Ok(Reply::json(Success::Ok, &body))
 }

@@ -17,13 +17,11 @@ mod tests;
 
 use agora_api_base::{
     endpoint::Endpoint,
-    response::{descriptions::described, schema::union},
     subject::{Chapter, Subject},
 };
-use serde_json::Value;
 
 pub const SUBJECT: Subject =
-    Subject { chapter: CHAPTER, start: jobs::start, write_metrics: metrics::write, ..Subject::new(endpoints, schemas) };
+    Subject { chapter: CHAPTER, start: jobs::start, write_metrics: metrics::write, ..Subject::of(endpoints) };
 
 const CHAPTER: Chapter = Chapter {
     title: "Operation",
@@ -32,8 +30,4 @@ const CHAPTER: Chapter = Chapter {
 
 fn endpoints() -> Vec<Endpoint> {
     vec![budgets::endpoint(), status::endpoint()]
-}
-
-fn schemas() -> Value {
-    described(union([budgets::schemas(), status::schemas()]), include_str!("descriptions.txt"))
 }

@@ -1,11 +1,13 @@
 //! The services of a shop, their routes and their targets.
 
+use schemars::JsonSchema;
 use serde::Serialize;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+/// A service of the shop. `shop` includes the requests of all others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
+#[schemars(rename = "ServiceName")]
 pub enum ShopService {
-    /// Includes the requests of all other services.
     Shop,
     Products,
     Search,

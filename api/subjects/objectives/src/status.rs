@@ -4,11 +4,10 @@ use std::collections::BTreeMap;
 
 use agora_api_base::{
     access::auth::Access,
-    endpoint::{Call, Endpoint},
+    endpoint::{Call, Endpoint, maintenance::PublicWindow},
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{count, list, object, of, one_of, or_null, string, time},
         time::{ShopZone, Time},
     },
     shared::settings::settings_in,
@@ -16,8 +15,8 @@ use agora_api_base::{
 };
 use agora_domain::shop::MaintenanceWindow;
 use http::header::CACHE_CONTROL;
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
 
 pub use crate::board::ServiceState;
 use crate::{
@@ -36,69 +35,51 @@ const PUBLIC_OUTAGE_MS_MIN: i64 = 10_000;
 pub(crate) fn endpoint() -> Endpoint {
     Endpoint::get("/api/v2/status", Access::Public, "getPublicStatus", show)
         .about("Returns the state of the shop's services, their last 30 days, and maintenance. Also during an outage.")
-        .gives("PublicStatus")
+        .returns::<PublicStatusView>()
 }
 
-pub(crate) fn schemas() -> Value {
-    json!({
-        "ServiceName": one_of(&ShopService::ALL.map(ShopService::as_str)),
-        "ServiceState": one_of(&["operational", "degraded", "maintenance", "outage"]),
-        "PublicStatus": object([
-            ("status", of("ServiceState")),
-            ("updated_at", time()),
-            ("services", list("ServiceStatus")),
-            ("outages", list("Outage")),
-            ("maintenance", list("StatusMaintenance")),
-        ]),
-        "ServiceStatus": object([
-            ("name", of("ServiceName")),
-            ("status", of("ServiceState")),
-            ("availability", or_null(json!({"type": "number"}))),
-            ("days", list("ServiceDay")),
-        ]),
-        "ServiceDay": object([("date", string()), ("status", or_null(of("ServiceState"))), ("down_seconds", count())]),
-        "Outage": object([("started_at", time()), ("ended_at", or_null(time())), ("services", list("ServiceName"))]),
-        "StatusMaintenance": object([
-            ("status", one_of(&["planned", "active", "completed"])),
-            ("starts_at", time()),
-            ("ends_at", time()),
-            ("reason", string()),
-            ("translations", json!({"type": "object", "additionalProperties": string()})),
-        ]),
-    })
-}
-
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 pub struct PublicStatus {
     pub status: ServiceState,
     pub updated_at: Time,
+    /// All services, beginning with the whole shop.
     pub services: Vec<ServiceStatus>,
+    /// The latest 50 outages of 30 days, newest first. The public list omits those that ended
+    /// within 10 seconds.
     pub outages: Vec<ServiceOutage>,
     /// The name of a window is internal.
     #[serde(skip)]
     pub maintenance: Vec<MaintenanceWindow>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 pub struct ServiceStatus {
     pub name: ShopService,
     pub status: ServiceState,
+    /// The share of the last 30 days without an outage, from 0 to 1; null if nothing was measured.
     pub availability: Option<f64>,
+    /// The last 30 days, ending with today.
     pub days: Vec<ServiceDay>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 pub struct ServiceDay {
+    /// The day in the shop's time zone, such as `2026-11-20`.
     pub date: String,
-    /// `None` before the first measurement.
+    /// The worst state of the day; null before the first measurement.
     pub status: Option<ServiceState>,
+    /// The length of the day's outages.
     pub down_seconds: u64,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Outage")]
 pub struct ServiceOutage {
+    /// The last time at which the services worked.
     pub started_at: Time,
+    /// Null while the outage continues.
     pub ended_at: Option<Time>,
+    /// The services that were down.
     pub services: Vec<ShopService>,
 }
 
@@ -171,6 +152,23 @@ impl PublicStatus {
     }
 }
 
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "PublicStatus")]
+struct PublicStatusView {
+    #[serde(flatten)]
+    status: PublicStatus,
+    /// Planned and active maintenance, and that of the last 30 days, by start.
+    maintenance: Vec<StatusMaintenance>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct StatusMaintenance {
+    #[schemars(extend("enum" = ["planned", "active", "completed"]))]
+    status: &'static str,
+    #[serde(flatten)]
+    notice: PublicWindow,
+}
+
 async fn show(call: Call) -> ApiResult<Reply> {
     let shop = &call.api.shop;
     let time_zone = shop.read_local().ok().and_then(|rows| settings_in(&rows, shop).ok()?.time_zone);
@@ -178,15 +176,8 @@ async fn show(call: Call) -> ApiResult<Reply> {
     let public = |window: &MaintenanceWindow| {
         let unfinished = if window.is_active(now_ms) { "active" } else { "planned" };
         let phase = if window.is_over(now_ms) { "completed" } else { unfinished };
-        json!({
-            "status": phase,
-            "starts_at": Time(window.starts_at.ms()),
-            "ends_at": Time(window.ends_at.ms()),
-            "reason": window.reason,
-            "translations": window.translations,
-        })
+        StatusMaintenance { status: phase, notice: window.into() }
     };
-    let mut body = json!(status);
-    body["maintenance"] = status.maintenance.iter().map(public).collect();
+    let body = PublicStatusView { maintenance: status.maintenance.iter().map(public).collect(), status };
     Ok(Reply::json(Success::Ok, &body).with_header(CACHE_CONTROL, "public, max-age=5"))
 }

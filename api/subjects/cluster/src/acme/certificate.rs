@@ -33,8 +33,11 @@ const ERROR_CHARS_MAX: usize = 1_000;
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub struct IssuedCertificate {
+    /// What it was ordered for.
     pub terms: CertificateTerms,
+    /// The beginning of its lifetime.
     pub valid_from: Timestamp,
+    /// The end of its lifetime.
     pub expires_at: Timestamp,
 }
 
@@ -48,6 +51,7 @@ impl IssuedCertificate {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PublicCertificate {
+    /// The certificate in use; null before the first one.
     pub issued: Option<IssuedCertificate>,
     /// The issued certificate and its intermediates, in PEM.
     pub chain: String,
@@ -59,10 +63,12 @@ pub struct PublicCertificate {
     pub order_url: Option<String>,
     /// The responses to the challenges of that order.
     pub challenges: Vec<String>,
-    /// Attempts since the last success.
+    /// The number of attempts since the last success.
     pub attempts: u32,
     pub retry_at: Option<Timestamp>,
+    /// Why the latest attempt has failed.
     pub last_error: Option<String>,
+    /// Whether a requested renewal is still to be done.
     pub renewal_requested: bool,
     /// The end of that part of the pause which no request shortens.
     pub held_until_ms: i64,

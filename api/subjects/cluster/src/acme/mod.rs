@@ -13,7 +13,7 @@ mod stored;
 use agora_api_base::state::ApiState;
 
 pub use self::{
-    routes::{endpoints, schemas, write_metrics},
+    routes::{endpoints, write_metrics},
     serving::challenge_router,
 };
 

@@ -12,20 +12,19 @@ use agora_api_base::{
         headers::Reading,
     },
     response::{
-        descriptions::described,
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{boolean, count, object, one_of, or_null, string, time},
         time::Time,
     },
     state::ApiState,
 };
 use agora_domain::{AUDIT_LEVEL, people::Permission};
 use http::Method;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use super::{
-    certificate::{CertificateAction, PublicCertificate},
+    certificate::{CertificateAction, IssuedCertificate, PublicCertificate},
     stored::{StoredCertificate, command, content},
 };
 
@@ -34,30 +33,16 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/cluster/certificate", Access::Admin, "getPublicCertificate", read)
             .needs(Permission::ClusterRead)
             .about("Returns the state of the certificate that the cluster orders by ACME.")
-            .gives("PublicCertificate"),
+            .returns::<CertificateView>(),
         Endpoint::act(Method::POST, "/api/v2/cluster/certificate/renew", "renewPublicCertificate", renew)
             .needs(Permission::ClusterWrite)
             .about(
                 "Orders a certificate with a new key now, unless an order is open. Before `renewable_at`, it gets 429.",
             )
-            .may_take("Nothing")
+            .optional_body::<Nothing>()
             .may_fail_with(&[Code::InvalidTransition, Code::RateLimited])
-            .accepts("PublicCertificate"),
+            .starts::<CertificateView>(),
     ]
-}
-
-pub fn schemas() -> Value {
-    let terms = object([("directory", string()), ("domains", json!({"type": "array", "items": string()}))]);
-    let certificate = object([
-        ("status", one_of(&["OFF", "ORDERING", "VALID", "FAILING"])),
-        ("issued", or_null(object([("terms", terms), ("valid_from", time()), ("expires_at", time())]))),
-        ("next_attempt_at", or_null(time())),
-        ("renewable_at", or_null(time())),
-        ("attempts", count()),
-        ("last_error", or_null(string())),
-        ("renewal_requested", boolean()),
-    ]);
-    described(json!({"PublicCertificate": certificate}), include_str!("descriptions.txt"))
 }
 
 pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
@@ -107,7 +92,28 @@ fn too_early(wait_ms: i64) -> Box<Problem> {
     Problem::new(Code::RateLimited, detail).after(wait)
 }
 
-fn shown(api: &ApiState, mut stored: PublicCertificate) -> Value {
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "PublicCertificate")]
+struct CertificateView {
+    /// `OFF` without `acme.domains` on this node. While `ORDERING` or `FAILING`, the issued
+    /// certificate stays in use.
+    #[schemars(extend("enum" = ["OFF", "ORDERING", "VALID", "FAILING"]))]
+    status: &'static str,
+    /// The certificate in use; null before the first one.
+    issued: Option<IssuedCertificate>,
+    /// The time of the renewal, or of the next attempt after a failure.
+    next_attempt_at: Option<Time>,
+    /// The time from which a renewal can be requested; null if that is possible now.
+    renewable_at: Option<Time>,
+    /// The number of attempts since the last success.
+    attempts: u32,
+    /// Why the latest attempt has failed.
+    last_error: Option<String>,
+    /// Whether a requested renewal is still to be done.
+    renewal_requested: bool,
+}
+
+fn shown(api: &ApiState, mut stored: PublicCertificate) -> CertificateView {
     let (wanted, now_ms) = (api.config.acme.as_ref().map(|config| &config.terms), api.shop.wall_ms());
     let renewable_ms = stored.renewable_ms();
     if wanted != Some(&stored.attempted) {
@@ -120,13 +126,13 @@ fn shown(api: &ApiState, mut stored: PublicCertificate) -> Value {
         Some(at_ms) if at_ms > now_ms && stored.attempts == 0 => "VALID",
         Some(_) => "ORDERING",
     };
-    json!({
-        "status": status,
-        "issued": stored.issued,
-        "next_attempt_at": next_ms.map(Time),
-        "renewable_at": (renewable_ms > now_ms).then_some(Time(renewable_ms)),
-        "attempts": stored.attempts,
-        "last_error": stored.last_error,
-        "renewal_requested": stored.renewal_requested,
-    })
+    CertificateView {
+        status,
+        issued: stored.issued,
+        next_attempt_at: next_ms.map(Time),
+        renewable_at: (renewable_ms > now_ms).then_some(Time(renewable_ms)),
+        attempts: stored.attempts,
+        last_error: stored.last_error,
+        renewal_requested: stored.renewal_requested,
+    }
 }

@@ -20,7 +20,7 @@ use agora_api_base::{
 use agora_domain::{AUDIT_LEVEL, AccountId, Kind, OrderId, SkuId, Uid, id::PrefixedId, people::Permission};
 use serde_json::{Value, json};
 
-use self::view::{KINDS, describe};
+use self::view::{ActorActivity, BusyActors, KINDS, describe};
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -29,12 +29,12 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Returns the busiest SKUs, orders and accounts, each with its last decision.")
             .reads(&["kind", "limit"])
             .describes(parameter)
-            .gives("BusyActors"),
+            .returns::<BusyActors>(),
         Endpoint::get("/api/v2/cluster/actors/{actor_id}", Access::Admin, "getActor", inspect)
             .needs(Permission::ClusterRead)
             .about("Returns the state of a SKU, an order or an account, what waits for it, and its last 50 decisions.")
             .describes(parameter)
-            .gives("ActorActivity"),
+            .returns::<ActorActivity>(),
     ]
 }
 
@@ -55,7 +55,7 @@ async fn top(call: Call) -> ApiResult<Reply> {
     let report = request(&call, ActivityQuery { kind, id: None, limit }).await?;
     let data = report.entities.iter().map(|(kind, id, activity)| describe(&call, &rows, *kind, *id, activity));
     let data = data.collect::<ApiResult<Vec<_>>>()?;
-    Ok(Reply::json(Success::Ok, &json!({"leader": report.node, "kinds": report.kinds, "data": data})))
+    Ok(Reply::json(Success::Ok, &BusyActors { leader: report.node, kinds: report.kinds, data }))
 }
 
 async fn inspect(call: Call) -> ApiResult<Reply> {
@@ -65,10 +65,10 @@ async fn inspect(call: Call) -> ApiResult<Reply> {
     let mut report = request(&call, ActivityQuery { kind: Some(kind), id: Some(id), limit: 1 }).await?;
     let activity = report.entities.pop().map(|entity| entity.2).unwrap_or_default();
     let actor = describe(&call, &rows, kind, id, &activity)?;
-    if actor["state"].is_null() && activity.decisions.is_empty() {
+    if actor.state.is_none() && activity.decisions.is_empty() {
         return Err(unknown());
     }
-    Ok(Reply::json(Success::Ok, &actor))
+    Ok(Reply::json(Success::Ok, &json!(actor)))
 }
 
 /// Other reads of the cluster accept a key that may be revoked. These show data of the shop.

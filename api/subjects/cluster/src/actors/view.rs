@@ -5,126 +5,205 @@ use std::time::Duration;
 
 use agora_actors::{
     ReadView,
-    activity::{report::EntityActivity, ring::CommandRecord},
+    activity::{
+        report::{EntityActivity, KindActivity},
+        ring::{CommandRecord, CommandResult},
+    },
 };
 use agora_api_base::{
     endpoint::Call,
-    response::{
-        money::MoneyView,
-        problem::ApiResult,
-        schema::{about, count, list, object, of, one_of, or_null, string, time},
-        time::Time,
-    },
-    shared::actor_view::{ActorNames, with_actor},
+    response::problem::ApiResult,
+    shared::actor_view::{ActorNames, ActorView},
 };
 use agora_domain::{
     AccountId, Kind, Money, OrderId, OrderStatus, SkuId, Uid,
     people::{Actor, Permission},
+    time::Timestamp,
 };
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::wire::variant_name;
 
 pub const KINDS: [(Kind, &str); 3] = [(Kind::Sku, "sku"), (Kind::Order, "order"), (Kind::Account, "account")];
 
-pub fn schemas() -> Value {
-    let mut command = with_actor(object([
-        ("command", about(string(), "Such as `RESERVE`. Names may change between releases.")),
-        ("result", about(or_null(one_of(&["GRANTED", "REFUSED", "NOT_NOW", "OVERLOADED"])), "Null while it waits.")),
-        ("reason", or_null(string())),
-        ("at", about(time(), "The time of its decision, or since which it waits.")),
-        ("wait_us", about(count(), "Microseconds for which it has waited.")),
-    ]));
-    command["properties"]["actor"] =
-        about(string(), "Its sender, as in events; without `customers:read` just `customer`.");
-    let state = object([
-        ("name?", about(string(), "A SKU's code, an order's number or, with `customers:read`, an account's name.")),
-        ("on_hand?", about(count(), "A SKU's units, including reserved ones.")),
-        ("available?", about(count(), "A SKU's units that can be ordered.")),
-        ("status?", of("OrderStatus")),
-        ("timer_at?", about(or_null(time()), "When an order expires, or takes its next step by itself.")),
-        ("total?", about(of("Money"), "An order's total, with `orders:read`.")),
-        ("balances?", about(list("Money"), "An account's balances, with `customers:read`.")),
-    ]);
-    json!({
-        "ActorCommand": command,
-        "ActorActivity": object([
-            ("id", string()),
-            ("kind", one_of(&KINDS.map(|kind| kind.1))),
-            ("state", about(or_null(state), "The committed state; null if nothing has this id.")),
-            ("commands_per_minute", about(count(), "Commands in the last minute; extrapolated under high load.")),
-            ("refusals_per_minute", about(count(), "Those of them that were refused.")),
-            ("wait_p99_us", about(count(), "99 % of them were decided within this many microseconds.")),
-            ("in_flight", about(count(), "Granted commands that are not committed yet.")),
-            ("waiting", about(count(), "Requests that wait for the result of those in flight.")),
-            ("queue", about(list("ActorCommand"), "The first 50 queued commands. Orders wait outside the queue.")),
-            ("decisions", about(list("ActorCommand"), "Newest first.")),
-        ]),
-        "ActorKind": object([
-            ("kind", one_of(&["sku", "order", "account", "claim", "document", "quota"])),
-            ("in_memory", about(count(), "Entities in the leader's memory.")),
-            ("undecided", about(count(), "Commands in mailboxes and queues.")),
-            ("decided", about(count(), "Commands since the leader's process started.")),
-        ]),
-        "BusyActors": object([
-            ("leader", about(count(), "The node on which the actors run.")),
-            ("kinds", about(list("ActorKind"), "Totals of all kinds of entities.")),
-            ("data", about(list("ActorActivity"), "By waiting requests, then by commands, then by the last decision.")),
-        ]),
-    })
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct BusyActors {
+    /// The node on which the actors run.
+    pub leader: u64,
+    /// Totals of all kinds of entities.
+    pub kinds: Vec<KindActivity>,
+    /// By waiting requests, then by commands, then by the last decision.
+    pub data: Vec<ActorActivity>,
 }
 
-pub fn describe(call: &Call, rows: &ReadView, kind: Kind, id: Uid, activity: &EntityActivity) -> ApiResult<Value> {
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct ActorActivity {
+    pub id: String,
+    #[schemars(extend("enum" = KINDS.map(|kind| kind.1)))]
+    pub kind: String,
+    /// The committed state; null if nothing has this id.
+    pub state: Option<ActorState>,
+    /// Commands in the last minute; extrapolated under high load.
+    pub commands_per_minute: u64,
+    /// Those of them that were refused.
+    pub refusals_per_minute: u64,
+    /// 99 % of them were decided within this many microseconds.
+    pub wait_p99_us: u64,
+    /// Granted commands that are not committed yet.
+    pub in_flight: usize,
+    /// Requests that wait for the result of those in flight.
+    pub waiting: usize,
+    /// The first 50 queued commands. Orders wait outside the queue.
+    pub queue: Vec<ActorCommand>,
+    /// Newest first.
+    pub decisions: Vec<ActorCommand>,
+}
+
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(inline)]
+pub struct ActorState {
+    /// A SKU's code, an order's number or, with `customers:read`, an account's name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("nullable" = true))]
+    pub name: Option<Option<String>>,
+    /// A SKU's units, including reserved ones.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub on_hand: Option<u64>,
+    /// A SKU's units that can be ordered.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub available: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<OrderStatus>")]
+    pub status: Option<String>,
+    /// When an order expires, or takes its next step by itself.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("nullable" = true))]
+    pub timer_at: Option<Option<Timestamp>>,
+    /// An order's total, with `orders:read`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub total: Option<ActorAmount>,
+    /// An account's balances, with `customers:read`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub balances: Option<Vec<ActorAmount>>,
+}
+
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[schemars(inline, with = "Money")]
+pub struct ActorAmount {
+    pub amount: i64,
+    pub currency: String,
+}
+
+impl From<Money> for ActorAmount {
+    fn from(money: Money) -> Self {
+        Self { amount: money.minor, currency: money.currency.to_string() }
+    }
+}
+
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub struct ActorCommand {
+    /// Such as `RESERVE`. Names may change between releases.
+    pub command: String,
+    /// Null while it waits.
+    #[schemars(with = "Option<CommandResult>")]
+    pub result: Option<String>,
+    pub reason: Option<String>,
+    /// The time of its decision, or since which it waits.
+    pub at: Timestamp,
+    /// Microseconds for which it has waited.
+    pub wait_us: u64,
+    /// Its sender, as in events; without `customers:read` just `customer`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub actor: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub actor_name: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub actor_label: Option<String>,
+}
+
+pub fn describe(
+    call: &Call,
+    rows: &ReadView,
+    kind: Kind,
+    id: Uid,
+    activity: &EntityActivity,
+) -> ApiResult<ActorActivity> {
     let (kind, id, state) = match kind {
         Kind::Sku => ("sku", SkuId(id).to_string(), sku_state(rows, SkuId(id))?),
         Kind::Order => ("order", OrderId(id).to_string(), order_state(call, rows, OrderId(id))?),
         _ => ("account", AccountId(id).to_string(), account_state(call, rows, AccountId(id))?),
     };
     let (mut names, now_ms) = (ActorNames::new(rows, call.caller), call.api.shop.wall_ms());
-    let mut shown = |age: Duration, command: &CommandRecord| -> ApiResult<Value> {
-        let mut view = match command.caller {
-            Actor::Customer(_) if !call.may(Permission::CustomersRead) => json!({"actor": "customer"}),
-            caller => json!(names.view(Some(caller))?),
+    let mut shown = |age: Duration, command: &CommandRecord| -> ApiResult<ActorCommand> {
+        let (actor, named) = match command.caller {
+            Actor::Customer(_) if !call.may(Permission::CustomersRead) => ("customer".to_owned(), ActorView::default()),
+            caller => (caller.to_string(), names.view(Some(caller))?),
         };
-        view["command"] = json!(command.name);
-        view["result"] = json!(command.result);
-        view["reason"] = json!(command.reason);
-        view["at"] = json!(Time(now_ms - age.as_millis() as i64));
-        view["wait_us"] = json!(command.wait.as_micros() as u64);
-        Ok(view)
+        Ok(ActorCommand {
+            command: command.name.to_string(),
+            result: command.result.map(variant_name),
+            reason: command.reason.as_deref().map(str::to_owned),
+            at: Timestamp::clamped(now_ms - age.as_millis() as i64),
+            wait_us: command.wait.as_micros() as u64,
+            actor: Some(actor),
+            actor_name: named.actor_name,
+            actor_label: named.actor_label,
+        })
     };
     let queue = activity.pending.queue.iter().map(|one| shown(one.wait, one)).collect::<ApiResult<Vec<_>>>()?;
     let decisions = activity.decisions.iter().map(|(age, one)| shown(*age, one)).collect::<ApiResult<Vec<_>>>()?;
-    Ok(json!({
-        "id": id, "kind": kind, "state": state, "queue": queue, "decisions": decisions,
-        "commands_per_minute": activity.commands_per_minute, "refusals_per_minute": activity.refusals_per_minute,
-        "in_flight": activity.pending.in_flight, "waiting": activity.pending.waiting,
-        "wait_p99_us": activity.wait_p99.as_micros() as u64,
+    Ok(ActorActivity {
+        id,
+        kind: kind.to_owned(),
+        state,
+        commands_per_minute: activity.commands_per_minute,
+        refusals_per_minute: activity.refusals_per_minute,
+        wait_p99_us: activity.wait_p99.as_micros() as u64,
+        in_flight: activity.pending.in_flight,
+        waiting: activity.pending.waiting,
+        queue,
+        decisions,
+    })
+}
+
+fn sku_state(rows: &ReadView, id: SkuId) -> ApiResult<Option<ActorState>> {
+    let Some(sku) = rows.sku(id)? else { return Ok(None) };
+    Ok(Some(ActorState {
+        name: Some(Some(sku.terms.code.to_string())),
+        on_hand: Some(sku.on_hand_units),
+        available: Some(sku.available_units()),
+        ..ActorState::default()
     }))
 }
 
-fn sku_state(rows: &ReadView, id: SkuId) -> ApiResult<Value> {
-    let Some(sku) = rows.sku(id)? else { return Ok(Value::Null) };
-    Ok(json!({"name": sku.terms.code, "on_hand": sku.on_hand_units, "available": sku.available_units()}))
-}
-
-fn order_state(call: &Call, rows: &ReadView, id: OrderId) -> ApiResult<Value> {
-    let Some(order) = rows.order(id)? else { return Ok(Value::Null) };
+fn order_state(call: &Call, rows: &ReadView, id: OrderId) -> ApiResult<Option<ActorState>> {
+    let Some(order) = rows.order(id)? else { return Ok(None) };
     let timer_ms = match order.status() {
         OrderStatus::Created | OrderStatus::Paying => Some(order.expires_ms()),
         _ => order.due().map(|due| due.at_ms),
     };
-    let mut state =
-        json!({"name": rows.short_number(id)?, "status": order.status().as_str(), "timer_at": timer_ms.map(Time)});
-    if call.may(Permission::OrdersRead) {
-        state["total"] = json!(MoneyView::from(order.total));
-    }
-    Ok(state)
+    Ok(Some(ActorState {
+        name: Some(Some(rows.short_number(id)?)),
+        status: Some(order.status().as_str().to_owned()),
+        timer_at: Some(timer_ms.map(Timestamp::clamped)),
+        total: call.may(Permission::OrdersRead).then(|| order.total.into()),
+        ..ActorState::default()
+    }))
 }
 
-fn account_state(call: &Call, rows: &ReadView, id: AccountId) -> ApiResult<Value> {
-    let Some(account) = rows.account(id)? else { return Ok(Value::Null) };
+fn account_state(call: &Call, rows: &ReadView, id: AccountId) -> ApiResult<Option<ActorState>> {
+    let Some(account) = rows.account(id)? else { return Ok(None) };
     if !call.may(Permission::CustomersRead) {
-        return Ok(json!({}));
+        return Ok(Some(ActorState::default()));
     }
     let balances = account.wallets.iter().map(|(currency, wallet)| Money::new(wallet.balance_minor, *currency));
-    Ok(json!({"name": rows.customer_name(id)?, "balances": balances.map(MoneyView::from).collect::<Vec<_>>()}))
+    Ok(Some(ActorState {
+        name: Some(rows.customer_name(id)?),
+        balances: Some(balances.map(Into::into).collect()),
+        ..ActorState::default()
+    }))
 }

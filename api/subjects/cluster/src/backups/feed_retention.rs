@@ -14,11 +14,11 @@ use agora_api_base::{
         body::{parse, parse_or_empty},
         check::Check,
         headers::Reading,
+        inputs::GivenSpan,
     },
     response::{
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
-        schema::{body, boolean, count, list, object, or_null, string, time},
         time::Time,
     },
     state::ApiState,
@@ -29,8 +29,8 @@ use agora_domain::{
     time::{DAY_MS, TimeSpan},
 };
 use http::Method;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use self::kind::FeedRetention;
@@ -40,8 +40,7 @@ use super::{
 };
 
 const PATH: &str = "/api/v2/cluster/feed-retention";
-const KEEP_MIN: TimeSpan = TimeSpan { ms: 1_000 };
-const KEEP_MAX: TimeSpan = TimeSpan { ms: 3_650 * DAY_MS.unsigned_abs() };
+const KEEP_MS_MAX: u64 = 3_650 * DAY_MS.unsigned_abs();
 const LEADER_TIMEOUT: Duration = Duration::from_secs(2);
 
 pub fn endpoints() -> Vec<Endpoint> {
@@ -49,42 +48,20 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get(PATH, Access::Admin, "getFeedRetention", read)
             .needs(Permission::ClusterRead)
             .about("Returns how long the nodes keep events, and how far these are archived.")
-            .gives("FeedRetention"),
+            .returns::<RetentionView>(),
         Endpoint::act(Method::PUT, PATH, "setFeedRetention", set)
             .needs(Permission::ClusterWrite)
             .about("Sets the age at which events move from the nodes to the backup store.")
-            .takes("NewFeedRetention")
+            .body::<NewFeedRetention>()
             .may_fail_with(&[Code::BackupRefused])
-            .gives("FeedRetention"),
+            .returns::<RetentionView>(),
         Endpoint::act(Method::POST, "/api/v2/cluster/feed-retention/check", "checkFeedArchive", check)
             .needs(Permission::ClusterWrite)
             .about("Finds the archived events that the backup store lacks, and accepts their loss on request.")
-            .may_take("NewFeedArchiveCheck")
+            .optional_body::<NewFeedArchiveCheck>()
             .may_fail_with(&[Code::BackupRefused])
-            .gives("FeedArchiveCheck"),
+            .returns::<FeedArchiveCheck>(),
     ]
-}
-
-pub fn schemas() -> Value {
-    json!({
-        "FeedRetention": object([
-            ("keep", or_null(string())),
-            ("status", json!({"type": "string", "enum": ["OFF", "CURRENT", "MOVING", "WAITING", "FAILING"]})),
-            ("waiting_for", or_null(string())),
-            ("problem", or_null(string())),
-            ("head_index", count()),
-            ("archived_through_index", count()),
-            ("archived_through_time", or_null(time())),
-            ("archived_entries", count()),
-            ("archived_bytes", count()),
-            ("segments", count()),
-            ("lost", list("FeedGap")),
-        ]),
-        "FeedGap": object([("from_index", count()), ("through_index", count()), ("through_time", time())]),
-        "NewFeedArchiveCheck": body([("from_index?", count()), ("through_index?", count()), ("accept_loss_of?", count())]),
-        "FeedArchiveCheck": object([("missing", list("FeedGap")), ("accepted", boolean())]),
-        "NewFeedRetention": body([("keep", or_null(string()))]),
-    })
 }
 
 pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
@@ -92,24 +69,75 @@ pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     page.gauge("agora_feed_retention_stuck", "1 on a leader that cannot archive old events.", is_stuck.into());
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(extend("required" = ["keep"]))]
 struct NewFeedRetention {
-    /// Required, so that an empty body turns nothing off.
+    // Required, so that an empty body turns nothing off.
     #[serde(deserialize_with = "Option::deserialize")]
-    keep: Option<String>,
+    keep: Option<GivenSpan<1_000, KEEP_MS_MAX>>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewFeedArchiveCheck {
+    /// The first log index.
     from_index: Option<u64>,
+    /// The last log index.
     through_index: Option<u64>,
+    /// The number of `missing` segments, to continue without them. This cannot be undone.
     accept_loss_of: Option<usize>,
 }
 
-fn gap_view(first: u64, last: u64, last_ms: i64) -> Value {
-    json!({"from_index": first, "through_index": last, "through_time": Time(last_ms)})
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "FeedRetention")]
+struct RetentionView {
+    #[serde(flatten)]
+    settings: FeedRetention,
+    /// `CURRENT` if nothing is due, `WAITING` for a consumer, `FAILING` with a `problem`.
+    #[schemars(extend("enum" = ["OFF", "CURRENT", "MOVING", "WAITING", "FAILING"]))]
+    status: &'static str,
+    /// The id of a webhook or a sink, `notifier`, `invoicer` or `log_archive`.
+    waiting_for: Option<String>,
+    /// The reason why the last attempt has failed.
+    problem: Option<String>,
+    /// The last log index that this node has applied.
+    head_index: u64,
+    /// The log index up to which events are only in the store; 0 if none is.
+    archived_through_index: u64,
+    /// The time of that entry.
+    archived_through_time: Option<Time>,
+    /// The number of archived log entries.
+    archived_entries: u64,
+    /// Their size before compression.
+    archived_bytes: u64,
+    /// The number of objects that hold them.
+    segments: u64,
+    /// The runs of entries whose loss was accepted, oldest first.
+    lost: Vec<FeedGapView>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct FeedArchiveCheck {
+    /// The first 1,000 segments that the store lacks, or that are altered.
+    missing: Vec<FeedGapView>,
+    /// Whether this request has accepted their loss.
+    accepted: bool,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "FeedGap")]
+struct FeedGapView {
+    /// The first log index.
+    from_index: u64,
+    /// The last log index.
+    through_index: u64,
+    /// The time of the last entry.
+    through_time: Time,
+}
+
+fn gap_view(from_index: u64, through_index: u64, last_ms: i64) -> FeedGapView {
+    FeedGapView { from_index, through_index, through_time: Time(last_ms) }
 }
 
 async fn check(mut call: Call) -> ApiResult<Reply> {
@@ -131,14 +159,14 @@ async fn check(mut call: Call) -> ApiResult<Reply> {
         let detail = format!("accept_loss_of is {named}, but the number of missing segments is {found}: check again");
         return Err(Problem::new(Code::BackupRefused, detail));
     }
-    let listed: Vec<Value> = missing.iter().map(|one| gap_view(one.first, one.last, one.last_ms)).collect();
+    let listed = missing.iter().map(|one| gap_view(one.first, one.last, one.last_ms)).collect();
     let accepted = accept_loss_of.is_some() && found > 0;
     if accepted {
         run_as(&call.api, call.requester(), missing, |missing, view| Ok((Some(view.plan_loss(missing)?), true)))
             .await?;
         tracing::warn!(segments = found, "archived events are accepted as lost; continuing without them");
     }
-    Ok(Reply::json(Success::Ok, &json!({"missing": listed, "accepted": accepted})))
+    Ok(Reply::json(Success::Ok, &FeedArchiveCheck { missing: listed, accepted }))
 }
 
 async fn read(call: Call) -> ApiResult<Reply> {
@@ -150,7 +178,7 @@ async fn set(mut call: Call) -> ApiResult<Reply> {
     let (given, mut keep) = (parse::<NewFeedRetention>(&call.body().await?)?, None);
     if let Some(text) = given.keep {
         let mut check = Check::default();
-        let span = check.time_span(format_args!("/keep"), &text, KEEP_MIN, KEEP_MAX);
+        let span = check.read("/keep", text);
         keep = Some(check.done(span)?);
         call.api.part::<NodeBackups>().library.store().map_err(problem)?;
     }
@@ -178,12 +206,18 @@ async fn show(api: &ApiState, rows: &ReadView, keep: Option<TimeSpan>) -> ApiRes
     for gap in rows.gaps()? {
         lost.extend(rows.segment_after(gap.end() - 1)?.map(|end| gap_view(*gap.start(), end.last, end.last_ms)));
     }
-    let body = json!({
-        "keep": keep, "status": status, "waiting_for": progress.waiting_for, "problem": progress.problem,
-        "head_index": rows.index(), "archived_through_index": archive.last,
-        "archived_through_time": (archive.last > 0).then_some(Time(archive.last_ms)),
-        "archived_entries": archive.entries, "archived_bytes": archive.bytes, "segments": archive.segments,
-        "lost": lost,
-    });
+    let body = RetentionView {
+        settings: FeedRetention { keep },
+        status,
+        waiting_for: progress.waiting_for,
+        problem: progress.problem,
+        head_index: rows.index(),
+        archived_through_index: archive.last,
+        archived_through_time: (archive.last > 0).then_some(Time(archive.last_ms)),
+        archived_entries: archive.entries,
+        archived_bytes: archive.bytes,
+        segments: archive.segments,
+        lost,
+    };
     Ok(Reply::json(Success::Ok, &body))
 }

@@ -11,21 +11,21 @@ use agora_api_base::{
     request::{
         body::{Nothing, parse, parse_or_empty},
         check::Check,
-        fields::Whole,
+        inputs::Ranged,
     },
     response::{
         problem::{ApiResult, Code, Success},
         reply::Reply,
-        schema::{about, body, boolean, count, hex, maybe_count, object, of, one_of, or_null, string, time, whole},
-        time::Time,
+        schema::{about, string},
     },
     state::ApiState,
 };
-use agora_backup::{DrillReport, RestorePoint, RestoreTarget};
-use agora_domain::{AUDIT_LEVEL, people::Permission};
+use agora_backup::{BackupSchedule, DrillReport, LostWrites, RestorePoint, RestoreTarget};
+use agora_domain::{AUDIT_LEVEL, people::Permission, time::Timestamp};
 use http::Method;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
 use tokio::time::{Instant, timeout};
 
 use super::{
@@ -33,98 +33,125 @@ use super::{
     jobs::SERVICE,
     state::{BackupOverview, BackupTask, NodeBackups, blocking, refresh},
 };
+use crate::wire::HexText;
 
 /// Maximum time that the status waits for the store, and for the leader.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(3);
 const WORK: [&str; 5] = ["store", "archive", "backup", "retention", "drill"];
-/// The fields of the schedule with their ranges.
-const FIELDS: [(&str, i64, i64); 4] =
-    [("every_hours", 1, 168), ("hour", 0, 23), ("keep_days", 1, 366), ("drill_every_days", 0, 366)];
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/cluster/backup-status", Access::Admin, "getBackupStatus", status)
             .needs(Permission::ClusterRead)
             .about("Returns the last good backup, archive and drill, and the work that fails.")
-            .gives("BackupStatus"),
+            .returns::<BackupStatus>(),
         Endpoint::get("/api/v2/cluster/backup-schedule", Access::Admin, "getBackupSchedule", schedule)
             .needs(Permission::ClusterRead)
             .about("Returns when the cluster makes backups and drills, and how long it keeps them.")
             .may_fail_with(&[Code::BackupRefused])
-            .gives("BackupSchedule"),
+            .returns::<BackupSchedule>(),
         Endpoint::act(Method::PUT, "/api/v2/cluster/backup-schedule", "setBackupSchedule", |call| {
             audit::to_the_end(set_schedule(call))
         })
         .needs(Permission::ClusterWrite)
         .about("Changes the schedule of backups. Omitted fields keep their values.")
         .may_fail_with(&[Code::BackupRefused])
-        .takes("BackupScheduleChange")
-        .gives("BackupSchedule"),
+        .body::<ScheduleChange>()
+        .returns::<BackupSchedule>(),
         Endpoint::act(Method::POST, "/api/v2/cluster/backup-drills", "runBackupDrill", drill)
             .needs(Permission::ClusterWrite)
             .about("Restores the latest backup and the archive aside, and checks digest, books and pictures.")
             .may_fail_with(&[Code::BackupRefused])
-            .may_take("Nothing")
-            .gives("BackupDrill"),
+            .optional_body::<Nothing>()
+            .returns::<BackupDrill>(),
         Endpoint::get("/api/v2/cluster/restore-plan", Access::Admin, "planRestore", plan)
             .needs(Permission::ClusterRead)
             .about("Finds a point in the archive, and counts what a restore to it would lose. It changes nothing.")
             .reads(&["to"])
             .describes(|name| (name == "to").then(|| about(string(), &format!("One of {}.", RestoreTarget::FORMS))))
             .may_fail_with(&[Code::BackupRefused])
-            .gives("RestorePlan"),
+            .returns::<RestorePlan>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    let fields = FIELDS.map(|(name, min, max)| (name, whole(min, max)));
-    let mut change = body(fields.clone());
-    change["required"] = json!([]);
-    let failure = object([("work", one_of(&WORK)), ("problem", string())]);
-    let lost = object([
-        ("writes", count()),
-        ("orders", count()),
-        ("payments", count()),
-        ("erased_customers", json!({"type": "array", "items": string()})),
-        ("is_complete", boolean()),
-    ]);
-    json!({
-        "BackupSchedule": object(fields),
-        "BackupScheduleChange": change,
-        "BackupStatus": object([
-            ("store", one_of(&["node", "directory", "s3"])),
-            ("key_id", or_null(hex(16))),
-            ("is_copy", boolean()),
-            ("schedule", or_null(of("BackupSchedule"))),
-            ("last_backup_at", or_null(time())),
-            ("next_backup_at", or_null(time())),
-            ("restorable_from", or_null(time())),
-            ("archived_at", or_null(time())),
-            ("archived_index", maybe_count()),
-            ("last_drill", or_null(of("BackupDrill"))),
-            ("last_good_drill", or_null(of("BackupDrill"))),
-            ("failures", json!({"type": "array", "items": failure})),
-        ]),
-        "BackupDrill": object([
-            ("ok", boolean()),
-            ("backup", string()),
-            ("finished_at", time()),
-            ("duration_ms", count()),
-            ("index", count()),
-            ("digest", or_null(hex(32))),
-            ("rows", count()),
-            ("pictures", count()),
-            ("problems", json!({"type": "array", "items": string()})),
-        ]),
-        "RestorePlan": object([
-            ("backup", string()),
-            ("index", count()),
-            ("time", time()),
-            ("digest", or_null(hex(32))),
-            ("archived_at", or_null(time())),
-            ("lost", lost),
-        ]),
-    })
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct BackupStatus {
+    /// `node` means files on each node, without a schedule and an archive.
+    #[schemars(extend("enum" = ["node", "directory", "s3"]))]
+    pub store: String,
+    /// Identifies `backup.key`; null if there is none.
+    pub key_id: Option<HexText<16>>,
+    /// Whether this node is a copy from a backup, which is only read.
+    pub is_copy: bool,
+    /// Null without a store.
+    pub schedule: Option<BackupSchedule>,
+    /// The time of the newest readable backup.
+    pub last_backup_at: Option<Timestamp>,
+    /// The next scheduled one.
+    pub next_backup_at: Option<Timestamp>,
+    /// The time of the oldest backup in the store.
+    pub restorable_from: Option<Timestamp>,
+    /// Everything up to this time can be restored; null while no backup leads to the end of the
+    /// archive.
+    pub archived_at: Option<Timestamp>,
+    /// The last log entry in the archive.
+    pub archived_index: Option<u64>,
+    /// The last drill, whatever its result.
+    pub last_drill: Option<BackupDrill>,
+    /// The last drill that has passed.
+    pub last_good_drill: Option<BackupDrill>,
+    /// The work whose last attempt has failed.
+    pub failures: Vec<FailingWork>,
+}
+
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(inline)]
+pub struct FailingWork {
+    /// `store` means that this node cannot read the store.
+    #[schemars(extend("enum" = WORK))]
+    pub work: String,
+    /// The cause and the next step.
+    pub problem: String,
+}
+
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub struct BackupDrill {
+    /// Whether digest, audit chain, stock, ledger and pictures are all correct.
+    pub ok: bool,
+    /// The name of the backup from which the log is replayed.
+    pub backup: String,
+    /// When it ended.
+    pub finished_at: Timestamp,
+    /// The time for restoring and checking, with its pauses for a busy shop.
+    pub duration_ms: u64,
+    /// The index of the last restored log entry.
+    pub index: u64,
+    /// The digest of the state at this index; null if it is not known.
+    pub digest: Option<HexText<32>>,
+    /// The number of restored rows.
+    pub rows: u64,
+    /// The number of pictures whose hash is correct.
+    pub pictures: u64,
+    /// Why it has failed.
+    pub problems: Vec<String>,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub struct RestorePlan {
+    /// The name to give `agora backup restore` with the index: a backup, or a lineage that had none
+    /// yet. The name of the backup from which the log is replayed.
+    pub backup: String,
+    /// The index of the last restored log entry.
+    pub index: u64,
+    pub time: Timestamp,
+    /// The digest of the state at this index; null if it is not known.
+    pub digest: Option<HexText<32>>,
+    /// The end of the archive. Later writes are lost too, and are not counted.
+    pub archived_at: Option<Timestamp>,
+    /// The archived writes after the point.
+    pub lost: LostWrites,
 }
 
 /// Returns the index and the time up to which the shop can be restored.
@@ -133,31 +160,33 @@ fn archived(api: &ApiState, overview: &BackupOverview) -> Option<(u64, i64)> {
     Some((head.end.index, head.end.time_ms.max(overview.last_backup_ms(api).unwrap_or(0))))
 }
 
-fn drill_view(report: &DrillReport) -> Value {
-    json!({
-        "ok": report.problems.is_empty(),
-        "backup": report.backup,
-        "finished_at": Time(report.finished_ms),
-        "duration_ms": report.duration_ms,
-        "index": report.index,
-        "digest": (report.index > 0).then(|| format!("{:032x}", report.digest)),
-        "rows": report.rows,
-        "pictures": report.pictures,
-        "problems": report.problems,
-    })
+fn drill_view(report: &DrillReport) -> BackupDrill {
+    BackupDrill {
+        ok: report.problems.is_empty(),
+        backup: report.backup.clone(),
+        finished_at: Timestamp::clamped(report.finished_ms),
+        duration_ms: report.duration_ms,
+        index: report.index,
+        digest: (report.index > 0).then(|| HexText::of(report.digest)),
+        rows: report.rows,
+        pictures: report.pictures,
+        problems: report.problems.clone(),
+    }
 }
 
-/// Returns a point in the format of `GET /cluster/restore-plan`. It reads the archive, and blocks.
-pub fn plan_view(point: &RestorePoint) -> agora_backup::Result<Value> {
-    let lost = point.lost()?;
-    Ok(json!({
-        "backup": point.name(),
-        "index": point.header.index,
-        "time": Time(point.header.created_ms),
-        "digest": point.digest.map(|digest| format!("{digest:032x}")),
-        "archived_at": lost.archived_ms.map(Time),
-        "lost": lost,
-    }))
+impl RestorePlan {
+    /// Reads the archive, and blocks.
+    pub fn of(point: &RestorePoint) -> agora_backup::Result<Self> {
+        let lost = point.lost()?;
+        Ok(Self {
+            backup: point.name(),
+            index: point.header.index,
+            time: Timestamp::clamped(point.header.created_ms),
+            digest: point.digest.map(HexText::of),
+            archived_at: lost.archived_ms.map(Timestamp::clamped),
+            lost,
+        })
+    }
 }
 
 async fn status(call: Call) -> ApiResult<Reply> {
@@ -173,25 +202,27 @@ async fn status(call: Call) -> ApiResult<Reply> {
     let overview = backups.overview.lock().clone();
     let oldest = overview.backups.iter().find_map(|one| one.backup.header.as_ref().ok()).filter(|_| has_store);
     let (archived_index, archived_ms) = archived(api, &overview).unzip();
-    let view = json!({
-        "store": match api.config.backups.place {
-            BackupPlace::Node => "node",
-            BackupPlace::Directory => "directory",
-            BackupPlace::Bucket(_) => "s3",
-        },
-        "key_id": backups.library.key_id().map(|id| format!("{id:016x}")),
-        "is_copy": api.config.backups.is_copy,
-        "schedule": overview.schedule,
-        "last_backup_at": overview.last_backup_ms(api).map(Time),
-        "next_backup_at": overview.next_backup_ms(api).map(Time),
-        "restorable_from": oldest.map(|header| Time(header.created_ms)),
-        "archived_at": archived_ms.map(Time),
-        "archived_index": archived_index,
-        "last_drill": overview.drills.last.as_ref().map(drill_view),
-        "last_good_drill": overview.drills.last_good.as_ref().map(drill_view),
-        "failures": failures.iter().map(|(work, problem)| json!({"work": work, "problem": problem})).collect::<Vec<_>>(),
-    });
-    Ok(Reply::json(Success::Ok, &view))
+    let store = match api.config.backups.place {
+        BackupPlace::Node => "node",
+        BackupPlace::Directory => "directory",
+        BackupPlace::Bucket(_) => "s3",
+    };
+
+    let view = BackupStatus {
+        store: store.to_owned(),
+        key_id: backups.library.key_id().map(HexText::of),
+        is_copy: api.config.backups.is_copy,
+        schedule: overview.schedule,
+        last_backup_at: overview.last_backup_ms(api).map(Timestamp::clamped),
+        next_backup_at: overview.next_backup_ms(api).map(Timestamp::clamped),
+        restorable_from: oldest.map(|header| Timestamp::clamped(header.created_ms)),
+        archived_at: archived_ms.map(Timestamp::clamped),
+        archived_index,
+        last_drill: overview.drills.last.as_ref().map(drill_view),
+        last_good_drill: overview.drills.last_good.as_ref().map(drill_view),
+        failures: failures.into_iter().map(|(work, problem)| FailingWork { work, problem }).collect(),
+    };
+    Ok(Reply::json(Success::Ok, &json!(view)))
 }
 
 async fn schedule(call: Call) -> ApiResult<Reply> {
@@ -199,28 +230,32 @@ async fn schedule(call: Call) -> ApiResult<Reply> {
     Ok(Reply::json(Success::Ok, &schedule))
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "BackupScheduleChange")]
 struct ScheduleChange {
-    every_hours: Option<Whole>,
-    hour: Option<Whole>,
-    keep_days: Option<Whole>,
-    drill_every_days: Option<Whole>,
+    every_hours: Option<Ranged<i64, 1, { BackupSchedule::HOURS_MAX }>>,
+    hour: Option<Ranged<i64, 0, 23>>,
+    keep_days: Option<Ranged<i64, 1, { BackupSchedule::DAYS_MAX }>>,
+    drill_every_days: Option<Ranged<i64, 0, { BackupSchedule::DAYS_MAX }>>,
 }
 
 async fn set_schedule(mut call: Call) -> ApiResult<Reply> {
     let ScheduleChange { every_hours, hour, keep_days, drill_every_days } = parse(&call.body().await?)?;
     let mut check = Check::default();
-    let given = [every_hours, hour, keep_days, drill_every_days].into_iter().zip(FIELDS);
-    let values: Vec<_> =
-        given.map(|(given, (name, min, max))| check.whole(format_args!("/{name}"), given?, min, max)).collect();
+    let values = [
+        ("every_hours", check.value("/every_hours", every_hours)),
+        ("hour", check.value("/hour", hour)),
+        ("keep_days", check.value("/keep_days", keep_days)),
+        ("drill_every_days", check.value("/drill_every_days", drill_every_days)),
+    ];
     let values = check.done(Some(values))?;
     let (schedule, schedule_changes) = blocking(&call.api, BackupTask::Reading, move |node| {
         let store = node.library().store()?;
         let mut new = store.schedule()?;
         let fields = [&mut new.every_hours, &mut new.hour, &mut new.keep_days, &mut new.drill_every_days];
         let mut changes = Vec::new();
-        for ((field, value), (name, ..)) in fields.into_iter().zip(values).zip(FIELDS) {
+        for (field, (name, value)) in fields.into_iter().zip(values) {
             if let Some(value) = value.filter(|value| *value != *field) {
                 changes.push(format!("{name}: {field} → {value}"));
                 *field = value;
@@ -238,14 +273,15 @@ async fn set_schedule(mut call: Call) -> ApiResult<Reply> {
 async fn drill(mut call: Call) -> ApiResult<Reply> {
     let Nothing {} = parse_or_empty(&call.body().await?)?;
     let report = blocking(&call.api, BackupTask::Checking, |node| node.drill(&|| node.pace())).await?;
-    Ok(Reply::json(Success::Ok, &drill_view(&report)))
+    Ok(Reply::json(Success::Ok, &json!(drill_view(&report))))
 }
 
 async fn plan(call: Call) -> ApiResult<Reply> {
     let read = |text: &str| RestoreTarget::parse(text, call.api.shop.wall_ms());
     let target = call.query()?.read("to", RestoreTarget::FORMS, read)?.unwrap_or(RestoreTarget::Latest);
-    let view =
-        blocking(&call.api, BackupTask::Checking, move |node| plan_view(&node.library().store()?.plan(None, target)?));
+    let view = blocking(&call.api, BackupTask::Checking, move |node| {
+        RestorePlan::of(&node.library().store()?.plan(None, target)?)
+    });
     Ok(Reply::json(Success::Ok, &view.await?))
 }
 

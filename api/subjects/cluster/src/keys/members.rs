@@ -14,6 +14,7 @@ use agora_api_base::{
 use agora_domain::document::DocumentBody;
 use futures_util::future::join_all;
 use parking_lot::Mutex;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::{
     sync::Notify,
@@ -28,21 +29,31 @@ const RELOAD_TIMEOUT: Duration = Duration::from_secs(30);
 const POLL_PAUSE: Duration = Duration::from_millis(50);
 
 /// The result of one pass over all encrypted fields.
-#[derive(Clone, Default, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
 pub struct StoredSecrets {
+    /// The number of encrypted values.
     pub stored: u64,
+    /// The number of those that had another key or cipher when they were read.
     pub pending: u64,
+    /// The number of those that no key opens.
     pub unreadable: u64,
+    /// The ids of up to 20 resources with an unreadable value.
     pub unreadable_in: Vec<String>,
 }
 
-#[derive(Default, Serialize, Deserialize)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 pub struct NodeKeys {
+    /// The id of the member.
     pub node: u64,
+    /// The id of the key with which it encrypts and signs; `null` if it does not respond.
     pub key_in_use: Option<String>,
+    /// The ids of its `keys.peer` and `keys.next_peer`.
     pub peer_keys: Vec<String>,
+    /// The ids of its `keys.shop` and `keys.next_shop`.
     pub shop_keys: Vec<String>,
+    /// The ids of its `keys.admin` and `keys.next_admin`.
     pub admin_keys: Vec<String>,
+    /// Why the member prevents a change of keys, and what to do.
     pub problem: Option<String>,
 }
 

@@ -9,7 +9,7 @@ mod steps;
 
 use agora_api_base::{kinds::KeyStage, prometheus::MetricsPage, state::ApiState};
 
-pub use self::routes::{endpoints, schemas};
+pub use self::routes::{KeyringView, endpoints};
 
 pub fn start(api: &ApiState) {
     members::start(api);

@@ -10,112 +10,134 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Problem, Success, WasApplied},
         reply::Reply,
-        schema::{body, boolean, count, list, object, of, one_of, or_null, string, time},
     },
 };
-use agora_domain::{AUDIT_LEVEL, people::Permission};
+use agora_domain::{AUDIT_LEVEL, people::Permission, time::Timestamp};
 use http::Method;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
 use tokio::time::Instant;
 
-use super::{history::SecretSweep, steps::KeyChange};
+use super::{
+    history::SecretSweep,
+    members::{NodeKeys, StoredSecrets},
+    steps::KeyChange,
+};
+use crate::wire::variant_name;
 
 pub fn endpoints() -> Vec<Endpoint> {
     let steps = [
         Endpoint::act(Method::POST, "/api/v2/cluster/keys/reload", "reloadKeys", reload)
             .about("Makes every member read the keys of its configuration again, as all other steps do.")
-            .may_take("Nothing"),
+            .optional_body::<Nothing>(),
         Endpoint::act(Method::POST, "/api/v2/cluster/keys/install", "installKey", install)
             .about("Adds the key that every member has as `keys.next_peer` to the keyring.")
-            .may_take("Nothing"),
+            .optional_body::<Nothing>(),
         Endpoint::act(Method::POST, "/api/v2/cluster/keys/use", "useKey", use_key)
             .about("Replaces the key in use with an installed one, and encrypts all stored secrets again.")
-            .takes("KeyToUse"),
+            .body::<KeyToUse>(),
         Endpoint::act(Method::POST, "/api/v2/cluster/keys/retire", "retireKey", retire)
             .about("Limits a replaced key to the sessions and links that exist, or removes an unused key.")
-            .takes("KeyToRetire"),
+            .body::<KeyToRetire>(),
         Endpoint::act(Method::POST, "/api/v2/cluster/keys/cipher", "chooseCipher", choose_cipher)
             .about("Chooses the cipher, and encrypts all stored secrets again.")
-            .takes("CipherChoice"),
+            .body::<CipherChoice>(),
     ];
     let read = Endpoint::get("/api/v2/cluster/keys", Access::Admin, "getKeyring", show)
         .needs(Permission::ClusterRead)
         .about("Returns the keyring, the ids of each member's keys, and the next step of a change.");
     let steps = steps.map(|step| step.needs(Permission::ClusterWrite));
-    [read].into_iter().chain(steps).map(|endpoint| endpoint.gives("Keyring")).collect()
+    [read].into_iter().chain(steps).map(|endpoint| endpoint.returns::<KeyringView>()).collect()
 }
 
-pub fn schemas() -> Value {
-    let (cipher, ids) = (|| one_of(&["AES_GCM", "SM4_GCM"]), || json!({"type": "array", "items": string()}));
-    json!({
-        "Keyring": object([
-            ("cipher", cipher()),
-            ("keys", list("KeyringKey")),
-            ("nodes", list("NodeKeys")),
-            ("secrets", or_null(of("StoredSecrets"))),
-            ("history_pending", boolean()),
-            ("next_step", or_null(string())),
-        ]),
-        "KeyringKey": object([
-            ("key_id", string()),
-            ("status", one_of(&["INSTALLED", "IN_USE", "REPLACED", "RETIRED", "REVOKED"])),
-            ("since?", time()),
-            ("since_index?", count()),
-        ]),
-        "NodeKeys": object([
-            ("node", count()),
-            ("key_in_use", or_null(string())),
-            ("peer_keys", ids()),
-            ("shop_keys", ids()),
-            ("admin_keys", ids()),
-            ("problem", or_null(string())),
-        ]),
-        "StoredSecrets": object([
-            ("stored", count()),
-            ("pending", count()),
-            ("unreadable", count()),
-            ("unreadable_in", ids()),
-        ]),
-        "KeyToUse": body([("key_id", string())]),
-        "KeyToRetire": body([("key_id", string()), ("revoke?", boolean())]),
-        "CipherChoice": body([("cipher", cipher())]),
-    })
-}
-
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct KeyToUse {
+    /// The beginning of a hash of the key.
     key_id: String,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct KeyToRetire {
+    /// The beginning of a hash of the key.
     key_id: String,
+    /// Also ends all sessions and guests' links that the key has signed.
     #[serde(default)]
     revoke: bool,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct CipherChoice {
     cipher: SecretCipher,
 }
 
+/// The keys that admit nodes, encrypt stored secrets and sign tokens. No response contains a key.
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(rename = "Keyring")]
+pub struct KeyringView {
+    /// Encrypts stored secrets, payees' accounts and buyers' tax numbers.
+    #[schemars(with = "SecretCipher")]
+    pub cipher: String,
+    /// In the order of their installation.
+    pub keys: Vec<KeyringKeyView>,
+    /// The keys of each member.
+    pub nodes: Vec<NodeKeys>,
+    /// The leader's latest pass over the stored secrets; `null` until it has made one since the
+    /// last change.
+    pub secrets: Option<StoredSecrets>,
+    /// Whether a retired key may still open secrets in the audit trail, which the leader is
+    /// encrypting again.
+    pub history_pending: bool,
+    /// What an operator must do to continue a change of keys.
+    pub next_step: Option<String>,
+}
+
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(rename = "KeyringKey")]
+pub struct KeyringKeyView {
+    /// The beginning of a hash of the key.
+    pub key_id: String,
+    /// A `REPLACED` key admits no node. The tokens of a `RETIRED` one are valid only for what is
+    /// older, and those of a `REVOKED` one for nothing.
+    #[schemars(with = "KeyStage")]
+    pub status: String,
+    /// When the key got this status.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub since: Option<Timestamp>,
+    /// The log index at that time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub since_index: Option<u64>,
+}
+
 async fn show(call: Call) -> ApiResult<Reply> {
     call.require_level(AUDIT_LEVEL)?;
     let now = KeyChange::begin(&call.api, false).await?;
-    let only = || json!([{"key_id": call.api.config.keyring.keys().in_use().id, "status": KeyStage::InUse}]);
-    let body = json!({
-        "cipher": now.next.cipher,
-        "keys": if now.next.keys.is_empty() { only() } else { json!(now.next.keys) },
-        "nodes": now.members.nodes,
-        "secrets": now.members.secrets,
-        "history_pending": SecretSweep::unfinished(&call.api)?.is_some(),
-        "next_step": now.next_step(),
-    });
-    Ok(Reply::json(Success::Ok, &body))
+
+    let mut keys = Vec::from_iter(now.next.keys.iter().map(|key| KeyringKeyView {
+        key_id: key.key_id.clone(),
+        status: variant_name(key.status),
+        since: Some(key.since),
+        since_index: Some(key.since_index),
+    }));
+    if keys.is_empty() {
+        let key_id = call.api.config.keyring.keys().in_use().id.clone();
+        keys.push(KeyringKeyView { key_id, status: variant_name(KeyStage::InUse), since: None, since_index: None });
+    }
+
+    let body = KeyringView {
+        cipher: variant_name(now.next.cipher),
+        keys,
+        history_pending: SecretSweep::unfinished(&call.api)?.is_some(),
+        next_step: now.next_step(),
+        nodes: now.members.nodes,
+        secrets: now.members.secrets,
+    };
+    Ok(Reply::json(Success::Ok, &json!(body)))
 }
 
 async fn step(mut call: Call, decide: &(dyn Fn(&mut KeyChange) -> ApiResult<()> + Sync)) -> ApiResult<Reply> {

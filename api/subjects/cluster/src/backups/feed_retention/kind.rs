@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct FeedRetention {
-    /// `None` moves nothing.
+    /// The age at which events move to the backup store, such as `90d`; null moves none.
     pub keep: Option<TimeSpan>,
 }
 

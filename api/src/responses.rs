@@ -1,0 +1,21 @@
+//! The responses that commands read, also from nodes of earlier and later releases.
+//!
+//! They ignore unknown fields, and have choices as text. A field that is added needs a default.
+//! Some handlers send theirs through `json!`, which keeps the sorted fields that `--json` prints.
+
+pub use agora_api_alerts::{AlertOverview, AlertTest, ReceiverView};
+pub use agora_api_cluster::{
+    ActorActivity, ActorCommand, BusyActors, CheckpointView, ClusterStatus, HexText, KeyringView, ListedWindows,
+    MaintenanceNotices, MemberAddress, MemberList, MemberView, UpgradeView,
+    audit_chain::AuditChainCheck,
+    backups::{
+        BackupCheck, BackupDrill, BackupList, BackupStatus, BackupView, RestorePlan, SnapshotList, SnapshotView,
+    },
+    standby::StandbyPromotion,
+    variant_name,
+};
+
+pub use crate::{
+    configuration::{ConfigReload, ConfigValue, NodeConfiguration},
+    smoke::{SmokeStep, SmokeTest},
+};
