@@ -71,6 +71,7 @@ pub enum CustomerStatus {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct SavedAddress {
     pub id: String,
     pub address: Address,
@@ -106,26 +107,26 @@ pub struct Customer {
     #[serde(with = "as_text")]
     #[schemars(with = "AccountId")]
     pub account_id: AccountId,
-    /// `None` if staff or a program created the account.
+    /// Null if staff or a program have created the account.
     pub registration: Option<Registration>,
     pub email: Option<String>,
     /// Replaces the name of the account, which cannot change.
     pub name: Option<String>,
     pub phone: String,
-    /// The language of messages. `None` for the shop's own.
+    /// The language of messages. Absent for the shop's own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub language: Option<ShopLanguage>,
     pub status: CustomerStatus,
-    /// The level that staff have assigned.
+    /// The code of the level that staff have assigned.
     pub level: Option<String>,
-    /// The customer's own agent or application.
+    /// The customer's own agent or application, if there is one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub agent_id: Option<DocumentId<Agent>>,
-    /// The agent who has invited the customer. It is the parent of an applicant, and `None` for an
+    /// The agent who has invited the customer. It is the parent of an applicant, and absent for an
     /// approved agent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub referrer_id: Option<DocumentId<Agent>>,
-    /// The first one is the default.
+    /// The saved addresses, the default first.
     pub addresses: Vec<SavedAddress>,
     /// Number of addresses ever added, so that no id is used twice.
     addresses_added: u64,
@@ -143,6 +144,7 @@ pub struct Customer {
     /// Whether the latest reset of the password was made with a key.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     reset_by_program: bool,
+    /// True if the customer has proved the address with a link; otherwise absent.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub email_verified: bool,
     /// The address that replaces `email` once it is confirmed.
@@ -157,18 +159,22 @@ pub struct Customer {
     /// When the latest invitation was or will be sent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub invited_at: Option<Timestamp>,
+    /// What another shop knew. Absent unless the customer was imported.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub imported: Option<CustomerOrigin>,
-    /// Consent to marketing by e-mail. `None` if it is not known.
+    /// The consent to marketing by e-mail. Absent if it is not known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub accepts_marketing: Option<bool>,
+    /// The consent to marketing by SMS. Absent if it is not known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub accepts_sms_marketing: Option<bool>,
-    /// Only staff see the tags and the note.
+    /// Only staff see it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tags: Vec<String>,
+    /// Only staff see it.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub note: String,
+    /// When the erasure of the personal data was requested.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub erased_at: Option<Timestamp>,
 }

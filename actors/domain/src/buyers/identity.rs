@@ -63,7 +63,9 @@ pub struct CustomerIdentity {
     #[serde(with = "as_text")]
     #[schemars(with = "AccountId")]
     pub customer_id: AccountId,
+    /// `WECHAT_UNION` joins a user's apps.
     pub kind: IdentityKind,
+    /// Null unless the kind is `WECHAT`.
     pub app_id: Option<String>,
     /// [`ProvenIdentity::subject`]
     pub subject: String,

@@ -18,17 +18,20 @@ pub const LEVELS_MAX: usize = 20;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CustomerLevel {
+    /// Price lists and promotions name it.
+    #[schemars(pattern("^[A-Z0-9_-]+$"))]
     pub code: String,
     pub name: String,
-    /// `None` for a level that only staff can assign.
+    /// The points from which a customer has it; null if only staff can assign it.
     pub min_growth: Option<u64>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct CustomerLevels {
+    /// A patch replaces all of them.
     pub levels: Vec<CustomerLevel>,
-    /// Points for each major unit of money paid, such as one yuan.
+    /// The points for each major unit of money paid, such as one yuan.
     pub growth_per_unit: u32,
 }
 

@@ -22,6 +22,7 @@ pub struct ImportedDetails {
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub struct CustomerOrigin {
+    /// The customer's id in the other shop.
     pub number: Option<String>,
     /// When the other shop created the customer.
     pub customer_since: Option<Timestamp>,

@@ -22,25 +22,42 @@ pub enum WechatAppKind {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct WechatApp {
+    /// The AppID.
+    #[schemars(pattern(WechatApp::ID_PATTERN))]
     pub app_id: String,
     pub kind: WechatAppKind,
+}
+
+impl WechatApp {
+    pub const ID_PATTERN: &str = "^wx[0-9A-Za-z]{1,30}$";
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SignInSettings {
-    /// The countries to whose numbers codes are sent. Without any, nobody signs in by SMS.
+    /// The countries to whose numbers codes are sent. A number without `+` belongs to the first.
+    /// Empty if there is no sign-in by SMS.
+    #[schemars(inner(pattern("^[A-Z]{2}$")))]
     pub sms_countries: Vec<String>,
+    /// Maximum number of codes for one number in 24 hours.
     pub sms_per_number_per_day: u32,
+    /// Maximum number of codes that one client network requests from a node in an hour.
     pub sms_per_network_per_hour: u32,
+    /// Maximum number of all codes in a day of the shop. The last fifth is only for numbers that
+    /// have an account. With `sms_abuse_limited`, it also limits the SMS about unpaid orders in 24
+    /// hours, which are counted separately.
     pub sms_per_day: u32,
-    /// Whether strangers get only a part of a number's codes, see `SmsChallenge::share_of`.
-    /// It also limits the SMS about unpaid orders.
+    /// Whether a part of a number's codes is kept for its owner, and SMS about unpaid orders have a
+    /// daily limit.
+    ///
+    /// See `SmsChallenge::share_of`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub sms_abuse_limited: bool,
+    /// The shop's mini programs and official accounts.
     pub wechat_apps: Vec<WechatApp>,
     /// By app id. They are apart from the list, so that a patch can replace it and keep them.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(skip)]
     pub encrypted_keys: BTreeMap<String, String>,
 }
 

@@ -4,13 +4,14 @@
 
 use std::collections::BTreeMap;
 
-use schemars::JsonSchema;
+use schemars::{JsonSchema, Schema};
 use serde::{Deserialize, Serialize};
 
 use super::look_colours::LookColours;
 use crate::{
     catalogue::{Category, Product},
     document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentKind, NoAction},
+    form,
     media::{MediaFile, MediaType},
     people::{AuditTopic, Permission},
     shop::ShopLanguage,
@@ -54,7 +55,7 @@ choices!(PictureLayout { Right = "RIGHT", Left = "LEFT", Cover = "COVER", Below 
 
 /// A text under the key `default`, and its translations under the tags of their languages.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[schemars(inline)]
+#[schemars(inline, extend("maxProperties" = Self::VERSIONS_MAX), transform = form::example("Fresh from the hills"))]
 pub struct LookText(pub BTreeMap<String, String>);
 
 impl LookText {
@@ -71,14 +72,34 @@ impl LookText {
 #[serde(default, deny_unknown_fields)]
 #[schemars(inline)]
 pub struct MenuEntry {
-    /// Without it, the entry has the name of its target.
+    /// The text under `default`, and translations under tags such as `de`. Default: the target's
+    /// name.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub label: Option<LookText>,
+    /// The id of a page, category or product, a path of the shop, or an HTTPS address.
+    ///
     /// See [`super::LinkTarget`].
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = form::example("/search"))]
     pub link: Option<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(skip)]
     pub children: Vec<MenuEntry>,
+}
+
+/// The schema of a [`MenuEntry`] at the top of a menu. No other entry may have children.
+#[derive(JsonSchema)]
+#[schemars(inline, description = "")]
+pub struct TopMenuEntry {
+    #[schemars(flatten)]
+    pub entry: MenuEntry,
+    /// The entries below this one.
+    #[schemars(default, skip_serializing_if = "Vec::is_empty", length(max = ShopLook::ENTRIES_MAX))]
+    pub children: Vec<MenuEntry>,
+}
+
+fn picture_example(schema: &mut Schema) {
+    form::example("af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262")(schema);
 }
 
 /// A part of the home page. It keeps the fields that its kind does not show, so that trying another
@@ -87,26 +108,41 @@ pub struct MenuEntry {
 #[serde(default, deny_unknown_fields)]
 #[schemars(inline)]
 pub struct HomeSection {
+    #[schemars(transform = form::mandatory)]
     pub kind: SectionKind,
+    /// For `PICTURE`: the place of the picture beside the text.
     pub layout: PictureLayout,
+    /// One line. Default: the name of the shop, or one that suits the kind.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub heading: Option<LookText>,
-    /// Markdown.
+    /// Markdown, by language.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub text: Option<LookText>,
+    /// For `PICTURE`: the hash of a picture. Default: those of the newest products.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = picture_example)]
     pub picture: Option<String>,
+    /// Describes the picture to people who cannot see it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub alt: Option<LookText>,
+    /// A link below the text, or beside the heading.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub button: Option<MenuEntry>,
+    /// For `CATEGORIES`, in their order. Default: those at the top.
     #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = Self::TILES_MAX), transform = form::any_id)]
     pub category_ids: Vec<DocumentId<Category>>,
+    /// For `PRODUCTS`: shows the newest of this category.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = form::any_id)]
     pub category_id: Option<DocumentId<Category>>,
+    /// For `PRODUCTS`, in their order. Default: the newest.
     #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = Self::TILES_MAX), transform = form::any_id)]
     pub product_ids: Vec<DocumentId<Product>>,
+    /// The number of products or categories, unless they are chosen. Default: 8.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1, max = Self::TILES_MAX))]
     pub limit: Option<usize>,
 }
 
@@ -131,16 +167,25 @@ impl HomeSection {
 #[schemars(inline)]
 pub struct LookContact {
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = form::example("shop@example.com"))]
     pub email: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = form::example("+49 30 123456"))]
     pub phone: Option<String>,
+    /// Plain text of several lines, by language.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub address: Option<LookText>,
+    /// Opening hours as plain text of several lines, by language.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hours: Option<LookText>,
+    /// HTTPS addresses of the shop's profiles.
     #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = ShopLook::SOCIAL_LINKS_MAX))]
+    #[schemars(transform = form::example("https://www.instagram.com/example"))]
     pub social_links: Vec<String>,
+    /// The hash of a picture of the shop's QR code in WeChat.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = picture_example)]
     pub wechat_picture: Option<String>,
 }
 
@@ -148,36 +193,62 @@ pub struct LookContact {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct ShopLook {
+    /// The hash of the picture that replaces the name in the header and in e-mails.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = picture_example)]
     pub logo: Option<String>,
+    /// The hash of a square picture for tabs and home screens.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = picture_example)]
     pub icon: Option<String>,
+    /// The hash of the picture that previews of links show for pages without their own.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = picture_example)]
     pub share_picture: Option<String>,
+    /// As `#rrggbb`. All others are derived.
+    #[schemars(extend("default" = {}))]
     pub colours: LookColours,
+    /// The type of headings and text.
     pub typeface: Typeface,
+    /// The corners of buttons, fields and pictures.
     pub corners: CornerStyle,
+    /// The shape of products' pictures.
     pub tiles: TileShape,
+    /// Whether the menu is beside the logo, or centred below it.
     pub header_layout: HeaderLayout,
+    /// One line about the shop for search engines, by language.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub description: Option<LookText>,
+    /// A bar above the header. It needs no link.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub announcement: Option<MenuEntry>,
+    /// The parts of the home page, from the top. Without any, it lists all products.
+    #[schemars(length(max = Self::SECTIONS_MAX))]
     pub sections: Vec<HomeSection>,
+    /// Without entries, the header shows the first categories.
+    #[schemars(with = "Vec<TopMenuEntry>", length(max = Self::ENTRIES_MAX))]
     pub header_menu: Vec<MenuEntry>,
+    /// An entry with children is a column. Legal pages are always linked.
+    #[schemars(with = "Vec<TopMenuEntry>", length(max = Self::ENTRIES_MAX))]
     pub footer_menu: Vec<MenuEntry>,
-    /// Markdown.
+    /// Markdown, by language.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub footer_text: Option<LookText>,
+    /// Shown in the footer.
     pub contact: LookContact,
-    /// `None` leaves it to the shop's country.
+    /// Whether prices have a note on tax and shipping. Default: only in a German shop.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub price_note: Option<bool>,
+    /// Replaces the words about tax in that note, such as for a small business.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tax_note: Option<LookText>,
+    /// The website's registration with China's MIIT.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = form::example("京ICP备12345678号-1"))]
     pub icp_number: Option<String>,
+    /// Its registration with China's public security.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = form::example("京公网安备11010502030000号"))]
     pub public_security_number: Option<String>,
 }
 

@@ -8,7 +8,7 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::pricing::RuleCheck;
+use crate::{form, pricing::RuleCheck};
 
 /// Minimum contrast of text (WCAG 1.4.3).
 const TEXT_RATIO: u64 = 450;
@@ -102,12 +102,19 @@ impl fmt::Display for Colour {
 #[serde(default, deny_unknown_fields)]
 #[schemars(inline)]
 pub struct LookColours {
+    /// Of buttons and links. It needs a contrast of 3:1 with the background.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = form::example("#9a3f1c"))]
     pub accent: Option<String>,
+    /// Of all pages. Black or white text needs a contrast of 7:1 on it.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = form::example("#f7f0e3"))]
     pub background: Option<String>,
+    /// Of header and footer, also in dark mode. Default: the background.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = form::example("#23392c"))]
     pub header: Option<String>,
+    /// Whether the shop keeps its colours in a browser's dark mode.
     pub light_only: bool,
 }
 

@@ -13,7 +13,7 @@ mod look_presets;
 
 pub use look::{
     CornerStyle, HeaderLayout, HomeSection, LookContact, LookText, MenuEntry, PictureLayout, SectionKind, ShopLook,
-    TileShape, Typeface, logo_path,
+    TileShape, TopMenuEntry, Typeface, logo_path,
 };
 pub use look_check::LinkTarget;
 pub use look_colours::{Colour, LookColours, Palette};

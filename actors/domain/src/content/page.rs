@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     catalogue::slug_of,
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, ListKey, NoAction},
+    form,
     lengths::NAME_CHARS_MAX,
     people::{AuditTopic, Permission},
     pricing::{CheckedRule, RuleCheck, RuleFault},
@@ -56,7 +57,7 @@ impl LegalRole {
     }
 }
 
-/// How the checkout asks visitors to accept the pages of [`LegalRole::ACCEPTED`].
+/// How the checkout asks visitors to accept the terms and the page on returns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
 #[schemars(inline)]
@@ -65,39 +66,51 @@ pub enum ConsentMode {
     Checkbox,
 }
 
-impl ConsentMode {
-    pub const NAMES: &[&str] = &["NOTICE", "CHECKBOX"];
-}
-
 /// An empty field is shown as in the page itself.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 #[schemars(inline)]
 pub struct PageTranslation {
     #[serde(skip_serializing_if = "String::is_empty")]
+    #[schemars(transform = form::example("Über uns"))]
     pub title: String,
+    /// Markdown of up to 100,000 characters. With a `[[prompt]]`, the page cannot be published.
     #[serde(skip_serializing_if = "String::is_empty")]
+    #[schemars(transform = form::example("We have sold **tea** since 1998."))]
     pub body: String,
+    /// One line for search engines, of up to 320 characters. Default: the beginning of the body.
     #[serde(skip_serializing_if = "String::is_empty")]
+    #[schemars(transform = form::example("Who we are."))]
     pub description: String,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Page {
+    #[schemars(transform = form::name)]
     pub title: String,
+    /// The page is at `/pages/{slug}`. Stored in lower case with hyphens. Default: made from the
+    /// title.
     #[serde(default)]
+    #[schemars(transform = form::optional, transform = form::example("about-us"))]
     pub slug: String,
-    /// Markdown.
+    /// Markdown of up to 100,000 characters. With a `[[prompt]]`, the page cannot be published.
     #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[schemars(transform = form::example("We have sold **tea** since 1998."))]
     pub body: String,
+    /// One line for search engines, of up to 320 characters. Default: the beginning of the body.
     #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[schemars(transform = form::example("Who we are."))]
     pub description: String,
+    #[schemars(transform = form::preset("DRAFT"))]
     pub status: PageStatus,
+    /// Makes it a legal page, which footer, checkout and e-mails link to. Only one page has each
+    /// role.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub role: Option<LegalRole>,
-    /// By [`ShopLanguage::tag`].
+    /// By language. A patch changes only the given texts, and `null` removes one.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(transform = form::by_language)]
     pub translations: BTreeMap<String, PageTranslation>,
 }
 

@@ -17,8 +17,9 @@ use crate::{
 #[serde(deny_unknown_fields)]
 pub struct PageLink {
     pub page_id: DocumentId<Page>,
+    /// The version of the page that has written the link.
     pub page_version: u64,
-    /// Without bodies. `None` if the page is not published here, and in the link of a former slug.
+    /// The page without its bodies. Null if it is not published here, and for a former slug.
     pub page: Option<Page>,
 }
 

@@ -24,19 +24,20 @@ use crate::{
 pub struct ApiKey {
     pub name: String,
     pub permissions: Vec<Permission>,
-    /// `None` if the key never expires.
+    /// Without it, the key never expires.
     pub expires_at: Option<Timestamp>,
-    /// `None` if it was created with the shop's key.
+    /// The member of staff; null if it was created with the shop's key.
     pub created_by: Option<DocumentId<Staff>>,
-    /// The last characters of the secret, so that people can tell keys apart.
+    /// The last characters of the secret, to tell keys apart.
     pub hint: String,
     /// BLAKE3 hash of the secret, as hex digits. The secret is random, so a fast hash is enough.
     pub secret_hash: String,
-    /// The only account whose data the program may use. `None` for no such restriction.
+    /// Restricts the access to the data of this one account.
     #[serde(default, skip_serializing_if = "Option::is_none", with = "own_account")]
     #[schemars(with = "Option<AccountId>")]
     pub account_id: Option<AccountId>,
-    /// `None` if reports show all sales.
+    /// Restricts reports to a part of the sales. Only for the role `ANALYST`, and for keys with
+    /// `reports:read` and at most `catalog:read` and `settings:read`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub report_scope: Option<ReportScope>,
 }

@@ -4,24 +4,27 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
 
 use super::permission::{Permission, Permissions};
-use crate::id::Uid;
+use crate::{agents::Agent, catalogue::Category, document::DocumentId, id::Uid};
 
-/// A row is in the scope if it matches every list that has entries. At least one list has some.
+/// The sales that match every list that is present.
 ///
-/// The ids are no references: that of a removed category stays here, and matches nothing.
+/// At least one list has entries. The ids are no references: that of a removed category stays here,
+/// and matches nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReportScope {
-    /// Each includes the categories below it.
+    /// Products that are in one of these categories, or below one.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[serde(serialize_with = "write_categories", deserialize_with = "read_ids")]
+    #[schemars(with = "Vec<DocumentId<Category>>")]
     pub category_ids: Vec<Uid>,
-    /// Codes of countries, which include their regions, and ISO 3166-2 codes.
+    /// Shipping addresses in these countries, or regions of ISO 3166-2.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub regions: Vec<String>,
-    /// Agents of level 1.
+    /// Orders whose agent of level 1 is one of these.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[serde(serialize_with = "write_agents", deserialize_with = "read_ids")]
+    #[schemars(with = "Vec<DocumentId<Agent>>")]
     pub agent_ids: Vec<Uid>,
 }
 

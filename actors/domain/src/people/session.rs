@@ -48,8 +48,9 @@ pub struct Session {
     pub sign_in_epoch: u32,
     /// Number of refreshes.
     pub generation: u32,
+    /// When it last got an access token.
     pub refreshed_at: Timestamp,
-    /// The document is removed at this time.
+    /// When the session ends and is removed, unless it is refreshed.
     pub expires_at: Timestamp,
     /// The browser or program, as it describes itself.
     pub client: String,

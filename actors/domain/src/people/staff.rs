@@ -32,7 +32,7 @@ pub enum StaffStatus {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Staff {
-    /// Unique, regardless of upper and lower case.
+    /// For signing in. Unique, regardless of case.
     pub email: String,
     pub name: String,
     pub role: Role,
@@ -41,19 +41,21 @@ pub struct Staff {
     pub password_hash: String,
     /// Raised to end all sessions: a session is valid as long as it has the same number.
     pub sign_in_epoch: u32,
-    /// The only account whose data the member may use. `None` for no such restriction.
+    /// Restricts the access to the data of this one account.
     #[serde(default, skip_serializing_if = "Option::is_none", with = "own_account")]
     #[schemars(with = "Option<AccountId>")]
     pub account_id: Option<AccountId>,
-    /// Whether the member was invited, and has not chosen a password yet.
+    /// True for an invited member who has no password yet; otherwise absent.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub needs_password: bool,
-    /// `None` if reports show all sales.
+    /// Restricts reports to a part of the sales. Only for the role `ANALYST`, and for keys with
+    /// `reports:read` and at most `catalog:read` and `settings:read`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub report_scope: Option<ReportScope>,
+    /// True if the member signs in with one-time passwords.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_second_factor: bool,
-    /// At most one for each issuer.
+    /// The member's linked accounts at identity providers, at most one for each issuer.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub identities: Vec<StaffIdentity>,
     /// Whether the member was created as the first owner, or with that owner's address. It outlasts a
@@ -66,7 +68,9 @@ pub struct Staff {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StaffIdentity {
+    /// The provider's address, below which it has `/.well-known/openid-configuration`.
     pub issuer: String,
+    /// The provider's id of the account.
     pub subject: String,
 }
 

@@ -9,6 +9,8 @@ use crate::document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StaffSettings {
+    /// Whether all staff need one-time passwords. Members without them set them up when they sign
+    /// in.
     pub require_second_factor: bool,
 }
 

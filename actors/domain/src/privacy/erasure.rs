@@ -29,14 +29,21 @@ pub struct Erasure {
     #[serde(with = "as_text")]
     #[schemars(with = "AccountId")]
     pub customer_id: AccountId,
+    /// Orders and the history can have data until it is completed.
     pub status: ErasureStatus,
+    /// The id of the customer, a member of staff or a key; `shop`; or `timer` after `guest_days`.
     pub requested_by: String,
-    /// Set for a guest's account that others have used since: only its orders up to then are erased.
+    /// If set, only the guest's orders up to this time are erased.
+    ///
+    /// Others have used the guest's account since.
     pub last_order_at: Option<Timestamp>,
+    /// From then on, new backups are without the data.
     pub completed_at: Option<Timestamp>,
     /// The year of the oldest invoice that still names the buyer.
     pub invoice_year: Option<u32>,
+    /// `DISPUTE_PERIOD`, or the reason of open business, such as `OPEN_ORDER`.
     pub waits_for: Option<String>,
+    /// When a waiting erasure runs again.
     pub resumes_at: Option<Timestamp>,
 }
 

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction},
+    id::OrderId,
     people::{AuditTopic, Permission},
 };
 
@@ -15,8 +16,9 @@ use crate::{
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub struct RedactedEntry {
+    /// The log index of the entry.
     pub index: u64,
-    /// The head of the chain after the entry as it was first written, in hexadecimal digits.
+    /// The head of the audit chain after the original entry, in hexadecimal digits.
     pub head: String,
     /// The head that its new rows give instead.
     pub hash: String,
@@ -25,9 +27,12 @@ pub struct RedactedEntry {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Redaction {
+    /// The earlier entries that have lost personal data.
     pub entries: Vec<RedactedEntry>,
-    /// The orders that readers of the feed must read again.
+    /// The orders that have lost personal data. Readers of the feed must read them again.
+    #[schemars(with = "Vec<OrderId>")]
     pub order_ids: Vec<String>,
+    /// Null unless entries were archived, or rewritten in the archive.
     pub archive: Option<ArchiveRecord>,
 }
 
@@ -36,9 +41,11 @@ pub struct Redaction {
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub struct ArchiveRecord {
+    /// The log index of the last archived entry.
     pub through_index: u64,
-    /// The first and the last of the archived entries that were rewritten.
+    /// The first and the last archived entry that has lost data.
     pub rewritten: Option<[u64; 2]>,
+    /// The hash of the archive's state.
     pub hash: String,
 }
 

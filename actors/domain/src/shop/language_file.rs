@@ -16,10 +16,13 @@ const BY_PARENT: u8 = 1;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LanguageFile {
+    /// The BCP 47 tag, such as `pt-BR`.
     pub tag: ShopLanguage,
-    /// `None` for a built-in language, which remains when its file is removed.
+    /// The language's name in that language. Absent for a built-in language, which remains when its
+    /// file is removed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
+    /// The language that fills its gaps, before English does.
     pub parent: Option<ShopLanguage>,
     /// Formats and texts, as JSON.
     pub content: String,

@@ -24,10 +24,13 @@ pub struct SmsChallenge {
     /// A keyed hash of the number.
     number_hash: String,
     pub nonce: String,
+    /// When the latest code was requested.
     sent_at: Timestamp,
     /// Oldest first.
     earlier: Vec<Timestamp>,
+    /// The number of tries of that code.
     tries: u8,
+    /// Whether the right code was entered.
     is_used: bool,
     /// Keyed hashes of the networks that have requested the day's codes, newest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
