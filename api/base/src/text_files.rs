@@ -10,9 +10,11 @@ use agora_language::{Language, Languages, TextArea};
 use axum::{extract::Request, response::Response};
 use http::{HeaderValue, header::CACHE_CONTROL};
 use parking_lot::Mutex;
+use schemars::JsonSchema;
+use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::{config::ApiConfig, parts::Part, state::ApiState, web::PackedFile};
+use crate::{config::ApiConfig, parts::Part, response::schema::one_of, state::ApiState, web::PackedFile};
 
 /// `None` for the list of languages.
 type TextFileName = Option<(ShopLanguage, TextArea)>;
@@ -30,13 +32,26 @@ impl Part for Mutex<TextFiles> {
     }
 }
 
-pub fn listed_language(language: &Language) -> Value {
-    json!({
-        "tag": language.id,
-        "name": language.facts.name,
-        "areas": language.areas(),
-        "offered_by_default": language.facts.offered_by_default,
-    })
+#[derive(Serialize, JsonSchema)]
+pub struct LanguageSummary {
+    /// The BCP 47 tag, such as `pt-BR`.
+    tag: ShopLanguage,
+    /// The language's name in that language.
+    name: String,
+    /// The areas in which it or its parent has texts.
+    #[schemars(extend("items" = one_of(&TextArea::NAMES)))]
+    areas: Vec<&'static str>,
+    /// Whether buyers can choose it while the settings have no `further_languages`.
+    offered_by_default: bool,
+}
+
+pub fn listed_language(language: &Language) -> LanguageSummary {
+    LanguageSummary {
+        tag: language.id,
+        name: language.facts.name.clone(),
+        areas: language.areas(),
+        offered_by_default: language.facts.offered_by_default,
+    }
 }
 
 /// Returns `None` if the path names no such file.
@@ -67,7 +82,7 @@ pub fn serve(api: &ApiState, request: &Request) -> Option<Response> {
 }
 
 fn content(languages: &Languages, name: TextFileName) -> Value {
-    let Some((id, area)) = name else { return languages.all().iter().map(|one| listed_language(one)).collect() };
+    let Some((id, area)) = name else { return languages.all().iter().map(|one| json!(listed_language(one))).collect() };
     let language = languages.get(id);
     let mut file = json!({"language": language.facts, "texts": language.merged(area)});
     file["language"]["areas"] = language.areas().into();

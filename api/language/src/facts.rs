@@ -4,14 +4,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use agora_domain::shop::ShopLanguage;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// A table of plurals lists the numbers below this one. Larger ones count as 100 + n mod 100.
 pub const PLURAL_NUMBERS: u64 = 200;
 
 /// A text that lacks a category uses the last one that it has.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
+#[schemars(inline)]
 pub enum Plural {
     Zero,
     One,
@@ -45,17 +47,35 @@ pub struct LanguageFacts {
     pub countries: Vec<String>,
 }
 
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LanguageFormats {
+    /// Separates thousands.
+    #[schemars(extend("examples" = ["."]))]
     pub group: char,
+    /// Minimum number of whole digits with a separator.
     pub grouped_digits_min: u8,
+    /// Stands before the fraction.
+    #[schemars(extend("examples" = [","]))]
     pub decimal: char,
+    /// The place of the currency's symbol.
     pub symbol: SymbolPlace,
-    /// A pattern of `strftime`.
+    /// A pattern with `%Y`, `%m`, `%d`, `%H` and `%M`.
+    #[schemars(length(min = 1, max = Self::TIME_CHARS_MAX), extend("examples" = ["%d.%m.%Y, %H:%M"]))]
     pub time: String,
+    /// Stands between a label and its value.
+    #[schemars(length(min = 1, max = Self::SEPARATOR_CHARS_MAX), extend("examples" = [": "]))]
     pub colon: String,
+    /// Stands between the items of a list.
+    #[schemars(length(min = 1, max = Self::SEPARATOR_CHARS_MAX), extend("examples" = [", "]))]
     pub comma: String,
+}
+
+impl LanguageFormats {
+    /// Maximum length of the pattern of times, in characters.
+    pub const TIME_CHARS_MAX: usize = 60;
+    /// Maximum length of `colon` and `comma`, in characters.
+    pub const SEPARATOR_CHARS_MAX: usize = 4;
 }
 
 #[derive(Clone, Debug, Deserialize)]
@@ -81,8 +101,9 @@ pub struct AmountFormat {
 }
 
 /// The place of a currency's symbol beside the number.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
 pub enum SymbolPlace {
     #[default]
     Before,

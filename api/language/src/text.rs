@@ -5,6 +5,7 @@ use std::{
     fmt::{Display, Write},
 };
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::facts::Plural;
@@ -15,8 +16,9 @@ const TEXT_CHARS_MAX: usize = 1_000;
 /// The value of each placeholder.
 pub type TextValues<'a> = &'a [(&'a str, &'a dyn Display)];
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(untagged, expecting = "expected a text, or an object of plural forms")]
+#[schemars(inline, with = "BTreeMap<String, String>", extend("type" = ["object", "string"]))]
 pub enum CatalogueText {
     Plain(String),
     Forms(BTreeMap<Plural, String>),

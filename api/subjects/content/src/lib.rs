@@ -6,14 +6,12 @@ mod pages;
 
 use agora_api_base::{
     endpoint::Endpoint,
-    response::{descriptions::described, schema::union},
     subject::{Chapter, Subject},
 };
-use serde_json::Value;
 
 pub use self::look::LOOK_FORM;
 
-pub const SUBJECT: Subject = Subject { chapter: CHAPTER, ..Subject::new(endpoints, schemas) };
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, ..Subject::of(endpoints) };
 
 const CHAPTER: Chapter = Chapter {
     title: "Online shop",
@@ -25,8 +23,4 @@ const CHAPTER: Chapter = Chapter {
 
 fn endpoints() -> Vec<Endpoint> {
     [look::endpoints(), pages::endpoints(), languages::endpoints()].concat()
-}
-
-fn schemas() -> Value {
-    described(union([look::schemas(), pages::schemas(), languages::schemas()]), include_str!("descriptions.txt"))
 }

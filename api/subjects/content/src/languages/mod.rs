@@ -2,17 +2,19 @@
 
 mod upload;
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, json_text},
+    documents::{self, DeletedView, json_text},
     endpoint::{Call, Endpoint},
     request::{body::parse, headers::Reading},
     response::{
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{self, about, boolean, count, list, merge, object, one_of, or_null, string},
+        schema::{self, about},
     },
-    text_files::listed_language,
+    text_files::{LanguageSummary, listed_language},
 };
 use agora_domain::{
     Command,
@@ -20,11 +22,12 @@ use agora_domain::{
     people::Permission,
     shop::{LanguageFile, ShopLanguage},
 };
-use agora_language::{Language, Languages, TextArea};
+use agora_language::{CatalogueText, Language, LanguageFormats, Languages, Plural, TextArea};
 use http::Method;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
 
-use self::upload::LanguageUpload;
+use self::upload::{LanguageUpload, PluralNumbers};
 
 const ONE: &str = "/api/v2/languages/{tag}";
 /// Maximum size of an upload, in bytes. All texts in Russian have about half of it.
@@ -35,48 +38,59 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/languages", Access::Shop, "listLanguages", all)
             .needs(Permission::CatalogRead)
             .about("Lists the built-in and uploaded languages, and how much of each is translated.")
-            .gives("LanguageList"),
+            .returns::<LanguageList>(),
         Endpoint::get("/api/v2/languages/{tag}/template", Access::Shop, "getLanguageTemplate", template)
             .needs(Permission::CatalogRead)
             .about("Returns all texts that can be translated, with the translations that a language has.")
-            .gives("LanguageFile"),
+            .returns::<LanguageTemplate>(),
         Endpoint::write(Method::PUT, ONE, "uploadLanguage", put)
             .needs(Permission::SettingsWrite)
             .about("Adds a language or corrects a built-in one, with up to 2 MiB. Replaces its earlier upload.")
-            .takes("NewLanguageFile")
+            .body::<LanguageUpload>()
             .takes_up_to(FILE_BYTES_MAX)
-            .gives("LanguageUploadResult"),
+            .returns::<LanguageUploadResult>(),
         Endpoint::write(Method::DELETE, ONE, "deleteLanguage", delete)
             .needs(Permission::SettingsWrite)
             .about("Removes an upload. The shop's own words, templates and translations stay.")
-            .gives("Deleted"),
+            .returns::<DeletedView>(),
     ];
     let tag = |name: &str| (name == "tag").then(|| about(schema::language(), "A BCP 47 tag, such as `pt-BR`."));
     endpoints.map(|endpoint| endpoint.describes(tag)).into()
 }
 
-pub fn schemas() -> Value {
-    let own = json!({
-        "LanguageList": object([("data", list("ListedLanguage"))]),
-        "ListedLanguage": object([
-            ("tag", schema::language()),
-            ("name", string()),
-            ("areas", json!({"type": "array", "items": one_of(&TextArea::NAMES)})),
-            ("offered_by_default", boolean()),
-            ("parent", or_null(schema::language())),
-            ("built_in", boolean()),
-            ("uploaded", boolean()),
-            ("progress", list("LanguageProgress")),
-        ]),
-        "LanguageProgress": object([("area", one_of(&TextArea::NAMES)), ("translated", count()), ("total", count())]),
-        "LanguageUploadResult": object([("ignored", json!({"type": "array", "items": string()}))]),
-    });
-    merge([own, upload::schemas()])
-}
-
 fn tag_in(call: &Call) -> ApiResult<ShopLanguage> {
     let tag = call.param("tag");
     ShopLanguage::parse(tag).ok_or_else(|| Problem::not_found("language", tag.chars().take(80).collect::<String>()))
+}
+
+#[derive(Serialize, JsonSchema)]
+struct LanguageList {
+    data: Vec<ListedLanguage>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct ListedLanguage {
+    #[serde(flatten)]
+    summary: LanguageSummary,
+    /// The language that fills its gaps, before English does.
+    parent: Option<ShopLanguage>,
+    /// Whether the program contains it.
+    built_in: bool,
+    /// Whether the shop has a file for it.
+    uploaded: bool,
+    /// The number of its own texts in each area.
+    progress: Vec<LanguageProgress>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct LanguageProgress {
+    /// The part of the shop that shows the texts.
+    #[schemars(extend("enum" = TextArea::NAMES))]
+    area: &'static str,
+    /// The number of translated texts, without those of the parent.
+    translated: usize,
+    /// The number of all texts.
+    total: usize,
 }
 
 async fn all(call: Call) -> ApiResult<Reply> {
@@ -88,18 +102,45 @@ async fn all(call: Call) -> ApiResult<Reply> {
             let is_translated =
                 |key: &str| language.id == ShopLanguage::ENGLISH || language.find_own(*area, key).is_some();
             let translated = keys.iter().filter(|key| is_translated(key)).count();
-            json!({"area": area.as_str(), "translated": translated, "total": keys.len()})
+            LanguageProgress { area: area.as_str(), translated, total: keys.len() }
         });
-        let more = json!({
-            "parent": language.facts.parent,
-            "built_in": language.is_built_in(),
-            "uploaded": language.is_uploaded(),
-            "progress": progress,
-        });
-        merge([listed_language(language), more])
+        ListedLanguage {
+            summary: listed_language(language),
+            parent: language.facts.parent,
+            built_in: language.is_built_in(),
+            uploaded: language.is_uploaded(),
+            progress: progress.into(),
+        }
     };
-    let data: Value = call.api.languages().all().iter().map(|language| item(language)).collect();
-    Ok(Reply::json(Success::Ok, &json!({"data": data})).read(rows.index(), rows.staleness()))
+    let data = call.api.languages().all().iter().map(|language| item(language)).collect();
+    Ok(Reply::json(Success::Ok, &LanguageList { data }).read(rows.index(), rows.staleness()))
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "LanguageFile")]
+struct LanguageTemplate<'a> {
+    /// The BCP 47 tag, such as `pt-BR`.
+    tag: ShopLanguage,
+    #[serde(flatten)]
+    facts: Option<TemplateFacts<'a>>,
+    /// By area and English text. One with `{n}` may be an object of plural forms. An empty one is
+    /// not translated.
+    texts: BTreeMap<&'a str, BTreeMap<&'a str, &'a CatalogueText>>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct TemplateFacts<'a> {
+    /// The language's name in that language.
+    name: &'a str,
+    /// The language that fills its gaps, before English does.
+    #[schemars(extend("nullable" = true))]
+    parent: Option<ShopLanguage>,
+    /// How amounts, times, labels and lists are written.
+    formats: &'a LanguageFormats,
+    /// The numbers from 0 to 199 under `zero`, `one`, `two`, `few` and `many`. All others are
+    /// `other`.
+    #[schemars(with = "BTreeMap<Plural, PluralNumbers>")]
+    plurals: &'a BTreeMap<Plural, BTreeSet<u64>>,
 }
 
 async fn template(call: Call) -> ApiResult<Reply> {
@@ -107,18 +148,26 @@ async fn template(call: Call) -> ApiResult<Reply> {
     let rows = call.view(Reading::One).await?;
     let known = call.api.languages().find(tag).cloned();
 
-    let mut file = json!({"tag": tag});
-    if let Some(Language { facts, .. }) = known.as_deref() {
-        file["name"] = json!(facts.name);
-        file["parent"] = json!(facts.parent);
-        file["formats"] = json!(facts.formats);
-        file["plurals"] = json!(facts.plurals);
-    }
-    for area in TextArea::ALL {
-        let own = |key| known.as_ref().and_then(|one| one.find_own(area, key)).map_or(json!(""), |text| json!(text));
-        file["texts"][area.as_str()] = Languages::keys(area).into_iter().map(|key| (key, own(key))).collect();
-    }
+    let facts = known.as_deref().map(|Language { facts, .. }| TemplateFacts {
+        name: &facts.name,
+        parent: facts.parent,
+        formats: &facts.formats,
+        plurals: &facts.plurals,
+    });
+    let blank = CatalogueText::Plain(String::new());
+    let texts = TextArea::ALL.map(|area| {
+        let own = |key| known.as_ref().and_then(|one| one.find_own(area, key)).unwrap_or(&blank);
+        (area.as_str(), Languages::keys(area).into_iter().map(|key| (key, own(key))).collect())
+    });
+
+    let file = LanguageTemplate { tag, facts, texts: texts.into() };
     Ok(Reply::json(Success::Ok, &file).read(rows.index(), rows.staleness()))
+}
+
+#[derive(Serialize, JsonSchema)]
+struct LanguageUploadResult {
+    /// JSON pointers to the first 100 texts that this release does not have.
+    ignored: Vec<String>,
 }
 
 async fn put(mut call: Call) -> ApiResult<Reply> {
@@ -142,12 +191,12 @@ async fn put(mut call: Call) -> ApiResult<Reply> {
     let written = call.write_under(call.key_of_content(&body)?, Command::Document(request)).await?;
     // The client's next request may name the language. The upload counts even if this node lags.
     drop(call.view_from(Reading::Many, written.index).await);
-    Ok(Reply::json(Success::Ok, &json!({"ignored": ignored})).written(written.index, written.replayed))
+    Ok(Reply::json(Success::Ok, &LanguageUploadResult { ignored }).written(written.index, written.replayed))
 }
 
 async fn delete(call: Call) -> ApiResult<Reply> {
     let id = DocumentId::<LanguageFile>::from(LanguageFile::id_of(tag_in(&call)?));
     let written = documents::change(&call, id, None, DocumentOperation::Remove).await?;
-    let body = json!({"id": id, "deleted": true, "log_index": written.index});
+    let body = DeletedView { id: id.to_string(), deleted: true, log_index: written.index };
     Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
 }

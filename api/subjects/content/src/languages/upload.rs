@@ -5,11 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use agora_api_base::{
     documents::json_text,
     kinds::{NotificationTemplate, Scene, TemplateText},
-    request::{body::pointer_step, check::Check},
-    response::{
-        problem::ApiResult,
-        schema::{self, body, label, object, of, one_of, or_null, string, whole},
-    },
+    request::{body::pointer_step, check::Check, inputs::Label},
+    response::problem::ApiResult,
 };
 use agora_domain::{
     messages::Medium,
@@ -20,65 +17,41 @@ use agora_language::{
     CatalogueText, LanguageFacts, LanguageFormats, Languages, PLURAL_NUMBERS, Plural, TextArea, UploadedTexts,
     text_fault,
 };
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
 
-/// Maximum length of the name and of the pattern of times, in characters.
-const LINE_CHARS_MAX: usize = 60;
-/// Maximum length of `colon` and `comma`, in characters.
-const SEPARATOR_CHARS_MAX: usize = 4;
+/// Maximum length of a language's name, in characters.
+const NAME_CHARS_MAX: usize = 60;
 /// Maximum length of a text of papers, in characters. An invoice stores them all.
 const PAPER_CHARS_MAX: usize = 120;
 /// Maximum number of unknown keys that the response lists.
 const IGNORED_MAX: usize = 100;
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "NewLanguageFile")]
 pub struct LanguageUpload {
+    /// The BCP 47 tag, such as `pt-BR`.
     tag: ShopLanguage,
-    name: String,
+    /// The language's name in that language.
+    name: Label<NAME_CHARS_MAX>,
+    /// The language that fills its gaps, before English does.
     parent: Option<ShopLanguage>,
+    /// How amounts, times, labels and lists are written.
     formats: LanguageFormats,
-    plurals: BTreeMap<Plural, Vec<u64>>,
+    /// The numbers from 0 to 199 under `zero`, `one`, `two`, `few` and `many`. All others are
+    /// `other`.
+    plurals: BTreeMap<Plural, PluralNumbers>,
+    /// By area and English text. One with `{n}` may be an object of plural forms. An empty one is
+    /// not translated.
     texts: BTreeMap<String, BTreeMap<String, CatalogueText>>,
 }
 
-pub fn schemas() -> Value {
-    let line =
-        |max: usize, example: &str| json!({"type": "string", "minLength": 1, "maxLength": max, "examples": [example]});
-    let map = |values: Value| json!({"type": "object", "additionalProperties": values});
-    let numbers = json!({"type": "array", "items": whole(0, PLURAL_NUMBERS as i64 - 1)});
-    let numbers = schema::about(numbers, "The numbers that take this form.");
-    let plurals = body(["zero?", "one?", "two?", "few?", "many?", "other?"].map(|name| (name, numbers.clone())));
-    let texts = map(map(json!({"type": ["object", "string"], "additionalProperties": string()})));
-    json!({
-        "LanguageFormats": body([
-            ("group", line(1, ".")),
-            ("grouped_digits_min", whole(0, u8::MAX.into())),
-            ("decimal", line(1, ",")),
-            ("symbol", one_of(&["BEFORE", "BEFORE_WITH_SPACE", "AFTER"])),
-            ("time", line(LINE_CHARS_MAX, "%d.%m.%Y, %H:%M")),
-            ("colon", line(SEPARATOR_CHARS_MAX, ": ")),
-            ("comma", line(SEPARATOR_CHARS_MAX, ", ")),
-        ]),
-        "LanguageFile": object([
-            ("tag", schema::language()),
-            ("name?", string()),
-            ("parent?", or_null(schema::language())),
-            ("formats?", of("LanguageFormats")),
-            ("plurals?", plurals.clone()),
-            ("texts", texts.clone()),
-        ]),
-        "NewLanguageFile": body([
-            ("tag", schema::language()),
-            ("name", label(LINE_CHARS_MAX)),
-            ("parent?", or_null(schema::language())),
-            ("formats", of("LanguageFormats")),
-            ("plurals", plurals),
-            ("texts", texts),
-        ]),
-    })
-}
+/// The numbers that take this form.
+#[derive(Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(inline)]
+pub struct PluralNumbers(#[schemars(inner(range(max = PLURAL_NUMBERS - 1)))] Vec<u64>);
 
 impl LanguageUpload {
     /// Returns the file as it is stored, and the pointers to the texts with unknown keys.
@@ -93,8 +66,9 @@ impl LanguageUpload {
         let Self { tag, name, parent, formats, plurals, mut texts } = self;
         let mut check = Check::default();
         let plurals = checked_plurals(&mut check, plurals);
+        let name = check.value("/name", name);
+        check_formats(&mut check, &formats);
         let given = LanguageFacts { name, parent, formats, plurals, ..LanguageFacts::default() };
-        check_facts(&mut check, &given);
         if tag.tag() != tag_of_path {
             invalid(&mut check, "/tag", ShopLanguage::INVALID);
         }
@@ -136,26 +110,26 @@ impl LanguageUpload {
 }
 
 fn invalid(check: &mut Check, at: &str, message: &str) {
-    check.wrong(format_args!("{at}"), "INVALID", format_args!("{message}"));
+    check.wrong(at, "INVALID", message);
 }
 
-fn checked_plurals(check: &mut Check, plurals: BTreeMap<Plural, Vec<u64>>) -> BTreeMap<Plural, BTreeSet<u64>> {
+fn checked_plurals(check: &mut Check, plurals: BTreeMap<Plural, PluralNumbers>) -> BTreeMap<Plural, BTreeSet<u64>> {
     for (category, numbers) in &plurals {
-        if let Some(row) = numbers.iter().position(|number| *number >= PLURAL_NUMBERS) {
+        if let Some(row) = numbers.0.iter().position(|number| *number >= PLURAL_NUMBERS) {
             let at = format!("/plurals/{}/{row}", Plural::NAMES[*category as usize]);
             invalid(check, &at, &format!("must be from 0 to {}", PLURAL_NUMBERS - 1));
         }
     }
-    plurals.into_iter().map(|(category, numbers)| (category, numbers.into_iter().collect())).collect()
+    plurals.into_iter().map(|(category, numbers)| (category, numbers.0.into_iter().collect())).collect()
 }
 
-fn check_facts(check: &mut Check, facts: &LanguageFacts) {
-    check.label(format_args!("/name"), &facts.name, LINE_CHARS_MAX);
-
-    let LanguageFormats { group, decimal, time, colon, comma, .. } = &facts.formats;
-    for (name, text, max) in
-        [("time", time, LINE_CHARS_MAX), ("colon", colon, SEPARATOR_CHARS_MAX), ("comma", comma, SEPARATOR_CHARS_MAX)]
-    {
+fn check_formats(check: &mut Check, formats: &LanguageFormats) {
+    let LanguageFormats { group, decimal, time, colon, comma, .. } = formats;
+    for (name, text, max) in [
+        ("time", time, LanguageFormats::TIME_CHARS_MAX),
+        ("colon", colon, LanguageFormats::SEPARATOR_CHARS_MAX),
+        ("comma", comma, LanguageFormats::SEPARATOR_CHARS_MAX),
+    ] {
         if !(1..=max).contains(&text.chars().count()) || text.contains(char::is_control) {
             invalid(check, &format!("/formats/{name}"), &format!("must be one line of 1 to {max} characters"));
         }

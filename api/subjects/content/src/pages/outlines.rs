@@ -6,12 +6,13 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{self, about, list, object, one_of, string},
+        schema::{self, about},
     },
 };
 use agora_domain::{content::LegalRole, people::Permission};
 use agora_language::TextArea::Outlines;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
 
 pub fn endpoint() -> Endpoint {
     Endpoint::get("/api/v2/pages/outlines", Access::Shop, "listPageOutlines", |call: Call| async move { read(&call) })
@@ -19,15 +20,20 @@ pub fn endpoint() -> Endpoint {
         .about("Lists outlines for the legal pages. They are not legal advice.")
         .reads(&["lang"])
         .describes(|name| (name == "lang").then(|| about(schema::language(), "Default: the shop's language.")))
-        .gives("PageOutlines")
+        .returns::<PageOutlines>()
 }
 
-pub fn schemas() -> Value {
-    let body = about(string(), "Markdown with a `[[prompt]]` for everything that the merchant has to write.");
-    json!({
-        "PageOutlines": object([("data", list("PageOutline"))]),
-        "PageOutline": object([("role", one_of(LegalRole::NAMES)), ("title", string()), ("body", body)]),
-    })
+#[derive(Serialize, JsonSchema)]
+struct PageOutlines {
+    data: Vec<PageOutline>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct PageOutline {
+    role: LegalRole,
+    title: String,
+    /// Markdown with a `[[prompt]]` for everything that the merchant has to write.
+    body: String,
 }
 
 fn read(call: &Call) -> ApiResult<Reply> {
@@ -39,7 +45,7 @@ fn read(call: &Call) -> ApiResult<Reply> {
     let data = LegalRole::ALL.map(|role| {
         let title = language.named(Outlines, role.as_str(), "title");
         let body = language.paragraphs(Outlines, role.as_str(), "body").join("\n\n");
-        json!({"role": role, "title": title, "body": format!("{warning}\n\n{body}")})
+        PageOutline { role, title: title.to_owned(), body: format!("{warning}\n\n{body}") }
     });
-    Ok(Reply::json(Success::Ok, &json!({"data": data})))
+    Ok(Reply::json(Success::Ok, &PageOutlines { data: data.into() }))
 }
