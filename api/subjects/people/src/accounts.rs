@@ -1,6 +1,6 @@
 //! `/accounts`: customers, and the house (the shop's own account).
 
-use std::{borrow::Cow, sync::Arc};
+use std::sync::Arc;
 
 use agora_api_base::{
     access::auth::Access,
@@ -10,18 +10,19 @@ use agora_api_base::{
         check::Check,
         cursor::Cursor,
         headers::{self, Reading},
+        inputs::Label,
         parameters,
         query::Query,
     },
     response::{
-        page::{self, PageView},
+        page::PageView,
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{self, about, body, count, id, label, object, one_of, string, time},
+        schema::{about, one_of},
         text::Text,
         time::Time,
     },
-    shared::account_kind::account_kind,
+    shared::account_kind::{ACCOUNT_KINDS, account_kind},
 };
 use agora_domain::{
     Account, AccountId, AccountKind, Answer, Command,
@@ -31,8 +32,9 @@ use agora_domain::{
 };
 use agora_views::customers::CustomerSorting;
 use http::Method;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::{
     account_search::AccountSelection,
@@ -46,67 +48,49 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::write(Method::POST, "/api/v2/accounts", "createAccount", create)
             .needs(Permission::CustomersWrite)
             .about("Creates an account of a customer or of the house, without money.")
-            .takes("NewAccount")
-            .makes("Account"),
+            .body::<NewAccount>()
+            .creates::<AccountView>(),
         Endpoint::get("/api/v2/accounts", Access::Shop, "listAccounts", list)
             .needs(Permission::CustomersRead)
             .about("Lists accounts, oldest first.")
             .reads(&["q", "kind", "limit", "cursor"])
             .describes(parameter)
-            .gives("AccountPage"),
+            .returns::<PageView<AccountView>>(),
         Endpoint::get("/api/v2/accounts/{account_id}", Access::Shop, "getAccount", read)
             .needs(Permission::CustomersRead)
             .for_one_account()
             .about("Returns an account.")
-            .gives("Account"),
+            .returns::<AccountView>(),
     ]
 }
 
 fn parameter(name: &str) -> Option<Value> {
     Some(match name {
         "q" => parameters::search("An id, or a part of a name."),
-        "kind" => about(one_of(&["customer", "house"]), "Selects by kind."),
+        "kind" => about(one_of(&ACCOUNT_KINDS), "Selects by kind."),
         _ => return None,
     })
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "NewAccount": body([("name", label(NAME_CHARS_MAX)), ("kind", one_of(&["customer", "house"]))]),
-        "Account": object([
-            ("id", id("acc_")),
-            ("name", string()),
-            ("kind", one_of(&["customer", "house"])),
-            ("wallets", schema::list("CurrencyWallet")),
-            ("version", count()),
-            ("log_index", count()),
-            ("created_at", time()),
-        ]),
-        "AccountPage": page::schema("Account"),
-    })
-}
-
-/// `POST /accounts`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct NewAccount<'a> {
-    #[serde(borrow)]
-    name: Cow<'a, str>,
-    #[serde(borrow)]
-    kind: Cow<'a, str>,
+pub struct NewAccount {
+    name: Label<NAME_CHARS_MAX>,
+    #[schemars(extend("enum" = ACCOUNT_KINDS))]
+    kind: String,
 }
 
-impl NewAccount<'_> {
+impl NewAccount {
     /// # Errors
     /// 400 with all errors of the body.
     pub fn into_command(self) -> ApiResult<Command> {
         let mut check = Check::default();
-        let name = check.label(format_args!("/name"), &self.name, NAME_CHARS_MAX);
+        let name = check.read("/name", self.name);
         let kind = match &*self.kind {
             "customer" => Some(AccountKind::Customer),
             "house" => Some(AccountKind::House),
             _ => {
-                check.wrong(format_args!("/kind"), "INVALID", format_args!("must be customer or house"));
+                check.wrong("/kind", "INVALID", "must be customer or house");
                 None
             }
         };
@@ -114,11 +98,14 @@ impl NewAccount<'_> {
     }
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Account")]
 pub struct AccountView<'a> {
     id: Text<AccountId>,
     name: &'a str,
+    #[schemars(extend("enum" = ACCOUNT_KINDS))]
     kind: &'static str,
+    /// One for each currency.
     wallets: Vec<WalletView>,
     version: u64,
     log_index: u64,

@@ -4,25 +4,27 @@ use agora_api_base::{
     access::{auth::Principal, identity::KEY_PREFIX},
     documents::{self, DocumentView, json_text},
     endpoint::{Call, Endpoint, odd_answer},
-    request::{body::parse, check::Check, fields::present},
+    request::{
+        body::parse,
+        check::Check,
+        inputs::{GivenId, GivenTime, Label, Omittable},
+    },
     response::{
-        page,
+        page::PageView,
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{body, id, label, object, of, string, time},
     },
 };
 use agora_domain::{
     AccountId, Answer, Command,
     command::NAME_CHARS_MAX,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
-    id::PrefixedId,
     people::{ApiKey, Permission, Permissions},
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use http::Method;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
 
 use crate::report_scopes::{ReportScopeBody, check_scoped_permissions};
 
@@ -42,72 +44,44 @@ pub fn endpoints() -> Vec<Endpoint> {
                 "Creates a key for a program. The response contains its secret, which is never shown again. The secret \
                  depends on the Idempotency-Key, so use a new random one.",
             )
-            .takes("NewApiKey")
-            .makes("ApiKeyWithSecret"),
+            .body::<NewApiKey>()
+            .creates::<WithSecretView>(),
         documents::list::<ApiKey>(PATH, "listApiKeys", |_| Ok(ListKey::ALL))
             .needs(Permission::ApiKeysRead)
             .about("Lists the keys of programs, oldest first.")
             .reads(&["limit", "cursor"])
-            .gives("ApiKeyPage"),
+            .returns::<PageView<DocumentView<ApiKey>>>(),
         documents::read::<ApiKey>(ONE, "getApiKey")
             .needs(Permission::ApiKeysRead)
             .about("Returns a key, without its secret.")
-            .gives("ApiKey"),
+            .returns::<DocumentView<ApiKey>>(),
         documents::delete::<ApiKey>(ONE, "deleteApiKey")
             .needs(Permission::ApiKeysWrite)
             .about("Deletes a key, if `If-Match` names its version. The programs that use it lose access at once."),
     ]
 }
 
-pub fn schemas() -> Value {
-    let account = || id(AccountId::PREFIX);
-    let permissions = || json!({"type": "array", "items": of("Permission"), "minItems": 1});
-    let or_null = |schema: Value| json!({"oneOf": [schema, {"type": "null"}]});
-    let key = documents::schema::<ApiKey>(object([
-        ("name", string()),
-        ("permissions", permissions()),
-        ("expires_at", or_null(time())),
-        ("created_by", or_null(id("stf_"))),
-        ("hint", string()),
-        // Present if the key is restricted to the data of one account.
-        ("account_id?", account()),
-        ("report_scope?", of("ReportScope")),
-    ]));
-    let mut with_secret = key.clone();
-    with_secret["properties"]["secret"] = string();
-    json!({
-        "NewApiKey": body([
-            ("name", label(NAME_CHARS_MAX)),
-            ("permissions", permissions()),
-            ("expires_at?", time()),
-            ("account_id?", account()),
-            ("report_scope?", of("ReportScope")),
-        ]),
-        "ApiKey": key,
-        "ApiKeyWithSecret": with_secret,
-        "ApiKeyPage": page::schema("ApiKey"),
-    })
-}
-
-/// `POST /api-keys`
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewApiKey {
-    name: String,
+    name: Label<NAME_CHARS_MAX>,
+    /// Only those that the client has itself.
+    #[schemars(length(min = 1))]
     permissions: Vec<Permission>,
-    #[serde(default, deserialize_with = "present")]
-    expires_at: Option<String>,
-    #[serde(default, deserialize_with = "present")]
-    account_id: Option<String>,
-    #[serde(default, deserialize_with = "present")]
-    report_scope: Option<ReportScopeBody>,
+    #[serde(default)]
+    expires_at: Omittable<GivenTime>,
+    #[serde(default)]
+    account_id: Omittable<GivenId<AccountId>>,
+    #[serde(default)]
+    report_scope: Omittable<ReportScopeBody>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ApiKeyWithSecret")]
 struct WithSecretView {
     #[serde(flatten)]
     key: DocumentView<ApiKey>,
-    /// The whole bearer key.
+    /// The bearer key. It is shown only once.
     secret: String,
 }
 
@@ -116,19 +90,19 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
     given.permissions.sort_unstable();
     given.permissions.dedup();
     let mut check = Check::default();
-    let name = check.label(format_args!("/name"), &given.name, NAME_CHARS_MAX);
+    let name = check.read("/name", given.name);
     if given.permissions.is_empty() {
-        check.wrong(format_args!("/permissions"), "REQUIRED", format_args!("must have at least one permission"));
+        check.wrong("/permissions", "REQUIRED", "must have at least one permission");
     }
-    let expires_at = given.expires_at.and_then(|at| check.timestamp(format_args!("/expires_at"), &at));
+    let expires_at = check.value("/expires_at", given.expires_at);
     if expires_at.is_some_and(|at| at.ms() / 1_000 <= call.api.shop.wall_s() as i64) {
-        check.wrong(format_args!("/expires_at"), "OUT_OF_RANGE", format_args!("must be in the future"));
+        check.wrong("/expires_at", "OUT_OF_RANGE", "must be in the future");
     }
-    let account_id = match given.account_id {
-        Some(account) => call.read_own_account(&mut check, &account).await?,
+    let account_id = match given.account_id.0 {
+        Some(account) => call.read_own_account(&mut check, &account.0).await?,
         None => None,
     };
-    let report_scope = given.report_scope.map(|scope| scope.read(&mut check));
+    let report_scope = given.report_scope.0.map(|scope| scope.read(&mut check));
     if report_scope.is_some() {
         check_scoped_permissions(&mut check, &given.permissions);
     }

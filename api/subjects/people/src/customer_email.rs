@@ -10,7 +10,6 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Code, FieldError, Problem},
         reply::Reply,
-        schema::{body, string},
     },
     shared::{approvals::approval_rules, buyers::cart_access::check_not_disabled},
 };
@@ -22,13 +21,13 @@ use agora_domain::{
     time::Timestamp,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
 
 use crate::{
     buyers::link_to_orders,
     customer_actions::ensure_customer,
-    customers::show_changed,
+    customers::{CustomerView, show_changed},
     mails::{Mails, action_on, busy_account},
     new_customers::with_account_id,
 };
@@ -38,18 +37,15 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::write(Method::POST, "/api/v2/customers/{account_id}/email", "changeCustomerEmail", change)
             .needs(Permission::CustomersWrite)
             .about("Replaces a customer's e-mail address. Password, sessions and links end, and both addresses get an e-mail.")
-            .takes("NewCustomerEmail")
-            .gives("Customer"),
+            .body::<NewCustomerEmail>()
+            .returns::<CustomerView>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    json!({"NewCustomerEmail": body([("email", string())])})
-}
-
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewCustomerEmail {
+    /// The new address.
     email: String,
 }
 

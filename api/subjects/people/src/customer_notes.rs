@@ -10,24 +10,22 @@ use agora_api_base::{
     },
     documents::{self, DocumentView, json_text, show_written, sorted_page},
     endpoint::{Call, Endpoint, written_document},
-    request::{body::parse, check::Check},
+    request::{body::parse, check::Check, inputs::FreeText},
     response::{
-        page,
+        page::PageView,
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{about, body, filled_text, id, object, string},
     },
 };
 use agora_domain::{
     AccountId, Command,
-    command::TEXT_CHARS_MAX,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
     id::PrefixedId,
     people::{Permission, Staff},
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
 
 use self::kind::CustomerNote;
 
@@ -40,47 +38,38 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::CustomersWrite)
             .or_needs(&[Permission::AftersalesWrite])
             .about("Adds a note that the customer does not see.")
-            .takes("NewCustomerNote")
-            .makes("CustomerNote"),
+            .body::<NewCustomerNote>()
+            .creates::<DocumentView<CustomerNote>>(),
         Endpoint::get(OF_CUSTOMER, Access::Shop, "listCustomerNotes", list)
             .needs(Permission::CustomersRead)
             .about("Lists the notes of staff about a customer, the newest first.")
             .reads(&["limit", "cursor"])
-            .gives("CustomerNotePage"),
+            .returns::<PageView<DocumentView<CustomerNote>>>(),
         documents::read::<CustomerNote>(ONE, "getCustomerNote")
             .needs(Permission::CustomersRead)
             .about("Returns a note about a customer.")
-            .gives("CustomerNote"),
+            .returns::<DocumentView<CustomerNote>>(),
         documents::delete::<CustomerNote>(ONE, "deleteCustomerNote")
             .needs(Permission::CustomersWrite)
             .about("Deletes a note about a customer. The audit trail keeps it."),
     ]
 }
 
-pub fn schemas() -> Value {
-    let author = about(string(), "The name of the member of staff; empty for a program.");
-    let note = object([("customer_id", id("acc_")), ("text", string()), ("author", author)]);
-    json!({
-        "NewCustomerNote": body([("text", filled_text(TEXT_CHARS_MAX))]),
-        "CustomerNote": documents::schema::<CustomerNote>(note),
-        "CustomerNotePage": page::schema("CustomerNote"),
-    })
-}
-
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewCustomerNote {
-    text: String,
+    #[schemars(length(min = 1))]
+    text: FreeText,
 }
 
 async fn add(mut call: Call) -> ApiResult<Reply> {
     let customer_id = call.account_id()?;
     let NewCustomerNote { text } = parse(&call.body().await?)?;
     let mut check = Check::default();
-    if text.trim().is_empty() {
-        check.wrong(format_args!("/text"), "WRONG_LENGTH", format_args!("must not be blank"));
+    if text.0.trim().is_empty() {
+        check.wrong("/text", "WRONG_LENGTH", "must not be blank");
     }
-    let text = check.long_text(format_args!("/text"), text, TEXT_CHARS_MAX);
+    let text = check.read("/text", text);
     let text = check.done(text)?;
     // The author is not part of the fingerprint, because a name can change before a retry.
     let key = call.key_of_content(json_text(&(customer_id.to_string(), &text)).as_bytes())?;

@@ -15,20 +15,23 @@ use agora_api_base::{
         body::{Nothing, parse, parse_or_empty},
         check::Check,
         cursor::Cursor,
-        fields::{nullable, present},
         headers::Reading,
+        inputs::{FreeText, Omittable, UpperCode},
         parameters,
     },
     response::{
         money::MoneyView,
-        page::{self, CountedPageView, PageView, is_counted},
+        page::{CountedPageView, PageView, is_counted},
         problem::{ApiResult, Problem, Success, WasApplied},
         reply::Reply,
-        schema::{self, about, body, boolean, code, count, id, object, of, one_of, or_null, string, time},
+        schema::{about, one_of},
         text::Text,
         time::Time,
     },
-    shared::{account_kind::account_kind, settings::settings_in},
+    shared::{
+        account_kind::{ACCOUNT_KINDS, account_kind},
+        settings::settings_in,
+    },
 };
 use agora_domain::{
     Account, AccountId, Currency, Uid,
@@ -36,8 +39,8 @@ use agora_domain::{
     buyers::{
         Customer, CustomerAction, CustomerOrigin, CustomerStatus, PasswordReset, PastOrder, PastOrderList, Registration,
     },
-    command::{CODE_CHARS_MAX, NAME_CHARS_MAX, TEXT_CHARS_MAX},
-    document::{AUDIT_LEVEL, DocumentBody, DocumentId},
+    command::CODE_CHARS_MAX,
+    document::{AUDIT_LEVEL, DocumentId},
     id::PrefixedId,
     people::Permission,
     quota::QuotaKey,
@@ -48,24 +51,21 @@ use agora_views::{
     customers::{CustomerEntry, CustomerSorting},
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::{
     account_search::AccountSelection,
     accounts::read_kind,
-    buyers::{
-        address_book::SavedAddressView,
-        profile::{PHONE_CHARS_MAX, check_phone},
-    },
+    buyers::address_book::SavedAddressView,
     customer_actions::perform,
     identities::unlink_if_unverified,
+    inputs::{CustomerTags, TypedLabel, TypedPhone, check_phone, check_tags},
     session_steps::salted_hash,
     wallets::{WalletView, wallets},
 };
 
-/// Maximum number of tags that a request can give a customer.
-pub const TAGS_MAX: usize = 50;
 /// Maximum number of a customer's past orders that are counted.
 const PAST_ORDERS_MAX: usize = 10_000;
 
@@ -76,17 +76,17 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Lists accounts with the number and the value of their orders, by default the newest first.")
             .reads(&["q", "external_id", "kind", "sort", "count", "limit", "cursor"])
             .describes(parameter)
-            .gives("CustomerPage"),
+            .returns::<CountedPageView<CustomerView>>(),
         Endpoint::get("/api/v2/customers/{account_id}", Access::Shop, "getCustomer", read)
             .needs(Permission::CustomersRead)
             .for_one_account()
             .about("Returns an account with the number and the value of its orders.")
-            .gives("Customer"),
+            .returns::<CustomerView>(),
         Endpoint::write(Method::PATCH, "/api/v2/customers/{account_id}", "changeCustomer", patch)
             .needs(Permission::CustomersWrite)
             .about("Changes a customer's name, telephone number, level, status, consents to marketing, tags or note.")
-            .takes("CustomerPatch")
-            .gives("Customer"),
+            .body::<CustomerPatch>()
+            .returns::<CustomerView>(),
         Endpoint::write(
             Method::POST,
             "/api/v2/customers/{account_id}/reset-password",
@@ -95,8 +95,8 @@ pub fn endpoints() -> Vec<Endpoint> {
         )
         .needs(Permission::CustomersWrite)
         .about("Gives a registered customer a new password, which only this response contains. All sessions end.")
-        .may_take("Nothing")
-        .gives("CustomerPassword"),
+        .optional_body::<Nothing>()
+        .returns::<CustomerPassword>(),
     ]
 }
 
@@ -105,108 +105,76 @@ fn parameter(name: &str) -> Option<Value> {
         "q" => {
             parameters::search("An id, a part of a name, or a whole e-mail address, telephone number or postal code.")
         }
-        "kind" => about(one_of(&["customer", "house"]), "Selects by kind."),
+        "kind" => about(one_of(&ACCOUNT_KINDS), "Selects by kind."),
         "sort" => parameters::sorting(&["-created_at", "created_at", "-last_order_at", "-spent"]),
         _ => return None,
     })
 }
 
-pub fn schemas() -> Value {
-    let status = || one_of(&["ACTIVE", "DISABLED"]);
-    json!({
-        "CustomerPatch": body([
-            ("name?", schema::label(NAME_CHARS_MAX)),
-            ("phone?", schema::text(PHONE_CHARS_MAX)),
-            ("level?", or_null(code(CODE_CHARS_MAX))),
-            ("status?", status()),
-            ("accepts_marketing?", boolean()),
-            ("accepts_sms_marketing?", boolean()),
-            ("tags?", schema::list_of(schema::label(NAME_CHARS_MAX), 0, TAGS_MAX)),
-            ("note?", schema::text(TEXT_CHARS_MAX)),
-        ]),
-        "CustomerPassword": object([("password", string())]),
-        "Customer": object([
-            ("id", id("acc_")),
-            ("name", string()),
-            ("kind", one_of(&["customer", "house"])),
-            ("wallets", schema::list("CurrencyWallet")),
-            ("orders", count()),
-            ("past_orders?", count()),
-            ("related_ids?", json!({"type": "array", "items": id("acc_")})),
-            ("spent", of("Money")),
-            ("last_order_at?", time()),
-            ("version", count()),
-            ("log_index", count()),
-            ("created_at", time()),
-            ("level?", string()),
-            ("growth?", count()), ("pending_growth?", count()),
-            ("registration?", one_of(&["REGISTERED", "GUEST"])),
-            ("email?", string()),
-            ("phone?", string()),
-            ("status?", status()),
-            ("assigned_level?", string()),
-            ("agent_id?", id(Agent::KIND.id_prefix)),
-            ("referrer_id?", id(Agent::KIND.id_prefix)),
-            ("addresses?", schema::list("SavedAddress")),
-            ("needs_password?", boolean()),
-            ("email_verified?", boolean()),
-            ("invited_at?", time()),
-            ("erased_at?", about(time(), "When the erasure of the personal data was requested.")),
-            ("imported?", object([("number", or_null(string())), ("customer_since", or_null(time()))])),
-            ("accepts_marketing?", boolean()),
-            ("accepts_sms_marketing?", boolean()),
-            ("tags?", json!({"type": "array", "items": string()})),
-            ("note?", string()),
-        ]),
-        "CustomerPage": page::counted_schema("Customer"),
-    })
-}
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
 struct CustomerPatch {
-    #[serde(default, deserialize_with = "present")]
-    name: Option<String>,
-    #[serde(default, deserialize_with = "present")]
-    phone: Option<String>,
-    #[serde(default, deserialize_with = "nullable")]
-    level: Option<Option<String>>,
-    #[serde(default, deserialize_with = "present")]
-    status: Option<CustomerStatus>,
-    #[serde(default, deserialize_with = "present")]
-    accepts_marketing: Option<bool>,
-    #[serde(default, deserialize_with = "present")]
-    accepts_sms_marketing: Option<bool>,
-    #[serde(default, deserialize_with = "present")]
-    tags: Option<Vec<String>>,
-    #[serde(default, deserialize_with = "present")]
-    note: Option<String>,
+    name: Omittable<TypedLabel>,
+    /// An empty one removes the number.
+    phone: Omittable<TypedPhone>,
+    /// Assigns the level with this code. With null, the points decide.
+    level: Omittable<Option<UpperCode<CODE_CHARS_MAX>>>,
+    /// `DISABLED` ends the customer's sessions and prevents signing in.
+    status: Omittable<CustomerStatus>,
+    accepts_marketing: Omittable<bool>,
+    accepts_sms_marketing: Omittable<bool>,
+    tags: Omittable<CustomerTags>,
+    note: Omittable<FreeText>,
 }
 
-#[derive(Serialize)]
+impl CustomerPatch {
+    fn is_empty(&self) -> bool {
+        self.name.0.is_none()
+            && self.phone.0.is_none()
+            && self.level.0.is_none()
+            && self.status.0.is_none()
+            && self.accepts_marketing.0.is_none()
+            && self.accepts_sms_marketing.0.is_none()
+            && self.tags.0.is_none()
+            && self.note.0.is_none()
+    }
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Customer")]
 pub struct CustomerView {
+    /// The id of the account.
     id: Text<AccountId>,
     name: String,
+    #[schemars(extend("enum" = ACCOUNT_KINDS))]
     kind: &'static str,
+    /// One for each currency.
     wallets: Vec<WalletView>,
-    /// Orders that were not cancelled.
+    /// The number of orders that were not cancelled.
     orders: u64,
+    /// The number of orders that another shop has taken, up to 10,000. Only in reads, and absent if
+    /// there are none.
     #[serde(skip_serializing_if = "Option::is_none")]
     past_orders: Option<NonZeroU64>,
+    /// The guest or registered customer with the same e-mail address, and the guests of former
+    /// addresses. Only in reads, and absent if there are none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     related_ids: Vec<Text<AccountId>>,
-    /// Total of the paid ones, in the currency of the shop.
+    /// The total of the paid orders, in the shop's currency.
     spent: MoneyView,
+    /// Also of a cancelled order.
     #[serde(skip_serializing_if = "Option::is_none")]
     last_order_at: Option<Time>,
     version: u64,
     log_index: u64,
     created_at: Time,
-    /// The assigned level, or else the one reached with `growth`.
+    /// The code of the assigned level, or else of the highest one reached.
     #[serde(skip_serializing_if = "Option::is_none")]
     level: Option<String>,
+    /// The points that paid orders have earned.
     #[serde(skip_serializing_if = "Option::is_none")]
     growth: Option<NonZeroU64>,
+    /// The part of `growth` that does not count yet, because its orders are not shipped.
     #[serde(skip_serializing_if = "Option::is_none")]
     pending_growth: Option<NonZeroU64>,
     #[serde(flatten)]
@@ -214,37 +182,54 @@ pub struct CustomerView {
 }
 
 /// The fields of an account that has a [`Customer`].
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(description = "")]
 struct CustomerPersonView {
+    /// Absent if staff or a program have created the account.
     #[serde(skip_serializing_if = "Option::is_none")]
     registration: Option<Registration>,
+    /// Masked for the role `SUPPORT`.
     #[serde(skip_serializing_if = "Option::is_none")]
     email: Option<String>,
+    /// Masked for the role `SUPPORT`.
     phone: String,
     status: CustomerStatus,
+    /// The code of the level that staff have assigned.
     #[serde(skip_serializing_if = "Option::is_none")]
     assigned_level: Option<String>,
+    /// The customer's own agent or application, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     agent_id: Option<DocumentId<Agent>>,
+    /// The agent to whom the customer is bound. An approved agent has a parent instead.
     #[serde(skip_serializing_if = "Option::is_none")]
     referrer_id: Option<DocumentId<Agent>>,
+    /// The saved addresses, the default first.
     addresses: Vec<SavedAddressView>,
+    /// True for a customer who has an e-mail address and no password yet; otherwise absent.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     needs_password: bool,
+    /// True if the customer has proved the address with a link; otherwise absent.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     email_verified: bool,
+    /// When the latest invitation was or will be sent.
     #[serde(skip_serializing_if = "Option::is_none")]
     invited_at: Option<Timestamp>,
+    /// When the erasure of the personal data was requested.
     #[serde(skip_serializing_if = "Option::is_none")]
     erased_at: Option<Timestamp>,
+    /// What another shop knew. Absent unless the customer was imported.
     #[serde(skip_serializing_if = "Option::is_none")]
     imported: Option<CustomerOrigin>,
+    /// The consent to marketing by e-mail. A response lacks it if it is not known.
     #[serde(skip_serializing_if = "Option::is_none")]
     accepts_marketing: Option<bool>,
+    /// The consent to marketing by SMS. A response lacks it if it is not known.
     #[serde(skip_serializing_if = "Option::is_none")]
     accepts_sms_marketing: Option<bool>,
+    /// Only staff see it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     tags: Vec<String>,
+    /// Only staff see it.
     #[serde(skip_serializing_if = "String::is_empty")]
     note: String,
 }
@@ -388,24 +373,23 @@ pub async fn describe(call: &Call, rows: &ReadView, id: AccountId) -> ApiResult<
 
 async fn patch(mut call: Call) -> ApiResult<Reply> {
     let id = call.account_id()?;
-    let CustomerPatch { name, phone, level, status, accepts_marketing, accepts_sms_marketing, tags, note } =
-        parse(&call.body().await?)?;
+    let given: CustomerPatch = parse(&call.body().await?)?;
     let mut check = Check::default();
-    let annotates = accepts_marketing.or(accepts_sms_marketing).is_some()
-        || tags.is_some()
-        || [&note, &name, &phone].into_iter().any(Option::is_some);
-    if level.is_none() && status.is_none() && !annotates && !call.has_annotation() {
-        check.wrong(format_args!(""), "REQUIRED", format_args!("must have at least one field"));
+    if given.is_empty() && !call.has_annotation() {
+        check.wrong("", "REQUIRED", "must have at least one field");
     }
-    let level = level.map(|level| level.and_then(|code| check.code(format_args!("/level"), &code, CODE_CHARS_MAX)));
-    let level = level.map(Option::unwrap_or_default);
-    let tags = tags.map(|tags| check_tags(&mut check, &tags));
-    let note = note.and_then(|note| check.long_text(format_args!("/note"), note, TEXT_CHARS_MAX));
-    let name = name.and_then(|name| check.label(format_args!("/name"), name.trim(), NAME_CHARS_MAX));
+
     let rules = call.api.shop.rules()?;
-    let phone = phone.map(|phone| check_phone(&mut check, &rules, &phone));
-    let action =
-        CustomerAction::Manage { level, status, accepts_marketing, accepts_sms_marketing, tags, note, name, phone };
+    let action = CustomerAction::Manage {
+        level: check.value("/level", given.level).map(Option::unwrap_or_default),
+        status: given.status.0,
+        accepts_marketing: given.accepts_marketing.0,
+        accepts_sms_marketing: given.accepts_sms_marketing.0,
+        tags: given.tags.0.map(|tags| check_tags(&mut check, tags)),
+        note: check.value("/note", given.note),
+        name: check.value("/name", given.name),
+        phone: given.phone.0.map(|phone| check_phone(&mut check, &rules, &phone)),
+    };
     let action = check.done(Some(action))?;
     let written = perform(&call, id, &action, &action).await?;
     show_changed(&call, id, &written).await
@@ -419,12 +403,10 @@ pub async fn show_changed(call: &Call, id: AccountId, written: &Written) -> ApiR
     Ok(Reply::json(Success::Ok, &body).written(written.index, written.replayed))
 }
 
-pub fn check_tags(check: &mut Check, tags: &[String]) -> Vec<String> {
-    if tags.len() > TAGS_MAX {
-        check.wrong(format_args!("/tags"), "TOO_MANY", format_args!("must have at most {TAGS_MAX} items"));
-    }
-    let tags = tags.iter().take(TAGS_MAX).enumerate();
-    tags.filter_map(|(at, tag)| check.label(format_args!("/tags/{at}"), tag, NAME_CHARS_MAX)).collect()
+#[derive(Serialize, JsonSchema)]
+struct CustomerPassword {
+    /// Made by the shop, and shown only in this response.
+    password: String,
 }
 
 async fn reset_password(mut call: Call) -> ApiResult<Reply> {
@@ -439,5 +421,5 @@ async fn reset_password(mut call: Call) -> ApiResult<Reply> {
     unlink_if_unverified(&call, id).await?;
     let written =
         perform(&call, id, &plain, if call.require_level(AUDIT_LEVEL).is_ok() { &reset } else { &plain }).await?;
-    Ok(Reply::json(Success::Ok, &json!({"password": password})).written(written.index, written.replayed))
+    Ok(Reply::json(Success::Ok, &CustomerPassword { password }).written(written.index, written.replayed))
 }

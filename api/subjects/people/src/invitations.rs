@@ -15,7 +15,6 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{boolean, object, or_null, time},
     },
 };
 use agora_domain::{
@@ -27,7 +26,8 @@ use agora_domain::{
     time::Timestamp,
 };
 use http::Method;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use crate::mails::{Mails, accepted_mail, action_on, cannot_invite};
 
@@ -41,22 +41,19 @@ pub fn endpoints() -> Vec<Endpoint> {
     let endpoints = [
         Endpoint::write(Method::POST, "/api/v2/customers/{account_id}/invite", "inviteCustomer", invite_one)
             .about("Sends a customer without a password the link with which to choose one.")
-            .accepts("Nothing"),
+            .starts::<Nothing>(),
         Endpoint::write(Method::POST, "/api/v2/customers/invite", "inviteCustomers", invite_next)
             .about("Invites the next 100 imported customers who were not invited yet, with one e-mail a second.")
-            .accepts("CustomerInvitations"),
+            .starts::<CustomerInvitations>(),
     ];
     let errors: &'static [Code] = &[Code::MailUnavailable, Code::VersionMismatch];
-    let writes = endpoints.map(|one| one.needs(Permission::CustomersWrite).may_take("Nothing").may_fail_with(errors));
+    let writes =
+        endpoints.map(|one| one.needs(Permission::CustomersWrite).optional_body::<Nothing>().may_fail_with(errors));
     let read = Endpoint::get("/api/v2/customers/invite", Access::Shop, "getCustomerInvitations", read_progress)
         .needs(Permission::CustomersRead)
         .about("Returns whether imported customers still need an invitation.")
-        .gives("CustomerInvitations");
+        .returns::<CustomerInvitations>();
     writes.into_iter().chain([read]).collect()
-}
-
-pub fn schemas() -> Value {
-    json!({"CustomerInvitations": object([("has_more", boolean()), ("last_at", or_null(time()))])})
 }
 
 fn invitation(mails: &Mails, document: &Document) -> ApiResult<[DocumentRequest; 2]> {
@@ -74,9 +71,17 @@ fn last_invitation(view: &ReadView) -> ApiResult<Option<Timestamp>> {
     Ok(view.content::<Customer>(id)?.and_then(|customer| customer.invited_at))
 }
 
-fn progress(view: &ReadView) -> ApiResult<Value> {
+#[derive(Serialize, JsonSchema)]
+struct CustomerInvitations {
+    /// Whether customers remain. Repeat the `POST` with a new key until it is false.
+    has_more: bool,
+    /// When the latest open invitation was or will be sent; null if there is none.
+    last_at: Option<Timestamp>,
+}
+
+fn progress(view: &ReadView) -> ApiResult<CustomerInvitations> {
     let has_more = !view.documents::<Customer>(Customer::UNINVITED, None, 1)?.items.is_empty();
-    Ok(json!({"has_more": has_more, "last_at": last_invitation(view)?}))
+    Ok(CustomerInvitations { has_more, last_at: last_invitation(view)? })
 }
 
 async fn read_progress(call: Call) -> ApiResult<Reply> {

@@ -11,6 +11,7 @@ mod customer_notes;
 mod customers;
 mod first_owner;
 mod identities;
+mod inputs;
 mod invitations;
 mod mails;
 mod new_customers;
@@ -33,20 +34,13 @@ mod wrong_passwords;
 use agora_api_base::{
     endpoint::Endpoint,
     prometheus::MetricsPage,
-    response::{descriptions::described, schema::union},
     state::ApiState,
     subject::{Chapter, Subject},
 };
 use agora_domain::document::DocumentRules;
-use serde_json::Value;
 
-pub const SUBJECT: Subject = Subject {
-    kinds: KINDS,
-    chapter: CHAPTER,
-    start: privacy::start,
-    write_metrics,
-    ..Subject::new(endpoints, schemas)
-};
+pub const SUBJECT: Subject =
+    Subject { kinds: KINDS, chapter: CHAPTER, start: privacy::start, write_metrics, ..Subject::of(endpoints) };
 
 static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<identities::sms_count::SmsCount>(),
@@ -105,33 +99,6 @@ fn endpoints() -> Vec<Endpoint> {
     .flatten()
     .map(access_counts::counted)
     .collect()
-}
-
-fn schemas() -> Value {
-    let schemas = union([
-        accounts::schemas(),
-        customers::schemas(),
-        new_customers::schemas(),
-        customer_email::schemas(),
-        customer_notes::schemas(),
-        privacy::schemas(),
-        buyers::schemas(),
-        identities::schemas(),
-        wallets::schemas(),
-        wallet_credits::schemas(),
-        sign_in::schemas(),
-        report_scopes::schemas(),
-        new_shop::schemas(),
-        password_links::schemas(),
-        invitations::schemas(),
-        staff::schemas(),
-        second_factor::routes::schemas(),
-        oidc::providers::schemas(),
-        oidc::visits::schemas(),
-        sessions::schemas(),
-        api_keys::schemas(),
-    ]);
-    described(schemas, include_str!("descriptions.txt"))
 }
 
 fn write_metrics(api: &ApiState, page: &mut MetricsPage) {

@@ -4,32 +4,34 @@ use agora_actors::Consistency;
 use agora_api_base::{
     access::{auth::Principal, identity},
     endpoint::{Call, Endpoint, written_document},
-    request::{body::parse, check::Check},
+    request::{
+        body::parse,
+        check::Check,
+        inputs::{GivenPassword, List},
+    },
     response::{
         problem::{ApiResult, Code, Details, Problem, Success, WasApplied},
         reply::Reply,
-        schema::{about, body, label, list_of, of, string, text},
     },
     shared::postal_address::AddressBody,
 };
 use agora_domain::{
     AccountId, Command,
     buyers::{ADDRESSES_MAX, BuyerRequest, Customer, ImportedDetails, MovedCustomer, PasswordReset},
-    command::NAME_CHARS_MAX,
     document::DocumentBody,
     id::PrefixedId,
     people::Permission,
     time::Timestamp,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use crate::{
-    buyers::profile::{PHONE_CHARS_MAX, check_phone},
-    customers::{TAGS_MAX, check_tags, describe},
+    customers::{CustomerView, describe},
+    inputs::{CustomerTags, TypedLabel, TypedPhone, check_length, check_phone, check_tags},
     session_steps::salted_hash,
-    sign_in::password,
 };
 
 pub fn endpoints() -> Vec<Endpoint> {
@@ -37,54 +39,38 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::write(Method::POST, "/api/v2/customers", "createCustomer", create)
             .needs(Permission::CustomersWrite)
             .about("Creates a customer with an e-mail address that no other registered customer has.")
-            .takes("CustomerToCreate")
-            .makes("Customer"),
+            .body::<CustomerToCreate>()
+            .creates::<CustomerView>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "CustomerToCreate": body([
-            ("email", string()),
-            ("name", label(NAME_CHARS_MAX)),
-            ("phone?", text(PHONE_CHARS_MAX)),
-            ("addresses?", about(list_of(of("NewAddress"), 0, ADDRESSES_MAX), "The first one is the default.")),
-            ("tags?", about(list_of(label(NAME_CHARS_MAX), 0, TAGS_MAX), "Only staff see them.")),
-            ("password?", about(password(), "Without one, the customer cannot sign in yet.")),
-        ]),
-    })
-}
-
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct CustomerToCreate {
     email: String,
-    name: String,
-    phone: Option<String>,
-    addresses: Option<Vec<AddressBody>>,
-    tags: Option<Vec<String>>,
-    password: Option<String>,
+    name: TypedLabel,
+    phone: Option<TypedPhone>,
+    addresses: Option<List<AddressBody, ADDRESSES_MAX>>,
+    tags: Option<CustomerTags>,
+    /// Without one, the customer cannot sign in yet.
+    password: Option<GivenPassword>,
 }
 
 /// Returns the customer and the password.
 fn read(call: &Call, given: CustomerToCreate) -> ApiResult<(MovedCustomer, Option<String>)> {
     let (mut check, rules) = (Check::default(), call.api.shop.rules()?);
-    let addresses = given.addresses.unwrap_or_default();
-    if addresses.len() > ADDRESSES_MAX {
-        check.wrong(format_args!("/addresses"), "TOO_MANY", format_args!("must have at most {ADDRESSES_MAX} items"));
-    }
-    let addresses = addresses.into_iter().take(ADDRESSES_MAX).enumerate();
-    let addresses = addresses.filter_map(|(row, one)| check.address(&format!("/addresses/{row}"), one)).collect();
-    let tags = check_tags(&mut check, &given.tags.unwrap_or_default());
+    let addresses = check_length(&mut check, "/addresses", given.addresses.unwrap_or_default());
+    let addresses = check.value("/addresses", addresses);
+    let tags = check_tags(&mut check, given.tags.unwrap_or_default());
     let customer = MovedCustomer {
         email: check.buyer_email(&given.email),
-        name: check.label(format_args!("/name"), given.name.trim(), NAME_CHARS_MAX).unwrap_or_default(),
+        name: check.value("/name", given.name),
         phone: check_phone(&mut check, &rules, &given.phone.unwrap_or_default()),
         level: None,
         addresses,
         details: ImportedDetails { tags, ..ImportedDetails::default() },
     };
-    let password = given.password.and_then(|password| check.password(format_args!("/password"), &password));
+    let password = check.value("/password", given.password);
     check.done(Some((customer, password)))
 }
 

@@ -14,11 +14,10 @@ use agora_api_base::{
         own_writes::{accepted, write_once},
     },
     endpoint::{Call, Endpoint},
-    request::{body::parse, check::Check},
+    request::{body::parse, check::Check, inputs::GivenPassword},
     response::{
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{body, string},
     },
     slots::WorkSlots,
     state::ApiState,
@@ -29,8 +28,8 @@ use agora_domain::{
     people::{Actor, Role, Staff, email_key},
     shop::{OpeningMode, OpeningSettings},
 };
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use crate::{
@@ -38,7 +37,7 @@ use crate::{
     passwords::Passwords,
     second_factor::demand_code,
     session_steps::begin,
-    sign_in::password,
+    sign_in::SignedInStaffView,
 };
 
 /// A shop with more members than this is not new.
@@ -51,22 +50,19 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::sign_in("/api/v2/auth/first-owner", "createFirstOwner", claim)
             .about("Creates the owner of a shop that has none, with the link that `agora run` prints, and signs in.")
-            .takes("NewFirstOwner")
+            .body::<NewFirstOwner>()
             .may_fail_with(&[Code::DuplicateExternalId, Code::LinkExpired, Code::MfaRequired])
-            .gives("SignedIn"),
+            .returns::<SignedInStaffView>(),
     ]
 }
 
-pub(crate) fn schemas() -> Value {
-    json!({"NewFirstOwner": body([("token", string()), ("email", string()), ("password", password())])})
-}
-
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewFirstOwner {
+    /// The end of the link that `agora run` prints.
     token: String,
     email: String,
-    password: String,
+    password: GivenPassword,
 }
 
 /// Returns the token of the link, if the shop has no owner yet.
@@ -108,7 +104,7 @@ async fn claim(mut call: Call) -> ApiResult<Reply> {
     let given: NewFirstOwner = parse(&call.body().await?)?;
     let mut check = Check::default();
     let email = check.email(format_args!("/email"), given.email.trim());
-    let password = check.password(format_args!("/password"), &given.password);
+    let password = check.read("/password", given.password);
     let (email, password) = check.done(email.zip(password))?;
     let _turn = ONE_CLAIM.take(&call.api).await;
     let view = read(&call.api, Consistency::Linearizable, None).await?;

@@ -10,32 +10,36 @@ use agora_api_base::{
     documents::json_text,
     endpoint::{Call, Endpoint, written_document},
     kinds::{Addressee, MessageRecipient, Scene},
-    request::{body::parse, check::Check, fields::present},
+    request::{
+        body::{Nothing, parse},
+        check::Check,
+        inputs::{GivenPassword, Omittable},
+    },
     response::{
         problem::{ApiResult, Code, Success},
         reply::Reply,
-        schema::{body, boolean, list, object, or_null, string},
     },
     shared::settings::settings_in,
 };
 use agora_domain::{
     AccountId, Command, Document, Uid,
+    address::Address,
     buyers::{Cart, Customer, CustomerAction, CustomerIdentity, Registration},
     document::{DocumentBody, DocumentOperation, DocumentRequest},
     people::{Staff, StaffAction},
     shop::CheckoutSettings,
     typed::with_ascii_domain,
 };
-use serde::Deserialize;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 
 use crate::{
-    buyers::email_address::MailLink,
+    buyers::{email_address::MailLink, registration::SignedInCustomerView},
     mails::{Mails, accepted_mail, action_on, busy_account},
     passwords::Passwords,
     second_factor::demand_code,
     session_steps::{DescribedPerson, begin},
-    sign_in::password,
+    sign_in::SignedInStaffView,
 };
 
 /// Maximum number of attempts to set a password while the account changes in other ways.
@@ -45,11 +49,11 @@ const ORDERS_MAX: usize = 100;
 
 pub fn endpoints() -> Vec<Endpoint> {
     let request = |endpoint: Endpoint| {
-        endpoint.takes("PasswordResetRequest").may_fail_with(&[Code::MailUnavailable]).accepts("Nothing")
+        endpoint.body::<PasswordResetRequest>().may_fail_with(&[Code::MailUnavailable]).starts::<Nothing>()
     };
-    let confirm = |endpoint: Endpoint| endpoint.takes("PasswordByLink").may_fail_with(&[Code::LinkExpired]);
+    let confirm = |endpoint: Endpoint| endpoint.body::<PasswordByLink>().may_fail_with(&[Code::LinkExpired]);
     let check =
-        |endpoint: Endpoint| endpoint.takes("MailLink").may_fail_with(&[Code::LinkExpired]).gives("CheckedLink");
+        |endpoint: Endpoint| endpoint.body::<MailLink>().may_fail_with(&[Code::LinkExpired]).returns::<CheckedLink>();
     vec![
         request(Endpoint::sign_in("/api/v2/auth/password-reset", "requestPasswordReset", send_link::<Staff>))
             .about("Sends a link for a new password, if the address is that of a member of staff."),
@@ -60,7 +64,7 @@ pub fn endpoints() -> Vec<Endpoint> {
                 "Sets a member's password with the link of a reset or an invitation, and signs in. Other sessions end.",
             )
             .may_fail_with(&[Code::LinkExpired, Code::MfaRequired])
-            .gives("SignedIn"),
+            .returns::<SignedInStaffView>(),
         request(Endpoint::sign_in(
             "/api/v2/auth/customer/password-reset",
             "requestCustomerPasswordReset",
@@ -79,32 +83,47 @@ pub fn endpoints() -> Vec<Endpoint> {
             use_link::<Customer>,
         ))
         .about("Sets a customer's password with a link, verifies the address, and signs in. Other sessions end.")
-        .gives("CustomerSignedIn"),
+        .returns::<SignedInCustomerView>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    let profile = object([("name", string()), ("phone", string()), ("addresses", list("Address"))]);
-    json!({
-        "PasswordResetRequest": body([("email", string())]),
-        "CheckedLink": object([("shop_name", or_null(string())), ("unproven_profile?", profile)]),
-        "PasswordByLink": body([("token", string()), ("password", password()), ("keeps_profile?", boolean())]),
-    })
-}
-
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct PasswordResetRequest {
+    /// The response is the same whether or not the shop knows it.
     email: String,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct PasswordByLink {
+    /// The value in the fragment of the link.
     token: String,
-    password: String,
-    #[serde(default, deserialize_with = "present")]
-    keeps_profile: Option<bool>,
+    /// The new password.
+    password: GivenPassword,
+    /// Whether the customer has recognised the link's `unproven_profile`. Default: only after a
+    /// payment, and never with `unproven_profiles_removed`.
+    #[serde(default)]
+    keeps_profile: Omittable<bool>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct CheckedLink {
+    /// Null if the shop has no name.
+    shop_name: Option<String>,
+    /// Entered before the customer's address was verified, so perhaps by a stranger. Show it, and
+    /// ask whether to keep it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unproven_profile: Option<UnprovenProfile>,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
+struct UnprovenProfile {
+    name: String,
+    phone: String,
+    /// The saved addresses, the default first.
+    addresses: Vec<Address>,
 }
 
 trait ResettablePerson: DescribedPerson + LinkHolder {
@@ -125,7 +144,7 @@ trait ResettablePerson: DescribedPerson + LinkHolder {
     ) -> ApiResult<Vec<DocumentRequest>>;
 
     /// Returns the data that the link removes, unless its reader recognises them.
-    fn unproven_profile(&self, _view: &ReadView) -> ApiResult<Option<Value>> {
+    fn unproven_profile(&self, _view: &ReadView) -> ApiResult<Option<UnprovenProfile>> {
         Ok(None)
     }
 
@@ -220,10 +239,10 @@ impl ResettablePerson for Customer {
         Ok(requests)
     }
 
-    fn unproven_profile(&self, view: &ReadView) -> ApiResult<Option<Value>> {
+    fn unproven_profile(&self, view: &ReadView) -> ApiResult<Option<UnprovenProfile>> {
         let name = view.customer_name(self.account_id)?.unwrap_or_default();
-        let addresses: Vec<_> = self.addresses.iter().map(|saved| &saved.address).collect();
-        Ok(may_be_a_strangers(self).then(|| json!({"name": name, "phone": self.phone, "addresses": addresses})))
+        let addresses = self.addresses.iter().map(|saved| saved.address.clone()).collect();
+        Ok(may_be_a_strangers(self).then(|| UnprovenProfile { name, phone: self.phone.clone(), addresses }))
     }
 
     fn is_unproven(&self) -> bool {
@@ -273,10 +292,8 @@ async fn check_link<P: ResettablePerson>(mut call: Call) -> ApiResult<Reply> {
     let MailLink { token } = parse(&call.body().await?)?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let (_, person) = holder_of::<P>(&call.api, &view, LinkPurpose::Password, &token)?;
-    let mut body = json!({"shop_name": settings_in(&view, &call.api.shop)?.name});
-    if let Some(profile) = person.unproven_profile(&view)? {
-        body["unproven_profile"] = profile;
-    }
+    let shop_name = settings_in(&view, &call.api.shop)?.name;
+    let body = CheckedLink { shop_name, unproven_profile: person.unproven_profile(&view)? };
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
 }
 
@@ -284,7 +301,7 @@ async fn use_link<P: ResettablePerson>(mut call: Call) -> ApiResult<Reply> {
     call.count_write()?;
     let given = parse::<PasswordByLink>(&call.body().await?)?;
     let mut check = Check::default();
-    let password = check.password(format_args!("/password"), &given.password);
+    let password = check.read("/password", given.password);
     let password = check.done(password)?;
     let mut attempts = 0;
     let written = loop {
@@ -296,7 +313,7 @@ async fn use_link<P: ResettablePerson>(mut call: Call) -> ApiResult<Reply> {
         let hash = call.api.part::<Passwords>().hash(password.clone(), salt).await?;
         person.check_second_factor(&call, document.id, &hash)?;
         let requests =
-            person.set_password_by_link(&call.api.shop.read_local()?, &document, hash, given.keeps_profile)?;
+            person.set_password_by_link(&call.api.shop.read_local()?, &document, hash, given.keeps_profile.0)?;
         attempts += 1;
         match call.write_once(Command::Documents(requests)).await {
             Err(problem) if problem.code == Code::VersionMismatch && attempts < ATTEMPTS_MAX => {}

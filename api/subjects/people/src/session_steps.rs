@@ -18,6 +18,7 @@ use agora_api_base::{
     request::{
         body::{Nothing, parse},
         check::{Check, PASSWORD_CHARS_MAX},
+        inputs::GivenPassword,
     },
     response::{
         problem::{ApiResult, Code, Details, FieldError, Problem, Success},
@@ -35,6 +36,7 @@ use agora_domain::{
     time::Timestamp,
 };
 use http::header::{COOKIE, USER_AGENT};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -55,35 +57,41 @@ pub const RECENT_MS: i64 = 10 * 60_000;
 /// A person as the response to signing in describes them.
 pub trait DescribedPerson: Person {
     type View: Serialize;
+    /// The part of the response that only some ways of signing in have.
+    type Addition: Default;
 
     /// # Errors
     /// 500 when a row cannot be read.
-    fn describe(self, id: Uid, call: &Call, view: &ReadView) -> ApiResult<Self::View>;
+    fn describe(
+        self,
+        id: Uid,
+        call: &Call,
+        view: &ReadView,
+        token: AccessTokenView,
+        addition: Self::Addition,
+    ) -> ApiResult<Self::View>;
 }
 
-#[derive(Clone, Deserialize)]
+#[derive(Clone, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Credentials {
     pub email: String,
     password: String,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct PasswordChange {
+pub struct PasswordChange {
     current_password: String,
-    new_password: String,
+    new_password: GivenPassword,
 }
 
-#[derive(Serialize)]
-struct SignedInView<V> {
+#[derive(Serialize, JsonSchema)]
+pub struct AccessTokenView {
+    /// The bearer token. A cookie of the response gets the next one.
     access_token: String,
-    /// Seconds for which the access token is valid.
+    /// Seconds for which the token is valid.
     expires_in: u64,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    recovery_codes: Vec<String>,
-    #[serde(flatten)]
-    person: V,
 }
 
 impl Credentials {
@@ -156,19 +164,19 @@ fn wrong_credentials() -> Box<Problem> {
 /// # Errors
 /// Every error of the shop.
 pub async fn begin<P: DescribedPerson>(call: &mut Call, id: Uid, person: P, success: Success) -> ApiResult<Reply> {
-    begin_with_codes(call, id, person, success, Vec::new()).await
+    begin_with(call, id, person, success, P::Addition::default()).await
 }
 
-/// Begins a session, and shows the recovery codes of a new second factor.
+/// Begins a session, with an addition to the response.
 ///
 /// # Errors
 /// Every error of the shop.
-pub async fn begin_with_codes<P: DescribedPerson>(
+pub async fn begin_with<P: DescribedPerson>(
     call: &mut Call,
     id: Uid,
     person: P,
     success: Success,
-    recovery_codes: Vec<String>,
+    addition: P::Addition,
 ) -> ApiResult<Reply> {
     call.act_as(P::actor(id));
     let now = Timestamp::from_s(call.api.shop.wall_s());
@@ -184,7 +192,7 @@ pub async fn begin_with_codes<P: DescribedPerson>(
     let create = DocumentOperation::Create(json_text(&P::Session::new(id, state)));
     let written = write_unkeyed::<P::Session>(call, None, None, create).await?;
     end_oldest::<P::Session>(call, id, written.index).await?;
-    continued(call, &written, person, success, recovery_codes).await
+    continued(call, &written, person, success, addition).await
 }
 
 /// Ends the oldest sessions of a person who has too many. It counts after the write at `index`, so
@@ -209,7 +217,7 @@ async fn continued<P: DescribedPerson>(
     written: &Written,
     person: P,
     success: Success,
-    recovery_codes: Vec<String>,
+    addition: P::Addition,
 ) -> ApiResult<Reply> {
     let document = written_document(written)?;
     let (id, state) = document.read::<P::Session>()?.into_parts();
@@ -226,9 +234,8 @@ async fn continued<P: DescribedPerson>(
     let browser = call.api.tokens.browser_text(account, document.id.0, call.api.shop.wall_s() + KNOWN_FOR.as_secs());
     let name = browser_cookie(P::AUDIENCE);
     let browser = named_cookie(call, (name, cookie_place(P::AUDIENCE).1), &browser, KNOWN_FOR.as_secs().cast_signed());
-    let person = person.describe(id, call, &view)?;
-    let body =
-        SignedInView { access_token: keys.access_text(access), expires_in: ACCESS_TOKEN_S, recovery_codes, person };
+    let token = AccessTokenView { access_token: keys.access_text(access), expires_in: ACCESS_TOKEN_S };
+    let body = person.describe(id, call, &view, token, addition)?;
     let cookie = cookie(call, P::AUDIENCE, &keys.refresh_text(refresh), SESSION_MS / 1_000);
     Ok(Reply::json(success, &body).written(written.index, false).cookie(cookie).cookie(browser))
 }
@@ -283,7 +290,7 @@ pub async fn refresh<P: DescribedPerson>(mut call: Call) -> ApiResult<Reply> {
     let operation = DocumentOperation::Perform(json_text(&action));
     let written = write_unkeyed::<P::Session>(&call, Some(token.session), None, operation).await;
     let written = written.map_err(|problem| if problem.code == Code::NotFound { session_ended() } else { problem })?;
-    continued(&call, &written, person, Success::Ok, Vec::new()).await
+    continued(&call, &written, person, Success::Ok, P::Addition::default()).await
 }
 
 pub async fn sign_out<P: Person>(mut call: Call) -> ApiResult<Reply> {
@@ -319,7 +326,7 @@ pub async fn change_password<P: DescribedPerson>(mut call: Call) -> ApiResult<Re
     let given = parse::<PasswordChange>(&call.body().await?)?;
     let id = call.caller.person()?;
     let mut check = Check::default();
-    let new = check.password(format_args!("/new_password"), &given.new_password);
+    let new = check.read("/new_password", given.new_password);
     let new = check.done(new)?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let document = view.document::<P>(id.into())?.ok_or_else(session_ended)?;

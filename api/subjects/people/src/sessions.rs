@@ -7,10 +7,10 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     request::{headers::Reading, query::Query},
     response::{
-        page,
+        page::PageView,
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{about, id, object, one_of, string, time},
+        schema::{about, id},
     },
 };
 use agora_domain::{
@@ -19,8 +19,9 @@ use agora_domain::{
     id::PrefixedId,
     people::{Permission, Session, SessionDocument, SessionEnd, SessionStatus, Staff},
 };
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 const PATH: &str = "/api/v2/sessions";
 const ONE: &str = "/api/v2/sessions/{session_id}";
@@ -32,11 +33,11 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Lists the sessions of all staff, or of one member, oldest first.")
             .reads(&["staff_id", "limit", "cursor"])
             .describes(parameter)
-            .gives("SessionPage"),
+            .returns::<PageView<SessionView>>(),
         Endpoint::get(ONE, Access::Shop, "getSession", read)
             .needs(Permission::StaffRead)
             .about("Returns a session.")
-            .gives("Session"),
+            .returns::<SessionView>(),
         documents::delete::<Session>(ONE, "deleteSession")
             .needs(Permission::StaffWrite)
             .about("Ends a session, if `If-Match` names its version. Use `*` for any version."),
@@ -47,27 +48,14 @@ fn parameter(name: &str) -> Option<Value> {
     (name == "staff_id").then(|| about(id(Staff::KIND.id_prefix), "Selects the sessions of one member of staff."))
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "Session": documents::schema::<Session>(object([
-            ("staff_id", id("stf_")),
-            ("status", one_of(&["ACTIVE", "REVOKED"])),
-            // Present if the session has ended.
-            ("ended_by?", one_of(&SessionEnd::ALL.map(SessionEnd::as_str))),
-            ("refreshed_at", time()),
-            ("expires_at", time()),
-            ("client", string()),
-        ])),
-        "SessionPage": page::schema("Session"),
-    })
-}
-
-/// A session with what has ended it.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Session")]
 struct SessionView {
     #[serde(flatten)]
     document: DocumentView<Session>,
+    /// Why it is `REVOKED`. `COPY_USED`: an old copy of its cookie was used.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("enum" = SessionEnd::ALL.map(SessionEnd::as_str)))]
     ended_by: Option<&'static str>,
 }
 

@@ -18,14 +18,14 @@ use agora_api_base::{
     request::{
         body::{Nothing, parse, parse_or_empty},
         check::Check,
-        fields::{nullable, present},
         headers::{self, Reading},
+        inputs::{GivenEmail, GivenId, GivenPassword, Label, Omittable},
     },
     response::{
-        page,
+        page::PageView,
         problem::{ApiResult, Code, Problem, Success, WasApplied},
         reply::Reply,
-        schema::{body, boolean, id, label, list, object, of, one_of, or_null, string},
+        text::Text,
     },
 };
 use agora_domain::{
@@ -34,18 +34,17 @@ use agora_domain::{
     command::NAME_CHARS_MAX,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
     id::PrefixedId,
-    people::{Actor, ApiKey, EMAIL_CHARS_MAX, Permission, Role, Staff, StaffAction, StaffStatus},
+    people::{Actor, ApiKey, Permission, Role, Staff, StaffAction, StaffStatus},
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
 
 use crate::{
     first_owner,
     mails::{Mails, accepted_mail, cannot_invite},
     report_scopes::{ReportScopeBody, check_scoped_role, replacement},
     session_steps::salted_hash,
-    sign_in,
 };
 
 const PATH: &str = "/api/v2/staff";
@@ -62,34 +61,34 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::StaffWrite)
             .about("Creates a member of staff. Without `password` and `invite`, the response has a password, once.")
             .may_fail_with(&[Code::MailUnavailable])
-            .takes("NewStaff")
-            .makes("StaffWithPassword"),
+            .body::<NewStaff>()
+            .creates::<WithPasswordView>(),
         documents::list::<Staff>(PATH, "listStaff", |_| Ok(ListKey::ALL))
             .needs(Permission::StaffRead)
             .about("Lists the members of staff, oldest first.")
             .reads(&["limit", "cursor"])
-            .gives("StaffPage"),
+            .returns::<PageView<DocumentView<Staff>>>(),
         documents::read::<Staff>(ONE, "getStaff")
             .needs(Permission::StaffRead)
             .about("Returns a member of staff.")
-            .gives("Staff"),
+            .returns::<DocumentView<Staff>>(),
         Endpoint::write(Method::PATCH, ONE, "changeStaff", patch)
             .needs(Permission::StaffWrite)
             .about("Changes a member of staff, if `If-Match` names the version. `DISABLED` ends all sessions.")
             .versioned()
-            .takes("StaffPatch")
-            .gives("ChangedStaff"),
+            .body::<StaffPatch>()
+            .returns::<ChangedStaffView>(),
         Endpoint::write(Method::POST, "/api/v2/staff/{staff_id}/reset-password", "resetPassword", reset_password)
             .needs(Permission::StaffWrite)
             .about("Replaces the password by a new one, which the response contains once, and ends all sessions.")
-            .may_take("Nothing")
-            .gives("StaffWithPassword"),
+            .optional_body::<Nothing>()
+            .returns::<WithPasswordView>(),
         Endpoint::write(Method::POST, "/api/v2/staff/{staff_id}/invite", "inviteStaff", invite_again)
             .needs(Permission::StaffWrite)
             .about("Sends another invitation to a member who has not chosen a password yet.")
-            .may_take("Nothing")
+            .optional_body::<Nothing>()
             .may_fail_with(&[Code::MailUnavailable])
-            .accepts("Nothing"),
+            .starts::<Nothing>(),
         Endpoint::get(
             "/api/v2/staff/{staff_id}/reset-customers",
             Access::Shop,
@@ -98,153 +97,102 @@ pub fn endpoints() -> Vec<Endpoint> {
         )
         .needs(Permission::StaffRead)
         .about("Lists the customers whose password the member was the last to reset. Also needs `customers:read`.")
-        .gives("ResetCustomers"),
+        .returns::<ResetCustomers>(),
         Endpoint::get("/api/v2/roles", Access::Shop, "listRoles", roles)
             .needs(Permission::StaffRead)
             .about("Lists all roles with their permissions.")
-            .gives("Roles"),
+            .returns::<Roles>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    let status = || one_of(&["ACTIVE", "DISABLED"]);
-    let email = || json!({"type": "string", "format": "email", "maxLength": EMAIL_CHARS_MAX});
-    let mut patch = body([
-        ("email?", email()),
-        ("name?", label(NAME_CHARS_MAX)),
-        ("role?", of("Role")),
-        ("status?", status()),
-        ("account_id?", json!({"oneOf": [id(AccountId::PREFIX), {"type": "null"}]})),
-        ("report_scope?", or_null(of("ReportScope"))),
-    ]);
-    patch["minProperties"] = 1.into();
-    let staff = documents::schema::<Staff>(object([
-        ("email", string()),
-        ("name", string()),
-        ("role", of("Role")),
-        ("status", status()),
-        // Present if the member is restricted to the data of one account.
-        ("account_id?", id(AccountId::PREFIX)),
-        ("needs_password?", boolean()),
-        ("has_second_factor?", boolean()),
-        ("identities?", list("StaffIdentity")),
-        ("report_scope?", of("ReportScope")),
-    ]));
-    let mut with_password = staff.clone();
-    with_password["properties"]["password"] = string();
-    let mut changed = staff.clone();
-    changed["properties"]["api_keys"] = list("ApiKey");
-    changed["properties"]["api_keys"]["description"] =
-        "After `DISABLED` or another role: the keys that the member has created. They work until they are deleted."
-            .into();
-    changed["properties"]["reset_customers"] = list("ResetCustomer");
-    changed["properties"]["reset_customers"]["description"] =
-        "After `DISABLED` or another role: the customers whose password the member may know. Reset these again.".into();
-    json!({
-        "ChangedStaff": changed,
-        "ResetCustomer": object([("id", id(AccountId::PREFIX)), ("email", string())]),
-        "ResetCustomers": object([("data", list("ResetCustomer"))]),
-        "NewStaff": body([
-            ("email", email()),
-            ("name", label(NAME_CHARS_MAX)),
-            ("role", of("Role")),
-            ("password?", sign_in::password()),
-            ("invite?", boolean()),
-            ("account_id?", id(AccountId::PREFIX)),
-            ("report_scope?", of("ReportScope")),
-        ]),
-        "StaffPatch": patch,
-        "Staff": staff,
-        "StaffWithPassword": with_password,
-        "StaffPage": page::schema("Staff"),
-        "Roles": object([("data", json!({
-            "type": "array",
-            "items": object([("role", of("Role")), ("permissions", json!({"type": "array", "items": of("Permission")}))]),
-        }))]),
-    })
-}
-
-/// `POST /staff`
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewStaff {
-    email: String,
-    name: String,
+    email: GivenEmail,
+    name: Label<NAME_CHARS_MAX>,
     role: Role,
-    #[serde(default, deserialize_with = "present")]
-    password: Option<String>,
+    /// Without it and without `invite`, the response has one that the shop has made.
+    #[serde(default)]
+    password: Omittable<GivenPassword>,
+    /// Sends a link by e-mail, with which the member chooses the password. Default: false.
     #[serde(default)]
     invite: bool,
-    #[serde(default, deserialize_with = "present")]
-    account_id: Option<String>,
-    #[serde(default, deserialize_with = "present")]
-    report_scope: Option<ReportScopeBody>,
+    #[serde(default)]
+    account_id: Omittable<GivenId<AccountId>>,
+    #[serde(default)]
+    report_scope: Omittable<ReportScopeBody>,
 }
 
-/// `PATCH /staff/{staff_id}`
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+#[schemars(extend("minProperties" = 1))]
 struct StaffPatch {
-    #[serde(default, deserialize_with = "present")]
-    email: Option<String>,
-    #[serde(default, deserialize_with = "present")]
-    name: Option<String>,
-    #[serde(default, deserialize_with = "present")]
-    role: Option<Role>,
-    #[serde(default, deserialize_with = "present")]
-    status: Option<StaffStatus>,
-    /// `null` ends the restriction.
-    #[serde(default, deserialize_with = "nullable")]
-    account_id: Option<Option<String>>,
-    #[serde(default, deserialize_with = "nullable")]
-    report_scope: Option<Option<ReportScopeBody>>,
+    email: Omittable<GivenEmail>,
+    name: Omittable<Label<NAME_CHARS_MAX>>,
+    role: Omittable<Role>,
+    status: Omittable<StaffStatus>,
+    /// Restricts the access to the data of this one account. Null ends the restriction.
+    account_id: Omittable<Option<GivenId<AccountId>>>,
+    report_scope: Omittable<Option<ReportScopeBody>>,
 }
 
 /// A member of staff with the new password.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "StaffWithPassword")]
 struct WithPasswordView {
     #[serde(flatten)]
     staff: DocumentView<Staff>,
-    /// `None` if the client has chosen the password.
+    /// Made by the shop, and shown only in this response.
     #[serde(skip_serializing_if = "Option::is_none")]
     password: Option<String>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ChangedStaff")]
 struct ChangedStaffView {
     #[serde(flatten)]
     staff: DocumentView<Staff>,
+    /// After `DISABLED` or another role: the keys that the member has created. They work until they
+    /// are deleted.
     #[serde(skip_serializing_if = "Option::is_none")]
     api_keys: Option<Vec<DocumentView<ApiKey>>>,
+    /// After `DISABLED` or another role: the customers whose password the member may know. Reset
+    /// these again.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    reset_customers: Vec<Value>,
+    reset_customers: Vec<ResetCustomer>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
 struct RoleView {
     role: Role,
     permissions: Vec<Permission>,
 }
 
+#[derive(Serialize, JsonSchema)]
+struct Roles {
+    data: Vec<RoleView>,
+}
+
 async fn roles(_call: Call) -> ApiResult<Reply> {
     let roles = Role::ALL.map(|role| RoleView { role, permissions: role.permissions().iter().collect() });
-    Ok(Reply::json(Success::Ok, &json!({ "data": roles })))
+    Ok(Reply::json(Success::Ok, &Roles { data: roles.into() }))
 }
 
 async fn create(mut call: Call) -> ApiResult<Reply> {
     let given = parse::<NewStaff>(&call.body().await?)?;
     let mut check = Check::default();
-    let email = check.email(format_args!("/email"), &given.email);
-    let name = check.label(format_args!("/name"), &given.name, NAME_CHARS_MAX);
-    let chosen = given.password.map(|password| check.password(format_args!("/password"), &password));
+    let email = check.read("/email", given.email);
+    let name = check.read("/name", given.name);
+    let chosen = given.password.0.map(|password| check.read("/password", password));
     if given.invite && chosen.is_some() {
-        check.wrong(format_args!("/invite"), "INVALID", format_args!("cannot be combined with a password"));
+        check.wrong("/invite", "INVALID", "cannot be combined with a password");
     }
-    let account_id = match given.account_id {
-        Some(account) => call.read_own_account(&mut check, &account).await?,
+    let account_id = match given.account_id.0 {
+        Some(account) => call.read_own_account(&mut check, &account.0).await?,
         None => None,
     };
-    let report_scope = given.report_scope.map(|scope| scope.read(&mut check));
+    let report_scope = given.report_scope.0.map(|scope| scope.read(&mut check));
     if report_scope.is_some() {
         check_scoped_role(&mut check, given.role);
     }
@@ -347,15 +295,15 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     let (id, expected) = (call.id::<DocumentId<Staff>>("staff_id")?, headers::if_match(&call.headers)?);
     let given = parse::<StaffPatch>(&call.body().await?)?;
     let is_own = call.principal() == Principal::Staff(id.uid());
-    if is_own && (given.role.is_some() || given.status.is_some() || given.account_id.is_some()) {
+    if is_own && (given.role.0.is_some() || given.status.0.is_some() || given.account_id.0.is_some()) {
         let detail = "nobody can change their own role, status or account: ask another owner";
         return Err(Problem::new(Code::Forbidden, detail));
     }
-    if let Some(role) = given.role {
+    if let Some(role) = given.role.0 {
         check_role(&call, role)?;
     }
     let stored = below(&call, id).await?;
-    let loses_access = given.status == Some(StaffStatus::Disabled) || given.role.is_some();
+    let loses_access = given.status.0 == Some(StaffStatus::Disabled) || given.role.0.is_some();
     // Read before the write, so that a failed read does not hide its success.
     let api_keys = (loses_access && call.may(Permission::ApiKeysRead)).then(|| keys_of(&call, id)).transpose()?;
     let reset_customers = if loses_access && call.may(Permission::CustomersRead) {
@@ -366,32 +314,32 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
         Vec::new()
     };
     let (mut check, mut changes) = (Check::default(), FieldChanges::default());
-    changes.set("email", given.email.map(|email| check.email(format_args!("/email"), &email)));
-    changes.set("name", given.name.map(|name| check.label(format_args!("/name"), &name, NAME_CHARS_MAX)));
-    changes.set("role", given.role);
-    changes.set("status", given.status);
-    match given.account_id {
+    changes.read(&mut check, "email", given.email);
+    changes.read(&mut check, "name", given.name);
+    changes.set("role", given.role.0);
+    changes.set("status", given.status.0);
+    match given.account_id.0 {
         Some(Some(account)) => {
-            let account = call.read_own_account(&mut check, &account).await?;
+            let account = call.read_own_account(&mut check, &account.0).await?;
             changes.set("account_id", account.map(|account| account.to_string()));
         }
         Some(None) => changes.reset("account_id"),
         None => {}
     }
-    let has_scope = given.report_scope.as_ref().map_or(stored.report_scope.is_some(), Option::is_some);
+    let has_scope = given.report_scope.0.as_ref().map_or(stored.report_scope.is_some(), Option::is_some);
     // A retry gets its first response, also if the member has changed since.
     if has_scope
-        && (given.role.is_some() || given.report_scope.is_some())
+        && (given.role.0.is_some() || given.report_scope.0.is_some())
         && !call.is_retry(&call.api.shop.read_local()?)?
     {
-        check_scoped_role(&mut check, given.role.unwrap_or(stored.role));
+        check_scoped_role(&mut check, given.role.0.unwrap_or(stored.role));
     }
-    match given.report_scope {
+    match given.report_scope.0 {
         Some(Some(scope)) => changes.set("report_scope", Some(replacement(&scope.read(&mut check)))),
         Some(None) => changes.reset("report_scope"),
         None => {}
     }
-    if given.status == Some(StaffStatus::Disabled) {
+    if given.status.0 == Some(StaffStatus::Disabled) {
         // Any other number ends all sessions. A retry must contain the same one.
         let [a, b, c, d, ..] = call.secret("sign-in epoch", "")?;
         changes.set("sign_in_epoch", Some(u32::from_be_bytes([a, b, c, d])));
@@ -403,6 +351,17 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     Ok(Reply::json(Success::Ok, &view).version(document.version).written(written.index, written.replayed))
 }
 
+#[derive(Serialize, JsonSchema)]
+struct ResetCustomers {
+    data: Vec<ResetCustomer>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct ResetCustomer {
+    id: Text<AccountId>,
+    email: String,
+}
+
 async fn list_reset_customers(call: Call) -> ApiResult<Reply> {
     let id = call.id::<DocumentId<Staff>>("staff_id")?;
     let view = call.view(Reading::Many).await?;
@@ -410,12 +369,12 @@ async fn list_reset_customers(call: Call) -> ApiResult<Reply> {
     if !call.may(Permission::CustomersRead) {
         return Err(Problem::new(Code::Forbidden, "this list also needs the permission customers:read"));
     }
-    let body = json!({"data": customers_reset_by(&view, id, 0)?});
+    let body = ResetCustomers { data: customers_reset_by(&view, id, 0)? };
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
 }
 
 /// Returns the customers whose password a member of staff was the last to reset.
-fn customers_reset_by(view: &ReadView, member: DocumentId<Staff>, first_index: u64) -> ApiResult<Vec<Value>> {
+fn customers_reset_by(view: &ReadView, member: DocumentId<Staff>, first_index: u64) -> ApiResult<Vec<ResetCustomer>> {
     let mut customers = BTreeMap::new();
     let (actor, subjects) = (Some(Actor::Staff(member.uid())), vec![AuditSubject::Passwords]);
     let filter = AuditFilter { actor, subjects, first_index, ..AuditFilter::default() };
@@ -434,10 +393,10 @@ fn customers_reset_by(view: &ReadView, member: DocumentId<Staff>, first_index: u
             && let Some(customer) = view.content::<Customer>(*id)?
             && customer.password_reset.as_ref().is_some_and(|reset| reset.by.parse::<Actor>().ok() == actor)
         {
-            customers.insert(customer.account_id.to_string(), customer.email.unwrap_or_default());
+            customers.insert(customer.account_id, customer.email.unwrap_or_default());
         }
     }
-    Ok(customers.into_iter().map(|(id, email)| json!({"id": id, "email": email})).collect())
+    Ok(customers.into_iter().map(|(id, email)| ResetCustomer { id: Text(id), email }).collect())
 }
 
 /// Returns the keys that a member of staff has created, among the newest [`SEARCHED_KEYS_MAX`].

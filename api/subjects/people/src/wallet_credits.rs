@@ -8,32 +8,32 @@ use agora_api_base::{
     request::{
         body::{Nothing, parse_or_empty},
         check::Check,
+        inputs::FreeText,
         parameters,
     },
     response::{
-        page,
+        page::PageView,
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{body, id, object, of, one_of, or_null, string, text},
     },
     shared::approvals::{approval_rules, own_approval},
 };
 use agora_domain::{
-    command::TEXT_CHARS_MAX,
     document::{DocumentOperation, ListKey},
     id::PrefixedId,
     payments::{CreditReview, CreditStatus, WalletCredit},
     people::Permission,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 pub const PATH: &str = "/api/v2/wallet-credits";
 
 pub fn endpoints() -> Vec<Endpoint> {
     let step = |path, operation, read: fn(&[u8], String) -> ApiResult<CreditReview>| {
-        Endpoint::write(Method::POST, path, operation, move |call| review(call, read)).gives("WalletCredit")
+        Endpoint::write(Method::POST, path, operation, move |call| review(call, read)).returns::<WalletCreditView>()
     };
     vec![
         Endpoint::get(PATH, Access::Shop, "listWalletCredits", list)
@@ -41,19 +41,19 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Lists the credits to wallets that have needed approval, newest first.")
             .reads(&["status_in", "limit", "cursor"])
             .describes(parameter)
-            .gives("WalletCreditPage"),
+            .returns::<PageView<WalletCreditView>>(),
         documents::read::<WalletCredit>("/api/v2/wallet-credits/{wallet_credit_id}", "getWalletCredit")
             .needs(Permission::CustomersRead)
             .about("Returns a credit to a wallet that has needed approval.")
-            .gives("WalletCredit"),
+            .returns::<WalletCreditView>(),
         step("/api/v2/wallet-credits/{wallet_credit_id}/approve", "approveWalletCredit", approval)
             .needs(Permission::RefundsApprove)
             .about("Approves a credit that another person has requested, and adds it to the wallet.")
-            .may_take("Nothing"),
+            .optional_body::<Nothing>(),
         step("/api/v2/wallet-credits/{wallet_credit_id}/reject", "rejectWalletCredit", rejection)
             .needs(Permission::RefundsApprove)
             .about("Rejects a credit that waits for approval.")
-            .may_take("CreditRejection"),
+            .optional_body::<CreditRejection>(),
     ]
 }
 
@@ -61,27 +61,14 @@ fn parameter(name: &str) -> Option<Value> {
     (name == "status_in").then(|| parameters::statuses(&CreditStatus::ALL.map(CreditStatus::as_str)))
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "CreditRejection": body([("reason?", text(TEXT_CHARS_MAX))]),
-        "WalletCredit": documents::schema::<WalletCredit>(object([
-            ("account_id", id("acc_")),
-            ("account_name?", string()),
-            ("amount", of("Money")),
-            ("reason", string()),
-            ("status", one_of(&CreditStatus::ALL.map(CreditStatus::as_str))),
-            ("requested_by", string()),
-            ("reviewed_by", or_null(string())),
-            ("rejection", or_null(string())),
-        ])),
-        "WalletCreditPage": page::schema("WalletCredit"),
-    })
-}
-
-#[derive(Serialize)]
-struct ListedCredit {
+/// A credit to a wallet that needs the approval of a second person.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "WalletCredit")]
+pub struct WalletCreditView {
     #[serde(flatten)]
     credit: DocumentView<WalletCredit>,
+    /// Only in lists.
+    #[schemars(skip_serializing_if = "String::is_empty")]
     account_name: String,
 }
 
@@ -92,7 +79,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
         let credit: WalletCredit = document.read()?;
         let account_name = view.customer_name(credit.account_id)?;
         let credit = DocumentView::with(credit, document, document.index);
-        Ok(Some(ListedCredit { credit, account_name: account_name.unwrap_or_default() }))
+        Ok(Some(WalletCreditView { credit, account_name: account_name.unwrap_or_default() }))
     })
     .await
 }
@@ -101,15 +88,15 @@ fn approval(body: &[u8], by: String) -> ApiResult<CreditReview> {
     parse_or_empty::<Nothing>(body).map(|_| CreditReview::Approve { by })
 }
 
-#[derive(Default, Deserialize)]
+#[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct CreditRejection {
-    reason: Option<String>,
+    reason: Option<FreeText>,
 }
 
 fn rejection(body: &[u8], by: String) -> ApiResult<CreditReview> {
     let mut check = Check::default();
-    let reason = check.text(format_args!("/reason"), parse_or_empty::<CreditRejection>(body)?.reason);
+    let reason = check.read("/reason", parse_or_empty::<CreditRejection>(body)?.reason.unwrap_or_default());
     check.done(reason.map(|reason| CreditReview::Reject { by, reason }))
 }
 

@@ -8,24 +8,26 @@ use agora_api_base::{
         body::parse,
         check::Check,
         headers::{self, Reading},
+        inputs::FreeText,
     },
     response::{
-        money::{Amount, MoneyView},
+        money::{GivenMoney, MoneyView},
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
-        schema::{about, body, count, currency, id, list, object, of, string, text},
+        schema::{about, currency},
         text::Text,
     },
 };
 use agora_domain::{
-    Account, AccountId, Answer, Command, Currency, Money, account::Wallet, buyers::Customer, command::TEXT_CHARS_MAX,
-    document::DocumentId, id::PrefixedId, payments::WalletCredit, people::Permission,
+    Account, AccountId, Answer, Command, Currency, Money, account::Wallet, buyers::Customer, document::DocumentId,
+    id::PrefixedId, money::AMOUNT_MINOR_MAX, payments::WalletCredit, people::Permission,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::Value;
 
-use crate::wallet_credits;
+use crate::wallet_credits::{self, WalletCreditView};
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -36,13 +38,13 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Returns the wallets of an account. `currency` selects the amounts at the top level.")
             .reads(&["currency"])
             .describes(parameter)
-            .gives("Wallet"),
+            .returns::<AccountWalletView>(),
         Endpoint::write(Method::POST, "/api/v2/wallets/{account_id}/adjust", "adjustWallet", adjust)
             .needs(Permission::WalletsWrite)
             .about("Adds an amount to a wallet, or withdraws it if it is negative.")
-            .takes("WalletAdjustment")
-            .gives("Wallet")
-            .may_accept("WalletCredit"),
+            .body::<WalletAdjustment>()
+            .returns::<AccountWalletView>()
+            .or_pending::<WalletCreditView>(),
     ]
 }
 
@@ -52,54 +54,35 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-pub fn schemas() -> Value {
-    let maybe_money = json!({"oneOf": [of("Money"), {"type": "null"}]});
-    json!({
-        "WalletAdjustment": body([("amount", of("Money")), ("reason?", text(TEXT_CHARS_MAX))]),
-        "CurrencyWallet": object([
-            ("currency", string()),
-            ("balance", of("Money")),
-            ("held", of("Money")),
-            ("available", of("Money")),
-        ]),
-        "Wallet": object([
-            ("account_id", id("acc_")),
-            ("balance", maybe_money.clone()),
-            ("held", maybe_money.clone()),
-            ("available", maybe_money),
-            ("wallets", list("CurrencyWallet")),
-            ("version", count()),
-            ("log_index", count()),
-        ]),
-    })
-}
-
-/// `POST /wallets/{id}/adjust`
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct WalletAdjustment<'a> {
-    #[serde(borrow)]
-    amount: Amount<'a>,
-    reason: Option<String>,
+pub struct WalletAdjustment {
+    /// Positive for a credit, negative for a withdrawal. Must not be zero.
+    amount: GivenMoney<{ -AMOUNT_MINOR_MAX }>,
+    reason: Option<FreeText>,
 }
 
-impl WalletAdjustment<'_> {
+impl WalletAdjustment {
     /// # Errors
     /// 400 with all errors of the body.
     pub fn into_command(self, account: AccountId) -> ApiResult<Command> {
         let mut check = Check::default();
-        let amount = check.money(format_args!("/amount"), &self.amount, true);
-        let reason = check.text(format_args!("/reason"), self.reason);
+        let amount = check.read("/amount", self.amount);
+        let reason = check.read("/reason", self.reason.unwrap_or_default());
         check.done(amount.zip(reason).map(|(amount, reason)| Command::AdjustWallet { account, amount, reason }))
     }
 }
 
 /// Money of an account in one currency.
-#[derive(Clone, Copy, Debug, Serialize)]
+#[derive(Clone, Copy, Serialize, JsonSchema)]
+#[schemars(rename = "CurrencyWallet")]
 pub struct WalletView {
     currency: Text<Currency>,
+    /// Includes held money.
     balance: MoneyView,
+    /// The part of the balance that unpaid orders hold.
     held: MoneyView,
+    /// `balance` less `held`.
     available: MoneyView,
 }
 
@@ -120,14 +103,17 @@ pub fn wallets(account: &Account) -> Vec<WalletView> {
 }
 
 /// All wallets of an account.
-#[derive(Debug, Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Wallet")]
 pub struct AccountWalletView {
     account_id: Text<AccountId>,
-    /// `balance`, `held` and `available` are those of the requested or adjusted currency, or of the
-    /// only wallet.
+    /// That of the requested or adjusted currency, or of the only wallet; otherwise null.
     balance: Option<MoneyView>,
+    /// That of the requested or adjusted currency, or of the only wallet; otherwise null.
     held: Option<MoneyView>,
+    /// That of the requested or adjusted currency, or of the only wallet; otherwise null.
     available: Option<MoneyView>,
+    /// One for each currency.
     wallets: Vec<WalletView>,
     version: u64,
     log_index: u64,

@@ -9,7 +9,7 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{about, body, boolean, list, object, of, string},
+        schema::{about, string},
     },
     shared::postal_address::AddressBody,
 };
@@ -21,8 +21,9 @@ use agora_domain::{
     people::Permission,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::profile::own_customer;
 use crate::customer_actions::perform;
@@ -35,39 +36,39 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get(PATH, Access::Customer, "listMyAddresses", read)
             .about("Lists the customer's addresses, the default first.")
-            .gives("AddressBook"),
+            .returns::<AddressBookView>(),
         Endpoint::write(Method::POST, PATH, "addMyAddress", save)
             .requires(Access::Customer)
             .about("Adds an address. The first one becomes the default.")
-            .takes("AddressToSave")
-            .makes("AddressBook"),
+            .body::<AddressToSave>()
+            .creates::<AddressBookView>(),
         Endpoint::write(Method::PUT, ONE, "replaceMyAddress", save)
             .requires(Access::Customer)
             .about("Replaces an address. Orders keep the address with which they were placed.")
             .describes(parameter)
-            .takes("AddressToSave")
-            .gives("AddressBook"),
+            .body::<AddressToSave>()
+            .returns::<AddressBookView>(),
         Endpoint::write(Method::DELETE, ONE, "deleteMyAddress", remove)
             .requires(Access::Customer)
             .about("Removes an address.")
             .describes(parameter)
-            .gives("AddressBook"),
+            .returns::<AddressBookView>(),
         Endpoint::write(Method::POST, "/api/v2/customers/{account_id}/addresses", "addCustomerAddress", save)
             .needs(Permission::CustomersWrite)
             .about("Adds an address to those of a customer. The first one becomes the default.")
-            .takes("AddressToSave")
-            .makes("AddressBook"),
+            .body::<AddressToSave>()
+            .creates::<AddressBookView>(),
         Endpoint::write(Method::PUT, ONE_FOR_STAFF, "replaceCustomerAddress", save)
             .needs(Permission::CustomersWrite)
             .about("Replaces an address of a customer. Orders keep the address with which they were placed.")
             .describes(parameter)
-            .takes("AddressToSave")
-            .gives("AddressBook"),
+            .body::<AddressToSave>()
+            .returns::<AddressBookView>(),
         Endpoint::write(Method::DELETE, ONE_FOR_STAFF, "deleteCustomerAddress", remove)
             .needs(Permission::CustomersWrite)
             .about("Removes an address of a customer.")
             .describes(parameter)
-            .gives("AddressBook"),
+            .returns::<AddressBookView>(),
     ]
 }
 
@@ -75,22 +76,16 @@ fn parameter(name: &str) -> Option<Value> {
     (name == "address_id").then(|| about(string(), "The `id` of a saved address."))
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "AddressToSave": body([("address", of("NewAddress")), ("is_default?", boolean())]),
-        "SavedAddress": object([("id", string()), ("is_default", boolean()), ("address", of("Address"))]),
-        "AddressBook": object([("id?", string()), ("data", list("SavedAddress"))]),
-    })
-}
-
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct AddressToSave {
     address: AddressBody,
+    /// Makes it the first address. Default: false.
     is_default: Option<bool>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "SavedAddress")]
 pub struct SavedAddressView {
     id: String,
     is_default: bool,
@@ -108,7 +103,8 @@ impl SavedAddressView {
     }
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "AddressBook")]
 struct AddressBookView {
     /// The address that the request has added.
     #[serde(skip_serializing_if = "Option::is_none")]

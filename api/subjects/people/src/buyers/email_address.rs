@@ -22,7 +22,6 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Code, Details, FieldError, Problem, Success},
         reply::Reply,
-        schema::{body, string},
     },
     shared::buyers::cart_access::check_not_disabled,
 };
@@ -32,11 +31,13 @@ use agora_domain::{
     document::DocumentRequest,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::profile::{ProfileView, own_customer};
 use crate::{
+    buyers::registration::SignedInCustomerView,
     mails::{Mails, accepted_mail, action_on, busy_account},
     session_steps::{begin, confirm_customer},
 };
@@ -45,45 +46,42 @@ pub fn endpoints() -> Vec<Endpoint> {
     let endpoints = [
         Endpoint::write(Method::POST, "/api/v2/auth/verify-email", "requestEmailVerification", request_verification)
             .about("Sends the customer another link that verifies the address.")
-            .may_take("Nothing")
+            .optional_body::<Nothing>()
             .may_fail_with(&[Code::MailUnavailable])
-            .accepts("Nothing"),
+            .starts::<Nothing>(),
         Endpoint::write(Method::POST, "/api/v2/auth/verify-email/confirm", "confirmEmailVerification", verify)
             .about("Verifies the address of the customer who has signed in, with the link that it was sent.")
-            .takes("MailLink")
+            .body::<MailLink>()
             .may_fail_with(&[Code::LinkExpired])
-            .gives("Profile"),
+            .returns::<ProfileView>(),
         Endpoint::write(Method::POST, "/api/v2/auth/customer/email", "requestEmailChange", request_change)
             .about("Sends a link to a new address. The old one remains until the link is used.")
-            .takes("EmailChange")
+            .body::<EmailChange>()
             .may_fail_with(&[Code::MailUnavailable])
-            .accepts("Nothing"),
+            .starts::<Nothing>(),
         Endpoint::write(Method::POST, "/api/v2/auth/customer/email/confirm", "confirmEmailChange", change)
             .about("Changes the address with its link, notifies the old one, ends all sessions and begins a new one.")
-            .takes("MailLink")
+            .body::<MailLink>()
             .may_fail_with(&[Code::LinkExpired])
-            .gives("CustomerSignedIn"),
+            .returns::<SignedInCustomerView>(),
     ];
     endpoints.map(|endpoint| endpoint.requires(Access::Customer)).into()
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "MailLink": body([("token", string())]),
-        "EmailChange": body([("email", string()), ("current_password?", string())]),
-    })
-}
-
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct MailLink {
+    /// The value in the fragment of the link.
     pub token: String,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct EmailChange {
+    /// The new address, which gets the link.
     email: String,
+    /// Required if the customer has a password. Other customers must have signed in within ten
+    /// minutes.
     current_password: Option<String>,
 }
 

@@ -6,10 +6,9 @@ pub mod email_address;
 mod levels;
 mod order_links;
 pub mod profile;
-mod registration;
+pub mod registration;
 
-use agora_api_base::{endpoint::Endpoint, response::schema};
-use serde_json::Value;
+use agora_api_base::endpoint::Endpoint;
 
 pub use self::order_links::link_to_orders;
 
@@ -23,15 +22,4 @@ pub fn endpoints() -> Vec<Endpoint> {
         order_links::endpoints(),
     ]
     .concat()
-}
-
-pub fn schemas() -> Value {
-    schema::merge([
-        registration::schemas(),
-        profile::schemas(),
-        address_book::schemas(),
-        levels::schemas(),
-        email_address::schemas(),
-        order_links::schemas(),
-    ])
 }

@@ -13,12 +13,12 @@ use agora_api_base::{
     request::{
         body::{Nothing, parse, parse_or_empty},
         check::Check,
+        inputs::GivenOrder,
     },
     response::{
         money::MoneyView,
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{body, object, of, order_no, string, time},
         time::Time,
     },
 };
@@ -30,8 +30,8 @@ use agora_domain::{
     shop::bare_number,
 };
 use http::Method;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 
 use super::email_address::MailLink;
 use crate::mails::{Mails, accepted_mail};
@@ -43,44 +43,53 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::sign_in("/api/v2/auth/order-link", "requestOrderLink", send_link)
             .about("Sends the link of an order, or of all orders of a guest, to the address that has placed it.")
-            .takes("OrderLinkRequest")
+            .body::<OrderLinkRequest>()
             .may_fail_with(&[Code::MailUnavailable])
-            .accepts("Nothing"),
+            .starts::<Nothing>(),
         Endpoint::sign_in("/api/v2/auth/order-link/confirm", "openOrderLink", list)
             .about("Lists the orders of the guest who was sent this link, with their tokens.")
-            .takes("MailLink")
+            .body::<MailLink>()
             .may_fail_with(&[Code::LinkExpired])
-            .gives("GuestOrders"),
+            .returns::<GuestOrders>(),
         Endpoint::write(Method::POST, "/api/v2/orders/{order_no}/payment-link/send", "sendPaymentLink", send_to_pay)
             .needs(Permission::OrdersWrite)
             .about("Sends the buyer an e-mail with the order, and the link with which to pay it in any browser.")
-            .may_take("Nothing")
+            .optional_body::<Nothing>()
             .may_fail_with(&[Code::MailUnavailable, Code::InvalidTransition])
-            .accepts("Nothing"),
+            .starts::<Nothing>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    let order = object([
-        ("order_no", order_no()),
-        ("short_no?", string()),
-        ("order_token", string()),
-        ("titles", json!({"type": "array", "items": string()})),
-        ("grand_total", of("Money")),
-        ("created_at", time()),
-    ]);
-    json!({
-        "OrderLinkRequest": body([("email", string()), ("order_no?", string())]),
-        "GuestOrders": object([("data", json!({"type": "array", "items": order}))]),
-    })
-}
-
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct OrderLinkRequest {
+    /// The response is the same whether or not the shop knows it.
     email: String,
+    /// The whole number or its short form. Without it, the link leads to a guest's newest orders.
     #[serde(default)]
     order_no: String,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct GuestOrders {
+    /// The newest 100 orders, the newest first.
+    data: Vec<GuestOrderView>,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
+struct GuestOrderView {
+    #[schemars(with = "GivenOrder")]
+    order_no: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    short_no: Option<String>,
+    /// The bearer token for this order.
+    order_token: String,
+    /// The names of its lines.
+    titles: Vec<String>,
+    /// The total at which it was placed.
+    grand_total: MoneyView,
+    created_at: Time,
 }
 
 fn newest_orders(view: &ReadView, account: AccountId, limit: usize) -> ApiResult<Vec<Order>> {
@@ -159,19 +168,16 @@ async fn list(mut call: Call) -> ApiResult<Reply> {
     let MailLink { token } = parse(&call.body().await?)?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let (_, guest) = holder_of::<Customer>(&call.api, &view, LinkPurpose::GuestOrders, &token)?;
-    let show = |order: &Order| -> ApiResult<Value> {
-        let mut shown = json!({
-            "order_no": order.id.number(),
-            "order_token": order_token(&call.api, &view, order.id)?,
-            "titles": order.lines.iter().map(|line| &line.name).collect::<Vec<_>>(),
-            "grand_total": MoneyView::from(order.total),
-            "created_at": Time(order.id.0.time_ms()),
-        });
-        if let Some(short_no) = call.api.shop.short_no(order.id) {
-            shown["short_no"] = short_no.into();
-        }
-        Ok(shown)
+    let show = |order: &Order| {
+        Ok(GuestOrderView {
+            order_no: order.id.number(),
+            short_no: call.api.shop.short_no(order.id),
+            order_token: order_token(&call.api, &view, order.id)?,
+            titles: order.lines.iter().map(|line| line.name.clone()).collect(),
+            grand_total: order.total.into(),
+            created_at: Time(order.id.0.time_ms()),
+        })
     };
     let data = newest_orders(&view, guest.account_id, ORDERS_MAX)?.iter().map(show).collect::<ApiResult<Vec<_>>>()?;
-    Ok(Reply::json(Success::Ok, &json!({"data": data})).read(view.index(), view.staleness()))
+    Ok(Reply::json(Success::Ok, &GuestOrders { data }).read(view.index(), view.staleness()))
 }

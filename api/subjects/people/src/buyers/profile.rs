@@ -1,15 +1,14 @@
 //! `/me/profile`: the data of the customer who has signed in.
 
-use agora_actors::{ReadView, ShopRules};
+use agora_actors::ReadView;
 use agora_api_base::{
     access::{auth::Access, mail_links::sends_mail, person::session_ended},
     documents::{FieldChanges, change},
     endpoint::{Call, Endpoint, written_document},
-    request::{body::parse, check::Check, fields::present, headers::Reading},
+    request::{body::parse, check::Check, headers::Reading, inputs::Omittable},
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{self, body, boolean, count, id, label, object, of, or_null, string, text},
         text::Text,
     },
 };
@@ -17,108 +16,85 @@ use agora_domain::{
     AccountId,
     agents::Agent,
     buyers::{Customer, CustomerLevel},
-    command::NAME_CHARS_MAX,
     document::{DocumentId, DocumentOperation},
     quota::QuotaKey,
     shop::ShopLanguage,
-    typed::plain_code,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
 
-use crate::wallets::{WalletView, wallets};
+use crate::{
+    inputs::{TypedLabel, TypedPhone, check_phone},
+    wallets::{WalletView, wallets},
+};
 
 const PATH: &str = "/api/v2/me/profile";
-/// Maximum length of a telephone number, in characters.
-pub const PHONE_CHARS_MAX: usize = 40;
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get(PATH, Access::Customer, "getProfile", read)
             .about("Returns the customer who has signed in, with level and wallets.")
-            .gives("Profile"),
+            .returns::<ProfileView>(),
         Endpoint::write(Method::PATCH, PATH, "changeProfile", patch)
             .requires(Access::Customer)
             .about("Changes the customer's name, telephone number, language or consents to marketing.")
-            .takes("ProfilePatch")
-            .gives("Profile"),
+            .body::<ProfilePatch>()
+            .returns::<ProfileView>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    json!({
-            "ProfilePatch": body([
-                ("name?", label(NAME_CHARS_MAX)),
-                ("phone?", text(PHONE_CHARS_MAX)),
-                ("language?", schema::language()),
-                ("accepts_marketing?", boolean()),
-                ("accepts_sms_marketing?", boolean()),
-            ]),
-            "Profile": object([
-                ("id", id("acc_")),
-                ("email", string()),
-                ("email_verified", boolean()),
-                ("new_email?", string()),
-                ("needs_password?", boolean()),
-                ("shop_sends_mail", boolean()),
-                ("name", string()),
-                ("phone", string()),
-                ("language?", schema::language()),
-                ("accepts_marketing?", boolean()),
-                ("accepts_sms_marketing?", boolean()),
-                ("agent_id?", id("agt_")),
-                ("level", or_null(string())),
-                ("level_name", or_null(string())),
-    ("growth", count()), ("pending_growth", count()),
-                ("next_level", or_null(of("CustomerLevel"))),
-                ("wallets", schema::list("CurrencyWallet")),
-            ]),
-        })
-}
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
 struct ProfilePatch {
-    #[serde(default, deserialize_with = "present")]
-    name: Option<String>,
-    #[serde(default, deserialize_with = "present")]
-    phone: Option<String>,
-    #[serde(default, deserialize_with = "present")]
-    language: Option<ShopLanguage>,
-    #[serde(default, deserialize_with = "present")]
-    accepts_marketing: Option<bool>,
-    #[serde(default, deserialize_with = "present")]
-    accepts_sms_marketing: Option<bool>,
+    name: Omittable<TypedLabel>,
+    phone: Omittable<TypedPhone>,
+    language: Omittable<ShopLanguage>,
+    accepts_marketing: Omittable<bool>,
+    accepts_sms_marketing: Omittable<bool>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Profile")]
 pub struct ProfileView {
     id: Text<AccountId>,
+    /// Empty if the customer has only signed in by SMS or through WeChat.
     email: String,
+    /// Whether a link has proved the address. Orders placed with it as a guest are then the
+    /// customer's too.
     email_verified: bool,
+    /// The address that waits for its confirmation.
     #[serde(skip_serializing_if = "Option::is_none")]
     new_email: Option<String>,
+    /// True if the customer has no password; otherwise absent.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     needs_password: bool,
+    /// Whether the address can be verified and changed.
     shop_sends_mail: bool,
     name: String,
     phone: String,
+    /// The language of messages. Without it, or if it is not offered, they are in the shop's own.
     #[serde(skip_serializing_if = "Option::is_none")]
     language: Option<ShopLanguage>,
+    /// The consent to marketing by e-mail. A response lacks it if it is not known.
     #[serde(skip_serializing_if = "Option::is_none")]
     accepts_marketing: Option<bool>,
+    /// The consent to marketing by SMS. A response lacks it if it is not known.
     #[serde(skip_serializing_if = "Option::is_none")]
     accepts_sms_marketing: Option<bool>,
+    /// The customer's own agent or application, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     agent_id: Option<DocumentId<Agent>>,
+    /// The code of the assigned level, or else of the highest one reached.
     level: Option<String>,
     level_name: Option<String>,
+    /// The points that paid orders have earned.
     growth: u64,
     /// The part of `growth` that does not count yet, because its orders are not shipped.
     pending_growth: u64,
-    /// `None` if more points would change nothing.
+    /// Null if more points would change nothing.
     next_level: Option<CustomerLevel>,
+    /// One for each currency.
     wallets: Vec<WalletView>,
 }
 
@@ -152,16 +128,6 @@ impl ProfileView {
     }
 }
 
-/// Checks the field `phone`, which may be empty.
-pub fn check_phone(check: &mut Check, rules: &ShopRules, typed: &str) -> String {
-    let text = plain_code(typed);
-    if rules.is_set_up {
-        check.possible_phone("/phone", &text, &rules.pricing.set().trade.country);
-    }
-    let text = Some(text.as_str()).filter(|text| !text.is_empty());
-    text.and_then(|text| check.label(format_args!("/phone"), text, PHONE_CHARS_MAX)).unwrap_or_default()
-}
-
 /// Returns the customer who has signed in.
 pub fn own_customer(call: &Call, view: &ReadView) -> ApiResult<Customer> {
     view.content(call.caller.person()?)?.ok_or_else(session_ended)
@@ -176,15 +142,15 @@ async fn read(call: Call) -> ApiResult<Reply> {
 async fn patch(mut call: Call) -> ApiResult<Reply> {
     let given = parse::<ProfilePatch>(&call.body().await?)?;
     let (mut check, mut changes) = (Check::default(), FieldChanges::default());
-    changes.set("name", given.name.map(|name| check.label(format_args!("/name"), name.trim(), NAME_CHARS_MAX)));
+    changes.read(&mut check, "name", given.name);
     let rules = call.api.shop.rules()?;
-    changes.set("phone", given.phone.map(|phone| check_phone(&mut check, &rules, &phone)));
-    if let Some(language) = given.language {
+    changes.set("phone", given.phone.0.map(|phone| check_phone(&mut check, &rules, &phone)));
+    if let Some(language) = given.language.0 {
         check.language(format_args!("/language"), "WRONG_TYPE", language.tag(), &call.api.storable_languages());
     }
-    changes.set("language", given.language);
-    changes.set("accepts_marketing", given.accepts_marketing);
-    changes.set("accepts_sms_marketing", given.accepts_sms_marketing);
+    changes.set("language", given.language.0);
+    changes.set("accepts_marketing", given.accepts_marketing.0);
+    changes.set("accepts_sms_marketing", given.accepts_sms_marketing.0);
     let operation = DocumentOperation::Patch(changes.done(check)?.into_json());
     let view = call.api.shop.read_local()?;
     let written = change::<Customer>(&call, call.caller.person()?.into(), None, operation).await?;

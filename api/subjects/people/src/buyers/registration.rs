@@ -9,63 +9,65 @@ use agora_api_base::{
     },
     endpoint::{Call, Endpoint, written_document},
     kinds::Scene,
-    request::{body::parse, check::Check},
+    request::{
+        body::{Nothing, parse},
+        check::Check,
+        inputs::GivenPassword,
+    },
     response::{
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{body, count, label, object, of, string, text},
     },
-    shared::buyers::{cart_access::check_not_disabled, language::remember_language},
+    shared::buyers::{cart_access::check_not_disabled, invite_codes::InvitationResult, language::remember_language},
 };
 use agora_domain::{
     AccountId, Command, Uid,
     agents::TeamRequest,
     buyers::{BuyerRequest, Customer, CustomerAction, Registration},
-    command::NAME_CHARS_MAX,
     id::PrefixedId,
     typed::with_ascii_domain,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
 
-use super::profile::{PHONE_CHARS_MAX, ProfileView, check_phone};
+use super::profile::ProfileView;
 use crate::{
+    inputs::{TypedLabel, TypedPhone, check_phone},
     mails::{Mails, action_on, busy_account},
     passwords::Passwords,
     session_steps::{
-        Credentials, DescribedPerson, begin, change_password, confirm_customer, refresh, salted_hash, sign_out,
-        sign_out_everywhere,
+        AccessTokenView, Credentials, DescribedPerson, PasswordChange, begin, change_password, confirm_customer,
+        refresh, salted_hash, sign_out, sign_out_everywhere,
     },
-    sign_in::password,
 };
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::sign_in("/api/v2/auth/register", "registerCustomer", register)
             .about("Creates an account and signs its customer in. If the response is lost, try to sign in.")
-            .takes("NewCustomer")
-            .makes("CustomerSignedIn"),
+            .body::<NewCustomer>()
+            .creates::<SignedInCustomerView>(),
         Endpoint::sign_in("/api/v2/auth/customer/login", "signInCustomer", sign_in)
             .about("Signs in a customer. After several wrong passwords, the next attempt has to wait.")
-            .takes("Credentials")
-            .gives("CustomerSignedIn"),
+            .body::<Credentials>()
+            .returns::<SignedInCustomerView>(),
         Endpoint::sign_in("/api/v2/auth/customer/refresh", "refreshCustomerSession", refresh::<Customer>)
             .about("Returns a new access token for the customer's session in the cookie.")
-            .takes("Nothing")
-            .gives("CustomerSignedIn"),
+            .body::<Nothing>()
+            .returns::<SignedInCustomerView>(),
         Endpoint::sign_in("/api/v2/auth/customer/logout", "signOutCustomer", sign_out::<Customer>)
             .about("Ends the customer's session in the cookie.")
-            .takes("Nothing")
-            .gives("Nothing"),
+            .body::<Nothing>()
+            .returns::<Nothing>(),
         Endpoint::sign_in(
             "/api/v2/auth/customer/logout-all",
             "signOutCustomerEverywhere",
             sign_out_everywhere::<Customer>,
         )
         .about("Ends all sessions of the customer whose session is in the cookie.")
-        .takes("Nothing")
-        .gives("Nothing"),
+        .body::<Nothing>()
+        .returns::<Nothing>(),
         Endpoint::write(
             Method::POST,
             "/api/v2/auth/customer/password",
@@ -74,62 +76,59 @@ pub fn endpoints() -> Vec<Endpoint> {
         )
         .requires(Access::Customer)
         .about("Changes the customer's password, ends all sessions and begins a new one.")
-        .takes("PasswordChange")
-        .gives("CustomerSignedIn"),
+        .body::<PasswordChange>()
+        .returns::<SignedInCustomerView>(),
         Endpoint::write(Method::POST, "/api/v2/auth/customer/first-password", "setFirstPassword", set_first_password)
             .requires(Access::Customer)
             .about("Gives a password to a customer who has only an address, ends all sessions and begins a new one.")
-            .takes("FirstPassword")
-            .gives("CustomerSignedIn"),
+            .body::<FirstPassword>()
+            .returns::<SignedInCustomerView>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    let new = body([
-        ("email", string()),
-        ("password", password()),
-        ("name", label(NAME_CHARS_MAX)),
-        ("phone?", text(PHONE_CHARS_MAX)),
-        ("invite_code?", string()),
-    ]);
-    json!({
-        "NewCustomer": new,
-        "FirstPassword": body([("new_password", password())]),
-        "CustomerSignedIn": object([
-            ("access_token", string()),
-            ("expires_in", count()),
-            ("customer", of("Profile")),
-            ("invitation?", json!({"type": "string", "enum": ["ACCEPTED", "REFUSED", "TRY_LATER"]})),
-        ]),
-    })
-}
-
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewCustomer {
+    /// For signing in. Unique, regardless of case.
     email: String,
-    password: String,
-    name: String,
-    phone: Option<String>,
+    password: GivenPassword,
+    name: TypedLabel,
+    phone: Option<TypedPhone>,
+    /// Binds the customer to the active agent with this code.
     invite_code: Option<String>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct FirstPassword {
-    new_password: String,
+    new_password: GivenPassword,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "CustomerSignedIn")]
 pub struct SignedInCustomerView {
+    #[serde(flatten)]
+    token: AccessTokenView,
     customer: ProfileView,
+    /// Only after a sign-in by SMS or WeChat with an `invite_code`. After `TRY_LATER`, keep the
+    /// code and send it to `POST /me/referrer` in a minute.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    invitation: Option<InvitationResult>,
 }
 
 impl DescribedPerson for Customer {
     type View = SignedInCustomerView;
+    type Addition = Option<InvitationResult>;
 
-    fn describe(self, _: Uid, call: &Call, view: &ReadView) -> ApiResult<Self::View> {
-        Ok(SignedInCustomerView { customer: ProfileView::new(call, view, self)? })
+    fn describe(
+        self,
+        _: Uid,
+        call: &Call,
+        view: &ReadView,
+        token: AccessTokenView,
+        invitation: Self::Addition,
+    ) -> ApiResult<Self::View> {
+        Ok(SignedInCustomerView { token, customer: ProfileView::new(call, view, self)?, invitation })
     }
 }
 
@@ -139,8 +138,8 @@ async fn register(mut call: Call) -> ApiResult<Reply> {
     let given = parse::<NewCustomer>(&call.body().await?)?;
     let mut check = Check::default();
     let email = check.buyer_email(&given.email);
-    let password = check.password(format_args!("/password"), &given.password);
-    let name = check.label(format_args!("/name"), given.name.trim(), NAME_CHARS_MAX);
+    let password = check.read("/password", given.password);
+    let name = check.read("/name", given.name);
     let rules = call.api.shop.rules()?;
     let phone = check_phone(&mut check, &rules, &given.phone.unwrap_or_default());
     let ((email, password), name) = check.done(email.zip(password).zip(name))?;
@@ -190,7 +189,7 @@ async fn sign_in(mut call: Call) -> ApiResult<Reply> {
 async fn set_first_password(mut call: Call) -> ApiResult<Reply> {
     let given = parse::<FirstPassword>(&call.body().await?)?;
     let mut check = Check::default();
-    let password = check.password(format_args!("/new_password"), &given.new_password);
+    let password = check.read("/new_password", given.new_password);
     let (password, id) = (check.done(password)?, call.caller.person()?);
     let document = read(&call.api, Consistency::Linearizable, None).await?.document::<Customer>(id.into())?;
     let document = document.ok_or_else(session_ended)?;

@@ -11,15 +11,10 @@ mod sms;
 pub mod sms_count;
 mod wechat;
 
-use agora_api_base::{endpoint::Endpoint, response::schema};
-use serde_json::Value;
+use agora_api_base::endpoint::Endpoint;
 
 pub use self::owners::unlink_if_unverified;
 
 pub fn endpoints() -> Vec<Endpoint> {
     [routes::endpoints(), own::endpoints(), settings::endpoints()].concat()
-}
-
-pub fn schemas() -> Value {
-    schema::merge([routes::schemas(), own::schemas(), settings::schemas()])
 }

@@ -16,7 +16,7 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{body, id, list, object, one_of, or_null, string},
+        text::Text,
     },
     shared::wechat_apps::wechat_apps,
 };
@@ -28,8 +28,8 @@ use agora_domain::{
     people::Permission,
 };
 use http::Method;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 
 use super::{
     owners::{linking, owner_of, unless_lost_race, unlinking},
@@ -37,7 +37,10 @@ use super::{
     sms::{prove_phone, sms_countries},
     wechat::{WechatCode, prove_user},
 };
-use crate::session_steps::{begin, confirm_customer};
+use crate::{
+    buyers::registration::SignedInCustomerView,
+    session_steps::{begin, confirm_customer},
+};
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -45,80 +48,93 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::CustomersRead)
             .for_one_account()
             .about("Lists the telephone number and the WeChat apps with which a customer signs in.")
-            .gives("Identities"),
+            .returns::<Identities>(),
         Endpoint::get("/api/v2/me/identities", Access::Customer, "listMyIdentities", of_caller)
             .about("Lists the telephone number and the WeChat apps with which the customer signs in.")
-            .gives("Identities"),
+            .returns::<Identities>(),
         Endpoint::write(Method::POST, "/api/v2/me/identities/phone", "linkMyPhone", link_phone)
             .requires(Access::Customer)
             .about("Lets the customer sign in with a number, which replaces the previous one.")
-            .takes("SmsCode")
+            .body::<SmsCode>()
             .may_fail_with(SMS_ERRORS)
-            .gives("Identities"),
+            .returns::<Identities>(),
         Endpoint::write(Method::POST, "/api/v2/me/identities/wechat", "linkMyWechat", link_wechat)
             .requires(Access::Customer)
             .about("Lets the customer sign in through WeChat.")
-            .takes("WechatLink")
+            .body::<WechatLink>()
             .may_fail_with(WECHAT_ERRORS)
-            .gives("Identities"),
+            .returns::<Identities>(),
         Endpoint::write(Method::POST, "/api/v2/me/identities/{identity_id}/unlink", "unlinkMyIdentity", unlink)
             .requires(Access::Customer)
             .about("Removes the number, or WeChat in all apps. Ends all sessions and begins a new one.")
-            .may_take("IdentityRemoval")
-            .gives("CustomerSignedIn"),
+            .optional_body::<IdentityRemoval>()
+            .returns::<SignedInCustomerView>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    let password = || ("current_password?", string());
-    json!({
-        "Identity": object([
-            ("id", id(CustomerIdentity::KIND.id_prefix)),
-            ("customer_id", id("acc_")),
-            ("kind", one_of(&["PHONE", "WECHAT", "WECHAT_UNION"])),
-            ("app_id", or_null(string())),
-            ("phone", or_null(string())),
-        ]),
-        "Identities": object([("data", list("Identity"))]),
-        "SmsCode": body([("phone", string()), ("code", string()), ("challenge?", string()), password()]),
-        "IdentityRemoval": body([password()]),
-    })
-}
-
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct SmsCode {
+    /// A mobile number in one of `sms_countries`.
     phone: String,
+    /// The six digits of the latest SMS.
     code: String,
+    /// From the request for the code. It gives two more tries, which strangers cannot use up.
     challenge: Option<String>,
+    /// Required if the customer has a password. Other customers must have signed in within ten
+    /// minutes.
     current_password: Option<String>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct WechatLink {
+    /// From `wx.login` in a mini program, or from the address to which WeChat has returned.
     code: String,
+    /// Default: the first mini program, or in a browser the first official account.
     app_id: Option<String>,
+    /// From the address to which WeChat has returned. A mini program omits it.
     state: Option<String>,
+    /// Required if the customer has a password. Other customers must have signed in within ten
+    /// minutes.
     current_password: Option<String>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct IdentityRemoval {
+    /// Required if the customer has a password. Other customers must have signed in within ten
+    /// minutes.
     current_password: Option<String>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Identities {
+    data: Vec<IdentityView>,
+}
+
+/// A telephone number or a user of WeChat, with which a customer signs in.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Identity")]
+struct IdentityView {
+    id: DocumentId<CustomerIdentity>,
+    customer_id: Text<AccountId>,
+    /// `WECHAT_UNION` joins a user's apps, and occurs only in events.
+    kind: IdentityKind,
+    /// Null unless the kind is `WECHAT`.
+    app_id: Option<String>,
+    /// In the form of E.164, and masked for the role `SUPPORT`. Null for WeChat.
+    phone: Option<String>,
 }
 
 fn listed(call: &Call, view: &ReadView, account: AccountId) -> ApiResult<Reply> {
     let shown = |(id, identity): (Uid, CustomerIdentity)| {
         let CustomerIdentity { kind, app_id, subject, .. } = identity;
         let phone = (kind == IdentityKind::Phone).then(|| call.caller.shown_phone(subject));
-        let id = DocumentId::<CustomerIdentity>::from(id).to_string();
-        json!({"id": id, "customer_id": account.to_string(), "kind": kind, "app_id": app_id, "phone": phone})
+        IdentityView { id: id.into(), customer_id: Text(account), kind, app_id, phone }
     };
     let all = view.identities(account)?.into_iter().filter(|(_, one)| one.kind != IdentityKind::WechatUnion);
-    let data: Vec<Value> = all.map(shown).collect();
-    Ok(Reply::json(Success::Ok, &json!({"data": data})))
+    Ok(Reply::json(Success::Ok, &Identities { data: all.map(shown).collect() }))
 }
 
 async fn of_customer(call: Call) -> ApiResult<Reply> {

@@ -7,9 +7,8 @@ use agora_api_base::{
     kinds::SmsChallenge,
     request::{body::parse, check::Check},
     response::{
-        problem::{ApiResult, Code, Problem, Success},
+        problem::{ApiResult, Code, Success},
         reply::Reply,
-        schema::{body, boolean, count, label, list, object, string},
     },
     shared::{
         settings::settings_in,
@@ -18,18 +17,17 @@ use agora_api_base::{
 };
 use agora_domain::{
     AUDIT_LEVEL,
-    buyers::{ProvenIdentity, WechatAppKind},
-    command::NAME_CHARS_MAX,
+    buyers::{ProvenIdentity, WechatApp, WechatAppKind},
 };
-use serde::Deserialize;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 
 use super::{
     owners::enter,
     sms::{known_browser_cookie, prove_phone, send_code, sms_countries},
-    wechat::{WechatCode, authorize, prove_user, sign_page},
+    wechat::{WechatCode, WechatJsConfig, authorize, prove_user, sign_page},
 };
-use crate::session_steps::begin;
+use crate::{buyers::registration::SignedInCustomerView, inputs::TypedLabel, session_steps::begin_with};
 
 pub const SMS_ERRORS: &[Code] = &[Code::SignInUnavailable, Code::SignInCodeInvalid, Code::Forbidden];
 pub const WECHAT_ERRORS: &[Code] = &[
@@ -44,96 +42,98 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/auth/methods", Access::Public, "getSignInMethods", methods)
             .about("Returns the ways in which customers can sign in besides a password.")
-            .gives("SignInMethods"),
+            .returns::<SignInMethods>(),
         Endpoint::sign_in("/api/v2/auth/sms-code", "requestSmsCode", request_code)
             .about("Sends a code to a mobile number, whether or not it has an account.")
-            .takes("SmsCodeRequest")
+            .body::<SmsCodeRequest>()
             .may_fail_with(&[Code::SignInUnavailable])
-            .accepts("SentSmsCode"),
+            .starts::<SentSmsCode>(),
         Endpoint::sign_in("/api/v2/auth/sms-login", "signInBySms", sign_in_by_sms)
             .about("Signs in a customer with the code of an SMS. An unknown number gets a new account.")
-            .takes("SmsSignIn")
+            .body::<SmsSignIn>()
             .may_fail_with(SMS_ERRORS)
-            .gives("CustomerSignedIn"),
+            .returns::<SignedInCustomerView>(),
         Endpoint::sign_in("/api/v2/auth/wechat", "signInByWechat", sign_in_by_wechat)
             .about("Signs in a customer with a code of WeChat. An unknown user gets a new account.")
-            .takes("WechatSignIn")
+            .body::<WechatSignIn>()
             .may_fail_with(WECHAT_ERRORS)
-            .gives("CustomerSignedIn"),
+            .returns::<SignedInCustomerView>(),
         Endpoint::sign_in("/api/v2/auth/wechat/authorize", "authorizeAtWechat", begin_visit)
             .about("Returns the page of WeChat that leads back to the shop with a code, and sets a cookie.")
-            .takes("WechatVisit")
+            .body::<WechatVisit>()
             .may_fail_with(&[Code::SignInUnavailable])
-            .gives("WechatPage"),
+            .returns::<WechatPage>(),
         Endpoint::sign_in("/api/v2/auth/wechat/openid", "proveWechatOpenid", prove_openid)
             .about("Exchanges a code of WeChat for a proof with which a visitor pays. It creates no account.")
-            .takes("WechatCode")
+            .body::<WechatCode>()
             .may_fail_with(WECHAT_ERRORS)
-            .gives("OpenidProof"),
+            .returns::<OpenidProof>(),
         Endpoint::sign_in("/api/v2/auth/wechat/js-config", "signWechatPage", js_config)
             .about("Returns the parameters of `wx.config`, with which a page of the shop may use WeChat's JS-SDK.")
-            .takes("WechatPageToSign")
+            .body::<WechatPageToSign>()
             .may_fail_with(&[Code::SignInUnavailable, Code::ProviderUnavailable])
-            .gives("WechatJsConfig"),
+            .returns::<WechatJsConfig>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    let name = || ("name?", label(NAME_CHARS_MAX));
-    let [code, app_id, state, invite_code] =
-        ["code", "app_id?", "state?", "invite_code?"].map(|field| move || (field, string()));
-    json!({
-        "SignInMethods": object([
-            ("sms_countries", json!({"type": "array", "items": string()})),
-            ("wechat_apps", list("WechatApp")),
-        ]),
-        "SmsCodeRequest": body([("phone", string())]),
-        "SentSmsCode": object([("challenge", string()), ("expires_in", count()), ("resend_in", count())]),
-        "SmsSignIn": body([("phone", string()), code(), ("challenge?", string()), name(), invite_code()]),
-        "WechatSignIn": body([code(), app_id(), state(), name(), invite_code()]),
-        "WechatCode": body([code(), app_id(), state()]),
-        "WechatLink": body([code(), app_id(), state(), ("current_password?", string())]),
-        "WechatVisit": body([("return_to", string()), app_id(), ("silent?", boolean())]),
-        "WechatPage": object([("url", string())]),
-        "WechatPageToSign": body([("path", string()), app_id()]),
-        "WechatJsConfig": object([("appId", string()), ("timestamp", count()), ("nonceStr", string()), ("signature", string())]),
-        "OpenidProof": object([("app_id", string()), ("openid_proof", string()), ("expires_in", count())]),
-    })
-}
-
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct SmsCodeRequest {
+    /// A mobile number in one of `sms_countries`.
     phone: String,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct SmsSignIn {
+    /// A mobile number in one of `sms_countries`.
     phone: String,
+    /// The six digits of the latest SMS.
     code: String,
+    /// From the request for the code. It gives two more tries, which strangers cannot use up.
     challenge: Option<String>,
-    name: Option<String>,
+    /// The name of a new account.
+    name: Option<TypedLabel>,
+    /// Binds a customer who has no agent yet. It never prevents the sign-in: `invitation` in the
+    /// response has the result.
     invite_code: Option<String>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct WechatSignIn {
+    /// From `wx.login` in a mini program, or from the address to which WeChat has returned.
     code: String,
+    /// Default: the first mini program, or in a browser the first official account.
     app_id: Option<String>,
+    /// From the address to which WeChat has returned. A mini program omits it.
     state: Option<String>,
-    name: Option<String>,
+    /// The name of a new account.
+    name: Option<TypedLabel>,
+    /// Binds a customer who has no agent yet. It never prevents the sign-in: `invitation` in the
+    /// response has the result.
     invite_code: Option<String>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct WechatVisit {
+    /// A path of the shop with its query. WeChat adds `code` and `state`.
     return_to: String,
+    /// Default: the first mini program, or in a browser the first official account.
     app_id: Option<String>,
+    /// Skips the user's consent. The code then reveals no unionid, which is enough for paying.
     #[serde(default)]
     silent: bool,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct SignInMethods {
+    /// The countries to whose numbers codes are sent. A number without `+` belongs to the first.
+    /// Empty if there is no sign-in by SMS.
+    sms_countries: Vec<String>,
+    /// The shop's mini programs and official accounts.
+    wechat_apps: Vec<WechatApp>,
 }
 
 async fn methods(call: Call) -> ApiResult<Reply> {
@@ -141,28 +141,38 @@ async fn methods(call: Call) -> ApiResult<Reply> {
     let has_address = settings_in(&view, &call.api.shop)?.public_url.is_some();
     let mut apps = wechat_apps(&call.api, &view)?;
     apps.retain(|app| has_address || app.kind == WechatAppKind::MiniProgram);
-    let apps: Vec<Value> = apps.iter().map(|app| json!({"app_id": app.app_id, "kind": app.kind})).collect();
-    let body = json!({"sms_countries": sms_countries(&call.api, &view)?, "wechat_apps": apps});
+    let wechat_apps = apps.into_iter().map(|app| WechatApp { app_id: app.app_id, kind: app.kind }).collect();
+    let body = SignInMethods { sms_countries: sms_countries(&call.api, &view)?, wechat_apps };
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
+}
+
+#[derive(Serialize, JsonSchema)]
+struct SentSmsCode {
+    /// A token to send with the code.
+    challenge: String,
+    /// Seconds for which the code is valid.
+    expires_in: i64,
+    /// Seconds until the number can get another one.
+    resend_in: i64,
 }
 
 async fn request_code(mut call: Call) -> ApiResult<Reply> {
     call.count_write()?;
     let SmsCodeRequest { phone } = parse(&call.body().await?)?;
     let challenge = send_code(&call, &phone).await?;
-    let body = json!({
-        "challenge": challenge,
-        "expires_in": SmsChallenge::VALID_MS / 1_000,
-        "resend_in": SmsChallenge::PAUSE_MS / 1_000,
-    });
+    let body = SentSmsCode {
+        challenge,
+        expires_in: SmsChallenge::VALID_MS / 1_000,
+        resend_in: SmsChallenge::PAUSE_MS / 1_000,
+    };
     Ok(Reply::json(Success::Accepted, &body))
 }
 
 /// A code works once, so all that can reject a request comes before its use.
-fn checked_name(call: &Call, name: Option<String>) -> ApiResult<Option<String>> {
+fn checked_name(call: &Call, name: Option<TypedLabel>) -> ApiResult<Option<String>> {
     let mut check = Check::default();
-    let name = name.and_then(|name| check.label(format_args!("/name"), name.trim(), NAME_CHARS_MAX));
-    let name = check.done(Some(name))?;
+    let name = check.read("/name", name);
+    let name = check.done(name)?;
     call.require_level(AUDIT_LEVEL)?;
     Ok(name)
 }
@@ -193,11 +203,13 @@ async fn sign_in(
 ) -> ApiResult<Reply> {
     let customer = enter(call, proven, name.as_deref()).await?;
     let invitation = call.accept_invitation(customer.account_id, invite_code.as_deref()).await?;
-    let mut reply = begin(call, customer.account_id.0, customer, Success::Ok).await?;
-    let Some(invitation) = invitation else { return Ok(reply) };
-    let mut session: Value = serde_json::from_slice(&reply.take_body().await?).map_err(Problem::storage)?;
-    session["invitation"] = json!(invitation);
-    Ok(reply.with_body(session.to_string()))
+    begin_with(call, customer.account_id.0, customer, Success::Ok, invitation).await
+}
+
+#[derive(Serialize, JsonSchema)]
+struct WechatPage {
+    /// Open it in WeChat's browser.
+    url: String,
 }
 
 async fn begin_visit(mut call: Call) -> ApiResult<Reply> {
@@ -205,7 +217,17 @@ async fn begin_visit(mut call: Call) -> ApiResult<Reply> {
     let WechatVisit { return_to, app_id, silent } = parse(&call.body().await?)?;
     let view = read(&call.api, Consistency::Local, None).await?;
     let (url, cookie) = authorize(&call, &view, app_id.as_deref(), &return_to, silent)?;
-    Ok(Reply::json(Success::Ok, &json!({"url": url})).cookie(cookie))
+    Ok(Reply::json(Success::Ok, &WechatPage { url }).cookie(cookie))
+}
+
+#[derive(Serialize, JsonSchema)]
+struct OpenidProof {
+    /// The AppID.
+    app_id: String,
+    /// Lets its holder pay as this user of WeChat.
+    openid_proof: String,
+    /// Seconds for which the proof is valid.
+    expires_in: i64,
 }
 
 async fn prove_openid(mut call: Call) -> ApiResult<Reply> {
@@ -214,13 +236,15 @@ async fn prove_openid(mut call: Call) -> ApiResult<Reply> {
     let (ProvenIdentity { app_id, subject, .. }, _) = prove_user(&call, &given).await?;
     let app_id = app_id.unwrap_or_default();
     let proof = openid_proof(&call.api, &app_id, &subject);
-    Ok(Reply::json(Success::Ok, &json!({"app_id": app_id, "openid_proof": proof, "expires_in": OPENID_PROOF_S})))
+    Ok(Reply::json(Success::Ok, &OpenidProof { app_id, openid_proof: proof, expires_in: OPENID_PROOF_S }))
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct WechatPageToSign {
+    /// The path of the page with its query, and without its fragment.
     path: String,
+    /// The official account. Default: the first.
     app_id: Option<String>,
 }
 

@@ -3,16 +3,16 @@
 use std::collections::BTreeMap;
 
 use agora_api_base::{
-    documents::{FieldChanges, only_document},
+    documents::{
+        FieldChanges,
+        only_document::{self, OnlyDocumentView},
+    },
     endpoint::{Call, Endpoint},
     request::{
         check::Check,
-        fields::{Whole, present},
+        inputs::{List, Omittable, Ranged},
     },
-    response::{
-        problem::ApiResult,
-        schema::{body, boolean, label, list_of, object, of, one_of, whole},
-    },
+    response::problem::ApiResult,
     shared::wechat_apps::{encrypt_app_secret, sign_in_settings},
 };
 use agora_domain::{
@@ -20,8 +20,10 @@ use agora_domain::{
     country::Country,
     people::Permission,
 };
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
+
+use crate::inputs::{TypedLabel, check_length};
 
 const PATH: &str = "/api/v2/config/sign-in";
 /// Maximum number of countries, which is that of all.
@@ -38,7 +40,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         only_document::read_completed::<SignInSettings>(PATH, "getSignInSettings", without_secrets)
             .needs(Permission::SettingsRead)
             .about("Returns the settings for signing in by SMS and through WeChat.")
-            .gives("SignInSettings"),
+            .returns::<OnlyDocumentView<SignInSettings>>(),
         only_document::patch_completed::<SignInSettings, SignInSettingsPatch>(
             PATH,
             "changeSignInSettings",
@@ -47,60 +49,34 @@ pub fn endpoints() -> Vec<Endpoint> {
         )
         .needs(Permission::SettingsWrite)
         .about("Changes the settings for signing in, if `If-Match` names their version.")
-        .takes("SignInSettingsPatch")
-        .gives("SignInSettings"),
+        .body::<SignInSettingsPatch>()
+        .returns::<OnlyDocumentView<SignInSettings>>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    let countries = || list_of(json!({"type": "string", "pattern": "^[A-Z]{2}$"}), 0, COUNTRIES_MAX);
-    let app_id = || ("app_id", json!({"type": "string", "pattern": "^wx[0-9A-Za-z]{1,30}$"}));
-    let kind = || ("kind", one_of(&["MINI_PROGRAM", "OFFICIAL_ACCOUNT"]));
-    let new_app = body([app_id(), kind(), ("app_secret?", label(SECRET_CHARS_MAX))]);
-    json!({
-        "WechatApp": object([app_id(), kind()]),
-        "SignInSettings": only_document::schema(object([
-            ("sms_countries", countries()),
-            ("sms_per_number_per_day", whole(1, PER_NUMBER_MAX)),
-            ("sms_per_network_per_hour", whole(1, QUOTA_MAX)),
-            ("sms_per_day", whole(1, QUOTA_MAX)),
-            ("sms_abuse_limited?", boolean()),
-            ("wechat_apps", list_of(of("WechatApp"), 0, SignInSettings::APPS_MAX)),
-        ])),
-        "SignInSettingsPatch": body([
-            ("sms_countries?", countries()),
-            ("sms_per_number_per_day?", whole(1, PER_NUMBER_MAX)),
-            ("sms_per_network_per_hour?", whole(1, QUOTA_MAX)),
-            ("sms_per_day?", whole(1, QUOTA_MAX)),
-            ("sms_abuse_limited?", boolean()),
-            ("wechat_apps?", list_of(new_app, 0, SignInSettings::APPS_MAX)),
-        ]),
-    })
-}
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
 struct SignInSettingsPatch {
-    #[serde(default, deserialize_with = "present")]
-    sms_countries: Option<Vec<String>>,
-    #[serde(default, deserialize_with = "present")]
-    sms_per_number_per_day: Option<Whole>,
-    #[serde(default, deserialize_with = "present")]
-    sms_per_network_per_hour: Option<Whole>,
-    #[serde(default, deserialize_with = "present")]
-    sms_per_day: Option<Whole>,
-    #[serde(default, deserialize_with = "present")]
-    sms_abuse_limited: Option<bool>,
-    #[serde(default, deserialize_with = "present")]
-    wechat_apps: Option<Vec<WechatAppBody>>,
+    #[schemars(inner(pattern("^[A-Z]{2}$")))]
+    sms_countries: Omittable<List<String, COUNTRIES_MAX>>,
+    sms_per_number_per_day: Omittable<Ranged<u32, 1, PER_NUMBER_MAX>>,
+    sms_per_network_per_hour: Omittable<Ranged<u32, 1, QUOTA_MAX>>,
+    sms_per_day: Omittable<Ranged<u32, 1, QUOTA_MAX>>,
+    sms_abuse_limited: Omittable<bool>,
+    wechat_apps: Omittable<List<WechatAppBody, { SignInSettings::APPS_MAX }>>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 struct WechatAppBody {
+    /// The AppID.
+    #[schemars(pattern(WechatApp::ID_PATTERN))]
     app_id: String,
     kind: WechatAppKind,
-    app_secret: Option<String>,
+    /// Stored encrypted, and never returned. An app that is already listed keeps its secret without
+    /// it.
+    app_secret: Option<TypedLabel<SECRET_CHARS_MAX>>,
 }
 
 fn without_secrets(_: &Call, settings: SignInSettings) -> SignInSettings {
@@ -109,17 +85,13 @@ fn without_secrets(_: &Call, settings: SignInSettings) -> SignInSettings {
 
 fn changes(call: &Call, given: SignInSettingsPatch) -> ApiResult<FieldChanges> {
     let (mut check, mut changes) = (Check::default(), FieldChanges::default());
-    for (name, quota, max) in [
-        ("sms_per_number_per_day", given.sms_per_number_per_day, PER_NUMBER_MAX),
-        ("sms_per_network_per_hour", given.sms_per_network_per_hour, QUOTA_MAX),
-        ("sms_per_day", given.sms_per_day, QUOTA_MAX),
-    ] {
-        changes.set(name, quota.map(|quota| check.whole(format_args!("/{name}"), quota, 1, max)));
-    }
-    changes.set("sms_abuse_limited", given.sms_abuse_limited);
-    if let Some(countries) = given.sms_countries {
-        check_length(&mut check, "/sms_countries", countries.len(), COUNTRIES_MAX);
-        for (row, code) in countries.iter().enumerate().take(COUNTRIES_MAX) {
+    changes.read(&mut check, "sms_per_number_per_day", given.sms_per_number_per_day);
+    changes.read(&mut check, "sms_per_network_per_hour", given.sms_per_network_per_hour);
+    changes.read(&mut check, "sms_per_day", given.sms_per_day);
+    changes.set("sms_abuse_limited", given.sms_abuse_limited.0);
+    if let Some(countries) = given.sms_countries.0 {
+        let List(countries) = check_length(&mut check, "/sms_countries", countries);
+        for (row, code) in countries.iter().enumerate() {
             if Country::of(code).is_none_or(|country| country.calling_code.is_empty()) {
                 let message = format_args!("must be a country with a calling code, such as CN");
                 check.wrong(format_args!("/sms_countries/{row}"), "INVALID", message);
@@ -127,7 +99,7 @@ fn changes(call: &Call, given: SignInSettingsPatch) -> ApiResult<FieldChanges> {
         }
         changes.set("sms_countries", Some(countries));
     }
-    if let Some(given) = given.wechat_apps {
+    if let Some(given) = given.wechat_apps.0 {
         let (apps, secrets) = read_apps(call, &mut check, given)?;
         changes.set("wechat_apps", Some(apps));
         changes.set("encrypted_keys", Some(secrets));
@@ -135,22 +107,16 @@ fn changes(call: &Call, given: SignInSettingsPatch) -> ApiResult<FieldChanges> {
     changes.done(check)
 }
 
-fn check_length(check: &mut Check, at: &str, length: usize, max: usize) {
-    if length > max {
-        check.wrong(format_args!("{at}"), "TOO_MANY", format_args!("must have at most {max} items"));
-    }
-}
-
 /// Returns the apps, and the encrypted secrets that the request contains.
 fn read_apps(
     call: &Call,
     check: &mut Check,
-    given: Vec<WechatAppBody>,
+    given: List<WechatAppBody, { SignInSettings::APPS_MAX }>,
 ) -> ApiResult<(Vec<WechatApp>, BTreeMap<String, String>)> {
     let known = sign_in_settings(&call.api.shop.read_local()?)?.wechat_apps;
     let (mut apps, mut secrets) = (Vec::<WechatApp>::new(), BTreeMap::new());
-    check_length(check, "/wechat_apps", given.len(), SignInSettings::APPS_MAX);
-    for (row, app) in given.into_iter().enumerate().take(SignInSettings::APPS_MAX) {
+    let List(given) = check_length(check, "/wechat_apps", given);
+    for (row, app) in given.into_iter().enumerate() {
         let WechatAppBody { app_id, kind, app_secret } = app;
         let is_word = (3..=32).contains(&app_id.len()) && app_id.bytes().all(|byte| byte.is_ascii_alphanumeric());
         if !is_word || !app_id.starts_with("wx") || apps.iter().any(|other| other.app_id == app_id) {
@@ -158,10 +124,10 @@ fn read_apps(
             check.wrong(format_args!("/wechat_apps/{row}/app_id"), "INVALID", message);
         }
         if let Some(secret) = app_secret {
-            let secret = check.label(format_args!("/wechat_apps/{row}/app_secret"), secret.trim(), SECRET_CHARS_MAX);
+            let secret = check.read(format_args!("/wechat_apps/{row}/app_secret"), secret);
             secrets.extend(secret.map(|secret| (app_id.clone(), encrypt_app_secret(&call.api, secret))));
         } else if known.iter().all(|other| other.app_id != app_id) {
-            check.wrong(format_args!("/wechat_apps/{row}/app_secret"), "REQUIRED", format_args!("is required"));
+            check.wrong(format_args!("/wechat_apps/{row}/app_secret"), "REQUIRED", "is required");
         }
         apps.push(WechatApp { app_id, kind });
     }

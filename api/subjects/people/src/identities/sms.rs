@@ -74,11 +74,11 @@ fn checked_number(api: &ApiState, view: &ReadView, typed: &str) -> ApiResult<Str
     let (number, mut check) = (mobile_number(&plain_code(typed), home), Check::default());
     let mut allowed = countries.iter().filter_map(|code| Country::of(code)).filter(|one| !one.calling_code.is_empty());
     match &number {
-        None => check.wrong(format_args!("/phone"), "INVALID", format_args!("must be a whole mobile number")),
+        None => check.wrong("/phone", "INVALID", "must be a whole mobile number"),
         Some(number) if allowed.any(|country| number[1..].starts_with(country.calling_code.as_str())) => {}
         Some(_) => {
             let list = countries.join(", ");
-            check.wrong(format_args!("/phone"), "INVALID", format_args!("must be a mobile number of {list}"));
+            check.wrong("/phone", "INVALID", format_args!("must be a mobile number of {list}"));
         }
     }
     check.done(number)

@@ -15,6 +15,7 @@ const RESERVED_ONE_IN: u32 = 5;
 pub struct SmsCount {
     /// The beginning of the shop's day, in Unix milliseconds.
     day_ms: i64,
+    /// The number of codes for signing in on that day.
     sent: u32,
 }
 

@@ -17,8 +17,9 @@ use agora_api_base::{
 };
 use agora_connectors::WechatCodeFailure;
 use agora_domain::buyers::{IdentityKind, ProvenIdentity, WechatAppKind};
-use serde::Deserialize;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
 use tokio::time::timeout;
 
 use crate::session_steps::{cookie_value, named_cookie};
@@ -32,11 +33,14 @@ const EXCHANGE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Maximum length of a code, in bytes.
 const CODE_BYTES_MAX: usize = 512;
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct WechatCode {
+    /// From `wx.login` in a mini program, or from the address to which WeChat has returned.
     pub code: String,
+    /// Default: the first mini program, or in a browser the first official account.
     pub app_id: Option<String>,
+    /// From the address to which WeChat has returned. A mini program omits it.
     pub state: Option<String>,
 }
 
@@ -69,8 +73,21 @@ pub fn authorize(
     Ok((url, named_cookie(call, STATE_COOKIE, &state, STATE_S)))
 }
 
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct WechatJsConfig {
+    /// The official account.
+    app_id: String,
+    /// The time of the signature, in seconds since the Unix epoch.
+    timestamp: u64,
+    /// A random text that the signature covers.
+    nonce_str: String,
+    /// Valid only for this page at the shop's `public_url`.
+    signature: String,
+}
+
 /// Returns the parameters of `wx.config` for a page of the shop.
-pub async fn sign_page(call: &Call, app_id: Option<&str>, path: &str) -> ApiResult<Value> {
+pub async fn sign_page(call: &Call, app_id: Option<&str>, path: &str) -> ApiResult<WechatJsConfig> {
     check_path("/path", path)?;
     let view = read(&call.api, Consistency::Local, None).await?;
     let app = app(call, &view, WechatAppKind::OfficialAccount, app_id)?;
@@ -79,7 +96,7 @@ pub async fn sign_page(call: &Call, app_id: Option<&str>, path: &str) -> ApiResu
 
     let nonce = format!("{:032x}", call.api.new_trace());
     let cause = match timeout(EXCHANGE_TIMEOUT, app.client.page_config(&url, &nonce, call.api.shop.wall_ms())).await {
-        Ok(Ok(config)) => return Ok(config),
+        Ok(Ok(config)) => return serde_json::from_value(config).map_err(Problem::storage),
         Ok(Err(failure)) => failure.to_string(),
         Err(_) => "no response in time".to_owned(),
     };

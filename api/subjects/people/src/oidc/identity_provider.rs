@@ -11,8 +11,12 @@ use serde::{Deserialize, Serialize};
 #[serde(deny_unknown_fields)]
 pub struct IdentityProvider {
     pub name: String,
-    /// Never changes, so that the secret reaches no other server.
+    /// The provider's address, below which it has `/.well-known/openid-configuration`.
+    ///
+    /// It never changes, so that the secret reaches no other server.
+    #[schemars(url)]
     pub issuer: String,
+    /// The id that the provider has given the shop.
     pub client_id: String,
     pub encrypted_secret: String,
 }

@@ -4,37 +4,31 @@
 use agora_actors::ReadView;
 use agora_api_base::{
     config::ApiConfig,
-    documents::{
-        self,
-        forms::{
-            form::{FieldType, FormField, SchemaPurpose, form_schema, required},
-            reader::RuleReader,
-            write::RuleWrite,
-        },
-        path_id, show_written,
-    },
+    documents::{self, DocumentView, FieldChanges, path_id, remove_fields, show_written},
     endpoint::{Call, Endpoint, written_document},
+    forms::{Form, FormBody, PatchBody, RuleWrite},
     parts::Part,
+    request::check::Check,
     response::{
-        page,
+        page::PageView,
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::label,
     },
 };
 use agora_connectors::{OidcClient, TargetClient, TargetRules};
 use agora_domain::{
     Command, Document,
-    command::NAME_CHARS_MAX,
     document::{DocumentId, DocumentOperation, ListKey},
     id::PrefixedId,
     people::Permission,
 };
 use http::Method;
-use serde_json::{Value, json};
+use schemars::{JsonSchema, Schema};
+use serde::Deserialize;
+use serde_json::{Value, from_value, json};
 
 use super::identity_provider::IdentityProvider;
-use crate::staff_secrets::encrypt;
+use crate::{inputs::TypedLabel, staff_secrets::encrypt};
 
 const PATH: &str = "/api/v2/identity-providers";
 const ONE: &str = "/api/v2/identity-providers/{identity_provider_id}";
@@ -55,90 +49,83 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::write(Method::POST, PATH, "createIdentityProvider", create)
             .needs(Permission::StaffWrite)
             .about("Adds an OpenID Connect provider for staff.")
-            .takes("NewIdentityProvider")
-            .makes("IdentityProvider"),
+            .body::<FormBody<NewIdentityProvider>>()
+            .creates::<DocumentView<IdentityProvider>>(),
         documents::list::<IdentityProvider>(PATH, "listIdentityProviders", |_| Ok(ListKey::ALL))
             .needs(Permission::StaffRead)
             .about("Lists the identity providers, oldest first.")
             .reads(&["limit", "cursor"])
-            .gives("IdentityProviderPage"),
+            .returns::<PageView<DocumentView<IdentityProvider>>>(),
         documents::read::<IdentityProvider>(ONE, "getIdentityProvider")
             .needs(Permission::StaffRead)
             .about("Returns an identity provider, without its secret.")
-            .gives("IdentityProvider"),
+            .returns::<DocumentView<IdentityProvider>>(),
         Endpoint::write(Method::PATCH, ONE, "changeIdentityProvider", patch)
             .needs(Permission::StaffWrite)
             .about("Changes an identity provider, if `If-Match` names its version. The issuer cannot change.")
             .versioned()
-            .takes("IdentityProviderPatch")
-            .gives("IdentityProvider"),
+            .body::<PatchBody<WithoutIssuer>>()
+            .returns::<DocumentView<IdentityProvider>>(),
         documents::delete::<IdentityProvider>(ONE, "deleteIdentityProvider")
             .needs(Permission::StaffWrite)
             .about("Deletes an identity provider. Sessions that began there continue."),
     ]
 }
 
-fn fields(purpose: SchemaPurpose) -> Vec<FormField> {
-    let text = |name, example| required(name, FieldType::Text(example));
-    let mut fields = vec![required("name", FieldType::Name), text("client_id", "agora")];
-    fields.extend((purpose != SchemaPurpose::Patch).then(|| text("issuer", "https://id.example.com")));
-    fields.extend((purpose != SchemaPurpose::Response).then(|| text("client_secret", "from-the-provider")));
-    fields
+/// The form requires all fields. One is missing in a patch, or after the form has reported it.
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(description = "")]
+struct NewIdentityProvider {
+    #[schemars(required)]
+    name: Option<TypedLabel>,
+    #[schemars(required)]
+    client_id: Option<TypedLabel<TEXT_CHARS_MAX>>,
+    #[schemars(with = "String", url, extend("examples" = ["https://id.example.com"]))]
+    issuer: Option<TypedLabel<TEXT_CHARS_MAX>>,
+    /// It is stored encrypted, and never returned.
+    #[schemars(required)]
+    client_secret: Option<TypedLabel<TEXT_CHARS_MAX>>,
 }
 
-pub fn schemas() -> Value {
-    let schema = |purpose| {
-        let mut schema = form_schema(&fields(purpose), purpose);
-        for (name, field) in schema["properties"].as_object_mut().into_iter().flatten() {
-            match name.as_str() {
-                "name" => {}
-                "issuer" => field["format"] = "uri".into(),
-                _ => *field = label(TEXT_CHARS_MAX),
-            }
-        }
-        schema
-    };
-    json!({
-        "IdentityProvider": documents::schema::<IdentityProvider>(schema(SchemaPurpose::Response)),
-        "NewIdentityProvider": schema(SchemaPurpose::New),
-        "IdentityProviderPatch": schema(SchemaPurpose::Patch),
-        "IdentityProviderPage": page::schema("IdentityProvider"),
-    })
-}
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[schemars(rename = "IdentityProvider", transform = |schema: &mut Schema| remove_fields(schema, &["issuer"]))]
+struct WithoutIssuer(NewIdentityProvider);
+
+static NEW_FORM: Form<NewIdentityProvider> = Form::plain();
+static PATCH_FORM: Form<WithoutIssuer> = Form::plain();
 
 pub fn all(view: &ReadView) -> ApiResult<Vec<Document>> {
     Ok(view.documents::<IdentityProvider>(ListKey::ALL, None, IdentityProvider::COUNT_MAX)?.items)
 }
 
 /// Returns the given fields as they are stored.
-fn content(
-    call: &Call,
-    reader: &mut RuleReader<'_>,
-    given: &Value,
-    purpose: SchemaPurpose,
-) -> ApiResult<Option<String>> {
-    let before = if purpose == SchemaPurpose::New { Value::Null } else { json!({}) };
-    let (given, mut content) = (reader.object("", &fields(purpose), given, &before)?, json!({}));
-    for (name, value) in given.as_object().into_iter().flatten() {
-        let chars_max = if name == "name" { NAME_CHARS_MAX } else { TEXT_CHARS_MAX };
-        let text = value.as_str().and_then(|text| reader.check.label(format_args!("/{name}"), text.trim(), chars_max));
-        let Some(text) = text else { continue };
-        match name.as_str() {
-            "client_secret" => content["encrypted_secret"] = encrypt(&call.api, &text).into(),
-            "issuer" => match OidcClient::read_issuer(&call.api.part::<IdentityNetwork>().0, &text) {
-                Ok(issuer) => content[name] = issuer.into(),
-                Err(fault) => reader.wrong("/issuer", "INVALID", fault),
-            },
-            _ => content[name] = text.into(),
+fn content(call: &Call, check: &mut Check, given: NewIdentityProvider) -> String {
+    let mut content = FieldChanges::default();
+    content.set("client_id", check.value("/client_id", given.client_id));
+
+    let secret = check.value("/client_secret", given.client_secret);
+    content.set("encrypted_secret", secret.map(|secret| encrypt(&call.api, &secret)));
+
+    if let Some(text) = check.value("/issuer", given.issuer) {
+        match OidcClient::read_issuer(&call.api.part::<IdentityNetwork>().0, &text) {
+            Ok(issuer) => content.set("issuer", Some(issuer)),
+            Err(fault) => check.wrong("/issuer", "INVALID", fault),
         }
     }
-    Ok(Some(content.to_string()))
+
+    content.set("name", check.value("/name", given.name));
+    content.into_json()
 }
 
 async fn create(mut call: Call) -> ApiResult<Reply> {
     let write = RuleWrite::receive(&mut call, None).await?;
     let command = |write: &RuleWrite| {
-        let content = write.read(|reader| content(&call, reader, &write.given, SchemaPurpose::New))?;
+        let content = write.read(|reader| {
+            let given = from_value(reader.content(&NEW_FORM, &write.given, &Value::Null)?).unwrap_or_default();
+            Ok(Some(content(&call, reader.check, given)))
+        })?;
         write.request::<IdentityProvider>(DocumentOperation::Create(content)).map(Command::Document)
     };
     let written = write.submit(&call, command).await?;
@@ -151,7 +138,11 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     let id = path_id::<IdentityProvider>(&call)?.uid();
     let write = RuleWrite::receive(&mut call, Some(id)).await?;
     let command = |write: &RuleWrite| {
-        let patch = write.read(|reader| content(&call, reader, &write.given, SchemaPurpose::Patch))?;
+        let patch = write.read(|reader| {
+            let WithoutIssuer(given) =
+                from_value(reader.content(&PATCH_FORM, &write.given, &json!({}))?).unwrap_or_default();
+            Ok(Some(content(&call, reader.check, given)))
+        })?;
         write.request::<IdentityProvider>(DocumentOperation::Patch(patch)).map(Command::Document)
     };
     let written = write.submit(&call, command).await?;

@@ -18,7 +18,7 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Code, Details, FieldError, Problem, Success},
         reply::Reply,
-        schema::{about, body, id, object, or_null, string},
+        schema::{about, id},
     },
     shared::settings::settings_in,
 };
@@ -30,6 +30,7 @@ use agora_domain::{
     people::{Actor, Staff, StaffAction, StaffIdentity},
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -38,8 +39,9 @@ use super::{
     providers::{self, IdentityNetwork},
 };
 use crate::{
-    second_factor::{confirm_member, demand_code, perform_on},
+    second_factor::{StaffConfirmation, confirm_member, demand_code, perform_on},
     session_steps::{begin, cookie_value, named_cookie},
+    sign_in::SignedInStaffView,
     staff_secrets::{STEP_S, decrypt, open_step, random, seal_step, step_expired},
 };
 
@@ -53,45 +55,35 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/auth/oidc/providers", Access::Public, "listSignInProviders", offered)
             .about("Returns the providers at which staff can sign in.")
-            .gives("SignInProviders"),
+            .returns::<SignInProviders>(),
         Endpoint::get("/api/v2/auth/oidc/start", Access::SignIn, "startSignInAtProvider", start)
             .about("Returns the provider's page that leads back to the console with a code, and sets a cookie.")
             .reads(&["provider_id"])
             .describes(|name| (name == "provider_id").then(|| about(provider_id(), "Default: the only provider.")))
             .may_fail_with(START_ERRORS)
-            .gives("OidcPage"),
+            .returns::<OidcPage>(),
         Endpoint::sign_in("/api/v2/auth/oidc/callback", "signInByProvider", callback)
             .about("Signs in a member of staff with the provider's code and the cookie.")
-            .takes("OidcCallback")
+            .body::<OidcCallback>()
             .may_fail_with(&[Code::MfaRequired, Code::LinkExpired, Code::SignInUnavailable, Code::ProviderError])
-            .gives("SignedIn"),
+            .returns::<SignedInStaffView>(),
         Endpoint::sign_in("/api/v2/me/oidc/{identity_provider_id}/link", "linkProviderAccount", link)
             .requires(Access::Staff)
             .about("Starts a sign-in that links the account at the provider to this member, whatever its address.")
-            .takes("StaffConfirmation")
+            .body::<StaffConfirmation>()
             .may_fail_with(START_ERRORS)
-            .gives("OidcPage"),
+            .returns::<OidcPage>(),
         Endpoint::sign_in("/api/v2/me/oidc/unlink", "unlinkProviderAccounts", unlink)
             .requires(Access::Staff)
             .about("Unlinks this member's accounts at all providers. All other sessions end.")
-            .takes("StaffConfirmation")
+            .body::<StaffConfirmation>()
             .may_fail_with(&[Code::InvalidTransition])
-            .gives("SignedIn"),
+            .returns::<SignedInStaffView>(),
     ]
 }
 
 fn provider_id() -> Value {
     id(IdentityProvider::KIND.id_prefix)
-}
-
-pub fn schemas() -> Value {
-    let providers = json!({"type": "array", "items": object([("id", provider_id()), ("name", string())])});
-    json!({
-        "SignInProviders": object([("data", providers), ("redirect_uri", or_null(string()))]),
-        "OidcPage": object([("url", string())]),
-        "OidcCallback": body([("code", string()), ("state", string()), ("iss?", string())]),
-        "StaffIdentity": object([("issuer", string()), ("subject", string())]),
-    })
 }
 
 /// A member who has asked for a link, with the `sign_in_epoch` of that moment.
@@ -104,11 +96,14 @@ struct VisitCookie {
     linking: LinkingMember,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct OidcCallback {
+    /// The query parameter `code` with which the provider has returned.
     code: String,
+    /// The query parameter `state`.
     state: String,
+    /// The query parameter `iss`, if there is one.
     iss: Option<String>,
 }
 
@@ -127,14 +122,28 @@ async fn at_provider<T>(calls: impl Future<Output = Result<T, String>>) -> ApiRe
     result.map_err(|detail| Problem::new(Code::ProviderError, detail))
 }
 
+#[derive(Serialize, JsonSchema)]
+struct SignInProviders {
+    data: Vec<SignInProvider>,
+    /// The address to register at each provider. Null until the shop has its `public_url`.
+    redirect_uri: Option<String>,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
+struct SignInProvider {
+    id: DocumentId<IdentityProvider>,
+    name: String,
+}
+
 async fn offered(call: Call) -> ApiResult<Reply> {
     let view = read(&call.api, Consistency::Local, None).await?;
     let mut data = Vec::new();
     for document in providers::all(&view)? {
         let name = document.read::<IdentityProvider>()?.name;
-        data.push(json!({"id": DocumentId::<IdentityProvider>::from(document.id), "name": name}));
+        data.push(SignInProvider { id: document.id.into(), name });
     }
-    let body = json!({"data": data, "redirect_uri": redirect_uri(&call, &view)?});
+    let body = SignInProviders { data, redirect_uri: redirect_uri(&call, &view)? };
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
 }
 
@@ -169,6 +178,12 @@ async fn unlink(mut call: Call) -> ApiResult<Reply> {
     begin(&mut call, id, staff, Success::Ok).await
 }
 
+#[derive(Serialize, JsonSchema)]
+struct OidcPage {
+    /// The page to which the browser goes.
+    url: String,
+}
+
 async fn lead_to(call: &Call, provider_id: DocumentId<IdentityProvider>, linking: LinkingMember) -> ApiResult<Reply> {
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let provider: IdentityProvider = find(&view, provider_id)?.read()?;
@@ -180,7 +195,7 @@ async fn lead_to(call: &Call, provider_id: DocumentId<IdentityProvider>, linking
     let client = OidcClient::discover(&call.api.part::<IdentityNetwork>().0, &provider.issuer, &provider.client_id);
     let url = at_provider(async { client.await?.page(&visit) }).await?;
     let sealed = seal_step(&call.api, PURPOSE, &VisitCookie { provider_id, visit, linking });
-    Ok(Reply::json(Success::Ok, &json!({"url": url})).cookie(cookie(call, &sealed, STEP_S)))
+    Ok(Reply::json(Success::Ok, &OidcPage { url }).cookie(cookie(call, &sealed, STEP_S)))
 }
 
 async fn callback(mut call: Call) -> ApiResult<Reply> {

@@ -14,7 +14,6 @@ use agora_api_base::{
         money::MoneyView,
         problem::{ApiResult, Problem},
         reply::Reply,
-        schema::{about, object, time},
         time::Time,
     },
     shared::billing::revealed,
@@ -37,7 +36,8 @@ use agora_domain::{
     pricing::Coupon,
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde_json::{Map, Value, json};
 use tokio::runtime::Handle;
 
 use super::holdings::{ITEMS_MAX, OwnAccount, ids_in, orders_of};
@@ -48,19 +48,20 @@ const PAST_ORDER: &str = "source number email name phone placed_at payment_statu
     total_minor refunded_minor shipping_address billing_address payment_method parcels";
 const INVOICE: &str = "type number issued_on currency gross_minor buyer/name buyer/company buyer/address_lines";
 
-pub fn schema() -> Value {
-    let objects = |description| about(json!({"type": "array", "items": {"type": "object"}}), description);
-    object([
-        ("created_at", time()),
-        (
-            "accounts",
-            objects(
-                "The account and those of its guest orders, with profile, sign-ins, messages, coupons and past orders.",
-            ),
-        ),
-        ("orders", objects("Each with its addresses, payments, parcels, refunds, cases and invoices.")),
-        ("photos", objects("Those of after-sales cases, each with its `hash`, `media_type` and bytes in `base64`.")),
-    ])
+/// All that the shop stores about one customer.
+///
+/// The file is streamed, so this type only describes it.
+#[derive(JsonSchema)]
+#[schemars(rename = "PersonalData")]
+pub struct PersonalDataFile {
+    pub created_at: Time,
+    /// The account and those of its guest orders, with profile, sign-ins, messages, coupons and
+    /// past orders.
+    pub accounts: Vec<Map<String, Value>>,
+    /// Each with its addresses, payments, parcels, refunds, cases and invoices.
+    pub orders: Vec<Map<String, Value>>,
+    /// Those of after-sales cases, each with its `hash`, `media_type` and bytes in `base64`.
+    pub photos: Vec<Map<String, Value>>,
 }
 
 /// Orders and photos are written one by one, so their number does not matter for memory.

@@ -21,8 +21,11 @@ use agora_actors::{Job, JobResult};
 use agora_api_base::state::ApiState;
 use agora_domain::time::MINUTE_MS;
 
-pub(crate) use self::routes::{endpoints, schemas};
-pub use self::{eraser::erase_due, old_carts::clear_old_carts, old_guests::OldGuests, scope::redact_content};
+pub(crate) use self::routes::endpoints;
+pub use self::{
+    eraser::erase_due, export::PersonalDataFile, old_carts::clear_old_carts, old_guests::OldGuests,
+    scope::redact_content,
+};
 
 /// Interval at which the leader searches for erasures.
 const INTERVAL: Duration = Duration::from_secs(1);

@@ -3,25 +3,21 @@
 use agora_actors::{Consistency, OrderFilter, ReadView};
 use agora_api_base::{
     access::{auth::Access, identity::read},
-    documents::{
-        self, DocumentView,
-        forms::{
-            form::{FieldType, FormField, optional, preset},
-            reader::Form,
-            replace,
-        },
-        json_text, show_written, sorted_page,
-    },
+    documents::{self, DocumentView, json_text, show_written, sorted_page},
     endpoint::{Call, Endpoint, written_document},
+    forms::{
+        Form, NewBody,
+        replace::{self, ReplacedView},
+    },
     request::{
         body::{Nothing, parse_or_empty},
         headers::Reading,
     },
     response::{
-        page,
+        page::PageView,
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{about, body, count, id, object, one_of, or_null, string, time, union},
+        schema::{about, id},
     },
     shared::approvals::approval_rules,
 };
@@ -35,111 +31,63 @@ use agora_domain::{
     time::Timestamp,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Value, json};
 
-use super::{export, holdings::OwnAccount, obstacles::first_obstacle, settings::PrivacySettings};
+use super::{
+    export::{self, PersonalDataFile},
+    holdings::OwnAccount,
+    obstacles::first_obstacle,
+    settings::PrivacySettings,
+};
 use crate::{customer_actions::ensure_customer, session_steps::confirm_customer};
 
 const SETTINGS: &str = "/api/v2/config/privacy";
 const ERASURES: &str = "/api/v2/erasures";
 
-static FORM: Form<PrivacySettings> = Form::new(fields, |settings, _| Ok(settings));
-
-fn fields() -> Vec<FormField> {
-    let defaults = PrivacySettings::default();
-    vec![
-        preset("invoice_years", FieldType::Whole(0..=50), defaults.invoice_years).about(
-            "Calendar years after that of its issue for which an invoice names an erased buyer; 0 for no time at all.",
-        ),
-        preset("cart_days", FieldType::Whole(2..=30), defaults.cart_days)
-            .about("Days after its last change at which a cart loses its e-mail address."),
-        preset("dispute_days", FieldType::Whole(0..=540), defaults.dispute_days)
-            .about("Days after its shipment for which a customer's own erasure leaves an order paid through Stripe."),
-        optional("guest_days", FieldType::Whole(30..=3_650)).about(
-            "Days after its last change or step of an order at which a guest is erased for good. Default: never.",
-        ),
-    ]
-}
+static FORM: Form<PrivacySettings> = Form::plain();
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get("/api/v2/customers/{account_id}/export", Access::Shop, "exportPersonalData", export_customer)
             .needs(Permission::CustomersRead)
             .about("Returns a file with a customer's data and the notes of staff. Also needs `orders:read` and `payments:read`.")
-            .gives("PersonalData"),
+            .returns::<PersonalDataFile>(),
         Endpoint::get("/api/v2/me/export", Access::Customer, "exportOwnData", export_own)
             .about("Returns a file with the data of the customer who has signed in.")
-            .gives("PersonalData"),
+            .returns::<PersonalDataFile>(),
         Endpoint::write(Method::POST, "/api/v2/customers/{account_id}/erase", "eraseCustomer", erase_customer)
             .needs(Permission::CustomersWrite)
             .about("Closes an account and erases its personal data for good, also from orders and the history.")
-            .may_take("Nothing")
+            .optional_body::<Nothing>()
             .may_fail_with(&[Code::InUse])
-            .accepts("Erasure"),
+            .starts::<DocumentView<Erasure>>(),
         Endpoint::write(Method::POST, "/api/v2/me/erase", "eraseOwnAccount", erase_own)
             .requires(Access::Customer)
             .about("Closes the customer's own account and erases its personal data for good. All sessions end.")
-            .may_take("OwnErasure")
+            .optional_body::<OwnErasure>()
             .may_fail_with(&[Code::InUse])
-            .accepts("Erasure"),
+            .starts::<DocumentView<Erasure>>(),
         Endpoint::get(ERASURES, Access::Shop, "listErasures", list)
             .needs(Permission::CustomersRead)
             .about("Lists erasures, the newest first.")
             .reads(&["customer_id", "limit", "cursor"])
             .describes(|name| (name == "customer_id").then(|| about(id("acc_"), "Selects those of one account.")))
-            .gives("ErasurePage"),
+            .returns::<PageView<DocumentView<Erasure>>>(),
         documents::read::<Erasure>("/api/v2/erasures/{erasure_id}", "getErasure")
             .needs(Permission::CustomersRead)
             .about("Returns the progress of an erasure.")
-            .gives("Erasure"),
-        Endpoint::get(SETTINGS, Access::Shop, "getPrivacySettings", read_settings)
+            .returns::<DocumentView<Erasure>>(),
+        replace::read::<PrivacySettings>(SETTINGS, "getPrivacySettings")
             .needs(Permission::SettingsRead)
-            .about("Returns how long guests, invoices and carts keep personal data.")
-            .gives("PrivacySettings"),
+            .about("Returns how long guests, invoices and carts keep personal data."),
         Endpoint::write(Method::PUT, SETTINGS, "replacePrivacySettings", put_settings)
             .versioned()
             .needs(Permission::SettingsWrite)
             .about("Sets how long guests, invoices and carts keep personal data. Shorter times also apply to earlier erasures.")
-            .takes("NewPrivacySettings")
-            .gives("PrivacySettings"),
+            .body::<NewBody<PrivacySettings>>()
+            .returns::<ReplacedView<PrivacySettings>>(),
     ]
-}
-
-pub fn schemas() -> Value {
-    let erasure = object([
-        ("customer_id", id("acc_")),
-        (
-            "status",
-            about(
-                one_of(&["RUNNING", "WAITING", "COMPLETED"]),
-                "Orders and the history can have data until it is completed.",
-            ),
-        ),
-        (
-            "requested_by",
-            about(
-                string(),
-                "The id of the customer, a member of staff or a key; `shop`; or `timer` after `guest_days`.",
-            ),
-        ),
-        ("last_order_at", about(or_null(time()), "If set, only the guest's orders up to this time are erased.")),
-        (
-            "waits_for",
-            about(or_null(string()), "`DISPUTE_PERIOD`, or the reason of open business, such as `OPEN_ORDER`."),
-        ),
-        ("resumes_at", about(or_null(time()), "When a waiting erasure runs again.")),
-        ("completed_at", about(or_null(time()), "From then on, new backups are without the data.")),
-        ("invoice_year", about(or_null(count()), "The year of the oldest invoice that still names the buyer.")),
-    ]);
-    let password = about(string(), "Required if the customer has one. Otherwise the sign-in must be recent.");
-    let own = json!({
-        "PersonalData": export::schema(),
-        "OwnErasure": body([("current_password?", password)]),
-        "Erasure": documents::schema::<Erasure>(erasure),
-        "ErasurePage": page::schema("Erasure"),
-    });
-    union([own, replace::schemas::<PrivacySettings>("PrivacySettings", &fields())])
 }
 
 /// Returns an account, followed by those with which its customer has ordered as a guest. The present
@@ -184,9 +132,10 @@ async fn export_account(call: &Call, id: AccountId) -> ApiResult<Reply> {
     export::send(call, view, accounts).await
 }
 
-#[derive(Default, Deserialize)]
+#[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct OwnErasure {
+    /// Required if the customer has one. Otherwise the sign-in must be recent.
     current_password: Option<String>,
 }
 
@@ -248,10 +197,6 @@ async fn list(call: Call) -> ApiResult<Reply> {
         DocumentView::<Erasure>::new(document, document.index).map(Some)
     })
     .await
-}
-
-async fn read_settings(call: Call) -> ApiResult<Reply> {
-    replace::show_stored::<PrivacySettings>(&call.view(Reading::One).await?, PrivacySettings::KIND.only_id(), json!({}))
 }
 
 async fn put_settings(call: Call) -> ApiResult<Reply> {

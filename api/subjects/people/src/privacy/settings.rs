@@ -7,16 +7,23 @@ use serde::{Deserialize, Serialize};
 /// There is always exactly one such document.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(default, description = "")]
 pub struct PrivacySettings {
-    /// Calendar years after that of its issue for which an invoice names an erased buyer. With 0, it
-    /// loses the buyer at once.
+    /// Calendar years after that of its issue for which an invoice names an erased buyer; 0 for no
+    /// time at all.
+    #[schemars(range(min = 0, max = 50))]
     pub invoice_years: u32,
-    /// Days after a change of a cart at which that version loses its e-mail address.
+    /// Days after its last change at which a cart loses its e-mail address.
+    #[schemars(range(min = 2, max = 30))]
     pub cart_days: u32,
-    /// Days after its shipment for which a customer's own erasure leaves an order that was paid by card.
+    /// Days after its shipment for which a customer's own erasure leaves an order paid through
+    /// Stripe.
+    #[schemars(range(min = 0, max = 540))]
     pub dispute_days: u32,
-    /// Days after the last change of a guest or of its orders at which it is erased; `None` for never.
+    /// Days after its last change or step of an order at which a guest is erased for good. Default:
+    /// never.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 30, max = 3_650))]
     pub guest_days: Option<u32>,
 }
 

@@ -20,8 +20,9 @@ use agora_domain::{
     document::DocumentId,
     people::{Actor, Staff, StaffAction},
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::{
     codes::{new_recovery_codes, new_seed, seed_uri, step_of},
@@ -29,7 +30,7 @@ use super::{
     steps::{perform_on, set_factor, use_code, write_member, wrong_code},
 };
 use crate::{
-    session_steps::begin_with_codes,
+    session_steps::begin_with,
     staff_secrets::{encrypt, open_step, seal_step, step_expired},
 };
 
@@ -45,30 +46,37 @@ struct FactorChallenge {
     pending: Option<StaffAction>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct SecondStep {
+pub struct SecondStep {
+    /// From `details` of `MFA_REQUIRED`, or from a setup. It is valid for 15 minutes.
     challenge: String,
+    /// The six digits of the app, or a recovery code. Each works once.
     code: String,
 }
 
-/// Returns a challenge, and what an app needs if it has a new seed.
-pub fn challenge(
-    call: &Call,
-    id: Uid,
-    staff: &Staff,
-    new_seed: Option<String>,
-    pending: Option<StaffAction>,
-) -> ApiResult<Value> {
-    let mut body = json!({});
-    if let Some(seed) = &new_seed {
-        let shop = settings_in(&call.api.shop.read_local()?, &call.api.shop)?.name;
-        body = json!({"secret": seed, "uri": seed_uri(seed, shop.as_deref().unwrap_or("Agora"), &staff.email)});
-    }
-    let (email, sign_in_epoch) = (staff.email.clone(), staff.sign_in_epoch);
-    let state = FactorChallenge { staff_id: id.into(), email, sign_in_epoch, new_seed, pending };
-    body["challenge"] = seal_step(&call.api, PURPOSE, &state).into();
-    Ok(body)
+#[derive(Serialize, JsonSchema)]
+pub struct SecondFactorSetup {
+    /// Send it to `POST /auth/mfa/verify` with the app's first code.
+    challenge: String,
+    /// In Base32, to type into the app.
+    secret: String,
+    /// The content of a QR code for the app.
+    uri: String,
+}
+
+fn challenge(call: &Call, id: Uid, staff: &Staff, new_seed: Option<String>, pending: Option<StaffAction>) -> String {
+    let email = staff.email.clone();
+    let state = FactorChallenge { staff_id: id.into(), email, sign_in_epoch: staff.sign_in_epoch, new_seed, pending };
+    seal_step(&call.api, PURPOSE, &state)
+}
+
+/// Returns a challenge with a new seed, and what an app needs for it.
+pub fn new_setup(call: &Call, id: Uid, staff: &Staff, pending: Option<StaffAction>) -> ApiResult<SecondFactorSetup> {
+    let secret = new_seed()?;
+    let shop = settings_in(&call.api.shop.read_local()?, &call.api.shop)?.name;
+    let uri = seed_uri(&secret, shop.as_deref().unwrap_or("Agora"), &staff.email);
+    Ok(SecondFactorSetup { challenge: challenge(call, id, staff, Some(secret.clone()), pending), secret, uri })
 }
 
 /// Must follow every first step of signing in. `pending` is performed after the code.
@@ -80,7 +88,11 @@ pub fn demand_code(call: &Call, id: Uid, staff: &Staff, pending: Option<StaffAct
     if !staff.has_second_factor && !is_lacking {
         return Ok(());
     }
-    let details = challenge(call, id, staff, is_lacking.then(new_seed).transpose()?, pending)?;
+    let details = if is_lacking {
+        json!(new_setup(call, id, staff, pending)?)
+    } else {
+        json!({"challenge": challenge(call, id, staff, None, pending)})
+    };
     let detail = "send `details.challenge` with a one-time password to /api/v2/auth/mfa/verify";
     Err(Problem::new(Code::MfaRequired, detail).with(Details::Coded(details)))
 }
@@ -114,5 +126,5 @@ pub async fn verify(mut call: Call) -> ApiResult<Reply> {
         Vec::new()
     };
     let staff = perform_on(&call, member, state.pending).await?;
-    begin_with_codes(&mut call, id, staff, Success::Ok, recovery_codes).await
+    begin_with(&mut call, id, staff, Success::Ok, recovery_codes).await
 }

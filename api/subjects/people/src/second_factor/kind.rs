@@ -22,6 +22,7 @@ const BY_STAFF: u8 = 1;
 /// Exists exactly while [`Staff::has_second_factor`] is true.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(description = "")]
 pub struct SecondFactor {
     pub staff_id: DocumentId<Staff>,
     pub encrypted_seed: String,

@@ -8,5 +8,5 @@ mod steps;
 
 pub use self::{
     challenge::demand_code,
-    steps::{confirm_member, perform_on},
+    steps::{StaffConfirmation, confirm_member, perform_on},
 };

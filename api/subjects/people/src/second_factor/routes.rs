@@ -7,16 +7,12 @@ use agora_api_base::{
         identity::read,
         person::staff_settings,
     },
-    documents::{
-        find,
-        forms::{
-            form::{FieldType, required},
-            reader::Form,
-            replace,
-        },
-        json_text, path_id, show_written, write_unkeyed,
-    },
+    documents::{DocumentView, find, json_text, path_id, show_written, write_unkeyed},
     endpoint::{Call, Endpoint, written_document},
+    forms::{
+        Form, NewBody,
+        replace::{self, ReplacedView},
+    },
     request::{
         body::{Nothing, parse_or_empty},
         headers::Reading,
@@ -24,99 +20,95 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{body, boolean, count, list, object, string, union},
     },
 };
 use agora_domain::{
     Uid,
     document::{DocumentBody, DocumentOperation},
     id::PrefixedId,
-    people::{Permission, Staff, StaffSettings},
+    people::{Permission, Staff, StaffIdentity, StaffSettings},
 };
 use http::Method;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use super::{
-    challenge::{challenge, verify},
-    codes::{new_recovery_codes, new_seed},
+    challenge::{SecondFactorSetup, SecondStep, new_setup, verify},
+    codes::new_recovery_codes,
     kind::{SecondFactor, SecondFactorAction},
-    steps::{confirm_member, factor_of, set_factor, write_member},
+    steps::{StaffConfirmation, confirm_member, factor_of, set_factor, write_member},
 };
-use crate::{session_steps::begin, staff::check_role};
+use crate::{session_steps::begin, sign_in::SignedInStaffView, staff::check_role};
 
 const SETTINGS: &str = "/api/v2/config/staff";
-static FORM: Form<StaffSettings> =
-    Form::new(|| vec![required("require_second_factor", FieldType::Flag)], |settings, _| Ok(settings));
+static FORM: Form<StaffSettings> = Form::plain();
 
 pub fn endpoints() -> Vec<Endpoint> {
     // A code works once, so an idempotency key could not make these repeatable.
     let confirmed = |endpoint: Endpoint| {
-        endpoint.requires(Access::Staff).takes("StaffConfirmation").may_fail_with(&[Code::InvalidTransition])
+        endpoint.requires(Access::Staff).body::<StaffConfirmation>().may_fail_with(&[Code::InvalidTransition])
     };
     vec![
         Endpoint::sign_in("/api/v2/auth/mfa/verify", "verifySecondFactor", verify)
             .about("Signs in with a challenge and a code. After a setup, all other sessions end.")
-            .takes("SecondStep")
+            .body::<SecondStep>()
             .may_fail_with(&[Code::LinkExpired, Code::SignInUnavailable])
-            .gives("SignedIn"),
+            .returns::<SignedInStaffView>(),
         Endpoint::get("/api/v2/me/sign-in", Access::Staff, "getMySignIn", own_state)
             .about("Returns the ways in which this member of staff signs in.")
-            .gives("MySignIn"),
+            .returns::<MySignIn>(),
         confirmed(Endpoint::sign_in("/api/v2/me/mfa/setup", "setUpSecondFactor", set_up))
             .about("Returns a new secret for an app. Nothing changes until its first code is verified.")
-            .gives("SecondFactorSetup"),
+            .returns::<SecondFactorSetup>(),
         confirmed(Endpoint::sign_in("/api/v2/me/mfa/recovery-codes", "replaceRecoveryCodes", replace_codes))
             .about("Replaces all recovery codes. The response contains the new ones, once.")
-            .gives("RecoveryCodes"),
+            .returns::<RecoveryCodes>(),
         confirmed(Endpoint::sign_in("/api/v2/me/mfa/remove", "removeSecondFactor", remove))
             .about("Removes the own second factor, unless the shop requires one. All other sessions end.")
-            .gives("SignedIn"),
+            .returns::<SignedInStaffView>(),
         Endpoint::write(Method::POST, "/api/v2/staff/{staff_id}/reset-mfa", "resetSecondFactor", reset)
             .needs(Permission::StaffWrite)
             .about("Removes the second factor of another member, and ends that member's sessions.")
-            .may_take("Nothing")
-            .gives("Staff"),
-        Endpoint::get(SETTINGS, Access::Shop, "getStaffSettings", read_settings)
+            .optional_body::<Nothing>()
+            .returns::<DocumentView<Staff>>(),
+        replace::read::<StaffSettings>(SETTINGS, "getStaffSettings")
             .needs(Permission::StaffRead)
-            .about("Returns whether staff need a second factor.")
-            .gives("StaffSettings"),
+            .about("Returns whether staff need a second factor."),
         Endpoint::write(Method::PUT, SETTINGS, "setStaffSettings", put_settings)
             .needs(Permission::StaffWrite)
             .about("Sets whether staff need a second factor.")
             .versioned()
-            .takes("NewStaffSettings")
+            .body::<NewBody<StaffSettings>>()
             .may_fail_with(&[Code::InvalidTransition])
-            .gives("StaffSettings"),
+            .returns::<ReplacedView<StaffSettings>>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    let own = json!({
-        "SecondStep": body([("challenge", string()), ("code", string())]),
-        "StaffConfirmation": body([("current_password?", string()), ("code?", string())]),
-        "SecondFactorSetup": object([("challenge", string()), ("secret", string()), ("uri", string())]),
-        "RecoveryCodes": object([("recovery_codes", json!({"type": "array", "items": string()}))]),
-        "MySignIn": object([
-            ("has_password", boolean()),
-            ("has_second_factor", boolean()),
-            ("require_second_factor", boolean()),
-            ("recovery_codes_left", count()),
-            ("identities", list("StaffIdentity")),
-        ]),
-    });
-    union([own, replace::schemas::<StaffSettings>("StaffSettings", &(FORM.fields)())])
+#[derive(Serialize, JsonSchema)]
+struct MySignIn {
+    /// False for an invited member who signs in only at a provider.
+    has_password: bool,
+    /// True if the member signs in with one-time passwords.
+    has_second_factor: bool,
+    /// Whether all staff need one-time passwords. Members without them set them up when they sign
+    /// in.
+    require_second_factor: bool,
+    /// The number of unused recovery codes.
+    recovery_codes_left: usize,
+    /// The member's linked accounts at identity providers.
+    identities: Vec<StaffIdentity>,
 }
 
 async fn own_state(call: Call) -> ApiResult<Reply> {
     let (id, view) = (call.caller.person()?, call.view(Reading::One).await?);
     let staff: Staff = find::<Staff>(&view, id.into())?.read()?;
-    let body = json!({
-        "has_password": !staff.needs_password,
-        "has_second_factor": staff.has_second_factor,
-        "require_second_factor": staff_settings(&view)?.require_second_factor,
-        "recovery_codes_left": factor_of(&view, id)?.map_or(0, |(_, factor)| factor.recovery_hashes.len()),
-        "identities": staff.identities,
-    });
+    let body = MySignIn {
+        has_password: !staff.needs_password,
+        has_second_factor: staff.has_second_factor,
+        require_second_factor: staff_settings(&view)?.require_second_factor,
+        recovery_codes_left: factor_of(&view, id)?.map_or(0, |(_, factor)| factor.recovery_hashes.len()),
+        identities: staff.identities,
+    };
     Ok(Reply::json(Success::Ok, &body).read(view.index(), view.staleness()))
 }
 
@@ -128,7 +120,13 @@ fn own_factor(call: &Call) -> ApiResult<Uid> {
 
 async fn set_up(mut call: Call) -> ApiResult<Reply> {
     let (member, staff) = confirm_member(&mut call).await?;
-    Ok(Reply::json(Success::Ok, &challenge(&call, member.id, &staff, Some(new_seed()?), None)?))
+    Ok(Reply::json(Success::Ok, &new_setup(&call, member.id, &staff, None)?))
+}
+
+#[derive(Serialize, JsonSchema)]
+struct RecoveryCodes {
+    /// Each replaces one one-time password. They are shown only when they are new.
+    recovery_codes: Vec<String>,
 }
 
 async fn replace_codes(mut call: Call) -> ApiResult<Reply> {
@@ -136,7 +134,7 @@ async fn replace_codes(mut call: Call) -> ApiResult<Reply> {
     let (codes, hashes) = new_recovery_codes(member.id)?;
     let operation = DocumentOperation::Perform(json_text(&SecondFactorAction::ReplaceRecoveryCodes { hashes }));
     let written = write_unkeyed::<SecondFactor>(&call, Some(own_factor(&call)?), None, operation).await?;
-    Ok(Reply::json(Success::Ok, &json!({"recovery_codes": codes})).written(written.index, false))
+    Ok(Reply::json(Success::Ok, &RecoveryCodes { recovery_codes: codes }).written(written.index, false))
 }
 
 async fn remove(mut call: Call) -> ApiResult<Reply> {
@@ -161,10 +159,6 @@ async fn reset(mut call: Call) -> ApiResult<Reply> {
     let key = call.key_of_content(id.to_string().as_bytes())?;
     let written = call.write_under(key, set_factor(&call, &member, None)?).await?;
     show_written::<Staff>(&written, written_document(&written)?, Success::Ok)
-}
-
-async fn read_settings(call: Call) -> ApiResult<Reply> {
-    replace::show_stored::<StaffSettings>(&call.view(Reading::One).await?, StaffSettings::KIND.only_id(), json!({}))
 }
 
 async fn put_settings(call: Call) -> ApiResult<Reply> {

@@ -18,6 +18,7 @@ use agora_domain::{
     document::{DocumentBody, DocumentOperation, DocumentRequest},
     people::{Credential, Session, Staff, StaffAction},
 };
+use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{
@@ -30,10 +31,12 @@ use crate::{
     staff_secrets::{decrypt, step_expired},
 };
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct StaffConfirmation {
+pub struct StaffConfirmation {
+    /// Required of other members, unless they have signed in within ten minutes.
     current_password: Option<String>,
+    /// A one-time password or a recovery code. Required of a member who has a second factor.
     code: Option<String>,
 }
 
