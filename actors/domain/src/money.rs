@@ -79,9 +79,9 @@ impl fmt::Debug for Currency {
 
 /// An amount in minor units of a currency, such as fen or cents.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize, JsonSchema)]
-#[schemars(description = "", deny_unknown_fields)]
+#[schemars(description = "An amount in one currency.", deny_unknown_fields)]
 pub struct Money {
-    /// Minor units; the context defines what a negative amount means.
+    /// In minor units, such as 4900 for 49.00.
     #[schemars(rename = "amount", range(min = -AMOUNT_MINOR_MAX, max = AMOUNT_MINOR_MAX))]
     pub minor: i64,
     pub currency: Currency,

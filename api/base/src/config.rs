@@ -172,8 +172,9 @@ pub struct ServiceUrls {
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub struct CertificateTerms {
+    /// The ACME directory of its authority.
     pub directory: String,
-    /// In lower case, sorted.
+    /// The host names for which the nodes present it, in lower case and sorted.
     pub domains: Vec<String>,
 }
 

@@ -10,6 +10,7 @@ pub mod config;
 pub mod cors;
 pub mod documents;
 pub mod endpoint;
+pub mod forms;
 mod http_metrics;
 pub mod https;
 pub mod integrators;
@@ -34,8 +35,8 @@ use serde_json::Value;
 use crate::{
     endpoint::Endpoint,
     request::body,
-    response::{descriptions::described, money, problem, schema::union},
-    shared::{bill_views, items, opening, order_status, postal_address, settings},
+    response::{money, problem, schema::union},
+    shared::{opening, settings},
     subject::{Chapter, Subject},
 };
 
@@ -59,17 +60,6 @@ fn endpoints() -> Vec<Endpoint> {
 }
 
 fn schemas() -> Value {
-    let schemas = union([
-        bill_views::schemas(),
-        body::schemas(),
-        documents::schemas(),
-        items::schemas(),
-        money::schemas(),
-        order_status::schemas(),
-        postal_address::schemas(),
-        problem::schemas(),
-        settings::schemas(),
-        opening::schemas(),
-    ]);
-    described(schemas, include_str!("descriptions.txt"))
+    let schemas = union([body::schemas(), documents::schemas(), money::schemas(), problem::schemas()]);
+    schemas
 }

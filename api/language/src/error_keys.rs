@@ -4,6 +4,7 @@
 use std::{cmp::Reverse, collections::BTreeMap, sync::LazyLock};
 
 use agora_domain::shop::ShopLanguage;
+use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
 use crate::{language::TextArea, languages::Languages, text::split};
@@ -51,18 +52,21 @@ pub fn error_key(message: &str) -> (&str, BTreeMap<&str, &str>) {
     found.unwrap_or((message, BTreeMap::new()))
 }
 
+#[derive(Serialize, JsonSchema)]
+pub struct KeyedMessage<'a> {
+    /// What is wrong, and what would be valid.
+    message: &'a str,
+    /// The message with `{placeholders}` for its values, by which a client can translate it.
+    key: &'a str,
+    /// The text of each placeholder.
+    values: BTreeMap<&'a str, &'a str>,
+}
+
 /// Writes a flattened field as `message`, `key` and `values`.
 ///
 /// # Errors
 /// Those of the serializer.
 pub fn write_with_key<S: Serializer>(message: &str, serializer: S) -> Result<S::Ok, S::Error> {
-    #[derive(Serialize)]
-    struct KeyedMessage<'a> {
-        message: &'a str,
-        key: &'a str,
-        values: BTreeMap<&'a str, &'a str>,
-    }
-
     let (key, values) = error_key(message);
     KeyedMessage { message, key, values }.serialize(serializer)
 }

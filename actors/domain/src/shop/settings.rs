@@ -48,40 +48,46 @@ impl Rounding {
 /// `None` means the default.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
+#[schemars(description = "")]
 pub struct GeneralSettings {
     /// Name of the shop, as customers see it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
+    /// The shop's currency, in ISO 4217.
     #[serde(with = "currency_text", skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<Currency>")]
     pub currency: Option<Currency>,
-    /// IANA name, such as `Asia/Shanghai`.
+    /// The time zone of the shop's days.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub time_zone: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rounding: Option<Rounding>,
-    /// Time after which an unpaid order expires.
+    /// Time after which an unpaid order expires. A change applies to new orders.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub normal_order_overtime: Option<TimeSpan>,
-    /// Language of the storefront. The default is that of the shop's country.
+    /// Language of the storefront for browsers that name none which it offers. Default: that of the
+    /// shop's country, or English.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub language: Option<ShopLanguage>,
-    /// Other languages that the storefront offers.
+    /// Other languages that the storefront offers. Default: `en` and `zh-CN`; a setup makes it
+    /// `en`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub further_languages: Option<Vec<ShopLanguage>>,
     /// The origin with which the links in messages begin, such as `https://shop.example`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub public_url: Option<String>,
-    /// Time at which the shop was first set up.
+    /// When the shop was first set up with `POST /setup`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub set_up_at: Option<Timestamp>,
     /// The feature level up to which the shop has taken or declined the protections.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub defaults_level: Option<u32>,
-    /// Whether drops of sales are detected. By default they are in a shop that is set up or uses reports.
+    /// Whether unusual drops of orders and payments are reported. Default: if the shop is set up,
+    /// or uses reports.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub drop_alerts: Option<bool>,
-    /// Whether files of reports have the shop's language instead of Chinese, if a request names none.
+    /// Whether files of reports have the shop's language instead of Chinese, if a request names
+    /// none. The first setup turns it on.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub files_in_own_language: Option<bool>,
 }

@@ -6,6 +6,7 @@
 
 use std::collections::BTreeSet;
 
+use agora_domain::form::MARKS_KEYWORD;
 use serde_json::Value;
 
 use super::referred_name;
@@ -77,6 +78,7 @@ fn append_rules(schema: &mut Value) {
     match schema {
         Value::Array(parts) => parts.iter_mut().for_each(append_rules),
         Value::Object(keywords) => {
+            keywords.remove(MARKS_KEYWORD);
             keywords.values_mut().for_each(append_rules);
             if let Some(Value::String(rule)) = keywords.remove("x-rule") {
                 let text = schema["description"].as_str().unwrap_or_default();

@@ -11,8 +11,9 @@ use std::{borrow::Cow, collections::BTreeSet};
 use schemars::{JsonSchema, Schema, SchemaGenerator, generate::SchemaSettings};
 use serde_json::{Map, Value};
 
+pub use self::shapes::require;
 use self::shapes::{ShapeRules, add_fields};
-use crate::endpoint::Endpoint;
+use crate::{endpoint::Endpoint, response::problem::ProblemView};
 
 /// The beginning of a reference to a named schema.
 pub const SCHEMAS_PATH: &str = "#/components/schemas/";
@@ -37,6 +38,11 @@ impl BodyType {
     }
 }
 
+/// For `#[schemars(with = …)]` on a type, which would otherwise copy the schema of `T`.
+#[derive(JsonSchema)]
+#[schemars(inline, description = "")]
+pub struct ReferenceTo<T>(pub T);
+
 /// Collects the named schemas of requests, or those of responses and events.
 pub struct SchemaSet {
     generator: SchemaGenerator,
@@ -48,6 +54,11 @@ pub struct SchemaSet {
 impl SchemaSet {
     pub fn of_requests() -> Self {
         Self::new(SchemaSettings::draft2020_12().for_deserialize())
+    }
+
+    /// Returns a set for requests whose schemas refer to no others.
+    pub(crate) fn of_forms() -> Self {
+        Self::new(SchemaSettings::draft2020_12().for_deserialize().with(|settings| settings.inline_subschemas = true))
     }
 
     pub fn of_responses() -> Self {
@@ -103,6 +114,7 @@ impl SchemaSet {
 /// and responses share a name, it has the schema of requests, which states the limits.
 pub fn of_endpoints(endpoints: &[Endpoint], mut responses: SchemaSet) -> Value {
     let mut requests = SchemaSet::of_requests();
+    responses.add(SchemaGenerator::subschema_for::<ProblemView<'_>>);
     for endpoint in endpoints {
         requests.add_body(endpoint.request.as_ref(), &endpoint.further_request_fields);
         responses.add_body(endpoint.response.as_ref(), &endpoint.further_response_fields);

@@ -5,6 +5,7 @@
 //! - A response allows unknown fields, because a later release may send more.
 //! - A field that a response may omit is never null, unless it has `extend("nullable" = true)`.
 
+use schemars::Schema;
 use serde_json::{Map, Value, json};
 
 use super::referred_name;
@@ -97,7 +98,7 @@ impl ShapeRules<'_> {
             if variants.iter().all(|variant| variant["enum"].is_array()) {
                 schema["type"] = variants[0]["type"].clone();
                 variants.iter().for_each(|variant| append(&mut schema["enum"], &variant["enum"]));
-            } else if variants.iter().all(|variant| variant["type"] == "object" || *variant == json!({})) {
+            } else if variants.iter().all(|variant| variant["type"] == "object" || variant["type"].is_null()) {
                 join_objects(schema, &variants, keyword == "allOf");
             } else {
                 continue;
@@ -115,6 +116,14 @@ impl ShapeRules<'_> {
         append(&mut named["required"], &own["required"].take());
         named
     }
+}
+
+/// States that a response always has a field which its stored struct may omit, and never as null.
+pub fn require(schema: &mut Schema, name: &str) {
+    if let Some(Value::Object(field)) = schema.pointer_mut(&format!("/properties/{name}")) {
+        take_null(field);
+    }
+    append(schema.ensure_object().entry("required").or_insert(Value::Null), &json!([name]));
 }
 
 /// Removes null from the allowed values, and returns whether it was one.

@@ -39,6 +39,7 @@ use crate::{
         check::Check,
         cursor::Cursor,
         headers::{self, Expected, Reading},
+        inputs::{Omittable, Unchecked},
         query::Query,
     },
     response::{
@@ -107,10 +108,11 @@ fn find_of_kind(view: &ReadView, kind: &DocumentKind, id: Uid) -> ApiResult<Docu
 /// A document in a response: the fields of its content, and its metadata.
 #[derive(Debug, Serialize, JsonSchema)]
 #[schemars(rename = "{T}", description = "")]
+#[schemars(transform = |schema: &mut Schema| remove_fields(schema, T::SECRETS))]
 pub struct DocumentView<T: DocumentBody> {
     id: Text<DocumentId<T>>,
     #[serde(flatten)]
-    #[schemars(with = "T", transform = |schema: &mut Schema| remove_fields(schema, T::SECRETS))]
+    #[schemars(with = "T")]
     body: WithoutSecrets<T>,
     version: u64,
     log_index: u64,
@@ -170,6 +172,7 @@ impl<T: DocumentBody> Serialize for WithoutSecrets<T> {
 #[schemars(rename = "Deleted")]
 pub struct DeletedView {
     pub id: String,
+    /// Always true.
     pub deleted: bool,
     pub log_index: u64,
 }
@@ -182,6 +185,11 @@ impl FieldChanges {
     /// Changes a field, if there is a new value.
     pub fn set(&mut self, name: &str, value: Option<impl Serialize>) {
         self.0.extend(value.map(|value| (name.to_owned(), json!(value))));
+    }
+
+    /// Checks a field, and changes it unless it is omitted. Null resets it.
+    pub fn read(&mut self, check: &mut Check, name: &str, given: Omittable<impl Unchecked<Valid: Serialize>>) {
+        self.set(name, given.0.map(|given| check.read(format_args!("/{name}"), given)));
     }
 
     /// Resets a field to its default.

@@ -20,6 +20,7 @@ use super::{
     check::{Check, PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN},
     fields::Whole,
 };
+use crate::components::ReferenceTo;
 
 /// A part of a request that is not checked yet.
 pub trait Unchecked {
@@ -253,7 +254,7 @@ impl Unchecked for GivenCurrency {
 
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(transparent)]
-#[schemars(inline, with = "PaymentMethod")]
+#[schemars(inline, with = "ReferenceTo<PaymentMethod>")]
 pub struct GivenPaymentMethod(pub String);
 
 impl Unchecked for GivenPaymentMethod {

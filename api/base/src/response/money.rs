@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::{
+    components::ReferenceTo,
     request::{check::Check, fields::Whole, inputs::Unchecked},
     response::{
         schema::{about, body, currency, whole},
@@ -36,7 +37,7 @@ pub struct Amount<'a> {
 /// An amount of at least `MIN` minor units in a request. If it may be negative, it must not be zero.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[schemars(inline, description = "", with = "Money", extend("properties" = amount_limits(MIN)))]
+#[schemars(inline, description = "", with = "ReferenceTo<Money>", extend("properties" = amount_limits(MIN)))]
 pub struct GivenMoney<const MIN: i64 = 0> {
     pub amount: Whole,
     pub currency: String,
@@ -63,7 +64,7 @@ impl<const MIN: i64> Unchecked for GivenMoney<MIN> {
 
 /// An amount in a response: `{"amount": 12345, "currency": "CNY"}`, in minor units.
 #[derive(Clone, Copy, Debug, Serialize, JsonSchema)]
-#[schemars(inline, description = "", with = "Money")]
+#[schemars(inline, description = "", with = "ReferenceTo<Money>")]
 pub struct MoneyView {
     amount: i64,
     currency: Text<Currency>,

@@ -13,6 +13,7 @@ use agora_domain::{
     id::PrefixedId,
     pricing::{RuleStatus, STANDARD_TAX_CLASS, ShippingMeasure, ShippingTemplate, ShippingZone, is_known_country},
 };
+use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -193,13 +194,22 @@ pub const HIDDEN_CATEGORY: &str = "HIDDEN_CATEGORY";
 const NO_PUBLIC_URL: &str = "NO_PUBLIC_URL";
 const NO_WEIGHT: &str = "NO_WEIGHT";
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
+#[schemars(rename = "Warning")]
 pub struct NameWarning {
+    /// For programs.
+    #[schemars(extend("enum" = codes()))]
     pub code: &'static str,
-    /// Points into the resource as the API returns it.
+    /// JSON pointer into the resource.
     pointer: String,
+    /// The name that is probably misspelt.
     value: String,
     message: String,
+}
+
+fn codes() -> Vec<&'static str> {
+    let checks = [Level, TaxClass, CurrencyCode, ShippedCurrency, Country, VisibleCategory, Page];
+    checks.iter().map(|one| one.warning("", "").code).chain([NO_PUBLIC_URL, NO_WEIGHT]).collect()
 }
 
 impl NameWarning {

@@ -12,19 +12,23 @@ use agora_domain::{
     people::Permission,
     shop::{GeneralSettings, ORDER_OVERTIME_MAX, ORDER_OVERTIME_MIN, Rounding, ShopLanguage},
 };
+use schemars::{JsonSchema, Schema};
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
 
 use crate::{
-    documents::{FieldChanges, only_document},
+    components,
+    documents::{
+        FieldChanges,
+        only_document::{self, OnlyDocumentView},
+    },
     endpoint::{Call, Endpoint},
     request::{
         check::{Check, PUBLIC_URL_CHARS_MAX},
-        fields::nullable,
+        inputs::{GivenCurrency, GivenSpan, GivenZone, Label, Omittable},
     },
     response::{
         problem::{ApiResult, Code, Problem},
-        schema::{body, boolean, count, label, language, object, one_of, or_null, string, text, time},
+        text::Text,
     },
 };
 
@@ -33,7 +37,7 @@ const PATH: &str = "/api/v2/settings";
 pub fn endpoints() -> Vec<Endpoint> {
     let complete = |call: &Call, stored: GeneralSettings| stored.or(&call.api.shop.default_settings());
     let read = |call: &Call, given: SettingsPatch| {
-        if given.public_url.is_some() {
+        if given.public_url.0.is_some() {
             check_may_set_public_url(call)?;
         }
         given.into_changes(&call.api.storable_languages())
@@ -43,12 +47,12 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::SettingsRead)
             .for_one_account()
             .about("Returns the general settings of the shop.")
-            .gives("Settings"),
+            .returns::<SettingsView>(),
         only_document::patch_completed(PATH, "changeSettings", read, complete)
             .needs(Permission::SettingsWrite)
             .about("Changes some settings, if `If-Match` names their version. `null` restores a default.")
-            .takes("SettingsPatch")
-            .gives("Settings"),
+            .body::<SettingsPatch>()
+            .returns::<SettingsView>(),
     ]
 }
 
@@ -61,54 +65,18 @@ pub fn check_may_set_public_url(call: &Call) -> ApiResult<()> {
     Err(Problem::new(Code::Forbidden, detail))
 }
 
-pub fn schemas() -> Value {
-    let rounding = || one_of(&Rounding::ALL.map(Rounding::as_str));
-    let currency = || json!({"type": "string", "pattern": "^[A-Z]{3}$"});
-    let time_zone = || json!({"type": "string", "examples": ["Asia/Shanghai"], "description": "IANA name."});
-    let languages = || json!({"type": "array", "items": language()});
-    let overtime = || {
-        json!({
-            "type": "string",
-            "examples": ["15m"],
-            "description": format!(
-                "Time after which an unpaid order expires, from {ORDER_OVERTIME_MIN} to {ORDER_OVERTIME_MAX}. Applies \
-                 to new orders."
-            ),
-        })
-    };
-    let mut patch = body([
-        ("name?", or_null(label(NAME_CHARS_MAX))),
-        ("currency?", or_null(currency())),
-        ("time_zone?", or_null(time_zone())),
-        ("rounding?", or_null(rounding())),
-        ("normal_order_overtime?", or_null(overtime())),
-        ("language?", or_null(language())),
-        ("further_languages?", or_null(languages())),
-        ("public_url?", or_null(text(PUBLIC_URL_CHARS_MAX))),
-        ("drop_alerts?", or_null(boolean())),
-        ("files_in_own_language?", or_null(boolean())),
-    ]);
-    patch["minProperties"] = 1.into();
-    json!({
-        "Settings": object([
-            ("name", string()),
-            ("currency", currency()),
-            ("time_zone", time_zone()),
-            ("rounding", rounding()),
-            ("normal_order_overtime", overtime()),
-            ("language?", language()),
-            ("further_languages?", languages()),
-            ("public_url?", string()),
-            ("set_up_at?", time()),
-            ("defaults_level?", count()),
-            ("drop_alerts?", boolean()),
-            ("files_in_own_language?", boolean()),
-            ("version", count()),
-            ("log_index", count()),
-            ("updated_at", or_null(time())),
-        ]),
-        "SettingsPatch": patch,
-    })
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Settings", transform = require_defaults)]
+pub struct SettingsView {
+    #[serde(flatten)]
+    pub settings: OnlyDocumentView<GeneralSettings>,
+}
+
+/// The node's configuration fills in these fields if they are not stored.
+fn require_defaults(schema: &mut Schema) {
+    for name in ["name", "currency", "time_zone", "rounding", "normal_order_overtime"] {
+        components::require(schema, name);
+    }
 }
 
 /// Returns the general settings, with the defaults of this node for those that were not set.
@@ -122,72 +90,50 @@ pub fn settings_in(rows: &ReadView, shop: &Shop) -> ApiResult<GeneralSettings> {
     Ok(stored?.or(&shop.default_settings()))
 }
 
-/// `PATCH /settings`. `Some(None)` restores the default.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
+/// Null restores the default of the node's configuration.
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+#[schemars(extend("minProperties" = 1))]
 struct SettingsPatch {
-    #[serde(default, deserialize_with = "nullable")]
-    name: Option<Option<String>>,
-    #[serde(default, deserialize_with = "nullable")]
-    currency: Option<Option<String>>,
-    #[serde(default, deserialize_with = "nullable")]
-    time_zone: Option<Option<String>>,
-    #[serde(default, deserialize_with = "nullable")]
-    rounding: Option<Option<Rounding>>,
-    #[serde(default, deserialize_with = "nullable")]
-    normal_order_overtime: Option<Option<String>>,
-    #[serde(default, deserialize_with = "nullable")]
-    language: Option<Option<ShopLanguage>>,
-    #[serde(default, deserialize_with = "nullable")]
-    further_languages: Option<Option<Vec<ShopLanguage>>>,
-    #[serde(default, deserialize_with = "nullable")]
-    public_url: Option<Option<String>>,
-    #[serde(default, deserialize_with = "nullable")]
-    drop_alerts: Option<Option<bool>>,
-    #[serde(default, deserialize_with = "nullable")]
-    files_in_own_language: Option<Option<bool>>,
+    name: Omittable<Option<Label<NAME_CHARS_MAX>>>,
+    currency: Omittable<Option<GivenCurrency>>,
+    #[schemars(extend("examples" = ["Asia/Shanghai"]))]
+    time_zone: Omittable<Option<GivenZone>>,
+    rounding: Omittable<Option<Rounding>>,
+    #[schemars(extend("examples" = ["15m"]))]
+    normal_order_overtime: Omittable<Option<GivenSpan<{ ORDER_OVERTIME_MIN.ms }, { ORDER_OVERTIME_MAX.ms }>>>,
+    language: Omittable<Option<ShopLanguage>>,
+    further_languages: Omittable<Option<Vec<ShopLanguage>>>,
+    #[schemars(length(max = PUBLIC_URL_CHARS_MAX))]
+    public_url: Omittable<Option<String>>,
+    drop_alerts: Omittable<Option<bool>>,
+    files_in_own_language: Omittable<Option<bool>>,
 }
 
 impl SettingsPatch {
     /// # Errors
     /// 400 with all errors of the body.
     fn into_changes(self, known: &[ShopLanguage]) -> ApiResult<FieldChanges> {
-        fn set<T, V: Serialize>(
-            changes: &mut FieldChanges,
-            name: &str,
-            given: Option<Option<T>>,
-            read: impl FnOnce(T) -> V,
-        ) {
-            match given {
-                None => {}
-                Some(None) => changes.reset(name),
-                Some(Some(value)) => changes.set(name, Some(read(value))),
-            }
-        }
-        let (mut check, mut changes) = (Check::default(), FieldChanges::default());
-        set(&mut changes, "name", self.name, |name| check.label(format_args!("/name"), &name, NAME_CHARS_MAX));
-        set(&mut changes, "currency", self.currency, |currency| {
-            check.currency(format_args!("/currency"), &currency).map(|currency| currency.to_string())
-        });
-        set(&mut changes, "time_zone", self.time_zone, |zone| check.time_zone(format_args!("/time_zone"), &zone));
-        set(&mut changes, "rounding", self.rounding, |rounding| rounding);
-        set(&mut changes, "normal_order_overtime", self.normal_order_overtime, |overtime| {
-            let at = format_args!("/normal_order_overtime");
-            check.time_span(at, &overtime, ORDER_OVERTIME_MIN, ORDER_OVERTIME_MAX)
-        });
-        set(&mut changes, "language", self.language, |language| {
+        let mut check = Check::default();
+        let mut changes = FieldChanges::default();
+        changes.read(&mut check, "name", self.name);
+        changes.set("currency", self.currency.0.map(|currency| check.value("/currency", currency).map(Text)));
+        changes.read(&mut check, "time_zone", self.time_zone);
+        changes.set("rounding", self.rounding.0);
+        changes.read(&mut check, "normal_order_overtime", self.normal_order_overtime);
+
+        if let Some(Some(language)) = &self.language.0 {
             check.language(format_args!("/language"), "WRONG_TYPE", language.tag(), known);
-            language
-        });
-        set(&mut changes, "further_languages", self.further_languages, |given| {
-            for (row, language) in given.iter().enumerate() {
-                check.language(format_args!("/further_languages/{row}"), "WRONG_TYPE", language.tag(), known);
-            }
-            BTreeSet::from_iter(given)
-        });
-        set(&mut changes, "public_url", self.public_url, |url| check.public_url(&url));
-        set(&mut changes, "drop_alerts", self.drop_alerts, |is_on| is_on);
-        set(&mut changes, "files_in_own_language", self.files_in_own_language, |is_on| is_on);
+        }
+        for (row, language) in self.further_languages.0.iter().flatten().flatten().enumerate() {
+            check.language(format_args!("/further_languages/{row}"), "WRONG_TYPE", language.tag(), known);
+        }
+        changes.set("language", self.language.0);
+        changes.set("further_languages", self.further_languages.0.map(|given| given.map(BTreeSet::from_iter)));
+
+        changes.set("public_url", self.public_url.0.map(|given| given.map(|url| check.public_url(&url))));
+        changes.set("drop_alerts", self.drop_alerts.0);
+        changes.set("files_in_own_language", self.files_in_own_language.0);
         changes.done(check)
     }
 }

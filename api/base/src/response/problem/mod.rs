@@ -14,18 +14,19 @@
 //!   has `applied`, which is `false` or `"unknown"`.
 
 mod codes;
+mod details;
 mod schemas;
 
 use std::{borrow::Cow, io, time::Duration};
 
 use agora_actors::{ReadError, WriteError};
 use agora_domain::{
-    Rejection, SkuId,
+    Rejection,
     document::{CodedRefusal, state::UnreadableBody},
-    rejection::{InvalidCoupon, Shortage},
 };
-use agora_language::Language;
-use serde::{Serialize, Serializer, ser::SerializeSeq};
+use agora_language::{KeyedMessage, Language};
+use schemars::JsonSchema;
+use serde::{Serialize, Serializer};
 use serde_json::Value;
 
 use crate::{
@@ -37,12 +38,14 @@ use crate::{
 };
 
 pub use codes::{Code, Success};
+pub use details::{Details, ShortageView, write_shortages};
 pub use schemas::schemas;
 
 /// Maximum number of field errors in one response; further ones are left out.
 pub const FIELD_ERRORS_MAX: usize = 50;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, JsonSchema)]
+#[schemars(inline, with = "Value", extend("anyOf" = [{"type": "boolean"}, {"type": "string", "enum": ["unknown"]}]))]
 pub enum WasApplied {
     /// The request had no effect.
     No,
@@ -60,7 +63,7 @@ impl Serialize for WasApplied {
 }
 
 /// One error in a request.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct FieldError {
     /// JSON pointer into the body. Empty for the body as a whole, and for headers and parameters.
     pub pointer: String,
@@ -70,10 +73,10 @@ pub struct FieldError {
     /// Name of the header, if the error is there.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub header: Option<&'static str>,
-    /// Error code for programs, in upper snake case.
+    /// For programs, such as `OUT_OF_RANGE`.
     pub code: &'static str,
-    /// Says what is wrong and what would be valid.
     #[serde(flatten, serialize_with = "agora_language::write_with_key")]
+    #[schemars(with = "KeyedMessage<'static>")]
     pub message: String,
 }
 
@@ -93,141 +96,6 @@ impl FieldError {
     pub fn header(header: &'static str, code: &'static str, message: impl Into<String>) -> Self {
         Self { pointer: String::new(), parameter: None, header: Some(header), code, message: message.into() }
     }
-}
-
-/// Data about a problem in addition to its code. Every variant is serialized as its fields alone.
-#[derive(Clone, Debug, Serialize)]
-#[serde(untagged)]
-pub enum Details {
-    /// All SKUs without enough stock, and all invalid coupons.
-    Shortage {
-        /// `[{sku_id, requested, available, location_id: null}]`
-        #[serde(serialize_with = "write_shortages")]
-        shortages: Vec<Shortage>,
-        /// `[{code, reason}]`
-        #[serde(serialize_with = "write_coupons")]
-        invalid_coupons: Vec<InvalidCoupon>,
-    },
-    /// All invalid coupons.
-    Coupons {
-        /// `[{code, reason}]`
-        #[serde(serialize_with = "write_coupons")]
-        invalid_coupons: Vec<InvalidCoupon>,
-    },
-    /// The SKUs that do not exist or are not for sale.
-    Skus {
-        /// `["sku_…"]`
-        #[serde(serialize_with = "write_ids")]
-        sku_ids: Vec<SkuId>,
-    },
-    /// Another object, by id.
-    Id {
-        /// Kind of the object, such as `account` or `order`.
-        kind: &'static str,
-        id: String,
-    },
-    /// A change of status that is not allowed.
-    Transition {
-        order_no: String,
-        /// Current status of the order.
-        status: &'static str,
-        /// Status that the order was to change to.
-        requested: &'static str,
-        allowed_transitions: Transitions,
-    },
-    /// A resource that was changed since the client read it.
-    Version {
-        /// Version that the client sent in `If-Match`.
-        expected_version: u64,
-        current_version: u64,
-        /// The resource in its current version.
-        current: SkuView,
-    },
-    /// A SKU code that another SKU already has.
-    Duplicate {
-        sku_code: String,
-        /// Id of the SKU that has the code.
-        existing_id: String,
-    },
-    /// An amount that exceeds the available one.
-    Amounts { requested: MoneyView, available: MoneyView },
-    /// Two amounts whose currencies differ.
-    Currencies { left: MoneyView, right: MoneyView },
-    /// A limit that would be exceeded.
-    Limit {
-        /// Name of the limited value.
-        what: String,
-        limit: u64,
-    },
-    /// The range of a feed whose beginning was deleted.
-    Feed {
-        /// The smallest `after` that the feed can still serve.
-        oldest_after: u64,
-        /// Index at which the feed ends.
-        head_index: u64,
-        /// Identity of the cluster's history.
-        lineage: String,
-        /// Tells the consumer how to continue.
-        hint: &'static str,
-    },
-    /// The history of this cluster, for a consumer that knows another one.
-    History {
-        /// `OTHER_LINEAGE` or `BEYOND_END`.
-        reason: &'static str,
-        /// Index at which the feed ends.
-        head_index: u64,
-        /// Identity of the cluster's history.
-        lineage: String,
-        /// Tells the consumer how to continue.
-        hint: &'static str,
-    },
-    /// The details of a [`CodedRefusal`], which contains them as JSON.
-    Coded(Value),
-    /// The reasons why a node is not ready, or why an upgrade cannot be finished.
-    Reasons { reasons: Vec<String> },
-    /// The state of the rows of a node that cannot provide the requested freshness.
-    Progress {
-        /// Index of the last applied entry.
-        #[serde(skip_serializing_if = "Option::is_none")]
-        applied_index: Option<u64>,
-        /// Age of the rows in milliseconds.
-        #[serde(skip_serializing_if = "Option::is_none")]
-        staleness_ms: Option<u64>,
-    },
-}
-
-pub fn write_shortages<S: Serializer>(shortages: &[Shortage], serializer: S) -> Result<S::Ok, S::Error> {
-    #[derive(Serialize)]
-    struct View {
-        sku_id: Text<SkuId>,
-        requested: u64,
-        available: u64,
-        /// Always `null`: the shortage is at the location that the request names, or at all of them.
-        location_id: Option<&'static str>,
-    }
-    let mut list = serializer.serialize_seq(Some(shortages.len()))?;
-    for short in shortages {
-        list.serialize_element(&View {
-            sku_id: Text(short.sku),
-            requested: short.requested,
-            available: short.available,
-            location_id: None,
-        })?;
-    }
-    list.end()
-}
-
-fn write_coupons<S: Serializer>(coupons: &[InvalidCoupon], serializer: S) -> Result<S::Ok, S::Error> {
-    #[derive(Serialize)]
-    struct View<'a> {
-        code: &'a str,
-        reason: &'a str,
-    }
-    serializer.collect_seq(coupons.iter().map(|coupon| View { code: &coupon.code, reason: &coupon.reason }))
-}
-
-fn write_ids<S: Serializer>(ids: &[SkuId], serializer: S) -> Result<S::Ok, S::Error> {
-    serializer.collect_seq(ids.iter().map(|id| Text(*id)))
 }
 
 /// An error response, before its conversion to HTTP.
@@ -380,25 +248,39 @@ impl Serialize for TypeUri {
     }
 }
 
-/// The JSON form of a problem.
-#[derive(Serialize)]
+/// An error, as in RFC 9457.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Problem")]
 pub struct ProblemView<'a> {
+    /// Identifies the kind of problem, like `code`.
     #[serde(rename = "type")]
+    #[schemars(with = "String")]
     kind: TypeUri,
     title: &'static str,
+    /// The HTTP status.
     status: u16,
+    /// Describes this case in English, with the compared values.
     detail: &'a str,
+    /// The path of the request.
     instance: &'a str,
+    /// For programs. It is never translated or renamed.
+    #[schemars(extend("enum" = Code::ALL.map(Code::as_str).as_slice()))]
     code: &'static str,
+    /// For people, in the language of `Accept-Language`.
     message: &'a str,
+    /// The values of this case. Its fields depend on `code`.
     #[serde(skip_serializing_if = "Option::is_none")]
     details: Option<&'a Details>,
+    /// With 400: everything that is wrong.
     #[serde(skip_serializing_if = "<[FieldError]>::is_empty")]
     errors: &'a [FieldError],
     trace_id: Text<Trace>,
+    /// Present if the rejection is stored under the idempotency key.
     #[serde(skip_serializing_if = "Option::is_none")]
     log_index: Option<u64>,
+    /// False if this request had no effect. With `unknown`, repeat it with the same key.
     applied: WasApplied,
+    /// Whether the same request can succeed later without a change.
     retryable: bool,
 }
 
