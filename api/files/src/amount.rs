@@ -10,7 +10,7 @@ use crate::escape::unescape_code;
 
 /// A price, in JSON as in the API: `{"amount": 1990, "currency": "EUR"}`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, JsonSchema)]
-#[schemars(inline, description = "", with = "Money")]
+#[schemars(inline, description = "")]
 pub struct PriceTag(pub Money);
 
 impl Serialize for PriceTag {
