@@ -210,3 +210,26 @@ async fn a_disabled_guest_cannot_choose_cash_on_delivery_for_an_earlier_order() 
         holder.send(post(&pay, json!({"provider": "cash_on_delivery"}))).await.expect(expected);
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_schema_of_a_checkout_says_who_must_send_a_field() {
+    let (bench, sku) = open_shop().await;
+    let document = crate::resources::document();
+    let schema = &document["components"]["schemas"]["CartCheckout"];
+
+    let guest = Shopper::guest(&bench).await;
+    guest.put(&sku, 1).await;
+    let mut body = json!({});
+    for name in ["email", "payment_provider"] {
+        let problem = guest.check_out(body.clone()).await.problem(400, "VALIDATION_FAILED");
+        assert_eq!(problem["errors"][0]["pointer"], format!("/{name}"));
+        assert!(text(&schema["properties"][name]["description"]).starts_with("Required for a guest"), "{name}");
+        body[name] = as_guest()[name].take();
+    }
+    guest.check_out(body).await.expect(201);
+
+    let (customer, _) = Shopper::customer(&bench, "bo@example.com").await;
+    customer.put(&sku, 1).await;
+    customer.check_out(json!({})).await.expect(201);
+    assert_eq!(schema["required"], json!([]));
+}

@@ -62,25 +62,30 @@ pub fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
+/// No field is required of every buyer. A guest must send `payment_provider`, and `email` unless
+/// the cart has one. The cart's `needs_country`, `needs_address` and `needs_shipping` say what its
+/// delivery requires.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct CartCheckout {
     /// The `version` that the buyer has seen. Any other is rejected with 409 `QUOTE_STALE`.
     #[schemars(range(min = 1))]
     cart_version: Option<Whole>,
-    /// `consent.revision` of `/storefront/pages`, once the buyer has ticked the box.
+    /// Required if `consent.mode` of `/storefront/pages` is `CHECKBOX`: its `consent.revision`,
+    /// once the buyer has ticked the box.
     accepted_terms: Option<String>,
     expected_total: Option<GivenMoney>,
     /// Required for a guest, unless the cart has one.
     email: Option<String>,
-    /// Required if the cart has `needs_country` or `needs_address`, unless `address_id` is given.
+    /// Required if the cart has `needs_address`, or `needs_country` and no `destination`, unless
+    /// `address_id` is given.
     address: Option<AddressBody>,
     #[schemars(length(min = 1, max = CODE_CHARS_MAX))]
     address_id: Option<String>,
     /// Required if the cart has `needs_shipping` and no method.
     #[schemars(with = "Option<DocumentId<ShippingMethod>>")]
     shipping_method_id: Option<String>,
-    /// One of the cart's `payment_methods`. Guests have no wallet, and need another method.
+    /// Required for a guest, unless `expected_total` is 0. One of the cart's `payment_methods`.
     payment_provider: Option<GivenPaymentMethod>,
     #[schemars(length(max = QUEUE_PASSES_MAX))]
     queue_tokens: Option<Vec<String>>,
