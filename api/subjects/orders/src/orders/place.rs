@@ -6,6 +6,7 @@ use agora_actors::{Consistency, Written};
 use agora_api_base::{
     access::{identity, permissions::OpenTo},
     endpoint::{Call, Endpoint, odd_answer},
+    integrators::{AnnotationPatch, BuyerField},
     request::{body::parse, check::Check},
     response::{
         money::GivenMoney,
@@ -90,8 +91,20 @@ fn add_reservation(schema: &mut Schema) {
 struct NewOrders<'a> {
     /// Each is placed or rejected by itself.
     #[serde(borrow)]
-    #[schemars(length(min = 1, max = BATCH_ORDERS_MAX))]
+    #[schemars(with = "Vec<NewBatchOrder>", length(min = 1, max = BATCH_ORDERS_MAX))]
     orders: Vec<NewOrder<'a>>,
+}
+
+/// As for `POST /orders`, without `billing` and `reservation_id`.
+#[derive(JsonSchema)]
+#[schemars(deny_unknown_fields)]
+pub struct NewBatchOrder {
+    #[schemars(flatten)]
+    pub purchase: PurchaseBody<'static>,
+    #[schemars(flatten)]
+    pub annotation: AnnotationPatch,
+    #[schemars(flatten)]
+    pub buyer: BuyerField,
 }
 
 #[derive(Deserialize, JsonSchema)]
