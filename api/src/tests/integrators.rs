@@ -353,3 +353,16 @@ async fn the_schema_of_a_batch_has_only_the_fields_that_it_accepts() {
         assert_eq!(schemas["NewBatchOrder"]["properties"][name].is_object(), status == 200, "{name}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_order_returns_its_buyer_under_both_names() {
+    let bench = Bench::start().await;
+    let sku = bench.sku("TEA", 100, 10).await;
+    let account = bench.account(1_000).await;
+
+    let placed = bench.write(order_with(&account, &sku, json!({"external_id": "A"}))).await.expect(201);
+    for order in [&placed, &found(&bench, ORDERS, "A").await[0]] {
+        assert_eq!(order["customer_id"], account);
+        assert_eq!(order["user_id"], account);
+    }
+}

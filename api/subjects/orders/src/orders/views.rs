@@ -1,4 +1,4 @@
-//! JSON views of orders. A plain order has exactly the fields that it had before there were bills.
+//! JSON views of orders. A plain order lacks most fields of a bill.
 
 use agora_actors::{ReadView, Shop, ShopRules};
 use agora_api_base::{
@@ -40,6 +40,8 @@ pub struct OrderView<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     short_no: Option<String>,
     user_id: Text<AccountId>,
+    /// Another name for `user_id`.
+    customer_id: Text<AccountId>,
     /// The buyer's present address, when staff or a program read the order. Masked like other
     /// contact data.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -227,6 +229,7 @@ impl<'a> OrderView<'a> {
             order_no: Text(order.id.0),
             short_no: None,
             user_id: Text(order.account),
+            customer_id: Text(order.account),
             email: None,
             customer: None,
             status: status.as_str(),
@@ -403,7 +406,8 @@ mod tests {
             json,
             concat!(
                 r#"{"id":"ord_00000000000000000000000002","order_no":"00000000000000000000000002","#,
-                r#""user_id":"acc_00000000000000000000000003","status":"PAID","status_text":"待发货","#,
+                r#""user_id":"acc_00000000000000000000000003","customer_id":"acc_00000000000000000000000003","#,
+                r#""status":"PAID","status_text":"待发货","#,
                 r#""payment_status":"PAID","fulfilment_status":"UNFULFILLED","refund_status":"NONE","#,
                 r#""allowed_transitions":["SHIPPED","CANCELLED"],"payment_provider":"balance","#,
                 r#""expire_time":"1970-01-01T00:15:00.001Z","#,
