@@ -21,9 +21,6 @@ pub struct OrderProgressView {
     /// region.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) address: Option<Address>,
-    /// The amount of the next payment. Absent once it is paid or cancelled.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    amount_due: Option<MoneyView>,
     /// With cash on delivery, between the first and the last parcel: the part of `amount_due` that
     /// the parcels so far collect.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -180,7 +177,6 @@ impl From<&Order> for OrderProgressView {
         let awaited = holdings.awaited().filter(|_| status.holds_stock());
         Self {
             address: order.address().cloned(),
-            amount_due: order.amount_due().map(MoneyView::from),
             due_for_shipped: order.due_for_shipped().map(MoneyView::from),
             open_payment_ids: order.open_attempts().iter().map(|attempt| attempt.payment.into()).collect(),
             payment_in_transit: order.transit_until_ms().is_some(),

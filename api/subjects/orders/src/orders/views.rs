@@ -16,8 +16,8 @@ use agora_api_base::{
     },
 };
 use agora_domain::{
-    AccountId, Order, OrderId, OrderStatus, SkuId, Uid, agents::Agent, buyers::Customer, document::DocumentId,
-    media::PictureHash, order::PaymentMethod, people::Permission, pricing::Bill,
+    AccountId, Currency, Money, Order, OrderId, OrderStatus, SkuId, Uid, agents::Agent, buyers::Customer,
+    document::DocumentId, media::PictureHash, order::PaymentMethod, people::Permission, pricing::Bill,
 };
 use agora_language::Language;
 use schemars::JsonSchema;
@@ -70,6 +70,8 @@ pub struct OrderView<'a> {
     expire_time: Time,
     #[serde(flatten)]
     prices: OrderPrices<'a>,
+    /// The amount of the next payment; 0 once it is paid or cancelled.
+    amount_due: MoneyView,
     /// As they were sold, followed by the gifts. Refunds and reductions do not change them.
     lines: Lines<'a>,
     /// The buyer's note.
@@ -120,6 +122,7 @@ pub struct ManualView {
 #[serde(untagged)]
 enum OrderPrices<'a> {
     Plain {
+        currency: Text<Currency>,
         /// As it was sold, before refunds and reductions.
         #[schemars(schema_with = "BillTotalsView::json_schema", extend("required" = ["items", "grand_total"]))]
         totals: TotalsView,
@@ -242,8 +245,12 @@ impl<'a> OrderView<'a> {
             expire_time: Time(order.expires_ms()),
             prices: match bill {
                 Some(bill) => OrderPrices::Billed(Box::new(BillView::of(bill))),
-                None => OrderPrices::Plain { totals: TotalsView { items: total, grand_total: total } },
+                None => OrderPrices::Plain {
+                    currency: Text(order.total.currency),
+                    totals: TotalsView { items: total, grand_total: total },
+                },
             },
+            amount_due: order.amount_due().unwrap_or(Money::new(0, order.total.currency)).into(),
             lines: Lines(order, bill),
             note: &order.note,
             manual: order.manual_terms().map(|(_, waived_minor)| ManualView { waived_minor }),
@@ -367,7 +374,7 @@ pub struct BatchView<'a> {
 #[cfg(test)]
 mod tests {
     use agora_domain::{
-        Currency, Money, OrderStatus, ShippingDetails,
+        ShippingDetails,
         order::{Cause, Line, Part, Step},
     };
 
@@ -410,8 +417,9 @@ mod tests {
                 r#""status":"PAID","status_text":"待发货","#,
                 r#""payment_status":"PAID","fulfilment_status":"UNFULFILLED","refund_status":"NONE","#,
                 r#""allowed_transitions":["SHIPPED","CANCELLED"],"payment_provider":"balance","#,
-                r#""expire_time":"1970-01-01T00:15:00.001Z","#,
+                r#""expire_time":"1970-01-01T00:15:00.001Z","currency":"CNY","#,
                 r#""totals":{"items":{"amount":1000,"currency":"CNY"},"grand_total":{"amount":1000,"currency":"CNY"}},"#,
+                r#""amount_due":{"amount":0,"currency":"CNY"},"#,
                 r#""lines":[{"sku_id":"sku_00000000000000000000000001","sku_code":"T-1","name":"shirt","quantity":2,"#,
                 r#""unit_price":{"amount":500,"currency":"CNY"},"total":{"amount":1000,"currency":"CNY"},"picture":null}],"#,
                 r#""note":"leave at the door","#,
