@@ -73,7 +73,7 @@ async fn all_six_resources_are_created_with_an_external_id_and_found_by_it() {
     let kinds: Vec<String> = results["data"].as_array().unwrap().iter().map(|one| text(&one["kind"])).collect();
     assert_eq!(kinds, ["order", "customer", "product", "sku"]);
     // medusajs/medusa#5831: filters by own data return something else than was asked for.
-    bench.send(get("/api/v2/orders?external_id=X-1&status=PAID")).await.problem(400, "VALIDATION_FAILED");
+    bench.send(get("/api/v2/products?external_id=X-1&q=Cup")).await.problem(400, "VALIDATION_FAILED");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -364,5 +364,25 @@ async fn an_order_returns_its_buyer_under_both_names() {
     for order in [&placed, &found(&bench, ORDERS, "A").await[0]] {
         assert_eq!(order["customer_id"], account);
         assert_eq!(order["user_id"], account);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_external_id_of_an_order_is_combined_with_other_filters() {
+    let bench = Bench::start().await;
+    let sku = bench.sku("TEA", 100, 10).await;
+    let account = bench.account(1_000).await;
+    for id in ["A", "B"] {
+        bench.write(order_with(&account, &sku, json!({"external_id": id}))).await.expect(201);
+    }
+
+    for filter in ["status=CREATED&limit=1", "q=TEA", "total_gte=200", &format!("customer_id={account}")] {
+        let orders = found(&bench, ORDERS, &format!("A&{filter}")).await;
+        assert_eq!(Vec::from_iter(orders.iter().map(|order| &order["external_id"])), ["A"], "{filter}");
+    }
+    for query in
+        ["A&status=PAID", "A&q=COFFEE", "A&created_lt=2020-01-01", "C&q=TEA&count=estimated", "&status=CREATED"]
+    {
+        assert!(found(&bench, ORDERS, query).await.is_empty(), "{query}");
     }
 }

@@ -283,15 +283,21 @@ async fn list(
     if !is_of_shop(&call) {
         return Err(forbidden());
     }
-    let list_name = format!("{} with external_id {wanted}", kind.as_str());
-    let (limit, cursor, is_counted) = {
-        let query = call.query()?;
-        if let Some(other) = names.iter().find(|name| !PAGE_PARAMETERS.contains(*name) && query.given(name).is_some()) {
-            let message = format!("external_id allows no other filter: leave out {other}");
-            return Err(Problem::invalid(FieldError::parameter(*other, "INVALID", message)));
+
+    let query = call.query()?;
+    if let Some(other) = names.iter().find(|name| !PAGE_PARAMETERS.contains(*name) && query.given(name).is_some()) {
+        // Only the handler of orders can select by external id itself.
+        if kind == AnnotatedKind::Order {
+            return read(call, next, resource).await;
         }
-        (query.limit()?, call.cursor(&query, &list_name)?, is_counted(&query)?)
-    };
+        let message = format!("external_id allows no other filter: leave out {other}");
+        return Err(Problem::invalid(FieldError::parameter(*other, "INVALID", message)));
+    }
+
+    let list_name = format!("{} with external_id {wanted}", kind.as_str());
+    let limit = query.limit()?;
+    let cursor = call.cursor(&query, &list_name)?;
+    let is_counted = is_counted(&query)?;
     let (owner, index, staleness) = {
         let rows = call.view_from(Reading::One, cursor.map_or(0, |cursor| cursor.index)).await?;
         (rows.by_external_id(kind, &wanted)?, rows.index(), rows.staleness())

@@ -21,8 +21,8 @@ use agora_api_base::{
     shared::settings::settings_in,
 };
 use agora_domain::{
-    AccountId, Order, OrderId, OrderStatus, SkuId, Uid, id::PrefixedId, money::AMOUNT_MINOR_MAX, people::Permission,
-    shop::GeneralSettings,
+    AccountId, Order, OrderId, OrderStatus, SkuId, Uid, annotation::AnnotatedKind, id::PrefixedId,
+    money::AMOUNT_MINOR_MAX, people::Permission, shop::GeneralSettings,
 };
 use agora_views::{
     OrderQuery,
@@ -164,6 +164,15 @@ impl Selection {
             let page = rows.orders(filter, after, self.newest_first, limit)?;
             return Ok(FoundOrders { next: page.1.filter(|_| page.0.more), orders: page.0.items, index: rows.index() });
         }
+
+        // The tables can lag, and a program that does not find its order may place it again.
+        let OrderQuery { ids, .. } = self.query.clone().after(after, self.newest_first);
+        if self.text.is_none() && ids.end.saturating_sub(ids.start) <= 1 {
+            let mut found = FoundOrders { orders: Vec::new(), next: None, index: rows.index() };
+            found.scan(rows, &self.query, ids, self.newest_first, limit)?;
+            return Ok(found);
+        }
+
         let selection = Arc::clone(self);
         let selected = call.tables(rows.index(), move |tables| {
             let text = selection
@@ -270,9 +279,19 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
     let (limit, is_counted, expands_customer) = (query.limit()?, is_counted(&query)?, expands_customer(&call, &query)?);
     // The settings are only needed for dates, but the rows also decide how fresh the list is.
     let settings = settings_in(&call.api.shop.read_local()?, &call.api.shop)?;
-    let selection = Arc::new(Selection::read(&query, &settings, call.caller)?);
+    let mut selection = Selection::read(&query, &settings, call.caller)?;
     let cursor = call.cursor(&query, &selection.name)?;
-    let rows = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
+
+    let external_id = query.get("external_id");
+    let reading = if external_id.is_some() { Reading::One } else { Reading::Many };
+    let rows = call.view_from(reading, cursor.map_or(0, |cursor| cursor.index)).await?;
+    if let Some(external_id) = external_id {
+        let ids = &mut selection.query.ids;
+        let order = rows.by_external_id(AnnotatedKind::Order, external_id)?.filter(|order| ids.contains(&order.0));
+        *ids = order.map_or(0..0, |order| order.0..order.0 + 1);
+    }
+    let selection = Arc::new(selection);
+
     let (index, staleness) = (rows.index(), rows.staleness());
     let after = cursor.map(|cursor| OrderId(Uid(cursor.after)));
     let mut found = selection.find(&call, &rows, after, limit).await?;

@@ -110,6 +110,7 @@ pub fn order_parameter(name: &str) -> Option<Value> {
             "The beginning, the end or the short form of an order number; a part of a customer's or recipient's name, a \
              SKU code or a SKU name; or a whole telephone number, postal code, tracking number or payment number.",
         ),
+        "external_id" => parameters::like("SO-1042", "Selects by the exact external id. Not for buyers."),
         "tag" => parameters::like("vip", "Selects by one of the `tags`. Not for buyers."),
         "uncollected" => parameters::switch("1 selects shipped orders that wait for their cash."),
         "total_gte" => parameters::amount("Minimum total, in minor units."),
