@@ -72,6 +72,8 @@ pub struct OrderEntry {
     pub needs_valuation: bool,
     /// See [`Order::changed_ms`].
     pub changed_ms: i64,
+    /// The log time of the last step of any kind.
+    pub updated_ms: i64,
     pub lines: Vec<OrderedUnits>,
     pub tags: Vec<String>,
     pub recipient: ContactEntry,
@@ -103,6 +105,7 @@ impl OrderEntry {
             needs_valuation,
             was_shipped: false,
             changed_ms: 0,
+            updated_ms: 0,
             lines: lines.collect(),
             tags: Vec::new(),
             recipient: ContactEntry::default(),
@@ -134,13 +137,18 @@ impl OrderEntry {
                 tracking_no: self.tracking_no,
                 tags: self.tags.clone(),
                 changed_ms: self.changed_ms,
+                updated_ms: at_ms,
                 has_reversal: self.has_reversal,
                 ..Self::placed(self.id, self.account, *total, lines, Part::bill_in(parts)).with_savings(parts)
             };
             return parts.iter().fold(edited, Self::with_delivery);
         }
-        let mut after =
-            Self { status: event.status(), was_paid: self.was_paid || event.completes_payment(), ..self.clone() };
+        let mut after = Self {
+            status: event.status(),
+            was_paid: self.was_paid || event.completes_payment(),
+            updated_ms: at_ms,
+            ..self.clone()
+        };
         if let [Part::Tags(tags)] = event.parts() {
             after.tags = tags.to_vec();
         }
@@ -210,6 +218,7 @@ impl PackedEntry for OrderEntry {
             has_reversal,
             needs_valuation,
             changed_ms,
+            updated_ms,
             lines,
             tags,
             recipient,
@@ -217,7 +226,7 @@ impl PackedEntry for OrderEntry {
         } = self;
         packer.id(&mut id.0);
         packer.id(&mut account.0);
-        for number in [total_minor, net_minor, saved_minor, changed_ms] {
+        for number in [total_minor, net_minor, saved_minor, changed_ms, updated_ms] {
             packer.signed(number);
         }
         packer.coded(currency);
@@ -252,6 +261,7 @@ impl From<&Order> for OrderEntry {
             saved_minor: order.savings(&BTreeMap::new()).saved_minor,
             needs_valuation: placed.needs_valuation || !order.bundles().is_empty(),
             changed_ms: order.changed_ms(),
+            updated_ms: order.steps.last().map_or(0, |step| step.at_ms),
             tags: order.tags().into(),
             ..order.parts.iter().map(|(_, part)| part).fold(placed, Self::with_part)
         }
@@ -357,6 +367,7 @@ pub struct OrderQuery {
     pub text: Option<OrderText>,
     pub tag: Option<String>,
     pub is_uncollected: bool,
+    pub updated_from_ms: Option<i64>,
 }
 
 impl Default for OrderQuery {
@@ -370,6 +381,7 @@ impl Default for OrderQuery {
             text: None,
             tag: None,
             is_uncollected: false,
+            updated_from_ms: None,
         }
     }
 }
@@ -384,6 +396,7 @@ impl OrderQuery {
             && self.text.as_ref().is_none_or(|text| text.matches(order))
             && self.tag.as_ref().is_none_or(|tag| order.tags.contains(tag))
             && (!self.is_uncollected || order.is_uncollected())
+            && self.updated_from_ms.is_none_or(|from_ms| order.updated_ms >= from_ms)
     }
 
     /// Returns the query for the orders after `after` in the given direction.
@@ -592,6 +605,7 @@ mod tests {
             is_replacement: false,
             was_shipped: false,
             changed_ms: 0,
+            updated_ms: 0,
             lines: vec![line],
             recipient: ContactEntry::default(),
             tracking_no: None,

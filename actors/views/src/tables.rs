@@ -293,7 +293,11 @@ impl FeedView for ShopTables {
                 | OrderEvent::PlacedWithParts { account, lines, total, .. } => {
                     let bill = Part::bill_in(event.parts());
                     let is_replacement = event.parts().iter().any(|part| matches!(part, Part::Replaces(_)));
-                    let entry = OrderEntry { is_replacement, ..OrderEntry::placed(*id, *account, *total, lines, bill) };
+                    let entry = OrderEntry {
+                        is_replacement,
+                        updated_ms: item.time_ms,
+                        ..OrderEntry::placed(*id, *account, *total, lines, bill)
+                    };
                     let entry = event.parts().iter().fold(entry, OrderEntry::with_delivery);
                     self.place(entry.with_savings(event.parts()), item.time_ms);
                 }

@@ -386,3 +386,39 @@ async fn an_external_id_of_an_order_is_combined_with_other_filters() {
         assert!(found(&bench, ORDERS, query).await.is_empty(), "{query}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_poll_misses_no_order_that_changes_between_its_pages() {
+    let bench = Bench::start().await;
+    let sku = bench.sku("TEA", 100, 10).await;
+    let account = bench.account(1_000).await;
+    let write = async |ask: Ask, status: u16| {
+        // Each write gets a time of its own.
+        tokio::time::sleep(std::time::Duration::from_millis(5)).await;
+        bench.write(ask).await.expect(status)
+    };
+    let note =
+        |order: &Value| post(&format!("{ORDERS}/{}/notes", text(&order["order_no"])), json!({"text": "Fragile"}));
+    let poll = async |query: &str, after: &Value| {
+        let ask = get(&format!("{ORDERS}?sort=created_at&limit=2&updated_gte={query}"));
+        bench.send(ask.header("min-index", &after["log_index"].to_string())).await.expect(200)
+    };
+    let ids = |page: &Value| Value::from_iter(page["data"].as_array().unwrap().iter().map(|order| order["id"].clone()));
+
+    let first = write(order_with(&account, &sku, json!({})), 201).await;
+    let second = write(order_with(&account, &sku, json!({})), 201).await;
+    let third = write(order_with(&account, &sku, json!({})), 201).await;
+    let start = text(&first["updated_at"]);
+    let page = poll(&start, &third).await;
+    assert_eq!(ids(&page), json!([first["id"], second["id"]]));
+
+    write(note(&first), 200).await;
+    let third = write(note(&third), 200).await;
+    let page = poll(&format!("{start}&cursor={}", text(&page["next_cursor"])), &third).await;
+    assert_eq!(ids(&page), json!([third["id"]]));
+
+    let page = poll(&text(&page["next_updated_gte"]), &third).await;
+    assert_eq!(ids(&page), json!([first["id"], third["id"]]));
+    assert!(text(&page["next_updated_gte"]) >= text(&third["updated_at"]));
+    bench.send(get(&format!("{ORDERS}?updated_gte=soon"))).await.problem(400, "VALIDATION_FAILED");
+}

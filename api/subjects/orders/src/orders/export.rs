@@ -33,7 +33,7 @@ use super::{
 };
 
 /// Query parameters of the export: those of the list that select and sort orders, and the format.
-pub const EXPORT_PARAMETERS: &[&str] = &with_selection::<19>(&["format", "bom", "details", "refunds", "reductions"]);
+pub const EXPORT_PARAMETERS: &[&str] = &with_selection::<20>(&["format", "bom", "details", "refunds", "reductions"]);
 /// Maximum number of orders that are read at once.
 const PAGE: usize = 200;
 

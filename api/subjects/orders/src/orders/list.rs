@@ -11,12 +11,12 @@ use agora_actors::{OrderFilter, ReadView};
 use agora_api_base::{
     access::{auth::Caller, guest_accounts::GuestAccounts},
     endpoint::Call,
-    request::{cursor::Cursor, headers::Reading, parameters, query::Query},
+    request::{as_of::log_time, cursor::Cursor, headers::Reading, parameters, query::Query},
     response::{
         page::{CountedPageView, PageView, is_counted},
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
-        time::ShopZone,
+        time::{ShopZone, Time},
     },
     shared::settings::settings_in,
 };
@@ -28,6 +28,8 @@ use agora_views::{
     OrderQuery,
     orders::{OrderEntry, first_id_at},
 };
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use super::views::{OrderView, sees_remarks};
 
@@ -44,11 +46,12 @@ const SELECTION_PARAMETERS: &[&str] = &[
     "created_gte",
     "created_lt",
     "created_lte",
+    "updated_gte",
     "total_gte",
     "total_lte",
     "sort",
 ];
-pub const LIST_PARAMETERS: &[&str] = &with_selection::<19>(&["external_id", "limit", "cursor", "count", "expand"]);
+pub const LIST_PARAMETERS: &[&str] = &with_selection::<20>(&["external_id", "limit", "cursor", "count", "expand"]);
 
 /// Returns [`SELECTION_PARAMETERS`] followed by `others`. A constant with a wrong `N` does not compile.
 pub const fn with_selection<const N: usize>(others: &[&'static str]) -> [&'static str; N] {
@@ -67,6 +70,22 @@ pub struct Selection {
     pub newest_first: bool,
     /// Identifies the list in its cursors.
     name: String,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub struct PollPosition {
+    /// Only with `updated_gte`. Send that of the last page as `updated_gte` of the next poll, which
+    /// then misses no change.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    next_updated_gte: Option<Time>,
+}
+
+#[derive(Serialize)]
+struct PolledPage<'a> {
+    #[serde(flatten)]
+    page: CountedPageView<OrderView<'a>>,
+    #[serde(flatten)]
+    position: PollPosition,
 }
 
 /// Orders in the order of the list.
@@ -123,6 +142,7 @@ impl Selection {
         let from = period("created_gte")?.map_or(0, |(first, _)| first_id_at(first));
         let ends = [period("created_lt")?.map(|(first, _)| first), period("created_lte")?.map(|(_, after)| after)];
         let end = ends.into_iter().flatten().map(first_id_at).min().unwrap_or(u128::MAX);
+        let updated_from_ms = period("updated_gte")?.map(|(first, _)| first);
         let amount = |name| {
             query.read_given(name, "an amount in minor units, such as 4900 for 49.00", |text| {
                 text.parse().ok().filter(|minor: &i64| (0..=AMOUNT_MINOR_MAX).contains(minor))
@@ -135,13 +155,25 @@ impl Selection {
             return Err(Problem::new(Code::Forbidden, "only the shop's staff can filter orders by tag"));
         }
         let is_uncollected = query.read_switch("uncollected", "shipped orders that wait for their cash")?;
-        let query = OrderQuery { ids: from..end, statuses, account, sku, total_minor, text: None, tag, is_uncollected };
+        let query = OrderQuery {
+            ids: from..end,
+            statuses,
+            account,
+            sku,
+            total_minor,
+            text: None,
+            tag,
+            is_uncollected,
+            updated_from_ms,
+        };
         // Cursors of older releases have the first part alone.
         let mut name = format!("orders {account:?} {:?} {newest_first}", query.single_status());
         if text.is_some() || !query.is_by_account_and_status() {
             // Cursors of releases without these filters stay valid.
-            let filters =
-                format!("{query:?}").replace(", is_uncollected: false }", " }").replace(", tag: None }", " }");
+            let filters = format!("{query:?}")
+                .replace(", updated_from_ms: None }", " }")
+                .replace(", is_uncollected: false }", " }")
+                .replace(", tag: None }", " }");
             name = format!("{name} {filters} {text:?}");
         }
         Ok(Self { query, text, has_names, sees_contacts: caller.sees_contacts, newest_first, name })
@@ -208,6 +240,7 @@ impl FoundOrders {
     fn merge(&mut self, other: Self, newest_first: bool, limit: usize) {
         let rank = |id: OrderId| if newest_first { !id.0.0 } else { id.0.0 };
         let end = self.next.into_iter().chain(other.next).min_by_key(|id| rank(*id));
+        self.index = self.index.min(other.index);
         self.orders.extend(other.orders);
         self.orders.retain(|order| end.is_none_or(|end| rank(order.id) <= rank(end)));
         self.orders.sort_by_key(|order| rank(order.id));
@@ -334,11 +367,21 @@ pub async fn list(call: Call) -> ApiResult<Reply> {
             view.add_customer(order, &rows)?;
         }
     }
+
+    // An order can change after its page was read, so the next poll starts at the oldest data of any page.
+    let mut cursor_index = found.index;
+    let mut position = PollPosition { next_updated_gte: None };
+    if let Some(from_ms) = selection.query.updated_from_ms {
+        cursor_index = cursor.map_or(found.index, |cursor| cursor.index.min(found.index));
+        position.next_updated_gte = Some(Time(log_time(&rows, cursor_index)?.max(from_ms)));
+    }
+
     let seal = |after: OrderId| {
-        let cursor = Cursor { after: after.0.0, index: found.index };
+        let cursor = Cursor { after: after.0.0, index: cursor_index };
         call.api.cursors.seal(&selection.name, cursor)
     };
     let page =
         PageView { data, has_more: found.next.is_some(), next_cursor: found.next.map(seal), as_of_index: found.index };
-    Ok(Reply::json(Success::Ok, &CountedPageView { page, count }).read(found.index, staleness))
+    let body = PolledPage { page: CountedPageView { page, count }, position };
+    Ok(Reply::json(Success::Ok, &body).read(found.index, staleness))
 }

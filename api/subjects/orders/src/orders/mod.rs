@@ -43,7 +43,7 @@ use agora_domain::{AccountId, Answer, Order, OrderId, OrderStatus, id::PrefixedI
 use http::Method;
 use serde_json::{Value, json};
 
-use list::{LIST_PARAMETERS, expands_customer, list};
+use list::{LIST_PARAMETERS, PollPosition, expands_customer, list};
 use replies::ORDERS;
 use views::sees_remarks;
 
@@ -62,12 +62,14 @@ pub fn endpoints() -> Vec<Endpoint> {
             .reads(LIST_PARAMETERS)
             .describes(order_parameter)
             .packed()
-            .returns::<CountedPageView<OrderView>>(),
+            .returns::<CountedPageView<OrderView>>()
+            .returns_also::<PollPosition>(),
         Endpoint::get("/api/v2/me/orders", Access::Customer, "listMyOrders", list)
             .about("Lists the customer's orders, by default the newest first.")
             .reads(LIST_PARAMETERS)
             .describes(order_parameter)
-            .returns::<CountedPageView<OrderView>>(),
+            .returns::<CountedPageView<OrderView>>()
+            .returns_also::<PollPosition>(),
         Endpoint::get("/api/v2/orders/export", Access::Shop, "exportOrders", export_orders)
             .needs(Permission::OrdersRead)
             .for_one_account()
@@ -111,6 +113,7 @@ pub fn order_parameter(name: &str) -> Option<Value> {
              SKU code or a SKU name; or a whole telephone number, postal code, tracking number or payment number.",
         ),
         "external_id" => parameters::like("SO-1042", "Selects by the exact external id. Not for buyers."),
+        "updated_gte" => parameters::like("2026-11-20", "Selects by `updated_at`, from this time or date on."),
         "tag" => parameters::like("vip", "Selects by one of the `tags`. Not for buyers."),
         "uncollected" => parameters::switch("1 selects shipped orders that wait for their cash."),
         "total_gte" => parameters::amount("Minimum total, in minor units."),
