@@ -53,17 +53,21 @@ pub struct CheckoutSettings {
     ///
     /// It applies to orders in the shop's currency.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("nullable" = true))]
     pub bank_transfer_max_minor: Option<i64>,
     /// The share of a SKU's units that visitors' unpaid orders hold for over an hour, in basis
     /// points; null for no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("nullable" = true))]
     pub unpaid_share_max_bps: Option<u32>,
     /// The units of a SKU that each network may order whatever the unpaid share, if the shop has no
     /// online payment; null means 5.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("nullable" = true))]
     pub unpaid_allowance_units: Option<u32>,
     /// The unpaid orders of all guests in one network; null for no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("nullable" = true))]
     pub unpaid_orders_per_network_max: Option<u32>,
     /// How often the visitors in one network can hold a SKU's whole stock without paying; null for
     /// no limit.
@@ -71,12 +75,15 @@ pub struct CheckoutSettings {
     /// See [`super::AbandonedHolds`]. With it, the unpaid share also limits the short holds of each
     /// network.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("nullable" = true))]
     pub abandoned_holds_max: Option<u32>,
     /// The units of one SKU in a visitor's order; null for no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("nullable" = true))]
     pub line_quantity_max: Option<u32>,
     /// The coupons in a visitor's order, without those for free shipping; null for no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("nullable" = true))]
     pub coupons_per_order_max: Option<u32>,
     /// Whether visitors cannot order SKUs with a price of 0, unless `allow_free_orders` is set.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -96,6 +103,7 @@ pub struct CheckoutSettings {
     /// Whether visitors accept the terms and the page on returns by a notice or by ticking a box.
     /// Default: they are not asked.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("nullable" = true))]
     pub consent: Option<ConsentMode>,
 }
 

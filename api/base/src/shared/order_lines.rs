@@ -3,6 +3,7 @@
 use std::{collections::BTreeMap, fmt};
 
 use agora_domain::{OrderId, id::PrefixedId, order::LineUnits, sku::QUANTITY_UNITS_MAX};
+use schemars::JsonSchema;
 use schemars::{JsonSchema, Schema};
 use serde::Deserialize;
 use serde_json::json;
@@ -19,6 +20,7 @@ use crate::{
 #[schemars(rename = "ReturnedLine", transform = add_older_name)]
 pub struct LineUnitsBody {
     line_id: Ranged<u32, 1, { ITEMS_MAX as i64 }>,
+    /// Units of this line.
     #[serde(alias = "qty")]
     quantity: Ranged<u32, 1, { QUANTITY_UNITS_MAX as i64 }>,
 }

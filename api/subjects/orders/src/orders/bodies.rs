@@ -37,9 +37,11 @@ pub struct Payment {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Shipment {
+    /// The name of the carrier, as free text.
     carrier: Option<FreeText>,
     /// It is neither checked nor tracked.
     tracking_no: Option<FreeText>,
+    /// It is shown in the order's history.
     note: Option<FreeText>,
 }
 

@@ -85,6 +85,8 @@ struct CheckoutPatch {
     unproven_profiles_removed: Omittable<Option<bool>>,
     #[schemars(length(max = CODES_MAX), inner(pattern("^[A-Z]{2}$")))]
     countries: Omittable<Option<Vec<String>>>,
+    /// Whether visitors accept the terms and the page on returns by a notice or by ticking a box.
+    /// Default: they are not asked.
     consent: Omittable<Option<ConsentMode>>,
 }
 

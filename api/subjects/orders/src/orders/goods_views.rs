@@ -33,9 +33,9 @@ pub struct OrderGoodsView {
 #[derive(Serialize, JsonSchema)]
 #[schemars(inline)]
 struct OrderParcelView {
+    delivered: bool,
     id: DocumentId<Shipment>,
     lines: Vec<LineUnits>,
-    delivered: bool,
     time: Time,
 }
 
@@ -43,18 +43,18 @@ struct OrderParcelView {
 #[schemars(inline)]
 pub struct OrderCaseView {
     id: DocumentId<Aftersale>,
+    lines: Vec<LineUnits>,
     /// An open case keeps its units from being shipped or refunded, and pauses the order's timers.
     open: bool,
     /// Whether the units of the case have been shipped.
     shipped: bool,
-    lines: Vec<LineUnits>,
 }
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(inline)]
 pub struct ReplacedOrderView {
-    order_no: Text<Uid>,
     aftersale_id: DocumentId<Aftersale>,
+    order_no: Text<Uid>,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -69,7 +69,7 @@ impl From<&Order> for OrderGoodsView {
         let shipments = order.parts_with_steps().filter_map(|(step, part)| {
             let Parcel { shipment, lines, .. } = part.as_parcel()?;
             let delivered = order.is_parcel_delivered(*shipment);
-            Some(OrderParcelView { id: (*shipment).into(), lines: lines.clone(), delivered, time: Time(step.at_ms) })
+            Some(OrderParcelView { delivered, id: (*shipment).into(), lines: lines.clone(), time: Time(step.at_ms) })
         });
         Self {
             shipments: shipments.collect(),
