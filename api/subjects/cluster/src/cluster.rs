@@ -101,11 +101,10 @@ pub struct NewMember {
     #[serde(deserialize_with = "node_id")]
     #[schemars(range(min = 1))]
     pub id: u64,
-    /// `host:port` for connections between nodes. The name is `peer` in responses and in the
-    /// configuration; requests may also use `peer_addr`.
+    /// `host:port` for connections between nodes. `peer_addr` is accepted too.
     #[serde(rename = "peer", alias = "peer_addr")]
     pub peer_addr: String,
-    /// `host:port` of the HTTP API.
+    /// `host:port` of the API. `http_addr` is accepted too.
     #[serde(rename = "http", alias = "http_addr")]
     pub http_addr: String,
 }

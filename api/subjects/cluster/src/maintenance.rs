@@ -22,6 +22,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     document::{DocumentBody, DocumentOperation},
+    form,
     people::Permission,
     shop::{MaintenanceAction, MaintenancePlan, MaintenanceWindow, ShopLanguage},
     time::Timestamp,
@@ -106,8 +107,7 @@ pub struct MaintenanceNotices {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewMaintenanceWindow {
-    /// Plain text that buyers see. Without control characters, and without leading or trailing
-    /// spaces.
+    /// Plain text that buyers see.
     reason: Label<REASON_CHARS_MAX>,
     /// The reason in other languages, by their tags, such as `de`.
     #[serde(default)]
@@ -118,6 +118,7 @@ struct NewMaintenanceWindow {
     duration: GivenSpan<1_000, DURATION_MS_MAX>,
     /// Whether it continues after its expected end, until somebody ends it.
     #[serde(default)]
+    #[schemars(transform = form::optional)]
     until_ended: bool,
 }
 

@@ -15,7 +15,7 @@ use agora_api_base::{
     },
     state::ApiState,
 };
-use agora_domain::{people::Permission, time::Timestamp};
+use agora_domain::{form, people::Permission, time::Timestamp};
 use agora_raft::{Health, Member, MemberStatus, Role, Status};
 use http::Method;
 use schemars::JsonSchema;
@@ -48,10 +48,12 @@ struct NewStandbyPromotion {
     /// Promotes although something accepts connections at the address of a silent voter, such as a
     /// proxy.
     #[serde(default)]
+    #[schemars(transform = form::optional)]
     ignore_open_ports: bool,
     /// Promotes although the first region still writes to the backup store. That region is then
     /// fenced through the store.
     #[serde(default)]
+    #[schemars(transform = form::optional)]
     cut_off: bool,
 }
 

@@ -12,7 +12,7 @@ use agora_api_base::{
         reply::Reply,
     },
 };
-use agora_domain::{AUDIT_LEVEL, people::Permission, time::Timestamp};
+use agora_domain::{AUDIT_LEVEL, form, people::Permission, time::Timestamp};
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -65,6 +65,7 @@ struct KeyToRetire {
     key_id: String,
     /// Also ends all sessions and guests' links that the key has signed.
     #[serde(default)]
+    #[schemars(transform = form::optional)]
     revoke: bool,
 }
 
