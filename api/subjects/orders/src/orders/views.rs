@@ -140,7 +140,7 @@ struct TotalsView {
 #[schemars(rename = "OrderLine")]
 struct OrderLineView<'a> {
     #[serde(flatten)]
-    sold: SoldUnits<'a>,
+    sold: SoldTerms<'a>,
     /// The unit price of the buyer's tier, if the buyer is an agent who is credited the difference.
     #[serde(skip_serializing_if = "Option::is_none")]
     agent_price: Option<MoneyView>,
@@ -161,7 +161,7 @@ struct OrderLineView<'a> {
 
 #[derive(Serialize, JsonSchema)]
 #[serde(untagged)]
-enum SoldUnits<'a> {
+enum SoldTerms<'a> {
     Billed {
         #[serde(flatten)]
         amounts: BillLineView<'a>,
@@ -193,12 +193,12 @@ impl Serialize for Lines<'_> {
             let line_id = at as u32 + 1;
             OrderLineView {
                 sold: match bill {
-                    Some(bill) => SoldUnits::Billed {
+                    Some(bill) => SoldTerms::Billed {
                         amounts: BillLineView::of(bill, at),
                         sku_code: &line.code,
                         name: &line.name,
                     },
-                    None => SoldUnits::Plain {
+                    None => SoldTerms::Plain {
                         sku_id: Text(line.sku),
                         sku_code: &line.code,
                         name: &line.name,
