@@ -136,7 +136,7 @@ const columns = () => [
     width: '37%',
     cell: (/** @type {Order} */ { lines, tags = [], refund_status, replaces, status, amount_due, note }) => html`
       <${NoteMark} of=${{ note }} />
-      ${amount_due?.amount > 0 && ['SHIPPED', 'DELIVERED'].includes(status) && html`
+      ${amount_due && ['SHIPPED', 'DELIVERED'].includes(status) && html`
         <span class="tag">${t('{amount} to collect', { amount: money(amount_due) })}</span>${' '}
       `}
       ${replaces && html`

@@ -289,8 +289,8 @@ function actions(order, onShipped, needsNoParcel, methods) {
       icon: 'archive',
       label: t('Close order'),
       done: t('Closed'),
-      danger: !!amountDue(order),
-      note: !amountDue(order)
+      danger: !!order.amount_due,
+      note: !order.amount_due
         ? t('This is the last step of an order. It cannot be undone.')
         : t('Closes the order without the money that is still due. Unshipped items are released; shipped ones are not put back.'),
     },

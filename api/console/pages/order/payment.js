@@ -1,6 +1,7 @@
 // What has been paid and refunded for an order, and what is still due.
 
 import { t } from '../../lib/i18n.js';
+import { isUnpaid } from '../../lib/orders.js';
 import { paymentStatuses } from '../../lib/payments.js';
 import { may } from '../../lib/session.js';
 import { html } from '../../lib/ui.js';
@@ -14,11 +15,8 @@ import { step } from './history.js';
 
 /** @typedef {import('../../types').Order} Order */
 
-/** Returns the next payment. A plain order does not state it: it is paid at once. @param {Order} order */
-export const amountDue = order =>
-  ['PAID', 'REFUNDED'].includes(order.payment_status) || ['CANCELLED', 'REFUNDING', 'REFUNDED'].includes(order.status)
-    ? undefined
-    : (order.amount_due ?? order.totals.grand_total);
+/** Returns the next payment. Release 0.8 does not state that of a plain order. @param {Order} order */
+export const amountDue = order => order.amount_due ?? (isUnpaid(order) ? order.totals.grand_total : undefined);
 
 /** @param {{ order: Order }} props */
 export function Payment({ order }) {

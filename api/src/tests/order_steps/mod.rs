@@ -420,18 +420,18 @@ async fn an_address_stays_complete_and_is_shown_only_to_those_who_need_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_order_has_a_currency_and_an_amount_due() {
+async fn every_order_has_a_currency_and_states_what_is_due() {
     let sale = Sale::start().await;
     for fields in [json!({}), json!({"address": {"country": "CN"}})] {
         let order = sale.place(fields).await;
         assert_eq!(order["currency"], "CNY");
         assert_eq!(order["amount_due"], order["totals"]["grand_total"]);
 
-        assert_eq!(sale.pay(&order, "balance").await.expect(200)["amount_due"], money(0));
-        assert_eq!(sale.take(&order, "cancel").await["amount_due"], money(0));
+        assert_eq!(sale.pay(&order, "balance").await.expect(200).get("amount_due"), None);
+        assert_eq!(sale.take(&order, "cancel").await.get("amount_due"), None);
     }
 
     let document = crate::resources::document();
     let required = document["components"]["schemas"]["Order"]["required"].as_array().unwrap();
-    assert!(required.contains(&json!("currency")) && required.contains(&json!("amount_due")));
+    assert!(required.contains(&json!("currency")));
 }

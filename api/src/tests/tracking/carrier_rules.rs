@@ -175,7 +175,7 @@ async fn the_cash_of_the_first_parcel_does_not_pay_the_second() {
     depot.settled(&depot.ship(&order_no, "sf", None).await).await;
     assert_eq!(depot.fake.parcels().orders[0]["serviceList"][0]["value"], "10.50");
     let paid = confirm(json!({"provider": "cash_on_delivery", "reference": "second"})).await.expect(200);
-    assert_eq!(paid["amount_due"], money(0));
+    assert_eq!(paid.get("amount_due"), None);
 }
 
 /// Report: Jaal-Yantra-Textiles/v2#2083 (a bad waybill must be cancelled without restocking its goods).

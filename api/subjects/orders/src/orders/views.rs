@@ -16,7 +16,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::{
-    AccountId, Currency, Money, Order, OrderId, OrderStatus, SkuId, Uid, agents::Agent, buyers::Customer,
+    AccountId, Currency, Order, OrderId, OrderStatus, SkuId, Uid, agents::Agent, buyers::Customer,
     document::DocumentId, media::PictureHash, order::PaymentMethod, people::Permission, pricing::Bill,
 };
 use agora_language::Language;
@@ -70,8 +70,9 @@ pub struct OrderView<'a> {
     expire_time: Time,
     #[serde(flatten)]
     prices: OrderPrices<'a>,
-    /// The amount of the next payment; 0 once it is paid or cancelled.
-    amount_due: MoneyView,
+    /// The amount of the next payment. Absent once it is paid or cancelled.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    amount_due: Option<MoneyView>,
     /// As they were sold, followed by the gifts. Refunds and reductions do not change them.
     lines: Lines<'a>,
     /// The buyer's note.
@@ -250,7 +251,7 @@ impl<'a> OrderView<'a> {
                     totals: TotalsView { items: total, grand_total: total },
                 },
             },
-            amount_due: order.amount_due().unwrap_or(Money::new(0, order.total.currency)).into(),
+            amount_due: order.amount_due().map(MoneyView::from),
             lines: Lines(order, bill),
             note: &order.note,
             manual: order.manual_terms().map(|(_, waived_minor)| ManualView { waived_minor }),
@@ -374,7 +375,7 @@ pub struct BatchView<'a> {
 #[cfg(test)]
 mod tests {
     use agora_domain::{
-        ShippingDetails,
+        Money, ShippingDetails,
         order::{Cause, Line, Part, Step},
     };
 
@@ -419,7 +420,6 @@ mod tests {
                 r#""allowed_transitions":["SHIPPED","CANCELLED"],"payment_provider":"balance","#,
                 r#""expire_time":"1970-01-01T00:15:00.001Z","currency":"CNY","#,
                 r#""totals":{"items":{"amount":1000,"currency":"CNY"},"grand_total":{"amount":1000,"currency":"CNY"}},"#,
-                r#""amount_due":{"amount":0,"currency":"CNY"},"#,
                 r#""lines":[{"sku_id":"sku_00000000000000000000000001","sku_code":"T-1","name":"shirt","quantity":2,"#,
                 r#""unit_price":{"amount":500,"currency":"CNY"},"total":{"amount":1000,"currency":"CNY"},"picture":null}],"#,
                 r#""note":"leave at the door","#,
