@@ -8,7 +8,7 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-use agora_history::{Answer, Call, FeedEvent, Item, Reply, RunData};
+use agora_history::{Call, FeedEvent, Reply, RunData};
 
 use crate::{Checked, feed::longest_feed, report::Report};
 
@@ -24,8 +24,7 @@ pub fn check(data: &RunData) -> Checked {
     }
     report.looked_at(keys.len() as u64);
     let mut reused = 0u64;
-    // Releases may word refusals differently. Their figures, and all other responses, are equal to
-    // the byte.
+    // A later release may add fields, order them differently, and reword refusals.
     let are_mixed = data.faults.iter().any(|fault| fault.is_of("N14") && fault.kind != "restart in a row");
     for (key, calls) in &keys {
         reused += u64::from(calls.iter().any(|call| call.trace != calls[0].trace));
@@ -58,26 +57,15 @@ fn is_definite(call: &Call) -> bool {
     matches!(call.reply, Reply::Yes { .. } | Reply::Refused { .. })
 }
 
-/// Returns whether the response contains texts that differ between releases: a refusal, or a batch
-/// with one.
-fn has_refusal(reply: &Reply) -> bool {
-    match reply {
-        Reply::Refused { .. } => true,
-        Reply::Yes { answer: Answer::Orders(items), .. } => items.iter().any(|item| matches!(item, Item::Refused(_))),
-        _ => false,
-    }
-}
-
 fn one_result(key: &str, calls: &[&Call], are_mixed: bool, report: &mut Report) {
     let mut definite = calls.iter().filter(|call| is_definite(call));
     let Some(first) = definite.next() else { return };
-    let may_be_reworded = are_mixed && has_refusal(&first.reply);
     for other in definite {
         let differs = if other.request != first.request {
             "belong to different requests"
         } else if other.index != first.index {
             "name different entries"
-        } else if other.reply != first.reply || other.body_hash != first.body_hash && !may_be_reworded {
+        } else if other.reply != first.reply || other.body_hash != first.body_hash && !are_mixed {
             "differ"
         } else {
             continue;
@@ -149,7 +137,7 @@ fn conflict_is_true(key: &str, calls: &[&Call], report: &mut Report) {
 
 #[cfg(test)]
 mod tests {
-    use agora_history::{Fault, Op, Refusal};
+    use agora_history::{Answer, Fault, Item, Op, Refusal};
 
     use super::*;
 
@@ -190,19 +178,18 @@ mod tests {
     }
 
     #[test]
-    fn only_refusals_may_be_worded_differently_by_another_release() {
-        let finds = |items: Vec<Item>, kind: &str| {
-            let yes = |hash| {
-                let reply = Reply::Yes { status: 200, answer: Answer::Orders(items.clone()) };
+    fn another_release_may_send_other_bytes_but_no_other_result() {
+        let finds = |replayed: Vec<Item>, kind: &str| {
+            let yes = |hash, items| {
+                let reply = Reply::Yes { status: 200, answer: Answer::Orders(items) };
                 Call { body_hash: Some(hash), ..call(0, hash, reply, false) }
             };
             let fault = Fault { nemesis: "N14".to_owned(), kind: kind.to_owned(), ..Fault::default() };
-            let data = RunData { calls: vec![yes(1), yes(2)], faults: vec![fault], ..RunData::default() };
-            check(&data).findings.len()
+            let calls = vec![yes(1, Vec::new()), yes(2, replayed)];
+            check(&RunData { calls, faults: vec![fault], ..RunData::default() }).findings.len()
         };
-        let refused = || vec![Item::Refused(Refusal::default())];
-        assert_eq!(finds(refused(), "return to the last release"), 0);
-        assert_eq!(finds(refused(), "restart in a row"), 1);
-        assert_eq!(finds(Vec::new(), "return to the last release"), 1);
+        assert_eq!(finds(Vec::new(), "return to the last release"), 0);
+        assert_eq!(finds(Vec::new(), "restart in a row"), 1);
+        assert_eq!(finds(vec![Item::Refused(Refusal::default())], "return to the last release"), 1);
     }
 }

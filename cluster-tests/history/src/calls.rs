@@ -475,7 +475,7 @@ pub struct Order {
     /// The status as in the API, such as `PAID`.
     pub status: String,
     pub total: i64,
-    /// `None` if nothing is due, and for a plain order.
+    /// `None` if nothing is due.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub due: Option<i64>,
     pub lines: Vec<OrderLine>,

@@ -411,12 +411,14 @@ fn read_wallet(body: &Value) -> Option<Account> {
 }
 
 pub fn read_order(body: &Value) -> Option<Order> {
+    // Release 0.8 omits what is due for a plain order.
+    let unpaid_total = body["totals"]["grand_total"]["amount"].as_i64().filter(|_| body["status"] == "CREATED");
     Some(Order {
         id: text(&body["id"])?,
         account: text(&body["user_id"])?,
         status: text(&body["status"])?,
         total: body["totals"]["grand_total"]["amount"].as_i64()?,
-        due: body["amount_due"]["amount"].as_i64().filter(|due| *due != 0),
+        due: body["amount_due"]["amount"].as_i64().or(unpaid_total).filter(|due| *due != 0),
         lines: list(&body["lines"], |line| {
             Some(OrderLine {
                 sku: text(&line["sku_id"])?,
