@@ -14,6 +14,16 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 const ALPHABET: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
+/// The value of each character of [`ALPHABET`].
+static DIGITS: [Option<u8>; 256] = {
+    let mut digits = [None; 256];
+    let mut digit = 0;
+    while digit < ALPHABET.len() {
+        digits[ALPHABET[digit] as usize] = Some(digit as u8);
+        digit += 1;
+    }
+    digits
+};
 /// Matches the text of an id without its prefix.
 pub const ID_PATTERN: &str = "[0-7][0-9a-hjkmnp-tv-z]{25}";
 const TEXT_CHARS: usize = 26;
@@ -97,8 +107,8 @@ impl FromStr for Uid {
         }
         let mut value = 0u128;
         for byte in bytes {
-            let digit = ALPHABET.iter().position(|known| known == byte).ok_or_else(|| bad.clone())?;
-            value = value << 5 | digit as u128;
+            let Some(digit) = DIGITS[usize::from(*byte)] else { return Err(bad) };
+            value = value << 5 | u128::from(digit);
         }
         Ok(Self(value))
     }
@@ -251,7 +261,8 @@ impl From<Uid> for ClaimId {
 }
 
 fn write_prefixed<I: PrefixedId>(id: I, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-    write!(f, "{}{}", I::PREFIX, id.uid())
+    f.write_str(I::PREFIX)?;
+    fmt::Display::fmt(&id.uid(), f)
 }
 
 impl fmt::Display for SkuId {

@@ -69,7 +69,7 @@ pub struct Reply {
 
 impl Reply {
     pub fn json<T: Serialize>(success: Success, value: &T) -> Self {
-        let mut body = Vec::with_capacity(1_024);
+        let mut body = Vec::with_capacity(2_048);
         // Writing to a vector cannot fail, and no view has a map with keys other than strings.
         serde_json::to_writer(&mut body, value).expect("an answer is made of text, numbers and lists");
         Self::bytes(success, body, JSON)

@@ -18,6 +18,9 @@ pub struct Time(pub i64);
 impl Serialize for Time {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let time = jiff::Timestamp::from_millisecond(self.0).unwrap_or(jiff::Timestamp::MAX);
+        if let Some(since_1970) = Timestamp::from_ms(time.as_millisecond()) {
+            return since_1970.serialize(serializer);
+        }
         serializer.collect_str(&format_args!("{time:.3}"))
     }
 }
