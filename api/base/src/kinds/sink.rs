@@ -14,7 +14,6 @@ use agora_domain::{
 };
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
 use super::webhook::{INDEX_MAX, TYPES_MAX, WebhookFault, WebhookStatus};
 use crate::response::text::Trace;
@@ -49,11 +48,11 @@ pub struct Sink {
     pub secret: Option<String>,
     /// It receives only the events that these allow. Default: all read permissions of its creator.
     #[serde(default)]
-    #[schemars(transform = form::fixed, transform = form::preset(Value::Null))]
+    #[schemars(transform = form::fixed, transform = form::optional)]
     pub permissions: Vec<Permission>,
     /// The first log index whose events are sent; 1 for the whole history. Default: the next one.
     #[serde(default)]
-    #[schemars(range(min = 1, max = INDEX_MAX), transform = form::fixed, transform = form::preset(Value::Null))]
+    #[schemars(range(min = 1, max = INDEX_MAX), transform = form::fixed, transform = form::optional)]
     pub from_index: u64,
     /// The member of staff or the key that has set its target or resumed it, or `shop`. It is disabled when
     /// that client loses its permissions.
@@ -69,7 +68,7 @@ pub struct Sink {
     #[schemars(skip_deserializing)]
     pub announces_restore: bool,
     /// Why the shop has disabled it. An outage is never a reason.
-    #[schemars(skip_deserializing)]
+    #[schemars(skip_deserializing, transform = form::choice(&["RESTORED", "ACCESS_LOST", "SECRET_UNREADABLE"]))]
     pub disabled_reason: Option<WebhookFault>,
     /// Set when nothing has succeeded for 15 minutes: the time of the first failure.
     #[schemars(skip_deserializing)]
