@@ -1,5 +1,7 @@
 //! A language that the merchant has uploaded. Only the API reads its texts.
 
+use std::sync::OnceLock;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -12,6 +14,8 @@ use crate::{
 
 /// The list of the languages with one parent. The value is the id that its file has, or would have.
 const BY_PARENT: u8 = 1;
+
+static IS_BUILT_IN: OnceLock<fn(ShopLanguage) -> bool> = OnceLock::new();
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -31,6 +35,15 @@ pub struct LanguageFile {
 impl LanguageFile {
     /// Maximum number of files. Every node keeps them in memory.
     pub const COUNT_MAX: usize = 30;
+
+    /// Sets which languages need no file. Only the API knows the texts of this build.
+    pub fn set_built_in(is_built_in: fn(ShopLanguage) -> bool) {
+        IS_BUILT_IN.get_or_init(|| is_built_in);
+    }
+
+    pub fn is_needed_for(language: ShopLanguage) -> bool {
+        language.released_position().is_none() && !IS_BUILT_IN.get().is_some_and(|is_built_in| is_built_in(language))
+    }
 
     pub fn id_of(language: ShopLanguage) -> Uid {
         Uid::hash_of(format!("language_file:{}", language.tag()).as_bytes())

@@ -47,10 +47,13 @@ pub fn endpoints() -> Vec<Endpoint> {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct CustomerToCreate {
+    /// For signing in. Unique, regardless of case.
     email: String,
     name: TypedLabel,
+    /// May be empty.
     phone: Option<TypedPhone>,
     addresses: Option<List<AddressBody, ADDRESSES_MAX>>,
+    /// Only staff see them.
     tags: Option<CustomerTags>,
     /// Without one, the customer cannot sign in yet.
     password: Option<GivenPassword>,

@@ -33,6 +33,7 @@ use agora_domain::{
     buyers::Customer,
     command::NAME_CHARS_MAX,
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, ListKey},
+    form,
     id::PrefixedId,
     people::{Actor, ApiKey, Permission, Role, Staff, StaffAction, StaffStatus},
 };
@@ -116,6 +117,7 @@ struct NewStaff {
     password: Omittable<GivenPassword>,
     /// Sends a link by e-mail, with which the member chooses the password. Default: false.
     #[serde(default)]
+    #[schemars(transform = form::optional)]
     invite: bool,
     #[serde(default)]
     account_id: Omittable<GivenId<AccountId>>,

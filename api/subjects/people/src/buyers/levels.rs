@@ -50,7 +50,8 @@ struct LevelsPatch {
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[schemars(rename = "CustomerLevel")]
+// Responses share this schema, and a later release may add fields to them.
+#[schemars(rename = "CustomerLevel", !deny_unknown_fields)]
 struct LevelBody {
     code: UpperCode<CODE_CHARS_MAX>,
     name: Label<NAME_CHARS_MAX>,

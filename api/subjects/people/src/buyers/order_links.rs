@@ -25,6 +25,7 @@ use agora_api_base::{
 use agora_domain::{
     AccountId, Command, Order, OrderId,
     buyers::{Customer, CustomerStatus, Registration},
+    form,
     id::PrefixedId,
     people::Permission,
     shop::bare_number,
@@ -67,6 +68,7 @@ struct OrderLinkRequest {
     email: String,
     /// The whole number or its short form. Without it, the link leads to a guest's newest orders.
     #[serde(default)]
+    #[schemars(transform = form::optional)]
     order_no: String,
 }
 

@@ -141,12 +141,13 @@ async fn read(call: Call) -> ApiResult<Reply> {
 
 async fn patch(mut call: Call) -> ApiResult<Reply> {
     let given = parse::<ProfilePatch>(&call.body().await?)?;
+    let known = call.storable_languages(given.language.0.as_slice()).await?;
     let (mut check, mut changes) = (Check::default(), FieldChanges::default());
     changes.read(&mut check, "name", given.name);
     let rules = call.api.shop.rules()?;
     changes.set("phone", given.phone.0.map(|phone| check_phone(&mut check, &rules, &phone)));
     if let Some(language) = given.language.0 {
-        check.language(format_args!("/language"), "WRONG_TYPE", language.tag(), &call.api.storable_languages());
+        check.language(format_args!("/language"), "WRONG_TYPE", language.tag(), &known);
     }
     changes.set("language", given.language.0);
     changes.set("accepts_marketing", given.accepts_marketing.0);

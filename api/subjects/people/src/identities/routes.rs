@@ -18,6 +18,7 @@ use agora_api_base::{
 use agora_domain::{
     AUDIT_LEVEL,
     buyers::{ProvenIdentity, WechatApp, WechatAppKind},
+    form,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -124,6 +125,7 @@ struct WechatVisit {
     app_id: Option<String>,
     /// Skips the user's consent. The code then reveals no unionid, which is enough for paying.
     #[serde(default)]
+    #[schemars(transform = form::optional)]
     silent: bool,
 }
 
