@@ -122,7 +122,7 @@ pub struct ExchangeLine {
     pub sku_id: SkuId,
     pub sku_code: String,
     pub name: String,
-    /// For all units, including tax. Negative if the buyer receives money.
+    /// For the exchanged units, including tax. Negative if the buyer receives money.
     #[serde(with = "money_object")]
     #[schemars(with = "Money")]
     pub difference: Money,

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::payment_request::PaymentScene;
 use crate::{
     document::{CodedRefusal, RefusalCode},
+    form,
     money::{AMOUNT_MINOR_MAX, Money},
     payment_method::PaymentMethod,
 };
@@ -38,7 +39,7 @@ pub struct HuabeiMonths(pub u8);
 pub struct AccountOptions {
     /// The scenes that the contract includes. Default: all of the provider.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(length(min = 1))]
+    #[schemars(with = "Vec<PaymentScene>", length(min = 1))]
     pub scenes: Option<Vec<PaymentScene>>,
     /// Alipay's instalment plans (花呗分期) that buyers can choose.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -56,10 +57,12 @@ pub struct AccountOptions {
     pub shipping_app_ids: Vec<String>,
     /// The purpose of payouts through WeChat Pay. Default: `1005` (佣金报酬).
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "TransferScene")]
     pub transfer_scene: Option<TransferScene>,
     /// The limits that WeChat Pay has granted for payouts (转账额度). Default: ¥200 and ¥2,000 under
     /// the protection `wechat_payouts_limited`, otherwise none.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "TransferLimits")]
     pub transfer_limits: Option<TransferLimits>,
 }
 
@@ -124,10 +127,11 @@ pub struct HuabeiPlan {
     pub months: u8,
     /// Whether the shop pays Alipay's fee instead of the buyer.
     #[serde(default)]
+    #[schemars(transform = form::optional)]
     pub interest_free: bool,
     /// The smallest payment for which the plan is offered, in minor units.
     #[serde(default)]
-    #[schemars(range(min = 0, max = AMOUNT_MINOR_MAX))]
+    #[schemars(range(min = 0, max = AMOUNT_MINOR_MAX), transform = form::optional)]
     pub min_minor: i64,
 }
 

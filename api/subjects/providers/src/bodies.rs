@@ -16,6 +16,7 @@ use agora_domain::{
     command::NAME_CHARS_MAX,
     document::AUDIT_LEVEL,
     external_account::{ExternalAccount, ProviderStatus},
+    form,
     order::PaymentMethod,
     payments::AccountOptions,
 };
@@ -46,11 +47,13 @@ pub struct NewProviderAccount<S> {
     #[schemars(length(max = PUBLIC_URL_CHARS_MAX))]
     public_url: String,
     #[serde(default)]
+    #[schemars(transform = form::optional)]
     status: ProviderStatus,
     /// The credentials from the service. Their names depend on `provider`, and an error lists them.
     #[schemars(with = "BTreeMap<String, FreeText<KEY_BYTES_MAX>>")]
     keys: KeyChanges,
     #[serde(default, deserialize_with = "object_or_empty::<_, AccountOptions, _>")]
+    #[schemars(transform = form::optional)]
     options: AccountOptions,
 }
 

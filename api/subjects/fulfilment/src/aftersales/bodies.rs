@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use agora_api_base::{
     request::{
         check::Check,
-        inputs::{FreeText, GivenId, GivenOrder, List, Ranged},
+        inputs::{FreeText, GivenId, GivenOrder, Ranged},
     },
     response::{money::GivenMoney, problem::ApiResult},
     shared::items::ITEMS_MAX,
@@ -24,7 +24,7 @@ pub(super) type GivenCaseUnits<const MIN: i64> = Ranged<u32, MIN, { QUANTITY_UNI
 
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(transparent)]
-#[schemars(with = "List<PictureHash, EVIDENCE_MAX>", rename = "Evidence")]
+#[schemars(rename = "Evidence", with = "Vec<PictureHash>", extend("maxItems" = EVIDENCE_MAX))]
 pub(super) struct GivenEvidence(Vec<String>);
 
 #[derive(Deserialize, JsonSchema)]

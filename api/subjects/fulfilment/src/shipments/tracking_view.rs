@@ -42,12 +42,12 @@ pub struct TrackingView {
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "ReplacedWaybill")]
 struct WaybillView {
-    tracking_no: TrackingNo,
+    /// Why the last attempt to cancel it has failed.
+    last_error: Option<String>,
     /// That of its cancellation. After `FAILED`, cancel it at SF Express.
     #[schemars(extend("enum" = ["CANCELLING", "CANCELLED", "FAILED"]))]
     status: &'static str,
-    /// Why the last attempt to cancel it has failed.
-    last_error: Option<String>,
+    tracking_no: TrackingNo,
 }
 
 fn waybill_view(ReplacedWaybill { tracking_no, calls }: &ReplacedWaybill) -> WaybillView {

@@ -34,6 +34,7 @@ use agora_api_base::{
 use agora_domain::{
     Command,
     document::{DocumentBody, DocumentOperation, ListKey},
+    form,
     id::PrefixedId,
     order::PaymentMethod,
     payments::{
@@ -207,6 +208,7 @@ struct ResolutionBody {
     note: FreeText,
     /// Books it as a reversal. Otherwise nothing is posted.
     #[serde(default)]
+    #[schemars(transform = form::optional)]
     book: bool,
 }
 
