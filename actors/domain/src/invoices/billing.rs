@@ -12,6 +12,7 @@ use crate::{
         AUDIT_LEVEL, DocumentBody, DocumentKind, DocumentOperation, DocumentRequest, ListKey, NoAction, PersonalData,
         to_json,
     },
+    form,
     id::{OrderId, as_text},
     people::{AuditTopic, Permission},
 };
@@ -45,6 +46,7 @@ pub enum FapiaoHolder {
 pub struct FapiaoTitle {
     /// `ORDINARY` (普通发票, the default) or `SPECIAL` (增值税专用发票), which only a company gets.
     #[serde(default)]
+    #[schemars(transform = form::optional)]
     pub kind: FapiaoKind,
     /// Whether the title is a person's or a company's.
     pub holder: FapiaoHolder,

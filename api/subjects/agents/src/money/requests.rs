@@ -33,7 +33,7 @@ use agora_domain::{
     people::Permission,
 };
 use http::Method;
-use schemars::JsonSchema;
+use schemars::{JsonSchema, Schema};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -173,7 +173,7 @@ struct WithdrawalBody {
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(untagged, deny_unknown_fields, expecting = "expected a text, or an object with number, name and bank")]
-#[schemars(inline)]
+#[schemars(inline, transform = exclusive_variants)]
 enum GivenPayee {
     /// A newtype variant would also accept an array.
     #[schemars(with = "PayeeDetails", description = "")]
@@ -183,6 +183,11 @@ enum GivenPayee {
         bank: PayeeLine,
     },
     Number(Label<ACCOUNT_CHARS_MAX>),
+}
+
+fn exclusive_variants(schema: &mut Schema) {
+    let variants = schema.remove("anyOf");
+    schema.insert("oneOf".to_owned(), variants.into());
 }
 
 #[derive(Default, JsonSchema)]

@@ -78,6 +78,7 @@ fn parameter(name: &str) -> Option<Value> {
 struct AgentRestockBody {
     /// The SKUs that the agent buys.
     items: GivenItems,
+    /// Where the goods are sent.
     address: Option<Box<AddressBody>>,
     address_id: Option<Label<CODE_CHARS_MAX>>,
     shipping_method_id: Option<GivenId<DocumentId<ShippingMethod>>>,

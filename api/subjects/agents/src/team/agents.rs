@@ -129,6 +129,7 @@ struct AgentPatch {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct AgentRejection {
+    /// The applicant sees it.
     reason: NonBlankText,
 }
 

@@ -21,6 +21,7 @@ use agora_domain::{
     pricing::CheckedRule,
 };
 use http::Method;
+use schemars::JsonSchema;
 use serde_json::{Value, json};
 
 const PATH: &str = "/api/v2/config/agents";
@@ -30,17 +31,25 @@ static FORM: Form<AgentSettings> = Form::new(|settings, reader| {
     Ok(settings)
 });
 
+/// The fields that `show_protections` adds to a response if they are not stored.
+#[derive(JsonSchema)]
+#[schemars(description = "", extend("required" = [
+    "release_after_returns", "debts_set_off", "new_payees_confirmed", "unpaid_restocks_max_bps"
+]))]
+struct AgentProtections {}
+
 pub(super) fn endpoints() -> Vec<Endpoint> {
     vec![
         replace::read::<AgentSettings>(PATH, "getAgentSettings")
             .needs(Permission::AgentsRead)
-            .about("Returns the settings of agents and of their withdrawals."),
+            .about("Returns the settings of agents and of their withdrawals.")
+            .returns::<ReplacedView<AgentSettings, AgentProtections>>(),
         Endpoint::write(Method::PATCH, PATH, "changeAgentSettings", patch)
             .versioned()
             .needs(Permission::AgentsWrite)
             .about("Changes some settings of agents. A change of `withdrawals` or of a protection also needs `settings:write`.")
             .body::<PatchBody<AgentSettings>>()
-            .returns::<ReplacedView<AgentSettings>>(),
+            .returns::<ReplacedView<AgentSettings, AgentProtections>>(),
     ]
 }
 

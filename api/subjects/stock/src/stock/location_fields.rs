@@ -11,6 +11,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     command::NAME_CHARS_MAX,
+    form,
     pricing::{country_of_region, is_country},
     stock::LocationPlace,
 };
@@ -31,7 +32,7 @@ pub struct NewLocationPlace {
     #[schemars(length(max = NAME_CHARS_MAX))]
     phone: Option<String>,
     #[serde(default)]
-    #[schemars(length(max = SERVED_PLACES_MAX))]
+    #[schemars(length(max = SERVED_PLACES_MAX), transform = form::optional)]
     serves: Vec<String>,
 }
 
