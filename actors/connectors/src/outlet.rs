@@ -30,9 +30,6 @@ pub struct OutletError {
 }
 
 impl OutletFault {
-    pub const NAMES: [&str; 8] =
-        ["BAD_ADDRESS", "UNREACHABLE", "UNTRUSTED", "DENIED", "MISSING", "REJECTED", "STOPPED", "INTERNAL"];
-
     pub fn error(self, message: impl Into<String>) -> OutletError {
         OutletError { code: self, message: message.into() }
     }

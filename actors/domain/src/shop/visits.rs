@@ -15,7 +15,9 @@ const BY_TIME: u8 = 1;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct VisitCount {
+    /// The beginning of the quarter of an hour.
     pub starts_at: Timestamp,
+    /// The page views that one node has counted in it.
     pub page_views: u32,
     /// The registers of a `HyperLogLog` sketch of the visitors, in base64.
     pub sketch: String,

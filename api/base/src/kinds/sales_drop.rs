@@ -1,4 +1,4 @@
-//! One episode of unusually few orders, or of unusually many failed payments.
+//! The drops of sales that the shop has detected.
 
 use agora_domain::{
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListKey},
@@ -16,18 +16,24 @@ pub enum DropMetric {
     PaymentSuccess,
 }
 
+/// One episode of unusually few orders, or of unusually many failed payments.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SalesDrop {
+    /// The figure that has dropped.
     pub metric: DropMetric,
-    /// `None` for orders.
+    /// The provider whose payments fail; null for orders.
     pub provider: Option<String>,
-    /// The figures are those from this time to `detected_at`.
+    /// The beginning of the period that was compared, of one hour to 14 days. It ends at
+    /// `detected_at`.
     pub since: Timestamp,
+    /// The time of the check that found it.
     pub detected_at: Timestamp,
-    /// Placed orders, or captured payments.
+    /// The orders placed, or the payments captured, in that period.
     pub observed: u64,
+    /// The number that earlier weeks suggest for that period.
     pub usual: u64,
+    /// The time of the check that found it over; null while it lasts.
     pub ended_at: Option<Timestamp>,
 }
 

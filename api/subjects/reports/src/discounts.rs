@@ -20,22 +20,21 @@ use agora_api_base::{
     request::{cursor::Cursor, headers::Reading},
     response::{
         money::MoneyView,
-        page::{self, PageView},
+        page::PageView,
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{boolean, count, currency, id, list, object, of, string, time},
         text::Text,
         time::Time,
     },
 };
 use agora_domain::{AccountId, Currency, Money, Order, OrderId, Uid, catalogue::PriceList, people::Permission};
 use agora_views::{ShopTables, orders::first_id_at};
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
 
 use crate::{
     period::{self, CALCULATIONS},
-    unvalued::{self, UnvaluedGoodsView},
+    unvalued::UnvaluedGoodsView,
 };
 
 /// Maximum number of orders whose goods are valued at present prices.
@@ -50,71 +49,61 @@ pub fn endpoints() -> Vec<Endpoint> {
             )
             .reads(&["from", "to", "limit", "cursor"])
             .describes(period::parameter)
-            .gives("DiscountReport"),
+            .returns::<DiscountReportView>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    let names = || json!({"type": "array", "items": string()});
-    let mut report = page::schema("DiscountedOrder");
-    for (name, schema) in [("from", time()), ("to", time()), ("totals", list("DiscountTotal")), ("complete", boolean())]
-    {
-        report["properties"][name] = schema;
-        if let Some(required) = report["required"].as_array_mut() {
-            required.push(name.into());
-        }
-    }
-    let order = [
-        ("order_no", string()),
-        ("created_at", time()),
-        ("customer_id", id("acc_")),
-        ("customer_name?", string()),
-        ("goods", of("Money")),
-        ("saved", of("Money")),
-        ("price_lists", names()),
-        ("promotions", names()),
-        ("coupons", names()),
-        ("has_bundle", boolean()),
-    ];
-    let total = [("currency", currency()), ("orders", count()), ("saved", of("Money"))];
-    json!({
-        "DiscountedOrder": object(order.into_iter().chain(unvalued::fields())),
-        "DiscountTotal": object(total.into_iter().chain(unvalued::fields())),
-        "DiscountReport": report,
-    })
-}
-
-#[derive(Serialize)]
+/// `data` has the orders with savings, `foreign_goods` or `unpriced_units`. Those with
+/// `foreign_goods` or `unpriced_units` come first. Both groups are sorted by currency, the largest
+/// savings first.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "DiscountReport")]
 struct DiscountReportView {
+    /// The first instant of the period.
     from: Time,
+    /// The first instant after it.
     to: Time,
+    /// The sums of all pages, one for each currency.
     totals: Vec<DiscountTotalView>,
+    /// False if the shop has so many orders that some savings of the period may be missing.
     complete: bool,
     #[serde(flatten)]
     page: PageView<DiscountedOrderView>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "DiscountTotal")]
 struct DiscountTotalView {
     currency: Text<Currency>,
+    /// The number of listed orders.
     orders: usize,
+    /// The reduction on goods and shipping at the sale. It includes tax only if the prices do.
     saved: MoneyView,
     #[serde(flatten)]
     unvalued: UnvaluedGoodsView,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "DiscountedOrder")]
 struct DiscountedOrderView {
     order_no: String,
     created_at: Time,
     customer_id: Text<AccountId>,
+    /// Only if the client may read customers.
     #[serde(skip_serializing_if = "Option::is_none")]
     customer_name: Option<String>,
+    /// All units before price lists and discounts, including gifts. A bundle counts at the present
+    /// prices of its components if they are higher than its own.
     goods: MoneyView,
+    /// The reduction on goods and shipping at the sale. It includes tax only if the prices do.
     saved: MoneyView,
+    /// The present names of the price lists that applied.
     price_lists: Vec<String>,
+    /// The names of the flash sales and promotions that applied without a coupon.
     promotions: Vec<String>,
+    /// The names of the promotions that a coupon has activated.
     coupons: Vec<String>,
+    /// Whether a line is a bundle, which can save money without any offer.
     has_bundle: bool,
     #[serde(flatten)]
     unvalued: UnvaluedGoodsView,

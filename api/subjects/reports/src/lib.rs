@@ -24,12 +24,10 @@ mod warning_list;
 use agora_api_base::{
     endpoint::Endpoint,
     prometheus::MetricsPage,
-    response::{descriptions::described, schema::union},
     state::ApiState,
     subject::{Chapter, Subject},
 };
 use agora_domain::document::DocumentRules;
-use serde_json::Value;
 
 pub use self::{
     drops::check_drops,
@@ -39,8 +37,7 @@ pub use self::{
     },
 };
 
-pub const SUBJECT: Subject =
-    Subject { kinds: KINDS, start, write_metrics, chapter: CHAPTER, ..Subject::new(endpoints, schemas) };
+pub const SUBJECT: Subject = Subject { kinds: KINDS, start, write_metrics, chapter: CHAPTER, ..Subject::of(endpoints) };
 
 static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<visits::settings::VisitSettings>(),
@@ -84,24 +81,4 @@ fn endpoints() -> Vec<Endpoint> {
     ];
     let others = [warning_list::endpoints(), search::endpoints(), visits::endpoints(), parquet::endpoints()];
     figures.into_iter().flatten().map(Endpoint::packed).chain(others.into_iter().flatten()).collect()
-}
-
-fn schemas() -> Value {
-    let schemas = union([
-        reports::schemas(),
-        reading::schemas(),
-        sales::schemas(),
-        losses::schemas(),
-        discounts::schemas(),
-        spending::schemas(),
-        planning::schemas(),
-        drops::schemas(),
-        unvalued::schemas(),
-        warning_list::schemas(),
-        search::schemas(),
-        cohorts::schemas(),
-        visits::schemas(),
-        parquet::schemas(),
-    ]);
-    described(schemas, include_str!("descriptions.txt"))
 }

@@ -14,10 +14,9 @@ use agora_api_base::{
     request::{cursor::Cursor, headers::Reading},
     response::{
         money::MoneyView,
-        page::{self, PageView},
+        page::PageView,
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{boolean, count, currency, id, list, object, of, string, time},
         text::Text,
         time::Time,
     },
@@ -28,13 +27,13 @@ use agora_domain::{
     people::Permission,
 };
 use agora_views::{ShopTables, orders::first_id_at};
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
 
 use self::purchases::LOSS_ORDERS_MAX;
 use crate::{
     period::{self, CALCULATIONS},
-    unvalued::{self, UnvaluedGoodsView},
+    unvalued::UnvaluedGoodsView,
 };
 
 /// Age up to which orders are expected to change, in milliseconds.
@@ -50,49 +49,41 @@ pub fn endpoints() -> Vec<Endpoint> {
             )
             .reads(&["from", "to", "limit", "cursor"])
             .describes(period::parameter)
-            .gives("LossReport"),
+            .returns::<LossReportView>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    let amounts = || ["goods", "discount", "paid", "loss"].map(|name| (name, of("Money")));
-    let purchase =
-        [("order_no", string()), ("customer_id", id("acc_")), ("customer_name?", string()), ("changed_at", time())];
-    let total = [("currency", currency()), ("purchases", count()), ("with_loss", count())];
-    let mut report = page::schema("PurchaseLoss");
-    for (name, schema) in [("from", time()), ("to", time()), ("totals", list("LossTotal")), ("complete", boolean())] {
-        report["properties"][name] = schema;
-        if let Some(required) = report["required"].as_array_mut() {
-            required.push(name.into());
-        }
-    }
-    let debt = object([("agents", count()), ("owed", of("Money"))]);
-    report["properties"]["agent_debts"] = json!({"type": "array", "items": debt});
-    json!({
-        "PurchaseLoss": object(purchase.into_iter().chain(amounts()).chain(unvalued::fields())),
-        "LossTotal": object(total.into_iter().chain(amounts())),
-        "LossReport": report,
-    })
-}
-
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "LossReport")]
 struct LossReportView {
+    /// The first instant of the period.
     from: Time,
+    /// The first instant after it.
     to: Time,
+    /// The sums of all pages, one for each currency.
     totals: Vec<LossTotalView>,
+    /// What agents owe now, whatever the period, because they had withdrawn commissions that were
+    /// reversed. One for each currency, and not part of `totals`. Absent without any.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     agent_debts: Vec<AgentDebtsView>,
+    /// False if the shop has so many orders that some purchases of the period may be missing.
     complete: bool,
     #[serde(flatten)]
     page: PageView<PurchaseLossView>,
 }
 
-#[derive(Serialize)]
+/// An order together with its replacements.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "PurchaseLoss")]
 struct PurchaseLossView {
+    /// The first order.
     order_no: String,
     customer_id: Text<AccountId>,
+    /// Only if the client may read customers.
     #[serde(skip_serializing_if = "Option::is_none")]
     customer_name: Option<String>,
+    /// The last refund, reduction, reversal or end of a case, or the closing without payment. It
+    /// decides the period.
     changed_at: Time,
     #[serde(flatten)]
     amounts: LossAmountsView,
@@ -100,26 +91,39 @@ struct PurchaseLossView {
     unvalued: UnvaluedGoodsView,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "LossTotal")]
 struct LossTotalView {
     currency: Text<Currency>,
+    /// The number of listed purchases.
     purchases: u64,
+    /// The number of those whose `loss` is above 0. The others have only kept a discount.
     with_loss: u64,
     #[serde(flatten)]
     amounts: LossAmountsView,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
 struct AgentDebtsView {
+    /// The number of agents who owe it.
     agents: u64,
+    /// The sum of their debts.
     owed: MoneyView,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct LossAmountsView {
+    /// The shipped units that are not back in the sellable stock, before discounts. Like all
+    /// amounts here, with tax and without shipping fees.
     goods: MoneyView,
+    /// The discounts, gifts and reductions by price lists on these units, without gifts that they
+    /// no longer earn and coupons that the buyer has got back.
     discount: MoneyView,
+    /// The money that the shop has kept for them, including cash that is still being collected,
+    /// less the fees of disputes.
     paid: MoneyView,
+    /// `goods` − `discount` − `paid`.
     loss: MoneyView,
 }
 

@@ -28,7 +28,6 @@ use agora_api_base::{
         download::download,
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
-        schema::{about, boolean, count, integer, object, or_null, string, time},
         time::{ShopZone, Time},
     },
     shared::settings::settings_in,
@@ -39,8 +38,9 @@ use agora_facts::{FactDetail, FactError, FactProgress, FactRow, FactScan, FactSe
 use agora_language::Language;
 use agora_storage::codec;
 use agora_tables::TableFormat;
+use schemars::{JsonSchema, Schema};
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use self::known_places::NodePlaces;
 pub use self::{
@@ -342,47 +342,50 @@ pub fn too_many_groups(groups_max: usize) -> Box<Problem> {
 }
 
 /// The fields with which every report begins. Flatten it into the response.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(description = "")]
 pub struct ReportHead {
+    /// The first instant of the range, with the shop's offset.
+    #[schemars(with = "Time")]
     from: String,
+    /// The first instant after the range.
+    #[schemars(with = "Time")]
     to: String,
+    /// The shop's time zone, in which days begin.
     time_zone: String,
     as_of_index: u64,
+    /// The time by which this node's figures are behind the shop.
     lag_ms: u64,
+    /// The time of the shop's earliest figure; null without any.
     complete_from: Option<Time>,
+    /// Whether only imports of past orders can still change the figures.
     #[serde(rename = "final")]
     pub is_final: bool,
+    /// True while this node is reading the shop's history. Figures are incomplete.
     building: bool,
+    /// True if archived events are lost. Figures of their time may be incomplete.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     events_lost: bool,
+    /// Whether the caller's `report_scope` restricts the figures.
     scoped: bool,
 }
 
-/// Returns the schema of a report: the described fields of [`ReportHead`], and its own.
-pub fn report_schema<'a>(fields: impl IntoIterator<Item = (&'a str, Value)>) -> Value {
-    let head: [(&'a str, Value); 10] = [
-        ("from", about(time(), "The first instant of the range, with the shop's offset.")),
-        ("to", about(time(), "The first instant after the range.")),
-        ("time_zone", about(string(), "The shop's time zone, in which days begin.")),
-        ("as_of_index", count()),
-        ("lag_ms", about(count(), "The time by which this node's figures are behind the shop.")),
-        ("complete_from", about(or_null(time()), "The time of the shop's earliest figure; null without any.")),
-        ("final", about(boolean(), "Whether only imports of past orders can still change the figures.")),
-        ("building", about(boolean(), "True while this node is reading the shop's history. Figures are incomplete.")),
-        (
-            "events_lost?",
-            about(boolean(), "True if archived events are lost. Figures of their time may be incomplete."),
-        ),
-        ("scoped", about(boolean(), "Whether the caller's `report_scope` restricts the figures.")),
-    ];
-    object(head.into_iter().chain(fields))
+/// Declares a field that a table of figures defines. It may be absent, and also null if `field` allows that.
+pub fn declare_field(object: &mut Schema, name: &str, mut field: Schema, description: &str) {
+    field.insert("description".to_owned(), description.into());
+    field.insert("nullable".to_owned(), true.into());
+    object.ensure_object().entry("properties").or_insert(Value::Null)[name] = field.into();
 }
 
-/// A quotient with its terms. Its schema is `Ratio`.
-#[derive(Clone, Copy, Debug, Serialize)]
+/// A quotient with its terms.
+#[derive(Clone, Copy, Serialize, JsonSchema)]
+#[schemars(rename = "Ratio")]
 pub struct RatioView {
+    /// The dividend. An amount is in minor units.
     numerator: i64,
+    /// The divisor.
     denominator: i64,
+    /// The quotient; null if the divisor is 0.
     pub value: Option<f64>,
 }
 
@@ -397,12 +400,3 @@ impl RatioView {
     }
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "Ratio": object([
-            ("numerator", about(integer(), "The dividend. An amount is in minor units.")),
-            ("denominator", about(integer(), "The divisor.")),
-            ("value", about(json!({"type": ["number", "null"]}), "The quotient; null if the divisor is 0.")),
-        ]),
-    })
-}

@@ -20,7 +20,7 @@ use agora_api_base::{
         money::MoneyView,
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{about, boolean, count, id, list, object, of, one_of, string, time},
+        schema::{about, one_of},
         time::{ShopZone, Time},
     },
     shared::settings::settings_in,
@@ -38,8 +38,9 @@ use agora_domain::{
     time::{DAY_MS, HOUR_MS, MINUTE_MS, Timestamp},
 };
 use agora_views::ShopTables;
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 use tokio::time::Instant;
 
 use crate::{
@@ -60,11 +61,11 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Returns orders, revenue and best sellers of a period up to now, compared with one week earlier.")
             .reads(&["span"])
             .describes(parameter)
-            .gives("LiveSales"),
+            .returns::<LiveReportView<'_>>(),
         Endpoint::get("/api/v2/reports/tasks", Access::Shop, "getTasks", tasks)
             .needs(Permission::SettingsRead)
             .about("Returns how many orders, cases, refunds, credits, withdrawals and SKUs wait for somebody.")
-            .gives("Tasks"),
+            .returns::<TasksView>(),
     ]
 }
 
@@ -80,179 +81,116 @@ fn parameter(name: &str) -> Option<Value> {
     })
 }
 
-pub fn schemas() -> Value {
-    let counts = |schema: Value| json!({"type": "array", "items": schema});
-    json!({
-        "UnderpricedOrder": object([
-            ("order_no", string()),
-            ("name", string()),
-            ("price", of("Money")),
-            ("usual_price", of("Money")),
-        ]),
-        "Tasks": object([
-            ("to_ship?", count()),
-            ("to_ship_since?", time()),
-            ("underpriced?", count()),
-            ("underpriced_orders?", list("UnderpricedOrder")),
-            ("disk_space?", one_of(&["low", "full"])),
-            ("in_maintenance?", boolean()),
-            ("is_copy?", boolean()),
-            ("restored_state_at?", time()),
-            ("unpaid?", count()),
-            ("uncollected?", count()),
-            ("on_hold?", count()),
-            ("to_refund?", count()),
-            ("aftersales_to_review?", count()),
-            ("aftersales_to_inspect?", count()),
-            ("aftersales_overdue?", count()),
-            ("aftersales_unpaid?", count()),
-            ("reversals_to_review?", count()),
-            ("refunds_to_approve?", count()),
-            ("refunds_to_pay?", count()),
-            ("credits_to_approve?", count()),
-            ("agents_to_approve?", count()),
-            ("agents_owing?", count()),
-            ("commissions_to_review?", count()),
-            ("withdrawals_to_approve?", count()),
-            ("withdrawals_to_pay?", count()),
-            ("withdrawals_stuck?", count()),
-            ("adjustments_to_approve?", count()),
-            ("payouts_held?", boolean()),
-            ("webhooks_failing?", count()),
-            ("low_stock?", count()),
-            ("as_of_index", count()),
-        ]),
-        "LiveSales": object([
-            ("span", one_of(&ReportSpan::ALL.map(|(name, _)| name))),
-            ("step_s", count()),
-            ("at", counts(count())),
-            ("now", counts(json!({"type": ["integer", "null"], "minimum": 0}))),
-            ("before", counts(count())),
-            ("figures", of("SalesFigures")),
-            ("earlier", of("SalesFigures")),
-            ("best", list("BestSeller")),
-            ("buyers_today?", crate::cohorts::today_schema()),
-            ("funnel", object([("placed", count()), ("paid", count()), ("shipped", count())])),
-            ("test?", object([("orders", count()), ("revenue", of("Money"))])),
-            ("complete", boolean()),
-            ("today?", of("SalesToday")),
-            ("as_of_index", count()),
-        ]),
-        "SalesFigures": object([
-            ("orders", count()),
-            ("customers", count()),
-            ("units", count()),
-            ("revenue", of("Money")),
-            ("average", of("Money")),
-        ]),
-        "BestSeller": object([
-            ("sku_id", id("sku_")),
-            ("sku_code", string()),
-            ("name", string()),
-            ("units", count()),
-            ("revenue", of("Money")),
-            ("product_id?", id("prd_")),
-            ("picture?", string()),
-        ]),
-    })
-}
-
-/// Numbers that the caller may not read are missing.
-#[derive(Serialize)]
+/// The numbers of things that wait for a person. Most are absent while they are 0.
+/// Those that the client may not read are always absent.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Tasks")]
 struct TasksView {
-    /// Orders with the status PAID, CONFIRMED or PARTIALLY_SHIPPED, without replacements.
+    /// Orders that are `PAID`, `CONFIRMED` or `PARTIALLY_SHIPPED`, without replacements.
     #[serde(skip_serializing_if = "Option::is_none")]
     to_ship: Option<u64>,
-    /// Time at which the oldest of them became ready to ship.
+    /// When the oldest of them became ready to ship.
     #[serde(skip_serializing_if = "Option::is_none")]
     to_ship_since: Option<Time>,
-    /// Those of them that were placed at a suspect price, if there are any.
+    /// Orders to ship that were placed while a SKU's own price was below half of its present price,
+    /// or below a fifth of that of a day ago.
     #[serde(skip_serializing_if = "Option::is_none")]
     underpriced: Option<usize>,
+    /// The first 50 of them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     underpriced_orders: Vec<UnderpricedOrderView>,
+    /// `low` if a node is short of disk space, `full` while new writes are refused for that reason.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("enum" = ["low", "full"]))]
     disk_space: Option<&'static str>,
+    /// Present during a maintenance window.
     #[serde(skip_serializing_if = "Option::is_none")]
     in_maintenance: Option<bool>,
+    /// Present on a copy from a backup, which is only read.
     #[serde(skip_serializing_if = "Option::is_none")]
     is_copy: Option<bool>,
+    /// For a day after a restore or a promotion, the time after which changes are missing.
     #[serde(skip_serializing_if = "Option::is_none")]
     restored_state_at: Option<Timestamp>,
-    /// Orders with the status CREATED or PAYING.
+    /// Orders that are `CREATED` or `PAYING`.
     #[serde(skip_serializing_if = "Option::is_none")]
     unpaid: Option<u64>,
-    /// Shipped orders that wait for their cash, if there are any.
+    /// Shipped orders that wait for their cash.
     #[serde(skip_serializing_if = "Option::is_none")]
     uncollected: Option<u64>,
-    /// Orders with the status ON_HOLD, if there are any.
+    /// Orders that are `ON_HOLD`.
     #[serde(skip_serializing_if = "Option::is_none")]
     on_hold: Option<u64>,
-    /// Orders with the status REFUNDING, if there are any.
+    /// Orders that are `REFUNDING`.
     #[serde(skip_serializing_if = "Option::is_none")]
     to_refund: Option<u64>,
-    /// After-sales cases with the status REQUESTED, if there are any.
+    /// Cases that are `REQUESTED`.
     #[serde(skip_serializing_if = "Option::is_none")]
     aftersales_to_review: Option<u64>,
-    /// After-sales cases with the status RECEIVED, if there are any.
+    /// Cases that are `RECEIVED`.
     #[serde(skip_serializing_if = "Option::is_none")]
     aftersales_to_inspect: Option<u64>,
-    /// After-sales cases in the list with `overdue=1`, if there are any.
+    /// Cases whose parcel is late.
     #[serde(skip_serializing_if = "Option::is_none")]
     aftersales_overdue: Option<u64>,
-    /// After-sales cases in the list with `unpaid=1`, if there are any.
+    /// Inspected exchanges whose surcharge is not paid.
     #[serde(skip_serializing_if = "Option::is_none")]
     aftersales_unpaid: Option<u64>,
-    /// Disputes and refunds at a provider that nobody has reviewed, if there are any.
+    /// Disputes and refunds at a provider that nobody has reviewed.
     #[serde(skip_serializing_if = "Option::is_none")]
     reversals_to_review: Option<u64>,
-    /// Refunds with the status REQUESTED, if there are any.
+    /// Those that are `REQUESTED`.
     #[serde(skip_serializing_if = "Option::is_none")]
     refunds_to_approve: Option<u64>,
-    /// Refunds in the list with `to_pay=1`, if there are any.
+    /// Refunds that wait until staff pay cash or a transfer, as in `GET /refunds?to_pay=1`.
     #[serde(skip_serializing_if = "Option::is_none")]
     refunds_to_pay: Option<u64>,
-    /// Credits to wallets with the status REQUESTED, if there are any.
+    /// Those that are `REQUESTED`.
     #[serde(skip_serializing_if = "Option::is_none")]
     credits_to_approve: Option<u64>,
-    /// Agents with the status APPLIED, if there are any.
+    /// Agents that are `APPLIED`.
     #[serde(skip_serializing_if = "Option::is_none")]
     agents_to_approve: Option<u64>,
-    /// Agents in the list with `owing=1`, if there are any.
+    /// Agents in `GET /agents?owing=1`.
     #[serde(skip_serializing_if = "Option::is_none")]
     agents_owing: Option<usize>,
-    /// Commissions in the list with `flagged=1`, if there are any.
+    /// Commissions in `GET /commissions?flagged=1`.
     #[serde(skip_serializing_if = "Option::is_none")]
     commissions_to_review: Option<u64>,
-    /// Withdrawals with the status REQUESTED, if there are any.
+    /// Those that are `REQUESTED`.
     #[serde(skip_serializing_if = "Option::is_none")]
     withdrawals_to_approve: Option<u64>,
-    /// Withdrawals with the status APPROVED, if there are any.
+    /// Withdrawals that are `APPROVED`, and wait until staff send the money.
     #[serde(skip_serializing_if = "Option::is_none")]
     withdrawals_to_pay: Option<u64>,
-    /// Withdrawals in the list with `stuck=1`, if there are any.
+    /// Withdrawals in `GET /withdrawals?stuck=1`.
     #[serde(skip_serializing_if = "Option::is_none")]
     withdrawals_stuck: Option<u64>,
-    /// Corrections of agents' balances with the status REQUESTED, if there are any.
+    /// Corrections of agents' balances that are `REQUESTED`.
     #[serde(skip_serializing_if = "Option::is_none")]
     adjustments_to_approve: Option<u64>,
-    /// Present while payouts wait for an owner after a restore.
+    /// Present while payouts to agents wait for an owner after a restore.
     #[serde(skip_serializing_if = "Option::is_none")]
     payouts_held: Option<bool>,
-    /// Webhooks that are failing or disabled, if there are any.
+    /// Webhooks that have `failing_since` or are `DISABLED`.
     #[serde(skip_serializing_if = "Option::is_none")]
     webhooks_failing: Option<u64>,
-    /// SKUs in the list of stock with `low=1`.
+    /// SKUs in `GET /stock?low=1`.
     #[serde(skip_serializing_if = "Option::is_none")]
     low_stock: Option<usize>,
     as_of_index: u64,
 }
 
-#[derive(Serialize)]
+/// An order to check before it is shipped.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "UnderpricedOrder")]
 struct UnderpricedOrderView {
     order_no: String,
+    /// The name of its first line with a suspect price.
     name: String,
+    /// The SKU's own price when the order was placed.
     price: MoneyView,
+    /// Its price now, or a day ago.
     usual_price: MoneyView,
 }
 
@@ -471,24 +409,44 @@ impl LiveSales {
     }
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "LiveSales")]
 struct LiveReportView<'a> {
+    /// The period.
+    #[schemars(extend("enum" = ReportSpan::ALL.map(|(name, _)| name)))]
     span: &'static str,
+    /// The length of a step, in seconds.
+    #[schemars(range(min = 0))]
     step_s: i64,
-    /// Beginning of each step, in seconds since the Unix epoch.
+    /// The beginning of each step, in seconds since the Unix epoch.
+    #[schemars(inner(range(min = 0)))]
     at: Vec<i64>,
-    /// `None` for steps in the future.
+    /// The sold orders of each step; null for steps in the future.
+    #[schemars(inner(range(min = 0)))]
     now: Vec<Option<i64>>,
+    /// The orders in each step one week earlier.
+    #[schemars(inner(range(min = 0)))]
     before: &'a [i64],
+    /// Those of the period.
     figures: SalesFiguresView,
+    /// Those of one week earlier, up to the same time of day.
     earlier: SalesFiguresView,
+    /// The SKUs that have sold best.
     best: Vec<BestSellerView>,
+    /// How far the orders of the period have come.
     funnel: &'a FunnelView,
+    /// The part of `figures` that was paid with test keys or the mock.
     #[serde(skip_serializing_if = "Option::is_none")]
     test: Option<TestSalesView>,
+    /// False while this node is reading the shop's history, or if a period has more than 4 million
+    /// lines or steps. Figures are then too low.
     complete: bool,
+    /// Figures of today, whatever `span` is. Above 100,000 a day, the buyers in `conversion` are
+    /// estimated.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(schema_with = "crate::cohorts::today_schema")]
     buyers_today: Option<Value>,
+    /// The sales of the day, whatever `span` is. Absent while this node cannot read them.
     #[serde(skip_serializing_if = "Option::is_none")]
     today: Option<SalesTodayView>,
     as_of_index: u64,

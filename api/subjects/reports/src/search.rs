@@ -9,7 +9,6 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{count, list, object, one_of, string},
     },
     shared::past_orders::PastOrderFilter,
 };
@@ -20,8 +19,9 @@ use agora_domain::{
 use agora_views::{
     OrderQuery, ShopTables, customers::CustomerEntry, products::ProductEntry, skus::SkuEntry, text::folded,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -32,7 +32,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             )
             .reads(&["q", "limit"])
             .describes(parameter)
-            .gives("SearchResults"),
+            .returns::<SearchResultsView>(),
     ]
 }
 
@@ -40,31 +40,22 @@ fn parameter(name: &str) -> Option<Value> {
     (name == "q").then(|| parameters::search("A part of a number, a code or a name, or a whole external id."))
 }
 
-pub fn schemas() -> Value {
-    json!({
-        "SearchResults": object([("data", list("SearchResult")), ("as_of_index", count())]),
-        "SearchResult": object([
-            ("kind", one_of(&["order", "product", "sku", "customer", "past_order"])),
-            ("id", string()),
-            ("title", string()),
-            ("note?", string()),
-        ]),
-    })
-}
-
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "SearchResults")]
 struct SearchResultsView {
     data: Vec<SearchResultView>,
     as_of_index: u64,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "SearchResult")]
 struct SearchResultView {
+    #[schemars(extend("enum" = ["order", "product", "sku", "customer", "past_order"]))]
     kind: &'static str,
     id: String,
-    /// Order number or name.
+    /// The number of an order, or a name.
     title: String,
-    /// Name of the order's customer, or code of the SKU or of the product's first one.
+    /// The name of an order's customer or a past order's recipient, or the code of a SKU.
     #[serde(skip_serializing_if = "Option::is_none")]
     note: Option<String>,
 }

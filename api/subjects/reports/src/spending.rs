@@ -11,12 +11,12 @@ use agora_api_base::{
         money::MoneyView,
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{boolean, list, object},
     },
 };
 use agora_domain::{Money, OrderId, people::Permission, pricing::Promotion};
 use agora_views::ShopTables;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use crate::period::CALCULATIONS;
 
@@ -28,12 +28,16 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/reports/promotions/{promotion_id}", Access::Shop, "getPromotionReport", report)
             .needs(Permission::PromotionsRead)
             .about("Returns the discounts that a promotion has given to orders in other currencies than its own.")
-            .gives("PromotionReport"),
+            .returns::<PromotionReport>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    json!({"PromotionReport": object([("spent_in_other_currencies", list("Money")), ("complete", boolean())])})
+#[derive(Serialize, JsonSchema)]
+struct PromotionReport {
+    /// The sum of its discounts for each currency but its own, which is in `spent` of its usage.
+    spent_in_other_currencies: Vec<MoneyView>,
+    /// False if the shop has so many orders that some discounts may be missing.
+    complete: bool,
 }
 
 async fn report(call: Call) -> ApiResult<Reply> {
@@ -62,7 +66,7 @@ async fn report(call: Call) -> ApiResult<Reply> {
         }
         let spent: Vec<_> = sums.amounts().into_iter().map(MoneyView::from).collect();
         let complete = has_all_orders && ids.len() <= READ_ORDERS_MAX;
-        let body = json!({"spent_in_other_currencies": spent, "complete": complete});
+        let body = PromotionReport { spent_in_other_currencies: spent, complete };
         Ok(Reply::json(Success::Ok, &body).read(tables_index.min(rows.index()), rows.staleness()))
     });
     calculation.await.map_err(Problem::storage)?

@@ -1,34 +1,28 @@
 //! The goods in a report that have no usual price in their order's currency.
 
 use agora_actors::read::UnvaluedGoods;
-use agora_api_base::response::{
-    money::MoneyView,
-    schema::{count, list, object, of},
-};
+use agora_api_base::response::money::MoneyView;
 use agora_domain::{Currency, Money};
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
 
-pub fn schemas() -> Value {
-    json!({"ForeignGoods": object([("worth", list("Money")), ("charged", of("Money"))])})
-}
-
-/// Returns the fields of an [`UnvaluedGoodsView`].
-pub fn fields() -> [(&'static str, Value); 2] {
-    [("foreign_goods?", of("ForeignGoods")), ("unpriced_units?", count())]
-}
-
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 pub struct UnvaluedGoodsView {
+    /// The units at the sale whose SKUs or components are priced in another currency than the
+    /// order. Absent without any.
     #[serde(skip_serializing_if = "Option::is_none")]
     foreign_goods: Option<ForeignGoodsView>,
+    /// The units at the sale that are priced 0, also as gifts or in bundles. Absent without any.
     #[serde(skip_serializing_if = "Option::is_none")]
     unpriced_units: Option<u64>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ForeignGoods")]
 struct ForeignGoodsView {
+    /// Their own present prices together, one sum for each currency.
     worth: Vec<MoneyView>,
+    /// The amount that their lines cost the buyer, with tax.
     charged: MoneyView,
 }
 

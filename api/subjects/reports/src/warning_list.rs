@@ -13,10 +13,9 @@ use agora_api_base::{
     kinds::NotificationChannel,
     request::headers::Reading,
     response::{
-        page::{self, PageView},
+        page::PageView,
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{or_null, string},
         warnings::{self, HIDDEN_CATEGORY, NameCheck, NameWarning},
     },
     shared::settings::settings_in,
@@ -29,6 +28,7 @@ use agora_domain::{
     people::Permission,
 };
 use agora_views::ShopTables;
+use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -40,23 +40,19 @@ pub fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/v2/warnings", Access::Shop, "listWarnings", list)
             .needs(Permission::SettingsRead)
             .about("Lists the unknown levels, tax classes, currencies and countries in what the caller may read.")
-            .gives("ListedWarningPage"),
+            .returns::<PageView<ListedWarning>>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    let owner = [("resource", string()), ("id", or_null(string())), ("name", or_null(string()))];
-    json!({"ListedWarning": warnings::schema(owner), "ListedWarningPage": page::schema("ListedWarning")})
-}
-
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct ListedWarning {
     #[serde(flatten)]
     warning: NameWarning,
-    /// Name of its schema, such as `Promotion`.
+    /// The name of its schema, such as `Promotion`.
     resource: &'static str,
-    /// `None` for settings.
+    /// Those of the resource; null for settings.
     id: Option<String>,
+    /// Those of the resource; null for settings.
     name: Option<String>,
 }
 

@@ -239,7 +239,7 @@ pub static REPORTS: [StepReport; 5] = [
             StepFigure::new(
                 ["buyers", "Buyers"],
                 Buyers,
-                "The accounts with a sale from a cart. Missing if the range has more than 5 million sold lines.",
+                "The accounts with a sale from a cart. Missing if the range has more than 4 million such sales.",
             ),
             CONVERSION,
             StepFigure::new(
@@ -274,7 +274,7 @@ pub static REPORTS: [StepReport; 5] = [
             StepFigure::new(
                 ["returning_customers", "Returning customers"],
                 Buyers,
-                "The accounts with a later sale, also new ones. Missing above 5 million sold lines.",
+                "The accounts with a later sale, also new ones. Missing above 4 million such sales.",
             ),
             StepFigure::new(
                 ["returning_orders", "Repeat orders"],

@@ -2,16 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use agora_api_base::response::{
-    money::MoneyView,
-    schema::{about, integer, list, maybe_count, of},
-};
+use agora_api_base::response::money::MoneyView;
 use agora_domain::{Currency, Money};
 use agora_facts::{FactKind, FactSeries, FactSums};
+use schemars::{Schema, SchemaGenerator};
 use serde_json::{Value, json};
 
 use super::sums::{PeriodSums, StepReader, StepSums};
-use crate::reading::{DrillCell, GroupKey, RatioView, ReportColumn, ReportDimension, StepSelection};
+use crate::reading::{DrillCell, GroupKey, RatioView, ReportColumn, ReportDimension, StepSelection, declare_field};
 
 /// In the measures of sales, `Some(true)` selects those of returning buyers, and `Some(false)` first sales.
 #[derive(Clone, Copy)]
@@ -52,16 +50,20 @@ impl StepFigure {
     pub fn is_amount(&self) -> bool {
         matches!(self.measure, StepMeasure::Gmv | StepMeasure::NetSales(_) | StepMeasure::Discounts)
     }
+}
 
-    pub fn schema(&self) -> Value {
-        let schema = match self.measure {
-            StepMeasure::Ratio(..) => of("Ratio"),
-            StepMeasure::Percentile(..) => maybe_count(),
-            _ if self.is_amount() => list("Money"),
-            _ => integer(),
+/// Returns the schema of an object with a further field for each figure.
+pub fn with_figures(mut schema: Schema, figures: &[StepFigure], generator: &mut SchemaGenerator) -> Schema {
+    for figure in figures {
+        let field = match figure.measure {
+            StepMeasure::Ratio(..) => generator.subschema_for::<RatioView>(),
+            StepMeasure::Percentile(..) => generator.subschema_for::<Option<u32>>(),
+            _ if figure.is_amount() => generator.subschema_for::<Vec<MoneyView>>(),
+            _ => generator.subschema_for::<i64>(),
         };
-        about(schema, self.about)
+        declare_field(&mut schema, figure.column.name, field, figure.about);
     }
+    schema
 }
 
 pub enum StepValue {

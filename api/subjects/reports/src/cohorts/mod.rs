@@ -6,21 +6,23 @@ mod metrics;
 mod report;
 mod sums;
 mod today;
+mod views;
 mod waiting;
 
-use agora_api_base::{endpoint::Endpoint, response::schema::union};
-use serde_json::Value;
+use agora_api_base::endpoint::Endpoint;
 
-use self::{definitions::REPORTS, report::StepReport};
+use self::{definitions::REPORTS, views::StepReportSchema};
 pub use self::{
     metrics::write_metrics,
     today::{buyers_today, today_schema},
 };
 
 pub fn endpoints() -> Vec<Endpoint> {
-    REPORTS.iter().map(StepReport::endpoint).collect()
+    let all: [Endpoint; REPORTS.len()] =
+        [endpoint::<0>(), endpoint::<1>(), endpoint::<2>(), endpoint::<3>(), endpoint::<4>()];
+    all.into()
 }
 
-pub fn schemas() -> Value {
-    union(REPORTS.iter().map(StepReport::schemas))
+fn endpoint<const AT: usize>() -> Endpoint {
+    REPORTS[AT].endpoint().returns::<StepReportSchema<AT>>()
 }

@@ -1,4 +1,4 @@
-//! Turns the definition of a report into its endpoint, its schemas, its JSON and its file.
+//! Turns the definition of a report into its endpoint, its JSON and its file.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +12,7 @@ use agora_api_base::{
     response::{
         problem::ApiResult,
         reply::Reply,
-        schema::{about, boolean, list, object, of, one_of, or_null, string, time},
+        schema::{about, one_of},
     },
 };
 use agora_domain::{
@@ -24,18 +24,19 @@ use agora_domain::{
 };
 use agora_facts::SalesChannel;
 use agora_language::TextArea;
-use serde_json::{Map, Value, json};
+use serde_json::Value;
 
 use super::{
     figures::{StepCell, StepFigure, StepValue},
     sums::{PeriodSums, RangeSums, ReportSources, StepReader},
+    views::{ComparedStepsView, StepFiguresView, StepGroupView, StepPeriodView, StepReportView},
     waiting,
 };
 use crate::{
     range::{self, RANGE_PARAMETERS, ReportInterval, ReportRange},
     reading::{
         FactReading, GroupKey, ReportColumn, ReportDimension, ReportTable, RowSelection, amount_text, period_cells,
-        period_columns, read_facts, report_schema,
+        period_columns, read_facts,
     },
 };
 
@@ -90,28 +91,6 @@ fn group_name(reading: &FactReading, key: &GroupKey, sees_codes: bool) -> ApiRes
     Ok((id_text(key), None))
 }
 
-fn figures_json(cell: &StepCell<'_>, figures: &[StepFigure]) -> Value {
-    let (mut fields, mut drill) = (Map::new(), Map::new());
-    for StepFigure { column, measure, .. } in figures {
-        fields.extend(cell.value(*measure).map(|value| (column.name.to_owned(), value.to_json())));
-        drill.extend(cell.drill(*measure).map(|token| (column.name.to_owned(), Value::String(token))));
-    }
-    fields.insert("drill".to_owned(), drill.into());
-    fields.into()
-}
-
-fn figures_schema(own: Vec<(&str, Value)>, figures: &[StepFigure]) -> Value {
-    let mut schema = object(own);
-    let mut drill = object([]);
-    drill["additionalProperties"] = true.into();
-    let text = "For each figure that has orders, its `cell` for `GET /reports/drill`.";
-    schema["properties"]["drill"] = about(drill, text);
-    for figure in figures {
-        schema["properties"][figure.column.name] = figure.schema();
-    }
-    schema
-}
-
 impl StepReport {
     pub fn endpoint(&'static self) -> Endpoint {
         let parameters: &'static [&'static str] =
@@ -121,36 +100,6 @@ impl StepReport {
             .about(self.about)
             .reads(parameters)
             .describes(parameter)
-            .gives(self.schemas[0])
-    }
-
-    pub fn schemas(&self) -> Value {
-        let [response, figures] = self.schemas;
-        let mut period = vec![
-            ("from", about(time(), "The first instant of the period, with the shop's offset.")),
-            ("to", about(time(), "The first instant after it.")),
-            ("final", about(boolean(), "False while the period lasts, and while its cohort can change.")),
-        ];
-        if let Some((field, _, shared)) = self.groups {
-            let code = about(string(), "The code of a batch, if the client may read promotions.");
-            let group = vec![("id", string()), ("name", string()), ("code?", code)];
-            let groups = json!({"type": "array", "items": figures_schema(group, &self.figures[..shared])});
-            period.push((field, about(groups, "The figures of each one that has any.")));
-        }
-        let counterparts = json!({"type": "array", "items": or_null(of(figures))});
-        let compared = object([
-            ("totals", about(of(figures), "The figures of the whole earlier range.")),
-            ("periods", about(counterparts, "The counterpart of each period; null if it has none.")),
-        ]);
-        let mut fields = vec![
-            ("totals", about(of(figures), "The figures of the whole range.")),
-            ("periods", about(list(figures), "Empty without `interval`.")),
-            ("compared?", about(compared, "Only with `compare`.")),
-        ];
-        fields.extend(self.sources.has_durations.then(|| ("waiting?", waiting::schema())));
-        let text =
-            "Amounts have one item for each currency. A figure is missing if the caller's scope cannot divide it.";
-        json!({response: report_schema(fields), figures: about(figures_schema(period, self.figures), text)})
     }
 
     async fn answer(&'static self, call: Call) -> ApiResult<Reply> {
@@ -165,7 +114,7 @@ impl StepReport {
             let keys = own.map(|channel| GroupKey::Number(channel as u32));
             selection.within.push((ReportDimension::Channel, keys.to_vec()));
         }
-        let read = move |reading: &FactReading| -> ApiResult<(Value, Vec<Vec<String>>)> {
+        let read = move |reading: &FactReading| -> ApiResult<(Option<StepReportView>, Vec<Vec<String>>)> {
             reading.check_currency(range.currency)?;
             let reader = StepReader { api: &api, reading, sources: self.sources, selection, is_past: as_of.is_some() };
             let own = reader.sum(&range.edges)?;
@@ -176,10 +125,10 @@ impl StepReport {
                 names.insert(key.clone(), group_name(reading, key, sees_codes)?);
             }
             if format.is_none() {
-                return Ok((self.json(&reader, &range, &own, earlier.as_ref(), &names)?, Vec::new()));
+                return Ok((Some(self.view(&reader, &range, &own, earlier.as_ref(), &names)?), Vec::new()));
             }
             let periods = both().flat_map(|sums| &sums.periods);
-            Ok((Value::Null, periods.flat_map(|period| self.period_rows(&reader, interval, period, &names)).collect()))
+            Ok((None, periods.flat_map(|period| self.period_rows(&reader, interval, period, &names)).collect()))
         };
         let ((body, table_rows), reading) = read_facts(&call, rows, as_of, read).await?;
         let Some(format) = format else { return Ok(reading.json(&body)) };
@@ -194,53 +143,56 @@ impl StepReport {
         self.figures.iter().any(StepFigure::is_amount)
     }
 
-    fn json(
+    fn view(
         &self,
         reader: &StepReader<'_>,
         range: &ReportRange,
         own: &RangeSums,
         earlier: Option<&RangeSums>,
         names: &GroupNames,
-    ) -> ApiResult<Value> {
-        let show = |period: &PeriodSums| self.period_json(reader, period, names);
+    ) -> ApiResult<StepReportView> {
+        let reading = reader.reading;
+        let show = |period: &PeriodSums| self.period_view(reader, period, names);
+        let totals = show(&own.totals);
+        let mut head = reading.head(own.totals.from_ms, own.totals.to_ms);
+        head.is_final = totals.is_final;
+
         let shown = if range.interval.is_some() { own.periods.len() } else { 0 };
-        let mut body = json!(reader.reading.head(own.totals.from_ms, own.totals.to_ms));
-        body["totals"] = show(&own.totals);
-        body["final"] = body["totals"]["final"].clone();
-        body["periods"] = own.periods.iter().take(shown).map(show).collect();
-        if let (Some(compared), Some(earlier)) = (&range.compared, earlier) {
-            let counterparts = compared.counterparts.iter().take(shown);
-            let periods: Vec<_> = counterparts.map(|at| earlier.periods.get((*at)?).map(show)).collect();
-            body["compared"] = json!({"totals": show(&earlier.totals), "periods": periods});
-        }
-        if self.sources.has_durations && !reader.is_past && reader.reading.scope.is_empty() {
-            body["waiting"] = waiting::read(&reader.reading.rows, range.currency, reader.reading.now_ms)?;
-        }
-        Ok(body)
+        let compared = range.compared.as_ref().zip(earlier).map(|(compared, earlier)| ComparedStepsView {
+            totals: show(&earlier.totals),
+            periods: compared.counterparts.iter().take(shown).map(|at| earlier.periods.get((*at)?).map(show)).collect(),
+        });
+
+        let has_waiting = self.sources.has_durations && !reader.is_past && reading.scope.is_empty();
+        Ok(StepReportView {
+            head,
+            totals,
+            periods: own.periods.iter().take(shown).map(show).collect(),
+            compared,
+            waiting: has_waiting.then(|| waiting::read(&reading.rows, range.currency, reading.now_ms)).transpose()?,
+        })
     }
 
-    fn period_json(&self, reader: &StepReader<'_>, period: &PeriodSums, names: &GroupNames) -> Value {
-        let (cell, reading) = (whole_period(reader, period), reader.reading);
-        let mut fields = figures_json(&cell, self.figures);
-        fields["from"] = reading.time_text(period.from_ms).into();
-        fields["to"] = reading.time_text(period.to_ms).into();
-        fields["final"] =
-            (reading.progress.is_built && reading.as_of_ms >= period.to_ms && (self.is_settled)(&cell)).into();
-        if let Some((field, _, shared)) = self.groups {
+    fn period_view(&self, reader: &StepReader<'_>, period: &PeriodSums, names: &GroupNames) -> StepPeriodView {
+        let groups = self.groups.map(|(field, _, shared)| {
             let groups = period.groups.iter().map(|(key, sums)| {
                 let cell = StepCell { reader, period, sums, group: Some(key) };
-                let mut group = figures_json(&cell, &self.figures[..shared]);
+                let figures = StepFiguresView::new(&cell, &self.figures[..shared]);
                 let (name, code) = names.get(key).cloned().unwrap_or_default();
-                group["id"] = id_text(key).into();
-                group["name"] = name.into();
-                if let Some(code) = code {
-                    group["code"] = code.into();
-                }
-                group
+                StepGroupView { id: id_text(key), name, code, figures }
             });
-            fields[field] = groups.collect();
+            (field, groups.collect())
+        });
+
+        let cell = whole_period(reader, period);
+        let reading = reader.reading;
+        StepPeriodView {
+            from: reading.time_text(period.from_ms),
+            to: reading.time_text(period.to_ms),
+            is_final: reading.progress.is_built && reading.as_of_ms >= period.to_ms && (self.is_settled)(&cell),
+            figures: StepFiguresView::new(&cell, self.figures),
+            groups: groups.into_iter().collect(),
         }
-        fields
     }
 
     fn period_rows(

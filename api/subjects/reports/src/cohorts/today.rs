@@ -5,25 +5,18 @@
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use agora_api_base::{
-    config::ApiConfig,
-    endpoint::Call,
-    parts::Part,
-    request::headers::Reading,
-    response::{
-        problem::ApiResult,
-        schema::{about, object},
-    },
-    slots::WorkSlots,
-    state::ApiState,
+    config::ApiConfig, endpoint::Call, parts::Part, request::headers::Reading, response::problem::ApiResult,
+    slots::WorkSlots, state::ApiState,
 };
 use agora_domain::{AccountId, Uid};
 use agora_facts::{FactDetail, FactKind, FactSeries};
 use parking_lot::Mutex;
+use schemars::{Schema, SchemaGenerator, json_schema};
 use serde_json::Value;
 
 use super::{
     definitions::{TODAY, VISITOR_SOURCES, from_carts},
-    figures::StepCell,
+    figures::{StepCell, with_figures},
     sums::{PeriodSums, RangeSums, StepReader, StepSums},
 };
 use crate::{
@@ -118,13 +111,8 @@ impl SummedDay {
     }
 }
 
-pub fn today_schema() -> Value {
-    let mut schema = object([]);
-    for figure in &TODAY {
-        schema["properties"][figure.column.name] = figure.schema();
-    }
-    let text = "Figures of today, whatever `span` is. Above 100,000 a day, the buyers in `conversion` are estimated.";
-    about(schema, text)
+pub fn today_schema(generator: &mut SchemaGenerator) -> Schema {
+    with_figures(json_schema!({"type": "object"}), &TODAY, generator)
 }
 
 fn sum_today(api: &ApiState, reading: &FactReading) -> ApiResult<Value> {

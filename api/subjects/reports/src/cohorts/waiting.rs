@@ -1,27 +1,30 @@
 //! The orders that wait for their first parcel, which no percentile of finished ones shows.
 
 use agora_actors::{OrderFilter, ReadView, read::PAGE_MAX};
-use agora_api_base::response::{
-    problem::ApiResult,
-    schema::{about, boolean, count, maybe_count, object},
-};
+use agora_api_base::response::problem::ApiResult;
 use agora_domain::{Currency, OrderStatus};
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
 
 /// Maximum number of pages that are read of each status, from the oldest order.
 const PAGES_MAX: usize = 50;
 
-pub fn schema() -> Value {
-    let fields = object([
-        ("orders", about(count(), "The paid or confirmed orders without a parcel, apart from replacements.")),
-        ("exact", about(boolean(), "False if only the oldest 10,000 orders of a status were read.")),
-        ("median_minutes", about(maybe_count(), "The median time for which they have waited.")),
-        ("oldest_minutes", about(maybe_count(), "The longest such time.")),
-    ]);
-    about(fields, "The present state, whatever the range is. Missing with `as_of` or a scope.")
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
+pub struct WaitingOrdersView {
+    /// The paid or confirmed orders without a parcel, apart from replacements.
+    orders: usize,
+    /// False if only the oldest 10,000 orders of a status were read.
+    exact: bool,
+    /// The median time for which they have waited.
+    #[schemars(range(min = 0))]
+    median_minutes: Option<i64>,
+    /// The longest such time.
+    #[schemars(range(min = 0))]
+    oldest_minutes: Option<i64>,
 }
 
-pub fn read(rows: &ReadView, currency: Option<Currency>, now_ms: i64) -> ApiResult<Value> {
+pub fn read(rows: &ReadView, currency: Option<Currency>, now_ms: i64) -> ApiResult<WaitingOrdersView> {
     let (mut minutes, mut exact) = (Vec::new(), true);
     for status in [OrderStatus::Paid, OrderStatus::Confirmed] {
         let (filter, mut after) = (OrderFilter { account: None, status: Some(status) }, None);
@@ -39,6 +42,6 @@ pub fn read(rows: &ReadView, currency: Option<Currency>, now_ms: i64) -> ApiResu
         }
     }
     minutes.sort_unstable();
-    let median = minutes.get(minutes.len().saturating_sub(1) / 2);
-    Ok(json!({"orders": minutes.len(), "exact": exact, "median_minutes": median, "oldest_minutes": minutes.last()}))
+    let median_minutes = minutes.get(minutes.len().saturating_sub(1) / 2).copied();
+    Ok(WaitingOrdersView { orders: minutes.len(), exact, median_minutes, oldest_minutes: minutes.last().copied() })
 }

@@ -10,15 +10,12 @@ use agora_api_base::{
     kinds::SalesDrop,
     request::{headers::Reading, parameters::switch},
     response::{
-        descriptions::described,
-        page,
+        page::PageView,
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
-        schema::{count, object, one_of, or_null, string, time},
     },
 };
 use agora_domain::{document::ListKey, people::Permission};
-use serde_json::{Value, json};
 
 pub use self::job::{check_drops, start};
 
@@ -29,27 +26,12 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Lists the unusual drops of orders and of payment success, newest first.")
             .reads(&["open", "limit", "cursor"])
             .describes(|name| (name == "open").then(|| switch("Selects those that have not ended.")))
-            .gives("SalesDropPage"),
+            .returns::<PageView<DocumentView<SalesDrop>>>(),
         Endpoint::get("/api/v2/reports/drops/{sales_drop_id}", Access::Shop, "getSalesDrop", read)
             .needs(Permission::ReportsRead)
             .about("Returns an unusual drop.")
-            .gives("SalesDrop"),
+            .returns::<DocumentView<SalesDrop>>(),
     ]
-}
-
-pub fn schemas() -> Value {
-    let fields = object([
-        ("metric", one_of(&["ORDERS", "PAYMENT_SUCCESS"])),
-        ("provider", or_null(string())),
-        ("since", time()),
-        ("detected_at", time()),
-        ("observed", count()),
-        ("usual", count()),
-        ("ended_at", or_null(time())),
-    ]);
-    let schemas =
-        json!({"SalesDrop": documents::schema::<SalesDrop>(fields), "SalesDropPage": page::schema("SalesDrop")});
-    described(schemas, include_str!("descriptions.txt"))
 }
 
 fn require_whole_shop(call: &Call) -> ApiResult<()> {

@@ -10,7 +10,6 @@ use agora_api_base::endpoint::Endpoint;
 
 pub use self::{
     board::write_metrics,
-    settings::schemas,
     upload::{start, upload_facts},
 };
 

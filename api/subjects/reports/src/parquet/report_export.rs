@@ -1,10 +1,12 @@
-//! The bucket to which the facts of the reports are uploaded.
+//! The bucket to which the facts of the reports are uploaded. There is always exactly one such document.
 //!
 //! Uploads do not change this document. Their position is a [`agora_domain::feed_cursor::FeedCursor`].
 
+use agora_api_base::response::text::Trace;
 use agora_domain::{
     bucket::BucketTarget,
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind},
+    form,
     people::{AuditTopic, Permission},
     pricing::{CheckedRule, RuleCheck, RuleFault},
     time::Timestamp,
@@ -12,19 +14,29 @@ use agora_domain::{
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// There is always exactly one such document. The fields after `secret` are set by the shop.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReportExport {
-    /// `None` while nothing is exported.
+    /// The bucket, or null for no export. Another bucket or prefix receives the whole history.
     pub s3: Option<BucketTarget>,
+    /// Whether uploads wait. They continue where they stopped.
+    #[schemars(default)]
     pub paused: bool,
-    /// The secret key, encrypted with the secret of the nodes.
+    /// The secret of the access key. It is never returned. If it is omitted, the stored one stays,
+    /// unless the endpoint changes.
+    ///
+    /// It is stored encrypted with the secret of the nodes.
+    #[schemars(transform = form::example("the secret key"))]
     pub secret: Option<String>,
-    /// The id of the member of staff or of the key that answers for the bucket, or `shop`.
+    /// The member of staff or the key that has last saved it, or `shop`. Uploads stop while that
+    /// client lacks its permissions.
+    #[schemars(skip_deserializing)]
     pub managed_by: Option<String>,
-    /// The history in which it may upload, as 32 hex digits.
+    /// The history in which it may upload, and the name of its folder below the prefix.
+    #[schemars(skip_deserializing, with = "Option<Trace>")]
     pub lineage: Option<String>,
+    /// Set when the uploads have failed for 15 minutes: the time of the first failure.
+    #[schemars(skip_deserializing)]
     pub failing_since: Option<Timestamp>,
 }
 

@@ -2,34 +2,31 @@
 
 use agora_api_base::{
     access::auth::Access,
-    documents::{
-        forms::{
-            form::{FieldType, FormField, optional, preset},
-            reader::{Form, without_faults},
-            replace,
-            write::RuleWrite,
-        },
-        json_text,
-    },
+    documents::json_text,
     endpoint::{Call, Endpoint},
+    forms::{
+        Form, NewBody, RuleWrite,
+        replace::{self, ReplacedView},
+        without_faults,
+    },
     request::{check::Check, headers::Reading},
     response::{
-        descriptions::described,
         problem::{ApiResult, Code, Problem},
         reply::Reply,
-        schema::{count, hex, object, of, one_of, or_null, string, time},
     },
-    shared::bucket::bucket_fields,
 };
 use agora_connectors::OutletFault;
 use agora_domain::{
     Command,
     document::{DocumentBody, DocumentOperation},
     people::{Permission, Role},
+    time::Timestamp,
 };
 use agora_media::bucket::BucketWriter;
 use http::Method;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::Value;
 
 use super::{
     board::{STATES, UploadBoard, ask_leader, clearance, lineage},
@@ -41,48 +38,51 @@ const SECRET_BYTES_MAX: usize = 1_024;
 /// Fields of responses that a request may contain, so that a client can send back what it has read.
 const IGNORED: [&str; 4] = ["managed_by", "lineage", "failing_since", "progress"];
 
-static FORM: Form<ReportExport> = Form::new(fields, without_faults);
-
-fn fields() -> Vec<FormField> {
-    vec![
-        optional("s3", bucket_fields()),
-        preset("paused", FieldType::Flag, false),
-        optional("secret", FieldType::Text("the secret key")),
-    ]
-}
+static FORM: Form<ReportExport> = Form::new(without_faults);
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::get(PATH, Access::Shop, "getReportExport", read)
             .needs(Permission::WebhooksRead)
             .about("Returns the bucket for the hourly Parquet files, with the state of their uploads.")
-            .gives("ReportExport"),
+            .returns::<ReportExportView>(),
         Endpoint::write(Method::PUT, PATH, "replaceReportExport", put)
             .versioned()
             .needs(Permission::WebhooksWrite)
             .about("Sets, pauses or removes the hourly Parquet upload. It also needs `orders:read` and `catalog:read`.")
-            .takes("NewReportExport")
-            .gives("ReportExport"),
+            .body::<NewBody<ReportExport>>()
+            .returns::<ReportExportView>(),
     ]
 }
 
-pub fn schemas() -> Value {
-    let mut all = replace::schemas::<ReportExport>("ReportExport", &fields());
-    if let Some(fields) = all["ReportExport"]["properties"].as_object_mut() {
-        fields.remove("secret");
-        let own = [or_null(string()), or_null(hex(32)), or_null(time()), of("ReportExportProgress")];
-        fields.extend(IGNORED.map(str::to_owned).into_iter().zip(own));
-    }
-    all["ReportExportProgress"] = object([
-        ("state", one_of(&STATES)),
-        ("uploaded_until", or_null(time())),
-        ("uploaded_files", count()),
-        ("last_upload_at", or_null(time())),
-        ("last_error", or_null(string())),
-        ("last_error_code", or_null(one_of(&OutletFault::NAMES))),
-        ("last_error_at", or_null(time())),
-    ]);
-    described(all, include_str!("descriptions.txt"))
+type ReportExportView = ReplacedView<ReportExport, Option<ReportExportReading>>;
+
+#[derive(Serialize, JsonSchema)]
+struct ReportExportReading {
+    /// Only in reads.
+    progress: ReportExportProgress,
+}
+
+/// All but `state` is in the leader's memory, so it begins again with each leader and each change.
+#[derive(Serialize, JsonSchema)]
+struct ReportExportProgress {
+    /// `OFF` without a bucket. `RETRYING` after a failure, and `UNKNOWN` while the leader does not
+    /// reply. `RESTORED`, `ACCESS_LOST` and `SECRET_UNREADABLE` end when it is saved again: by an
+    /// owner, by another client, or with the secret.
+    #[schemars(extend("enum" = STATES))]
+    state: &'static str,
+    /// The bucket has all facts that the shop has recorded before this time.
+    uploaded_until: Option<Timestamp>,
+    /// The number of uploaded files.
+    uploaded_files: u64,
+    /// The time of the last of them.
+    last_upload_at: Option<Timestamp>,
+    /// Why the last failed attempt has failed, and what to do. It remains after a success.
+    last_error: Option<String>,
+    /// The kind of that failure.
+    last_error_code: Option<OutletFault>,
+    /// The time of that attempt.
+    last_error_at: Option<Timestamp>,
 }
 
 async fn read(call: Call) -> ApiResult<Reply> {
@@ -93,16 +93,16 @@ async fn read(call: Call) -> ApiResult<Reply> {
     let run = run.unwrap_or_default();
     let (error, last_error_at) = run.last_error.unzip();
     let (last_error_code, last_error) = error.map(|error| (error.code, error.message)).unzip();
-    let progress = json!({
-        "state": stopped.or(running).unwrap_or("UNKNOWN"),
-        "uploaded_until": run.uploaded_until,
-        "uploaded_files": run.uploaded_files,
-        "last_upload_at": run.last_upload_at,
-        "last_error": last_error,
-        "last_error_code": last_error_code,
-        "last_error_at": last_error_at,
-    });
-    replace::show_stored::<ReportExport>(&rows, id, json!({"progress": progress}))
+    let progress = ReportExportProgress {
+        state: stopped.or(running).unwrap_or("UNKNOWN"),
+        uploaded_until: run.uploaded_until,
+        uploaded_files: run.uploaded_files,
+        last_upload_at: run.last_upload_at,
+        last_error,
+        last_error_code,
+        last_error_at,
+    };
+    replace::show_stored::<ReportExport>(&rows, id, ReportExportReading { progress })
 }
 
 async fn put(mut call: Call) -> ApiResult<Reply> {
@@ -118,10 +118,9 @@ async fn put(mut call: Call) -> ApiResult<Reply> {
     if let Some(Value::String(secret)) = write.given.get_mut("secret") {
         let mut check = Check::default();
         if secret.trim().is_empty() {
-            check.wrong(format_args!("/secret"), "INVALID", format_args!("must not be blank"));
+            check.wrong("/secret", "INVALID", "must not be blank");
         } else if secret.len() > SECRET_BYTES_MAX {
-            let at = format_args!("/secret");
-            check.wrong(at, "INVALID", format_args!("must have at most {SECRET_BYTES_MAX} characters"));
+            check.wrong("/secret", "INVALID", format_args!("must have at most {SECRET_BYTES_MAX} characters"));
         }
         *secret = check.done(Some(call.api.part::<UploadBoard>().seal(secret)))?;
     }
@@ -129,7 +128,7 @@ async fn put(mut call: Call) -> ApiResult<Reply> {
         let content = json_text(&replacement(&call, write)?);
         write.request::<ReportExport>(DocumentOperation::Put(content)).map(Command::Document)
     };
-    replace::show_written::<ReportExport>(&write.submit(&call, command).await?, json!({}))
+    replace::show_written::<ReportExport>(&write.submit(&call, command).await?, ())
 }
 
 /// Returns the document as it is stored.
@@ -144,13 +143,13 @@ fn replacement(call: &Call, write: &RuleWrite) -> ApiResult<ReportExport> {
         return Ok(ReportExport { lineage: restored.filter(|_| !is_owner), ..ReportExport::default() });
     };
     if let Err(message) = BucketWriter::new(&s3, "unused", &call.api.part::<UploadBoard>().client) {
-        check.wrong(format_args!("/s3/endpoint"), "INVALID", format_args!("{message}"));
+        check.wrong("/s3/endpoint", "INVALID", message);
     }
     // Otherwise a client could have requests to its own server signed with the secret.
     let is_same_server = before.s3.is_some_and(|before| before.endpoint == s3.endpoint);
     let secret = secret.or(before.secret.filter(|_| is_same_server));
     if secret.is_none() {
-        check.wrong(format_args!("/secret"), "REQUIRED", format_args!("is required"));
+        check.wrong("/secret", "REQUIRED", "is required");
     }
     check.done(Some(()))?;
     let lineage = match restored {

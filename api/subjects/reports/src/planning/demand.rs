@@ -20,11 +20,11 @@ use agora_domain::{
 };
 use agora_facts::{FactDetail, FactRow, FactSeries, forecast::WINDOW_DAYS};
 use agora_views::id_hash::IdMap;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::{
     range,
-    reading::{FactReading, GroupKey, ReportDimension, ReportHead, RowSelection, is_too_many_rows},
+    reading::{FactReading, GroupKey, ReportDimension, RowSelection, is_too_many_rows},
 };
 
 /// The days that are read if even [`WINDOW_DAYS`] have too many rows.
@@ -37,14 +37,6 @@ pub fn parameter(name: &str) -> Option<Value> {
         "product_id" => about(id(Product::KIND.id_prefix), "Selects by product."),
         _ => return range::parameter(name),
     })
-}
-
-/// Returns the fields of a report's head together with its own.
-pub fn with_head(head: &ReportHead, mut fields: Value) -> Value {
-    if let (Value::Object(all), Value::Object(head)) = (&mut fields, json!(head)) {
-        all.extend(head);
-    }
-    fields
 }
 
 /// Stock belongs to no region and no agent.

@@ -14,7 +14,7 @@ use agora_api_base::{
     response::{
         problem::{ApiResult, Code, FieldError, Problem},
         reply::Reply,
-        schema::{count, currency, list, object, of, one_of, or_null, string},
+        text::Text,
     },
     state::ApiState,
 };
@@ -28,19 +28,22 @@ use agora_domain::{
 use agora_facts::forecast::{
     DemandModel, Estimate, ForecastErrors, TESTED_WEEKS_MAX, WEEK_DAYS, WINDOW_DAYS, WeekForecast, has_regular_sales,
 };
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use super::{
-    demand::{self, SoldUnits, WantedGoods, is_stock_in_scope, with_head},
+    demand::{self, SoldUnits, WantedGoods, is_stock_in_scope},
     shelves::ShelfReader,
 };
 use crate::{
     range::{ReportRange, invalid},
-    reading::{FactReading, ReportColumn, ReportTable, amount_text, read_facts, report_schema},
+    reading::{FactReading, ReportColumn, ReportHead, ReportTable, amount_text, read_facts},
 };
 
 /// Each tested week has a full window before it.
 const HISTORY_DAYS: usize = WINDOW_DAYS + TESTED_WEEKS_MAX * WEEK_DAYS;
+const DATE_PATTERN: &str = "^[0-9]{4}-[0-9]{2}-[0-9]{2}$";
+const TOO_FEW_DAYS: &str = "TOO_FEW_DAYS";
 
 pub fn endpoint() -> Endpoint {
     Endpoint::get("/api/v2/reports/forecast", Access::Shop, "getForecast", report)
@@ -49,34 +52,88 @@ pub fn endpoint() -> Endpoint {
         .reads(&["category_id", "product_id", "sku_id", "as_of", "format", "bom"])
         .describes(demand::parameter)
         .may_fail_with(&[Code::NotFound])
-        .gives("ForecastReport")
+        .returns::<ForecastReport>()
 }
 
-pub fn schemas() -> Value {
-    let (number, maybe_number) = (|| json!({"type": "number"}), || json!({"type": ["number", "null"]}));
-    let date = || ("date", json!({"type": "string", "pattern": "^[0-9]{4}-[0-9]{2}-[0-9]{2}$"}));
-    let estimate = || ["expected", "low", "high"].map(|name| (name, number()));
-    json!({
-        "ForecastReport": report_schema([
-            ("name", or_null(string())),
-            ("units", of("ForecastSeries")),
-            ("net_sales", list("ForecastSeries")),
-        ]),
-        "ForecastSeries": object([
-            ("currency?", currency()),
-            ("history", list("ForecastPastDay")),
-            ("known_days", count()),
-            ("no_forecast?", one_of(&["TOO_FEW_DAYS"])),
-            ("days", list("ForecastDay")),
-            ("total?", object(estimate())),
-            ("tested_weeks", count()),
-            ("error?", of("ForecastError")),
-            ("baseline_error?", of("ForecastError")),
-        ]),
-        "ForecastPastDay": object([date(), ("actual", maybe_number())]),
-        "ForecastDay": object([date()].into_iter().chain(estimate())),
-        "ForecastError": object([("wape", maybe_number()), ("mape", maybe_number())]),
-    })
+/// `from` and `to` are those of the seven days that are forecast.
+#[derive(Serialize, JsonSchema)]
+struct ForecastReport {
+    #[serde(flatten)]
+    head: ReportHead,
+    /// That of the SKU, product or category; null for the whole shop.
+    name: Option<String>,
+    /// The units sold per day, with bundles as their components.
+    units: ForecastSeriesView,
+    /// For the whole shop, one series per currency, in minor units.
+    net_sales: Vec<ForecastSeriesView>,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ForecastSeries")]
+struct ForecastSeriesView {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    currency: Option<Text<Currency>>,
+    /// Up to 140 days, from the first known one until yesterday.
+    history: Vec<ForecastPastDay>,
+    /// The days of `history` that are not left out.
+    known_days: usize,
+    /// The reason why there is none: fewer than 14 days are known, or the whole shop had sales on
+    /// fewer than one in 14 of its last 56 days.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("enum" = [TOO_FEW_DAYS]))]
+    no_forecast: Option<&'static str>,
+    /// Today and the next six days; empty without a forecast.
+    days: Vec<ForecastDay>,
+    /// The sum of the seven days. Its range is narrower than the sum of theirs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    total: Option<EstimateView>,
+    /// The number of past weeks that were forecast from the days before them, at most 12.
+    tested_weeks: usize,
+    /// That of the totals of the tested weeks.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    error: Option<ForecastErrorView>,
+    /// The error that repeating the week before would have had.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    baseline_error: Option<ForecastErrorView>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct ForecastPastDay {
+    /// A day in the shop's time zone.
+    #[schemars(pattern(DATE_PATTERN))]
+    date: String,
+    /// Null for a day that is left out, because the goods were out of stock. A scope by region or
+    /// agent keeps all days.
+    actual: Option<f64>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct ForecastDay {
+    /// A day in the shop's time zone.
+    #[schemars(pattern(DATE_PATTERN))]
+    date: String,
+    #[serde(flatten)]
+    estimate: EstimateView,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
+struct EstimateView {
+    /// The forecast.
+    expected: f64,
+    /// A range that is meant to hold four of five outcomes.
+    low: f64,
+    /// A range that is meant to hold four of five outcomes.
+    high: f64,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ForecastError")]
+struct ForecastErrorView {
+    /// The sum of the absolute errors, divided by the sum of the sales. Null without sales.
+    wape: Option<f64>,
+    /// The mean relative error of the weeks with sales. Null without any.
+    mape: Option<f64>,
 }
 
 /// The latest forecast of the whole shop's units on this node.
@@ -125,32 +182,27 @@ impl ForecastSeries {
         if self.currency.is_some() { value.round() } else { (value * 100.0).round() / 100.0 }
     }
 
-    fn view(&self, dates: &[String]) -> Value {
-        let estimate = |Estimate { expected, low, high }: Estimate| json!({"expected": self.rounded(expected), "low": self.rounded(low), "high": self.rounded(high)});
-        let days = self.days(dates).map(|(date, day)| {
-            let mut view = estimate(day);
-            view["date"] = json!(date);
-            view
-        });
-        let history = self.history(dates).map(|(date, actual)| json!({"date": date, "actual": actual}));
-        let mut view = json!({
-            "history": Value::from_iter(history),
-            "known_days": self.past.iter().flatten().count(),
-            "days": Value::from_iter(days),
-            "tested_weeks": self.forecast.as_ref().map_or(0, |forecast| forecast.tested_weeks),
-        });
-        if let Some(currency) = self.currency {
-            view["currency"] = json!(currency.as_str());
-        }
-        let Some(forecast) = &self.forecast else {
-            view["no_forecast"] = json!("TOO_FEW_DAYS");
-            return view;
+    fn view(&self, dates: &[String]) -> ForecastSeriesView {
+        let estimate = |Estimate { expected, low, high }| EstimateView {
+            expected: self.rounded(expected),
+            low: self.rounded(low),
+            high: self.rounded(high),
         };
-        let errors = |errors: &ForecastErrors| json!({"wape": errors.wape(), "mape": errors.mape()});
-        view["total"] = estimate(forecast.total);
-        view["error"] = errors(&forecast.errors);
-        view["baseline_error"] = errors(&forecast.baseline_errors);
-        view
+        let errors = |errors: &ForecastErrors| ForecastErrorView { wape: errors.wape(), mape: errors.mape() };
+        let days = self.days(dates).map(|(date, day)| ForecastDay { date: date.clone(), estimate: estimate(day) });
+        let forecast = self.forecast.as_ref();
+
+        ForecastSeriesView {
+            currency: self.currency.map(Text),
+            history: self.history(dates).map(|(date, actual)| ForecastPastDay { date: date.clone(), actual }).collect(),
+            known_days: self.past.iter().flatten().count(),
+            no_forecast: forecast.is_none().then_some(TOO_FEW_DAYS),
+            days: days.collect(),
+            total: forecast.map(|forecast| estimate(forecast.total)),
+            tested_weeks: forecast.map_or(0, |forecast| forecast.tested_weeks),
+            error: forecast.map(|forecast| errors(&forecast.errors)),
+            baseline_error: forecast.map(|forecast| errors(&forecast.baseline_errors)),
+        }
     }
 
     fn lines(&self, dates: &[String]) -> Vec<Vec<String>> {
@@ -295,6 +347,6 @@ async fn report(call: Call) -> ApiResult<Reply> {
         let lines: Vec<_> = [&units].into_iter().chain(&amounts).flat_map(|series| series.lines(&dates)).collect();
         return reading.file(&call, format, ReportTable::new("forecast", columns, lines)).await;
     }
-    let net_sales: Value = amounts.iter().map(|series| series.view(&dates)).collect();
-    Ok(reading.json(&with_head(&head, json!({"name": name, "units": units.view(&dates), "net_sales": net_sales}))))
+    let net_sales = amounts.iter().map(|series| series.view(&dates)).collect();
+    Ok(reading.json(&ForecastReport { head, name, units: units.view(&dates), net_sales }))
 }

@@ -8,11 +8,7 @@ mod restock;
 mod shelves;
 mod stock;
 
-use agora_api_base::{
-    endpoint::Endpoint,
-    response::{descriptions::described, schema::union},
-};
-use serde_json::Value;
+use agora_api_base::endpoint::Endpoint;
 
 pub use self::forecast::write_metrics;
 
@@ -20,6 +16,3 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![forecast::endpoint(), restock::endpoint(), stock::endpoint()]
 }
 
-pub fn schemas() -> Value {
-    described(union([forecast::schemas(), restock::schemas(), stock::schemas()]), include_str!("descriptions.txt"))
-}

@@ -12,7 +12,8 @@ use agora_api_base::{
     response::{
         problem::ApiResult,
         reply::Reply,
-        schema::{about, boolean, count, id, list, location_id, object, of, or_null, string, whole},
+        schema::{about, whole},
+        text::Text,
     },
 };
 use agora_domain::{
@@ -23,15 +24,17 @@ use agora_domain::{
     stock::{SAFETY_DAYS_MAX, SafetyPolicy},
 };
 use agora_facts::forecast::{DemandModel, WEEK_DAYS, WINDOW_DAYS, WeekdayFactors};
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::Value;
 
 use super::{
-    demand::{self, SoldUnits, WantedGoods, require_stock_in_scope, with_head},
+    demand::{self, SoldUnits, WantedGoods, require_stock_in_scope},
     shelves::{ShelfReader, location_name},
 };
 use crate::{
     range::{bounds, file_format},
-    reading::{FactReading, ReportColumn, ReportTable, read_facts, report_schema},
+    reading::{FactReading, ReportColumn, ReportHead, ReportTable, read_facts},
 };
 
 const LEAD_DAYS_DEFAULT: u32 = 7;
@@ -46,7 +49,7 @@ pub fn endpoint() -> Endpoint {
         .about("Lists what each location should get from others or reorder, the most urgent first.")
         .reads(&["lead_time_days", "location_id", "category_id", "product_id", "sku_id", "limit", "format", "bom"])
         .describes(parameter)
-        .gives("RestockReport")
+        .returns::<RestockReport>()
 }
 
 fn parameter(name: &str) -> Option<Value> {
@@ -57,29 +60,87 @@ fn parameter(name: &str) -> Option<Value> {
     }
 }
 
-pub fn schemas() -> Value {
-    let maybe_number = || json!({"type": ["number", "null"]});
-    let place = || [("location_id", location_id()), ("location_name", or_null(string()))];
-    let goods = [("sku_id", id("sku_")), ("sku_code", string()), ("name", string())];
-    let units = ["lead_time_days", "demand", "awaited", "safety", "unreserved", "incoming", "in_transit", "reorder"];
-    let advice = [
-        ("daily_units", maybe_number()),
-        ("days_of_cover", maybe_number()),
-        ("moves", list("RestockMove")),
-        ("delivery?", of("NewTransfer")),
-    ];
-    json!({
-        "RestockReport": report_schema([
-            ("data", list("RestockAdvice")),
-            ("row_count", count()),
-            ("reorder_units", count()),
-            ("move_units", count()),
-            ("skus_without_forecast", count()),
-            ("complete", boolean()),
-        ]),
-        "RestockAdvice": object(goods.into_iter().chain(place()).chain(units.map(|name| (name, count()))).chain(advice)),
-        "RestockMove": object(place().into_iter().chain([("quantity", count()), ("transfer", of("NewTransfer"))])),
-    })
+/// `from` and `to` are those of the days whose sales were read.
+#[derive(Serialize, JsonSchema)]
+struct RestockReport {
+    #[serde(flatten)]
+    head: ReportHead,
+    data: Vec<RestockAdvice>,
+    /// The number of rows, also those beyond `limit`. A file has them all.
+    row_count: usize,
+    /// The sum over all rows, also those beyond `limit`.
+    reorder_units: u64,
+    /// The sum over all rows, also those beyond `limit`.
+    move_units: u64,
+    /// SKUs that have sold, but are known for fewer than 14 days.
+    skus_without_forecast: u64,
+    /// False if there were too many movements. Slower goods then count as never sold out, and get
+    /// no moves.
+    complete: bool,
+}
+
+/// One SKU at one location.
+#[derive(Serialize, JsonSchema)]
+struct RestockAdvice {
+    sku_id: Text<SkuId>,
+    sku_code: String,
+    name: String,
+    location_id: LocationId,
+    /// Null for the default location until it has a name.
+    location_name: Option<String>,
+    /// That of the SKU's safety policy, or else that of the request.
+    lead_time_days: u32,
+    /// The location's share of the forecast for an average day; null without a forecast.
+    daily_units: Option<f64>,
+    /// Whole days for which the available units last; null if no sales are expected.
+    days_of_cover: Option<f64>,
+    /// The units expected to be sold from here in the lead time and seven more days.
+    demand: u64,
+    /// Units that backorders and presales wait for.
+    awaited: u64,
+    /// The safety stock of the location.
+    safety: u64,
+    /// Units on hand that nothing has reserved.
+    unreserved: u64,
+    /// Units expected here from suppliers and other locations, including those in transit.
+    incoming: u64,
+    /// Units of the SKU that are between any two locations.
+    in_transit: u64,
+    /// The surpluses of other locations that should come here.
+    moves: Vec<RestockMove>,
+    /// The units that are still missing after the moves.
+    reorder: u64,
+    /// The body of `POST /stock/transfers` that announces the reordered units.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    delivery: Option<AdvisedTransferView>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct RestockMove {
+    /// The source.
+    location_id: LocationId,
+    /// Null for the default location until it has a name.
+    location_name: Option<String>,
+    quantity: u64,
+    /// The body of `POST /stock/transfers` that makes this move.
+    transfer: AdvisedTransferView,
+}
+
+/// It has the name of the request, whose schema is the published one.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "NewTransfer")]
+struct AdvisedTransferView {
+    from_location_id: Option<LocationId>,
+    to_location_id: LocationId,
+    lines: Vec<AdvisedLineView>,
+    advised_at_index: u64,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
+struct AdvisedLineView {
+    sku_id: Text<SkuId>,
+    quantity: u64,
 }
 
 /// One SKU at one location.
@@ -115,38 +176,41 @@ impl LocationAdvice {
         self.daily_units.filter(|units| *units > 0.0).map(|units| (self.stock.available() as f64 / units).floor())
     }
 
-    fn transfer(&self, from: Option<LocationId>, units: u64) -> Value {
-        let line = json!({"sku_id": self.sku.to_string(), "quantity": units.min(QUANTITY_UNITS_MAX.into())});
-        json!({"from_location_id": from, "to_location_id": self.stock.location, "lines": [line], "advised_at_index": self.index})
+    fn transfer(&self, from: Option<LocationId>, units: u64) -> AdvisedTransferView {
+        AdvisedTransferView {
+            from_location_id: from,
+            to_location_id: self.stock.location,
+            lines: vec![AdvisedLineView { sku_id: Text(self.sku), quantity: units.min(QUANTITY_UNITS_MAX.into()) }],
+            advised_at_index: self.index,
+        }
     }
 
-    fn view(&self, rules: &ShopRules) -> Value {
-        let moves = self.moves.iter().map(|(from, units)| {
-            let (name, transfer) = (location_name(rules, *from), self.transfer(Some(*from), *units));
-            json!({"location_id": from, "location_name": name, "quantity": units, "transfer": transfer})
+    fn view(&self, rules: &ShopRules) -> RestockAdvice {
+        let moves = self.moves.iter().map(|&(from, quantity)| RestockMove {
+            location_id: from,
+            location_name: location_name(rules, from).map(str::to_owned),
+            quantity,
+            transfer: self.transfer(Some(from), quantity),
         });
-        let mut view = json!({
-            "sku_id": self.sku.to_string(),
-            "sku_code": self.terms.code,
-            "name": self.terms.name,
-            "location_id": self.stock.location,
-            "location_name": location_name(rules, self.stock.location),
-            "lead_time_days": self.lead_days,
-            "daily_units": self.daily_units.map(|units| (units * 100.0).round() / 100.0),
-            "days_of_cover": self.days_of_cover(),
-            "demand": self.demand,
-            "awaited": self.awaited,
-            "safety": self.stock.safety,
-            "unreserved": self.stock.unreserved(),
-            "incoming": self.stock.incoming,
-            "in_transit": self.in_transit,
-            "moves": Value::from_iter(moves),
-            "reorder": self.reorder,
-        });
-        if self.reorder > 0 {
-            view["delivery"] = self.transfer(None, self.reorder);
+        RestockAdvice {
+            sku_id: Text(self.sku),
+            sku_code: self.terms.code.clone(),
+            name: self.terms.name.clone(),
+            location_id: self.stock.location,
+            location_name: location_name(rules, self.stock.location).map(str::to_owned),
+            lead_time_days: self.lead_days,
+            daily_units: self.daily_units.map(|units| (units * 100.0).round() / 100.0),
+            days_of_cover: self.days_of_cover(),
+            demand: self.demand,
+            awaited: self.awaited,
+            safety: self.stock.safety,
+            unreserved: self.stock.unreserved(),
+            incoming: self.stock.incoming,
+            in_transit: self.in_transit,
+            moves: moves.collect(),
+            reorder: self.reorder,
+            delivery: (self.reorder > 0).then(|| self.transfer(None, self.reorder)),
         }
-        view
     }
 
     fn line(&self, rules: &ShopRules) -> Vec<String> {
@@ -304,13 +368,13 @@ async fn report(call: Call) -> ApiResult<Reply> {
     }
     let mut head = reading.head(from_ms, to_ms);
     head.is_final = false;
-    let fields = json!({
-        "data": Value::from_iter(plan.advice.iter().take(limit).map(|place| place.view(&rules))),
-        "row_count": plan.advice.len(),
-        "reorder_units": plan.advice.iter().map(|place| place.reorder).fold(0, u64::saturating_add),
-        "move_units": plan.advice.iter().map(LocationAdvice::moved).fold(0, u64::saturating_add),
-        "skus_without_forecast": plan.skus_without_forecast,
-        "complete": plan.is_complete,
-    });
-    Ok(reading.json(&with_head(&head, fields)))
+    Ok(reading.json(&RestockReport {
+        head,
+        data: plan.advice.iter().take(limit).map(|place| place.view(&rules)).collect(),
+        row_count: plan.advice.len(),
+        reorder_units: plan.advice.iter().map(|place| place.reorder).fold(0, u64::saturating_add),
+        move_units: plan.advice.iter().map(LocationAdvice::moved).fold(0, u64::saturating_add),
+        skus_without_forecast: plan.skus_without_forecast,
+        complete: plan.is_complete,
+    }))
 }

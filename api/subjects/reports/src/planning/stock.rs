@@ -15,7 +15,7 @@ use agora_api_base::{
         money::MoneyView,
         problem::ApiResult,
         reply::Reply,
-        schema::{about, count, integer, list, object, of, one_of, or_null, string},
+        schema::{about, one_of},
     },
 };
 use agora_domain::{
@@ -27,17 +27,19 @@ use agora_domain::{
 };
 use agora_facts::{FactDetail, FactRow, FactSeries};
 use agora_views::id_hash::IdMap;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::Value;
 
 use super::{
-    demand::{self, WantedGoods, require_stock_in_scope, with_head},
+    demand::{self, WantedGoods, require_stock_in_scope},
     shelves::{MOVEMENT_READS_MAX, ShelfReader, location_name},
 };
 use crate::{
     range::{DAY_MS, ReportRange, invalid},
     reading::{
-        DrillCell, FactReading, GroupKey, RatioView, ReportColumn, ReportDimension, ReportTable, RowSelection,
-        amount_text, read_facts, report_schema,
+        DrillCell, FactReading, GroupKey, RatioView, ReportColumn, ReportDimension, ReportHead, ReportTable,
+        RowSelection, amount_text, read_facts,
     },
 };
 
@@ -83,7 +85,7 @@ pub fn endpoint() -> Endpoint {
             "bom",
         ])
         .describes(parameter)
-        .gives("StockReport")
+        .returns::<StockReport>()
 }
 
 fn parameter(name: &str) -> Option<Value> {
@@ -94,25 +96,61 @@ fn parameter(name: &str) -> Option<Value> {
     }
 }
 
-pub fn schemas() -> Value {
-    let figures = || {
-        let units = ["opening_units", "closing_units", "units_sold"].map(|name| (name, integer()));
-        units.into_iter().chain([
-            ("cost_value?", list("Money")),
-            ("skus_without_cost?", count()),
-            ("retail_value", list("Money")),
-            ("unpriced_units?", count()),
-            ("turnover", of("Ratio")),
-            ("days_of_stock", of("Ratio")),
-            ("cell?", string()),
-        ])
-    };
-    let group = [("key", or_null(string())), ("name", or_null(string())), ("sku_code?", string())];
-    json!({
-        "StockReport": report_schema([("data", list("StockReportRow")), ("row_count", count()), ("totals", of("StockReportTotal"))]),
-        "StockReportRow": object(group.into_iter().chain(figures())),
-        "StockReportTotal": object(figures()),
-    })
+#[derive(Serialize, JsonSchema)]
+struct StockReport {
+    #[serde(flatten)]
+    head: ReportHead,
+    data: Vec<StockReportRow>,
+    /// The number of rows, also those beyond `limit`. A file has them all.
+    row_count: usize,
+    totals: StockFiguresView,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct StockReportRow {
+    /// The id of the group; null for goods without a category or product.
+    key: Option<String>,
+    name: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    sku_code: Option<String>,
+    #[serde(flatten)]
+    figures: StockFiguresView,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "StockReportTotal")]
+struct StockFiguresView {
+    /// Units on hand at this end of the range, including reserved ones.
+    opening_units: i64,
+    /// Units on hand at this end of the range, including reserved ones.
+    closing_units: i64,
+    /// With bundles as their components, and without imported past orders. By location, a SKU with
+    /// several locations counts its shipments.
+    units_sold: i64,
+    /// The closing units at the SKUs' present costs, per currency. Only with `stock:read` or
+    /// `payments:read`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cost_value: Option<Vec<MoneyView>>,
+    /// The SKUs with closing units that have no cost, and so are not in `cost_value`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 0))]
+    skus_without_cost: Option<i64>,
+    /// The closing units at the SKUs' present prices, per currency.
+    retail_value: Vec<MoneyView>,
+    /// The closing units that are priced 0, and so have no value here.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 0))]
+    unpriced_units: Option<i64>,
+    /// The units sold, divided by the mean of opening and closing units. A SKU that was created in
+    /// the range opens with its first stock.
+    turnover: RatioView,
+    /// The days for which the closing units last at the pace of this range, since the group's first
+    /// SKU was created.
+    days_of_stock: RatioView,
+    /// The token for `GET /reports/drill`, which shows the group's sales. There, a bundle keeps its
+    /// amounts, and its units are its components'.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cell: Option<String>,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -344,27 +382,9 @@ impl StockQuestion {
     }
 
     /// `key` is `None` for the total.
-    fn figures(self, reading: &FactReading, sums: &StockSums, key: Option<GroupKey>) -> Value {
-        let [turnover, days_of_stock] = sums.ratios();
-        let [cost, value] =
-            [&sums.cost, &sums.value].map(|sums| sums.amounts().into_iter().map(MoneyView::from).collect::<Vec<_>>());
-        let mut view = json!({
-            "opening_units": sums.units.opening,
-            "closing_units": sums.units.closing,
-            "units_sold": sums.units.sold,
-            "retail_value": value,
-            "turnover": turnover,
-            "days_of_stock": days_of_stock,
-        });
-        if self.shows_costs {
-            view["cost_value"] = json!(cost);
-            view["skus_without_cost"] = json!(sums.skus_without_cost);
-        }
-        if sums.unpriced_units > 0 {
-            view["unpriced_units"] = json!(sums.unpriced_units);
-        }
+    fn figures(self, reading: &FactReading, sums: &StockSums, key: Option<GroupKey>) -> StockFiguresView {
         // Sales have no location.
-        if sums.units.sold > 0 && !self.is_by_location() {
+        let cell = (sums.units.sold > 0 && !self.is_by_location()).then(|| {
             let dimension = match self.grouping {
                 StockGrouping::Category => ReportDimension::Category,
                 StockGrouping::Product => ReportDimension::Product,
@@ -373,10 +393,23 @@ impl StockQuestion {
             let mut selection = self.sales();
             selection.exactly.extend(key.map(|key| (dimension, key)));
             let Self { from_ms, to_ms, .. } = self;
-            let cell = DrillCell { from_ms, to_ms, as_of: reading.as_of, selection, steps: None };
-            view["cell"] = json!(reading.seal(&cell));
+            reading.seal(&DrillCell { from_ms, to_ms, as_of: reading.as_of, selection, steps: None })
+        });
+
+        let [turnover, days_of_stock] = sums.ratios();
+        let amounts = |sums: &CurrencySums| sums.amounts().into_iter().map(MoneyView::from).collect();
+        StockFiguresView {
+            opening_units: sums.units.opening,
+            closing_units: sums.units.closing,
+            units_sold: sums.units.sold,
+            cost_value: self.shows_costs.then(|| amounts(&sums.cost)),
+            skus_without_cost: self.shows_costs.then_some(sums.skus_without_cost),
+            retail_value: amounts(&sums.value),
+            unpriced_units: Some(sums.unpriced_units).filter(|units| *units > 0),
+            turnover,
+            days_of_stock,
+            cell,
         }
-        view
     }
 
     /// A group has a further line for each further currency, with only its values.
@@ -448,25 +481,19 @@ async fn report(call: Call) -> ApiResult<Reply> {
         let (table, reading) = read_facts(&call, rows, as_of, calculate).await?;
         return reading.file(&call, format, table).await;
     }
-    let calculate = move |reading: &FactReading| -> ApiResult<Value> {
+    let calculate = move |reading: &FactReading| -> ApiResult<StockReport> {
         let question = question(reading);
         let ((groups, total), mut data) = (question.sum(reading, &rules)?, Vec::new());
         for (key, sums) in groups.iter().take(limit) {
-            let mut view = question.figures(reading, sums, Some(key.map_or(GroupKey::Missing, GroupKey::Id)));
-            let [id, name, code] = question.labels(reading, &rules, *key)?;
-            view["key"] = json!(id);
-            view["name"] = json!(name);
-            if let Some(code) = code {
-                view["sku_code"] = json!(code);
-            }
-            data.push(view);
+            let figures = question.figures(reading, sums, Some(key.map_or(GroupKey::Missing, GroupKey::Id)));
+            let [key, name, sku_code] = question.labels(reading, &rules, *key)?;
+            data.push(StockReportRow { key, name, sku_code, figures });
         }
-        let fields =
-            json!({"data": data, "row_count": groups.len(), "totals": question.figures(reading, &total, None)});
+
         // A change of a price or a cost changes the value.
         let mut head = reading.head(from_ms, to_ms);
         head.is_final = false;
-        Ok(with_head(&head, fields))
+        Ok(StockReport { head, data, row_count: groups.len(), totals: question.figures(reading, &total, None) })
     };
     let (body, reading) = read_facts(&call, rows, as_of, calculate).await?;
     Ok(reading.json(&body))

@@ -19,7 +19,7 @@ use agora_domain::{
 };
 use serde_json::Value;
 
-use super::{SalesPreset, agent_limits::DIMENSIONS, drill, keys};
+use super::{SalesPreset, agent_limits::DIMENSIONS, drill, keys, report::SalesReportView};
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -28,13 +28,13 @@ pub fn endpoints() -> Vec<Endpoint> {
             .reads(&["from", "to", "interval", "compare", "currency", "dim", "limit", "product", "sku"])
             .describes(parameter)
             .may_fail_with(&[Code::NotFound])
-            .gives("SalesReport"),
+            .returns::<SalesReportView>(),
         Endpoint::get("/api/v2/me/agent/sales/drill", Access::Customer, "drillOwnAgentSales", divide)
             .about("Divides a cell of an agent's own sales into products, SKUs or orders.")
             .reads(&["cell", "level", "limit", "cursor"])
             .describes(|name| if name == "limit" { None } else { parameter(name) })
             .may_fail_with(&[Code::NotFound])
-            .gives("ReportDrill"),
+            .returns::<drill::DrillView>(),
     ]
 }
 

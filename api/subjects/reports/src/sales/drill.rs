@@ -7,6 +7,7 @@ use agora_api_base::{
     response::{problem::ApiResult, reply::Reply},
 };
 use agora_domain::Uid;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{
@@ -14,7 +15,7 @@ use super::{
     keys::KeyNamer,
     metrics::{self, METRICS, MetricSet},
     orders::{self, DrilledOrderView, StepPosition},
-    report::{SalesRequest, SalesRowView},
+    report::{SalesRequest, SalesRowView, TOO_MANY_LINES},
 };
 use crate::{
     range::{ReportRange, file_format, invalid},
@@ -32,15 +33,25 @@ pub const LEVELS: [DrillLevel; 4] = [
     ORDERS,
 ];
 
-#[derive(Serialize)]
-struct DrillView {
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ReportDrill")]
+pub struct DrillView {
     #[serde(flatten)]
     head: ReportHead,
+    /// What the cell was divided into.
+    #[schemars(extend("enum" = LEVELS.map(|level| level.0)))]
     level: &'static str,
+    /// One for each currency, the shop's first. In a drill it is the cell itself, unless that is
+    /// one of steps or too large to sum again.
     totals: Vec<SalesRowView>,
+    /// The groups, by currency and in the requested order.
     rows: Vec<SalesRowView>,
+    /// At the level `orders`: one item for each step of an order, the newest first.
     orders: Vec<DrilledOrderView>,
+    /// The reason why numbers of orders are null: the groups divide orders, and the range has too
+    /// many lines to count them.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("enum" = [TOO_MANY_LINES]))]
     orders_unknown: Option<&'static str>,
     has_more: bool,
     next_cursor: Option<String>,

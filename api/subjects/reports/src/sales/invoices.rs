@@ -4,11 +4,7 @@
 
 use std::{cmp::Reverse, collections::BTreeMap};
 
-use agora_api_base::response::{
-    money::MoneyView,
-    problem::ApiResult,
-    schema::{boolean, count, currency, list, object, of, one_of, string},
-};
+use agora_api_base::response::{money::MoneyView, problem::ApiResult, text::Text};
 use agora_domain::{
     Currency, Money, OrderId, Uid,
     document::{DocumentBody, ListKey},
@@ -18,7 +14,8 @@ use agora_domain::{
 };
 use agora_facts::{FactDetail, FactError, FactSeries, SalesChannel};
 use agora_views::orders::first_id_at;
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use crate::{
     range::ReportRange,
@@ -46,32 +43,76 @@ struct InvoiceGaps {
     uninvoiced: Vec<(OrderId, Share)>,
 }
 
-pub fn schemas() -> Value {
-    let amounts = || [("total", of("Money")), ("tax", of("Money"))];
-    let reason = one_of(&["UNPAID", "TEST", "NO_INVOICE", "DISPUTE", "OTHER_PERIOD"]);
-    json!({
-        "InvoiceComparison": object([("complete", boolean()), ("totals", list("InvoicedTotal"))]),
-        "InvoicedTotal": object(amounts().into_iter().chain([
-            ("currency", currency()),
-            ("invoiced_unpaid", of("InvoiceGap")),
-            ("paid_uninvoiced", of("InvoiceGap")),
-        ])),
-        "InvoiceGap": object(amounts().into_iter().chain([("count", count()), ("orders", list("InvoiceGapOrder"))])),
-        "InvoiceGapOrder": object(amounts().into_iter().chain([
-            ("order_no", string()),
-            ("number", string()),
-            ("reason", reason),
-        ])),
-    })
+/// The invoices of the range beside all of the shop's own sales in it.
+/// Of the filters, only `currency` applies.
+#[derive(Serialize, JsonSchema)]
+pub struct InvoiceComparison {
+    /// False, with no totals, if the range has more than 100,000 orders or documents.
+    complete: bool,
+    /// The invoices less the credit notes, in each currency.
+    totals: Vec<InvoicedTotal>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct InvoicedTotal {
+    #[serde(flatten)]
+    amounts: InvoicedAmounts,
+    currency: Text<Currency>,
+    /// What was invoiced in the range and is no sale of it.
+    invoiced_unpaid: InvoiceGap,
+    /// The sales of the range that were not invoiced in it.
+    paid_uninvoiced: InvoiceGap,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct InvoiceGap {
+    #[serde(flatten)]
+    amounts: InvoicedAmounts,
+    /// The number of orders.
+    count: usize,
+    /// The 50 with the largest amounts.
+    orders: Vec<InvoiceGapOrder>,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct InvoiceGapOrder {
+    #[serde(flatten)]
+    amounts: InvoicedAmounts,
+    order_no: String,
+    /// The short number.
+    number: String,
+    /// The order's present state. `OTHER_PERIOD` means that it is paid and invoiced, but not both
+    /// in this range.
+    reason: InvoiceGapReason,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct InvoicedAmounts {
+    /// With tax.
+    total: MoneyView,
+    tax: MoneyView,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
+enum InvoiceGapReason {
+    Unpaid,
+    Test,
+    NoInvoice,
+    Dispute,
+    OtherPeriod,
 }
 
 /// Returns `None` for a caller with a scope, and in a shop that has never used invoices.
-pub fn compare(reading: &FactReading, range: &ReportRange) -> ApiResult<Option<Value>> {
+pub fn compare(reading: &FactReading, range: &ReportRange) -> ApiResult<Option<InvoiceComparison>> {
     if !reading.scope.is_empty() || reading.rows.content::<InvoiceCounter>(InvoiceCounter::KIND.only_id())?.is_none() {
         return Ok(None);
     }
     let orders = match sum_orders(reading, range.bounds()) {
-        Err(problem) if is_too_many_rows(&problem) => return Ok(Some(json!({"complete": false, "totals": []}))),
+        Err(problem) if is_too_many_rows(&problem) => {
+            return Ok(Some(InvoiceComparison { complete: false, totals: Vec::new() }));
+        }
         other => other?,
     };
 
@@ -90,13 +131,14 @@ pub fn compare(reading: &FactReading, range: &ReportRange) -> ApiResult<Option<V
 
     let mut totals = Vec::new();
     for (currency, gaps) in currencies {
-        let mut total = amounts(gaps.invoiced, currency);
-        total["currency"] = currency.to_string().into();
-        total["invoiced_unpaid"] = gap_view(reading, gaps.unpaid, currency)?;
-        total["paid_uninvoiced"] = gap_view(reading, gaps.uninvoiced, currency)?;
-        totals.push(total);
+        totals.push(InvoicedTotal {
+            amounts: amounts(gaps.invoiced, currency),
+            currency: Text(currency),
+            invoiced_unpaid: gap_view(reading, gaps.unpaid, currency)?,
+            paid_uninvoiced: gap_view(reading, gaps.uninvoiced, currency)?,
+        });
     }
-    Ok(Some(json!({"complete": true, "totals": totals})))
+    Ok(Some(InvoiceComparison { complete: true, totals }))
 }
 
 fn sum_orders(reading: &FactReading, (from_ms, to_ms): (i64, i64)) -> ApiResult<InvoicedSales> {
@@ -129,35 +171,34 @@ fn sum_orders(reading: &FactReading, (from_ms, to_ms): (i64, i64)) -> ApiResult<
     Ok(orders)
 }
 
-fn gap_view(reading: &FactReading, mut orders: Vec<(OrderId, Share)>, currency: Currency) -> ApiResult<Value> {
+fn gap_view(reading: &FactReading, mut orders: Vec<(OrderId, Share)>, currency: Currency) -> ApiResult<InvoiceGap> {
     orders.sort_by_key(|(_, share)| Reverse(share.amount_minor.abs()));
     let mut listed = Vec::new();
     for &(order, share) in orders.iter().take(LISTED_MAX) {
-        let mut view = amounts(share, currency);
-        view["order_no"] = order.number().into();
-        view["number"] = reading.rows.short_number(order)?.into();
-        view["reason"] = reason(reading, order)?.into();
-        listed.push(view);
+        listed.push(InvoiceGapOrder {
+            amounts: amounts(share, currency),
+            order_no: order.number(),
+            number: reading.rows.short_number(order)?,
+            reason: reason(reading, order)?,
+        });
     }
 
-    let mut view = amounts(orders.iter().fold(Share::default(), |sum, (_, share)| plus(sum, *share, 1)), currency);
-    view["count"] = orders.len().into();
-    view["orders"] = listed.into();
-    Ok(view)
+    let sum = orders.iter().fold(Share::default(), |sum, (_, share)| plus(sum, *share, 1));
+    Ok(InvoiceGap { amounts: amounts(sum, currency), count: orders.len(), orders: listed })
 }
 
-fn reason(reading: &FactReading, id: OrderId) -> ApiResult<&'static str> {
+fn reason(reading: &FactReading, id: OrderId) -> ApiResult<InvoiceGapReason> {
     let rows = &reading.rows;
-    let Some(order) = rows.order(id)?.filter(|order| order.is_paid()) else { return Ok("UNPAID") };
+    let Some(order) = rows.order(id)?.filter(|order| order.is_paid()) else { return Ok(InvoiceGapReason::Unpaid) };
     if rows.latest::<Invoice>(Invoice::of_order(id))?.is_none() {
-        return Ok(if order.is_test() { "TEST" } else { "NO_INVOICE" });
+        return Ok(if order.is_test() { InvoiceGapReason::Test } else { InvoiceGapReason::NoInvoice });
     }
-    Ok(if rows.chargebacks(&order)?.is_empty() { "OTHER_PERIOD" } else { "DISPUTE" })
+    Ok(if rows.chargebacks(&order)?.is_empty() { InvoiceGapReason::OtherPeriod } else { InvoiceGapReason::Dispute })
 }
 
-fn amounts(share: Share, currency: Currency) -> Value {
+fn amounts(share: Share, currency: Currency) -> InvoicedAmounts {
     let money = |minor: i64| MoneyView::from(Money::new(minor, currency));
-    json!({"total": money(share.amount_minor), "tax": money(share.tax_minor)})
+    InvoicedAmounts { total: money(share.amount_minor), tax: money(share.tax_minor) }
 }
 
 fn plus(sum: Share, other: Share, sign: i64) -> Share {

@@ -17,6 +17,7 @@ use agora_domain::{
 use agora_facts::SalesChannel;
 use agora_language::TextArea;
 use agora_tables::ColumnKind;
+use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Value;
 
@@ -155,13 +156,22 @@ pub fn read_selection(query: &Query<'_>) -> ApiResult<RowSelection> {
     Ok(RowSelection { without_mock, within, ..RowSelection::default() })
 }
 
-#[derive(Clone, Serialize)]
+/// The value of one dimension.
+#[derive(Clone, Serialize, JsonSchema)]
+#[schemars(rename = "SalesKey")]
 pub struct GroupKeyView {
     #[serde(skip)]
     dimension: ReportDimension,
+    /// The dimension.
+    #[schemars(extend("enum" = DIMENSIONS.map(name)))]
     dim: &'static str,
+    /// As in the filter of the dimension. `none` stands for rows without a value, and `shipping`
+    /// for shipping fees.
     id: String,
+    /// The present name, in the language of the request. The id if the object was deleted, or the
+    /// client may not read its name.
     name: String,
+    /// The code of a SKU, a promotion or a coupon batch.
     #[serde(skip_serializing_if = "Option::is_none")]
     code: Option<String>,
 }

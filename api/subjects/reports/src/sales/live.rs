@@ -5,9 +5,10 @@
 use std::{cmp::Reverse, collections::HashSet};
 
 use agora_api_base::response::{money::MoneyView, problem::ApiResult, text::Text};
-use agora_domain::{AccountId, Currency, Money, SkuId};
+use agora_domain::{AccountId, Currency, Money, SkuId, catalogue::Product, document::DocumentId};
 use agora_facts::{FactDetail, FactError, FactKind, FactRow, FactSeries, FactSums};
 use agora_views::{ShopTables, id_hash::IdMap, products::ProductEntry};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::{
@@ -32,40 +33,63 @@ pub struct SpanSales {
     pub is_complete: bool,
 }
 
-#[derive(Serialize)]
+/// Those of `GET /reports/sales`, in the shop's currency.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "SalesFigures")]
 pub struct SalesFiguresView {
+    /// The number of orders that were paid in the period.
+    #[schemars(range(min = 0))]
     orders: i64,
+    /// The number of customers who have placed them.
     customers: usize,
+    /// The units that were sold.
+    #[schemars(range(min = 0))]
     units: i64,
+    /// `total_sales`: with shipping and tax, less the refunds of the period.
     revenue: MoneyView,
+    /// The revenue per paid order.
     average: MoneyView,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
 pub struct TestSalesView {
+    /// As in `figures`.
+    #[schemars(range(min = 0))]
     orders: i64,
+    /// As in `figures`.
     revenue: MoneyView,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "BestSeller")]
 pub struct BestSellerView {
     sku_id: Text<SkuId>,
     sku_code: String,
     name: String,
+    /// The units that were sold.
+    #[schemars(range(min = 0))]
     units: i64,
+    /// After discounts, including tax.
     revenue: MoneyView,
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "DocumentId<Product>")]
     product_id: Option<String>,
-    /// Hash of the product's first picture.
     #[serde(skip_serializing_if = "Option::is_none")]
     picture: Option<String>,
 }
 
-/// How far the orders of the span have come, including cancelled ones.
-#[derive(Default, Serialize)]
+#[derive(Default, Serialize, JsonSchema)]
+#[schemars(inline)]
 pub struct FunnelView {
+    /// The orders that have reached this step, also if they were cancelled afterwards.
+    #[schemars(range(min = 0))]
     pub placed: i64,
+    /// The orders that have reached this step, also if they were cancelled afterwards.
+    #[schemars(range(min = 0))]
     paid: i64,
+    /// The orders that have reached this step, also if they were cancelled afterwards.
+    #[schemars(range(min = 0))]
     shipped: i64,
 }
 

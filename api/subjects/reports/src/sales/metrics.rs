@@ -1,19 +1,17 @@
 //! The figures of a cell of sales, in JSON and in files.
 
+use std::borrow::Cow;
+
 use agora_api_base::{
     request::query::Query,
-    response::{
-        money::MoneyView,
-        problem::ApiResult,
-        schema::{about, object, of, or_null},
-    },
+    response::{money::MoneyView, problem::ApiResult},
 };
 use agora_domain::{Currency, Money};
 use agora_facts::FactSums;
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Serialize, Serializer, ser::SerializeMap};
-use serde_json::{Value, json};
 
-use crate::reading::{RatioView, ReportColumn, amount_text};
+use crate::reading::{RatioView, ReportColumn, amount_text, declare_field};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum MetricUnit {
@@ -175,18 +173,23 @@ impl Serialize for SalesMetricsView {
     }
 }
 
-pub fn schema() -> Value {
-    let fields = METRICS.iter().map(|metric| {
-        let schema = match metric.unit {
-            MetricUnit::Units => json!({"type": "integer"}),
-            MetricUnit::Orders => json!({"type": ["integer", "null"]}),
-            MetricUnit::Amount => of("Money"),
-            MetricUnit::AmountPerOrder => or_null(of("Ratio")),
-        };
-        (metric.column.name, about(schema, metric.about))
-    });
-    let mut schema = object(fields);
-    // `metrics` can select any of them.
-    schema["required"] = json!([]);
-    schema
+impl JsonSchema for SalesMetricsView {
+    fn schema_name() -> Cow<'static, str> {
+        "SalesMetrics".into()
+    }
+
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        let text = "The requested figures. Those that count orders are null if the report has `orders_unknown`.";
+        let mut schema = json_schema!({"type": "object", "description": text});
+        for metric in &METRICS {
+            let field = match metric.unit {
+                MetricUnit::Units => generator.subschema_for::<i64>(),
+                MetricUnit::Orders => generator.subschema_for::<Option<i64>>(),
+                MetricUnit::Amount => generator.subschema_for::<MoneyView>(),
+                MetricUnit::AmountPerOrder => generator.subschema_for::<Option<RatioView>>(),
+            };
+            declare_field(&mut schema, metric.column.name, field, metric.about);
+        }
+        schema
+    }
 }

@@ -22,23 +22,22 @@ use agora_api_base::{
         query::{LIMIT_DEFAULT, LIMIT_MAX},
     },
     response::{
-        descriptions::described,
         problem::ApiResult,
         reply::Reply,
-        schema::{about, boolean, count, currency, list, object, of, one_of, or_null, string, time, union, whole},
+        schema::{about, one_of, whole},
     },
 };
 use agora_domain::people::Permission;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use self::{
     keys::{DIMENSIONS, KeyNamer},
     metrics::MetricSet,
-    report::SalesRequest,
+    report::{SalesReportView, SalesRequest},
 };
 use crate::{
     range::{self, RANGE_PARAMETERS, ReportInterval, ReportRange, invalid},
-    reading::{FactReading, ReportDimension, RowSelection, read_facts, report_schema},
+    reading::{FactReading, ReportDimension, RowSelection, read_facts},
 };
 
 const OWN_PARAMETERS: [&str; 17] = [
@@ -78,7 +77,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::ReportsRead)
             .reads(&PARAMETERS)
             .describes(parameter)
-            .gives("SalesReport")
+            .returns::<SalesReportView>()
     };
     vec![
         report("/api/v2/reports/sales", "getSalesReport", SalesPreset::Sales).about(
@@ -94,7 +93,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Divides a cell of a report into categories, products, SKUs or orders, which add up to it.")
             .reads(&["cell", "level", "metrics", "nonzero", "limit", "cursor", "format", "bom"])
             .describes(|name| if name == "limit" { None } else { parameter(name) })
-            .gives("ReportDrill"),
+            .returns::<drill::DrillView>(),
     ]
 }
 
@@ -116,47 +115,6 @@ fn parameter(name: &str) -> Option<Value> {
         "level" => about(one_of(&drill::LEVELS.map(|level| level.0)), "Default: the level below that of the cell."),
         _ => return keys::parameter(name).or_else(|| range::parameter(name)),
     })
-}
-
-pub fn schemas() -> Value {
-    let cell = || [("from", time()), ("to", time()), ("figures", of("SalesMetrics")), ("cell", string())];
-    let compared = || ("compared?", of("ComparedSales"));
-    let row = [("currency", currency()), ("keys", list("SalesKey")), ("rest", boolean())];
-    let groups =
-        || [("totals", list("SalesRow")), ("rows", list("SalesRow")), ("orders_unknown?", one_of(&["TOO_MANY_LINES"]))];
-    let schemas = json!({
-        "SalesMetrics": metrics::schema(),
-        "SalesKey": object([
-            ("dim", one_of(&DIMENSIONS.map(keys::name))), ("id", string()), ("name", string()), ("code?", string()),
-        ]),
-        "ComparedSales": object(cell()),
-        "SalesPeriod": object(cell().into_iter().chain([compared()])),
-        "SalesRow": object(row.into_iter().chain(cell()).chain([compared(), ("periods?", list("SalesPeriod"))])),
-        "SalesReport": report_schema(groups().into_iter().chain([
-            ("rows_overlap", boolean()),
-            ("invoices?", of("InvoiceComparison")),
-        ])),
-        "ReportDrill": report_schema(groups().into_iter().chain([
-            ("level", one_of(&drill::LEVELS.map(|level| level.0))),
-            ("orders", list("DrilledOrder")),
-            ("has_more", boolean()),
-            ("next_cursor", json!({"type": ["string", "null"]})),
-        ])),
-        "DrilledOrder": object([
-            ("order_no?", string()),
-            ("past_order_id?", string()),
-            ("number", string()),
-            ("customer?", object([("id?", string()), ("name", string()), ("email?", string())])),
-            ("at", time()),
-            ("step", string()),
-            ("currency", or_null(currency())),
-            ("figures?", of("SalesMetrics")),
-            ("amount?", of("Money")),
-            ("minutes?", count()),
-        ]),
-        "SalesToday": today::schema(),
-    });
-    described(union([schemas, invoices::schemas()]), include_str!("descriptions.txt"))
 }
 
 async fn sales(call: Call, preset: SalesPreset) -> ApiResult<Reply> {

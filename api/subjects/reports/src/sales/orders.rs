@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use agora_api_base::{
     access::auth::Caller,
-    response::{money::MoneyView, problem::ApiResult, text::Text},
+    response::{money::MoneyView, problem::ApiResult, text::Text, time::Time},
 };
 use agora_domain::{
     AccountId, Currency, Money, OrderId, Uid,
@@ -14,6 +14,7 @@ use agora_domain::{
 };
 use agora_facts::{FactDetail, FactKind, FactSeries, FactSums, SalesChannel};
 use agora_tables::ColumnKind;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{
@@ -118,12 +119,15 @@ fn find(
     Ok((found, last))
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
 struct DrilledBuyerView {
+    /// The id of the account. A past order may have none.
     #[serde(skip_serializing_if = "Option::is_none")]
     id: Option<Text<AccountId>>,
-    /// Empty without the permission to read customers.
+    /// Empty without `customers:read`, and for a past order without a name.
     name: String,
+    /// Only with `customers:read`. Masked for the role `SUPPORT`.
     #[serde(skip_serializing_if = "Option::is_none")]
     email: Option<String>,
 }
@@ -149,26 +153,36 @@ fn buyer(reading: &FactReading, caller: Caller, order: Uid, is_past: bool) -> Ap
     Ok(Some(DrilledBuyerView { id: id.map(Text), name, email }))
 }
 
-#[derive(Serialize)]
+/// The part of an order that is in the cell.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "DrilledOrder")]
 pub struct DrilledOrderView {
     #[serde(skip_serializing_if = "Option::is_none")]
     order_no: Option<String>,
+    /// In place of `order_no`, for a past order.
     #[serde(skip_serializing_if = "Option::is_none")]
     past_order_id: Option<String>,
+    /// The short number, or the number that a past order had in its shop.
     number: String,
+    /// The buyer. Only with `orders:read`, and for a past order also `customers:read`.
     #[serde(skip_serializing_if = "Option::is_none")]
     customer: Option<DrilledBuyerView>,
+    #[schemars(with = "Time")]
     at: String,
     #[serde(skip)]
     time_ms: i64,
+    /// `SALE` or `RETURN`, or a step such as `PLACED` or `ATTEMPT_FAILED`.
     step: String,
     currency: Option<Text<Currency>>,
+    /// Of a sale or a return.
     #[serde(skip_serializing_if = "Option::is_none")]
     figures: Option<SalesMetricsView>,
+    /// Of another step, with tax.
     #[serde(skip_serializing_if = "Option::is_none")]
     amount: Option<MoneyView>,
     #[serde(skip)]
     amount_minor: i64,
+    /// The duration that ends with a step of the fulfilment.
     #[serde(skip_serializing_if = "Option::is_none")]
     minutes: Option<u32>,
 }

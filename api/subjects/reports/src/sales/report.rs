@@ -2,12 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use agora_api_base::response::{problem::ApiResult, text::Text};
+use agora_api_base::response::{problem::ApiResult, text::Text, time::Time};
 use agora_domain::Currency;
 use agora_facts::FactSums;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{
+    invoices::InvoiceComparison,
     keys::{self, GroupKeyView, KeyNamer},
     metrics::{METRICS, MetricSet, SalesMetric, SalesMetricsView},
     tally::{GroupPart, KeptGroups, SalesCounter, SalesGroup, SalesTallies, TALLIES_MAX},
@@ -24,39 +26,69 @@ use crate::{
 const CELLS_MAX: usize = 20_000;
 /// Length of a drill token that counts as a further cell, in bytes.
 const TOKEN_BYTES_PER_CELL: usize = 512;
+/// The only value of `orders_unknown`.
+pub const TOO_MANY_LINES: &str = "TOO_MANY_LINES";
 
-#[derive(Serialize)]
-pub struct SalesCellView {
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "ComparedSales")]
+struct SalesCellView {
+    /// The first instant, with the shop's offset.
+    #[schemars(with = "Time")]
     from: String,
+    /// The first instant after it.
+    #[schemars(with = "Time")]
     to: String,
+    /// The sums of this time.
     figures: SalesMetricsView,
+    /// The token for `GET /reports/drill`.
     cell: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    compared: Option<Box<SalesCellView>>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "SalesPeriod")]
+struct SalesPeriodView {
+    #[serde(flatten)]
+    own: SalesCellView,
+    /// Only with `compare`. Absent for a period that the earlier range lacks, such as 29 February.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    compared: Option<SalesCellView>,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "SalesRow")]
 pub struct SalesRowView {
     currency: Text<Currency>,
+    /// One for each dimension. Empty for a total and for the rest.
     keys: Vec<GroupKeyView>,
+    /// True for the sum of all rows beyond `limit`.
     rest: bool,
     #[serde(flatten)]
-    whole: SalesCellView,
+    whole: SalesPeriodView,
+    /// Only with `interval`: every period, also those without sales.
     #[serde(skip_serializing_if = "Option::is_none")]
-    periods: Option<Vec<SalesCellView>>,
+    periods: Option<Vec<SalesPeriodView>>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "SalesReport")]
 pub struct SalesReportView {
     #[serde(flatten)]
     head: ReportHead,
+    /// One for each currency, the shop's first.
     totals: Vec<SalesRowView>,
+    /// The groups, by currency and in the requested order.
     rows: Vec<SalesRowView>,
+    /// True if a line can be in several rows, so that they do not add up to the total.
     rows_overlap: bool,
+    /// The reason why numbers of orders are null: the groups divide orders, and the range has too
+    /// many lines to count them.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("enum" = [TOO_MANY_LINES]))]
     orders_unknown: Option<&'static str>,
+    /// Only in the report of tax without `dim`, for a client without a scope, in a shop that has
+    /// used invoices.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub invoices: Option<serde_json::Value>,
+    pub invoices: Option<InvoiceComparison>,
 }
 
 pub struct SalesRequest {
@@ -153,7 +185,7 @@ impl SummedSales<'_> {
     /// Returns why some numbers of orders are null.
     pub fn orders_unknown(&self) -> Option<&'static str> {
         let is_known = self.earlier.iter().chain([&self.own]).all(SalesTallies::counts_all);
-        (!is_known && self.request.metrics.needs_orders()).then_some("TOO_MANY_LINES")
+        (!is_known && self.request.metrics.needs_orders()).then_some(TOO_MANY_LINES)
     }
 
     fn keys(&self, group: &SalesGroup) -> ApiResult<Vec<GroupKeyView>> {
@@ -208,11 +240,11 @@ impl SummedSales<'_> {
         let view = |((from_ms, to_ms), figures): TimedFigures| {
             let cell = DrillCell { from_ms, to_ms, as_of: reading.as_of, selection: selection.clone(), steps: None };
             let (from, to) = (reading.time_text(from_ms), reading.time_text(to_ms));
-            SalesCellView { from, to, figures, cell: reading.seal(&cell), compared: None }
+            SalesCellView { from, to, figures, cell: reading.seal(&cell) }
         };
         let cell = |period: Option<usize>| {
             let (own, compared) = self.figures(group, period);
-            SalesCellView { compared: compared.map(|it| Box::new(view(it))), ..view(own) }
+            SalesPeriodView { own: view(own), compared: compared.map(view) }
         };
         Ok(SalesRowView {
             currency: Text(group.0),

@@ -11,22 +11,18 @@ use agora_api_base::{
     config::ApiConfig,
     endpoint::Call,
     parts::Part,
-    response::{
-        problem::ApiResult,
-        schema::{boolean, currency, object, of, string, time},
-        text::Text,
-    },
+    response::{problem::ApiResult, text::Text, time::Time},
     slots::WorkSlots,
 };
 use agora_domain::Currency;
 use agora_facts::{FactDetail, FactSeries, FactSums};
+use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
 
 use super::metrics::{MetricSet, SalesMetricsView};
 use crate::{
     range::{HOUR_MS, QUARTER_MS, ReportInterval},
-    reading::{DrillCell, FactReading, ReportHead, RowSelection, report_schema},
+    reading::{DrillCell, FactReading, ReportHead, RowSelection},
 };
 
 /// Number of order lines above which a quarter of an hour is busy.
@@ -103,44 +99,45 @@ fn total(periods: &[SumsByCurrency]) -> SumsByCurrency {
     total
 }
 
-#[derive(Serialize)]
+/// The shop's day, with the figures of `GET /reports/sales`.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "SalesToday")]
 pub struct SalesTodayView {
     #[serde(flatten)]
     head: ReportHead,
+    /// True if the shop was so busy that a part of a quarter of an hour in `yesterday` or
+    /// `last_hour` is estimated.
     estimated: bool,
+    /// One for each currency, the shop's first.
     totals: Vec<TodayTotalView>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
 struct TodayTotalView {
     currency: Text<Currency>,
+    /// Those of today.
     figures: SalesMetricsView,
+    /// The token for `GET /reports/drill`.
     cell: String,
+    /// Those of yesterday, up to the same time of day.
     yesterday: SalesMetricsView,
+    /// Those of the last 60 minutes.
     last_hour: SalesMetricsView,
+    /// The hours of today that have begun.
     hours: Vec<SalesHourView>,
+    /// All hours of yesterday.
     hours_yesterday: Vec<SalesHourView>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
+#[schemars(inline)]
 struct SalesHourView {
+    /// The beginning of the hour, with the shop's offset.
+    #[schemars(with = "Time")]
     from: String,
+    /// Orders, net sales and total sales.
     figures: SalesMetricsView,
-}
-
-pub fn schema() -> Value {
-    let list = |items: Value| json!({"type": "array", "items": items});
-    let hours = || list(object([("from", time()), ("figures", of("SalesMetrics"))]));
-    let total = object([
-        ("currency", currency()),
-        ("figures", of("SalesMetrics")),
-        ("cell", string()),
-        ("yesterday", of("SalesMetrics")),
-        ("last_hour", of("SalesMetrics")),
-        ("hours", hours()),
-        ("hours_yesterday", hours()),
-    ]);
-    report_schema([("estimated", boolean()), ("totals", list(total))])
 }
 
 fn sum_today(reading: &FactReading, open: &OpenQuarter, now_ms: i64) -> ApiResult<SalesTodayView> {

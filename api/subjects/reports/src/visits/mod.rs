@@ -6,22 +6,17 @@ pub mod tally;
 
 use agora_api_base::{
     access::auth::Access,
-    documents::forms::{
-        form::{FieldType, FormField, preset},
-        reader::Form,
-        replace,
-    },
     endpoint::{Call, Endpoint},
-    request::headers::Reading,
+    forms::{Form, replace},
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{about, boolean, object, union},
     },
 };
 use agora_domain::{document::DocumentBody, people::Permission};
 use http::{Method, header::USER_AGENT};
-use serde_json::{Value, json};
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use self::settings::VisitSettings;
 
@@ -44,35 +39,27 @@ const PROGRAMS: [&str; 12] = [
 /// A make of phones.
 const NO_PROGRAM: &str = "cubot";
 
-static FORM: Form<VisitSettings> = Form::new(fields, |settings, _| Ok(settings));
-
-fn fields() -> Vec<FormField> {
-    vec![preset("enabled", FieldType::Flag, true).about("Whether visits are counted. Earlier counts stay.")]
-}
+static FORM: Form<VisitSettings> = Form::plain();
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
         Endpoint::act(Method::POST, "/api/v2/visits", "countVisit", visit)
             .requires(Access::Public)
             .about("Counts a page view and its visitor. Sets no cookie, and stores no address.")
-            .gives("CountedVisit"),
-        Endpoint::get(SETTINGS, Access::Shop, "getVisitSettings", read)
+            .returns::<CountedVisit>(),
+        replace::read::<VisitSettings>(SETTINGS, "getVisitSettings")
             .needs(Permission::SettingsRead)
-            .about("Returns whether visits are counted.")
-            .gives("VisitSettings"),
-        Endpoint::write(Method::PUT, SETTINGS, "replaceVisitSettings", put)
-            .versioned()
+            .about("Returns whether visits are counted."),
+        replace::write(&FORM, SETTINGS, "replaceVisitSettings")
             .needs(Permission::SettingsWrite)
-            .about("Turns the counting of visits on or off.")
-            .takes("NewVisitSettings")
-            .gives("VisitSettings"),
+            .about("Turns the counting of visits on or off."),
     ]
 }
 
-pub fn schemas() -> Value {
-    let counted = about(boolean(), "False for a bot, in a closed shop, and if counting is turned off.");
-    let own = json!({"CountedVisit": object([("counted", counted)])});
-    union([own, replace::schemas::<VisitSettings>("VisitSettings", &fields())])
+#[derive(Serialize, JsonSchema)]
+struct CountedVisit {
+    /// False for a bot, in a closed shop, and if counting is turned off.
+    counted: bool,
 }
 
 fn is_program(agent: &str) -> bool {
@@ -91,14 +78,5 @@ async fn visit(call: Call) -> ApiResult<Reply> {
         let address = network.map(|network| network.to_string()).unwrap_or_default();
         tally::count_visit(api, &api.tokens.mark(&format!("visitor:{address} {agent}"), 0));
     }
-    Ok(Reply::json(Success::Ok, &json!({"counted": counted})))
-}
-
-async fn read(call: Call) -> ApiResult<Reply> {
-    let rows = call.view(Reading::One).await?;
-    replace::show_stored::<VisitSettings>(&rows, VisitSettings::KIND.only_id(), json!({}))
-}
-
-async fn put(call: Call) -> ApiResult<Reply> {
-    replace::put(&FORM, call, VisitSettings::KIND.only_id(), |_| Ok(())).await
+    Ok(Reply::json(Success::Ok, &CountedVisit { counted }))
 }

@@ -1,13 +1,17 @@
-//! Whether the nodes count visits.
+//! Whether the nodes count visits. There is always exactly one such document.
 
-use agora_domain::document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction};
+use agora_domain::{
+    document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction},
+    form,
+};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// There is always exactly one such document.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct VisitSettings {
+    /// Whether visits are counted. Earlier counts stay.
+    #[schemars(transform = form::preset(true))]
     pub enabled: bool,
 }
 
