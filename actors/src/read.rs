@@ -84,6 +84,8 @@ pub use worth::{CurrencySums, SaleWorth, UnvaluedGoods};
 pub const PAGE_MAX: usize = 200;
 /// Maximum number of rows or events scanned for one page, if the filter skips most of them.
 const SCAN_MAX: usize = 20_000;
+/// Stored size of events from which a page of the feed is full.
+const FEED_PAGE_BYTES: usize = 4 << 20;
 
 /// A page of a list.
 #[derive(Clone, Debug, PartialEq)]
@@ -449,16 +451,26 @@ impl ReadView {
     }
 
     /// Returns the events after the log index `after`. Stops at the end of the entry that reaches
-    /// `limit`, so entries are always complete and there may be more than `limit` events.
+    /// `limit`, so entries are always complete and there may be more than `limit` events. Large events
+    /// end a page earlier, unless `limit` is `usize::MAX`: only an empty page marks the end.
     ///
     /// # Errors
     /// Storage errors.
     pub fn feed(&self, after: u64, limit: usize) -> Result<Vec<FeedItem>> {
+        Ok(self.feed_page(after, limit)?.items)
+    }
+
+    /// Like [`Self::feed`], and also returns whether the page is full, so that more may follow.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn feed_page(&self, after: u64, limit: usize) -> Result<RowPage<FeedItem>> {
         self.feed_between(after, u64::MAX, limit)
     }
 
-    fn feed_between(&self, after: u64, last: u64, limit: usize) -> Result<Vec<FeedItem>> {
-        let limit = limit.max(1);
+    fn feed_between(&self, after: u64, last: u64, limit: usize) -> Result<RowPage<FeedItem>> {
+        let bytes_max = if limit == usize::MAX { usize::MAX } else { FEED_PAGE_BYTES };
+        let (mut bytes, mut is_full) = (0, false);
         let from = key::feed(after, u32::MAX);
         let to = key::feed(last, u32::MAX);
         let mut items: Vec<FeedItem> = Vec::new();
@@ -467,7 +479,7 @@ impl ReadView {
             let (row_key, value) = row?;
             let (index, sub) = place(&row_key)?;
             if sub == 0 {
-                if items.len() >= limit {
+                if is_full {
                     break;
                 }
                 entry = Some(schema::decode(&value)?);
@@ -477,8 +489,10 @@ impl ReadView {
             let (time_ms, prev_head) = (of.time_ms, of.prev_head);
             let facts = schema::decode_facts(&value, sub)?.into_iter();
             items.extend(facts.map(|(sub, fact)| FeedItem { index, sub, time_ms, prev_head, fact }));
+            bytes += value.len();
+            is_full = !items.is_empty() && (items.len() >= limit || bytes >= bytes_max);
         }
-        Ok(items)
+        Ok(RowPage { items, more: is_full })
     }
 
     /// Returns the log index of the oldest entry in the feed or its archive, or 0 if there is none.

@@ -303,8 +303,9 @@ impl FactWorker {
         // After a crash, the rows can be behind the files.
         if rows.index() > at.index {
             archive.set_zone(zone()?.as_deref());
-            let mut events = rows.feed(at.index, EVENTS_MAX).map_err(unreadable)?;
-            let last = events.last().filter(|_| events.len() >= EVENTS_MAX);
+            let page = rows.feed_page(at.index, EVENTS_MAX).map_err(unreadable)?;
+            let mut events = page.items;
+            let last = events.last().filter(|_| page.more);
             let (mut index, mut time_ms) =
                 last.map_or((rows.index(), rows.state().log_time_ms), |last| (last.index, last.time_ms));
             if let Some(end) = at.gap_end.filter(|end| *end < index) {

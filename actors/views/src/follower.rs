@@ -466,9 +466,9 @@ fn last_event_ms(rows: &ReadView, index: u64) -> Option<i64> {
 
 /// Returns the next events after an index, and the index up to which they are complete.
 fn next_batch(rows: &ReadView, after: u64) -> Result<(Vec<FeedItem>, u64)> {
-    let events = rows.feed(after, EVENTS_MAX)?;
-    let index = events.last().filter(|_| events.len() >= EVENTS_MAX).map_or(rows.index(), |last| last.index);
-    Ok((events, index))
+    let page = rows.feed_page(after, EVENTS_MAX)?;
+    let index = page.items.last().filter(|_| page.more).map_or(rows.index(), |last| last.index);
+    Ok((page.items, index))
 }
 
 fn rest(worked_from: &mut Instant) {

@@ -189,8 +189,8 @@ pub async fn page(view: &ReadView, lineage: u128, wanted: &mut Wanted) -> ApiRes
     let step = if wanted.is_filtered() { EVENTS_MAX } else { wanted.limit };
     let mut data = Vec::new();
     loop {
-        let mut items = view.feed(wanted.after, step)?;
-        let mut is_last = items.len() < step;
+        let page = view.feed_page(wanted.after, step)?;
+        let (mut items, mut is_last) = (page.items, !page.more);
         // A consumer gets the events before a gap, and must then skip it explicitly.
         if view.has_lost(wanted.after.saturating_add(1)..=items.last().map_or(0, |last| last.index))?
             && let Some(gap) = view.gap_after(wanted.after)?

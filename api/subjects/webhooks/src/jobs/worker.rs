@@ -128,9 +128,9 @@ impl WebhookWorker<'_> {
             if view.document::<Webhook>(self.id.into())?.is_none_or(|document| document.version != version) {
                 break;
             }
-            let items = view.feed(after, READ_EVENTS_MAX)?;
-            let read_to = items.get(READ_EVENTS_MAX - 1).and(items.last()).map_or(view.index(), |last| last.index);
-            let selected = items.iter().filter(|item| sender.subscription.selects(item));
+            let page = view.feed_page(after, READ_EVENTS_MAX)?;
+            let read_to = page.items.last().filter(|_| page.more).map_or(view.index(), |last| last.index);
+            let selected = page.items.iter().filter(|item| sender.subscription.selects(item));
             let events = selected.map(|item| (rows::object_of(&item.fact.change), id_of(item), item.time_ms)).collect();
             self.shared.schedule.lock().read(number, read_to, events);
             has_read |= read_to > after;

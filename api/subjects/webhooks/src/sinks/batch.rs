@@ -57,8 +57,8 @@ impl SinkBatch {
         bytes_max: usize,
     ) -> ApiResult<bool> {
         let view = api.shop.read_local()?;
-        let items = view.feed(self.read_to, READ_EVENTS_MAX)?;
-        for item in &items {
+        let page = view.feed_page(self.read_to, READ_EVENTS_MAX)?;
+        for item in &page.items {
             if item.index > self.read_to && *bytes >= bytes_max {
                 return Ok(true);
             }
@@ -72,9 +72,9 @@ impl SinkBatch {
                 self.messages.push(message);
             }
         }
-        if items.len() < READ_EVENTS_MAX {
+        if !page.more {
             self.read_to = self.read_to.max(view.index());
         }
-        Ok(items.len() >= READ_EVENTS_MAX)
+        Ok(page.more)
     }
 }

@@ -154,8 +154,8 @@ impl SinkProgress {
             Some((segment.first.max(after + 1), segment.last_ms))
         } else {
             // Behind a full page of other events, the next selected one is not searched.
-            let (items, wanted) = (view.feed(after, READ_EVENTS_MAX)?, subscription(api, sink)?);
-            let next = items.iter().find(|item| wanted.selects(item)).or(items.get(READ_EVENTS_MAX - 1));
+            let (page, wanted) = (view.feed_page(after, READ_EVENTS_MAX)?, subscription(api, sink)?);
+            let next = page.items.iter().find(|item| wanted.selects(item)).or(page.items.last().filter(|_| page.more));
             next.map(|item| (item.index, item.time_ms))
         };
         let (error, last_error_at) = run.last_error.unzip();
