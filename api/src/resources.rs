@@ -58,6 +58,7 @@ const CHAPTER: Chapter = Chapter {
 /// Gives the document engine the kinds of all subjects, and sets the built-in texts. A program calls it
 /// before it starts a shop or reads its files. Further calls have no effect.
 pub fn set_kinds() {
+    agora_api_base::languages::set_built_in();
     agora_texts::install();
     set_further_kinds(&SUBJECTS.iter().map(|subject| subject.kinds).collect::<Vec<_>>());
 }

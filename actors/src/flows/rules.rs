@@ -13,7 +13,7 @@ use agora_domain::{
     pricing::{FlashSale, Promotion, TradeSettings},
     quota::QuotaKey,
     rule_request::RuleRequest,
-    shop::{GeneralSettings, LanguageFile},
+    shop::{GeneralSettings, LanguageFile, ShopLanguage},
     sku::LocationId,
     stock::{Location, SkuPolicy},
 };
@@ -72,7 +72,11 @@ pub(super) async fn document(checkout: &Checkout<'_>, request: &DocumentRequest)
     if let Some((_, policy)) = written(&decided)? {
         check_policy(checkout, SkuId(id), &policy)?;
     }
-    if let Some((_, settings)) = written(&decided)? {
+    if let Some((_, file)) = written::<LanguageFile>(&decided)? {
+        check_languages_exist(checkout, &file.parent)?;
+    }
+    if let Some((_, settings)) = written::<GeneralSettings>(&decided)? {
+        check_languages_exist(checkout, settings.further_languages.iter().flatten().chain(&settings.language))?;
         renew_trade_version(checkout, settings, &mut decided).await?;
     }
     Ok(decided)
@@ -102,6 +106,23 @@ async fn check_never_stocked(checkout: &Checkout<'_>, id: Uid) -> FlowResult<()>
     let Some(sku) = first.and_then(|(key, _)| schema::tail_id(&key)) else { return Ok(()) };
     let (id, sku) = (LocationId(id).to_string(), SkuId(Uid(sku)).to_string());
     Err(refuse(checkout, in_use(&id, &sku, format!("location {id} has or had stock of {sku}: leave it empty instead"))))
+}
+
+/// A language can be removed after the API has checked it. Those that are offered already pass.
+pub(super) fn check_languages_exist<'a>(
+    checkout: &Checkout<'_>,
+    named: impl IntoIterator<Item = &'a ShopLanguage>,
+) -> FlowResult<()> {
+    for &language in named {
+        let id = LanguageFile::id_of(language).into();
+        if LanguageFile::is_needed_for(language)
+            && !checkout.applied_rules()?.languages.all().any(|offered| offered == language)
+            && ReadView::of(checkout.rows.as_ref())?.document::<LanguageFile>(id)?.is_none()
+        {
+            return Err(refuse(checkout, CodedRefusal::not_found("language", language.tag())));
+        }
+    }
+    Ok(())
 }
 
 fn check_language_unused(checkout: &Checkout<'_>, id: Uid) -> FlowResult<()> {

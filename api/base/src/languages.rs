@@ -7,6 +7,11 @@ use agora_domain::{Uid, document::DocumentBody, shop::LanguageFile};
 use agora_language::{Languages, TextSource};
 use parking_lot::Mutex;
 
+/// Lets the leader distinguish built-in languages from removed ones.
+pub fn set_built_in() {
+    LanguageFile::set_built_in(|tag| Languages::built_in().find(tag).is_some());
+}
+
 #[derive(Default)]
 pub(crate) struct LanguageCache(Mutex<LoadedLanguages>);
 

@@ -16,7 +16,7 @@ pub mod https;
 pub mod integrators;
 pub mod keyring;
 pub mod kinds;
-mod languages;
+pub mod languages;
 pub mod long_work;
 pub mod parts;
 pub mod prometheus;

@@ -7,7 +7,7 @@ use agora_domain::{
     AUDIT_LEVEL, Command,
     catalogue::Translation,
     document::{DocumentBody, DocumentOperation, DocumentRequest},
-    shop::{LanguageFile, ShopLanguage},
+    shop::{GeneralSettings, LanguageFile, ShopLanguage},
 };
 use agora_language::TextArea;
 use agora_storage::codec;
@@ -237,6 +237,56 @@ async fn uploads_are_limited_and_stay_out_of_the_audit_trail() {
         bench.write(upload(other(&format!("pl-{number:03}"), None, json!({})))).await.expect(200);
     }
     bench.write(upload(other("cs", None, json!({})))).await.problem(409, "LIMIT_EXCEEDED");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn large_uploads_shorten_pages_of_the_feed_and_none_is_skipped() {
+    let bench = Bench::start().await;
+    for count in 900..905 {
+        let keys = agora_language::Languages::keys(TextArea::Console).into_iter().filter(|key| !key.contains('{'));
+        let texts = Value::from_iter(keys.take(count).map(|key| (key, "ż".repeat(1_000))));
+        bench.write(upload(polish(json!({"console": texts})))).await.expect(200);
+    }
+
+    let mut after = json!(0);
+    for expected in [3, 2, 0] {
+        let page = bench.send(get(&format!("/api/v2/changes?after={after}"))).await.expect(200);
+        let events = page["data"].as_array().unwrap().iter();
+        assert_eq!(events.filter(|event| text(&event["type"]).starts_with("content.language.")).count(), expected);
+        after = page["next_after"].clone();
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_removed_language_is_accepted_only_in_retries() {
+    let bench = Bench::start().await;
+    bench.write(upload(polish(json!({})))).await.expect(200);
+    let first = bench.write(offer(&["pl"]).key("offer")).await.expect(200);
+    bench.write(offer(&[])).await.expect(200);
+    bench.write(remove("pl")).await.expect(200);
+
+    assert_eq!(bench.write(offer(&["pl"]).key("offer")).await.expect(200), first);
+    bench.write(offer(&["pl"])).await.expect(400);
+
+    // This request passed the API's check before the removal.
+    let kind = GeneralSettings::KIND;
+    let operation = DocumentOperation::Patch(json!({"further_languages": ["pl"]}).to_string());
+    let request = DocumentRequest { kind: kind.number, id: Some(kind.only_id()), if_version: None, operation };
+    let deadline = tokio::time::Instant::now() + std::time::Duration::from_secs(30);
+    let result = bench.state.shop.submit(write_once(&bench.state, Command::Document(request)), deadline).await;
+    assert_has(&format!("{result:?}"), &["language pl does not exist"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_upload_of_the_demo_is_current_also_as_windows_saves_it() {
+    let bench = Bench::start().await;
+    let clean = include_str!("../../../node/src/demo/en-GB.json");
+    for saved in [clean.to_owned(), format!("\u{feff}{}", clean.replace('\n', "\r\n"))] {
+        let request = upload(json!({"tag": "en-GB"})).bytes(saved);
+        assert_eq!(bench.write(request).await.expect(200)["ignored"], json!([]));
+    }
+    bench.write(offer(&["en-GB"])).await.expect(200);
+    assert_has(&html(&bench, "/cart?lang=en-GB").await, &["Basket"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

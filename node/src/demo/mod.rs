@@ -115,6 +115,9 @@ async fn create(client: &Client, endpoints: &[Address], shop_key: &str) -> anyho
     // The protections would refuse what programs, tests and benchmarks do with a demo, such as many orders of
     // guests at one address.
     client.post("/api/v2/setup/defaults", "demo-defaults", &json!({"take": []})).await?;
+    // It is not offered, because the demo's own texts would count as untranslated.
+    let british = serde_json::from_str(include_str!("en-GB.json"))?;
+    client.put("/api/v2/languages/en-GB", "demo-language", &british).await?;
     // Before the first order, so that it has nothing to send until it is paused.
     create_webhook(client).await?;
     let stocking = async {

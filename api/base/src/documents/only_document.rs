@@ -110,12 +110,22 @@ pub fn patch_completed<T: DocumentBody + Default, B: DeserializeOwned + 'static>
     Endpoint::write(Method::PATCH, path, operation, move |mut call: Call| async move {
         let expected = headers::if_match(&call.headers)?;
         let bytes = call.body().await?;
-        let patch = DocumentOperation::Patch(read(&call, parse::<B>(&bytes)?)?.into_json());
-        let written = change::<T>(&call, T::KIND.only_id().into(), Some(&expected), patch).await?;
-        let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
-        Ok(OnlyDocumentView::<T>::new(Some(document), written.index)?
-            .reply(&call, complete)
-            .written(written.index, written.replayed))
+        let changes = read(&call, parse::<B>(&bytes)?)?;
+        write_changes(&call, &expected, changes, complete).await
     })
     .versioned()
+}
+
+pub(crate) async fn write_changes<T: DocumentBody + Default>(
+    call: &Call,
+    expected: &headers::Expected,
+    changes: FieldChanges,
+    complete: Complete<T>,
+) -> ApiResult<Reply> {
+    let patch = DocumentOperation::Patch(changes.into_json());
+    let written = change::<T>(call, T::KIND.only_id().into(), Some(expected), patch).await?;
+    let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
+    Ok(OnlyDocumentView::<T>::new(Some(document), written.index)?
+        .reply(call, complete)
+        .written(written.index, written.replayed))
 }

@@ -12,8 +12,10 @@ use agora_actors::{BoxFuture, Consistency, ReadView, WriteError, WriteRequest, W
 use agora_domain::{
     AUDIT_LEVEL, Answer, Command, Document, KeyRef, Uid,
     annotation::AnnotationChange,
+    document::TERMS_LEVEL,
     id::{BadId, PrefixedId},
     people::{Actor, Credential, Permission, ReportScope, Requester},
+    shop::ShopLanguage,
 };
 use agora_language::Language;
 use axum::body::{Body, HttpBody};
@@ -411,6 +413,27 @@ impl Call {
     /// 400 when the idempotency key is missing or invalid.
     pub fn is_retry(&self, view: &ReadView) -> ApiResult<bool> {
         Ok(view.outcome(self.key_hash()?)?.is_some())
+    }
+
+    /// Returns the languages that this request may name. If this node lacks one of `named`, it first
+    /// catches up with the leader. A retry may also name those that were removed since.
+    ///
+    /// # Errors
+    /// 503 if the node cannot catch up.
+    pub async fn storable_languages(&self, named: &[ShopLanguage]) -> ApiResult<Vec<ShopLanguage>> {
+        let known = self.api.storable_languages();
+        if named.iter().all(|language| known.contains(language)) {
+            return Ok(known);
+        }
+
+        let view = self.api.shop.read(Consistency::Linearizable, None, self.deadline).await?;
+        let mut known = self.api.storable_languages();
+        // During an upgrade, no uploaded language was ever accepted, and the leader may not read its tag.
+        let has_uploads = self.api.shop.cluster().journal().feature_level() >= TERMS_LEVEL;
+        if has_uploads && self.endpoint.is_keyed && self.key_hash().is_ok() && self.is_retry(&view)? {
+            known.extend(named);
+        }
+        Ok(known)
     }
 
     /// Returns the hash under which the outcome of the request is stored.

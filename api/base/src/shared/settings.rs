@@ -12,6 +12,7 @@ use agora_domain::{
     people::Permission,
     shop::{GeneralSettings, ORDER_OVERTIME_MAX, ORDER_OVERTIME_MIN, Rounding, ShopLanguage},
 };
+use http::Method;
 use schemars::{JsonSchema, Schema};
 use serde::{Deserialize, Serialize};
 
@@ -23,7 +24,9 @@ use crate::{
     },
     endpoint::{Call, Endpoint},
     request::{
+        body::parse,
         check::{Check, PUBLIC_URL_CHARS_MAX},
+        headers,
         inputs::{GivenCurrency, GivenSpan, GivenZone, Label, Omittable},
     },
     response::{
@@ -36,11 +39,16 @@ const PATH: &str = "/api/v2/settings";
 
 pub fn endpoints() -> Vec<Endpoint> {
     let complete = |call: &Call, stored: GeneralSettings| stored.or(&call.api.shop.default_settings());
-    let read = |call: &Call, given: SettingsPatch| {
+    let patch = move |mut call: Call| async move {
+        let expected = headers::if_match(&call.headers)?;
+        let given: SettingsPatch = parse(&call.body().await?)?;
         if given.public_url.0.is_some() {
-            check_may_set_public_url(call)?;
+            check_may_set_public_url(&call)?;
         }
-        given.into_changes(&call.api.storable_languages())
+        let mut named = given.further_languages.0.clone().flatten().unwrap_or_default();
+        named.extend(given.language.0.flatten());
+        let changes = given.into_changes(&call.storable_languages(&named).await?)?;
+        only_document::write_changes(&call, &expected, changes, complete).await
     };
     vec![
         only_document::read_completed(PATH, "getSettings", complete)
@@ -48,7 +56,8 @@ pub fn endpoints() -> Vec<Endpoint> {
             .for_one_account()
             .about("Returns the general settings of the shop.")
             .returns::<SettingsView>(),
-        only_document::patch_completed(PATH, "changeSettings", read, complete)
+        Endpoint::write(Method::PATCH, PATH, "changeSettings", patch)
+            .versioned()
             .needs(Permission::SettingsWrite)
             .about("Changes some settings, if `If-Match` names their version. `null` restores a default.")
             .body::<SettingsPatch>()

@@ -187,9 +187,10 @@ impl OriginalTexts {
     }
 }
 
-fn language_in(call: &Call) -> ApiResult<ShopLanguage> {
+async fn language_in(call: &Call) -> ApiResult<ShopLanguage> {
     let tag = call.param("language");
-    let language = call.api.storable_languages().into_iter().find(|language| language.tag() == tag);
+    let known = call.storable_languages(ShopLanguage::parse(tag).as_slice()).await?;
+    let language = known.into_iter().find(|language| language.tag() == tag);
     language.ok_or_else(|| Problem::not_found("language", tag.chars().take(80).collect::<String>()))
 }
 
@@ -201,14 +202,14 @@ struct TranslationPlace {
 }
 
 impl TranslationPlace {
-    fn of(call: &Call) -> ApiResult<Self> {
+    async fn of(call: &Call) -> ApiResult<Self> {
         let is_category = call.param("object_id").starts_with(Category::KIND.id_prefix);
         let object = if is_category {
             call.id::<DocumentId<Category>>("object_id")?.uid()
         } else {
             call.id::<DocumentId<Product>>("object_id")?.uid()
         };
-        Ok(Self { is_category, object, language: language_in(call)? })
+        Ok(Self { is_category, object, language: language_in(call).await? })
     }
 
     fn id(&self) -> Uid {
@@ -231,7 +232,7 @@ fn id_text(document: &Document) -> String {
 }
 
 async fn list(call: Call) -> ApiResult<Reply> {
-    let (language, query) = (language_in(&call)?, call.query()?);
+    let (language, query) = (language_in(&call).await?, call.query()?);
     let is_category = query.read("object", "product or category", |name| match name {
         "product" => Some(false),
         "category" => Some(true),
@@ -260,7 +261,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
 }
 
 async fn read(call: Call) -> ApiResult<Reply> {
-    let place = TranslationPlace::of(&call)?;
+    let place = TranslationPlace::of(&call).await?;
     let rows = call.view(Reading::One).await?;
     let document = place.original(&rows)?;
     let original = OriginalTexts::of(&document)?;
@@ -270,7 +271,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
 }
 
 async fn put(mut call: Call) -> ApiResult<Reply> {
-    let place = TranslationPlace::of(&call)?;
+    let place = TranslationPlace::of(&call).await?;
     let mut write = replace::receive(&mut call, place.id()).await?;
     if let Value::Object(fields) = &mut write.given {
         fields.retain(|name, _| !IGNORED.contains(&name.as_str()));
@@ -294,7 +295,7 @@ async fn put(mut call: Call) -> ApiResult<Reply> {
 }
 
 async fn delete(call: Call) -> ApiResult<Reply> {
-    let id = DocumentId::<Translation>::from(TranslationPlace::of(&call)?.id());
+    let id = DocumentId::<Translation>::from(TranslationPlace::of(&call).await?.id());
     let expected = headers::if_match(&call.headers)?;
     let written = documents::change(&call, id, Some(&expected), DocumentOperation::Remove).await?;
     let body = DeletedView { id: id.to_string(), deleted: true, log_index: written.index };

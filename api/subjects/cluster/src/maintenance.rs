@@ -175,12 +175,10 @@ async fn notices(call: Call) -> ApiResult<Reply> {
 
 async fn set(mut call: Call) -> ApiResult<Reply> {
     let given: NewMaintenanceWindow = parse(&call.body().await?)?;
+    let named: Vec<_> = given.translations.keys().filter_map(|tag| ShopLanguage::parse(tag)).collect();
+    let known = call.storable_languages(&named).await?;
     let now = now(&call);
-    perform(
-        &call,
-        MaintenanceAction::Set { window: given.checked(call.param("name"), now, &call.api.storable_languages())?, now },
-    )
-    .await
+    perform(&call, MaintenanceAction::Set { window: given.checked(call.param("name"), now, &known)?, now }).await
 }
 
 async fn end(call: Call) -> ApiResult<Reply> {
