@@ -169,9 +169,9 @@ export const AddButton = ({ onClick, children }) => html`
 
 /**
  * A list whose rows are added and removed. `add` labels the button that appends `blank`.
- * @param {Props & { add?: string | false, blank?: object, min?: number, children: (at: number) => any }} props
+ * @param {Props & { add?: string | false, blank?: object, min?: number, rowsMax?: number, children: (at: number) => any }} props
  */
-export const Rows = ({ value, onInput, add, blank, min = 0, children, ...more }) => html`
+export const Rows = ({ value, onInput, add, blank, min = 0, rowsMax = Infinity, children, ...more }) => html`
   <${Group} ...${more}>
     ${[...value.keys()].map(at => html`
       <div class="form-row" key=${at}>
@@ -185,7 +185,7 @@ export const Rows = ({ value, onInput, add, blank, min = 0, children, ...more })
         />
       </div>
     `)}
-    ${add && html`
+    ${add && value.length < rowsMax && html`
       <div>
         <${AddButton} onClick=${() => onInput([...value, blank])}>${add}<//>
       </div>

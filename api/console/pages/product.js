@@ -10,6 +10,7 @@ import { ActionButtons, usePost } from '../components/actions.js';
 import { Annotation } from '../components/annotation.js';
 import { AsOf } from '../components/as-of.js';
 import { Badge, Icon, Time } from '../components/basic.js';
+import { withInputs } from '../components/declared.js';
 import { FormDialog } from '../components/dialog-form.js';
 import { tidy, useEditor } from '../components/edit.js';
 import { Text } from '../components/fields.js';
@@ -86,11 +87,11 @@ function Edit({ product, stock }) {
   // Without a description, there is no look that formatting could change.
   const loaded = product.description ? product : { ...product, description_format: 'MARKDOWN' };
 
-  const editor = useEditor(loaded, {
+  const draft = useEditor(loaded, {
     path: `/products/${product.id}`,
     fields: editedFields(skus),
     send: async (changes, version) => {
-      const all = tidy(editor.values);
+      const all = tidy(draft.values);
       const { variants, ...body } = isNew ? all : changes;
       if (variants) check(all);
       body.variants = variants && requested(variants, skus, all.title);
@@ -100,7 +101,8 @@ function Edit({ product, stock }) {
       setRefusals(await saveSkus(variants ?? [], skus));
     },
   });
-  const { values, field, set, fault } = editor;
+  const editor = withInputs(draft, '/products/{product_id}');
+  const { values, input, set, fault } = editor;
   /** @param {Product['media']} media */
   const setMedia = media => {
     const isLost = (/** @type {Variant} */ one) => one.picture && !media.some(({ hash }) => hash === one.picture);
@@ -161,7 +163,7 @@ function Edit({ product, stock }) {
         <fieldset class="stack bare" disabled=${locked}>
           <${Card} label=${t('Name and description')}>
             <div class="stack">
-              <${Text} ...${field('title', t('Name'))} autofocus=${isNew} />
+              ${input('title', t('Name'), { autofocus: isNew })}
               <${Description} editor=${editor} />
             </div>
           <//>

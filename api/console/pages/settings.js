@@ -6,8 +6,9 @@ import { href } from '../lib/router.js';
 import { may, session } from '../lib/session.js';
 import { html } from '../lib/ui.js';
 import { Time } from '../components/basic.js';
+import { withInputs } from '../components/declared.js';
 import { useEditor } from '../components/edit.js';
-import { Check, Select, Text } from '../components/fields.js';
+import { Check } from '../components/fields.js';
 import { Card, UnloadedCard } from '../components/page.js';
 import { SettingsPage } from './settings/frame.js';
 import { OrderNumbers } from './settings/order-numbers.js';
@@ -32,14 +33,8 @@ function General({ settings }) {
   const editor = useEditor(settings, {
     path: '/settings',
     fields: [
-      { name: 'name', label: t('Name of the shop') },
-      { name: 'public_url', label: t('Public address of the shop') },
-      { name: 'currency', label: t('Currency') },
-      { name: 'time_zone', label: t('Time zone') },
-      { name: 'rounding', label: t('Rounding') },
       { name: 'language', label: t('Language of the shop'), show: languageName },
       { name: 'further_languages', label: t('Further languages'), show: codes => codes?.map(languageName).join(comma()) },
-      { name: 'drop_alerts', label: t('Tell staff about unusual drops') },
     ],
     send: async (changes, version) => {
       const saved = await send('PATCH', '/settings', changes, { version });
@@ -48,13 +43,14 @@ function General({ settings }) {
       if (session.value) session.value = { ...session.value, shop: saved };
     },
   });
-  const { values, set, fault } = editor;
+  const { values, field, input } = withInputs(editor, '/settings');
+  const offered = field('further_languages', t('Further languages'));
   /** @type {string[]} */
-  const further = values.further_languages ?? allLanguages.filter(one => one.offered_by_default).map(one => one.tag);
+  const further = offered.value ?? allLanguages.filter(one => one.offered_by_default).map(one => one.tag);
   // A colleague may have added a language since this tab has read the list.
   const codes = [...new Set([...Object.keys(shopLanguages), ...further])];
   /** @param {string} code @param {boolean} isOn */
-  const offer = (code, isOn) => set({ further_languages: codes.filter(one => (one === code ? isOn : further.includes(one))) });
+  const offer = (code, isOn) => offered.onInput(codes.filter(one => (one === code ? isOn : further.includes(one))));
   const zones = Intl.supportedValuesOf('timeZone');
   return html`
     <fieldset class="beside even bare" disabled=${!may('settings:write')}>
@@ -68,72 +64,44 @@ function General({ settings }) {
           `
         }>
         <div class="grid-2" data-wide>
-          <${Text}
-            label=${t('Name of the shop')}
-            value=${values.name}
-            fault=${fault('/name')}
-            onInput=${(/** @type {string} */ name) => set({ name })}
-          />
-          <${Select}
-            label=${t('Time zone')}
-            value=${values.time_zone}
-            fault=${fault('/time_zone')}
-            help=${t('All staff see times in this zone.')}
-            onInput=${(/** @type {string} */ time_zone) => set({ time_zone })}
-            options=${[...new Set([values.time_zone, ...zones])].map(name => [name, name])}
-          />
-          <${Select}
-            label=${t('Currency')}
-            value=${values.currency}
-            fault=${fault('/currency')}
-            help=${t('For new prices and reports. Existing prices keep theirs.')}
-            onInput=${(/** @type {string} */ currency) => set({ currency })}
-            options=${allCurrencies(values.currency)}
-          />
-          <${Select}
-            label=${t('Rounding')}
-            value=${values.rounding}
-            fault=${fault('/rounding')}
-            help=${t('Of amounts that are not whole, such as 10% of 0.05.')}
-            onInput=${(/** @type {string} */ rounding) => set({ rounding })}
-            options=${roundings}
-          />
-          <${Text}
-            type="url"
-            label=${t('Public address of the shop')}
-            placeholder="https://shop.example"
-            value=${values.public_url ?? ''}
-            fault=${fault('/public_url')}
-            help=${t('Links in e-mails and other messages begin with it.')}
-            onInput=${(/** @type {string} */ url) => set({ public_url: url || null })}
-          />
-          <${Check}
-            look="switch"
-            label=${t('Tell staff about unusual drops')}
-            help=${t('When far fewer orders arrive than usual, or far more payments fail.')}
-            value=${values.drop_alerts ?? true}
-            fault=${fault('/drop_alerts')}
-            onInput=${(/** @type {boolean} */ drop_alerts) => set({ drop_alerts })}
-          />
+          ${input('name', t('Name of the shop'))}
+          ${input('time_zone', t('Time zone'), {
+            help: t('All staff see times in this zone.'),
+            options: [...new Set([values.time_zone, ...zones])].map(name => [name, name]),
+          })}
+          ${input('currency', t('Currency'), {
+            help: t('For new prices and reports. Existing prices keep theirs.'),
+            options: allCurrencies(values.currency),
+          })}
+          ${input('rounding', t('Rounding'), {
+            help: t('Of amounts that are not whole, such as 10% of 0.05.'),
+            options: roundings,
+          })}
+          ${input('public_url', t('Public address of the shop'), {
+            type: 'url',
+            placeholder: 'https://shop.example',
+            help: t('Links in e-mails and other messages begin with it.'),
+          })}
+          ${input('drop_alerts', t('Tell staff about unusual drops'), {
+            help: t('When far fewer orders arrive than usual, or far more payments fail.'),
+            value: values.drop_alerts ?? true,
+          })}
         </div>
       <//>
       <${Card}
         title=${t('Languages of the storefront')}
         foot=${may('catalog:read') && html`<a href=${href('/shop/words/languages')}>${t('Add a language')}</a>`}>
         <div class="grid-2" data-wide>
-          <${Select}
-            label=${t('Language of the shop')}
-            value=${values.language ?? ''}
-            fault=${fault('/language')}
-            help=${t(
+          ${input('language', t('Language of the shop'), {
+            value: values.language ?? '',
+            help: t(
               'German, French, Spanish and Japanese were translated by a language model. Your own texts appear as written.',
-            )}
-            onInput=${(/** @type {string} */ language) => set({ language: language || null })}
-            options=${['', ...Object.keys(shopLanguages)].map(code => [code, languageName(code)])}
-          />
+            ),
+            options: ['', ...Object.keys(shopLanguages)].map(code => [code, languageName(code)]),
+          })}
           <div class="field" role="group" aria-labelledby="further-languages">
             <span class="label" id="further-languages">
-              ${t('Further languages')}
+              ${offered.label}
             </span>
             ${codes.map(
               code =>

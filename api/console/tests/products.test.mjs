@@ -168,3 +168,17 @@ test('all matching products are changed after a preview, and a failure is explai
   await button('Delete').click();
   await said('Deleted: 1 image');
 });
+
+test('a name above the length that the API declares is marked before it is saved, and not cut', async () => {
+  await visit();
+  await signIn();
+  await open('/products/new');
+
+  const name = page.getByLabel('Name', { exact: true });
+  await name.fill('茶'.repeat(201));
+  await page.getByText('Use at most 200 characters').waitFor();
+  assert.equal((await name.inputValue()).length, 201);
+
+  await name.fill('🍵'.repeat(200));
+  await page.getByText('Use at most 200 characters').waitFor({ state: 'hidden' });
+});

@@ -22,7 +22,6 @@ const sources = [
   ['../../base/src/', FORMATTED],
   ['../../subjects/', FORMATTED],
   ['../../storefront/src/', FORMATTED],
-  ['../../base/src/documents/forms/', PLAIN],
   ['../../subjects/pricing/', PLAIN],
   ['../../../actors/domain/src/pricing/rules/', PLAIN],
   ['../../subjects/content/src/languages/', PLAIN],

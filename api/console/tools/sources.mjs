@@ -23,6 +23,7 @@ export const sourcesIn = (...folders) =>
 export function withImports(...paths) {
   const seen = new Set(paths);
   for (const path of seen) {
+    if (path === 'vendor/countries.js') continue; // Only the build has it.
     const file = new URL(path, root);
     const imports = readFileSync(file, 'utf8').matchAll(/^(?:import|export)\b[^'"(]*['"](\.[^'"]+)['"]|from"(\.[^"]+)"/gm);
     for (const [, own, vendored] of imports) seen.add(new URL(own ?? vendored, file).pathname.slice(root.pathname.length));

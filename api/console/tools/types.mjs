@@ -1,21 +1,19 @@
 // Writes types.d.ts from the API's own description, so that pages are checked against what the server
 // really sends.
 //
-//   AGORA=http://127.0.0.1:8081 AGORA_KEY=sk_… npm run types
+//   node tools/types.mjs [--check]
 
-import { writeFileSync } from 'node:fs';
+import { generate, record } from './record.mjs';
 
-const { AGORA = 'http://127.0.0.1:8081', AGORA_KEY } = process.env;
-const reply = await fetch(`${AGORA}/api/v2/openapi.json`, { headers: { Authorization: `Bearer ${AGORA_KEY}` } });
-if (!reply.ok) throw new Error(`${reply.status}: ${await reply.text()}`);
-const { schemas } = (await reply.json()).components;
+const { schemas } = record.components;
 
 /** @param {any} schema @returns {string} */
 function type(schema) {
   if (schema.$ref) return schema.$ref.split('/').at(-1);
   if (schema.enum) return schema.enum.map(value => JSON.stringify(value)).join(' | ');
   const choices = schema.oneOf ?? schema.anyOf;
-  if (choices) return choices.map(type).join(' | ');
+  // Alternatives beside `properties` only state which of them are required.
+  if (choices && !schema.properties) return choices.map(type).join(' | ');
   if (Array.isArray(schema.type)) return schema.type.map(one => type({ ...schema, type: one })).join(' | ');
   switch (schema.type) {
     case 'array':
@@ -47,6 +45,4 @@ function members({ properties, required = [] }) {
 const text = Object.entries(schemas)
   .sort(([a], [b]) => (a < b ? -1 : 1))
   .map(([name, schema]) => `export type ${name} = ${type(schema).replace(/^\((.*)\)$/, '$1')};`);
-const head = '// Generated from /api/v2/openapi.json by tools/types.mjs. Do not edit.\n\n';
-writeFileSync(new URL('../types.d.ts', import.meta.url), `${head}${text.join('\n')}\n`);
-console.log(`${text.length} types`);
+generate('types.d.ts', text);

@@ -4,6 +4,7 @@ import { useResource } from '../../lib/api.js';
 import { t } from '../../lib/i18n.js';
 import { may } from '../../lib/session.js';
 import { html } from '../../lib/ui.js';
+import { withInputs } from '../../components/declared.js';
 import { useEditor } from '../../components/edit.js';
 import { Page, Tabs, UnloadedCard } from '../../components/page.js';
 
@@ -25,7 +26,7 @@ export const AgentsPage = ({ children, ...more }) => html`
 /**
  * A page that edits one document. `write` replaces the PATCH request, and gets all values.
  * @param {{ path: string, needs: string, fields: import('../../components/edit.js').EditField[],
- *   write?: (values: any, version: number) => Promise<unknown>, form: (editor: ReturnType<typeof useEditor>) => any }} props
+ *   write?: (values: any, version: number) => Promise<unknown>, form: (editor: ReturnType<typeof withInputs>) => any }} props
  */
 export function AgentsEditor({ path, needs, fields, write, form: Form }) {
   const { data, error } = useResource(path);
@@ -38,7 +39,7 @@ export function AgentsEditor({ path, needs, fields, write, form: Form }) {
     <${AgentsPage} call=${{ path }} object=${data?.id}>
       ${data ? html`
         <fieldset class="beside bare" disabled=${!may(needs)}>
-          <${Form} ...${editor} />
+          <${Form} ...${withInputs(editor, path)} />
         </fieldset>
       ` : html`
         <${UnloadedCard} error=${error} />

@@ -5,7 +5,7 @@ import { split } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
 import { html } from '../../lib/ui.js';
 import { useTaxClasses } from '../../components/choices.js';
-import { Check, Parsed, Select, Text } from '../../components/fields.js';
+import { Check, Parsed } from '../../components/fields.js';
 import { Card } from '../../components/page.js';
 
 /** @param {string[]} list */
@@ -26,8 +26,8 @@ const properties = text =>
       .filter(([name, value]) => name && value),
   );
 
-/** @param {{ editor: ReturnType<typeof import('../../components/edit.js').useEditor> }} props */
-export function Details({ editor: { values, field, set } }) {
+/** @param {{ editor: import('../../components/declared.js').Editor }} props */
+export function Details({ editor: { values, field, input, set } }) {
   const taxClass = values.tax_class ?? 'standard';
   const taxClasses = useTaxClasses(taxClass);
   return html`
@@ -42,14 +42,13 @@ export function Details({ editor: { values, field, set } }) {
           show=${lines}
           read=${properties}
         />
-        <${Select} ...${field('tax_class', t('Tax class'))} value=${taxClass} options=${taxClasses} />
-        ${values.id && html`
-          <${Text} ...${field('slug', t('Address in the shop'))} help=${t('The last part of the product’s address in the shop.')} />
-        `}
-        <${Check}
-          ...${field('hidden', t('Hide from lists and search'))}
-          help=${t('Buyers who have its address can still order it.')}
-        />
+        ${input('tax_class', t('Tax class'), { value: taxClass, options: taxClasses })}
+        ${values.id &&
+          input('slug', t('Address in the shop'), { help: t('The last part of the product’s address in the shop.') })}
+        ${input('hidden', t('Hide from lists and search'), {
+          box: true,
+          help: t('Buyers who have its address can still order it.'),
+        })}
       </div>
     <//>
   `;

@@ -1,5 +1,7 @@
 // The variants of a product as combinations of the values of its options. The values are stored only in the variants.
 
+import { VARIANTS_MAX } from '../../lib/declarations.js';
+
 /**
  * A variant in the form. A value is `null` until its option has one. `key` stands for the id of a new one. `isRemoved`
  * marks a saved one that will leave the product. The fields from `price_minor` on are missing until they are edited.
@@ -8,9 +10,6 @@
  * @typedef {{ options: string[], variants: Variant[] }} Matrix
  * @typedef {(like: Variant, options: Variant['options']) => Variant} Maker makes a new variant
  */
-
-export const VARIANTS_MAX = 250;
-export const OPTIONS_MAX = 5;
 
 /** @param {Variant[]} variants */
 export const kept = variants => variants.filter(one => !one.isRemoved);

@@ -1,5 +1,6 @@
 // The options of a product, with their values as chips.
 
+import { OPTIONS_MAX, VARIANTS_MAX } from '../../lib/declarations.js';
 import { split } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
 import { html, useState } from '../../lib/ui.js';
@@ -21,12 +22,12 @@ export function Options(props) {
         <${Option} key=${at} at=${at} ...${props} />
       `)}
       <div class="btn-row">
-        ${of.options.length < matrix.OPTIONS_MAX && html`
+        ${of.options.length < OPTIONS_MAX && html`
           <${AddButton} onClick=${() => onInput(matrix.addOption(of))}>
             ${of.options.length ? t('Add another option') : t('Add options such as size or colour')}
           <//>
         `}
-        ${missing > 0 && matrix.kept(of.variants).length + missing <= matrix.VARIANTS_MAX && html`
+        ${missing > 0 && matrix.kept(of.variants).length + missing <= VARIANTS_MAX && html`
           <${AddButton} onClick=${() => onInput(matrix.addMissing(of, make))}>
             ${t('Add {n} missing combination|Add {n} missing combinations', { n: missing })}
           <//>
@@ -50,12 +51,12 @@ function Option({ of, at, make, onInput, fault }) {
     for (const value of typed) {
       next = matrix.addValue(next, at, value, make);
       const n = matrix.kept(next.variants).length;
-      if (n > matrix.VARIANTS_MAX)
+      if (n > VARIANTS_MAX)
         return refuse(
           t('“{value}” would make {n} variants, and {max} are possible. Remove some, or make a second product.', {
             value,
             n,
-            max: matrix.VARIANTS_MAX,
+            max: VARIANTS_MAX,
           }),
         );
     }

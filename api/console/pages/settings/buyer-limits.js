@@ -4,9 +4,9 @@ import { currencies, home } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
 import { countries, placeName } from '../../lib/regions.js';
 import { html } from '../../lib/ui.js';
-import { Check, Select } from '../../components/fields.js';
-import { Chips, Count, Group, Minor, Percent } from '../../components/inputs.js';
-import { Card } from '../../components/page.js';
+import { Select } from '../../components/fields.js';
+import { Chips, Group, Minor } from '../../components/inputs.js';
+import { FieldCard } from './frame.js';
 
 /** @typedef {import('./frame.js').Editor} Editor */
 
@@ -44,7 +44,7 @@ export const Countries = ({ values, field }) => html`
 `;
 
 /** The limits of cash on delivery in other currencies. An empty field removes its currency. @param {Editor} editor */
-export function CashCurrencies({ values, field, set }) {
+export function CashCurrencies({ values, field, input, set }) {
   const listed = Object.keys(values.cash_on_delivery_max ?? {});
   return html`
     ${listed.map(currency => html`
@@ -59,59 +59,46 @@ export function CashCurrencies({ values, field, set }) {
       options=${currencies(home.value).filter(([code]) => code !== home.value && !listed.includes(code))}
       onAdd=${(/** @type {string} */ code) => set({ cash_on_delivery_max: { ...values.cash_on_delivery_max, [code]: null } })}
     />
-    <${Check}
-      look="switch"
-      ...${field('cash_on_delivery_listed_only', t('Refuse currencies without a limit'))}
-      help=${t('Otherwise the same number applies to them, whatever it is worth.')}
-    />
-    <${Check} look="switch" ...${field('early_cash_needs_amount', t('Cash before the last parcel needs its amount'))} />
+    ${input('cash_on_delivery_listed_only', t('Refuse currencies without a limit'), {
+      help: t('Otherwise the same number applies to them, whatever it is worth.'),
+    })}
+    ${input('early_cash_needs_amount', t('Cash before the last parcel needs its amount'))}
   `;
 }
 
 /** @param {Editor} editor */
-export const BuyerLimits = ({ field }) => html`
-  <${Card} title=${t('Limits for buyers')} note=${t('not for staff and programs')}>
-    <div class="stack">
-      <${Percent}
-        ...${field('unpaid_share_max_bps', t('Stock that unpaid orders may hold'))}
-        placeholder=${t('No limit')}
-        help=${t(
-          'Per item; 5 units are always allowed. Beyond that, buyers must pay at once instead of by transfer or on delivery.',
-        )}
-      />
-      <${Count}
-        ...${field('unpaid_allowance_units', t('Units that can always be bought without online payment'))}
-        placeholder="5"
-        help=${t('Per item and network, if you have no online payment. One unpaid order can hold a stock of this size.')}
-      />
-      <${Count}
-        ...${field('unpaid_orders_per_network_max', t('Unpaid orders of guests per network address'))}
-        help=${t('If empty: 10 for each e-mail address. Customers who sign in can always have 10.')}
-      />
-      <${Count}
-        ...${field('abandoned_holds_max', t('Times a day that one network may hold an item’s stock and not pay'))}
-        placeholder=${t('No limit')}
-        help=${t('Then it can’t order that item until the next day. Transfers and cash on delivery count for up to 30 days.')}
-      />
-      <${Count} ...${field('line_quantity_max', t('Units of one item per order'))} placeholder=${t('No limit')} />
-      <${Count}
-        ...${field('coupons_per_order_max', t('Coupons per order'))}
-        placeholder=${t('No limit')}
-        help=${t('Coupons for free shipping do not count.')}
-      />
-      <${Check}
-        look="switch"
-        ...${field('free_skus_blocked', t('Items priced at 0 are only given as gifts'))}
-        help=${t('Has no effect while free orders are allowed under Pricing.')}
-      />
-      <${Check} look="switch" ...${field('paused_shipping_blocked', t('No orders while all shipping is paused'))} />
-      <${Check}
-        look="switch"
-        ...${field('unproven_profiles_removed', t('Password resets remove unconfirmed details'))}
-        help=${t(
-          'Unless the buyer recognises them. A stranger may have saved a delivery address. The storefront always asks; this is for other front ends.',
-        )}
-      />
-    </div>
+export const BuyerLimits = ({ input }) => html`
+  <${FieldCard} title=${t('Limits for buyers')} note=${t('not for staff and programs')}>
+    ${input('unpaid_share_max_bps', t('Stock that unpaid orders may hold'), {
+      placeholder: t('No limit'),
+      help: t(
+        'Per item; 5 units are always allowed. Beyond that, buyers must pay at once instead of by transfer or on delivery.',
+      ),
+    })}
+    ${input('unpaid_allowance_units', t('Units that can always be bought without online payment'), {
+      placeholder: '5',
+      help: t('Per item and network, if you have no online payment. One unpaid order can hold a stock of this size.'),
+    })}
+    ${input('unpaid_orders_per_network_max', t('Unpaid orders of guests per network address'), {
+      help: t('If empty: 10 for each e-mail address. Customers who sign in can always have 10.'),
+    })}
+    ${input('abandoned_holds_max', t('Times a day that one network may hold an item’s stock and not pay'), {
+      placeholder: t('No limit'),
+      help: t('Then it can’t order that item until the next day. Transfers and cash on delivery count for up to 30 days.'),
+    })}
+    ${input('line_quantity_max', t('Units of one item per order'), { placeholder: t('No limit') })}
+    ${input('coupons_per_order_max', t('Coupons per order'), {
+      placeholder: t('No limit'),
+      help: t('Coupons for free shipping do not count.'),
+    })}
+    ${input('free_skus_blocked', t('Items priced at 0 are only given as gifts'), {
+      help: t('Has no effect while free orders are allowed under Pricing.'),
+    })}
+    ${input('paused_shipping_blocked', t('No orders while all shipping is paused'))}
+    ${input('unproven_profiles_removed', t('Password resets remove unconfirmed details'), {
+      help: t(
+        'Unless the buyer recognises them. A stranger may have saved a delivery address. The storefront always asks; this is for other front ends.',
+      ),
+    })}
   <//>
 `;

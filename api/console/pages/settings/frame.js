@@ -1,14 +1,16 @@
 // The frame of all pages of settings.
 
 import { send, useResource } from '../../lib/api.js';
+import { requests } from '../../lib/declarations.js';
 import { t } from '../../lib/i18n.js';
 import { may } from '../../lib/session.js';
 import { html, useRef } from '../../lib/ui.js';
+import { withInputs } from '../../components/declared.js';
 import { tidy, useEditor } from '../../components/edit.js';
-import { Page, Tabs, UnloadedCard } from '../../components/page.js';
+import { Card, Page, Tabs, UnloadedCard } from '../../components/page.js';
 import { sections } from './sections.js';
 
-/** @typedef {ReturnType<typeof useEditor>} Editor */
+/** @typedef {import('../../components/declared.js').Editor} Editor */
 
 /** @param {{ path: string, editNeeds?: string, children: any }} props `path` is that of the API. */
 export function SettingsPage({ path, editNeeds = 'settings:write', children }) {
@@ -20,16 +22,12 @@ export function SettingsPage({ path, editNeeds = 'settings:write', children }) {
   `;
 }
 
-/** The API replaces these documents as a whole. */
-const WHOLE = ['/config/tax', '/config/invoices', '/config/visits', '/config/staff', '/config/privacy', '/config/root-files'];
-
 /**
- * Edits a document, and some fields of others in the same form, so that a page can follow a task.
- * @param {string} main @param {Record<string, string[]>} others the fields by the path of their document; the same in each call
+ * Edits several documents in one form, so that a page can follow a task. A field belongs to the first that declares it.
+ * @param {string[]} paths the same in each call
  */
-export function useSettings(main, others = {}) {
-  const paths = [main, ...Object.keys(others)];
-  const pathOf = (/** @type {string} */ name) => paths.find(path => others[path]?.includes(name)) ?? main;
+export function useSettings(...paths) {
+  const pathOf = (/** @type {string} */ name) => paths.find(path => name in requests[path].fields) ?? paths[0];
   const documents = paths.map(path => useResource(path));
   const all = documents.map(one => one.data);
   const data = all.every(Boolean)
@@ -38,9 +36,9 @@ export function useSettings(main, others = {}) {
   // If a later document is rejected, the next attempt builds on those that were saved. It sends their fields again,
   // because one that is back at its first value no longer counts as changed.
   const partial = useRef(/** @type {{ base: unknown, versions: number[], names: Set<string> } | null} */ (null));
-  /** @type {Editor} */
+  /** @type {ReturnType<typeof useEditor>} */
   const editor = useEditor(data, {
-    path: main,
+    path: paths[0],
     send: async (changes, base) => {
       if (partial.current?.base !== base)
         partial.current = { base, versions: String(base).split(',').map(Number), names: new Set() };
@@ -49,29 +47,39 @@ export function useSettings(main, others = {}) {
       for (const [n, path] of paths.entries()) {
         const own = due.filter(([name]) => pathOf(name) === path);
         if (!own.length) continue;
-        const [method, kept] = WHOLE.includes(path) ? ['PUT', all[n]] : ['PATCH', {}];
+        const { method } = requests[path];
+        const kept = method === 'PUT' ? all[n] : {};
         versions[n] = (await send(method, path, { ...kept, ...Object.fromEntries(own) }, { version: versions[n] })).version;
         for (const [name] of own) names.add(name);
       }
       partial.current = null;
     },
   });
-  return { data, error: documents.find(one => one.error)?.error, editor };
+  return { data, error: documents.find(one => one.error)?.error, editor: withInputs(editor, ...paths) };
 }
 
-/** A page that edits a document. @param {{ path: string, others?: Record<string, string[]>, form: (editor: Editor) => any }} props */
-export function SettingsEditor({ path, others, form: Form }) {
-  const { data, error, editor } = useSettings(path, others);
-  return html`
-    <${SettingsPage} path=${path}>
-      ${data ? html`
-        <fieldset class="beside bare" disabled=${!may('settings:write')}>
-          <${Form} ...${editor} />
-        </fieldset>
-      ` : html`
-        <${UnloadedCard} error=${error} />
-      `}
-      ${editor.view}
-    <//>
-  `;
-}
+/** Returns a page that edits some documents. @param {(editor: Editor) => any} Form @param {string[]} paths */
+export const editorPage =
+  (Form, ...paths) =>
+  () => {
+    const { data, error, editor } = useSettings(...paths);
+    return html`
+      <${SettingsPage} path=${paths[0]}>
+        ${data ? html`
+          <fieldset class="beside bare" disabled=${!may('settings:write')}>
+            <${Form} ...${editor} />
+          </fieldset>
+        ` : html`
+          <${UnloadedCard} error=${error} />
+        `}
+        ${editor.view}
+      <//>
+    `;
+  };
+
+/** A card with one field below the other. @param {Parameters<typeof Card>[0]} props */
+export const FieldCard = ({ children, ...more }) => html`
+  <${Card} ...${more}>
+    <div class="stack">${children}</div>
+  <//>
+`;

@@ -5,27 +5,16 @@ import { t } from '../../lib/i18n.js';
 import { EU } from '../../lib/regions.js';
 import { html } from '../../lib/ui.js';
 import { useSetting } from '../../components/choices.js';
-import { Check, Select, Text } from '../../components/fields.js';
-import { Count } from '../../components/inputs.js';
 import { Card, Pairs } from '../../components/page.js';
 import { HeldNotice, useInvoiceCounter } from '../invoices/frame.js';
-import { SettingsEditor } from './frame.js';
-
-export default function InvoiceSettings() {
-  return html`<${SettingsEditor} path="/config/invoices" form=${Form} />`;
-}
+import { editorPage, FieldCard } from './frame.js';
 
 /** @param {import('./frame.js').Editor} editor */
-function Form({ values, field, set, changed }) {
+function Form({ values, input, set, changed }) {
   const counter = useInvoiceCounter();
   // There, an invoice states the date of supply. A shop that has issued one keeps its choice.
   const proposesShipped =
     EU.includes(useSetting('/config/trade')?.country) && values.issue_when === 'PAID' && !counter?.last_numbers.length;
-  /** An empty field is no text. @param {string} name @param {string} label */
-  const optional = (name, label) => ({
-    ...field(name, label),
-    onInput: (/** @type {string} */ text) => set({ [name]: text || null }),
-  });
   const triggers = {
     PAID: [t('When the order is paid'), t('Test payments, free orders and earlier orders get none automatically.')],
     SHIPPED: [t('When the last parcel has left'), t('Choose this if your invoices must state the date of supply.')],
@@ -35,79 +24,65 @@ function Form({ values, field, set, changed }) {
   const isChinese = home.value === 'CNY';
   const fapiao = html`
     <${Card} title=${t('China: fapiao')}>
-      <${Check}
-        look="switch"
-        ...${field('collects_fapiao', t('Let buyers ask for a fapiao'))}
-        help=${t('You issue it in the tax system, and record its number here. This also works with invoices turned off.')}
-      />
+      ${input('collects_fapiao', t('Let buyers ask for a fapiao'), {
+        help: t('You issue it in the tax system, and record its number here. This also works with invoices turned off.'),
+      })}
     <//>
   `;
   return html`
     <div class="stack">
       <${HeldNotice} />
       ${isChinese && fapiao}
-      <${Card} title=${t('Invoices')}>
-        <div class="stack">
-          <${Check}
-            look="switch"
-            ...${field('enabled', t('Issue invoices'))}
-            onInput=${(/** @type {boolean} */ enabled) =>
-              set({ enabled, ...(enabled && proposesShipped && { issue_when: 'SHIPPED' }) })
-            }
-            help=${t('Buyers download them as PDF from their order. A refund of an invoiced order always gets a credit note.')}
-          />
-          ${values.enabled && html`
-            <${Select}
-              ...${field('issue_when', t('When to issue'))}
-              options=${Object.entries(triggers).map(([value, [label]]) => [value, label])}
-              help=${triggers[/** @type {keyof typeof triggers} */ (values.issue_when)][1]}
-            />
-          `}
-        </div>
+      <${FieldCard} title=${t('Invoices')}>
+        ${input('enabled', t('Issue invoices'), {
+          onInput: (/** @type {boolean} */ enabled) =>
+            set({ enabled, ...(enabled && proposesShipped && { issue_when: 'SHIPPED' }) }),
+          help: t('Buyers download them as PDF from their order. A refund of an invoiced order always gets a credit note.'),
+        })}
+        ${values.enabled &&
+          input('issue_when', t('When to issue'), {
+            options: Object.entries(triggers).map(([value, [label]]) => [value, label]),
+            help: triggers[/** @type {keyof typeof triggers} */ (values.issue_when)][1],
+          })}
       <//>
-      <${Card} title=${t('Seller')} foot=${t('Invoices that were issued stay as they are.')}>
-        <div class="stack">
-          <${Text} ...${optional('seller_name', t('Legal name'))} />
-          <${Text} lines=${3} ...${optional('seller_address', t('Business address'))} />
-          <div class="grid-2" data-wide>
-            <${Text} ...${optional('tax_no', t('Tax number'))} />
-            <${Text} ...${optional('vat_id', t('VAT ID'))} />
-          </div>
-          <${Text}
-            lines=${3}
-            ...${optional('footer', t('Text at the end'))}
-            help=${t('Such as bank details, trade register and managing directors.')}
-          />
-          <${Text}
-            ...${optional('exemption_note', t('Reason for charging no tax'))}
-            help=${t('Printed if an amount has a tax rate of 0%, such as for a small business.')}
-          />
+      <${FieldCard} title=${t('Seller')} foot=${t('Invoices that were issued stay as they are.')}>
+        ${input('seller_name', t('Legal name'))}
+        ${input('seller_address', t('Business address'), { lines: 3 })}
+        <div class="grid-2" data-wide>
+          ${input('tax_no', t('Tax number'))}
+          ${input('vat_id', t('VAT ID'))}
         </div>
+        ${input('footer', t('Text at the end'), {
+          lines: 3,
+          help: t('Such as bank details, trade register and managing directors.'),
+        })}
+        ${input('exemption_note', t('Reason for charging no tax'), {
+          help: t('Printed if an amount has a tax rate of 0%, such as for a small business.'),
+        })}
       <//>
     </div>
     <div class="stack">
-      <${Card} title=${t('Numbering')}>
-        <div class="stack">
-          ${counter && !isRenumbered && html`
-            <${Pairs}
-              end
-              of=${[
-                [t('Next invoice'), counter.next_invoice_number],
-                [t('Next credit note'), counter.next_credit_note_number],
-              ]}
-            />
-          `}
-          <${Text} ...${field('invoice_prefix', t('Prefix of invoices'))} />
-          <${Text} ...${field('credit_note_prefix', t('Prefix of credit notes'))} />
-          <${Check} ...${field('yearly', t('Include the year, and begin each year at 1'))} />
-          <${Count} ...${field('first_invoice_number', t('First invoice number'))} />
-          <${Count}
-            ...${field('first_credit_note_number', t('First credit note number'))}
-            help=${t('To continue the numbers of another system. Both count only for a prefix that you have never used.')}
+      <${FieldCard} title=${t('Numbering')}>
+        ${counter && !isRenumbered && html`
+          <${Pairs}
+            end
+            of=${[
+              [t('Next invoice'), counter.next_invoice_number],
+              [t('Next credit note'), counter.next_credit_note_number],
+            ]}
           />
-        </div>
+        `}
+        ${input('invoice_prefix', t('Prefix of invoices'))}
+        ${input('credit_note_prefix', t('Prefix of credit notes'))}
+        ${input('yearly', t('Include the year, and begin each year at 1'), { box: true })}
+        ${input('first_invoice_number', t('First invoice number'))}
+        ${input('first_credit_note_number', t('First credit note number'), {
+          help: t('To continue the numbers of another system. Both count only for a prefix that you have never used.'),
+        })}
       <//>
       ${!isChinese && fapiao}
     </div>
   `;
 }
+
+export default editorPage(Form, '/config/invoices');

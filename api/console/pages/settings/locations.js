@@ -7,9 +7,10 @@ import { may } from '../../lib/session.js';
 import { html, useState } from '../../lib/ui.js';
 import { PlaceFields } from '../../components/address.js';
 import { Icon, Tool } from '../../components/basic.js';
+import { withInputs } from '../../components/declared.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { useEditor } from '../../components/edit.js';
-import { Check, Select, Text } from '../../components/fields.js';
+import { Text } from '../../components/fields.js';
 import { AddButton, Code, Count } from '../../components/inputs.js';
 import { useLocations } from '../../components/locations.js';
 import { Card, UnloadedCard } from '../../components/page.js';
@@ -39,34 +40,27 @@ export default function LocationSettings() {
 
 /** @param {{ settings: StockSettings }} props */
 function Allocation({ settings }) {
-  const { field, view } = useEditor(settings, { path: PATH });
+  const { input, view } = withInputs(useEditor(settings, { path: PATH }), PATH);
   return html`
     <${Card} title=${t('Stock rules')}>
       <fieldset class="stack bare" disabled=${!may('settings:write')}>
-        <${Select}
-          ...${field('strategy', t('Take stock from the location'))}
-          options=${[
+        ${input('strategy', t('Take stock from the location'), {
+          options: [
             ['PRIORITY', t('With the highest priority')],
             ['NEAREST', t('Nearest to the buyer')],
             ['MOST_STOCK', t('With the most stock')],
-          ]}
-          help=${t('A location that has the whole order comes first.')}
-        />
-        <${Check}
-          look="switch"
-          ...${field('allow_split', t('Combine several locations'))}
-          help=${t('Otherwise all units of a product in an order must be at one location.')}
-        />
-        <${Check}
-          look="switch"
-          ...${field('opening_stock_needs_permission', t('Only warehouse staff enter opening stock'))}
-          help=${t('Otherwise anybody who edits products can enter the stock of a new one.')}
-        />
-        <${Check}
-          look="switch"
-          ...${field('requests_need_confirmation', t('Back-in-stock requests need a confirmation'))}
-          help=${t('Otherwise anybody can sign up another person’s address.')}
-        />
+          ],
+          help: t('A location that has the whole order comes first.'),
+        })}
+        ${input('allow_split', t('Combine several locations'), {
+          help: t('Otherwise all units of a product in an order must be at one location.'),
+        })}
+        ${input('opening_stock_needs_permission', t('Only warehouse staff enter opening stock'), {
+          help: t('Otherwise anybody who edits products can enter the stock of a new one.'),
+        })}
+        ${input('requests_need_confirmation', t('Back-in-stock requests need a confirmation'), {
+          help: t('Otherwise anybody can sign up another person’s address.'),
+        })}
       </fieldset>
       ${view}
     <//>

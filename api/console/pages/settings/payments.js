@@ -7,12 +7,10 @@ import { may } from '../../lib/session.js';
 import { html } from '../../lib/ui.js';
 import { paymentMethods, useSetting } from '../../components/choices.js';
 import { useWrite } from '../../components/edit.js';
-import { Check, Period, Text } from '../../components/fields.js';
-import { Choices, Minor } from '../../components/inputs.js';
 import { Card, UnloadedCard } from '../../components/page.js';
 import { Banner, Reason } from '../../components/state.js';
 import { CashCurrencies } from './buyer-limits.js';
-import { SettingsPage, useSettings } from './frame.js';
+import { FieldCard, SettingsPage, useSettings } from './frame.js';
 import { ProviderCard } from './provider-card.js';
 import { ProviderOptions } from './provider-options.js';
 
@@ -25,19 +23,8 @@ export default function PaymentSettings() {
     urlHelp: t('The provider reports payments to this address.'),
     statusHelp: t('A disabled account takes no new payments, but still refunds.'),
   };
-  const { data: settings, editor } = useSettings('/config/checkout', {
-    '/config/refunds': [
-      'approval_above_minor',
-      'wallet_approval_above_minor',
-      'waived_daily_limit_minor',
-      'refunds_daily_limit_minor',
-      'four_eyes',
-      'test_money_blocked',
-      'wechat_payouts_limited',
-    ],
-    '/settings': ['normal_order_overtime'],
-  });
-  const { field, view } = editor;
+  const { data: settings, editor } = useSettings('/config/checkout', '/config/refunds', '/settings');
+  const { input, view } = editor;
   return html`
     <${SettingsPage} path=${PATH}>
       <div class="beside">
@@ -61,46 +48,41 @@ export default function PaymentSettings() {
           <div class="stack">
             <${Card} title=${t('Time to pay')}>
               <fieldset class="stack bare" disabled=${!may('settings:write')}>
-                <${Period}
-                  ...${field('normal_order_overtime', t('Unpaid orders expire after'))}
-                  help=${t('Their stock can then be sold again. Applies to new orders.')}
-                />
-                <${Period} ...${field('bank_transfer_overtime', t('Time to pay by transfer'))} />
-                <${Period} ...${field('flash_order_overtime', t('Time to pay in a flash sale'))} />
+                ${input('normal_order_overtime', t('Unpaid orders expire after'), {
+                  help: t('Their stock can then be sold again. Applies to new orders.'),
+                })}
+                ${input('bank_transfer_overtime', t('Time to pay by transfer'))}
+                ${input('flash_order_overtime', t('Time to pay in a flash sale'))}
               </fieldset>
             <//>
             <${Card} title=${t('Approval')}>
               <fieldset class="stack bare" disabled=${!may('settings:write')}>
-                <${Minor}
-                  ...${field('approval_above_minor', t('Require approval above'))}
-                  help=${t(
+                ${input('approval_above_minor', t('Require approval above'), {
+                  help: t(
                     'If the refunds of an order add up to more, a second person has to approve them. An owner who works alone approves them.',
-                  )}
-                />
-                <${Minor}
-                  ...${field('refunds_daily_limit_minor', t('Refunds without approval, per day'))}
-                  help=${t('For each member of staff. Owners have no limit.')}
-                />
-                <${Minor}
-                  ...${field('wallet_approval_above_minor', t('Wallet credits without approval, per day'))}
-                  help=${t('For each person and each key. Further credits wait for approval.')}
-                />
-                <${Minor}
-                  ...${field('waived_daily_limit_minor', t('Daily limit on discounts in manual orders'))}
-                  help=${t('For each person and each key. Owners have no limit.')}
-                />
-                <${Check}
-                  ...${field('four_eyes', t('Staff can’t approve their own requests'))}
-                  help=${t('Only owners can. Without a daily amount, all wallet credits by other staff need approval.')}
-                />
-                <${Check}
-                  ...${field('test_money_blocked', t('Keep test money out of wallets'))}
-                  help=${t('A payment with test keys then cannot be refunded to a wallet, where it would buy real goods.')}
-                />
-                <${Check}
-                  ...${field('wechat_payouts_limited', t('WeChat’s usual limit of ¥200 a payout'))}
-                  help=${t('¥200 a transfer and ¥2,000 per agent and day, unless you have entered others.')}
-                />
+                  ),
+                })}
+                ${input('refunds_daily_limit_minor', t('Refunds without approval, per day'), {
+                  help: t('For each member of staff. Owners have no limit.'),
+                })}
+                ${input('wallet_approval_above_minor', t('Wallet credits without approval, per day'), {
+                  help: t('For each person and each key. Further credits wait for approval.'),
+                })}
+                ${input('waived_daily_limit_minor', t('Daily limit on discounts in manual orders'), {
+                  help: t('For each person and each key. Owners have no limit.'),
+                })}
+                ${input('four_eyes', t('Staff can’t approve their own requests'), {
+                  box: true,
+                  help: t('Only owners can. Without a daily amount, all wallet credits by other staff need approval.'),
+                })}
+                ${input('test_money_blocked', t('Keep test money out of wallets'), {
+                  box: true,
+                  help: t('A payment with test keys then cannot be refunded to a wallet, where it would buy real goods.'),
+                })}
+                ${input('wechat_payouts_limited', t('WeChat’s usual limit of ¥200 a payout'), {
+                  box: true,
+                  help: t('¥200 a transfer and ¥2,000 per agent and day, unless you have entered others.'),
+                })}
               </fieldset>
             <//>
           </div>
@@ -112,32 +94,28 @@ export default function PaymentSettings() {
 }
 
 /** @param {import('./frame.js').Editor} editor */
-const Methods = ({ values, field, set }) => html`
+const Methods = ({ values, field, input, set }) => html`
   <fieldset class="stack bare" disabled=${!may('settings:write')}>
     <${Card} title=${t('Payment methods')}>
-      <${Choices}
-        unseen
-        help=${t('Buyers see WeChat Pay, Alipay and Stripe only when you have connected an account.')}
-        ...${field('payment_methods', t('Payment methods'))}
-        options=${Object.entries(paymentMethods()).map(([method, { name, help }]) => [method, name, help])}
-      />
+      ${input('payment_methods', t('Payment methods'), {
+        unseen: true,
+        help: t('Buyers see WeChat Pay, Alipay and Stripe only when you have connected an account.'),
+        options: Object.entries(paymentMethods()).map(([method, { name, help }]) => [method, name, help]),
+      })}
     <//>
     ${values.payment_methods.includes('cash_on_delivery') && html`
-      <${Card} title=${t('Cash on delivery')}>
-        <div class="stack">
-          <${Minor}
-            ...${field('cash_on_delivery_max_minor', t('Largest order'))}
-            help=${t('Flash sales and presales can’t be paid on delivery.')}
-          />
-          <${CashCurrencies} ...${{ values, field, set }} />
-        </div>
+      <${FieldCard} title=${t('Cash on delivery')}>
+        ${input('cash_on_delivery_max_minor', t('Largest order'), {
+          help: t('Flash sales and presales can’t be paid on delivery.'),
+        })}
+        <${CashCurrencies} ...${{ values, field, input, set }} />
       <//>
     `}
     ${values.payment_methods.includes('bank_transfer') && html`
       <${Card} title=${t('Bank transfer')}>
         <div class="grid-2" data-wide>
-          <${Text} lines=${4} ...${field('bank_details', t('Bank details'))} help=${t('Shown to buyers after they order.')} />
-          <${Minor} ...${field('bank_transfer_max_minor', t('Largest order by transfer'))} placeholder=${t('No limit')} />
+          ${input('bank_details', t('Bank details'), { lines: 4, help: t('Shown to buyers after they order.') })}
+          ${input('bank_transfer_max_minor', t('Largest order by transfer'), { placeholder: t('No limit') })}
         </div>
       <//>
     `}

@@ -2,41 +2,32 @@
 
 import { t } from '../../lib/i18n.js';
 import { html } from '../../lib/ui.js';
-import { Text } from '../../components/fields.js';
 import { Rows } from '../../components/inputs.js';
-import { Card } from '../../components/page.js';
-import { SettingsEditor } from './frame.js';
-
-const FILES_MAX = 20;
-
-export default function RootFiles() {
-  return html`<${SettingsEditor} path="/config/root-files" form=${Form} />`;
-}
+import { editorPage, FieldCard } from './frame.js';
 
 /** @param {import('./frame.js').Editor} editor */
-const Form = ({ values, field }) => html`
-  <${Card} title=${t('Domain verification')}>
-    <div class="stack">
-      <p class="small dim">
-        ${t(
-          'WeChat and search engines give you a file to prove that the domain is yours. Copy its name and its content here. It works even while the shop is closed.',
-        )}
-      </p>
-      <${Rows}
-        ...${field('files', t('Verification files'))}
-        help=${t('Add only files from your own accounts: the creator of a file can claim the domain at that service.')}
-        add=${values.files.length < FILES_MAX && t('Add a file')}
-        blank=${{ name: '', text: '' }}>
-        ${(/** @type {number} */ at) => html`
-          <${Text}
-            ...${field(`files/${at}/name`, t('File name'))}
-            placeholder="MP_verify_….txt"
-            autocapitalize="off"
-            spellcheck=${false}
-          />
-          <${Text} ...${field(`files/${at}/text`, t('Content of the file'))} lines=${2} autocapitalize="off" spellcheck=${false} />
-        `}
-      <//>
-    </div>
+const Form = ({ field, input }) => html`
+  <${FieldCard} title=${t('Domain verification')}>
+    <p class="small dim">
+      ${t(
+        'WeChat and search engines give you a file to prove that the domain is yours. Copy its name and its content here. It works even while the shop is closed.',
+      )}
+    </p>
+    <${Rows}
+      ...${field('files', t('Verification files'))}
+      help=${t('Add only files from your own accounts: the creator of a file can claim the domain at that service.')}
+      add=${t('Add a file')}
+      blank=${{ name: '', text: '' }}>
+      ${(/** @type {number} */ at) => html`
+        ${input(`files/${at}/name`, t('File name'), {
+          placeholder: 'MP_verify_….txt',
+          autocapitalize: 'off',
+          spellcheck: false,
+        })}
+        ${input(`files/${at}/text`, t('Content of the file'), { lines: 2, autocapitalize: 'off', spellcheck: false })}
+      `}
+    <//>
   <//>
 `;
+
+export default editorPage(Form, '/config/root-files');

@@ -6,22 +6,15 @@ import { href } from '../../lib/router.js';
 import { may } from '../../lib/session.js';
 import { html } from '../../lib/ui.js';
 import { Badge } from '../../components/basic.js';
-import { Check, Select, Text } from '../../components/fields.js';
-import { Count, Rows } from '../../components/inputs.js';
-import { Card } from '../../components/page.js';
+import { Rows } from '../../components/inputs.js';
 import { Banner } from '../../components/state.js';
 import { CountriesField } from './buyer-limits.js';
-import { SettingsEditor } from './frame.js';
+import { editorPage, FieldCard } from './frame.js';
 
 /** @typedef {import('../../types').SignInMethods} Ways */
 /** `saved` is what the merchant has set, and `working` the part of it that works now. @typedef {import('./frame.js').Editor & { saved: Ways, working: Ways }} Props */
 
 const PATH = '/config/sign-in';
-const APPS_MAX = 10;
-
-export default function SignIn() {
-  return html`<${SettingsEditor} path=${PATH} form=${Form} />`;
-}
 
 /** @param {import('./frame.js').Editor} editor */
 function Form(editor) {
@@ -57,7 +50,7 @@ const Missing = ({ text, path, page }) => html`
 `;
 
 /** @param {Props} props */
-function Sms({ values, field, saved, working }) {
+function Sms({ values, field, input, saved, working }) {
   /** @type {import('../../types').NotificationChannel[] | undefined} */
   const channels = useResource(may('notifications:read') && '/notification-channels').data?.data;
   const channel = channels?.find(one => one.medium === 'SMS' && one.status === 'ACTIVE' && !one.paused);
@@ -67,43 +60,38 @@ function Sms({ values, field, saved, working }) {
     ? t('A number without + belongs to the first.')
     : t('Add a country to let customers sign in with a code by SMS.');
   return html`
-    <${Card} title=${t('Code by SMS')} end=${standing(isOn, isIncomplete)}>
-      <div class="stack">
-        ${isIncomplete &&
-          (channel ? html`
-            <${Missing}
-              text=${t('Aliyun needs the code of an approved template for the sign-in code.')}
-              path="/notifications/templates"
-              page=${t('Message templates')}
-            />
-          ` : html`
-            <${Missing}
-              text=${channels ? t('No active channel sends SMS.') : t('Codes by SMS need an active channel and its template.')}
-              path="/notifications/channels"
-              page=${t('Sending channels')}
-            />
-          `)}
-        <${CountriesField} ...${field('sms_countries', t('Countries of mobile numbers'))} help=${help} />
-        <${Count} ...${field('sms_per_number_per_day', t('Codes per number and day'))} />
-        <${Check}
-          look="switch"
-          ...${field('sms_abuse_limited', t('Limit the SMS that strangers can cause'))}
-          help=${t('Keeps some codes for the number’s owner, and limits the SMS about unpaid orders.')}
-        />
-        <${Count} ...${field('sms_per_network_per_hour', t('Codes per network and hour'))} />
-        <${Count}
-          ...${field('sms_per_day', t('Codes per day in total'))}
-          help=${t(
-            'Limits the bill that strangers can cause. The last fifth is only for numbers that have an account. SMS about unpaid orders have the same limit, counted separately.',
-          )}
-        />
-      </div>
+    <${FieldCard} title=${t('Code by SMS')} end=${standing(isOn, isIncomplete)}>
+      ${isIncomplete &&
+        (channel ? html`
+          <${Missing}
+            text=${t('Aliyun needs the code of an approved template for the sign-in code.')}
+            path="/notifications/templates"
+            page=${t('Message templates')}
+          />
+        ` : html`
+          <${Missing}
+            text=${channels ? t('No active channel sends SMS.') : t('Codes by SMS need an active channel and its template.')}
+            path="/notifications/channels"
+            page=${t('Sending channels')}
+          />
+        `)}
+      <${CountriesField} ...${field('sms_countries', t('Countries of mobile numbers'))} help=${help} />
+      ${input('sms_per_number_per_day', t('Codes per number and day'))}
+      ${input('sms_abuse_limited', t('Limit the SMS that strangers can cause'), {
+        help: t('Keeps some codes for the number’s owner, and limits the SMS about unpaid orders.'),
+      })}
+      ${input('sms_per_network_per_hour', t('Codes per network and hour'))}
+      ${input('sms_per_day', t('Codes per day in total'), {
+        help: t(
+          'Limits the bill that strangers can cause. The last fifth is only for numbers that have an account. SMS about unpaid orders have the same limit, counted separately.',
+        ),
+      })}
     <//>
   `;
 }
 
 /** @param {Props} props */
-function Wechat({ values, field, saved, working }) {
+function Wechat({ values, field, input, saved, working }) {
   const shop = useResource('/settings').data;
   const has = (/** @type {Ways} */ ways, /** @type {string} */ id) => ways.wechat_apps.some(app => app.app_id === id);
   // Without the address, no official account works, whatever its secret.
@@ -112,58 +100,51 @@ function Wechat({ values, field, saved, working }) {
     .map(app => app.app_id);
   const hasPages = (/** @type {Ways} */ ways) => ways.wechat_apps.some(app => app.kind === 'OFFICIAL_ACCOUNT');
   const lacksAddress = hasPages(saved) && !!shop && !shop.public_url;
-  const secret = (/** @type {number} */ at) => {
-    const bound = field(`wechat_apps/${at}/app_secret`, 'AppSecret');
-    const id = values.wechat_apps[at].app_id;
-    const placeholder = has(saved, id) && !unreadable.includes(id) ? t('Stored') : '';
-    // An empty field keeps the stored secret.
-    return {
-      ...bound,
-      placeholder,
-      value: bound.value ?? '',
-      onInput: (/** @type {string} */ text) => bound.onInput(text || undefined),
-    };
-  };
+  /** An empty field keeps the stored secret. @param {string} id */
+  const secretHint = id => (has(saved, id) && !unreadable.includes(id) ? t('Stored') : '');
   return html`
-    <${Card} title=${t('WeChat')} end=${standing(saved.wechat_apps.length > 0, lacksAddress || unreadable.length > 0)}>
-      <div class="stack">
-        ${lacksAddress && html`
-          <${Missing} text=${t('An official account needs the public address of the shop.')} path="/settings" page=${t('General')} />
+    <${FieldCard} title=${t('WeChat')} end=${standing(saved.wechat_apps.length > 0, lacksAddress || unreadable.length > 0)}>
+      ${lacksAddress && html`
+        <${Missing} text=${t('An official account needs the public address of the shop.')} path="/settings" page=${t('General')} />
+      `}
+      ${unreadable.map(id => html`
+        <${Banner} key=${id} tone="warn" text=${t('The AppSecret of {id} can’t be read. Enter it again.', { id })} />
+      `)}
+      <p class="small dim">
+        ${t(
+          'An official account lets buyers sign in and pay in WeChat’s browser. If you have several apps, connect them in WeChat’s open platform first, so that each person gets one account.',
+        )}
+      </p>
+      <${Rows}
+        unseen
+        ...${field('wechat_apps', t('WeChat apps'))}
+        add=${t('Add an app')}
+        blank=${{ kind: 'OFFICIAL_ACCOUNT', app_id: '' }}>
+        ${(/** @type {number} */ at) => html`
+          ${input(`wechat_apps/${at}/kind`, t('Type'), {
+            options: [
+              ['OFFICIAL_ACCOUNT', t('Official account')],
+              ['MINI_PROGRAM', t('Mini program')],
+            ],
+          })}
+          ${input(`wechat_apps/${at}/app_id`, 'AppID', { placeholder: 'wx…', autocomplete: 'off', autocapitalize: 'off' })}
+          ${input(`wechat_apps/${at}/app_secret`, 'AppSecret', {
+            placeholder: secretHint(values.wechat_apps[at].app_id),
+            type: 'password',
+            autocomplete: 'new-password',
+          })}
         `}
-        ${unreadable.map(id => html`
-          <${Banner} key=${id} tone="warn" text=${t('The AppSecret of {id} can’t be read. Enter it again.', { id })} />
-        `)}
+      <//>
+      ${hasPages(values) && shop?.public_url && html`
         <p class="small dim">
-          ${t(
-            'An official account lets buyers sign in and pay in WeChat’s browser. If you have several apps, connect them in WeChat’s open platform first, so that each person gets one account.',
-          )}
+          ${t('In the official account, enter {host} as the domain for web authorisation (网页授权域名).', {
+            host: new URL(shop.public_url).hostname,
+          })}${' '}
+          <a href=${href('/settings/root-files')}>${t('Add WeChat’s verification file')}</a>
         </p>
-        <${Rows}
-          unseen
-          ...${field('wechat_apps', t('WeChat apps'))}
-          add=${values.wechat_apps.length < APPS_MAX && t('Add an app')}
-          blank=${{ kind: 'OFFICIAL_ACCOUNT', app_id: '' }}>
-          ${(/** @type {number} */ at) => html`
-            <${Select}
-              ...${field(`wechat_apps/${at}/kind`, t('Type'))}
-              options=${[
-                ['OFFICIAL_ACCOUNT', t('Official account')],
-                ['MINI_PROGRAM', t('Mini program')],
-              ]}
-            />
-            <${Text} ...${field(`wechat_apps/${at}/app_id`, 'AppID')} placeholder="wx…" autocomplete="off" autocapitalize="off" />
-            <${Text} ...${secret(at)} type="password" autocomplete="new-password" />
-          `}
-        <//>
-        ${hasPages(values) && shop?.public_url && html`
-          <p class="small dim">
-            ${t('In the official account, enter {host} as the domain for web authorisation (网页授权域名).', {
-              host: new URL(shop.public_url).hostname,
-            })}${' '}
-            <a href=${href('/settings/root-files')}>${t('Add WeChat’s verification file')}</a>
-          </p>
-        `}
-      </div>
+      `}
     <//>
   `;
 }
+
+export default editorPage(Form, PATH);

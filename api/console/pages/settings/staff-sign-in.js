@@ -8,7 +8,7 @@ import { html, useState } from '../../lib/ui.js';
 import { Copy } from '../../components/basic.js';
 import { FormDialog } from '../../components/dialog-form.js';
 import { useWrite } from '../../components/edit.js';
-import { Check, Text } from '../../components/fields.js';
+import { Text } from '../../components/fields.js';
 import { Card, UnloadedCard } from '../../components/page.js';
 import { Banner } from '../../components/state.js';
 import { SettingsPage, useSettings } from './frame.js';
@@ -26,12 +26,10 @@ export default function StaffSignIn() {
       ${data ? html`
         <${Card} title=${t('Two-step sign-in')}>
           <div class="stack">
-            <${Check}
-              look="switch"
-              ...${editor.field('require_second_factor', t('Require it of all staff'))}
-              disabled=${lacksOwn || !may('staff:write')}
-              help=${t('People without it are signed out, and set it up at their next sign-in. API keys keep working.')}
-            />
+            ${editor.input('require_second_factor', t('Require it of all staff'), {
+              disabled: lacksOwn || !may('staff:write'),
+              help: t('People without it are signed out, and set it up at their next sign-in. API keys keep working.'),
+            })}
             ${lacking.length > 0 && html`
               <p class="small dim">${t('{n} person hasn’t set it up.|{n} people haven’t set it up.', { n: lacking.length })}</p>
             `}

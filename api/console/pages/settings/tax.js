@@ -3,27 +3,16 @@ import { countries } from '../../lib/regions.js';
 import { html } from '../../lib/ui.js';
 import { PlaceFields } from '../../components/address.js';
 import { Tool } from '../../components/basic.js';
-import { Check, Select, Text } from '../../components/fields.js';
 import { AddButton, Percent, Rows } from '../../components/inputs.js';
 import { Card } from '../../components/page.js';
 import { ScheduleFields, scheduleText } from '../../components/rule.js';
 import { Empty } from '../../components/state.js';
-import { SettingsEditor } from './frame.js';
+import { editorPage, FieldCard } from './frame.js';
 
 const RATE = { country: null, region: null, rate_ppm: null, starts_at: null, ends_at: null };
 
-export default function Tax() {
-  return html`
-    <${SettingsEditor}
-      path="/config/tax"
-      others=${{ '/config/trade': ['prices_include_tax', 'tax_calculation', 'country'] }}
-      form=${Form}
-    />
-  `;
-}
-
 /** @param {import('./frame.js').Editor} editor */
-function Form({ field }) {
+function Form({ field, input }) {
   const { value: classes, onInput } = field('classes', t('Tax class'));
   const add = html`
     <${AddButton} onClick=${() => onInput([...classes, { code: classes.length ? '' : 'standard', rates: [RATE] }])}>
@@ -46,7 +35,7 @@ function Form({ field }) {
           }>
           <div class="stack">
             <div class="inputs">
-              <${Text} autocapitalize="none" placeholder="reduced" ...${field(`classes/${n}/code`, t('Code'))} />
+              ${input(`classes/${n}/code`, t('Code'), { autocapitalize: 'none', placeholder: 'reduced' })}
             </div>
             <${Rows} unseen ...${field(`classes/${n}/rates`, t('Tax rate'))} add=${t('Add a rate')} blank=${RATE}>
               ${(/** @type {number} */ at) => html`<${Rate} field=${field} at=${`classes/${n}/rates/${at}`} />`}
@@ -63,27 +52,19 @@ function Form({ field }) {
       `}
     </div>
     <div class="stack">
-      <${Card} title=${t('Prices')}>
-        <div class="stack">
-          <${Check}
-            look="switch"
-            ...${field('prices_include_tax', t('Prices include tax'))}
-            help=${t('Otherwise it is added at checkout.')}
-          />
-          <${Select}
-            ...${field('tax_calculation', t('Round tax'))}
-            options=${[
-              ['LINE_ITEM_LEVEL', t('Once per line')],
-              ['UNIT_PRICE_LEVEL', t('For each unit')],
-              ['RATE_LEVEL', t('Once per tax rate')],
-            ]}
-          />
-          <${Select}
-            ...${field('country', t('Country of the shop'))}
-            options=${countries()}
-            help=${t('Buyers see its tax and shipping fees until they enter an address.')}
-          />
-        </div>
+      <${FieldCard} title=${t('Prices')}>
+        ${input('prices_include_tax', t('Prices include tax'), { help: t('Otherwise it is added at checkout.') })}
+        ${input('tax_calculation', t('Round tax'), {
+          options: [
+            ['LINE_ITEM_LEVEL', t('Once per line')],
+            ['UNIT_PRICE_LEVEL', t('For each unit')],
+            ['RATE_LEVEL', t('Once per tax rate')],
+          ],
+        })}
+        ${input('country', t('Country of the shop'), {
+          options: countries(),
+          help: t('Buyers see its tax and shipping fees until they enter an address.'),
+        })}
       <//>
       <${Card} title=${t('Which rate applies')}>
         <div class="stack small dim" data-gap="s">
@@ -111,3 +92,5 @@ function Rate({ field, at }) {
     </details>
   `;
 }
+
+export default editorPage(Form, '/config/tax', '/config/trade');

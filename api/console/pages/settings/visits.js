@@ -3,30 +3,22 @@
 import { t } from '../../lib/i18n.js';
 import { href } from '../../lib/router.js';
 import { html } from '../../lib/ui.js';
-import { Check } from '../../components/fields.js';
-import { Card } from '../../components/page.js';
 import { Banner } from '../../components/state.js';
-import { SettingsEditor } from './frame.js';
-
-export default function Visits() {
-  return html`<${SettingsEditor} path="/config/visits" form=${Form} />`;
-}
+import { editorPage, FieldCard } from './frame.js';
 
 /** @param {import('./frame.js').Editor} editor */
-const Form = ({ values, field }) => html`
-  <${Card} title=${t('Visitor counting')}>
-    <div class="stack">
-      <${Check}
-        look="switch"
-        ...${field('enabled', t('Count visits to the shop'))}
-        help=${t('For visitors, page views and conversion in your reports. If you turn it off, earlier counts stay.')}
-      />
-      <p class="small dim">${t('No cookie is set, no IP address is stored, and nothing is sent to other companies.')}</p>
-      ${values.enabled && html`
-        <${Banner} text=${t('Mention the counting in your privacy policy, and check whether your law requires consent.')}>
-          ${href('/shop/legal') && html`<a href=${href('/shop/legal')}>${t('Legal pages')}</a>`}
-        <//>
-      `}
-    </div>
+const Form = ({ values, input }) => html`
+  <${FieldCard} title=${t('Visitor counting')}>
+    ${input('enabled', t('Count visits to the shop'), {
+      help: t('For visitors, page views and conversion in your reports. If you turn it off, earlier counts stay.'),
+    })}
+    <p class="small dim">${t('No cookie is set, no IP address is stored, and nothing is sent to other companies.')}</p>
+    ${values.enabled && html`
+      <${Banner} text=${t('Mention the counting in your privacy policy, and check whether your law requires consent.')}>
+        ${href('/shop/legal') && html`<a href=${href('/shop/legal')}>${t('Legal pages')}</a>`}
+      <//>
+    `}
   <//>
 `;
+
+export default editorPage(Form, '/config/visits');

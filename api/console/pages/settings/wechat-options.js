@@ -24,13 +24,14 @@ const NO_DETAIL = { info_type: '', info_content: '' };
 const appsIn = text => [...new Set(text.split(/[\s,，;；]+/).filter(Boolean))];
 
 /** Returns the options as the form edits them. @param {Options} options */
-export function wechatDraft({ app_ids = [], shipping_app_ids = [], transfer_scene = DEFAULT_SCENE, transfer_limits }) {
-  const details = transfer_scene.report_infos;
+export function wechatDraft({ app_ids = [], shipping_app_ids = [], transfer_scene, transfer_limits }) {
+  const scene = transfer_scene ?? DEFAULT_SCENE;
+  const details = scene.report_infos;
   const report_infos = Array.from({ length: Math.max(details.length, 2) }, (_, at) => details[at] ?? NO_DETAIL);
   return {
     app_ids: app_ids.join(' '),
     shipping_app_ids,
-    transfer_scene: { ...transfer_scene, report_infos },
+    transfer_scene: { ...scene, report_infos },
     transfer_limits: transfer_limits ?? NO_LIMITS,
   };
 }

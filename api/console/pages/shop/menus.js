@@ -1,6 +1,7 @@
 // The menus of the shop's header and footer.
 
 import { useList } from '../../lib/api.js';
+import { MENU_ENTRIES_MAX } from '../../lib/declarations.js';
 import { comma, t } from '../../lib/i18n.js';
 import { html, useEffect, useState } from '../../lib/ui.js';
 import { Text } from '../../components/fields.js';
@@ -14,7 +15,6 @@ import { labels } from './look/words.js';
 
 /** @typedef {{ look: import('./look/editor.js').LookEditor, at: string, open: string, onOpen: (at: string) => void }} Props */
 
-const ENTRIES_MAX = 12;
 /** Number of categories in a header without a menu. */
 const CATEGORIES_SHOWN = 6;
 
@@ -68,7 +68,7 @@ function AddEntry({ look, at, onOpen }) {
     if (pick.label) onOpen(`${at}/${entries.length}`);
   };
   return (
-    entries.length < ENTRIES_MAX && html`
+    entries.length < MENU_ENTRIES_MAX && html`
       <${PickButton} look=${look} title=${isTop ? t('Add a link') : t('Add a link below it')} heading=${isTop} onPick=${add} />
     `
   );

@@ -7,7 +7,7 @@ import { may } from '../../lib/session.js';
 import { html } from '../../lib/ui.js';
 import { Badge, Copy, Icon } from '../../components/basic.js';
 import { useSetting } from '../../components/choices.js';
-import { Check, Text } from '../../components/fields.js';
+import { Check } from '../../components/fields.js';
 import { Group } from '../../components/inputs.js';
 import { Card, Page, UnloadedCard } from '../../components/page.js';
 import { Banner } from '../../components/state.js';
@@ -65,9 +65,8 @@ export default function Opening() {
 }
 
 /** @param {import('../settings/frame.js').Editor} editor */
-function Access({ values, field, set }) {
+function Access({ values, field, input, set }) {
   const title = t('Who can see the shop');
-  const password = field('password', values.has_password ? t('New password') : t('Password'));
   return html`
     <${Card} title=${title}>
       <fieldset class="stack bare" disabled=${!may('settings:write')}>
@@ -86,25 +85,20 @@ function Access({ values, field, set }) {
           </div>
         <//>
         ${values.mode === 'PASSWORD' && html`
-          <${Text}
-            autocomplete="off"
-            ...${password}
-            onInput=${(/** @type {string} */ text) => password.onInput(text || undefined)}
-            help=${
-              values.has_password
-                ? t('Leave it empty to keep the present one. After a change, all visitors have to enter the new one.')
-                : t('Note it down: it cannot be shown again.')
-            }
-          />
+          ${input('password', values.has_password ? t('New password') : t('Password'), {
+            autocomplete: 'off',
+            onInput: (/** @type {string} */ text) => set({ password: text || undefined }),
+            help: values.has_password
+              ? t('Leave it empty to keep the present one. After a change, all visitors have to enter the new one.')
+              : t('Note it down: it cannot be shown again.'),
+          })}
         `}
-        ${values.mode !== 'OPEN' && html`
-          <${Text}
-            lines=${3}
-            placeholder=${t('We open on 1 March.')}
-            ...${field('message', t('Message to visitors'))}
-            help=${t('Buyers can still reach their orders, their accounts and your legal pages.')}
-          />
-        `}
+        ${values.mode !== 'OPEN' &&
+          input('message', t('Message to visitors'), {
+            lines: 3,
+            placeholder: t('We open on 1 March.'),
+            help: t('Buyers can still reach their orders, their accounts and your legal pages.'),
+          })}
       </fieldset>
     <//>
   `;

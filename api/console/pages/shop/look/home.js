@@ -1,6 +1,7 @@
 // The sections of the home page.
 
 import { useList } from '../../../lib/api.js';
+import { SECTIONS_MAX, TILES_MAX } from '../../../lib/declarations.js';
 import { t } from '../../../lib/i18n.js';
 import { html } from '../../../lib/ui.js';
 import { Icon, Tool } from '../../../components/basic.js';
@@ -17,8 +18,6 @@ import { choices, firstText } from './words.js';
 
 /** @typedef {import('./editor.js').LookEditor} LookEditor */
 
-const SECTIONS_MAX = 12;
-const TILES_MAX = 24;
 const TILES_DEFAULT = 8;
 /** @type {Record<string, string>} */
 const ICONS = { PICTURE: 'image', TEXT: 'file-text', CATEGORIES: 'layers', PRODUCTS: 'tag' };
