@@ -3,12 +3,12 @@
 use agora_actors::Shop;
 use agora_api_base::{
     access::auth::Access,
-    components::{self, SchemaSet},
+    components,
     config::ApiConfig,
     cors,
     endpoint::{self, Endpoint},
     integrators,
-    response::{descriptions, schema, warnings},
+    response::warnings,
     state::ApiState,
     subject::{Chapter, Subject},
 };
@@ -73,7 +73,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         (state.clone(), router(state))
     })]);
     let all = of_subjects.chain(metrics::endpoints()).chain(agora_api_reference::endpoints(document));
-    integrators::extend(all.collect())
+    integrators::extend(all.map(warnings::declare).collect())
 }
 
 /// Returns method and path of each endpoint that may have a limit of its own, and its operation. A
@@ -91,13 +91,6 @@ pub fn limitable_endpoints() -> Vec<(String, &'static str)> {
         .collect()
 }
 
-fn schemas() -> Value {
-    set_kinds();
-    let schemas = schema::union(SUBJECTS.iter().map(|subject| (subject.schemas)()));
-    let schemas = schema::merge([schemas, components::of_endpoints(&endpoints(), SchemaSet::of_responses())]);
-    descriptions::with_common_fields(warnings::declare(schemas))
-}
-
 /// Returns an event of a type that is invented from its schema, or `None` if the type is unknown.
 pub fn invented_event(event_type: &str, now_ms: i64) -> Option<Value> {
     set_kinds();
@@ -105,7 +98,8 @@ pub fn invented_event(event_type: &str, now_ms: i64) -> Option<Value> {
 }
 
 pub fn document() -> Value {
-    agora_api_reference::complete(openapi::document(&endpoints(), &schemas()), SUBJECTS)
+    let endpoints = endpoints();
+    agora_api_reference::complete(openapi::document(&endpoints, &components::of_endpoints(&endpoints)), SUBJECTS)
 }
 
 /// Returns a router for all endpoints, the pictures, the console, the API reference and the storefront.

@@ -253,34 +253,10 @@ impl Endpoint {
         self
     }
 
-    /// Sets the schema of the request body.
-    pub fn takes(mut self, schema: &'static str) -> Self {
-        self.request = Some(BodyType::named(schema));
-        self
-    }
-
-    /// Sets the schema of a request body that may be omitted, because no field of it is mandatory.
-    pub fn may_take(mut self, schema: &'static str) -> Self {
-        self.is_body_optional = true;
-        self.takes(schema)
-    }
-
     /// Declares that the request body is a file.
     pub fn takes_file(mut self) -> Self {
         self.takes_file = true;
         self
-    }
-
-    /// Sets the schema of the response body, which is sent with status 200.
-    pub fn gives(mut self, schema: &'static str) -> Self {
-        self.response = Some(BodyType::named(schema));
-        self
-    }
-
-    /// Sets the schema of the response body, which is sent with status 201.
-    pub fn makes(mut self, schema: &'static str) -> Self {
-        self.status = StatusCode::CREATED;
-        self.gives(schema)
     }
 
     pub fn gives_pdf(mut self) -> Self {
@@ -301,18 +277,6 @@ impl Endpoint {
 
     pub fn may_fail_with(mut self, codes: &'static [Code]) -> Self {
         self.further_errors = codes;
-        self
-    }
-
-    /// Sets the schema of the response body, which is sent with status 202.
-    pub fn accepts(mut self, schema: &'static str) -> Self {
-        self.status = StatusCode::ACCEPTED;
-        self.gives(schema)
-    }
-
-    /// Declares a second response, with status 202.
-    pub fn may_accept(mut self, schema: &'static str) -> Self {
-        self.pending_response = Some(BodyType::named(schema));
         self
     }
 

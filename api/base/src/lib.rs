@@ -1,7 +1,8 @@
 //! What all subjects of the API use. It imports none of them.
 //!
 //! Reading order: [`subject`] (what a subject adds), [`endpoint`] (the table of endpoints, and the steps
-//! that every request goes through), [`access`], [`request`], [`response`], then [`documents`].
+//! that every request goes through), [`access`], [`request`], [`response`], [`components`], then
+//! [`documents`] and [`forms`].
 
 pub mod access;
 pub mod access_log;
@@ -30,17 +31,13 @@ pub mod text_files;
 pub mod vault;
 pub mod web;
 
-use serde_json::Value;
-
 use crate::{
     endpoint::Endpoint,
-    request::body,
-    response::{money, problem, schema::union},
     shared::{opening, settings},
     subject::{Chapter, Subject},
 };
 
-pub const SUBJECT: Subject = Subject { kinds: kinds::KINDS, chapter: CHAPTER, ..Subject::new(endpoints, schemas) };
+pub const SUBJECT: Subject = Subject { kinds: kinds::KINDS, chapter: CHAPTER, ..Subject::of(endpoints) };
 
 const CHAPTER: Chapter = Chapter {
     title: "Settings",
@@ -57,9 +54,4 @@ const CHAPTER: Chapter = Chapter {
 
 fn endpoints() -> Vec<Endpoint> {
     [settings::endpoints(), opening::endpoints(), integrators::endpoints()].concat()
-}
-
-fn schemas() -> Value {
-    let schemas = union([body::schemas(), documents::schemas(), money::schemas(), problem::schemas()]);
-    schemas
 }

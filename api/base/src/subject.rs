@@ -1,14 +1,12 @@
 //! What a subject adds to the API.
 
 use agora_domain::document::DocumentRules;
-use serde_json::Value;
 
 use crate::{endpoint::Endpoint, prometheus::MetricsPage, state::ApiState};
 
 /// Each crate in `subjects/` exports one, and `resources.rs` of `agora-api` lists them.
 pub struct Subject {
     pub endpoints: fn() -> Vec<Endpoint>,
-    pub schemas: fn() -> Value,
     /// The kinds of documents that its crate declares.
     pub kinds: &'static [DocumentRules],
     /// Starts its lanes and jobs.
@@ -31,14 +29,8 @@ pub struct Chapter {
 impl Subject {
     /// Returns a subject without kinds, jobs, metrics and tags.
     pub const fn of(endpoints: fn() -> Vec<Endpoint>) -> Self {
-        Self::new(endpoints, || Value::Null)
-    }
-
-    /// Returns a subject without kinds, jobs, metrics and tags.
-    pub const fn new(endpoints: fn() -> Vec<Endpoint>, schemas: fn() -> Value) -> Self {
         Self {
             endpoints,
-            schemas,
             kinds: &[],
             start: |_| {},
             write_metrics: |_, _| {},

@@ -2,8 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use agora_api_base::response::descriptions::{described, visit_fields};
-use serde_json::{Value, json};
+use agora_api_base::{
+    components::{self, descriptions::visit_fields},
+    endpoint::Endpoint,
+    request::inputs::Label,
+    response::reply::Reply,
+};
+use http::Method;
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::json;
 
 use crate::resources::document;
 
@@ -22,7 +30,7 @@ fn every_field_has_a_description_or_a_name_that_says_it_all() {
             }
         });
     }
-    assert!(bare.is_empty(), "describe these fields in the descriptions.txt of their subject: {bare:?}");
+    assert!(bare.is_empty(), "give these fields a doc comment: {bare:?}");
 }
 
 #[test]
@@ -41,23 +49,46 @@ fn every_parameter_has_a_schema_and_a_description() {
     assert!(bare.is_empty(), "describe these parameters with Endpoint::describes: {}", bare.join(", "));
 }
 
-fn parcel() -> Value {
-    let line = json!({"properties": {"qty": {"description": "From 1."}}});
-    json!({"Parcel": {"properties": {"lines": {"items": line}}}})
+#[test]
+fn no_description_is_written_for_rust() {
+    let text = serde_json::to_string_pretty(&document()).unwrap();
+    let is_for_rust =
+        |line: &&str| ["`None`", "`Some(", "`Self::", "`crate::", "`] ", "`]."].iter().any(|mark| line.contains(mark));
+    let lines: BTreeSet<&str> = text.lines().filter(is_for_rust).map(str::trim).collect();
+    assert!(lines.is_empty(), "the first paragraph of a doc comment is published: {lines:#?}");
+}
+
+/// `schemars` appends a number to the name of the second type.
+#[test]
+fn no_two_types_have_the_same_schema_name() {
+    let document = document();
+    let schemas = document["components"]["schemas"].as_object().unwrap();
+    let repeated = Vec::from_iter(schemas.keys().filter(|name| name.ends_with('2')));
+    assert!(repeated.is_empty(), "rename or inline these types: {repeated:?}");
 }
 
 #[test]
-fn a_text_reaches_a_nested_field_and_can_deprecate_it() {
-    let schemas = described(parcel(), "Parcel: A box.\n  lines.qty: Deprecated: use `quantity`.");
-    assert_eq!(schemas["Parcel"]["description"], "A box.");
+fn a_request_takes_the_first_paragraph_of_its_response_and_adds_its_rule() {
+    #[derive(Serialize, JsonSchema)]
+    struct Crate {
+        /// Deprecated: use
+        /// `name`.
+        ///
+        /// A remark for developers.
+        title: String,
+    }
+    #[derive(Serialize, JsonSchema)]
+    struct NewCrate {
+        #[schemars(with = "Label<9>")]
+        title: String,
+    }
+
+    let endpoint = Endpoint::write(Method::POST, "/", "create", |_| async { Ok(Reply::not_modified(1)) });
+    let schemas = components::of_endpoints(&[endpoint.body::<NewCrate>().creates::<Crate>()]);
+
+    let text = "Deprecated: use `name`. Without control characters, and without leading or trailing spaces.";
     assert_eq!(
-        schemas["Parcel"]["properties"]["lines"]["items"]["properties"]["qty"],
-        json!({"description": "Deprecated: use `quantity`. From 1.", "deprecated": true})
+        schemas["NewCrate"]["properties"]["title"],
+        json!({"type": "string", "minLength": 1, "maxLength": 9, "description": text, "deprecated": true})
     );
-}
-
-#[test]
-#[should_panic(expected = "lines.weight")]
-fn a_text_without_a_field_is_rejected() {
-    described(parcel(), "Parcel\n  lines.qty, lines.weight: In grams.");
 }

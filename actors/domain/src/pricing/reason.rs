@@ -5,7 +5,7 @@ use serde::{Serialize, Serializer};
 
 /// The reasons against a coupon, then those against a promotion in order of precedence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, JsonSchema)]
-#[schemars(inline, description = "", with = "String")]
+#[schemars(inline, description = "", with = "String", extend("enum" = Self::NAMES))]
 pub enum RejectionReason {
     /// No such code exists, or the coupon belongs to another customer.
     Unknown,

@@ -70,7 +70,7 @@ pub fn finish(schema: &mut Value) {
 }
 
 fn common_text(name: &str) -> Option<&'static str> {
-    let mut entries = include_str!("../response/common_fields.txt").lines().filter_map(|line| line.split_once(": "));
+    let mut entries = include_str!("common_fields.txt").lines().filter_map(|line| line.split_once(": "));
     entries.find(|(names, _)| names.split(", ").any(|one| one == name)).map(|(_, text)| text)
 }
 

@@ -32,10 +32,6 @@ impl BodyType {
     pub fn of<T: JsonSchema>() -> Self {
         Self { name: T::schema_name(), reference: SchemaGenerator::subschema_for::<T> }
     }
-
-    pub(crate) fn named(name: &'static str) -> Self {
-        Self { name: name.into(), reference: |_| true.into() }
-    }
 }
 
 /// For `#[schemars(with = …)]` on a type, which would otherwise copy the schema of `T`.
@@ -110,9 +106,10 @@ impl SchemaSet {
     }
 }
 
-/// Returns the named schemas of all endpoints, with those that `responses` already has. If requests
-/// and responses share a name, it has the schema of requests, which states the limits.
-pub fn of_endpoints(endpoints: &[Endpoint], mut responses: SchemaSet) -> Value {
+/// Returns the named schemas of all endpoints. If requests and responses share a name, it has
+/// the schema of requests, which states the limits.
+pub fn of_endpoints(endpoints: &[Endpoint]) -> Value {
+    let mut responses = SchemaSet::of_responses();
     let mut requests = SchemaSet::of_requests();
     responses.add(SchemaGenerator::subschema_for::<ProblemView<'_>>);
     for endpoint in endpoints {

@@ -7,7 +7,6 @@
 //!
 //! A generic function is compiled for each kind, so it leaves its work to one that is not generic.
 
-pub mod forms;
 pub mod only_document;
 pub mod own_writes;
 pub mod row_steps;
@@ -46,7 +45,6 @@ use crate::{
         page::PageView,
         problem::{ApiResult, Problem, Success},
         reply::Reply,
-        schema::{boolean, count, id, object, string, time},
         text::Text,
         time::Time,
     },
@@ -54,43 +52,6 @@ use crate::{
 
 /// Number of documents after which a filtered page ends, even if it is not full.
 const PAGE_READS_MAX: usize = 2_000;
-
-pub fn schemas() -> Value {
-    json!({
-        "Deleted": object([("id", string()), ("deleted", boolean()), ("log_index", count())]),
-    })
-}
-
-/// Returns the schema of a kind of document with these fields.
-pub fn schema<T: DocumentBody>(fields: Value) -> Value {
-    with_metadata(T::KIND.id_prefix, fields)
-}
-
-fn with_metadata(id_prefix: &str, mut fields: Value) -> Value {
-    let metadata = object([
-        ("id", id(id_prefix)),
-        ("version", count()),
-        ("log_index", count()),
-        ("created_at", time()),
-        ("updated_at", time()),
-    ]);
-    for (name, schema) in metadata["properties"].as_object().into_iter().flatten() {
-        fields["properties"][name] = schema.clone();
-    }
-    let required = [&fields["required"], &metadata["required"]].map(|names| names.as_array().cloned());
-    fields["required"] = required.into_iter().flatten().flatten().collect();
-    fields
-}
-
-/// Returns the schema of a response that is a new document, or its preview.
-pub fn preview_schema<T: DocumentBody>(fields: &Value) -> Value {
-    let mut either = schema::<T>(fields.clone());
-    either["description"] = "A preview has `dry_run` and `at_index` instead of an id, a version and times.".into();
-    either["required"] = fields["required"].clone();
-    either["properties"]["dry_run"] = boolean();
-    either["properties"]["at_index"] = count();
-    either
-}
 
 /// Returns a document that a request names.
 ///

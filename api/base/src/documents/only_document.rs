@@ -8,7 +8,7 @@ use agora_domain::{
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Serialize, de::DeserializeOwned};
-use serde_json::{Value, json};
+use serde_json::json;
 
 use crate::{
     access::auth::Access,
@@ -21,18 +21,9 @@ use crate::{
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
-        schema::{count, or_null, time},
         time::Time,
     },
 };
-
-/// Returns the schema of a response with these fields.
-pub fn schema(mut fields: Value) -> Value {
-    fields["properties"]["version"] = count();
-    fields["properties"]["log_index"] = count();
-    fields["properties"]["updated_at"] = or_null(time());
-    fields
-}
 
 /// Fills in the defaults that depend on the node which responds.
 type Complete<T> = fn(&Call, T) -> T;

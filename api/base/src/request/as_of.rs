@@ -11,7 +11,6 @@ use crate::{
     response::{
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
-        schema::{count, time},
         time::{ShopZone, Time},
     },
     shared::settings::settings_in,
@@ -28,13 +27,6 @@ pub struct AsOf {
 /// Returns the schema of the parameter.
 pub fn parameter() -> Value {
     parameters::common_in_query("as_of").unwrap_or_default()
-}
-
-/// Returns the schema of a resource with the fields that only its past has.
-pub fn with_fields(mut schema: Value) -> Value {
-    schema["properties"]["as_of_index"] = count();
-    schema["properties"]["as_of_time"] = time();
-    schema
 }
 
 /// The fields that only the past of a resource has.

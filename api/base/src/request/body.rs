@@ -8,13 +8,10 @@ use bytes::{Bytes, BytesMut};
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 use tokio::sync::{Semaphore, SemaphorePermit};
 
-use crate::response::{
-    problem::{ApiResult, Code, FieldError, Problem},
-    schema,
-};
+use crate::response::problem::{ApiResult, Code, FieldError, Problem};
 
 /// Maximum size of all bodies that are being received over all connections, in units of
 /// [`PERMIT_BYTES`].
@@ -171,12 +168,6 @@ pub fn fields_if_any(bytes: &[u8], quoted_names: &[&str]) -> Option<Map<String, 
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Nothing {}
-
-pub fn schemas() -> Value {
-    json!({
-        "Nothing": schema::body([]),
-    })
-}
 
 fn explain(reader: &JsonReader<'_>, error: &serde_json::Error) -> Box<Problem> {
     let text = error.to_string();

@@ -7,14 +7,12 @@
 use std::{fmt, str::FromStr};
 
 use agora_domain::{
-    Currency, Money,
+    Currency,
     command::TEXT_CHARS_MAX,
     id::PrefixedId,
-    money::AMOUNT_MINOR_MAX,
     order::PaymentMethod,
     people::{EMAIL_CHARS_MAX, email_key},
     shop::ShopLanguage,
-    sku::LocationId,
     time::{TimeSpan, Timestamp},
 };
 
@@ -22,7 +20,6 @@ use crate::{
     cors::is_secure_origin,
     request::fields::Whole,
     response::{
-        money::Amount,
         problem::{ApiResult, FIELD_ERRORS_MAX, FieldError, Problem},
         time::{ShopZone, time_span, time_zone_name, timestamp},
     },
@@ -67,10 +64,6 @@ impl Check {
                 None
             }
         }
-    }
-
-    pub fn location(&mut self, at: fmt::Arguments<'_>, text: &str) -> Option<LocationId> {
-        self.id(at, text)
     }
 
     pub fn whole(&mut self, at: fmt::Arguments<'_>, number: Whole, min: i64, max: i64) -> Option<i64> {
@@ -207,23 +200,6 @@ impl Check {
             return Some(text);
         }
         None
-    }
-
-    /// Checks the field `amount` of a refund, which cannot be 0.
-    pub fn refund_amount(&mut self, given: &Amount<'_>) -> Option<Money> {
-        let minor = self.whole(format_args!("/amount/amount"), given.amount, 1, AMOUNT_MINOR_MAX);
-        let currency = self.currency(format_args!("/amount/currency"), &given.currency);
-        Some(Money::new(minor?, currency?))
-    }
-
-    pub fn money(&mut self, at: fmt::Arguments<'_>, given: &Amount<'_>, may_be_negative: bool) -> Option<Money> {
-        let minor = if may_be_negative {
-            self.not_zero(format_args!("{at}/amount"), given.amount, AMOUNT_MINOR_MAX)
-        } else {
-            self.whole(format_args!("{at}/amount"), given.amount, 0, AMOUNT_MINOR_MAX)
-        };
-        let currency = self.currency(format_args!("{at}/currency"), &given.currency);
-        Some(Money::new(minor?, currency?))
     }
 
     pub fn payment_method(&mut self, at: fmt::Arguments<'_>, text: &str) -> Option<PaymentMethod> {

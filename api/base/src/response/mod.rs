@@ -1,6 +1,5 @@
-//! Responses, errors, and the schemas that describe them.
+//! Responses and errors.
 
-pub mod descriptions;
 pub mod download;
 pub mod money;
 pub mod page;

@@ -1,7 +1,7 @@
 //! Amounts of money in requests and responses: `{"amount": 12345, "currency": "CNY"}`, in minor
 //! units.
 
-use std::{borrow::Cow, fmt};
+use std::fmt;
 
 use agora_domain::{Currency, Money, money::AMOUNT_MINOR_MAX};
 use schemars::JsonSchema;
@@ -12,27 +12,10 @@ use crate::{
     components::ReferenceTo,
     request::{check::Check, fields::Whole, inputs::Unchecked},
     response::{
-        schema::{about, body, currency, whole},
+        schema::{about, currency, whole},
         text::Text,
     },
 };
-
-/// The schema of an amount in requests and responses.
-pub fn schemas() -> Value {
-    let amount = json!({"type": "integer", "minimum": -AMOUNT_MINOR_MAX, "maximum": AMOUNT_MINOR_MAX});
-    json!({
-        "Money": body([("amount", amount), ("currency", json!({"type": "string", "pattern": "^[A-Z]{3}$"}))]),
-    })
-}
-
-/// An amount in a request: `{"amount": 12345, "currency": "CNY"}`, in minor units.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Amount<'a> {
-    pub amount: Whole,
-    #[serde(borrow)]
-    pub currency: Cow<'a, str>,
-}
 
 /// An amount of at least `MIN` minor units in a request. If it may be negative, it must not be zero.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]

@@ -3,15 +3,8 @@
 use agora_views::orders::RowCount;
 use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
 
-use crate::{
-    request::query::Query,
-    response::{
-        problem::ApiResult,
-        schema::{about, boolean, count, list, object},
-    },
-};
+use crate::{request::query::Query, response::problem::ApiResult};
 
 #[derive(Debug, Serialize, JsonSchema)]
 #[schemars(rename = "{T}Page")]
@@ -48,23 +41,6 @@ pub struct CountView {
 pub fn is_counted(query: &Query<'_>) -> ApiResult<bool> {
     let counted = query.read_given("count", "estimated", |text| (text == "estimated").then_some(true))?;
     Ok(counted.unwrap_or(false))
-}
-
-/// Returns the schema of a page with an optional count.
-pub fn counted_schema(name: &str) -> Value {
-    let mut page = schema(name);
-    page["properties"]["count"] = object([("value", about(count(), "The number of items.")), ("exact", boolean())]);
-    page
-}
-
-/// Returns the schema of a page whose items have the schema `name`.
-pub fn schema(name: &str) -> Value {
-    object([
-        ("data", list(name)),
-        ("has_more", boolean()),
-        ("next_cursor", json!({"type": ["string", "null"]})),
-        ("as_of_index", count()),
-    ])
 }
 
 impl From<RowCount> for CountView {

@@ -20,10 +20,10 @@ use serde_json::{Value, json};
 use NameCheck::{Country, CurrencyCode, Level, Page, ShippedCurrency, SkuCurrency, TaxClass, VisibleCategory};
 
 use crate::{
+    endpoint::Endpoint,
     response::{
         problem::{ApiResult, Problem},
         reply::Reply,
-        schema::{about, list, object, one_of, string},
     },
     shared::pages::ShopPages,
     state::ApiState,
@@ -220,27 +220,14 @@ impl NameWarning {
     }
 }
 
-/// Returns the schema of a warning with further fields.
-pub fn schema<'a>(more: impl IntoIterator<Item = (&'a str, Value)>) -> Value {
-    let checks = [Level, TaxClass, CurrencyCode, ShippedCurrency, Country, VisibleCategory, Page];
-    let codes: Vec<&str> =
-        checks.iter().map(|one| one.warning("", "").code).chain([NO_PUBLIC_URL, NO_WEIGHT]).collect();
-    let fields = [
-        ("code", about(one_of(&codes), "For programs.")),
-        ("pointer", about(string(), "JSON pointer into the resource.")),
-        ("value", about(string(), "The name that is probably misspelt.")),
-        ("message", string()),
-    ];
-    object(fields.into_iter().chain(more))
+#[derive(Serialize, JsonSchema)]
+struct WarningsField {
+    warnings: Vec<NameWarning>,
 }
 
-/// Adds the field `warnings` to the schemas of the resources that can have it.
-pub fn declare(mut schemas: Value) -> Value {
-    schemas["Warning"] = schema([]);
-    for (resource, ..) in NAMES {
-        schemas[*resource]["properties"]["warnings"] = list("Warning");
-    }
-    schemas
+/// Declares the field `warnings`, if the endpoint's resource can have it.
+pub fn declare(endpoint: Endpoint) -> Endpoint {
+    if endpoint.response_name().is_some_and(can_have) { endpoint.returns_also::<WarningsField>() } else { endpoint }
 }
 
 /// Whether the resources with a schema can have warnings.
@@ -300,7 +287,10 @@ pub async fn add(api: &ApiState, schema: &str, mut reply: Reply, deadline: tokio
     // The write was applied, so it must not fail because its warnings cannot be found.
     let found = found.await.unwrap_or_default();
     Ok(match body.strip_suffix(b"}").filter(|_| !found.is_empty()) {
-        Some(fields) => reply.with_body([fields, format!(",\"warnings\":{}}}", json!(found)).as_bytes()].concat()),
+        Some(fields) => {
+            let added = json!(WarningsField { warnings: found }).to_string();
+            reply.with_body([fields, b",", &added.as_bytes()[1..]].concat())
+        }
         None => reply.with_body(body),
     })
 }

@@ -6,11 +6,12 @@ use agora_actors::ReadView;
 use agora_domain::people::{Actor, ApiKey, Permission, Staff};
 use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::{
     access::auth::{Caller, Principal},
-    response::{problem::ApiResult, schema::string, text::Text},
+    components::{SchemaSet, descriptions},
+    response::{problem::ApiResult, text::Text},
 };
 
 /// Fields of the object that it is flattened into. All are absent for events from before
@@ -20,27 +21,21 @@ use crate::{
 pub struct ActorView {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub actor: Option<Text<Actor>>,
-    /// Only for a member of staff.
+    /// The present name, if the actor is a member of staff.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub actor_name: Option<String>,
-    /// The name of a key or a customer. It has its own field, because it can be that of any person.
+    /// The name of a key or a customer, if the client may read it.
+    ///
+    /// It has its own field, because it can be that of any person.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub actor_label: Option<String>,
 }
 
+/// Returns the schema of a parameter that names an actor.
 pub fn actor_schema() -> Value {
-    json!({
-        "type": "string",
-        "description": "The id of a member of staff, a key or an account, or `shop`, `guest`, `provider` or `timer`.",
-    })
-}
-
-/// Adds the fields of an [`ActorView`] to the schema of an object.
-pub fn with_actor(mut object: Value) -> Value {
-    object["properties"]["actor"] = actor_schema();
-    object["properties"]["actor_name"] = string();
-    object["properties"]["actor_label"] = string();
-    object
+    let mut schema = SchemaSet::of_requests().add(Actor::json_schema);
+    descriptions::finish(&mut schema);
+    schema
 }
 
 /// The names of the actors in one response, each read once.

@@ -5,7 +5,6 @@ pub mod actor_view;
 pub mod approvals;
 pub mod bill_views;
 pub mod billing;
-pub mod bucket;
 pub mod buyers;
 pub mod items;
 pub mod markdown;

@@ -3,7 +3,6 @@
 use std::{collections::BTreeMap, fmt};
 
 use agora_domain::{OrderId, id::PrefixedId, order::LineUnits, sku::QUANTITY_UNITS_MAX};
-use schemars::JsonSchema;
 use schemars::{JsonSchema, Schema};
 use serde::Deserialize;
 use serde_json::json;

@@ -15,7 +15,6 @@
 
 mod codes;
 mod details;
-mod schemas;
 
 use std::{borrow::Cow, io, time::Duration};
 
@@ -39,7 +38,6 @@ use crate::{
 
 pub use codes::{Code, Success};
 pub use details::{Details, ShortageView, write_shortages};
-pub use schemas::schemas;
 
 /// Maximum number of field errors in one response; further ones are left out.
 pub const FIELD_ERRORS_MAX: usize = 50;
