@@ -186,7 +186,7 @@ pub fn json_text(value: &impl Serialize) -> String {
 }
 
 /// `POST …`: creates a document.
-pub fn create<T: DocumentBody, B: DeserializeOwned + 'static>(
+pub fn create<T: DocumentBody, B: DeserializeOwned + JsonSchema + 'static>(
     path: &'static str,
     operation: &'static str,
     read: fn(B) -> ApiResult<T>,
@@ -200,6 +200,8 @@ pub fn create<T: DocumentBody, B: DeserializeOwned + 'static>(
         let location = format!("{path}/{}", DocumentId::<T>::from(document.id));
         Ok(show_written::<T>(&written, document, Success::Created)?.at(location))
     })
+    .body::<B>()
+    .creates::<DocumentView<T>>()
 }
 
 /// `GET …`: lists documents, oldest first. `list` returns the list that the query selects.
@@ -212,7 +214,7 @@ pub fn list<T: DocumentBody>(
 }
 
 /// `GET …`: lists documents like [`list`], each as `show` describes it.
-pub fn list_as<T: DocumentBody, V: Serialize + 'static>(
+pub fn list_as<T: DocumentBody, V: Serialize + JsonSchema + 'static>(
     path: &'static str,
     operation: &'static str,
     list: fn(&Query<'_>) -> ApiResult<ListKey>,
@@ -222,6 +224,7 @@ pub fn list_as<T: DocumentBody, V: Serialize + 'static>(
         let key = list(&call.query()?)?;
         page::<T, V>(&call, key, |view, document| show(view, document).map(Some)).await
     })
+    .returns::<PageView<V>>()
 }
 
 /// Responds with a page of a list, without the documents for which `show` returns `None`.
@@ -315,6 +318,7 @@ pub fn read<T: DocumentBody>(path: &'static str, operation: &'static str) -> End
     read_of_kind(path, operation, &T::KIND, path_uid::<T>, |document| {
         Ok(Reply::json(Success::Ok, &DocumentView::<T>::new(document, document.index)?))
     })
+    .returns::<DocumentView<T>>()
 }
 
 fn read_of_kind(
@@ -338,7 +342,7 @@ fn read_of_kind(
 }
 
 /// `PATCH …/{…_id}`: changes some fields. Requires `If-Match`.
-pub fn patch<T: DocumentBody, B: DeserializeOwned + 'static>(
+pub fn patch<T: DocumentBody, B: DeserializeOwned + JsonSchema + 'static>(
     path: &'static str,
     operation: &'static str,
     read: fn(B) -> ApiResult<FieldChanges>,
@@ -351,10 +355,12 @@ pub fn patch<T: DocumentBody, B: DeserializeOwned + 'static>(
         show_written::<T>(&written, document, Success::Ok)
     })
     .versioned()
+    .body::<B>()
+    .returns::<DocumentView<T>>()
 }
 
 /// `POST …/{…_id}/…`: performs an action.
-pub fn perform<T: DocumentBody, B: DeserializeOwned + 'static>(
+pub fn perform<T: DocumentBody, B: DeserializeOwned + JsonSchema + 'static>(
     path: &'static str,
     operation: &'static str,
     read: fn(B) -> ApiResult<T::Action>,
@@ -366,6 +372,8 @@ pub fn perform<T: DocumentBody, B: DeserializeOwned + 'static>(
         let Answer::Document(document) = &written.answer else { return Err(odd_answer(&written)) };
         show_written::<T>(&written, document, Success::Ok)
     })
+    .body::<B>()
+    .returns::<DocumentView<T>>()
 }
 
 /// `DELETE …/{…_id}`: removes a document. Requires `If-Match`, so that nobody deletes what another

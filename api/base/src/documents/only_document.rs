@@ -80,10 +80,11 @@ pub fn read_completed<T: DocumentBody + Default>(
         };
         Ok(reply.read(rows.index(), rows.staleness()))
     })
+    .returns::<OnlyDocumentView<T>>()
 }
 
 /// `PATCH …`: changes some fields. Requires `If-Match`.
-pub fn patch<T: DocumentBody + Default, B: DeserializeOwned + 'static>(
+pub fn patch<T: DocumentBody + Default, B: DeserializeOwned + JsonSchema + 'static>(
     path: &'static str,
     operation: &'static str,
     read: fn(B) -> ApiResult<FieldChanges>,
@@ -92,7 +93,7 @@ pub fn patch<T: DocumentBody + Default, B: DeserializeOwned + 'static>(
 }
 
 /// `PATCH …`: changes some fields, and returns the document with the defaults of this node.
-pub fn patch_completed<T: DocumentBody + Default, B: DeserializeOwned + 'static>(
+pub fn patch_completed<T: DocumentBody + Default, B: DeserializeOwned + JsonSchema + 'static>(
     path: &'static str,
     operation: &'static str,
     read: impl Fn(&Call, B) -> ApiResult<FieldChanges> + Copy + Send + Sync + 'static,
@@ -105,6 +106,8 @@ pub fn patch_completed<T: DocumentBody + Default, B: DeserializeOwned + 'static>
         write_changes(&call, &expected, changes, complete).await
     })
     .versioned()
+    .body::<B>()
+    .returns::<OnlyDocumentView<T>>()
 }
 
 pub(crate) async fn write_changes<T: DocumentBody + Default>(

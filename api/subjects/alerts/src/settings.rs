@@ -11,7 +11,6 @@ use agora_api_base::{
     kinds::{AlertRoute, AlertRouting, NotificationChannel, PagerDutyRoute},
     request::headers::Reading,
     response::{
-        page::PageView,
         problem::{ApiResult, Success},
         reply::Reply,
     },
@@ -65,12 +64,10 @@ pub fn endpoints() -> Vec<Endpoint> {
         documents::list::<AlertSilence>(SILENCES, "listAlertSilences", |_| Ok(ListKey::ALL))
             .needs(Permission::ClusterRead)
             .about("Lists the silences that have not ended, oldest first.")
-            .reads(&["limit", "cursor"])
-            .returns::<PageView<DocumentView<AlertSilence>>>(),
+            .reads(&["limit", "cursor"]),
         documents::read::<AlertSilence>(SILENCE, "getAlertSilence")
             .needs(Permission::ClusterRead)
-            .about("Returns a silence.")
-            .returns::<DocumentView<AlertSilence>>(),
+            .about("Returns a silence."),
         documents::delete::<AlertSilence>(SILENCE, "deleteAlertSilence")
             .needs(Permission::ClusterWrite)
             .or_needs(&[Permission::StaffWrite])

@@ -67,8 +67,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .returns::<PageView<DocumentView<BulkChange>>>(),
         documents::read::<BulkChange>("/api/v2/bulk-changes/{bulk_change_id}", "getBulkChange")
             .needs(Permission::CatalogRead)
-            .about("Returns the progress of a bulk change, and the first products that have failed.")
-            .returns::<DocumentView<BulkChange>>(),
+            .about("Returns the progress of a bulk change, and the first products that have failed."),
         Endpoint::get(
             "/api/v2/bulk-changes/{bulk_change_id}/failures",
             Access::Shop,

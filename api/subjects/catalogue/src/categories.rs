@@ -44,16 +44,13 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         documents::create(PATH, "createCategory", NewCategory::into_body)
             .needs(Permission::CatalogWrite)
-            .about("Creates a category, at the top or below another one.")
-            .body::<NewCategory>()
-            .creates::<DocumentView<Category>>(),
+            .about("Creates a category, at the top or below another one."),
         documents::list::<Category>(PATH, "listCategories", selected)
             .needs(Permission::CatalogRead)
             .for_one_account()
             .about("Lists all categories, or those directly below `parent_id`, oldest first.")
             .reads(&["parent_id", "limit", "cursor"])
-            .describes(parameter)
-            .returns::<PageView<DocumentView<Category>>>(),
+            .describes(parameter),
         // Before the endpoints of one category, whose paths also match this one.
         Endpoint::get("/api/v2/categories/tree", Access::Shop, "listCategoryTree", tree)
             .needs(Permission::CatalogRead)
@@ -68,22 +65,17 @@ pub fn endpoints() -> Vec<Endpoint> {
         documents::read::<Category>(ONE, "getCategory")
             .needs(Permission::CatalogRead)
             .for_one_account()
-            .about("Returns a category.")
-            .returns::<DocumentView<Category>>(),
+            .about("Returns a category."),
         documents::patch::<Category, _>(ONE, "changeCategory", CategoryPatch::into_changes)
             .needs(Permission::CatalogWrite)
-            .about("Changes some fields of a category, if `If-Match` names its version.")
-            .body::<CategoryPatch>()
-            .returns::<DocumentView<Category>>(),
+            .about("Changes some fields of a category, if `If-Match` names its version."),
         documents::perform::<Category, _>(
             "/api/v2/categories/{category_id}/move",
             "moveCategory",
             CategoryMove::into_action,
         )
         .needs(Permission::CatalogWrite)
-        .about("Moves a category with everything below it. It cannot be moved below itself.")
-        .body::<CategoryMove>()
-        .returns::<DocumentView<Category>>(),
+        .about("Moves a category with everything below it. It cannot be moved below itself."),
         documents::delete::<Category>(ONE, "deleteCategory")
             .needs(Permission::CatalogWrite)
             .about("Deletes a category that has no subcategories, if `If-Match` names its version."),

@@ -14,7 +14,6 @@ use agora_api_base::{
         inputs::{GivenCurrency, GivenId, Label, List, Omittable, Ranged, UpperCode},
     },
     response::{
-        page::PageView,
         problem::{ApiResult, Success},
         reply::Reply,
         text::Text,
@@ -52,14 +51,12 @@ pub fn endpoints() -> Vec<Endpoint> {
         documents::list::<PriceList>(PATH, "listPriceLists", |_| Ok(ListKey::ALL))
             .needs(Permission::CatalogRead)
             .about("Lists price lists with their prices, oldest first.")
-            .reads(&["limit", "cursor"])
-            .returns::<PageView<DocumentView<PriceList>>>(),
+            .reads(&["limit", "cursor"]),
         documents::read::<PriceList>(ONE, "getPriceList")
             .needs(Permission::CatalogRead)
             .about("Returns a price list.")
             .reads(&["as_of"])
-            .shows_past(crate::past::price_list)
-            .returns::<DocumentView<PriceList>>(),
+            .shows_past(crate::past::price_list),
         Endpoint::write(Method::PATCH, ONE, "changePriceList", patch)
             .needs(Permission::CatalogWrite)
             .about("Changes a price list, but not its prices, if `If-Match` names its version.")

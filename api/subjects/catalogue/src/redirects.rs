@@ -31,10 +31,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .reads(&["limit", "cursor", "q"])
             .describes(|name| (name == "q").then(|| about(string(), "A part of either address.")))
             .returns::<PageView<DocumentView<Redirect>>>(),
-        documents::read::<Redirect>(ONE, "getRedirect")
-            .needs(Permission::SettingsRead)
-            .about("Returns a redirect.")
-            .returns::<DocumentView<Redirect>>(),
+        documents::read::<Redirect>(ONE, "getRedirect").needs(Permission::SettingsRead).about("Returns a redirect."),
         routes::patch(&FORM, ONE, "changeRedirect")
             .needs(Permission::SettingsWrite)
             .about("Changes the target of a redirect, if `If-Match` names its version."),

@@ -10,7 +10,6 @@ use agora_api_base::{
         inputs::{GivenId, GivenTime, Label, Omittable},
     },
     response::{
-        page::PageView,
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
     },
@@ -49,12 +48,10 @@ pub fn endpoints() -> Vec<Endpoint> {
         documents::list::<ApiKey>(PATH, "listApiKeys", |_| Ok(ListKey::ALL))
             .needs(Permission::ApiKeysRead)
             .about("Lists the keys of programs, oldest first.")
-            .reads(&["limit", "cursor"])
-            .returns::<PageView<DocumentView<ApiKey>>>(),
+            .reads(&["limit", "cursor"]),
         documents::read::<ApiKey>(ONE, "getApiKey")
             .needs(Permission::ApiKeysRead)
-            .about("Returns a key, without its secret.")
-            .returns::<DocumentView<ApiKey>>(),
+            .about("Returns a key, without its secret."),
         documents::delete::<ApiKey>(ONE, "deleteApiKey")
             .needs(Permission::ApiKeysWrite)
             .about("Deletes a key, if `If-Match` names its version. The programs that use it lose access at once."),

@@ -47,8 +47,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .returns::<PageView<DocumentView<CustomerNote>>>(),
         documents::read::<CustomerNote>(ONE, "getCustomerNote")
             .needs(Permission::CustomersRead)
-            .about("Returns a note about a customer.")
-            .returns::<DocumentView<CustomerNote>>(),
+            .about("Returns a note about a customer."),
         documents::delete::<CustomerNote>(ONE, "deleteCustomerNote")
             .needs(Permission::CustomersWrite)
             .about("Deletes a note about a customer. The audit trail keeps it."),

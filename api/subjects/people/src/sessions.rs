@@ -7,7 +7,6 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     request::{headers::Reading, query::Query},
     response::{
-        page::PageView,
         problem::{ApiResult, Success},
         reply::Reply,
         schema::{about, id},
@@ -32,8 +31,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .needs(Permission::StaffRead)
             .about("Lists the sessions of all staff, or of one member, oldest first.")
             .reads(&["staff_id", "limit", "cursor"])
-            .describes(parameter)
-            .returns::<PageView<SessionView>>(),
+            .describes(parameter),
         Endpoint::get(ONE, Access::Shop, "getSession", read)
             .needs(Permission::StaffRead)
             .about("Returns a session.")

@@ -22,7 +22,6 @@ use agora_api_base::{
         inputs::{GivenEmail, GivenId, GivenPassword, Label, Omittable},
     },
     response::{
-        page::PageView,
         problem::{ApiResult, Code, Problem, Success, WasApplied},
         reply::Reply,
         text::Text,
@@ -67,12 +66,8 @@ pub fn endpoints() -> Vec<Endpoint> {
         documents::list::<Staff>(PATH, "listStaff", |_| Ok(ListKey::ALL))
             .needs(Permission::StaffRead)
             .about("Lists the members of staff, oldest first.")
-            .reads(&["limit", "cursor"])
-            .returns::<PageView<DocumentView<Staff>>>(),
-        documents::read::<Staff>(ONE, "getStaff")
-            .needs(Permission::StaffRead)
-            .about("Returns a member of staff.")
-            .returns::<DocumentView<Staff>>(),
+            .reads(&["limit", "cursor"]),
+        documents::read::<Staff>(ONE, "getStaff").needs(Permission::StaffRead).about("Returns a member of staff."),
         Endpoint::write(Method::PATCH, ONE, "changeStaff", patch)
             .needs(Permission::StaffWrite)
             .about("Changes a member of staff, if `If-Match` names the version. `DISABLED` ends all sessions.")

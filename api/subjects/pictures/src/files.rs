@@ -61,8 +61,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .returns::<PageView<DocumentView<MediaFile>>>(),
         documents::read::<MediaFile>(ONE, "getFile")
             .needs(Permission::CatalogRead)
-            .about("Describes an uploaded picture. `/media/{hash}` returns the picture itself.")
-            .returns::<DocumentView<MediaFile>>(),
+            .about("Describes an uploaded picture. `/media/{hash}` returns the picture itself."),
     ];
     [own, unused::endpoints()].concat()
 }

@@ -41,7 +41,6 @@ pub fn endpoints() -> Vec<Endpoint> {
         documents::read::<CouponBatch>(ONE, "getCouponBatch")
             .needs(Permission::PromotionsRead)
             .about("Returns a coupon batch.")
-            .returns::<DocumentView<CouponBatch>>()
             .returns_also::<ListedUsage<CouponBatchUsage>>(),
         routes::patch(&FORM, ONE, "changeCouponBatch")
             .needs(Permission::PromotionsWrite)

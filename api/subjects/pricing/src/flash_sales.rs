@@ -3,7 +3,7 @@
 use agora_actors::ReadView;
 use agora_api_base::{
     access::permissions::OpenTo,
-    documents::{self, DocumentView, path_id},
+    documents::{self, path_id},
     endpoint::{Call, Endpoint, written_document},
     forms::{Form, routes, without_faults},
     request::{body::parse_or_empty, inputs::GivenId},
@@ -41,7 +41,6 @@ pub fn endpoints() -> Vec<Endpoint> {
         documents::read::<FlashSale>(ONE, "getFlashSale")
             .needs(Permission::PromotionsRead)
             .about("Returns a flash sale.")
-            .returns::<DocumentView<FlashSale>>()
             .returns_also::<ListedUsage<FlashSaleUsage>>(),
         routes::patch(&FORM, ONE, "changeFlashSale")
             .needs(Permission::PromotionsWrite)

@@ -5,7 +5,7 @@ use std::cell::OnceCell;
 use agora_actors::{ReadView, spawn_blocking};
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DocumentView},
+    documents,
     endpoint::{Call, Endpoint},
     forms::{Form, RuleReader, routes},
     request::{check::Check, headers::Reading},
@@ -48,7 +48,6 @@ pub fn endpoints() -> Vec<Endpoint> {
         documents::read::<Promotion>(ONE, "getPromotion")
             .needs(Permission::PromotionsRead)
             .about("Returns a promotion.")
-            .returns::<DocumentView<Promotion>>()
             .returns_also::<ListedUsage<PromotionUsage>>(),
         routes::patch(&FORM, ONE, "changePromotion")
             .needs(Permission::PromotionsWrite)

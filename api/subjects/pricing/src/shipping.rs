@@ -38,8 +38,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Lists shipping templates, oldest first."),
         documents::read::<ShippingTemplate>(TEMPLATE, "getShippingTemplate")
             .needs(Permission::SettingsRead)
-            .about("Returns a shipping template.")
-            .returns::<DocumentView<ShippingTemplate>>(),
+            .about("Returns a shipping template."),
         routes::patch(&TEMPLATE_FORM, TEMPLATE, "changeShippingTemplate")
             .needs(Permission::SettingsWrite)
             .about("Changes a shipping template, if `If-Match` names its version."),
@@ -59,8 +58,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Lists shipping methods, oldest first."),
         documents::read::<ShippingMethod>(METHOD, "getShippingMethod")
             .needs(Permission::SettingsRead)
-            .about("Returns a shipping method.")
-            .returns::<DocumentView<ShippingMethod>>(),
+            .about("Returns a shipping method."),
         routes::patch(&METHOD_FORM, METHOD, "changeShippingMethod")
             .needs(Permission::SettingsWrite)
             .about("Changes, pauses or resumes a shipping method, if `If-Match` names its version."),

@@ -56,8 +56,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .returns::<PageView<DocumentView<Reservation>>>(),
         documents::read::<Reservation>(ONE, "getReservation")
             .needs(Permission::StockRead)
-            .about("Returns a reservation.")
-            .returns::<DocumentView<Reservation>>(),
+            .about("Returns a reservation."),
         Endpoint::write(Method::DELETE, ONE, "releaseReservation", release)
             .needs(Permission::StockWrite)
             .about("Releases the units of a reservation.")

@@ -7,7 +7,7 @@ use agora_api_base::{
     documents::{self, DocumentView},
     endpoint::Endpoint,
     forms::{Form, RuleReader, routes},
-    response::{page::PageView, problem::ApiResult},
+    response::problem::ApiResult,
     shared::markdown,
 };
 use agora_domain::{content::Page, document::ListKey, people::Permission, pricing::CheckedRule};
@@ -28,13 +28,9 @@ pub fn endpoints() -> Vec<Endpoint> {
             .about("Creates a page of the storefront."),
         list.needs(Permission::CatalogRead)
             .about("Lists pages without their bodies, oldest first.")
-            .reads(&["limit", "cursor"])
-            .returns::<PageView<DocumentView<Page>>>(),
+            .reads(&["limit", "cursor"]),
         outlines::endpoint(),
-        documents::read::<Page>(ONE, "getPage")
-            .needs(Permission::CatalogRead)
-            .about("Returns a page.")
-            .returns::<DocumentView<Page>>(),
+        documents::read::<Page>(ONE, "getPage").needs(Permission::CatalogRead).about("Returns a page."),
         routes::patch(&FORM, ONE, "changePage")
             .needs(Permission::CatalogWrite)
             .about("Changes, publishes or hides a page, if `If-Match` names its version."),

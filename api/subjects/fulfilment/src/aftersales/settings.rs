@@ -1,10 +1,7 @@
 //! `/config/aftersales`: the limits, deadlines and review rules of cases.
 
 use agora_api_base::{
-    documents::{
-        FieldChanges,
-        only_document::{self, OnlyDocumentView},
-    },
+    documents::{FieldChanges, only_document},
     endpoint::Endpoint,
     request::{
         check::Check,
@@ -30,13 +27,10 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         only_document::read::<AftersaleSettings>(PATH, "getAftersaleSettings")
             .needs(Permission::SettingsRead)
-            .about("Returns the limits, deadlines and review rules of after-sales cases.")
-            .returns::<OnlyDocumentView<AftersaleSettings>>(),
+            .about("Returns the limits, deadlines and review rules of after-sales cases."),
         only_document::patch::<AftersaleSettings, _>(PATH, "changeAftersaleSettings", AftersalePatch::into_changes)
             .needs(Permission::SettingsWrite)
-            .about("Changes some after-sales settings. `null` restores a default. Running deadlines stay.")
-            .body::<AftersalePatch>()
-            .returns::<OnlyDocumentView<AftersaleSettings>>(),
+            .about("Changes some after-sales settings. `null` restores a default. Running deadlines stay."),
     ]
 }
 

@@ -93,8 +93,7 @@ pub fn endpoints() -> Vec<Endpoint> {
         documents::read::<Import>(ONE, "getImport")
             .needs(Permission::CatalogRead)
             .or_needs(access::FOR_RECORDS)
-            .about("Returns an import with its progress and results.")
-            .returns::<DocumentView<Import>>(),
+            .about("Returns an import with its progress and results."),
         Endpoint::get("/api/v2/imports/{import_id}/problems", Access::Shop, "listImportProblems", issues::list)
             .needs(Permission::CatalogRead)
             .or_needs(access::FOR_RECORDS)

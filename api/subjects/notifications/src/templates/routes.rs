@@ -58,8 +58,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .creates::<DocumentView<NotificationTemplate>>(),
         documents::read::<NotificationTemplate>(ONE, "getNotificationTemplate")
             .needs(Permission::NotificationsRead)
-            .about("Returns one of the shop's templates.")
-            .returns::<DocumentView<NotificationTemplate>>(),
+            .about("Returns one of the shop's templates."),
         Endpoint::write(Method::PUT, ONE, "replaceNotificationTemplate", replace)
             .versioned()
             .needs(Permission::NotificationsWrite)

@@ -3,10 +3,7 @@
 use std::collections::BTreeMap;
 
 use agora_api_base::{
-    documents::{
-        FieldChanges,
-        only_document::{self, OnlyDocumentView},
-    },
+    documents::{FieldChanges, only_document},
     endpoint::Endpoint,
     request::{
         body::pointer_step,
@@ -45,13 +42,10 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         only_document::read::<CheckoutSettings>(PATH, "getCheckoutSettings")
             .needs(Permission::SettingsRead)
-            .about("Returns the payment methods, the limits for visitors and the deadlines of orders.")
-            .returns::<OnlyDocumentView<CheckoutSettings>>(),
+            .about("Returns the payment methods, the limits for visitors and the deadlines of orders."),
         only_document::patch::<CheckoutSettings, _>(PATH, "changeCheckoutSettings", CheckoutPatch::into_changes)
             .needs(Permission::SettingsWrite)
-            .about("Changes some checkout settings. `null` restores a default. With `mock`, buyers pay nothing.")
-            .body::<CheckoutPatch>()
-            .returns::<OnlyDocumentView<CheckoutSettings>>(),
+            .about("Changes some checkout settings. `null` restores a default. With `mock`, buyers pay nothing."),
     ]
 }
 

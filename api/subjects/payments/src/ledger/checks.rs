@@ -37,8 +37,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .returns::<PageView<DocumentView<BooksCheck>>>(),
         documents::read::<BooksCheck>("/api/v2/ledger/checks/{books_check_id}", "getBooksCheck")
             .needs(Permission::PaymentsRead)
-            .about("Returns a check of the books with its differences.")
-            .returns::<DocumentView<BooksCheck>>(),
+            .about("Returns a check of the books with its differences."),
     ]
 }
 

@@ -1,10 +1,7 @@
 //! `/config/refunds`: when refunds and credits to wallets need approval.
 
 use agora_api_base::{
-    documents::{
-        FieldChanges,
-        only_document::{self, OnlyDocumentView},
-    },
+    documents::{FieldChanges, only_document},
     endpoint::Endpoint,
     request::{
         check::Check,
@@ -22,13 +19,10 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         only_document::read::<RefundSettings>(PATH, "getRefundSettings")
             .needs(Permission::SettingsRead)
-            .about("Returns when a second person must approve refunds and credits to wallets.")
-            .returns::<OnlyDocumentView<RefundSettings>>(),
+            .about("Returns when a second person must approve refunds and credits to wallets."),
         only_document::patch::<RefundSettings, _>(PATH, "changeRefundSettings", RefundSettingsPatch::into_changes)
             .needs(Permission::SettingsWrite)
-            .about("Changes when approval is needed. `null` removes a limit.")
-            .body::<RefundSettingsPatch>()
-            .returns::<OnlyDocumentView<RefundSettings>>(),
+            .about("Changes when approval is needed. `null` removes a limit."),
     ]
 }
 

@@ -1,10 +1,7 @@
 //! `/config/levels`: the levels of customers, and the growth points that they need.
 
 use agora_api_base::{
-    documents::{
-        FieldChanges,
-        only_document::{self, OnlyDocumentView},
-    },
+    documents::{FieldChanges, only_document},
     endpoint::Endpoint,
     request::{
         check::Check,
@@ -30,13 +27,10 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         only_document::read::<CustomerLevels>(PATH, "getCustomerLevels")
             .needs(Permission::SettingsRead)
-            .about("Returns the levels of customers.")
-            .returns::<OnlyDocumentView<CustomerLevels>>(),
+            .about("Returns the levels of customers."),
         only_document::patch::<CustomerLevels, _>(PATH, "changeCustomerLevels", LevelsPatch::into_changes)
             .needs(Permission::SettingsWrite)
-            .about("Replaces the levels or the rate of growth points, if `If-Match` names their version.")
-            .body::<LevelsPatch>()
-            .returns::<OnlyDocumentView<CustomerLevels>>(),
+            .about("Replaces the levels or the rate of growth points, if `If-Match` names their version."),
     ]
 }
 

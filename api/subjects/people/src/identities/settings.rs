@@ -3,10 +3,7 @@
 use std::collections::BTreeMap;
 
 use agora_api_base::{
-    documents::{
-        FieldChanges,
-        only_document::{self, OnlyDocumentView},
-    },
+    documents::{FieldChanges, only_document},
     endpoint::{Call, Endpoint},
     request::{
         check::Check,
@@ -39,8 +36,7 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         only_document::read_completed::<SignInSettings>(PATH, "getSignInSettings", without_secrets)
             .needs(Permission::SettingsRead)
-            .about("Returns the settings for signing in by SMS and through WeChat.")
-            .returns::<OnlyDocumentView<SignInSettings>>(),
+            .about("Returns the settings for signing in by SMS and through WeChat."),
         only_document::patch_completed::<SignInSettings, SignInSettingsPatch>(
             PATH,
             "changeSignInSettings",
@@ -48,9 +44,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             without_secrets,
         )
         .needs(Permission::SettingsWrite)
-        .about("Changes the settings for signing in, if `If-Match` names their version.")
-        .body::<SignInSettingsPatch>()
-        .returns::<OnlyDocumentView<SignInSettings>>(),
+        .about("Changes the settings for signing in, if `If-Match` names their version."),
     ]
 }
 

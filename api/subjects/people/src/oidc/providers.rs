@@ -10,7 +10,6 @@ use agora_api_base::{
     parts::Part,
     request::check::Check,
     response::{
-        page::PageView,
         problem::{ApiResult, Success},
         reply::Reply,
     },
@@ -54,12 +53,10 @@ pub fn endpoints() -> Vec<Endpoint> {
         documents::list::<IdentityProvider>(PATH, "listIdentityProviders", |_| Ok(ListKey::ALL))
             .needs(Permission::StaffRead)
             .about("Lists the identity providers, oldest first.")
-            .reads(&["limit", "cursor"])
-            .returns::<PageView<DocumentView<IdentityProvider>>>(),
+            .reads(&["limit", "cursor"]),
         documents::read::<IdentityProvider>(ONE, "getIdentityProvider")
             .needs(Permission::StaffRead)
-            .about("Returns an identity provider, without its secret.")
-            .returns::<DocumentView<IdentityProvider>>(),
+            .about("Returns an identity provider, without its secret."),
         Endpoint::write(Method::PATCH, ONE, "changeIdentityProvider", patch)
             .needs(Permission::StaffWrite)
             .about("Changes an identity provider, if `If-Match` names its version. The issuer cannot change.")

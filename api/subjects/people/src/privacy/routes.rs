@@ -76,8 +76,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .returns::<PageView<DocumentView<Erasure>>>(),
         documents::read::<Erasure>("/api/v2/erasures/{erasure_id}", "getErasure")
             .needs(Permission::CustomersRead)
-            .about("Returns the progress of an erasure.")
-            .returns::<DocumentView<Erasure>>(),
+            .about("Returns the progress of an erasure."),
         replace::read::<PrivacySettings>(SETTINGS, "getPrivacySettings")
             .needs(Permission::SettingsRead)
             .about("Returns how long guests, invoices and carts keep personal data."),

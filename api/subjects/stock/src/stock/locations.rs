@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use agora_api_base::{
     access::auth::Access,
-    documents::{self, DocumentView, FieldChanges},
+    documents::{self, FieldChanges},
     endpoint::{Call, Endpoint},
     request::{
         check::Check,
@@ -12,7 +12,6 @@ use agora_api_base::{
         inputs::{FreeText, Label, Omittable, UpperCode},
     },
     response::{
-        page::PageView,
         problem::{ApiResult, Success},
         reply::Reply,
     },
@@ -36,23 +35,15 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         documents::create(PATH, "createLocation", NewLocation::into_body)
             .needs(Permission::StockWrite)
-            .about("Creates a location. No other location may have the same code.")
-            .body::<NewLocation>()
-            .creates::<DocumentView<Location>>(),
+            .about("Creates a location. No other location may have the same code."),
         documents::list::<Location>(PATH, "listLocations", |_| Ok(ListKey::ALL))
             .needs(Permission::StockRead)
             .about("Lists all but the default location, oldest first.")
-            .reads(&["limit", "cursor"])
-            .returns::<PageView<DocumentView<Location>>>(),
-        documents::read::<Location>(ONE, "getLocation")
-            .needs(Permission::StockRead)
-            .about("Returns a location.")
-            .returns::<DocumentView<Location>>(),
+            .reads(&["limit", "cursor"]),
+        documents::read::<Location>(ONE, "getLocation").needs(Permission::StockRead).about("Returns a location."),
         documents::patch::<Location, _>(ONE, "changeLocation", LocationPatch::into_changes)
             .needs(Permission::StockWrite)
-            .about("Changes a location, if `If-Match` names its version.")
-            .body::<LocationPatch>()
-            .returns::<DocumentView<Location>>(),
+            .about("Changes a location, if `If-Match` names its version."),
         documents::delete::<Location>(ONE, "deleteLocation")
             .needs(Permission::StockWrite)
             .about("Deletes a location that never had stock, if `If-Match` names its version, and frees its code."),

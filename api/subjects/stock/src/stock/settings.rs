@@ -1,10 +1,7 @@
 //! `/config/stock`: how orders are allocated to locations, and the default location.
 
 use agora_api_base::{
-    documents::{
-        FieldChanges,
-        only_document::{self, OnlyDocumentView},
-    },
+    documents::{FieldChanges, only_document},
     endpoint::Endpoint,
     request::{
         check::Check,
@@ -28,13 +25,10 @@ pub fn endpoints() -> Vec<Endpoint> {
     vec![
         only_document::read::<StockSettings>(PATH, "getStockSettings")
             .needs(Permission::SettingsRead)
-            .about("Returns how orders are allocated to locations, and the default location.")
-            .returns::<OnlyDocumentView<StockSettings>>(),
+            .about("Returns how orders are allocated to locations, and the default location."),
         only_document::patch::<StockSettings, _>(PATH, "changeStockSettings", StockSettingsPatch::into_changes)
             .needs(Permission::SettingsWrite)
-            .about("Changes the allocation of later orders, or the default location.")
-            .body::<StockSettingsPatch>()
-            .returns::<OnlyDocumentView<StockSettings>>(),
+            .about("Changes the allocation of later orders, or the default location."),
     ]
 }
 

@@ -2,11 +2,7 @@
 
 use agora_api_base::{
     access::auth::Access,
-    documents::{
-        self, DocumentView, FieldChanges, json_text,
-        only_document::{self, OnlyDocumentView},
-        path_id,
-    },
+    documents::{self, DocumentView, FieldChanges, json_text, only_document, path_id},
     endpoint::{Call, Endpoint, written_document},
     request::{
         body::{Nothing, parse_or_empty},
@@ -46,8 +42,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .returns::<PageView<DocumentView<StockAlert>>>(),
         documents::read::<StockAlert>("/api/v2/stock/alerts/{stock_alert_id}", "getStockAlert")
             .needs(Permission::StockRead)
-            .about("Returns a stock alert.")
-            .returns::<DocumentView<StockAlert>>(),
+            .about("Returns a stock alert."),
         Endpoint::write(
             Method::POST,
             "/api/v2/stock/alerts/{stock_alert_id}/ack",
@@ -60,13 +55,10 @@ pub fn endpoints() -> Vec<Endpoint> {
         .returns::<DocumentView<StockAlert>>(),
         only_document::read::<AlertSettings>(SETTINGS, "getAlertSettings")
             .needs(Permission::StockRead)
-            .about("Returns the shop's threshold for stock alerts.")
-            .returns::<OnlyDocumentView<AlertSettings>>(),
+            .about("Returns the shop's threshold for stock alerts."),
         only_document::patch::<AlertSettings, _>(SETTINGS, "changeAlertSettings", AlertSettingsPatch::into_changes)
             .needs(Permission::StockWrite)
-            .about("Sets the shop's threshold for stock alerts. `null` removes it.")
-            .body::<AlertSettingsPatch>()
-            .returns::<OnlyDocumentView<AlertSettings>>(),
+            .about("Sets the shop's threshold for stock alerts. `null` removes it."),
     ]
 }
 

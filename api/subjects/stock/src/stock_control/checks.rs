@@ -44,8 +44,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .returns::<PageView<DocumentView<StockCheck>>>(),
         documents::read::<StockCheck>("/api/v2/stock/checks/{stock_check_id}", "getStockCheck")
             .needs(Permission::StockRead)
-            .about("Returns a stock check with its differences.")
-            .returns::<DocumentView<StockCheck>>(),
+            .about("Returns a stock check with its differences."),
         Endpoint::write(
             Method::POST,
             "/api/v2/stock/checks/{stock_check_id}/repair",
