@@ -6,7 +6,8 @@ use schemars::Schema;
 use serde_json::{Value, json};
 
 use crate::{
-    catalogue::PRICE_CODE_CHARS_MAX, lengths::NAME_CHARS_MAX, money::AMOUNT_MINOR_MAX, sku::QUANTITY_UNITS_MAX,
+    catalogue::PRICE_CODE_CHARS_MAX, lengths::NAME_CHARS_MAX, money::AMOUNT_MINOR_MAX, shop::ShopLanguage,
+    sku::QUANTITY_UNITS_MAX,
 };
 
 /// Maximum of a limit on uses, coupons or units.
@@ -79,6 +80,14 @@ pub fn shop_currency(schema: &mut Schema) {
 /// A map with an object under the tag of each language. A patch merges them.
 pub fn by_language(schema: &mut Schema) {
     FormMark::ByLanguage.put_on(schema);
+}
+
+/// Generated clients have a field for each language of release 0.8.
+pub fn name_released_languages(map: &mut Schema) {
+    let texts = &map.as_value()["additionalProperties"];
+    let released = ShopLanguage::RELEASED.iter().map(|language| (language.tag(), texts.clone())).collect();
+    map.insert("properties".to_owned(), released);
+    map.insert("required".to_owned(), json!([]));
 }
 
 /// The end of a window: a time, or its last day. In any other time, a date means the first day.

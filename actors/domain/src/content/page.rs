@@ -4,9 +4,8 @@
 
 use std::collections::BTreeMap;
 
-use schemars::{JsonSchema, Schema};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 
 use crate::{
     catalogue::slug_of,
@@ -111,16 +110,8 @@ pub struct Page {
     pub role: Option<LegalRole>,
     /// By language. A patch changes only the given texts, and `null` removes one.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    #[schemars(transform = form::by_language, transform = name_released_languages)]
+    #[schemars(transform = form::by_language, transform = form::name_released_languages)]
     pub translations: BTreeMap<String, PageTranslation>,
-}
-
-/// Generated clients have a field for each language of release 0.8, also in responses.
-fn name_released_languages(map: &mut Schema) {
-    let texts = &map.as_value()["additionalProperties"];
-    let released = ShopLanguage::RELEASED.iter().map(|language| (language.tag(), texts.clone())).collect();
-    map.insert("properties".to_owned(), released);
-    map.insert("required".to_owned(), json!([]));
 }
 
 impl Page {

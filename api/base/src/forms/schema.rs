@@ -2,7 +2,7 @@
 
 use std::{marker::PhantomData, sync::OnceLock};
 
-use agora_domain::{form::FormMark, shop::ShopLanguage};
+use agora_domain::form::{FormMark, name_released_languages};
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::{Value, json};
 
@@ -62,7 +62,7 @@ fn adapt(schema: &mut Value, is_patch: bool) {
     } else if schema["additionalProperties"].is_object() {
         adapt(&mut schema["additionalProperties"], is_patch);
         if FormMark::ByLanguage.is_on(schema) {
-            name_languages(schema);
+            adapt_languages(schema);
         }
     } else if schema["properties"].is_object() {
         adapt_fields(schema, is_patch);
@@ -103,15 +103,12 @@ fn adapt_fields(object: &mut Value, is_patch: bool) {
     object["additionalProperties"] = false.into();
 }
 
-/// Generated clients have a field for each language of release 0.8.
-fn name_languages(map: &mut Value) {
+fn adapt_languages(map: &mut Value) {
     let texts = &mut map["additionalProperties"];
     texts["description"] = "The texts in this language.".into();
     allow_null(texts);
 
-    let released = ShopLanguage::RELEASED.iter().map(|language| (language.tag(), texts.clone())).collect();
-    map["properties"] = released;
-    map["required"] = json!([]);
+    name_released_languages(map.try_into().expect("the schema of a map is an object"));
 }
 
 fn allow_null(schema: &mut Value) {
