@@ -91,9 +91,6 @@ pub enum PaymentScene {
 }
 
 impl PaymentScene {
-    pub const ALL: [Self; 8] =
-        [Self::Native, Self::Jsapi, Self::H5, Self::App, Self::Page, Self::Card, Self::Balance, Self::Offline];
-
     /// Returns the scenes that a provider supports, the default first.
     pub fn of(provider: PaymentMethod) -> &'static [Self] {
         match provider {
