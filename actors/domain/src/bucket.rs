@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{form, pricing::RuleCheck};
+use crate::{check::Check, form};
 
 /// Maximum length of each text.
 const TEXT_BYTES_MAX: usize = 200;
@@ -45,7 +45,7 @@ pub enum BucketAddressing {
 
 impl BucketTarget {
     /// Reports the invalid fields below the pointer `at`. All of them become parts of a URL or a header.
-    pub fn check(&self, at: &str, check: &mut RuleCheck) {
+    pub fn check(&self, at: &str, check: &mut Check) {
         check_word(check, &format!("{at}/endpoint"), &self.endpoint, "-._:/[]");
         check_word(check, &format!("{at}/region"), &self.region, "-_");
         check_word(check, &format!("{at}/bucket"), &self.bucket, "-._");
@@ -57,7 +57,7 @@ impl BucketTarget {
 }
 
 /// Reports a text that is empty, too long, or has other signs than letters, digits and `signs`.
-pub fn check_word(check: &mut RuleCheck, at: &str, text: &str, signs: &str) {
+pub fn check_word(check: &mut Check, at: &str, text: &str, signs: &str) {
     let is_allowed = |sign: char| sign.is_ascii_alphanumeric() || signs.contains(sign);
     let is_valid = (1..=TEXT_BYTES_MAX).contains(&text.len()) && text.chars().all(is_allowed);
     check.require(is_valid, at, format_args!("must have 1 to {TEXT_BYTES_MAX} letters, digits or signs of {signs}"));

@@ -19,6 +19,7 @@ pub mod bucket;
 pub mod buyers;
 pub mod calls;
 pub mod catalogue;
+pub mod check;
 pub mod claim;
 pub mod command;
 pub mod content;

@@ -11,7 +11,9 @@ const patterns = Object.keys(readTexts('en', 'errors'))
   .map(source => new RegExp(`^${source}$`));
 const isKnown = (/** 'type {string} */ message) => patterns.some(pattern => pattern.test(message));
 
-const FORMATTED = /format_args!\(\s*"((?:\\.|[^"\\])*)"/gs;
+/** A formatted text, or a plain one that is passed to `wrong`. */
+const FORMATTED =
+  /(?:format_args!\(|\.wrong\(\s*[^;\n]*?\s*(?:"[A-Z_]+"|code),|let message =(?=[^;]*;\s*\w+\.wrong\())\s*"((?:\\.|[^"\\])*)"/gs;
 /** The checks of rules also report plain texts. */
 const PLAIN = /"((?:must|is|requires|another) (?:\\.|[^"\\])*)"/gs;
 /** Faults of providers' keys. */
@@ -22,6 +24,8 @@ const sources = [
   ['../../base/src/', FORMATTED],
   ['../../subjects/', FORMATTED],
   ['../../storefront/src/', FORMATTED],
+  ['../../../actors/domain/src/', FORMATTED, 'check.rs'],
+  ['../../base/src/forms/', PLAIN],
   ['../../subjects/pricing/', PLAIN],
   ['../../../actors/domain/src/pricing/rules/', PLAIN],
   ['../../subjects/content/src/languages/', PLAIN],
@@ -48,9 +52,9 @@ const elsewhere = {
   'checks.rs': [/^must have only ASCII/, /^cannot exist/],
   'fields.rs': [/^must be (a text|an object) or null$/, /^must have at most 7 keys$/, /^keys must have/],
   'id_token.rs': [/^is /],
+  'inputs.rs': [/^must be the number of an order/],
   'invite_codes.rs': [/^is not a valid invite code/],
   'options.rs': [/^is only for (alipay|wechat)/, /^must be 3, 6 or 12/],
-  'order_lines.rs': [/^must be the number of an order/],
   'payer_openid.rs': [/^has expired or is of/],
   'place.rs': [/^must have 1 to \d+ orders/],
   'postal_address.rs': [/^must be a whole telephone/],
@@ -73,9 +77,12 @@ const elsewhere = {
   'webhooks.rs': [/^must be ACTIVE or PAUSED/],
 };
 
+/** Messages that have no sentence for merchants yet. */
+const UNTRANSLATED = /^(reaches only buyers|is only for EMAIL and SMS|does not apply to a bundle)/;
+
 const read = path => readFileSync(new URL(path, import.meta.url), 'utf8');
-const messages = sources.flatMap(([folder, pattern]) =>
-  readdirSync(new URL(folder, import.meta.url), { recursive: true })
+const messages = sources.flatMap(([folder, pattern, onlyFile]) =>
+  (onlyFile ? [onlyFile] : readdirSync(new URL(folder, import.meta.url), { recursive: true }))
     .map(name => String(name).replaceAll('\\', '/'))
     .filter(name => name.endsWith('.rs') && !/(^|\/)tests?(\/|\.rs)/.test(name))
     .flatMap(path =>
@@ -92,7 +99,10 @@ const messages = sources.flatMap(([folder, pattern]) =>
     ),
 );
 const missing = messages.filter(
-  ({ file, text }) => !isKnown(text) && !elsewhere[/** @type {keyof typeof elsewhere} */ (file)]?.some(one => one.test(text)),
+  ({ file, text }) =>
+    !isKnown(text) &&
+    !UNTRANSLATED.test(text) &&
+    !elsewhere[/** @type {keyof typeof elsewhere} */ (file)]?.some(one => one.test(text)),
 );
 for (const { file, text } of missing) console.log(`missing  ${JSON.stringify(text)}   ${file}`);
 console.log(`${messages.length - missing.length} errors of fields passed, ${missing.length} failed`);

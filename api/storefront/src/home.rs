@@ -1,9 +1,10 @@
 //! The home page: the sections of the look, or else all products.
 
-use agora_api_base::{response::problem::ApiResult, shared::markdown::to_html, state::ApiState};
+use agora_api_base::{response::problem::ApiResult, state::ApiState};
 use agora_domain::{
     content::{HomeSection, PictureLayout, SectionKind},
     id::PrefixedId,
+    markdown::to_html,
 };
 use maud::{Markup, PreEscaped, html};
 

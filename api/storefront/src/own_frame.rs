@@ -2,8 +2,11 @@
 
 use std::sync::Arc;
 
-use agora_api_base::{response::problem::ApiResult, shared::markdown::to_html};
-use agora_domain::content::{LegalRole, LookContact, Page, ShopLook};
+use agora_api_base::response::problem::ApiResult;
+use agora_domain::{
+    content::{LegalRole, LookContact, Page, ShopLook},
+    markdown::to_html,
+};
 use maud::{Markup, PreEscaped, html};
 
 use crate::{

@@ -1,9 +1,10 @@
 //! `/pages/{slug}`: a page that the merchant has written, and what scripts need of the legal ones.
 
-use agora_api_base::{response::problem::ApiResult, shared::markdown, state::ApiState};
+use agora_api_base::{response::problem::ApiResult, state::ApiState};
 use agora_domain::{
     Uid,
     content::{ConsentMode, LegalRole, Page, PageLink},
+    markdown,
 };
 use maud::{Markup, PreEscaped, html};
 use schemars::JsonSchema;

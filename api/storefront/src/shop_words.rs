@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 
 use agora_domain::{
+    check::{Check, FieldFault},
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, ListKey, NoAction},
     form,
     id::Uid,
     people::{AuditTopic, Permission},
-    pricing::{CheckedRule, RuleCheck, RuleFault},
+    pricing::CheckedRule,
     shop::ShopLanguage,
 };
 use schemars::JsonSchema;
@@ -33,10 +34,10 @@ impl ShopWords {
 
 /// Only the storefront knows its texts and their placeholders, so it checks those.
 impl CheckedRule for ShopWords {
-    fn faults(&self) -> Vec<RuleFault> {
-        let mut check = RuleCheck::default();
+    fn faults(&self) -> Vec<FieldFault> {
+        let mut check = Check::default();
         check.list("/texts", &Vec::from_iter(self.texts.keys()), Self::TEXTS_MAX);
-        check.0
+        check.faults
     }
 }
 

@@ -8,11 +8,12 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
+    check::{Check, FieldFault},
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction},
     form,
     lengths::NAME_CHARS_MAX,
     people::{AuditTopic, Permission},
-    pricing::{CheckedRule, RuleCheck, RuleFault, TierUse, WHOLE_BPS},
+    pricing::{CheckedRule, TierUse, WHOLE_BPS},
 };
 
 /// Maximum number of agents above a buyer who earn with an order.
@@ -113,10 +114,14 @@ impl CommissionSettings {
 }
 
 impl CheckedRule for CommissionSettings {
-    fn faults(&self) -> Vec<RuleFault> {
-        let mut check = RuleCheck::default();
+    fn faults(&self) -> Vec<FieldFault> {
+        let mut check = Check::default();
         if self.levels.is_empty() {
-            check.add("/levels", "WRONG_LENGTH", format_args!("must have 1 to {COMMISSION_LEVELS_MAX} levels, has 0"));
+            check.wrong(
+                "/levels",
+                "WRONG_LENGTH",
+                format_args!("must have 1 to {COMMISSION_LEVELS_MAX} levels, has 0"),
+            );
         }
         for (at, level) in check.list("/levels", &self.levels, COMMISSION_LEVELS_MAX) {
             let is_in_order = level.level as usize == at + 1;
@@ -133,7 +138,7 @@ impl CheckedRule for CommissionSettings {
         }
         check.range("/cap_bps", Some(self.cap_bps), 0, WHOLE_BPS);
         check.range("/freeze_days", Some(self.freeze_days), 0, FREEZE_DAYS_MAX);
-        check.0
+        check.faults
     }
 }
 

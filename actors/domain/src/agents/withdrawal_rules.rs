@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::{
+    check::{Check, FieldFault},
     document::{CodedRefusal, RefusalCode},
     form,
     id::AccountId,
@@ -14,7 +15,7 @@ use crate::{
     ledger::LedgerAccount,
     money::{Currency, Money},
     payment_method::PaymentMethod,
-    pricing::{CheckedRule, RuleCheck, RuleFault},
+    pricing::CheckedRule,
 };
 
 /// Highest fee in basis points. It leaves the payee at least one minor unit.
@@ -178,8 +179,8 @@ impl WithdrawalRules {
 
 /// The pointers are those in `/config/agents`, such as `/withdrawals/fee_bps`.
 impl CheckedRule for WithdrawalRules {
-    fn faults(&self) -> Vec<RuleFault> {
-        let (mut check, mut seen) = (RuleCheck::default(), BTreeSet::new());
+    fn faults(&self) -> Vec<FieldFault> {
+        let (mut check, mut seen) = (Check::default(), BTreeSet::new());
         for (at, channel) in check.list("/withdrawals/channels", &self.channels, WithdrawalChannel::ALL.len()) {
             check.unique(format_args!("/withdrawals/channels/{at}"), *channel, &mut seen);
         }
@@ -190,7 +191,7 @@ impl CheckedRule for WithdrawalRules {
         check.amount("/withdrawals/daily_limit_minor", self.daily_limit_minor, min_minor);
         check.range("/withdrawals/fee_bps", Some(self.fee_bps), 0, WITHDRAWAL_FEE_BPS_MAX);
         check.amount("/withdrawals/approval_above_minor", self.approval_above_minor, 0);
-        check.0
+        check.faults
     }
 }
 

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::past_order_lists::{self, PastOrderTerm};
 use crate::{
     address::Address,
+    check::{Check, FieldFault},
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, ListKey, NoAction, PersonalData},
     form,
     id::AccountId,
@@ -16,7 +17,7 @@ use crate::{
     lengths::{CODE_CHARS_MAX, TEXT_CHARS_MAX},
     money::Currency,
     people::{AuditTopic, Permission},
-    pricing::{CheckedRule, RuleCheck, RuleFault},
+    pricing::CheckedRule,
     time::Timestamp,
     typed::plain_code,
 };
@@ -263,8 +264,8 @@ impl PastOrder {
 }
 
 impl CheckedRule for PastOrder {
-    fn faults(&self) -> Vec<RuleFault> {
-        let mut check = RuleCheck::default();
+    fn faults(&self) -> Vec<FieldFault> {
+        let mut check = Check::default();
         check.line("/source", &self.source, CODE_CHARS_MAX);
         check.line("/number", &past_order_lists::plain_number(&self.number), CODE_CHARS_MAX);
         for (at, line) in check.list("/lines", &self.lines, PAST_LINES_MAX) {
@@ -282,7 +283,7 @@ impl CheckedRule for PastOrder {
         ] {
             check.amount(at, minor, 0);
         }
-        check.0
+        check.faults
     }
 }
 

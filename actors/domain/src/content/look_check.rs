@@ -6,9 +6,10 @@ use super::{
 };
 use crate::{
     catalogue::{Category, Product},
+    check::{Check, FieldFault},
     document::DocumentId,
     id::PrefixedId,
-    pricing::{CheckedRule, RuleCheck, RuleFault},
+    pricing::CheckedRule,
     shop::{ShopLanguage, WebLink},
 };
 
@@ -43,56 +44,56 @@ impl LinkTarget {
     }
 }
 
-fn check_text(check: &mut RuleCheck, at: &str, text: Option<&LookText>, is_line: bool) {
+fn check_text(check: &mut Check, at: &str, text: Option<&LookText>, is_line: bool) {
     let Some(LookText(versions)) = text else { return };
     if versions.len() > LookText::VERSIONS_MAX {
         let (max, count) = (LookText::VERSIONS_MAX, versions.len());
-        return check.add(at, "TOO_MANY", format_args!("must have at most {max}, has {count}"));
+        return check.wrong(at, "TOO_MANY", format_args!("must have at most {max}, has {count}"));
     }
     if !versions.contains_key(LookText::DEFAULT) {
-        check.add(format_args!("{at}/default"), "REQUIRED", "missing field `default`");
+        check.wrong(format_args!("{at}/default"), "REQUIRED", "missing field `default`");
     }
     for (key, version) in versions {
         let at = format!("{at}/{}", key.replace('~', "~0").replace('/', "~1"));
         let count = version.trim().chars().count();
         if key != LookText::DEFAULT && ShopLanguage::parse(key).is_none() {
-            check.add(at, "INVALID", ShopLanguage::INVALID);
+            check.wrong(at, "INVALID", ShopLanguage::INVALID);
         } else if is_line {
             check.line(at, version, LINE_CHARS_MAX);
         } else if !(1..=TEXT_CHARS_MAX).contains(&count) {
-            check.add(at, "INVALID", format_args!("must have 1 to {TEXT_CHARS_MAX} characters, has {count}"));
+            check.wrong(at, "INVALID", format_args!("must have 1 to {TEXT_CHARS_MAX} characters, has {count}"));
         }
     }
 }
 
-fn check_entry(check: &mut RuleCheck, at: &str, entry: &MenuEntry) {
+fn check_entry(check: &mut Check, at: &str, entry: &MenuEntry) {
     check_text(check, &format!("{at}/label"), entry.label.as_ref(), true);
     check.list(format_args!("{at}/children"), &entry.children, ShopLook::ENTRIES_MAX);
     let target = entry.link.as_deref().map(LinkTarget::parse);
     let message = "must be a path such as /search, an https address, or the id of a page, category or product";
     check.require(target != Some(None), format_args!("{at}/link"), message);
     if entry.label.is_none() && matches!(target, None | Some(Some(LinkTarget::Web(_)))) {
-        check.add(format_args!("{at}/label"), "REQUIRED", "missing field `label`");
+        check.wrong(format_args!("{at}/label"), "REQUIRED", "missing field `label`");
     }
     if target.is_none() && entry.children.is_empty() && at != "/announcement" {
-        check.add(format_args!("{at}/link"), "REQUIRED", "missing field `link`");
+        check.wrong(format_args!("{at}/link"), "REQUIRED", "missing field `link`");
     }
 }
 
-fn check_section(check: &mut RuleCheck, at: &str, section: &HomeSection) {
+fn check_section(check: &mut Check, at: &str, section: &HomeSection) {
     check_text(check, &format!("{at}/heading"), section.heading.as_ref(), true);
     check_text(check, &format!("{at}/alt"), section.alt.as_ref(), true);
     check_text(check, &format!("{at}/text"), section.text.as_ref(), false);
     check.list(format_args!("{at}/category_ids"), &section.category_ids, HomeSection::TILES_MAX);
     check.list(format_args!("{at}/product_ids"), &section.product_ids, HomeSection::TILES_MAX);
     if section.kind == SectionKind::Text && section.text.is_none() && section.heading.is_none() {
-        check.add(format_args!("{at}/text"), "REQUIRED", "missing field `text`");
+        check.wrong(format_args!("{at}/text"), "REQUIRED", "missing field `text`");
     }
 }
 
 impl CheckedRule for ShopLook {
-    fn faults(&self) -> Vec<RuleFault> {
-        let (mut check, contact) = (RuleCheck::default(), &self.contact);
+    fn faults(&self) -> Vec<FieldFault> {
+        let (mut check, contact) = (Check::default(), &self.contact);
         self.colours.check(&mut check);
         for (at, text, is_line) in [
             ("/description", &self.description, true),
@@ -134,6 +135,6 @@ impl CheckedRule for ShopLook {
         for (at, entry) in entries.iter().take(LINKS_MAX) {
             check_entry(&mut check, at, entry);
         }
-        check.0
+        check.faults
     }
 }

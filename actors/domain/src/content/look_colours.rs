@@ -8,7 +8,7 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{form, pricing::RuleCheck};
+use crate::{check::Check, form};
 
 /// Minimum contrast of text (WCAG 1.4.3).
 const TEXT_RATIO: u64 = 450;
@@ -141,7 +141,7 @@ impl LookColours {
         }
     }
 
-    pub(super) fn check(&self, check: &mut RuleCheck) {
+    pub(super) fn check(&self, check: &mut Check) {
         for (name, given) in [("accent", &self.accent), ("background", &self.background), ("header", &self.header)] {
             let is_valid = given.as_deref().is_none_or(|text| Colour::parse(text).is_some());
             check.require(is_valid, format_args!("/colours/{name}"), "must be a colour such as #1d53c0");
@@ -158,7 +158,7 @@ impl LookColours {
                     "has a contrast of {ratio}:1 with {other_name}, and needs {needed}:1: \
                      the nearest colour that passes is {nearest}"
                 );
-                check.add(format_args!("/colours/{name}"), "INVALID", message);
+                check.wrong(format_args!("/colours/{name}"), "INVALID", message);
             }
         }
     }

@@ -9,11 +9,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     catalogue::slug_of,
+    check::{Check, FieldFault},
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, ListKey, NoAction},
     form,
     lengths::NAME_CHARS_MAX,
     people::{AuditTopic, Permission},
-    pricing::{CheckedRule, RuleCheck, RuleFault},
+    pricing::CheckedRule,
     shop::{ShopLanguage, WebLink},
 };
 
@@ -170,8 +171,8 @@ fn first_prompt(body: &str) -> Option<&str> {
 }
 
 impl CheckedRule for Page {
-    fn faults(&self) -> Vec<RuleFault> {
-        let mut check = RuleCheck::default();
+    fn faults(&self) -> Vec<FieldFault> {
+        let mut check = Check::default();
         check.line("/title", &self.title, NAME_CHARS_MAX);
         check.require(!self.slug.is_empty(), "/slug", "must contain a letter or a digit");
         let mut lines = vec![("/description".to_owned(), &self.description, DESCRIPTION_CHARS_MAX)];
@@ -184,17 +185,17 @@ impl CheckedRule for Page {
         }
         for (at, body) in self.bodies() {
             if body.chars().count() > BODY_CHARS_MAX {
-                check.add(&at, "TOO_LONG", format_args!("must have at most {BODY_CHARS_MAX} characters"));
+                check.wrong(&at, "TOO_LONG", format_args!("must have at most {BODY_CHARS_MAX} characters"));
             }
             if let Some(prompt) = first_prompt(body).filter(|_| self.is_published()) {
                 let start: String = prompt.chars().take(PROMPT_SHOWN_CHARS_MAX).collect();
                 let message = format!("still has the prompt [[{start}]]: replace it, or save the page as a draft");
-                check.add(&at, "INVALID", message);
+                check.wrong(&at, "INVALID", message);
             }
         }
         let is_blank = self.is_published() && self.role.is_some() && self.body.trim().is_empty();
         check.require(!is_blank, "/body", "must not be empty in a published legal page");
-        check.0
+        check.faults
     }
 }
 

@@ -5,10 +5,11 @@ use serde::{Deserialize, Serialize};
 
 use super::tax_ids::vat_id;
 use crate::{
+    check::{Check, FieldFault},
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction},
     form,
     lengths::NAME_CHARS_MAX,
-    pricing::{CheckedRule, RuleCheck, RuleFault},
+    pricing::CheckedRule,
 };
 
 pub const FIRST_INVOICE_NUMBER_MAX: u64 = 999_999_999;
@@ -98,8 +99,8 @@ pub(super) fn is_prefix(text: &str) -> bool {
 }
 
 impl CheckedRule for InvoiceSettings {
-    fn faults(&self) -> Vec<RuleFault> {
-        let mut check = RuleCheck::default();
+    fn faults(&self) -> Vec<FieldFault> {
+        let mut check = Check::default();
         for (at, text) in [("/seller_name", &self.seller_name), ("/tax_no", &self.tax_no)] {
             if let Some(text) = text {
                 check.line(at, text, NAME_CHARS_MAX);
@@ -107,7 +108,7 @@ impl CheckedRule for InvoiceSettings {
         }
         for (at, text) in [("/seller_name", &self.seller_name), ("/seller_address", &self.seller_address)] {
             if self.enabled && text.as_deref().is_none_or(|text| text.trim().is_empty()) {
-                check.add(at, "REQUIRED", "is required to issue invoices");
+                check.wrong(at, "REQUIRED", "is required to issue invoices");
             }
         }
         for (at, text) in [
@@ -137,7 +138,7 @@ impl CheckedRule for InvoiceSettings {
         }
         let differs = self.invoice_prefix != self.credit_note_prefix;
         check.require(differs, "/credit_note_prefix", "must differ from the prefix of invoices");
-        check.0
+        check.faults
     }
 }
 

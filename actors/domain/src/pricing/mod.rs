@@ -33,7 +33,7 @@ pub use self::{
     rules::{
         coupon::{Coupon, CouponAction, CouponStatus},
         coupon_batch::{CouponBatch, PRINTED_COUPONS_MAX},
-        faults::{CheckedRule, RuleCheck, RuleFault},
+        faults::CheckedRule,
         flash_sale::FlashSale,
         place::{canonical_place, country_of_region, is_country, is_known_country, place_codes},
         promotion::{

@@ -164,7 +164,7 @@ impl FieldChanges {
         if self.0.is_empty() {
             check.wrong(format_args!(""), "REQUIRED", format_args!("must have at least one field"));
         }
-        check.done(Some(self))
+        Ok(check.done(Some(self))?)
     }
 
     pub fn into_json(self) -> String {

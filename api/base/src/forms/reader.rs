@@ -5,11 +5,11 @@ use std::fmt::Display;
 
 use agora_actors::ReadView;
 use agora_domain::{
-    AccountId, SkuId, Uid,
+    AccountId, Currency, SkuId, Uid,
+    check::FieldFault,
     document::all_kinds,
     form::FormMark,
     id::{ID_PATTERN, PrefixedId},
-    pricing::RuleFault,
     shop::{GeneralSettings, ShopLanguage},
 };
 use serde::Deserialize;
@@ -20,7 +20,12 @@ use super::{
     schema::{LIST_ITEMS_MAX, ORDER_KEYWORD, is_time_or_date, not_null, texts},
 };
 use crate::{
-    request::{body::pointer_step, check::Check, fields::Whole},
+    request::{
+        body::pointer_step,
+        check::{Check, check_whole, check_window_bound},
+        fields::Whole,
+        inputs::GivenZone,
+    },
     response::{
         problem::{ApiResult, Code, FieldError, Problem},
         schema::currency,
@@ -53,7 +58,7 @@ impl RuleReader<'_> {
         Ok((!self.check.has_errors()).then_some(rule))
     }
 
-    pub fn report(&mut self, faults: Vec<RuleFault>) {
+    pub fn report(&mut self, faults: Vec<FieldFault>) {
         for fault in faults {
             self.wrong(fault.pointer, fault.code, fault.message);
         }
@@ -139,21 +144,21 @@ impl RuleReader<'_> {
         // Narrower types state their range, so the number fits into its field.
         let min = schema["minimum"].as_i64().unwrap_or(i32::MIN.into());
         let max = schema["maximum"].as_i64().unwrap_or(i32::MAX.into());
-        self.check.whole(format_args!("{}{at}", self.root), number, min, max).into()
+        check_whole(self.check, format_args!("{}{at}", self.root), number, min, max).into()
     }
 
     fn text(&mut self, at: &str, schema: &Value, text: &str) -> ApiResult<Value> {
         let pointer = format!("{}{at}", self.root);
         let here = format_args!("{pointer}");
         if schema["pattern"] == currency()["pattern"] {
-            return Ok(self.check.currency(here, text).map(|code| code.to_string()).into());
+            return Ok(self.check.parsed::<Currency>(here, text).map(|code| code.to_string()).into());
         }
         if FormMark::TimeZone.is_on(schema) {
-            return Ok(self.check.time_zone(here, text).into());
+            return Ok(self.check.read(here, GivenZone(text.to_owned())).into());
         }
         if is_time_or_date(schema) {
             let zone = ShopZone::named(self.settings.time_zone.as_deref());
-            return Ok(json!(self.check.window_bound(here, text, FormMark::End.is_on(schema), &zone)));
+            return Ok(json!(check_window_bound(self.check, here, text, FormMark::End.is_on(schema), &zone)));
         }
         if FormMark::Duration.is_on(schema) {
             let span = time_span(text);

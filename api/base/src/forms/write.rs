@@ -55,7 +55,7 @@ impl RuleWrite {
         let mut check = Check::default();
         let Self { rows, settings, languages, .. } = self;
         let value = read(&mut RuleReader { check: &mut check, root: "", rows, settings, languages })?;
-        check.done(value)
+        Ok(check.done(value)?)
     }
 
     /// Returns the body as the complete content of a rule.

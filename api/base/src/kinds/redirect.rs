@@ -1,10 +1,11 @@
 //! A redirect that the merchant has entered for an address at which the storefront has no page.
 
 use agora_domain::{
+    check::{Check, FieldFault},
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction},
     form,
     people::{AuditTopic, Permission},
-    pricing::{CheckedRule, RuleCheck, RuleFault},
+    pricing::CheckedRule,
     shop::{KEY_PARAMETERS_MAX, WebLink},
 };
 use schemars::JsonSchema;
@@ -62,26 +63,29 @@ impl Redirect {
     ///
     /// # Errors
     /// Those of `target_of`, which is as in [`Self::follow`].
-    pub fn faults_among<E>(&self, target_of: &impl Fn(&str) -> Result<Option<String>, E>) -> Result<Vec<RuleFault>, E> {
-        let mut check = RuleCheck(self.faults());
+    pub fn faults_among<E>(
+        &self,
+        target_of: &impl Fn(&str) -> Result<Option<String>, E>,
+    ) -> Result<Vec<FieldFault>, E> {
+        let mut check = Check { faults: self.faults() };
         let with_this = |from: &str| if from == self.from { Ok(Some(self.to.clone())) } else { target_of(from) };
-        let mut next = WebLink::parse(&self.from).filter(|_| check.0.is_empty());
+        let mut next = WebLink::parse(&self.from).filter(|_| !check.has_errors());
         for _ in 0..REDIRECT_HOPS_MAX {
-            let Some(link) = next else { return Ok(check.0) };
+            let Some(link) = next else { return Ok(check.faults) };
             next = Self::follow(&link, &with_this)?.filter(|target| target.origin.is_empty());
         }
-        check.add("/to", "INVALID", "must not lead back to the old address, or through a long chain of redirects");
-        Ok(check.0)
+        check.wrong("/to", "INVALID", "must not lead back to the old address, or through a long chain of redirects");
+        Ok(check.faults)
     }
 }
 
 impl CheckedRule for Redirect {
-    fn faults(&self) -> Vec<RuleFault> {
-        let mut check = RuleCheck::default();
+    fn faults(&self) -> Vec<FieldFault> {
+        let mut check = Check::default();
         for (at, text) in [("/from", &self.from), ("/to", &self.to)] {
             match WebLink::parse(text) {
                 Some(_) => check.line(at, text, ADDRESS_CHARS_MAX),
-                None => check.add(at, "INVALID", "must be a path such as /old-page, or begin with https://"),
+                None => check.wrong(at, "INVALID", "must be a path such as /old-page, or begin with https://"),
             }
         }
         if let Some(link) = WebLink::parse(&self.from) {
@@ -93,7 +97,7 @@ impl CheckedRule for Redirect {
             let message = format!("must have at most {KEY_PARAMETERS_MAX} parameters, has {count}");
             check.require(count <= KEY_PARAMETERS_MAX, "/from", message);
         }
-        check.0
+        check.faults
     }
 }
 

@@ -4,11 +4,12 @@
 
 use agora_domain::{
     bucket::{BucketTarget, check_word},
+    check::{Check, FieldFault},
     command::NAME_CHARS_MAX,
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, ListKey, ListLimit},
     form,
     people::{AuditTopic, Permission},
-    pricing::{CheckedRule, RuleCheck, RuleFault},
+    pricing::CheckedRule,
     time::Timestamp,
     webhooks::{KafkaAuth, KafkaTarget, NatsAuth, NatsTarget, SERVERS_MAX, host_and_port},
 };
@@ -124,10 +125,10 @@ fn status_schema(generator: &mut SchemaGenerator) -> Schema {
     json_schema!({"type": "string", "enum": [WebhookStatus::Active, WebhookStatus::Paused]})
 }
 
-fn check_broker(check: &mut RuleCheck, at: &str, servers: &[String], username: Option<&str>, needs_username: bool) {
+fn check_broker(check: &mut Check, at: &str, servers: &[String], username: Option<&str>, needs_username: bool) {
     if !(1..=SERVERS_MAX).contains(&servers.len()) {
         let message = format!("must have 1 to {} items", SERVERS_MAX);
-        check.add(format_args!("{at}/servers"), "WRONG_LENGTH", message);
+        check.wrong(format_args!("{at}/servers"), "WRONG_LENGTH", message);
     }
     for (row, server) in servers.iter().enumerate() {
         let message = "must be a host and a port, such as broker.example.com:9092";
@@ -135,14 +136,14 @@ fn check_broker(check: &mut RuleCheck, at: &str, servers: &[String], username: O
     }
     match username {
         Some(username) => check.line(format_args!("{at}/username"), username, NAME_CHARS_MAX),
-        None if needs_username => check.add(format_args!("{at}/username"), "REQUIRED", "is required"),
+        None if needs_username => check.wrong(format_args!("{at}/username"), "REQUIRED", "is required"),
         None => {}
     }
 }
 
 impl CheckedRule for Sink {
-    fn faults(&self) -> Vec<RuleFault> {
-        let mut check = RuleCheck::default();
+    fn faults(&self) -> Vec<FieldFault> {
+        let mut check = Check::default();
         check.line("/name", &self.name, NAME_CHARS_MAX);
         let targets = [self.nats.is_some(), self.kafka.is_some(), self.s3.is_some()];
         let has_one = targets.into_iter().filter(|is_given| *is_given).count() == 1;
@@ -166,9 +167,9 @@ impl CheckedRule for Sink {
             s3.check("/s3", &mut check);
         }
         if needs_secret && self.secret.is_none() {
-            check.add("/secret", "REQUIRED", "is required");
+            check.wrong("/secret", "REQUIRED", "is required");
         }
-        check.0
+        check.faults
     }
 }
 

@@ -5,10 +5,11 @@
 use std::collections::BTreeMap;
 
 use agora_domain::{
+    check::{Check, FieldFault},
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction, TERMS_LEVEL},
     messages::Medium,
     people::{AuditTopic, Permission},
-    pricing::{CheckedRule, RuleCheck, RuleFault},
+    pricing::CheckedRule,
     shop::ShopLanguage,
 };
 use schemars::JsonSchema;
@@ -91,11 +92,11 @@ impl NotificationTemplate {
         text.contains("://") || text.to_ascii_lowercase().contains("www.")
     }
 
-    fn check_text(&self, check: &mut RuleCheck, at: &str, text: &str, is_body: bool) {
+    fn check_text(&self, check: &mut Check, at: &str, text: &str, is_body: bool) {
         let chars_max = if is_body { Self::BODY_CHARS_MAX } else { Self::LINE_CHARS_MAX };
         let chars = text.chars().count();
         if chars > chars_max {
-            check.add(at, "WRONG_LENGTH", format_args!("must have at most {chars_max} characters, has {chars}"));
+            check.wrong(at, "WRONG_LENGTH", format_args!("must have at most {chars_max} characters, has {chars}"));
             return;
         }
         let is_plain = text.chars().all(|sign| !sign.is_control() || (is_body && matches!(sign, '\n' | '\t')));
@@ -113,31 +114,31 @@ impl NotificationTemplate {
         known.extend((is_body && has_link_variable(self.scene, self.medium)).then_some(LINK_VARIABLE));
         let list = known.join(", ");
         let Some(parsed) = TemplateText::parse(text) else {
-            check.add(at, "INVALID", format_args!("has unclosed braces: write {{{{variable}}}} with one of {list}"));
+            check.wrong(at, "INVALID", format_args!("has unclosed braces: write {{{{variable}}}} with one of {list}"));
             return;
         };
         if let Some((name, _)) = parsed.variables.iter().find(|(name, _)| !known.contains(name)) {
             let is_button = *name == LINK_VARIABLE && self.medium == Medium::Email;
             let advice = if is_button { "; each e-mail has its link as a button" } else { "" };
-            check.add(at, "INVALID", format_args!("has the unknown variable {name}: use one of {list}{advice}"));
+            check.wrong(at, "INVALID", format_args!("has the unknown variable {name}: use one of {list}{advice}"));
         } else {
             check.require(parsed.keeps_link_apart(), at, "must have a space or a line break on each side of {{link}}");
         }
     }
 
-    fn check_provider(&self, check: &mut RuleCheck) {
+    fn check_provider(&self, check: &mut Check) {
         let (at, count) = ("/provider_template_id", self.parameters.len());
         if let Some(id) = &self.provider_template_id {
             check.line(at, id, Self::LINE_CHARS_MAX);
             check.require(matches!(self.medium, Medium::Sms | Medium::Wechat), at, "is only for SMS and WECHAT");
         } else if self.medium == Medium::Wechat || count > 0 {
-            check.add(at, "REQUIRED", "is required for WECHAT, and with parameters");
+            check.wrong(at, "REQUIRED", "is required for WECHAT, and with parameters");
         }
         if count > Self::PARAMETERS_MAX {
             let message = format!("must have at most {}, has {count}", Self::PARAMETERS_MAX);
-            check.add("/parameters", "TOO_MANY", message);
+            check.wrong("/parameters", "TOO_MANY", message);
         } else if count == 0 && self.medium == Medium::Wechat {
-            check.add("/parameters", "REQUIRED", "must have the fields of WeChat's template, such as thing1");
+            check.wrong("/parameters", "REQUIRED", "must have the fields of WeChat's template, such as thing1");
         }
         for (name, text) in self.parameters.iter().take(Self::PARAMETERS_MAX) {
             let is_word = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
@@ -145,15 +146,15 @@ impl NotificationTemplate {
                 self.check_text(check, &format!("/parameters/{name}"), text, false);
             } else {
                 let message = format!("must have names of 1 to {} letters, digits and _", Self::NAME_BYTES_MAX);
-                check.add("/parameters", "INVALID", message);
+                check.wrong("/parameters", "INVALID", message);
             }
         }
     }
 }
 
 impl CheckedRule for NotificationTemplate {
-    fn faults(&self) -> Vec<RuleFault> {
-        let mut check = RuleCheck::default();
+    fn faults(&self) -> Vec<FieldFault> {
+        let mut check = Check::default();
         let media = Self::media_of(self.scene);
         let names = media.iter().map(|medium| medium.as_str()).collect::<Vec<_>>().join(", ");
         check.require(media.contains(&self.medium), "/medium", format_args!("must be one of {names} for this scene"));
@@ -163,7 +164,7 @@ impl CheckedRule for NotificationTemplate {
         ];
         for (at, text, is_used, is_body) in texts {
             if is_used && text.trim().is_empty() {
-                check.add(at, "REQUIRED", "must not be empty");
+                check.wrong(at, "REQUIRED", "must not be empty");
             }
             check.require(is_used || text.is_empty(), at, format_args!("is not used by {}", self.medium.as_str()));
             self.check_text(&mut check, at, text, is_body);
@@ -177,7 +178,7 @@ impl CheckedRule for NotificationTemplate {
             check.require(is_sent, "/parameters", "must contain {{code}}");
         }
         self.check_provider(&mut check);
-        check.0
+        check.faults
     }
 }
 

@@ -5,49 +5,27 @@
 
 use std::{fmt, marker::PhantomData};
 
+pub use agora_domain::check::Unchecked;
 use agora_domain::{
     Currency, OrderId,
     command::TEXT_CHARS_MAX,
     id::{ID_PATTERN, PrefixedId},
+    markdown,
     order::PaymentMethod,
-    people::EMAIL_CHARS_MAX,
+    people::{EMAIL_CHARS_MAX, email_key},
     time::{TimeSpan, Timestamp},
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
 
 use super::{
-    check::{Check, PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN},
+    check::{Check, PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN, check_whole},
     fields::Whole,
 };
-use crate::components::ReferenceTo;
-
-/// A part of a request that is not checked yet.
-pub trait Unchecked {
-    type Valid;
-
-    /// Returns `None` only after noting an error. `at` is the JSON pointer to this part.
-    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Self::Valid>;
-}
-
-impl Check {
-    pub fn read<U: Unchecked>(&mut self, at: impl fmt::Display, given: U) -> Option<U::Valid> {
-        given.check(self, format_args!("{at}"))
-    }
-
-    /// Returns the default in place of an invalid value, which [`Self::done`] then rejects.
-    pub fn value<U: Unchecked<Valid: Default>>(&mut self, at: impl fmt::Display, given: U) -> U::Valid {
-        self.read(at, given).unwrap_or_default()
-    }
-}
-
-impl<U: Unchecked> Unchecked for Option<U> {
-    type Valid = Option<U::Valid>;
-
-    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Self::Valid> {
-        self.map_or(Some(None), |given| given.check(check, at).map(Some))
-    }
-}
+use crate::{
+    components::ReferenceTo,
+    response::time::{time_span, time_zone_name, timestamp},
+};
 
 /// A field that may be missing. It may be null only if `T` is an `Option`, and then the two differ.
 /// It needs `#[serde(default)]`, on itself or on its struct.
@@ -90,9 +68,7 @@ impl<T, const MAX: usize> Default for List<T, MAX> {
 impl<T, const MAX: usize> List<T, MAX> {
     /// Checks only the length, and returns the items within it.
     pub fn limited(mut self, check: &mut Check, at: impl fmt::Display) -> Vec<T> {
-        if self.0.len() > MAX {
-            check.wrong(at, "TOO_MANY", format_args!("must have at most {MAX}, has {}", self.0.len()));
-        }
+        check.list(at, &self.0, MAX);
         self.0.truncate(MAX);
         self.0
     }
@@ -120,7 +96,7 @@ impl<N: TryFrom<i64>, const MIN: i64, const MAX: i64> Unchecked for Ranged<N, MI
     type Valid = N;
 
     fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<N> {
-        N::try_from(check.whole(at, self.0, MIN, MAX)?).ok()
+        N::try_from(check_whole(check, at, self.0, MIN, MAX)?).ok()
     }
 }
 
@@ -182,7 +158,9 @@ impl<const MAX: usize> Unchecked for Markdown<MAX> {
     type Valid = String;
 
     fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<String> {
-        check.markdown(at, self.0, MAX)
+        let text = check.long_text(at, self.0, MAX)?;
+        markdown::check(&text).map_err(|fault| check.wrong(at, "INVALID", format_args!("{fault}"))).ok()?;
+        Some(text)
     }
 }
 
@@ -195,7 +173,7 @@ impl<const MAX: usize> Unchecked for UpperCode<MAX> {
     type Valid = String;
 
     fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<String> {
-        check.code(at, &self.0, MAX)
+        check.upper_code(at, &self.0, MAX)
     }
 }
 
@@ -207,8 +185,22 @@ pub struct GivenEmail(pub String);
 impl Unchecked for GivenEmail {
     type Valid = String;
 
+    /// Checks an e-mail address, and returns it in lower case. Only a message can show that it
+    /// exists.
     fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<String> {
-        check.email(at, &self.0)
+        let is_address = self.0.split_once('@').is_some_and(|(name, host)| {
+            !name.is_empty()
+                && !host.is_empty()
+                && !host.contains('@')
+                && !host.starts_with('.')
+                && !host.ends_with('.')
+        });
+        let is_clean = !self.0.chars().any(|letter| letter.is_whitespace() || letter.is_control());
+        if is_address && is_clean && self.0.chars().count() <= EMAIL_CHARS_MAX {
+            return Some(email_key(&self.0));
+        }
+        check.wrong(at, "INVALID", format_args!("must be an e-mail address such as ada@example.com"));
+        None
     }
 }
 
@@ -220,8 +212,16 @@ pub struct GivenPassword(pub String);
 impl Unchecked for GivenPassword {
     type Valid = String;
 
+    /// Checks a new password. Only its length matters: rules about characters make people choose
+    /// worse ones.
     fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<String> {
-        check.password(at, &self.0)
+        let chars = self.0.chars().count();
+        if (PASSWORD_CHARS_MIN..=PASSWORD_CHARS_MAX).contains(&chars) {
+            return Some(self.0);
+        }
+        let range = format_args!("must have {PASSWORD_CHARS_MIN} to {PASSWORD_CHARS_MAX} characters, has {chars}");
+        check.wrong(at, "WRONG_LENGTH", range);
+        None
     }
 }
 
@@ -235,7 +235,11 @@ impl Unchecked for GivenOrder {
     type Valid = OrderId;
 
     fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<OrderId> {
-        check.order_no(at, &self.0)
+        let order = OrderId::parse_number_or_id(&self.0).ok();
+        if order.is_none() {
+            check.wrong(at, "INVALID", format_args!("must be the number of an order"));
+        }
+        order
     }
 }
 
@@ -248,7 +252,7 @@ impl Unchecked for GivenCurrency {
     type Valid = Currency;
 
     fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Currency> {
-        check.currency(at, &self.0)
+        check.parsed(at, &self.0)
     }
 }
 
@@ -273,8 +277,13 @@ pub struct GivenTime(pub String);
 impl Unchecked for GivenTime {
     type Valid = Timestamp;
 
+    /// Checks a time in RFC 3339, with any offset. Fractions of a millisecond are cut off.
     fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Timestamp> {
-        check.timestamp(at, &self.0)
+        let time = timestamp(&self.0);
+        if time.is_none() {
+            check.wrong(at, "INVALID", format_args!("must be a time from 1970 to 9999 such as 2026-11-10T16:00:00Z"));
+        }
+        time
     }
 }
 
@@ -286,8 +295,13 @@ pub struct GivenZone(pub String);
 impl Unchecked for GivenZone {
     type Valid = String;
 
+    /// Checks the name of a time zone. Returns it as the IANA database writes it.
     fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<String> {
-        check.time_zone(at, &self.0)
+        let name = time_zone_name(&self.0);
+        if name.is_none() {
+            check.wrong(at, "INVALID", format_args!("must be an IANA time zone such as Asia/Shanghai"));
+        }
+        name
     }
 }
 
@@ -299,7 +313,14 @@ pub struct GivenSpan<const MIN_MS: u64, const MAX_MS: u64>(pub String);
 impl<const MIN_MS: u64, const MAX_MS: u64> Unchecked for GivenSpan<MIN_MS, MAX_MS> {
     type Valid = TimeSpan;
 
+    /// Checks a duration such as `15m` or `PT15M`.
     fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<TimeSpan> {
-        check.time_span(at, &self.0, TimeSpan { ms: MIN_MS }, TimeSpan { ms: MAX_MS })
+        let min = TimeSpan { ms: MIN_MS };
+        let max = TimeSpan { ms: MAX_MS };
+        let span = time_span(&self.0).filter(|span| (min..=max).contains(span));
+        if span.is_none() {
+            check.wrong(at, "OUT_OF_RANGE", format_args!("must be a duration from {min} to {max}, such as 15m"));
+        }
+        span
     }
 }

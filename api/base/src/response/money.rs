@@ -10,7 +10,11 @@ use serde_json::{Value, json};
 
 use crate::{
     components::ReferenceTo,
-    request::{check::Check, fields::Whole, inputs::Unchecked},
+    request::{
+        check::{Check, check_not_zero, check_whole},
+        fields::Whole,
+        inputs::Unchecked,
+    },
     response::{
         schema::{about, currency, whole},
         text::Text,
@@ -36,11 +40,11 @@ impl<const MIN: i64> Unchecked for GivenMoney<MIN> {
 
     fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Money> {
         let minor = if MIN < 0 {
-            check.not_zero(format_args!("{at}/amount"), self.amount, AMOUNT_MINOR_MAX)
+            check_not_zero(check, format_args!("{at}/amount"), self.amount, AMOUNT_MINOR_MAX)
         } else {
-            check.whole(format_args!("{at}/amount"), self.amount, MIN, AMOUNT_MINOR_MAX)
+            check_whole(check, format_args!("{at}/amount"), self.amount, MIN, AMOUNT_MINOR_MAX)
         };
-        let currency = check.currency(format_args!("{at}/currency"), &self.currency);
+        let currency = check.parsed(format_args!("{at}/currency"), &self.currency);
         Some(Money::new(minor?, currency?))
     }
 }

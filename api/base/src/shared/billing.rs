@@ -16,6 +16,7 @@ use crate::{
     request::{
         body::{fields_if_any, parse},
         check::Check,
+        inputs::GivenEmail,
     },
     response::problem::ApiResult,
     state::ApiState,
@@ -106,7 +107,7 @@ impl BillingBody {
             let message = format_args!("must be a VAT id with its country, such as DE123456789");
             check.wrong(format_args!("{at}/vat_id"), "INVALID", message);
         }
-        let address = self.address.and_then(|given| check.address(&format!("{at}/address"), given));
+        let address = self.address.and_then(|given| check.read(format_args!("{at}/address"), given));
         if let Some(address) = address.as_ref().filter(|_| !check.has_errors()) {
             let lacks_name = address.name.is_empty() && company.is_none();
             for (field, is_missing) in [("name", lacks_name), ("line1", address.line1.is_empty())] {
@@ -124,7 +125,7 @@ impl BillingBody {
             check.wrong(format_args!("{at}/address/postal_code"), "INVALID", message);
         }
         let fapiao = self.fapiao.map(|given| checked_title(&mut check, &format!("{at}/fapiao"), &given));
-        check.done(Some(BillingDetails { address, company, vat_id, fapiao }))
+        Ok(check.done(Some(BillingDetails { address, company, vat_id, fapiao }))?)
     }
 }
 
@@ -139,7 +140,8 @@ fn checked_title(check: &mut Check, at: &str, given: &FapiaoTitle) -> FapiaoTitl
         let message = format_args!("must be a Chinese tax number with the right check character");
         check.wrong(format_args!("{at}/tax_no"), "INVALID", message);
     }
-    let email = typed(given.email.as_deref()).and_then(|text| check.email(format_args!("{at}/email"), text));
+    let email = typed(given.email.as_deref())
+        .and_then(|text| check.read(format_args!("{at}/email"), GivenEmail(text.to_owned())));
     let mut line = |name: &str, text: Option<&str>, is_required: bool| {
         if is_required && typed(text).is_none() {
             check.wrong(format_args!("{at}/{name}"), "REQUIRED", format_args!("is required"));

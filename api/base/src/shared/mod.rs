@@ -7,7 +7,6 @@ pub mod bill_views;
 pub mod billing;
 pub mod buyers;
 pub mod items;
-pub mod markdown;
 pub mod opening;
 pub mod opening_stock;
 pub mod order_lines;

@@ -115,7 +115,7 @@ async fn change(mut call: Call) -> ApiResult<Reply> {
         let Some(OpeningBody { mode, message, password }) = reader.rule(&FORM, &write.given, &stored)? else {
             return Ok(None);
         };
-        let message = reader.check.text(format_args!("/message"), Some(message));
+        let message = reader.check.long_text(format_args!("/message"), message, TEXT_CHARS_MAX);
         let password_hash = match &password {
             Some(password) => {
                 reader.check.label(format_args!("/password"), password, NAME_CHARS_MAX);

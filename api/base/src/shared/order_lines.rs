@@ -33,28 +33,18 @@ fn add_older_name(schema: &mut Schema) {
     schema.insert("anyOf".to_owned(), json!([{"required": ["quantity"]}, {"required": ["qty"]}]));
 }
 
-impl Check {
-    pub fn order_no(&mut self, at: fmt::Arguments<'_>, text: &str) -> Option<OrderId> {
-        let order = OrderId::parse_number_or_id(text).ok();
-        if order.is_none() {
-            self.wrong(at, "INVALID", format_args!("must be the number of an order"));
-        }
-        order
+/// Returns the ids and quantities of the valid lines, as they were given.
+pub fn check_line_units(check: &mut Check, at: fmt::Arguments<'_>, lines: &[LineUnitsBody]) -> Vec<(u32, u32)> {
+    if lines.len() > ITEMS_MAX {
+        check.wrong(at, "TOO_MANY", format_args!("must have at most {ITEMS_MAX} lines, has {}", lines.len()));
+        return Vec::new();
     }
-
-    /// Returns the ids and quantities of the valid lines, as they were given.
-    pub fn line_units(&mut self, at: fmt::Arguments<'_>, lines: &[LineUnitsBody]) -> Vec<(u32, u32)> {
-        if lines.len() > ITEMS_MAX {
-            self.wrong(at, "TOO_MANY", format_args!("must have at most {ITEMS_MAX} lines, has {}", lines.len()));
-            return Vec::new();
-        }
-        let units = lines.iter().enumerate().filter_map(|(row, line)| {
-            let line_id = self.read(format_args!("{at}/{row}/line_id"), line.line_id);
-            let quantity = self.read(format_args!("{at}/{row}/quantity"), line.quantity);
-            line_id.zip(quantity)
-        });
-        units.collect()
-    }
+    let units = lines.iter().enumerate().filter_map(|(row, line)| {
+        let line_id = check.read(format_args!("{at}/{row}/line_id"), line.line_id);
+        let quantity = check.read(format_args!("{at}/{row}/quantity"), line.quantity);
+        line_id.zip(quantity)
+    });
+    units.collect()
 }
 
 /// Returns each line once, in ascending order.

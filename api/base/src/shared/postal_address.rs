@@ -49,75 +49,69 @@ impl AddressBody {
 impl Unchecked for AddressBody {
     type Valid = Address;
 
-    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Address> {
-        check.address(&at.to_string(), self)
-    }
-}
-
-impl Check {
     /// Checks an address. People type it, so blanks at the ends and the case of codes are corrected.
-    pub fn address(&mut self, at: &str, given: AddressBody) -> Option<Address> {
-        let country = plain_code(&given.country).to_ascii_uppercase();
+    fn check(self, check: &mut Check, at: fmt::Arguments<'_>) -> Option<Address> {
+        let country = plain_code(&self.country).to_ascii_uppercase();
         if !is_country(&country) {
-            self.wrong(format_args!("{at}/country"), "INVALID", format_args!("must be a country code such as CN"));
+            check.wrong(format_args!("{at}/country"), "INVALID", format_args!("must be a country code such as CN"));
             return None;
         }
         let region =
-            given.region.map(|region| plain_code(&region).to_ascii_uppercase()).filter(|region| !region.is_empty());
+            self.region.map(|region| plain_code(&region).to_ascii_uppercase()).filter(|region| !region.is_empty());
         // A foreign or invented region would select another tax and shipping fee.
         if region.as_deref().is_some_and(|region| country_of_region(region) != Some(country.as_str())) {
             let message = format_args!("must be the code of a region of the country, such as CN-33 or US-NY");
-            self.wrong(format_args!("{at}/region"), "INVALID", message);
+            check.wrong(format_args!("{at}/region"), "INVALID", message);
         }
         let mut line = |name: &str, text: AddressLine| {
             let text = text.as_ref().map(|text| text.0.trim()).filter(|text| !text.is_empty());
-            text.and_then(|text| self.label(format_args!("{at}/{name}"), text, NAME_CHARS_MAX)).unwrap_or_default()
+            text.and_then(|text| check.label(format_args!("{at}/{name}"), text, NAME_CHARS_MAX)).unwrap_or_default()
         };
         let plain = |code: AddressLine| code.map(|code| FreeText(plain_code(&code.0)));
         Some(Address {
-            name: line("name", given.name),
-            phone: line("phone", plain(given.phone)),
+            name: line("name", self.name),
+            phone: line("phone", plain(self.phone)),
             country,
             region,
-            city: line("city", given.city),
-            district: line("district", given.district),
-            line1: line("line1", given.line1),
-            line2: line("line2", given.line2),
-            postal_code: line("postal_code", plain(given.postal_code)),
+            city: line("city", self.city),
+            district: line("district", self.district),
+            line1: line("line1", self.line1),
+            line2: line("line2", self.line2),
+            postal_code: line("postal_code", plain(self.postal_code)),
         })
     }
+}
 
-    /// Checks that the field `address` has all that the post of its country needs, besides the street.
-    pub fn postal_rules(&mut self, address: &Address) {
-        let Address { country: code, city, postal_code, .. } = address;
-        if let Some(country) = Country::of(code) {
-            for (letter, field, is_missing) in [
-                ('S', "region", address.region.is_none()),
-                ('C', "city", !city.chars().any(char::is_alphanumeric)),
-                ('Z', "postal_code", postal_code.is_empty()),
-            ] {
-                if is_missing && country.required.contains(letter) {
-                    let message = format_args!("is required for an address in {code}");
-                    self.wrong(format_args!("/address/{field}"), "REQUIRED", message);
-                }
-            }
-            if !postal_code.is_empty() && !country.allows_postal_code(postal_code) {
-                let example = &country.postal_example;
-                let or_none = if country.required.contains('Z') { "" } else { ", or be left out" };
-                let message = format_args!("must be a postal code of {code} such as {example}{or_none}");
-                self.wrong(format_args!("/address/postal_code"), "INVALID", message);
+/// Checks that the field `address` has all that the post of its country needs, besides the street.
+pub fn check_postal_rules(check: &mut Check, address: &Address) {
+    let Address { country: code, city, postal_code, .. } = address;
+    if let Some(country) = Country::of(code) {
+        for (letter, field, is_missing) in [
+            ('S', "region", address.region.is_none()),
+            ('C', "city", !city.chars().any(char::is_alphanumeric)),
+            ('Z', "postal_code", postal_code.is_empty()),
+        ] {
+            if is_missing && country.required.contains(letter) {
+                let message = format_args!("is required for an address in {code}");
+                check.wrong(format_args!("/address/{field}"), "REQUIRED", message);
             }
         }
-        self.possible_phone("/address/phone", &address.phone, code);
+        if !postal_code.is_empty() && !country.allows_postal_code(postal_code) {
+            let example = &country.postal_example;
+            let or_none = if country.required.contains('Z') { "" } else { ", or be left out" };
+            let message = format_args!("must be a postal code of {code} such as {example}{or_none}");
+            check.wrong(format_args!("/address/postal_code"), "INVALID", message);
+        }
     }
+    check_possible_phone(check, "/address/phone", &address.phone, code);
+}
 
-    /// Checks a telephone number, which may be empty. Without a calling code, it belongs to `country`.
-    pub fn possible_phone(&mut self, at: &str, number: &str, country: &str) {
-        if !number.is_empty() && !is_possible_phone(number, country) {
-            let message = format_args!(
-                "must be a whole telephone number: add the area code, and outside {country} + and the calling code"
-            );
-            self.wrong(format_args!("{at}"), "INVALID", message);
-        }
+/// Checks a telephone number, which may be empty. Without a calling code, it belongs to `country`.
+pub fn check_possible_phone(check: &mut Check, at: &str, number: &str, country: &str) {
+    if !number.is_empty() && !is_possible_phone(number, country) {
+        let message = format_args!(
+            "must be a whole telephone number: add the area code, and outside {country} + and the calling code"
+        );
+        check.wrong(format_args!("{at}"), "INVALID", message);
     }
 }

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use agora_domain::{
-    AccountId, Currency, Money, Uid,
+    AccountId, Currency, Uid,
     agents::Agent,
     command::{CODE_CHARS_MAX, COUPONS_MAX, TEXT_CHARS_MAX},
     document::DocumentId,
@@ -26,13 +26,13 @@ use crate::{
         problem::{ApiResult, Code, Problem},
     },
     shared::{
-        items::{GivenItems, Item},
+        items::{GivenItems, Item, check_items},
         postal_address::AddressBody,
         queue_tokens::open_queue_token,
     },
 };
 
-/// The schema of the codes that [`Check::coupon_codes`] accepts.
+/// The schema of the codes that [`check_coupon_codes`] accepts.
 pub type CouponCodes = List<Label<CODE_CHARS_MAX>, COUPONS_MAX>;
 
 /// Has no prices, so a request that sends one is rejected.
@@ -99,7 +99,7 @@ impl Call {
         given: PurchaseBody<'a, impl Into<Option<Cow<'a, str>>>>,
     ) -> Option<Purchase> {
         let account = given.user_id.into().and_then(|id| check.id::<AccountId>(format_args!("{at}/user_id"), &id));
-        let items = check.items(format_args!("{at}/items"), &given.items);
+        let items = check_items(check, format_args!("{at}/items"), &given.items);
         if given.reservation_id.is_some() {
             check.wrong(format_args!("{at}/reservation_id"), "INVALID", format_args!("is only for placing one order"));
         }
@@ -108,16 +108,16 @@ impl Call {
         }
         Some(Purchase {
             account,
-            coupon_codes: check.coupon_codes(at, given.coupon_codes.unwrap_or_default()),
-            destination: check.destination(at, given.address.map(|address| *address), given.address_id),
-            shipping_method: check.shipping_method(at, given.shipping_method_id),
-            currency: given.currency.and_then(|text| check.currency(format_args!("{at}/currency"), &text)),
-            expected_total: check.expected_total(at, given.expected_total),
+            coupon_codes: check_coupon_codes(check, at, given.coupon_codes.unwrap_or_default()),
+            destination: read_destination(check, at, given.address.map(|address| *address), given.address_id),
+            shipping_method: check_shipping_method(check, at, given.shipping_method_id),
+            currency: given.currency.and_then(|text| check.parsed(format_args!("{at}/currency"), &text)),
+            expected_total: check.value(format_args!("{at}/expected_total"), given.expected_total),
             payment_method: given
                 .payment_provider
                 .and_then(|text| check.payment_method(format_args!("{at}/payment_provider"), &text)),
             queue_passes: self.queue_passes(check, at, &given.queue_tokens.unwrap_or_default()),
-            note: check.text(format_args!("{at}/note"), given.note)?,
+            note: check.long_text(format_args!("{at}/note"), given.note.unwrap_or_default(), TEXT_CHARS_MAX)?,
             items: items?,
             manual: None,
         })
@@ -144,45 +144,42 @@ impl Call {
     }
 }
 
-impl Check {
-    /// Checks coupon codes. People paste them, so blanks at their ends are removed.
-    pub fn coupon_codes(&mut self, at: &str, codes: Vec<String>) -> Vec<String> {
-        if codes.len() > COUPONS_MAX {
-            let message = format_args!("must have at most {COUPONS_MAX} codes, has {}", codes.len());
-            self.wrong(format_args!("{at}/coupon_codes"), "TOO_MANY", message);
-            return Vec::new();
+/// Checks coupon codes. People paste them, so blanks at their ends are removed.
+pub fn check_coupon_codes(check: &mut Check, at: &str, codes: Vec<String>) -> Vec<String> {
+    if codes.len() > COUPONS_MAX {
+        let message = format_args!("must have at most {COUPONS_MAX} codes, has {}", codes.len());
+        check.wrong(format_args!("{at}/coupon_codes"), "TOO_MANY", message);
+        return Vec::new();
+    }
+    let read = |(row, code): (usize, &String)| {
+        check.label(format_args!("{at}/coupon_codes/{row}"), code.trim(), CODE_CHARS_MAX)
+    };
+    codes.iter().enumerate().filter_map(read).collect()
+}
+
+pub fn read_destination(
+    check: &mut Check,
+    at: &str,
+    address: Option<AddressBody>,
+    id: Option<String>,
+) -> Option<Destination> {
+    match (address, id) {
+        (None, None) => None,
+        (Some(address), None) => {
+            check.read(format_args!("{at}/address"), address).map(Box::new).map(Destination::Address)
         }
-        let read = |(row, code): (usize, &String)| {
-            self.label(format_args!("{at}/coupon_codes/{row}"), code.trim(), CODE_CHARS_MAX)
-        };
-        codes.iter().enumerate().filter_map(read).collect()
-    }
-
-    pub fn destination(&mut self, at: &str, address: Option<AddressBody>, id: Option<String>) -> Option<Destination> {
-        match (address, id) {
-            (None, None) => None,
-            (Some(address), None) => {
-                self.address(&format!("{at}/address"), address).map(Box::new).map(Destination::Address)
-            }
-            (None, Some(id)) => {
-                self.label(format_args!("{at}/address_id"), &id, CODE_CHARS_MAX).map(Destination::Saved)
-            }
-            (Some(_), Some(_)) => {
-                self.wrong(
-                    format_args!("{at}/address_id"),
-                    "INVALID",
-                    format_args!("must not be sent together with address"),
-                );
-                None
-            }
+        (None, Some(id)) => check.label(format_args!("{at}/address_id"), &id, CODE_CHARS_MAX).map(Destination::Saved),
+        (Some(_), Some(_)) => {
+            check.wrong(
+                format_args!("{at}/address_id"),
+                "INVALID",
+                format_args!("must not be sent together with address"),
+            );
+            None
         }
     }
+}
 
-    pub fn shipping_method(&mut self, at: &str, id: Option<String>) -> Option<Uid> {
-        self.id::<DocumentId<ShippingMethod>>(format_args!("{at}/shipping_method_id"), &id?).map(PrefixedId::uid)
-    }
-
-    pub fn expected_total(&mut self, at: &str, total: Option<GivenMoney>) -> Option<Money> {
-        self.read(format_args!("{at}/expected_total"), total?)
-    }
+pub fn check_shipping_method(check: &mut Check, at: &str, id: Option<String>) -> Option<Uid> {
+    check.id::<DocumentId<ShippingMethod>>(format_args!("{at}/shipping_method_id"), &id?).map(PrefixedId::uid)
 }

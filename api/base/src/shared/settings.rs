@@ -25,7 +25,7 @@ use crate::{
     endpoint::{Call, Endpoint},
     request::{
         body::parse,
-        check::{Check, PUBLIC_URL_CHARS_MAX},
+        check::{Check, PUBLIC_URL_CHARS_MAX, check_public_url},
         headers,
         inputs::{GivenCurrency, GivenSpan, GivenZone, Label, Omittable},
     },
@@ -140,7 +140,7 @@ impl SettingsPatch {
         changes.set("language", self.language.0);
         changes.set("further_languages", self.further_languages.0.map(|given| given.map(BTreeSet::from_iter)));
 
-        changes.set("public_url", self.public_url.0.map(|given| given.map(|url| check.public_url(&url))));
+        changes.set("public_url", self.public_url.0.map(|given| given.map(|url| check_public_url(&mut check, &url))));
         changes.set("drop_alerts", self.drop_alerts.0);
         changes.set("files_in_own_language", self.files_in_own_language.0);
         changes.done(check)

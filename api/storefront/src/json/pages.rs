@@ -6,13 +6,13 @@ use agora_api_base::{
         problem::{ApiResult, Problem},
         schema::{self, about},
     },
-    shared::markdown,
 };
 use agora_domain::{
     Uid,
     catalogue::slug_of,
     content::{LegalRole, Page},
     document::DocumentId,
+    markdown,
     shop::ShopLanguage,
 };
 use schemars::JsonSchema;

@@ -98,7 +98,7 @@ async fn put(call: Call) -> ApiResult<Reply> {
                 check.wrong(format_args!("/texts{}", pointer_step(key)), "INVALID", format_args!("{fault}"));
             }
         }
-        check.done(Some(()))
+        Ok(check.done(Some(()))?)
     };
     replace::put(&FORM, call, id, accept).await
 }

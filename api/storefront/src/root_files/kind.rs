@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 
 use agora_api_base::kinds::FIXED_PAGES;
 use agora_domain::{
+    check::{Check, FieldFault},
     document::{DocumentBody, DocumentKind, NoAction, TERMS_LEVEL},
     form,
-    pricing::{CheckedRule, RuleCheck, RuleFault},
+    pricing::CheckedRule,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -47,19 +48,19 @@ impl RootFiles {
 }
 
 impl CheckedRule for RootFiles {
-    fn faults(&self) -> Vec<RuleFault> {
-        let mut check = RuleCheck::default();
+    fn faults(&self) -> Vec<FieldFault> {
+        let mut check = Check::default();
         let mut names = BTreeSet::new();
         for (row, file) in check.list("/files", &self.files, Self::FILES_MAX) {
             let at = format!("/files/{row}/name");
-            check.label(&at, &file.name);
+            check.short_line(&at, &file.name);
             check.require(Self::is_name(&file.name), &at, "must be a free file name that ends in .txt, .html or .xml");
             check.unique(&at, &file.name, &mut names);
 
             let fits = file.text.len() <= TEXT_BYTES_MAX;
             check.require(fits, format!("/files/{row}/text"), format!("must have at most {TEXT_BYTES_MAX} bytes"));
         }
-        check.0
+        check.faults
     }
 }
 

@@ -20,13 +20,13 @@ use agora_api_base::{
 use agora_api_notifications::channels;
 use agora_domain::{
     Command,
+    check::Check,
     command::NAME_CHARS_MAX,
     document::{DocumentBody, DocumentId, DocumentOperation, ListKey},
     form,
     id::PrefixedId,
     messages::Medium,
     people::Permission,
-    pricing::RuleCheck,
     time::{DAY_MS, TimeSpan, Timestamp},
 };
 use http::Method;
@@ -139,7 +139,7 @@ fn routing(api: &ApiState, reader: &mut RuleReader<'_>, given: &Value) -> ApiRes
     let mut key = routing_key.map(|key| key.trim().to_owned());
     let mut new = AlertRouting { routes, disabled_rules, pagerduty, ..AlertRouting::default() };
 
-    let mut check = RuleCheck::default();
+    let mut check = Check::default();
     check.list("/routes", &new.routes, AlertRouting::ROUTES_MAX);
     for (at, route) in new.routes.iter_mut().take(AlertRouting::ROUTES_MAX).enumerate() {
         check_route(reader, at, route)?;
@@ -148,8 +148,8 @@ fn routing(api: &ApiState, reader: &mut RuleReader<'_>, given: &Value) -> ApiRes
         let rules = api.part::<PagerDutyClient>().0.rules();
         match rules.check_url(&route.url) {
             Ok(url) if url.scheme() == "https" || rules.private_networks => {}
-            Ok(_) => check.add("/pagerduty/url", "INVALID", "must begin with https://"),
-            Err(reason) => check.add("/pagerduty/url", "INVALID", reason),
+            Ok(_) => check.wrong("/pagerduty/url", "INVALID", "must begin with https://"),
+            Err(reason) => check.wrong("/pagerduty/url", "INVALID", reason),
         }
         let is_key = |key: &str| key.len() == ROUTING_KEY_CHARS && key.bytes().all(|byte| byte.is_ascii_alphanumeric());
         let message = "must be the 32 letters and digits of an integration key for the Events API v2";
@@ -159,12 +159,12 @@ fn routing(api: &ApiState, reader: &mut RuleReader<'_>, given: &Value) -> ApiRes
         let is_same_service = old.pagerduty.is_some_and(|before| before.url == route.url);
         new.encrypted_routing_key = key.or(old.encrypted_routing_key.filter(|_| is_same_service));
         if new.encrypted_routing_key.is_none() {
-            check.add("/routing_key", "REQUIRED", "is required for a new address of PagerDuty");
+            check.wrong("/routing_key", "REQUIRED", "is required for a new address of PagerDuty");
         }
     } else {
         check.require(key.is_none(), "/routing_key", "needs `pagerduty`");
     }
-    reader.report(check.0);
+    reader.report(check.faults);
     Ok(Some(AlertRouting { lineage: lineage_text(api), ..new }))
 }
 
@@ -206,7 +206,7 @@ fn silence(reader: &mut RuleReader<'_>, given: &Value, now_ms: i64) -> ApiResult
     let ms = duration.parse::<TimeSpan>().map_or(0, |span| span.ms);
     let new = AlertSilence { rules, label, reason, ends_at: Timestamp::clamped(now_ms.saturating_add_unsigned(ms)) };
 
-    let mut check = RuleCheck::default();
+    let mut check = Check::default();
     check.require((1_000..=SILENCE_MS_MAX).contains(&ms), "/duration", "must be a duration from 1s to 30d");
     check.require(!new.rules.is_empty(), "/rules", "must name at least one rule");
     check.list("/rules", &new.rules, AlertSilence::RULES_MAX);
@@ -214,6 +214,6 @@ fn silence(reader: &mut RuleReader<'_>, given: &Value, now_ms: i64) -> ApiResult
     let is_word = |word: &str| !word.is_empty() && word.len() <= NAME_CHARS_MAX && !word.contains([' ', '"', ',']);
     let is_label = |label: &str| label.split_once('=').is_some_and(|(name, value)| is_word(name) && is_word(value));
     check.require(new.label.as_deref().is_none_or(is_label), "/label", "must be one label, such as node=2");
-    reader.report(check.0);
+    reader.report(check.faults);
     Ok(Some(new))
 }

@@ -151,7 +151,7 @@ impl NewCategory {
             description: check.value("/description", self.description),
             picture: check.value("/picture", self.picture),
         };
-        check.done(Some(category))
+        Ok(check.done(Some(category))?)
     }
 }
 
@@ -177,7 +177,7 @@ impl CategoryMove {
     fn into_action(self) -> ApiResult<CategoryAction> {
         let mut check = Check::default();
         let parent_id = check.value("/parent_id", self.parent_id);
-        check.done(Some(CategoryAction::Move { parent_id }))
+        Ok(check.done(Some(CategoryAction::Move { parent_id }))?)
     }
 }
 

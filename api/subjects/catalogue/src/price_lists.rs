@@ -9,7 +9,7 @@ use agora_api_base::{
     request::{
         as_sent::SentRequest,
         body::parse,
-        check::Check,
+        check::{Check, check_window_bound},
         headers,
         inputs::{GivenCurrency, GivenId, Label, List, Omittable, Ranged, UpperCode},
     },
@@ -164,8 +164,9 @@ impl PriceListBody {
             [("starts_at", self.starts_at, &mut window.starts_at), ("ends_at", self.ends_at, &mut window.ends_at)]
         {
             let Some(given) = given.0 else { continue };
-            *field =
-                given.and_then(|text| check.window_bound(format_args!("/{name}"), &text, name == "ends_at", &zone));
+            *field = given.and_then(|text| {
+                check_window_bound(&mut check, format_args!("/{name}"), &text, name == "ends_at", &zone)
+            });
             match field {
                 Some(instant) => changes.set(name, Some(*instant)),
                 None => changes.reset(name),
@@ -210,7 +211,7 @@ impl ListPricesBody {
             prices.push(ListPrice { sku_id, min_quantity, price_minor });
         }
         prices.sort_unstable_by_key(|price| (price.sku_id, price.min_quantity));
-        check.done(Some(prices))
+        Ok(check.done(Some(prices))?)
     }
 }
 

@@ -7,8 +7,8 @@ use std::{
 
 use agora_api_base::{
     request::{
-        check::Check,
-        inputs::{FreeText, GivenId, Label, List, Omittable, Ranged, Unchecked},
+        check::{Check, check_window_bound},
+        inputs::{FreeText, GivenId, Label, List, Markdown, Omittable, Ranged, Unchecked},
     },
     response::{money::GivenMoney, problem::ApiResult, time::ShopZone},
 };
@@ -106,7 +106,7 @@ struct NewVariantSale {
 impl NewVariantSale {
     fn read(&self, check: &mut Check, at: &str, zone: &ShopZone) -> Option<VariantSale> {
         let [starts_at, ends_at] = [("starts_at", &self.starts_at), ("ends_at", &self.ends_at)].map(|(name, text)| {
-            check.window_bound(format_args!("{at}/{name}"), text.as_deref()?, name == "ends_at", zone)
+            check_window_bound(check, format_args!("{at}/{name}"), text.as_deref()?, name == "ends_at", zone)
         });
         if let Some((start, _)) = starts_at.zip(ends_at).filter(|(start, end)| start >= end) {
             check.wrong(format_args!("{at}/ends_at"), "OUT_OF_RANGE", format_args!("must be after starts_at, {start}"));
@@ -183,7 +183,7 @@ impl ProductBody {
                 sales.push((row, sale.as_ref().and_then(|sale| sale.read(&mut check, &at, &zone))));
             }
         }
-        check.done(Some(sales))
+        Ok(check.done(Some(sales))?)
     }
 
     /// # Errors
@@ -196,7 +196,7 @@ impl ProductBody {
         // Without options, no variant can have a value for one.
         self.options.0.get_or_insert_default();
         let fields = self.into_fields(&mut check, &[]);
-        check.done(Some(fields))
+        Ok(check.done(Some(fields))?)
     }
 
     /// Also returns what each variant omits.
@@ -210,7 +210,7 @@ impl ProductBody {
         if fields == ProductFields::default() && !has_annotation {
             check.wrong("", "REQUIRED", "must have at least one field");
         }
-        check.done(Some((fields, omitted)))
+        Ok(check.done(Some((fields, omitted)))?)
     }
 
     /// Converts the fields. Those with errors have any value.
@@ -223,8 +223,11 @@ impl ProductBody {
             title: self.title.0.map(|title| check.value("/title", title)),
             slug: self.slug.0.map(|slug| slug.map_or_else(String::new, |slug| checked_slug(check, slug))),
             description: self.description.0.map(|text| {
-                let read = if is_markdown { Check::markdown } else { Check::long_text };
-                read(check, format_args!("/description"), text.0, DESCRIPTION_CHARS_MAX).unwrap_or_default()
+                if is_markdown {
+                    check.value("/description", Markdown::<DESCRIPTION_CHARS_MAX>(text.0))
+                } else {
+                    check.value("/description", text)
+                }
             }),
             description_format: self.description_format.0,
             status: self.status.0,

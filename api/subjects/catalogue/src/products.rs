@@ -16,13 +16,14 @@ use agora_api_base::{
         reply::Reply,
         time::ShopZone,
     },
-    shared::{markdown, opening_stock::check_opening_stock, settings::settings_in},
+    shared::{opening_stock::check_opening_stock, settings::settings_in},
 };
 use agora_domain::{
     Answer, Command, Document, KeyRef,
     catalogue::{DescriptionFormat, OmittedFields, Product, ProductAction, ProductFields},
     document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
     id::PrefixedId,
+    markdown,
     people::Permission,
 };
 use http::Method;
@@ -138,7 +139,7 @@ async fn check_kept_format(
     if stored.read::<Product>()?.description_format == DescriptionFormat::Markdown {
         check.wrong("/description", "INVALID", format_args!("{advice}"));
     }
-    check.done(Some(()))
+    Ok(check.done(Some(()))?)
 }
 
 fn patch_command(id: DocumentId<Product>, version: u64, patch: String) -> Command {

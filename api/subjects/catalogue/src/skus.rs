@@ -93,7 +93,7 @@ impl NewSku {
         let price = check.read("/price", self.price);
         let sellable = self.sellable.unwrap_or(true);
         let parts = code.zip(name).zip(price);
-        check.done(parts.map(|((code, name), price)| Command::CreateSku { code, name, price, sellable }))
+        Ok(check.done(parts.map(|((code, name), price)| Command::CreateSku { code, name, price, sellable }))?)
     }
 }
 
@@ -110,10 +110,10 @@ impl SkuPatch {
         let name = check.value("/name", self.name);
         let price = check.value("/price", self.price);
         let sellable = self.sellable.0;
-        check.done(Some(match self.listed.0 {
+        Ok(check.done(Some(match self.listed.0 {
             Some(listed) => Command::ListSku { sku, expected_version, price, name, sellable, listed },
             None => Command::ChangeSku { sku, expected_version, price, name, sellable },
-        }))
+        }))?)
     }
 }
 

@@ -13,6 +13,7 @@ use agora_api_base::{
     },
     request::{
         headers::{self, Reading},
+        inputs::Markdown,
         parameters,
     },
     response::{
@@ -108,7 +109,7 @@ struct TranslationState {
 fn checked(mut translation: Translation, reader: &mut RuleReader<'_>) -> ApiResult<Translation> {
     let description = translation.description.take().filter(|text| !text.trim().is_empty());
     translation.description =
-        description.and_then(|text| reader.check.markdown(format_args!("/description"), text, BODY_BYTES_MAX));
+        description.and_then(|text| reader.check.read("/description", Markdown::<BODY_BYTES_MAX>(text)));
     if let Some(name) = &translation.name {
         reader.check.label(format_args!("/name"), name, NAME_CHARS_MAX);
     }

@@ -136,7 +136,7 @@ impl NewMember {
                 check.wrong(format_args!("{at}"), "INVALID", format_args!("must be host:port"));
             }
         }
-        check.done(Some(self))
+        Ok(check.done(Some(self))?)
     }
 }
 

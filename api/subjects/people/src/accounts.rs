@@ -94,7 +94,7 @@ impl NewAccount {
                 None
             }
         };
-        check.done(name.zip(kind).map(|(name, kind)| Command::CreateAccount { name, kind }))
+        Ok(check.done(name.zip(kind).map(|(name, kind)| Command::CreateAccount { name, kind }))?)
     }
 }
 

@@ -11,7 +11,10 @@ use agora_api_base::{
         problem::{ApiResult, Code, FieldError, Problem},
         reply::Reply,
     },
-    shared::{approvals::approval_rules, buyers::cart_access::check_not_disabled},
+    shared::{
+        approvals::approval_rules,
+        buyers::{cart_access::check_not_disabled, check_buyer_email},
+    },
 };
 use agora_domain::{
     AccountId, Command,
@@ -53,7 +56,7 @@ async fn change(mut call: Call) -> ApiResult<Reply> {
     let id = call.account_id()?;
     let given = parse::<NewCustomerEmail>(&call.body().await?)?;
     let mut check = Check::default();
-    let email = check.buyer_email(&given.email);
+    let email = check_buyer_email(&mut check, &given.email);
     let email = check.done(email)?;
     let key = call.key_of_content(json_text(&(id.to_string(), &email)).as_bytes())?;
     ensure_customer(&call, id).await?;

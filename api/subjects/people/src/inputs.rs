@@ -3,9 +3,12 @@
 use std::fmt;
 
 use agora_actors::ShopRules;
-use agora_api_base::request::{
-    check::Check,
-    inputs::{Label, List, Unchecked},
+use agora_api_base::{
+    request::{
+        check::Check,
+        inputs::{Label, List, Unchecked},
+    },
+    shared::postal_address::check_possible_phone,
 };
 use agora_domain::{command::NAME_CHARS_MAX, typed::plain_code};
 use schemars::JsonSchema;
@@ -41,7 +44,7 @@ pub struct TypedPhone(String);
 pub fn check_phone(check: &mut Check, rules: &ShopRules, typed: &TypedPhone) -> String {
     let text = plain_code(&typed.0);
     if rules.is_set_up {
-        check.possible_phone("/phone", &text, &rules.pricing.set().trade.country);
+        check_possible_phone(check, "/phone", &text, &rules.pricing.set().trade.country);
     }
     if text.is_empty() { text } else { check.value("/phone", Label::<PHONE_CHARS_MAX>(text)) }
 }

@@ -13,7 +13,7 @@ use agora_api_base::{
         problem::{ApiResult, Code, Details, Problem, Success, WasApplied},
         reply::Reply,
     },
-    shared::postal_address::AddressBody,
+    shared::{buyers::check_buyer_email, postal_address::AddressBody},
 };
 use agora_domain::{
     AccountId, Command,
@@ -66,7 +66,7 @@ fn read(call: &Call, given: CustomerToCreate) -> ApiResult<(MovedCustomer, Optio
     let addresses = check.value("/addresses", addresses);
     let tags = check_tags(&mut check, given.tags.unwrap_or_default());
     let customer = MovedCustomer {
-        email: check.buyer_email(&given.email),
+        email: check_buyer_email(&mut check, &given.email),
         name: check.value("/name", given.name),
         phone: check_phone(&mut check, &rules, &given.phone.unwrap_or_default()),
         level: None,
@@ -74,7 +74,7 @@ fn read(call: &Call, given: CustomerToCreate) -> ApiResult<(MovedCustomer, Optio
         details: ImportedDetails { tags, ..ImportedDetails::default() },
     };
     let password = check.value("/password", given.password);
-    check.done(Some((customer, password)))
+    Ok(check.done(Some((customer, password)))?)
 }
 
 /// Names the owner of a taken e-mail address by the id that the endpoints of customers accept, and omits

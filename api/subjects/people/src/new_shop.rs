@@ -14,7 +14,11 @@ use agora_api_base::{
         own_writes::{accepted, write_once},
     },
     endpoint::{Call, Endpoint},
-    request::{body::parse, check::Check, inputs::GivenPassword},
+    request::{
+        body::parse,
+        check::Check,
+        inputs::{GivenEmail, GivenPassword},
+    },
     response::{
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
@@ -103,7 +107,7 @@ pub async fn prepare_new_shop(api: &ApiState) -> ApiResult<Option<String>> {
 async fn claim(mut call: Call) -> ApiResult<Reply> {
     let given: NewFirstOwner = parse(&call.body().await?)?;
     let mut check = Check::default();
-    let email = check.email(format_args!("/email"), given.email.trim());
+    let email = check.read("/email", GivenEmail(given.email.trim().to_owned()));
     let password = check.read("/password", given.password);
     let (email, password) = check.done(email.zip(password))?;
     let _turn = ONE_CLAIM.take(&call.api).await;

@@ -13,7 +13,7 @@ use agora_api_base::{
     request::{
         body::{Nothing, parse},
         check::Check,
-        inputs::{GivenPassword, Omittable},
+        inputs::{GivenEmail, GivenPassword, Omittable},
     },
     response::{
         problem::{ApiResult, Code, Success},
@@ -271,7 +271,7 @@ async fn send_link<P: ResettablePerson>(mut call: Call) -> ApiResult<Reply> {
     call.count_write()?;
     let given = parse::<PasswordResetRequest>(&call.body().await?)?;
     let mut check = Check::default();
-    let email = check.email(format_args!("/email"), given.email.trim());
+    let email = check.read("/email", GivenEmail(given.email.trim().to_owned()));
     let email = check.done(email)?;
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let (mails, code) = (Mails::new(&call.api, &view)?, P::code_with(&email));

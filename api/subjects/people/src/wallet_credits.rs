@@ -97,7 +97,7 @@ struct CreditRejection {
 fn rejection(body: &[u8], by: String) -> ApiResult<CreditReview> {
     let mut check = Check::default();
     let reason = check.read("/reason", parse_or_empty::<CreditRejection>(body)?.reason.unwrap_or_default());
-    check.done(reason.map(|reason| CreditReview::Reject { by, reason }))
+    Ok(check.done(reason.map(|reason| CreditReview::Reject { by, reason }))?)
 }
 
 async fn review(mut call: Call, read: fn(&[u8], String) -> ApiResult<CreditReview>) -> ApiResult<Reply> {

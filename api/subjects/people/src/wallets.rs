@@ -69,7 +69,7 @@ impl WalletAdjustment {
         let mut check = Check::default();
         let amount = check.read("/amount", self.amount);
         let reason = check.read("/reason", self.reason.unwrap_or_default());
-        check.done(amount.zip(reason).map(|(amount, reason)| Command::AdjustWallet { account, amount, reason }))
+        Ok(check.done(amount.zip(reason).map(|(amount, reason)| Command::AdjustWallet { account, amount, reason }))?)
     }
 }
 

@@ -4,7 +4,7 @@ use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint, written_document},
     forms::{Form, FormBody, NewBody, RuleReader, RuleWrite},
-    request::headers::Reading,
+    request::{check::check_public_url, headers::Reading},
     response::{
         problem::{ApiResult, Success},
         reply::Reply,
@@ -14,7 +14,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     Command, Currency,
-    command::NAME_CHARS_MAX,
+    command::{NAME_CHARS_MAX, TEXT_CHARS_MAX},
     document::{AUDIT_LEVEL, DocumentBody},
     form,
     order::PaymentMethod,
@@ -154,7 +154,7 @@ fn given_setup(write: &RuleWrite) -> ApiResult<ShopSetup> {
             reader.wrong("/currency", "INVALID", "must be a code of ISO 4217, such as CNY or EUR");
         }
         let language = given["language"].as_str().and_then(ShopLanguage::parse);
-        let public_url = text("public_url").map(|url| reader.check.public_url(&url));
+        let public_url = text("public_url").map(|url| check_public_url(reader.check, &url));
         let tax = serde_json::from_value::<HomeTax>(given["tax"].clone()).ok();
         let region = tax.as_ref().and_then(|tax| tax.region.as_deref());
         if region.is_some_and(|region| country_of_region(region) != country.as_deref()) {
@@ -187,7 +187,11 @@ fn given_setup(write: &RuleWrite) -> ApiResult<ShopSetup> {
 fn given_payment(reader: &mut RuleReader<'_>, content: &Value) -> ApiResult<Option<ManualPayment>> {
     let Ok(payment) = serde_json::from_value::<ManualPayment>(content.clone()) else { return Ok(None) };
     let stored: CheckoutSettings = reader.rows.content(CheckoutSettings::KIND.only_id())?.unwrap_or_default();
-    reader.check.text(format_args!("/payment/bank_details"), payment.bank_details.clone());
+    reader.check.long_text(
+        format_args!("/payment/bank_details"),
+        payment.bank_details.clone().unwrap_or_default(),
+        TEXT_CHARS_MAX,
+    );
     let details = payment.bank_details.as_ref().unwrap_or(&stored.bank_details);
     if payment.method == PaymentMethod::BankTransfer && details.trim().is_empty() {
         reader.wrong("/payment/bank_details", "REQUIRED", "missing field `bank_details`");

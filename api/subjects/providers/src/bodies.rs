@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use agora_api_base::{
     request::{
-        check::{Check, PUBLIC_URL_CHARS_MAX},
+        check::{Check, PUBLIC_URL_CHARS_MAX, check_public_url},
         fields::{object_or_empty, present},
         inputs::{FreeText, Label},
     },
@@ -88,7 +88,7 @@ impl<S: ServiceFamily> NewProviderAccount<S> {
             provider: self.provider,
             name: check.value("/name", self.name),
             status: self.status,
-            public_url: check.public_url(&self.public_url),
+            public_url: check_public_url(&mut check, &self.public_url),
             ids: BTreeMap::new(),
             encrypted_keys: String::new(),
             options: self.options,
@@ -106,7 +106,7 @@ impl<S: ServiceFamily> NewProviderAccount<S> {
             &account.options,
             account.ids.get("app_id").map(String::as_str),
         );
-        check.done(Some(account))
+        Ok(check.done(Some(account))?)
     }
 }
 
@@ -121,7 +121,7 @@ impl ProviderAccountPatch {
             check.wrong("", "REQUIRED", "must have at least one field");
         }
         account.name = self.name.map_or(account.name, |text| check.value("/name", Label::<NAME_CHARS_MAX>(text)));
-        account.public_url = self.public_url.map_or(account.public_url, |text| check.public_url(&text));
+        account.public_url = self.public_url.map_or(account.public_url, |text| check_public_url(&mut check, &text));
         account.status = self.status.unwrap_or(account.status);
         account.options = self.options.unwrap_or_default().apply(account.options);
         check_account_options(&mut check, account.provider.name(), &account.options);
@@ -134,7 +134,7 @@ impl ProviderAccountPatch {
             &account.options,
             account.ids.get("app_id").map(String::as_str),
         );
-        check.done(Some(account))
+        Ok(check.done(Some(account))?)
     }
 }
 

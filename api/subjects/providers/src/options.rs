@@ -3,7 +3,7 @@
 use std::fmt;
 
 use agora_api_base::request::{
-    check::Check,
+    check::{Check, check_whole},
     fields::{Whole, nullable},
 };
 use agora_domain::{
@@ -111,7 +111,7 @@ pub(super) fn check_wechat_options(check: &mut Check, service: &str, options: &A
     let Some(limits) = options.transfer_limits else { return };
     for (field, minor) in [("max_minor", limits.max_minor), ("daily_limit_minor", limits.daily_limit_minor)] {
         let given = Whole(Some(minor.into()));
-        check.whole(format_args!("/options/transfer_limits/{field}"), given, LIMIT_MINOR_MIN, LIMIT_MINOR_MAX);
+        check_whole(check, format_args!("/options/transfer_limits/{field}"), given, LIMIT_MINOR_MIN, LIMIT_MINOR_MAX);
     }
 }
 

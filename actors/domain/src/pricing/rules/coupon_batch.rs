@@ -4,11 +4,12 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    faults::{CheckedRule, RuleCheck, RuleFault},
+    faults::CheckedRule,
     promotion::{BATCH_KIND, Promotion},
     status::RuleWindow,
 };
 use crate::{
+    check::{Check, FieldFault},
     document::{
         DocumentBody, DocumentId, DocumentKind, DocumentList, DocumentReference, ListKey, NoAction, SELLING_LEVEL,
         TERMS_LEVEL,
@@ -115,8 +116,8 @@ impl CouponBatch {
 }
 
 impl CheckedRule for CouponBatch {
-    fn faults(&self) -> Vec<RuleFault> {
-        let mut check = RuleCheck::default();
+    fn faults(&self) -> Vec<FieldFault> {
+        let mut check = Check::default();
         check.code("/code", &self.code);
         check.range("/print", Some(self.print), 0, PRINTED_COUPONS_MAX);
         check.require(!self.public || self.print == 0, "/print", "must be 0 for a public batch");
@@ -135,7 +136,7 @@ impl CheckedRule for CouponBatch {
         check.range("/valid_for", self.valid_for, VALID_FOR_MIN, VALID_FOR_MAX);
         let outlasts_batch = self.extended_until.zip(self.ends_at).is_some_and(|(until, end)| until > end);
         check.require(!outlasts_batch, "/extended_until", "must be before or at ends_at");
-        check.0
+        check.faults
     }
 }
 

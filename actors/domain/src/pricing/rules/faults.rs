@@ -4,41 +4,23 @@
 use std::{collections::BTreeSet, fmt::Display};
 
 use super::{place::is_country, status::RuleWindow};
-use crate::{catalogue::PRICE_CODE_CHARS_MAX, lengths::NAME_CHARS_MAX, money::AMOUNT_MINOR_MAX};
-
-/// An invalid field of a rule.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RuleFault {
-    /// JSON Pointer (RFC 6901) to the field, such as `/tiers/1/off_minor`.
-    pub pointer: String,
-    /// One of the API's codes for fields, such as `OUT_OF_RANGE`.
-    pub code: &'static str,
-    pub message: String,
-}
+use crate::{
+    catalogue::PRICE_CODE_CHARS_MAX,
+    check::{Check, FieldFault},
+    lengths::NAME_CHARS_MAX,
+    money::AMOUNT_MINOR_MAX,
+};
 
 pub trait CheckedRule {
     /// Returns all invalid fields. A rule may be stored only if there are none.
-    fn faults(&self) -> Vec<RuleFault>;
+    fn faults(&self) -> Vec<FieldFault>;
 }
 
-/// Collects faults. `at` is always a JSON Pointer, and an absent value is valid.
-#[derive(Default)]
-pub struct RuleCheck(pub Vec<RuleFault>);
-
-impl RuleCheck {
-    pub fn add(&mut self, at: impl Display, code: &'static str, message: impl Display) {
-        self.0.push(RuleFault { pointer: at.to_string(), code, message: message.to_string() });
-    }
-
-    pub fn require(&mut self, is_valid: bool, at: impl Display, message: impl Display) {
-        if !is_valid {
-            self.add(at, "INVALID", message);
-        }
-    }
-
+/// `at` is always a JSON Pointer, and an absent value is valid.
+impl Check {
     pub fn range<N: PartialOrd + Display>(&mut self, at: impl Display, value: Option<N>, min: N, max: N) {
         if let Some(value) = value.filter(|value| *value < min || *value > max) {
-            self.add(at, "OUT_OF_RANGE", format_args!("must be from {min} to {max}, is {value}"));
+            self.wrong(at, "OUT_OF_RANGE", format_args!("must be from {min} to {max}, is {value}"));
         }
     }
 
@@ -47,13 +29,11 @@ impl RuleCheck {
     }
 
     pub fn code(&mut self, at: impl Display, code: &str) {
-        let is_code_byte = |byte| matches!(byte, b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'_');
-        let is_valid = (1..=PRICE_CODE_CHARS_MAX).contains(&code.len()) && code.bytes().all(is_code_byte);
-        self.require(is_valid, at, format_args!("must have 1 to {PRICE_CODE_CHARS_MAX} characters of A-Z 0-9 - _"));
+        self.upper_code(format_args!("{at}"), code, PRICE_CODE_CHARS_MAX);
     }
 
     /// Checks a short text by which rules refer to each other, such as a stack group.
-    pub fn label(&mut self, at: impl Display, text: &str) {
+    pub fn short_line(&mut self, at: impl Display, text: &str) {
         self.line(at, text, PRICE_CODE_CHARS_MAX);
     }
 
@@ -79,14 +59,14 @@ impl RuleCheck {
     /// Checks the length of a list. Returns at most `max` of its items, with their positions.
     pub fn list<'a, T>(&mut self, at: impl Display, items: &'a [T], max: usize) -> Vec<(usize, &'a T)> {
         if items.len() > max {
-            self.add(at, "TOO_MANY", format_args!("must have at most {max}, has {}", items.len()));
+            self.wrong(at, "TOO_MANY", format_args!("must have at most {max}, has {}", items.len()));
         }
         items.iter().take(max).enumerate().collect()
     }
 
     pub fn unique<T: Ord>(&mut self, at: impl Display, value: T, seen: &mut BTreeSet<T>) {
         if !seen.insert(value) {
-            self.add(at, "DUPLICATE", "is listed twice: remove one of them");
+            self.wrong(at, "DUPLICATE", "is listed twice: remove one of them");
         }
     }
 }

@@ -3,35 +3,36 @@
 use std::collections::BTreeSet;
 
 use super::{
-    faults::{CheckedRule, RuleCheck, RuleFault},
+    faults::CheckedRule,
     promotion::{DiscountTier, GIFTS_MAX, Promotion, PromotionType, TIERS_MAX, WHOLE_BPS},
     scope::{PromotionScope, SCOPE_CATEGORIES_MAX, SCOPE_SKUS_MAX},
     status::RuleWindow,
 };
 use crate::{
     catalogue::{Category, LIST_CUSTOMERS_MAX, LIST_PRICES_MAX},
+    check::{Check, FieldFault},
     document::DocumentId,
     id::SkuId,
     sku::QUANTITY_UNITS_MAX,
 };
 
 impl CheckedRule for Promotion {
-    fn faults(&self) -> Vec<RuleFault> {
-        let mut check = RuleCheck::default();
+    fn faults(&self) -> Vec<FieldFault> {
+        let mut check = Check::default();
         check.code_and_name(&self.code, &self.name);
         self.check_fields_of_type(&mut check);
         self.check_numbers(&mut check);
         self.check_lists(&mut check);
         self.check_tiers(&mut check);
         if let Some(group) = &self.stack_group {
-            check.label("/stack_group", group);
+            check.short_line("/stack_group", group);
         }
         check.window("/", self.window());
         check.window("/balance_", RuleWindow(self.balance_starts_at, self.balance_ends_at));
         check.require(self.needs_coupon || !self.goes_first, "/goes_first", "requires needs_coupon");
         let message = "can be changed only for PERCENT, FIXED and THRESHOLD_OFF, and only to ITEM or ORDER";
         check.require(self.stage.is_none_or(|stage| stage == self.stage()), "/stage", message);
-        check.0
+        check.faults
     }
 }
 
@@ -60,7 +61,7 @@ impl Promotion {
         named
     }
 
-    fn check_fields_of_type(&self, check: &mut RuleCheck) {
+    fn check_fields_of_type(&self, check: &mut Check) {
         use PromotionType::{BuyXGetY, Fixed, FreeShipping, Gift, MemberPrice, Percent, Presale, ThresholdOff};
         // Each is a pair: whether this promotion may have the field, and whether it must.
         let required_by = |kind| (self.kind == kind, self.kind == kind);
@@ -101,12 +102,12 @@ impl Promotion {
         for (at, is_set, (is_allowed, is_required)) in fields {
             check.require(is_allowed || !is_set, at, format_args!("does not apply to type {kind}: remove it"));
             if is_required && !is_set {
-                check.add(at, "REQUIRED", format_args!("is required for type {kind}"));
+                check.wrong(at, "REQUIRED", format_args!("is required for type {kind}"));
             }
         }
     }
 
-    fn check_numbers(&self, check: &mut RuleCheck) {
+    fn check_numbers(&self, check: &mut Check) {
         let Self { min_minor, min_quantity, off_minor, off_bps, .. } = *self;
         check_tier(check, "", &DiscountTier { min_minor, min_quantity, off_minor, off_bps });
         check.amount("/budget_minor", self.budget_minor, 0);
@@ -119,7 +120,7 @@ impl Promotion {
         check.range("/get_off_bps", self.get_off_bps, 1, WHOLE_BPS);
     }
 
-    fn check_lists(&self, check: &mut RuleCheck) {
+    fn check_lists(&self, check: &mut Check) {
         for (field, scope) in self.scopes() {
             let message = "requires that sku_ids and category_ids are empty";
             check.require(!scope.all || scope.is_for_all(), format_args!("/{field}/all"), message);
@@ -147,7 +148,7 @@ impl Promotion {
         }
     }
 
-    fn check_tiers(&self, check: &mut RuleCheck) {
+    fn check_tiers(&self, check: &mut Check) {
         let measures = |tier: &DiscountTier| (tier.min_minor.is_some(), tier.off_minor.is_some());
         for (row, tier) in check.list("/tiers", &self.tiers, TIERS_MAX) {
             let at = format!("/tiers/{row}");
@@ -165,7 +166,7 @@ impl Promotion {
                 let message = "must have a higher threshold and a higher discount than the tier before it";
                 check.require(tier.threshold() > before.threshold() && gives_more, &at, message);
             } else {
-                check.add(&at, "INVALID", "must have the same two fields as the tier before it");
+                check.wrong(&at, "INVALID", "must have the same two fields as the tier before it");
             }
         }
         let can_repeat = matches!(self.tiers[..], [DiscountTier { off_minor: Some(_), .. }]);
@@ -178,7 +179,7 @@ impl Promotion {
     }
 }
 
-fn check_tier(check: &mut RuleCheck, at: &str, tier: &DiscountTier) {
+fn check_tier(check: &mut Check, at: &str, tier: &DiscountTier) {
     check.amount(format_args!("{at}/min_minor"), tier.min_minor, 1);
     check.range(format_args!("{at}/min_quantity"), tier.min_quantity, 1, QUANTITY_UNITS_MAX);
     check.amount(format_args!("{at}/off_minor"), tier.off_minor, 1);

@@ -6,12 +6,13 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    faults::{CheckedRule, RuleCheck, RuleFault},
+    faults::CheckedRule,
     place::{canonical_place, country_of_region, is_country, place_codes},
     status::RuleStatus,
     tax::STANDARD_TAX_CLASS,
 };
 use crate::{
+    check::{Check, FieldFault},
     document::{
         AUDIT_LEVEL, DocumentBody, DocumentId, DocumentKind, DocumentList, DocumentReference, ListKey, NoAction,
         SELLING_LEVEL,
@@ -114,10 +115,10 @@ impl ShippingTemplate {
 }
 
 impl CheckedRule for ShippingTemplate {
-    fn faults(&self) -> Vec<RuleFault> {
-        let mut check = RuleCheck::default();
+    fn faults(&self) -> Vec<FieldFault> {
+        let mut check = Check::default();
         check.code("/code", &self.code);
-        check.label("/tax_class", &self.tax_class);
+        check.short_line("/tax_class", &self.tax_class);
         check.require(!self.zones.is_empty(), "/zones", "must have at least one zone");
         let mut places = BTreeSet::new();
         for (number, zone) in check.list("/zones", &self.zones, ZONES_MAX) {
@@ -136,7 +137,7 @@ impl CheckedRule for ShippingTemplate {
             check.require(!is_unused, at("step_fee_minor"), "requires step");
             check.amount(at("free_over_minor"), zone.free_over_minor, 1);
         }
-        check.0
+        check.faults
     }
 }
 
@@ -187,11 +188,11 @@ fn manual_carrier() -> String {
 }
 
 impl CheckedRule for ShippingMethod {
-    fn faults(&self) -> Vec<RuleFault> {
-        let mut check = RuleCheck::default();
+    fn faults(&self) -> Vec<FieldFault> {
+        let mut check = Check::default();
         check.code_and_name(&self.code, &self.name);
-        check.label("/carrier", &self.carrier);
-        check.0
+        check.short_line("/carrier", &self.carrier);
+        check.faults
     }
 }
 

@@ -6,11 +6,12 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    faults::{CheckedRule, RuleCheck, RuleFault},
+    faults::CheckedRule,
     place::{canonical_place, country_of_region, place_codes},
     status::RuleWindow,
 };
 use crate::{
+    check::{Check, FieldFault},
     document::{DocumentBody, DocumentKind, NoAction, SELLING_LEVEL},
     form,
     people::{AuditTopic, Permission},
@@ -54,7 +55,7 @@ impl TaxRate {
         RuleWindow(self.starts_at, self.ends_at)
     }
 
-    fn check(&self, check: &mut RuleCheck, at: &str) {
+    fn check(&self, check: &mut Check, at: &str) {
         if let Some(country) = &self.country {
             check.country(format_args!("{at}/country"), country);
         }
@@ -102,11 +103,11 @@ impl TaxSettings {
 }
 
 impl CheckedRule for TaxSettings {
-    fn faults(&self) -> Vec<RuleFault> {
-        let mut check = RuleCheck::default();
+    fn faults(&self) -> Vec<FieldFault> {
+        let mut check = Check::default();
         let mut codes = BTreeSet::new();
         for (number, class) in check.list("/classes", &self.classes, CLASSES_MAX) {
-            check.label(format_args!("/classes/{number}/code"), &class.code);
+            check.short_line(format_args!("/classes/{number}/code"), &class.code);
             check.unique(format_args!("/classes/{number}/code"), &class.code, &mut codes);
             for (row, rate) in check.list(format_args!("/classes/{number}/rates"), &class.rates, RATES_MAX) {
                 let at = format!("/classes/{number}/rates/{row}");
@@ -114,11 +115,11 @@ impl CheckedRule for TaxSettings {
                 let collides =
                     |other: &TaxRate| other.place() == rate.place() && other.window().overlaps(rate.window());
                 if class.rates[..row].iter().any(collides) {
-                    check.add(at, "DUPLICATE", "another rate applies at the same place and time: end one of them");
+                    check.wrong(at, "DUPLICATE", "another rate applies at the same place and time: end one of them");
                 }
             }
         }
-        check.0
+        check.faults
     }
 }
 

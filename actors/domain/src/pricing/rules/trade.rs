@@ -5,11 +5,9 @@ use std::ops::Not;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    faults::{CheckedRule, RuleCheck, RuleFault},
-    promotion::WHOLE_BPS,
-};
+use super::{faults::CheckedRule, promotion::WHOLE_BPS};
 use crate::{
+    check::{Check, FieldFault},
     document::{AUDIT_LEVEL, DocumentBody, DocumentKind, NoAction, SELLING_LEVEL},
     people::{AuditTopic, Permission},
 };
@@ -78,11 +76,11 @@ impl Default for TradeSettings {
 }
 
 impl CheckedRule for TradeSettings {
-    fn faults(&self) -> Vec<RuleFault> {
-        let mut check = RuleCheck::default();
+    fn faults(&self) -> Vec<FieldFault> {
+        let mut check = Check::default();
         check.country("/country", &self.country);
         check.range("/max_total_discount_bps", Some(self.max_total_discount_bps), 0, WHOLE_BPS);
-        check.0
+        check.faults
     }
 }
 

@@ -21,6 +21,7 @@ use std::{borrow::Cow, io, time::Duration};
 use agora_actors::{ReadError, WriteError};
 use agora_domain::{
     Rejection,
+    check::FieldFault,
     document::{CodedRefusal, state::UnreadableBody},
 };
 use agora_language::{KeyedMessage, Language};
@@ -36,11 +37,9 @@ use crate::{
     shared::{order_status::Transitions, sku_view::SkuView},
 };
 
+pub use agora_domain::check::FIELD_ERRORS_MAX;
 pub use codes::{Code, Success};
 pub use details::{Details, ShortageView, write_shortages};
-
-/// Maximum number of field errors in one response; further ones are left out.
-pub const FIELD_ERRORS_MAX: usize = 50;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, JsonSchema)]
 #[schemars(inline, with = "Value", extend("anyOf" = [{"type": "boolean"}, {"type": "string", "enum": ["unknown"]}]))]
@@ -280,6 +279,13 @@ pub struct ProblemView<'a> {
     applied: WasApplied,
     /// Whether the same request can succeed later without a change.
     retryable: bool,
+}
+
+impl From<Vec<FieldFault>> for Box<Problem> {
+    fn from(faults: Vec<FieldFault>) -> Self {
+        let errors = faults.into_iter().map(|fault| FieldError::body(fault.pointer, fault.code, fault.message));
+        Problem::invalid_all(errors.collect())
+    }
 }
 
 impl From<&Rejection> for Problem {

@@ -20,8 +20,9 @@ use super::cart_access::check_not_disabled;
 use crate::{
     access::{auth::Principal, identity::read},
     endpoint::Call,
-    request::check::Check,
+    request::{check::Check, inputs::GivenEmail},
     response::problem::{ApiResult, Code, Problem},
+    shared::postal_address::check_postal_rules,
 };
 
 /// Number of a buyer's newest orders among which the unpaid ones are counted.
@@ -53,14 +54,14 @@ impl Call {
     pub async fn check_address(&self, address: &Address) -> ApiResult<()> {
         let rules = self.api.shop.rules()?;
         let mut check = Check::default();
-        check.delivery_gaps(rules.for_visitors().address_gaps(address));
+        check_delivery_gaps(&mut check, rules.for_visitors().address_gaps(address));
         if rules.is_set_up && !check.has_errors() {
-            check.postal_rules(address);
+            check_postal_rules(&mut check, address);
         }
         if !check.has_errors() || self.is_retry(&read(&self.api, Consistency::Linearizable, None).await?)? {
             return Ok(());
         }
-        check.done(Some(()))
+        Ok(check.done(Some(()))?)
     }
 
     /// # Errors
@@ -126,14 +127,15 @@ impl Call {
             }
         }
         let mut check = Check::default();
-        check.delivery_gaps(
+        check_delivery_gaps(
+            &mut check,
             rules.for_visitors().shipping(shipped).delivery_gaps(purchase.shipping_method.is_some(), address.as_ref()),
         );
         // Without a street, the address only selects the tax.
         if let Some(address) = address.filter(|to| rules.is_set_up && !to.line1.is_empty() && !check.has_errors()) {
-            check.postal_rules(&address);
+            check_postal_rules(&mut check, &address);
         }
-        check.done(Some(()))
+        Ok(check.done(Some(()))?)
     }
 
     /// Counts a write without a key, or a read that takes as much work. Other writes and quotes are
@@ -216,35 +218,33 @@ impl Call {
     }
 }
 
-impl Check {
-    /// Checks the field `email`. Invisible or similar characters would make one address count as many.
-    pub fn buyer_email(&mut self, text: &str) -> Option<String> {
-        let text = with_ascii_domain(text.trim());
-        if !text.is_ascii() {
-            self.wrong(
-                format_args!("/email"),
-                "INVALID",
-                format_args!("must have only ASCII characters before the @, and a valid domain: type it again"),
-            );
-            return None;
-        }
-        let email = self.email(format_args!("/email"), &text)?;
-        if !is_possible_email(&email) {
-            let message = format_args!("cannot exist: check its dots and its ending, as in ada@example.com");
-            self.wrong(format_args!("/email"), "INVALID", message);
-            return None;
-        }
-        Some(email)
+/// Checks the field `email`. Invisible or similar characters would make one address count as many.
+pub fn check_buyer_email(check: &mut Check, text: &str) -> Option<String> {
+    let text = with_ascii_domain(text.trim());
+    if !text.is_ascii() {
+        check.wrong(
+            format_args!("/email"),
+            "INVALID",
+            format_args!("must have only ASCII characters before the @, and a valid domain: type it again"),
+        );
+        return None;
     }
+    let email = check.read("/email", GivenEmail(text))?;
+    if !is_possible_email(&email) {
+        let message = format_args!("cannot exist: check its dots and its ending, as in ada@example.com");
+        check.wrong(format_args!("/email"), "INVALID", message);
+        return None;
+    }
+    Some(email)
+}
 
-    fn delivery_gaps(&mut self, gaps: Vec<DeliveryGap>) {
-        for gap in gaps {
-            let at = gap.pointer();
-            if gap == DeliveryGap::Country {
-                self.wrong(format_args!("{at}"), "INVALID", format_args!("must be a country code such as CN"));
-            } else {
-                self.wrong(format_args!("{at}"), "REQUIRED", format_args!("is required for the delivery"));
-            }
+fn check_delivery_gaps(check: &mut Check, gaps: Vec<DeliveryGap>) {
+    for gap in gaps {
+        let at = gap.pointer();
+        if gap == DeliveryGap::Country {
+            check.wrong(format_args!("{at}"), "INVALID", format_args!("must be a country code such as CN"));
+        } else {
+            check.wrong(format_args!("{at}"), "REQUIRED", format_args!("is required for the delivery"));
         }
     }
 }

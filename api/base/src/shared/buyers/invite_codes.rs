@@ -57,7 +57,7 @@ impl Call {
             let message = format_args!("is not a valid invite code: check it, or continue without it");
             check.wrong(format_args!("/invite_code"), "NOT_FOUND", message);
         }
-        check.done(found.map(|(id, _)| id))
+        Ok(check.done(found.map(|(id, _)| id))?)
     }
 
     /// Binds a customer who is signing in to the agent with a code. An old link must not prevent a

@@ -5,3 +5,5 @@ mod checks;
 mod consent;
 pub mod invite_codes;
 pub mod language;
+
+pub use checks::check_buyer_email;

@@ -258,13 +258,13 @@ impl WithdrawalBody {
                 "must be a valid IBAN, or an account number of digits, letters, spaces and hyphens",
             );
         }
-        check.done(amount.zip(channel).map(|(amount, channel)| WantedWithdrawal {
+        Ok(check.done(amount.zip(channel).map(|(amount, channel)| WantedWithdrawal {
             agent_id,
             amount,
             channel,
             account,
             same_account_as,
-        }))
+        }))?)
     }
 }
 
@@ -331,7 +331,7 @@ fn check_wechat_transfer(rules: &WithdrawalRules, wanted: &WantedWithdrawal) -> 
         let message = format_args!("is required for wechat from {named}: send the payee's real name");
         check.wrong("/account/name", "REQUIRED", message);
     }
-    check.done(Some(()))
+    Ok(check.done(Some(()))?)
 }
 
 async fn create(mut call: Call) -> ApiResult<Reply> {

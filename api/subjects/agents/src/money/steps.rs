@@ -89,7 +89,7 @@ pub(super) struct PayoutReason {
 pub(super) fn read_reason(body: &[u8]) -> ApiResult<String> {
     let mut check = Check::default();
     let reason = check.read("/reason", parse_or_empty::<PayoutReason>(body)?.reason.unwrap_or_default());
-    check.done(reason)
+    Ok(check.done(reason)?)
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -101,7 +101,7 @@ struct PayoutReceipt {
 fn read_receipt(body: &[u8]) -> ApiResult<WithdrawalStep> {
     let mut check = Check::default();
     let reference = check.read("/reference", parse::<PayoutReceipt>(body)?.reference);
-    check.done(reference.map(|reference| WithdrawalStep::MarkPaid { reference }))
+    Ok(check.done(reference.map(|reference| WithdrawalStep::MarkPaid { reference }))?)
 }
 
 async fn take_step(mut call: Call, read: ReadStep) -> ApiResult<Reply> {

@@ -107,7 +107,7 @@ async fn requested_purchase(call: &mut Call) -> ApiResult<Purchase> {
     };
     let mut check = Check::default();
     let purchase = call.purchase(&mut check, "", given);
-    check.done(purchase)
+    Ok(check.done(purchase)?)
 }
 
 async fn quote(mut call: Call) -> ApiResult<Reply> {

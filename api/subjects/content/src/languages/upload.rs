@@ -105,7 +105,7 @@ impl LanguageUpload {
         let name = built_in.is_none().then(|| facts.name.clone());
         let file =
             LanguageFile { tag, name, parent: facts.parent, content: json_text(&UploadedTexts { facts, texts }) };
-        check.done(Some((file, ignored)))
+        Ok(check.done(Some((file, ignored)))?)
     }
 }
 

@@ -2,12 +2,13 @@
 
 use agora_api_base::{
     forms::{Form, RuleReader},
+    request::inputs::GivenEmail,
     response::problem::ApiResult,
-    shared::markdown,
 };
 use agora_domain::{
     content::{LookText, ShopLook},
     document::DocumentBody,
+    markdown,
     media::{MediaFile, MediaType, PictureHash},
     pricing::CheckedRule,
     shop::ShopLanguage,
@@ -23,7 +24,7 @@ fn checked(look: ShopLook, reader: &mut RuleReader<'_>) -> ApiResult<ShopLook> {
     reader.report(look.faults());
     check_languages(&look, reader)?;
     if let Some(email) = &look.contact.email {
-        reader.check.email(format_args!("/contact/email"), email);
+        reader.check.read("/contact/email", GivenEmail(email.to_owned()));
     }
     let mut texts = vec![("/footer_text".to_owned(), &look.footer_text)];
     let mut pictures = vec![

@@ -8,9 +8,8 @@ use agora_api_base::{
     endpoint::Endpoint,
     forms::{Form, RuleReader, routes},
     response::problem::ApiResult,
-    shared::markdown,
 };
-use agora_domain::{content::Page, document::ListKey, people::Permission, pricing::CheckedRule};
+use agora_domain::{content::Page, document::ListKey, markdown, people::Permission, pricing::CheckedRule};
 
 const ALL: &str = "/api/v2/pages";
 const ONE: &str = "/api/v2/pages/{page_id}";

@@ -83,7 +83,7 @@ impl NewTrackingEvent {
         }
         let description = check.value("/description", self.description.unwrap_or_default());
         let place = check.value("/place", self.place.unwrap_or_default());
-        check.done(Some(TrackingReport::Entered { at, status: self.status, description, place }))
+        Ok(check.done(Some(TrackingReport::Entered { at, status: self.status, description, place }))?)
     }
 }
 

@@ -8,7 +8,7 @@ use agora_api_base::{
     response::problem::ApiResult,
     shared::{
         items::ITEMS_MAX,
-        order_lines::{LineUnitsBody, merged_lines},
+        order_lines::{LineUnitsBody, check_line_units, merged_lines},
     },
 };
 use agora_domain::{
@@ -48,7 +48,7 @@ impl ParcelBody {
             let message = "must have a line, or be left out to ship everything";
             check.wrong(format_args!("{at}/lines"), "WRONG_LENGTH", message);
         }
-        let lines = merged_lines(check.line_units(format_args!("{at}/lines"), &self.lines.unwrap_or_default()));
+        let lines = merged_lines(check_line_units(check, format_args!("{at}/lines"), &self.lines.unwrap_or_default()));
         let location = check.value(format_args!("{at}/location_id"), self.location_id);
         let carrier = check.parsed(format_args!("{at}/carrier"), &self.carrier);
         let tracking_no = self.tracking_no.and_then(|text| check.parsed(format_args!("{at}/tracking_no"), &text));
@@ -89,12 +89,12 @@ impl ParcelBatchBody {
         if !(1..=BATCH_SHIPMENTS_MAX).contains(&count) {
             let message = format_args!("must have 1 to {BATCH_SHIPMENTS_MAX} shipments, has {count}");
             check.wrong("/shipments", "WRONG_LENGTH", message);
-            return check.done(None);
+            return Ok(check.done(None)?);
         }
         let rows = self.shipments.into_iter().enumerate();
         let requests = rows.filter_map(|(row, one)| one.read(&mut check, &format!("/shipments/{row}"), by));
         let requests = requests.collect();
-        check.done(Some(requests))
+        Ok(check.done(Some(requests))?)
     }
 }
 

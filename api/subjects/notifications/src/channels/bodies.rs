@@ -7,7 +7,7 @@ use agora_api_base::{
     request::{
         body::pointer_step,
         check::Check,
-        inputs::{FreeText, Label, Omittable},
+        inputs::{FreeText, GivenEmail, Label, Omittable},
     },
     response::problem::ApiResult,
 };
@@ -156,7 +156,7 @@ impl NotificationChannelPatch {
         if let Some(changes) = self.settings.0 {
             change_settings(&mut check, clients, &mut channel, changes);
         }
-        check.done(Some(channel))
+        Ok(check.done(Some(channel))?)
     }
 }
 
@@ -195,7 +195,7 @@ fn staff_recipients(check: &mut Check, medium: Medium, given: &[String]) -> Vec<
 /// Checks an e-mail address or a phone number. Those of other media are passed on.
 pub fn recipient(check: &mut Check, at: &str, medium: Medium, text: &str) -> Option<String> {
     match medium {
-        Medium::Email => check.email(format_args!("{at}"), text.trim()),
+        Medium::Email => check.read(at, GivenEmail(text.trim().to_owned())),
         Medium::Sms => {
             let number = sms_number(text);
             if number.is_none() {

@@ -316,5 +316,5 @@ fn test_message(
         parameters: given.parameters.0.unwrap_or_default(),
         exact_parameters: Vec::new(),
     };
-    check.done(Some(message))
+    Ok(check.done(Some(message))?)
 }

@@ -22,7 +22,7 @@ use agora_api_base::{
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
     },
-    shared::buyers::language::accepted_language,
+    shared::buyers::{check_buyer_email, language::accepted_language},
 };
 use agora_domain::{
     Command, SkuId, Uid,
@@ -143,7 +143,7 @@ async fn request(mut call: Call) -> ApiResult<Reply> {
     let given = parse::<NewRestockRequest>(&call.body().await?)?;
     let mut check = Check::default();
     let sku = check.read("/sku_id", given.sku_id);
-    let email = check.buyer_email(&given.email);
+    let email = check_buyer_email(&mut check, &given.email);
     let token_hash = given.token.map(|token| checked_hash(&mut check, &token));
     let (sku_id, email) = check.done(sku.zip(email))?;
     call.require_level(AUDIT_LEVEL)?;

@@ -6,14 +6,10 @@ use agora_actors::ReadView;
 use agora_api_base::{
     kinds::{NotificationTemplate, Scene},
     request::{check::Check, inputs::FreeText},
-    response::problem::{ApiResult, FIELD_ERRORS_MAX, FieldError, Problem},
+    response::problem::{ApiResult, FieldError, Problem},
     state::ApiState,
 };
-use agora_domain::{
-    messages::Medium,
-    pricing::{CheckedRule, RuleCheck},
-    shop::ShopLanguage,
-};
+use agora_domain::{messages::Medium, pricing::CheckedRule, shop::ShopLanguage};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -48,7 +44,7 @@ impl TemplateDraft {
     pub fn check_language(&self, at: &str, api: &ApiState) -> ApiResult<()> {
         let mut check = Check::default();
         check.language(format_args!("{at}/language"), "WRONG_TYPE", self.language.tag(), &api.storable_languages());
-        check.done(Some(()))
+        Ok(check.done(Some(()))?)
     }
 
     /// `at` is the pointer to the draft in its request.
@@ -63,22 +59,22 @@ impl TemplateDraft {
             parameters: self.parameters.unwrap_or_default(),
             ..NotificationTemplate::empty(self.scene, self.medium, self.language)
         };
-        let mut check = RuleCheck(template.faults());
-        if check.0.is_empty() && template.medium == Medium::Wechat {
+        let mut check = Check { faults: template.faults() };
+        if !check.has_errors() && template.medium == Medium::Wechat {
             let facts = sample(template.scene, template.language, shop);
             let wording = Wording { shop, medium: template.medium, language: template.language, facts: &facts };
             for (field, text) in &template.parameters {
                 let value = one_line(&wording.filled(text));
                 if let Some(rule) = wechat::unmet_rule(field, &value) {
                     let message = format!("must have {rule} for WeChat; with sample values it is \"{value}\"");
-                    check.add(format_args!("/parameters/{field}"), "INVALID", message);
+                    check.wrong(format_args!("/parameters/{field}"), "INVALID", message);
                 }
             }
         }
-        if check.0.is_empty() {
+        if !check.has_errors() {
             return Ok(template);
         }
-        let faults = check.0.into_iter().take(FIELD_ERRORS_MAX);
+        let faults = check.faults.into_iter();
         let errors = faults.map(|fault| FieldError::body(format!("{at}{}", fault.pointer), fault.code, fault.message));
         Err(Problem::invalid_all(errors.collect()))
     }

@@ -21,7 +21,11 @@ use agora_api_base::{
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
     },
-    shared::{buyers::cart_access::StoredCart, postal_address::AddressBody, purchase_body::CouponCodes},
+    shared::{
+        buyers::{cart_access::StoredCart, check_buyer_email},
+        postal_address::AddressBody,
+        purchase_body::{CouponCodes, check_coupon_codes},
+    },
 };
 use agora_domain::{
     AccountId, Command, SkuId, Uid,
@@ -127,11 +131,11 @@ impl CartPatch {
     fn into_choices(self) -> ApiResult<Vec<CartChoice>> {
         let (mut check, mut choices) = (Check::default(), Vec::new());
         if let Some(typed) = self.coupon_codes.0 {
-            let codes = check.coupon_codes("", typed.unwrap_or_default());
+            let codes = check_coupon_codes(&mut check, "", typed.unwrap_or_default());
             choices.push(CartChoice::CouponCodes(codes.iter().map(|code| Coupon::normal_code(code)).collect()));
         }
         if let Some(given) = self.destination.0 {
-            let address = given.and_then(|given| check.address("/destination", given));
+            let address = given.and_then(|given| check.read("/destination", given));
             choices
                 .push(CartChoice::Destination(address.map(|to| CartArea { country: to.country, region: to.region })));
         }
@@ -139,12 +143,12 @@ impl CartPatch {
             choices.push(CartChoice::ShippingMethod(check.value("/shipping_method_id", id)));
         }
         if let Some(email) = self.email.0 {
-            choices.push(CartChoice::Email(email.and_then(|email| check.buyer_email(&email))));
+            choices.push(CartChoice::Email(email.and_then(|email| check_buyer_email(&mut check, &email))));
         }
         if let Some(typed) = self.invite_code.0 {
             choices.push(CartChoice::InviteCode(typed.as_deref().map(Agent::normal_code)));
         }
-        check.done(Some(choices))
+        Ok(check.done(Some(choices))?)
     }
 }
 

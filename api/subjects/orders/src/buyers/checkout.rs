@@ -10,7 +10,7 @@ use agora_api_base::{
     endpoint::{Call, Endpoint, odd_answer, written_document},
     request::{
         body::parse,
-        check::Check,
+        check::{Check, check_whole},
         fields::Whole,
         inputs::{FreeText, GivenPaymentMethod},
     },
@@ -24,9 +24,11 @@ use agora_api_base::{
         billing::{BillingField, billed, take_billing},
         buyers::{
             cart_access::{StoredCart, check_not_disabled, guest_with},
+            check_buyer_email,
             language::remember_language,
         },
-        postal_address::AddressBody,
+        postal_address::{AddressBody, check_postal_rules},
+        purchase_body::{check_shipping_method, read_destination},
     },
 };
 use agora_domain::{
@@ -114,19 +116,20 @@ struct CartOrderView<'a> {
 impl CartCheckout {
     fn into_choices(self, call: &Call) -> ApiResult<CheckoutChoices> {
         let mut check = Check::default();
-        let version =
-            self.cart_version.and_then(|given| check.whole(format_args!("/cart_version"), given, 1, i64::MAX));
-        let email = self.email.and_then(|email| check.buyer_email(&email));
+        let version = self
+            .cart_version
+            .and_then(|given| check_whole(&mut check, format_args!("/cart_version"), given, 1, i64::MAX));
+        let email = self.email.and_then(|email| check_buyer_email(&mut check, &email));
         let purchase = Purchase {
-            destination: check.destination("", self.address, self.address_id),
-            shipping_method: check.shipping_method("", self.shipping_method_id),
-            expected_total: check.expected_total("", self.expected_total),
+            destination: read_destination(&mut check, "", self.address, self.address_id),
+            shipping_method: check_shipping_method(&mut check, "", self.shipping_method_id),
+            expected_total: check.value("/expected_total", self.expected_total),
             payment_method: check.value("/payment_provider", self.payment_provider),
             queue_passes: call.queue_passes(&mut check, "", &self.queue_tokens.unwrap_or_default()),
             note: check.value("/note", self.note).unwrap_or_default(),
             ..Purchase::default()
         };
-        check.done(Some(CheckoutChoices { seen_version: version.map(i64::unsigned_abs), email, purchase }))
+        Ok(check.done(Some(CheckoutChoices { seen_version: version.map(i64::unsigned_abs), email, purchase }))?)
     }
 }
 
@@ -137,12 +140,12 @@ fn with_address_errors(call: &Call, body: &[u8], problem: Box<Problem>) -> Box<P
     if call.caller.is_buyer()
         && call.api.shop.rules().is_ok_and(|rules| rules.is_set_up)
         && let Ok(given) = serde_json::from_value::<AddressBody>(fields["address"].clone())
-        && let Some(address) = check.address("/address", given)
+        && let Some(address) = check.read("/address", given)
         && !address.line1.is_empty()
     {
-        check.postal_rules(&address);
+        check_postal_rules(&mut check, &address);
     }
-    match check.done(Some(())) {
+    match check.done(Some(())).map_err(Box::<Problem>::from) {
         Ok(()) => problem,
         Err(more) => Problem::invalid_all(problem.errors.into_iter().chain(more.errors).collect()),
     }

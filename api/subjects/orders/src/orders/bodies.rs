@@ -7,6 +7,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     Command, OrderId, ShippingDetails,
+    command::TEXT_CHARS_MAX,
     order::{Instalment, OrderAction, OrderCorrection, PaymentMethod, PaymentRequest, Provider, StaffOrderAction},
 };
 use schemars::JsonSchema;
@@ -60,10 +61,10 @@ impl Cancellation {
     pub fn into_command(self, order: OrderId) -> ApiResult<Command> {
         let mut check = Check::default();
         let reason = check.read("/reason", self.reason.unwrap_or_default());
-        check.done(reason.map(|reason| match self.refund_deposit {
+        Ok(check.done(reason.map(|reason| match self.refund_deposit {
             Some(true) => staff_command(order, StaffOrderAction::CancelWithRefund { reason }),
             _ => Command::CancelOrder { order, reason },
-        }))
+        }))?)
     }
 }
 
@@ -74,7 +75,7 @@ impl Payment {
     /// 400 with all errors of the body.
     pub fn into_command(self, order: OrderId) -> ApiResult<Command> {
         let mut check = Check::default();
-        let expected_total = check.expected_total("", self.expected_total);
+        let expected_total = check.value("/expected_total", self.expected_total);
         let action = |action| Some(Command::OrderAction { order, action });
         let command = match check.payment_method(format_args!("/provider"), &self.provider) {
             Some(PaymentMethod::Balance) if expected_total.is_none() && self.kind.is_none() => {
@@ -97,7 +98,7 @@ impl Payment {
             }
             None => None,
         };
-        check.done(command)
+        Ok(check.done(command)?)
     }
 }
 
@@ -106,7 +107,7 @@ impl AddressChange {
     /// 400 with all errors of the body.
     pub fn into_command(self, order: OrderId) -> ApiResult<Command> {
         let mut check = Check::default();
-        let address = check.address("/address", self.address);
+        let address = check.read("/address", self.address);
         let address = Box::new(check.done(address)?);
         let action = match self.keep_price {
             Some(true) => OrderAction::Correct(OrderCorrection::ChangeAddressAtSamePrice(address)),
@@ -129,7 +130,7 @@ impl Shipment {
         };
         // The order's history also shows the details as one text, which has the same maximum length
         // as every text.
-        check.text(format_args!("/note"), Some(details.text()));
-        check.done(Some(Command::ship(order, details)))
+        check.long_text(format_args!("/note"), details.text(), TEXT_CHARS_MAX);
+        Ok(check.done(Some(Command::ship(order, details)))?)
     }
 }

@@ -13,6 +13,7 @@ use agora_api_base::{
     response::problem::ApiResult,
 };
 use agora_domain::{
+    Currency,
     command::COUPONS_MAX,
     content::ConsentMode,
     money::AMOUNT_MINOR_MAX,
@@ -133,7 +134,7 @@ fn cash_limits(check: &mut Check, given: BTreeMap<String, Option<AmountLimit>>) 
     check_count(check, "/cash_on_delivery_max", given.len());
     let checked = |(code, limit): (String, Option<AmountLimit>)| {
         let at = format!("/cash_on_delivery_max{}", pointer_step(&code));
-        let currency = check.currency(format_args!("{at}"), &code)?;
+        let currency: Currency = check.parsed(format_args!("{at}"), &code)?;
         Some((currency.to_string(), check.value(at, limit)))
     };
     given.into_iter().take(CODES_MAX).filter_map(checked).collect()

@@ -18,7 +18,7 @@ use agora_api_base::{
         billing::{BillingField, billed, take_billing},
         items::GivenItems,
         postal_address::AddressBody,
-        purchase_body::{CouponCodes, PurchaseBody},
+        purchase_body::{CouponCodes, PurchaseBody, check_coupon_codes, check_shipping_method, read_destination},
     },
 };
 use agora_domain::{
@@ -180,7 +180,7 @@ async fn place_many(mut call: Call) -> ApiResult<Reply> {
             "WRONG_LENGTH",
             format_args!("must have 1 to {BATCH_ORDERS_MAX} orders, has {}", orders.len()),
         );
-        return check.done(None);
+        return Ok(check.done(None)?);
     }
     let (mut purchases, mut sellers) = (Vec::with_capacity(orders.len()), Vec::with_capacity(orders.len()));
     for (row, NewOrder(mut order)) in orders.into_iter().enumerate() {
@@ -228,10 +228,10 @@ async fn edit(mut call: Call) -> ApiResult<Reply> {
     let edit = OrderEdit {
         order,
         items: check.value("/items", given.items),
-        coupon_codes: given.coupon_codes.map(|codes| check.coupon_codes("", codes)),
-        destination: check.destination("", given.address, given.address_id),
-        shipping_method: check.shipping_method("", given.shipping_method_id),
-        expected_total: check.expected_total("", given.expected_total),
+        coupon_codes: given.coupon_codes.map(|codes| check_coupon_codes(&mut check, "", codes)),
+        destination: read_destination(&mut check, "", given.address, given.address_id),
+        shipping_method: check_shipping_method(&mut check, "", given.shipping_method_id),
+        expected_total: check.value("/expected_total", given.expected_total),
     };
     let mut edit = check.done(Some(edit))?;
     // An edit applies own prices and discounts to further goods.
@@ -265,7 +265,7 @@ async fn add(mut call: Call) -> ApiResult<Reply> {
     let given = parse::<AdditionBody>(&body)?;
     let mut check = Check::default();
     let items = check.value("/items", given.items);
-    let expected_total = check.expected_total("", given.expected_total);
+    let expected_total = check.value("/expected_total", given.expected_total);
     let addition = check.done(Some(OrderAddition { order, items, expected_total }))?;
 
     let written = call.write(Command::Purchase(PurchaseRequest::Add(Box::new(addition)))).await?;

@@ -11,7 +11,7 @@ use agora_api_base::{
     },
     shared::{
         items::ITEMS_MAX,
-        order_lines::{LineUnitsBody, merged_lines},
+        order_lines::{LineUnitsBody, check_line_units, merged_lines},
     },
 };
 use agora_domain::{
@@ -59,7 +59,7 @@ impl RemovalBody {
         if lines.is_empty() && !shipping {
             check.wrong(format_args!("/lines"), "REQUIRED", format_args!("must have a line, unless shipping is true"));
         }
-        let lines = merged_lines(check.line_units(format_args!("/lines"), &lines));
+        let lines = merged_lines(check_line_units(&mut check, format_args!("/lines"), &lines));
         let reason = check.read("/reason", self.reason.unwrap_or_default());
         Ok(Box::new(Removal { lines, is_shipped: false, shipping, reason: check.done(reason)? }))
     }

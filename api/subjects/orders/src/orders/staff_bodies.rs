@@ -57,7 +57,7 @@ impl PaymentConfirmation {
             );
         }
         let amount = check.value("/amount", self.amount);
-        let expected_total = check.expected_total("", self.expected_total);
+        let expected_total = check.value("/expected_total", self.expected_total);
         let reference = check.read("/reference", self.reference.unwrap_or_default());
         let (method, reference) = check.done(method.zip(reference))?;
         let payment = PaymentRequest { method, expected_total, instalment: self.kind, reference };
@@ -143,6 +143,6 @@ impl OrderTags {
             let tag = check.read(format_args!("/tags/{row}"), tag).filter(|tag| !tags.contains(tag));
             tags.extend(tag);
         }
-        check.done(Some(staff_command(order, StaffOrderAction::Tag(tags))))
+        Ok(check.done(Some(staff_command(order, StaffOrderAction::Tag(tags))))?)
     }
 }

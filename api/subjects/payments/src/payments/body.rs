@@ -79,7 +79,7 @@ impl NewPaymentBody {
         let openid_proof = check_wechat_field(&mut check, "/openid_proof", self.openid_proof, provider);
         let scene = provider.map(|provider| check_scene(&mut check, provider, self.scene, has_openid));
         let return_url = self.return_url.and_then(|url| check_return_url(&mut check, &url));
-        let expected_total = check.expected_total("", self.expected_total);
+        let expected_total = check.value("/expected_total", self.expected_total);
         let choices = AttemptChoices {
             huabei_months: self.huabei_months.map(|months| months.0),
             renew: self.renew.unwrap_or_default(),
@@ -123,7 +123,7 @@ pub fn complete(mut request: NewPayment, buyer: Option<IpAddr>, headers: &Header
         let message = format_args!("is required for the scene {scene} of {provider}{other_ways}");
         check.wrong(at, "REQUIRED", message);
     }
-    check.done(Some(request))
+    Ok(check.done(Some(request))?)
 }
 
 fn check_wechat_field<const MAX: usize>(

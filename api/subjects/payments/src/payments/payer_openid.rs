@@ -40,7 +40,7 @@ pub async fn find_openid(
     } else if found.len() > 1 {
         check.wrong(format_args!("/app_id"), "REQUIRED", format_args!("is required for a buyer who uses several apps"));
     }
-    check.done(Some(found.pop()))
+    Ok(check.done(Some(found.pop()))?)
 }
 
 /// Returns the openids in the named app, or else in all apps of the merchant.

@@ -218,7 +218,7 @@ fn sign_off(call: &Call, note: FreeText, needs_note: bool) -> ApiResult<SignOff>
         check.wrong("/note", "REQUIRED", "must explain the difference");
     }
     let note = check.read("/note", note);
-    check.done(note.map(|note| SignOff { by: call.principal().public_name(), note }))
+    Ok(check.done(note.map(|note| SignOff { by: call.principal().public_name(), note }))?)
 }
 
 /// Returns the variant of an enum that has this name in JSON.

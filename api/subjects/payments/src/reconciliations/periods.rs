@@ -2,7 +2,7 @@
 
 use agora_actors::ReadView;
 use agora_api_base::{
-    request::check::Check,
+    request::{check::Check, inputs::GivenSpan},
     response::{
         problem::{ApiResult, FieldError, Problem},
         time::ShopZone,
@@ -16,14 +16,14 @@ use agora_domain::{
     id::PrefixedId,
     order::PaymentMethod,
     payments::{ProviderAccount, ReconciledPeriod},
-    time::{TimeSpan, Timestamp},
+    time::Timestamp,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub const PROVIDERS: &str = "one of wechat, alipay, stripe, mock";
-const WINDOW_MIN: TimeSpan = TimeSpan { ms: 60_000 };
-const WINDOW_MAX: TimeSpan = TimeSpan { ms: 24 * 3_600_000 };
+const WINDOW_MS_MIN: u64 = 60_000;
+const WINDOW_MS_MAX: u64 = 24 * 3_600_000;
 const DATE_CHARS: usize = "2026-11-20".len();
 
 /// The days of one account at a provider.
@@ -103,8 +103,8 @@ impl NewReconciliation {
             }),
             (None, Some(window)) => {
                 let mut check = Check::default();
-                let span = check.time_span(format_args!("/window"), window, WINDOW_MIN, WINDOW_MAX);
-                check.done(span.and_then(|span| days.window(now_ms.saturating_sub_unsigned(span.ms), now_ms)))
+                let span = check.read("/window", GivenSpan::<WINDOW_MS_MIN, WINDOW_MS_MAX>(window.to_owned()));
+                Ok(check.done(span.and_then(|span| days.window(now_ms.saturating_sub_unsigned(span.ms), now_ms)))?)
             }
             _ => Err(invalid("/date", "send either date or window")),
         }

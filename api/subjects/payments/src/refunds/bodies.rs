@@ -6,7 +6,10 @@ use agora_api_base::{
         inputs::{FreeText, GivenOrder, GivenPaymentMethod, Label},
     },
     response::{money::GivenMoney, problem::ApiResult},
-    shared::{items::ITEMS_MAX, order_lines::LineUnitsBody},
+    shared::{
+        items::ITEMS_MAX,
+        order_lines::{LineUnitsBody, check_line_units},
+    },
 };
 use agora_domain::{
     Money,
@@ -57,7 +60,10 @@ impl RefundBody {
         let (lines, shipping) = (self.lines.as_deref().unwrap_or_default(), self.shipping == Some(true));
         let code = match (shipping || !lines.is_empty(), &self.amount, self.all == Some(true)) {
             (true, None, false) => {
-                return Some(RefundScope::Units { lines: check.line_units(format_args!("/lines"), lines), shipping });
+                return Some(RefundScope::Units {
+                    lines: check_line_units(check, format_args!("/lines"), lines),
+                    shipping,
+                });
             }
             (false, Some(given), false) => return check.read("/amount", given.clone()).map(RefundScope::Amount),
             (false, None, true) => return Some(RefundScope::Rest),
@@ -79,7 +85,7 @@ impl RefundRejection {
     pub fn into_reason(self) -> ApiResult<String> {
         let mut check = Check::default();
         let reason = check.read("/reason", self.reason.unwrap_or_default());
-        check.done(reason)
+        Ok(check.done(reason)?)
     }
 }
 

@@ -121,7 +121,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
 async fn save(mut call: Call) -> ApiResult<Reply> {
     let given = parse::<AddressToSave>(&call.body().await?)?;
     let mut check = Check::default();
-    let address = check.address("/address", given.address);
+    let address = check.read("/address", given.address);
     let (address, id) =
         (Box::new(check.done(address)?), [ONE, ONE_FOR_STAFF].contains(&call.route()).then(|| address_id(&call)));
     if call.caller.is_buyer() {

@@ -23,7 +23,7 @@ use agora_api_base::{
         problem::{ApiResult, Code, Details, FieldError, Problem, Success},
         reply::Reply,
     },
-    shared::buyers::cart_access::check_not_disabled,
+    shared::buyers::{cart_access::check_not_disabled, check_buyer_email},
 };
 use agora_domain::{
     Command, Document,
@@ -144,7 +144,7 @@ async fn verify(mut call: Call) -> ApiResult<Reply> {
 async fn request_change(mut call: Call) -> ApiResult<Reply> {
     let given = parse::<EmailChange>(&call.body().await?)?;
     let mut check = Check::default();
-    let email = check.buyer_email(&given.email);
+    let email = check_buyer_email(&mut check, &given.email);
     let (email, id) = (check.done(email)?, call.caller.person()?);
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let mails = Mails::new(&call.api, &view)?;

@@ -21,6 +21,7 @@ use agora_api_base::{
         reply::Reply,
         time::Time,
     },
+    shared::buyers::check_buyer_email,
 };
 use agora_domain::{
     AccountId, Command, Order, OrderId,
@@ -130,7 +131,7 @@ async fn send_link(mut call: Call) -> ApiResult<Reply> {
     call.count_write()?;
     let given = parse::<OrderLinkRequest>(&call.body().await?)?;
     let mut check = Check::default();
-    let email = check.buyer_email(&given.email);
+    let email = check_buyer_email(&mut check, &given.email);
     let (email, number) = (check.done(email)?, bare_number(&given.order_no));
     let view = read(&call.api, Consistency::Linearizable, None).await?;
     let mails = Mails::new(&call.api, &view)?;

@@ -18,7 +18,9 @@ use agora_api_base::{
         problem::{ApiResult, Code, Problem, Success},
         reply::Reply,
     },
-    shared::buyers::{cart_access::check_not_disabled, invite_codes::InvitationResult, language::remember_language},
+    shared::buyers::{
+        cart_access::check_not_disabled, check_buyer_email, invite_codes::InvitationResult, language::remember_language,
+    },
 };
 use agora_domain::{
     AccountId, Command, Uid,
@@ -137,7 +139,7 @@ async fn register(mut call: Call) -> ApiResult<Reply> {
     call.count_write()?;
     let given = parse::<NewCustomer>(&call.body().await?)?;
     let mut check = Check::default();
-    let email = check.buyer_email(&given.email);
+    let email = check_buyer_email(&mut check, &given.email);
     let password = check.read("/password", given.password);
     let name = check.read("/name", given.name);
     let rules = call.api.shop.rules()?;

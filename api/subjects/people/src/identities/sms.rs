@@ -81,7 +81,7 @@ fn checked_number(api: &ApiState, view: &ReadView, typed: &str) -> ApiResult<Str
             check.wrong("/phone", "INVALID", format_args!("must be a mobile number of {list}"));
         }
     }
-    check.done(number)
+    Ok(check.done(number)?)
 }
 
 fn too_many(scope: &str, detail: &'static str, wait_ms: i64) -> Box<Problem> {

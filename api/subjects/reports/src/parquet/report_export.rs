@@ -5,10 +5,11 @@
 use agora_api_base::response::text::Trace;
 use agora_domain::{
     bucket::BucketTarget,
+    check::{Check, FieldFault},
     document::{AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind},
     form,
     people::{AuditTopic, Permission},
-    pricing::{CheckedRule, RuleCheck, RuleFault},
+    pricing::CheckedRule,
     time::Timestamp,
 };
 use schemars::JsonSchema;
@@ -48,12 +49,12 @@ pub enum ReportExportAction {
 }
 
 impl CheckedRule for ReportExport {
-    fn faults(&self) -> Vec<RuleFault> {
-        let mut check = RuleCheck::default();
+    fn faults(&self) -> Vec<FieldFault> {
+        let mut check = Check::default();
         if let Some(s3) = &self.s3 {
             s3.check("/s3", &mut check);
         }
-        check.0
+        check.faults
     }
 }
 

@@ -7,7 +7,7 @@ use std::fmt;
 
 use agora_api_base::{
     request::{
-        check::Check,
+        check::{Check, check_not_zero},
         fields::Whole,
         inputs::{FreeText, GivenId, Ranged, Unchecked},
     },
@@ -84,7 +84,7 @@ impl StockAdjustment {
         let mut check = Check::default();
         let sku = check.read("/sku_id", self.sku_id);
         let location = check.value("/location_id", self.location_id);
-        let delta = check.not_zero(format_args!("/delta"), self.delta, UNITS_MAX);
+        let delta = check_not_zero(&mut check, format_args!("/delta"), self.delta, UNITS_MAX);
         let reason = check.value("/reason", self.reason.unwrap_or_default());
         let (sku, delta) = check.done(sku.zip(delta))?;
         let Some(location) = location else { return Ok(Command::AdjustStock { sku, delta, reason }) };

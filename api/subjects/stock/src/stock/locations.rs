@@ -88,7 +88,7 @@ impl NewLocation {
             priority: check.value("/priority", self.priority).unwrap_or(0),
             place: check.value("/place", self.place),
         };
-        check.done(Some(location))
+        Ok(check.done(Some(location))?)
     }
 }
 

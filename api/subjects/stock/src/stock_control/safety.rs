@@ -101,7 +101,7 @@ impl NewSafetyPolicy {
             SafetyMode::Manual => policy.withholding(self.levels(&mut check)),
             SafetyMode::Dynamic => self.dynamic(policy, &mut check),
         };
-        check.done(Some(policy))
+        Ok(check.done(Some(policy))?)
     }
 
     fn check_mode(&self, check: &mut Check) {

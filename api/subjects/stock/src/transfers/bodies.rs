@@ -71,7 +71,9 @@ impl TransferDispatch {
     pub fn into_step(self) -> ApiResult<TransferStep> {
         let mut check = Check::default();
         let lines = check.value("/lines", self.lines);
-        check.done(Some(TransferStep::Ship(lines.map(|lines| lines.into_iter().map(TransferredUnits::good).collect()))))
+        Ok(check.done(Some(TransferStep::Ship(
+            lines.map(|lines| lines.into_iter().map(TransferredUnits::good).collect()),
+        )))?)
     }
 }
 
@@ -101,7 +103,7 @@ impl TransferReceipt {
         let mut check = Check::default();
         let version = check.value("/expected_version", self.expected_version);
         let lines = self.lines.map(|lines| arrived_units(&mut check, lines));
-        check.done(Some((TransferStep::Receive(lines), version)))
+        Ok(check.done(Some((TransferStep::Receive(lines), version)))?)
     }
 }
 

@@ -149,7 +149,7 @@ async fn receive(call: &mut Call, id: Option<Uid>) -> ApiResult<RuleWrite> {
         }
         *secret = call.api.part::<WebhookBoard>().seal(secret);
     }
-    check.done(Some(write))
+    Ok(check.done(Some(write))?)
 }
 
 /// Checks what is known about an endpoint without resolving its name.
@@ -158,7 +158,7 @@ fn check_endpoint(call: &Call, sink: &Sink) -> ApiResult<()> {
     if let Some(Err(message)) = sink.s3.as_ref().map(|s3| BucketWriter::new(s3, "unused", client)) {
         check.wrong(format_args!("/s3/endpoint"), "INVALID", format_args!("{message}"));
     }
-    check.done(Some(()))
+    Ok(check.done(Some(()))?)
 }
 
 async fn create(mut call: Call) -> ApiResult<Reply> {
