@@ -3,7 +3,7 @@
 //!
 //! This crate only assembles: [`resources`] lists the subjects, each of which is a crate in
 //! `subjects/`, and [`serve`] accepts the connections. `base/` has what all subjects use. The smoke test
-//! and the checks of the configuration are here, because they use several subjects.
+//! is here, because it uses several subjects.
 //!
 //! **Invariants.** A response reports success (2xx), a definite rejection or error (4xx, and 5xx
 //! with `applied: false`), or that the outcome is unknown. Only health probes, signing in, new carts,
@@ -11,7 +11,6 @@
 //! work without a key. Every buffer, every wait and the number of connections are bounded. Deliberately
 //! absent: any state that a node would have to share with another.
 
-mod configuration;
 mod lanes;
 mod metrics;
 mod openapi;
@@ -45,6 +44,7 @@ pub use agora_api_base::{
     state::ApiState,
 };
 pub use agora_api_cluster::backups::{archive_before_stop, is_backing_up, open_library};
+pub use agora_api_cluster::configuration::{ConfigFile, ConfigFinding, ReloadOutcome, attach_config};
 pub use agora_api_cluster::health::withdraw_readiness;
 pub use agora_api_cluster::standby::watch_promotion;
 pub use agora_api_cluster::telemetry;
@@ -63,7 +63,6 @@ pub use agora_media::{
     store::{MediaDirectory, MediaStore},
     worker::{PictureProgram, decode_picture},
 };
-pub use configuration::{ConfigFile, ConfigFinding, ReloadOutcome, attach_config};
 pub use metrics::process::free_memory_bytes;
 pub use resources::{invented_event, limitable_endpoints, router, set_kinds, start};
 pub use serve::serve;

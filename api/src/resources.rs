@@ -16,7 +16,7 @@ use agora_api_storefront::Storefront;
 use agora_domain::document::kinds::{has_further_kinds, set_further_kinds};
 use serde_json::Value;
 
-use crate::{configuration, lanes, metrics, openapi, smoke};
+use crate::{lanes, metrics, openapi, smoke};
 
 /// In the order of the API reference.
 const SUBJECTS: &[Subject] = &[
@@ -42,7 +42,7 @@ const SUBJECTS: &[Subject] = &[
     agora_api_base::SUBJECT,
     agora_api_cluster::SUBJECT,
     agora_api_alerts::SUBJECT,
-    configuration::SUBJECT,
+    agora_api_cluster::configuration::SUBJECT,
     agora_api_objectives::SUBJECT,
     Subject { chapter: CHAPTER, write_metrics: lanes::write_metrics, ..Subject::of(lanes::endpoints) },
 ];

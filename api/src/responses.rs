@@ -11,11 +11,9 @@ pub use agora_api_cluster::{
     backups::{
         BackupCheck, BackupDrill, BackupList, BackupStatus, BackupView, RestorePlan, SnapshotList, SnapshotView,
     },
+    configuration::{ConfigReload, ConfigValue, NodeConfiguration},
     standby::StandbyPromotion,
     variant_name,
 };
 
-pub use crate::{
-    configuration::{ConfigReload, ConfigValue, NodeConfiguration},
-    smoke::{SmokeStep, SmokeTest},
-};
+pub use crate::smoke::{SmokeStep, SmokeTest};

@@ -6,6 +6,7 @@ mod addresses;
 pub mod audit_chain;
 pub mod backups;
 mod cluster;
+pub mod configuration;
 pub mod health;
 mod keys;
 mod maintenance;
