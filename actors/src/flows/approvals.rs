@@ -2,6 +2,7 @@
 
 use agora_domain::{
     AccountCommand, AccountId, Money, OrderId, OrderStatus, QuotaCommand, Uid,
+    buyers::Customer,
     document::{CodedRefusal, DocumentRequest, RefusalCode},
     ledger::{self, LedgerAccount},
     payments::{ApprovalRules, CreditStatus, Refund, RefundCause, RefundDestination, WalletCredit, own_request},
@@ -105,6 +106,13 @@ pub(super) async fn adjust_wallet(
     amount: Money,
     reason: &str,
 ) -> FlowResult<Decided> {
+    if amount.minor > 0 {
+        let view = ReadView::of(checkout.rows.as_ref())?;
+        if let Some(customer) = view.content::<Customer>(account.0)? {
+            customer.check_wallet_credit(view.is_set_up()?).map_err(|why| refuse(checkout, why))?;
+        }
+    }
+
     // The account refuses here what it would also refuse after the approval.
     let mut decided = wallets::adjust_wallet(checkout, account, amount, reason).await?;
     let Some(allowance) = rules(checkout)?.credit_use(amount, checkout.now_ms) else { return Ok(decided) };

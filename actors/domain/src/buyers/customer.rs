@@ -467,6 +467,16 @@ impl Customer {
         self.registration == Some(Registration::Guest)
     }
 
+    /// # Errors
+    /// `INVALID_TRANSITION` for a guest, once the shop is set up. Release 0.7 accepts such a credit.
+    pub fn check_wallet_credit(&self, is_shop_set_up: bool) -> Result<(), CodedRefusal> {
+        if self.is_guest() && is_shop_set_up {
+            let detail = "a guest cannot pay from a wallet: refund an order, or credit a registered customer";
+            return Err(CodedRefusal::new(RefusalCode::InvalidTransition, detail, &json!({})));
+        }
+        Ok(())
+    }
+
     /// Returns the guest as part of a customer who has moved to this address. Its messages go there, and
     /// it has no code, so no address leads to it and no checkout uses it again.
     #[must_use]

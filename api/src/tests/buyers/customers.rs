@@ -187,3 +187,17 @@ async fn a_shop_that_is_set_up_credits_no_guest() {
     bench.write(adjust(100)).await.problem(409, "INVALID_TRANSITION");
     bench.write(adjust(-100)).await.expect(200);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_refusal_of_a_credit_to_a_guest_is_stored() {
+    let (bench, sku) = open_shop().await;
+    let guest = Shopper::guest(&bench).await;
+    guest.put(&sku, 1).await;
+    let number = text(&guest.check_out(as_guest()).await.expect(201)["order_no"]);
+    let account = text(&bench.send(get(&format!("/api/v2/orders/{number}"))).await.expect(200)["user_id"]);
+    let adjust = |minor: i64| post(&format!("/api/v2/wallets/{account}/adjust"), json!({"amount": money(minor)}));
+    bench.set_up().await;
+
+    bench.write(adjust(100).key("refused")).await.problem(409, "INVALID_TRANSITION");
+    bench.write(adjust(200).key("refused")).await.problem(422, "IDEMPOTENCY_KEY_REUSED");
+}

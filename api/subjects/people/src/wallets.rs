@@ -12,15 +12,15 @@ use agora_api_base::{
     },
     response::{
         money::{GivenMoney, MoneyView},
-        problem::{ApiResult, Code, FieldError, Problem, Success},
+        problem::{ApiResult, FieldError, Problem, Success},
         reply::Reply,
         schema::{about, currency},
         text::Text,
     },
 };
 use agora_domain::{
-    Account, AccountId, Answer, Command, Currency, Money, account::Wallet, buyers::Customer, document::DocumentId,
-    id::PrefixedId, money::AMOUNT_MINOR_MAX, payments::WalletCredit, people::Permission,
+    Account, AccountId, Answer, Command, Currency, Money, account::Wallet, document::DocumentId, id::PrefixedId,
+    money::AMOUNT_MINOR_MAX, payments::WalletCredit, people::Permission,
 };
 use http::Method;
 use schemars::JsonSchema;
@@ -157,17 +157,6 @@ async fn read(call: Call) -> ApiResult<Reply> {
     Ok(reply.read(view.index(), view.staleness()))
 }
 
-/// Rejects a credit to a guest, who can never pay from the wallet. Release 0.7 accepts it.
-fn check_spendable(call: &Call, account: AccountId) -> ApiResult<()> {
-    let rows = call.api.shop.read_local()?;
-    let is_guest = rows.content::<Customer>(account.0)?.is_some_and(|customer| customer.is_guest());
-    if is_guest && rows.is_set_up()? && !call.is_retry(&rows)? {
-        let detail = "a guest cannot pay from a wallet: refund an order, or credit a registered customer";
-        return Err(Problem::new(Code::InvalidTransition, detail));
-    }
-    Ok(())
-}
-
 async fn adjust(mut call: Call) -> ApiResult<Reply> {
     let id = call.account_id()?;
     let body = call.body().await?;
@@ -176,9 +165,6 @@ async fn adjust(mut call: Call) -> ApiResult<Reply> {
         return Err(Problem::invalid(FieldError::body("", "INVALID", "not an adjustment of a wallet")));
     };
     let currency = amount.currency;
-    if amount.minor > 0 {
-        check_spendable(&call, id)?;
-    }
     let written = call.write(command).await?;
     if let Answer::Document(credit) = &written.answer {
         let location = format!("{}/{}", wallet_credits::PATH, DocumentId::<WalletCredit>::from(credit.id));
