@@ -5,12 +5,13 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::invoicing::invoice_refusal;
 use crate::{
     address::Address,
     command::NAME_CHARS_MAX,
     document::{
-        AUDIT_LEVEL, DocumentBody, DocumentKind, DocumentOperation, DocumentRequest, ListKey, NoAction, PersonalData,
-        to_json,
+        AUDIT_LEVEL, CodedRefusal, DocumentBody, DocumentKind, DocumentOperation, DocumentRequest, ListKey, NoAction,
+        PersonalData, to_json,
     },
     form,
     id::{OrderId, as_text},
@@ -113,6 +114,34 @@ impl OrderBilling {
         Self { order_id, details, fapiao_no: None, fapiao_gross_minor: None }
     }
 
+    /// `keeps_invoice` is true if the order has a valid invoice that is not corrected with this change.
+    ///
+    /// # Errors
+    /// `INVALID_TRANSITION` if data on that invoice or on an issued fapiao would change.
+    pub fn set_details(&mut self, details: BillingDetails, keeps_invoice: bool) -> Result<(), CodedRefusal> {
+        let printed = |details: &BillingDetails| BillingDetails { fapiao: None, ..details.clone() };
+        if keeps_invoice && printed(&details) != printed(&self.details) {
+            return Err(invoice_refusal("INVOICED", "the invoice is issued: the shop must correct it"));
+        }
+        if details.fapiao != self.details.fapiao && self.fapiao_no.is_some() {
+            let detail = "the fapiao is issued: the shop must reverse it and remove its number first";
+            return Err(invoice_refusal("FAPIAO_ISSUED", detail));
+        }
+        self.details = details;
+        Ok(())
+    }
+
+    /// # Errors
+    /// `INVALID_TRANSITION` if no fapiao was requested.
+    pub fn record_fapiao(&mut self, number: Option<String>, gross_minor: i64) -> Result<(), CodedRefusal> {
+        if self.details.fapiao.is_none() {
+            return Err(invoice_refusal("NO_FAPIAO", "the order has no fapiao title: add it to its billing data"));
+        }
+        self.fapiao_gross_minor = number.is_some().then_some(gross_minor);
+        self.fapiao_no = number;
+        Ok(())
+    }
+
     /// Returns the list of the requests for a 发票 that have a number, or that wait for one.
     pub fn fapiao_requests(are_issued: bool) -> ListKey {
         ListKey { list: BY_FAPIAO_STATUS, value: are_issued.into() }
@@ -148,5 +177,26 @@ impl DocumentBody for OrderBilling {
         let requests = self.details.fapiao.as_ref().map(|_| Self::fapiao_requests(self.fapiao_no.is_some()));
         let has_numbers = self.details.vat_id.is_some() || requests.is_some();
         requests.into_iter().chain(has_numbers.then_some(ListKey::ALL)).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::id::Uid;
+
+    #[test]
+    fn data_on_an_issued_invoice_or_fapiao_cannot_change() {
+        let mut billing = OrderBilling::new(OrderId(Uid(1)), BillingDetails::default());
+        assert!(billing.record_fapiao(Some("1".into()), 100).unwrap_err().details.contains("NO_FAPIAO"));
+
+        let titled: BillingDetails = serde_json::from_str(r#"{"fapiao":{"holder":"PERSON","title":"Ada"}}"#).unwrap();
+        billing.set_details(titled.clone(), true).unwrap();
+        billing.record_fapiao(Some("1".into()), 100).unwrap();
+        assert!(billing.set_details(BillingDetails::default(), false).unwrap_err().details.contains("FAPIAO_ISSUED"));
+
+        let of_company = BillingDetails { company: Some("Tea Ltd".into()), ..titled };
+        assert!(billing.set_details(of_company.clone(), true).unwrap_err().details.contains("INVOICED"));
+        billing.set_details(of_company, false).unwrap();
     }
 }

@@ -26,7 +26,7 @@ use agora_domain::{
     Command, Currency, Document, Order, OrderId,
     command::CODE_CHARS_MAX,
     document::ListKey,
-    invoices::{BillingDetails, InvoiceLine, OrderBilling, RateTotal, invoice_refusal, valid_invoice},
+    invoices::{BillingDetails, InvoiceLine, OrderBilling, RateTotal, valid_invoice},
     people::Permission,
 };
 use http::{Method, header::IF_MATCH};
@@ -36,7 +36,7 @@ use serde_json::Value;
 
 use crate::{
     access::{own_order, sees_buyers},
-    issuer::{billing_of, check_fapiao_title, contents, documents_of, refused},
+    issuer::{billing_of, contents, documents_of, refused},
 };
 
 const BILLING: &str = "/api/v2/orders/{order_no}/billing";
@@ -220,15 +220,8 @@ async fn put(mut call: Call) -> ApiResult<Reply> {
     let details = parse::<BillingBody>(&call.body().await?)?.checked("")?;
     let details = concealed(&call.api, details);
     change(&call, json_text(&details), move |view, order, billing| {
-        let printed = |details: &BillingDetails| BillingDetails { fapiao: None, ..details.clone() };
-        if printed(&details) != printed(&billing.details)
-            && valid_invoice(&contents(&documents_of(view, order.id)?)?).is_some()
-        {
-            return Err(refused(&invoice_refusal("INVOICED", "the invoice is issued: the shop must correct it")));
-        }
-        check_fapiao_title(billing, &details)?;
-        billing.details = details;
-        Ok(())
+        let is_invoiced = valid_invoice(&contents(&documents_of(view, order.id)?)?).is_some();
+        billing.set_details(details, is_invoiced).map_err(|why| refused(&why))
     })
     .await
 }
@@ -247,15 +240,7 @@ async fn record(mut call: Call) -> ApiResult<Reply> {
     let number = check.read("/fapiao_no", fapiao_no);
     let number = check.done(number)?;
     change(&call, json_text(&number), move |view, order, billing| {
-        if billing.details.fapiao.is_none() {
-            return Err(refused(&invoice_refusal(
-                "NO_FAPIAO",
-                "the order has no fapiao title: add it to its billing data",
-            )));
-        }
-        billing.fapiao_gross_minor = number.is_some().then_some(gross_minor(&view.charges(order)?));
-        billing.fapiao_no = number;
-        Ok(())
+        billing.record_fapiao(number, gross_minor(&view.charges(order)?)).map_err(|why| refused(&why))
     })
     .await
 }

@@ -40,7 +40,7 @@ use serde_json::Value;
 
 use crate::{
     access::{check_sees_buyers, own_order, sees_buyers},
-    issuer::{InvoiceIssuer, billing_of, check_fapiao_title, contents, documents_of, readable, refused},
+    issuer::{InvoiceIssuer, billing_of, contents, documents_of, readable, refused},
 };
 
 const INVOICES: &str = "/api/v2/invoices";
@@ -282,9 +282,8 @@ fn decide(
     if let Some(given) = given {
         let fapiao = given.fapiao.clone().or_else(|| billing.details.fapiao.clone());
         let details = BillingDetails { fapiao, ..given.clone() };
-        check_fapiao_title(&billing, &details)?;
         has_new_title = details.fapiao != billing.details.fapiao;
-        billing.details = details;
+        billing.set_details(details, false).map_err(|why| refused(&why))?;
     }
     issuer.add(&order, papers, (billing, version), |invoicing| match corrected {
         Some(number) => invoicing.correct(number, has_new_title),

@@ -38,15 +38,6 @@ pub fn refused(refusal: &CodedRefusal) -> Box<Problem> {
     Box::new(Problem::from(refusal))
 }
 
-/// Fails with 409 if the title of an issued fapiao would change.
-pub fn check_fapiao_title(billing: &OrderBilling, new: &BillingDetails) -> ApiResult<()> {
-    if new.fapiao != billing.details.fapiao && billing.fapiao_no.is_some() {
-        let detail = "the fapiao is issued: the shop must reverse it and remove its number first";
-        return Err(refused(&invoice_refusal("FAPIAO_ISSUED", detail)));
-    }
-    Ok(())
-}
-
 pub fn lineage(api: &ApiState) -> ApiResult<u128> {
     api.lineage().ok_or_else(|| Problem::new(Code::Syncing, "this node has not joined its cluster"))
 }
