@@ -248,6 +248,10 @@ impl PackedEntry for OrderEntry {
     fn marks(&self) -> [bool; MARKS] {
         [(self.was_shipped || self.has_reversal) && self.changed_ms > 0, false]
     }
+
+    fn updated_ms(&self) -> i64 {
+        self.updated_ms
+    }
 }
 
 impl From<&Order> for OrderEntry {
@@ -562,8 +566,13 @@ impl OrderTable {
 
     /// Returns up to `limit` orders that match.
     pub fn find(&self, query: &OrderQuery, newest_first: bool, limit: usize) -> Vec<OrderId> {
-        let pass = self.orders.pass(query.ids.clone()).backwards(newest_first);
-        pass.select(|_, order| query.matches(order).then_some(order.id)).take(limit).collect()
+        self.matching(query, newest_first).take(limit).collect()
+    }
+
+    fn matching(&self, query: &OrderQuery, newest_first: bool) -> impl Iterator<Item = OrderId> {
+        let pass =
+            self.orders.pass(query.ids.clone()).without_pages_before(query.updated_from_ms).backwards(newest_first);
+        pass.select(|_, order| query.matches(order).then_some(order.id))
     }
 
     /// Returns the number of orders that match. It is an estimate if some of them are too old for
@@ -574,7 +583,7 @@ impl OrderTable {
             let statuses = if query.statuses.is_empty() { &OrderStatus::ALL } else { query.statuses.as_slice() };
             return RowCount { value: total(statuses), is_exact: true };
         }
-        let found = self.select(query.ids.clone(), |order| query.matches(order).then_some(())).count() as u64;
+        let found = self.matching(query, true).count() as u64;
         if query.ids.start >= self.complete_from() {
             return RowCount { value: found, is_exact: true };
         }
@@ -644,6 +653,17 @@ mod tests {
         check(&OrderQuery { statuses: vec![OrderStatus::Paid], ..all.clone() }, &[]);
         let text = OrderText { accounts: vec![AccountId(Uid(3))], skus: vec![SkuId(Uid(7))], ..OrderText::default() };
         check(&OrderQuery { text: Some(text), ..all }, &[10, 40]);
+    }
+
+    #[test]
+    fn a_poll_skips_old_pages_and_misses_no_update_after_splits() {
+        let mut table = OrderTable::default();
+        table.insert(OrderEntry { updated_ms: 7, ..entry(2_000, 1, 100, 7) });
+        (1..2_000).for_each(|id| table.insert(entry(id, 1, 100, 7)));
+
+        let query = OrderQuery { updated_from_ms: Some(7), ..OrderQuery::default() };
+        assert_eq!(table.find(&query, false, 10), [OrderId(Uid(2_000))]);
+        assert!(table.orders.pass(ALL_IDS).without_pages_before(Some(8)).advance().is_none());
     }
 
     #[test]

@@ -52,7 +52,7 @@ impl<E: PackedEntry> PagedTable<E> {
     pub fn insert(&mut self, id: u128, mut entry: E) {
         let mut bytes = Vec::with_capacity(256);
         entry.fields(&mut bytes);
-        self.pages.0.write().set(id, Some((entry.marks(), &bytes)));
+        self.pages.0.write().set(id, Some((entry.marks(), &bytes)), entry.updated_ms());
     }
 
     /// Changes an entry, if it exists.
@@ -65,7 +65,7 @@ impl<E: PackedEntry> PagedTable<E> {
     }
 
     pub fn remove(&mut self, id: u128) {
-        self.pages.0.write().set(id, None);
+        self.pages.0.write().set(id, None, 0);
     }
 
     pub fn first(&self) -> Option<(u128, E)> {
@@ -89,6 +89,7 @@ impl<E: PackedEntry> PagedTable<E> {
             firsts,
             backwards: false,
             mark: None,
+            from_ms: None,
             page,
             unread,
             entry: E::blank(),
@@ -123,6 +124,7 @@ pub(crate) struct TablePass<'a, E> {
     firsts: Range<u128>,
     backwards: bool,
     mark: Option<usize>,
+    from_ms: Option<i64>,
     page: Vec<u8>,
     unread: VecDeque<PageRecord>,
     entry: E,
@@ -140,9 +142,14 @@ impl<E> TablePass<'_, E> {
         Self { mark: Some(mark), ..self }
     }
 
+    /// Skips pages by [`PackedEntry::updated_ms`]. The others are read with all their entries.
+    pub fn without_pages_before(self, from_ms: Option<i64>) -> Self {
+        Self { from_ms, ..self }
+    }
+
     pub fn advance(&mut self) -> Option<(u128, &E)> {
         while self.unread.is_empty() {
-            self.pages.0.read().copy_next(&mut self.firsts, self.backwards, self.mark, &mut self.page)?;
+            self.pages.0.read().copy_next(&mut self.firsts, self.backwards, self.mark, self.from_ms, &mut self.page)?;
             let is_wanted =
                 |one: &PageRecord| self.ids.contains(&one.key) && self.mark.is_none_or(|at| one.marks[at] > 0);
             self.unread.extend(records(&self.page).filter(is_wanted));

@@ -22,6 +22,11 @@ pub(crate) trait PackedEntry: Clone {
     fn marks(&self) -> [bool; MARKS] {
         [false; MARKS]
     }
+
+    /// The time of the last change. Each page keeps the latest, so that a pass can skip it.
+    fn updated_ms(&self) -> i64 {
+        0
+    }
 }
 
 /// `Vec<u8>` appends fields, and `&[u8]` reads them. Pages have a checksum, so reading does not fail.

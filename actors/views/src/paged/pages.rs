@@ -72,6 +72,8 @@ pub(crate) struct TablePage {
     place: Option<PagePlace>,
     /// Number of records with each mark.
     marked: [u16; MARKS],
+    /// No record was updated later.
+    updated_ms: i64,
     #[serde(skip)]
     content: Option<Vec<u8>>,
     /// Whether `place` was written after the latest savepoint.
@@ -144,15 +146,19 @@ impl TablePages {
         self.first_of(keys.start).min(keys.end)..keys.end
     }
 
-    /// Copies the next page of `firsts` that has the mark, and removes it from this range.
+    /// Copies the next page of `firsts` that has the mark and is recent enough, and removes it from
+    /// this range.
     pub fn copy_next(
         &self,
         firsts: &mut Range<u128>,
         backwards: bool,
         mark: Option<usize>,
+        from_ms: Option<i64>,
         out: &mut Vec<u8>,
     ) -> Option<()> {
-        let mut pages = self.pages.range(firsts.clone()).filter(|(_, page)| mark.is_none_or(|at| page.marked[at] > 0));
+        let mut pages = self.pages.range(firsts.clone()).filter(|(_, page)| {
+            mark.is_none_or(|at| page.marked[at] > 0) && from_ms.is_none_or(|ms| page.updated_ms >= ms)
+        });
         let (first, page) = if backwards { pages.next_back() } else { pages.next() }?;
         *firsts = if backwards { firsts.start..*first } else { first + 1..firsts.end };
         self.copy(page, out);
@@ -189,7 +195,7 @@ impl TablePages {
     }
 
     /// Adds, replaces or, with `None`, removes a record.
-    pub fn set(&mut self, key: u128, entry: Option<([bool; MARKS], &[u8])>) {
+    pub fn set(&mut self, key: u128, entry: Option<([bool; MARKS], &[u8])>, at_ms: i64) {
         if self.failure.get().is_some() {
             return;
         }
@@ -197,7 +203,8 @@ impl TablePages {
             [&key.to_le_bytes()[..], &marks.map(u8::from), &(entry.len() as u32).to_le_bytes(), entry].concat()
         });
         let first = self.load(key);
-        let Some(TablePage { content: Some(content), place, marked, is_new }) = self.pages.get_mut(&first) else {
+        let Some(TablePage { content: Some(content), place, marked, updated_ms, is_new }) = self.pages.get_mut(&first)
+        else {
             return;
         };
         let old = match records(content).find(|record| record.key >= key) {
@@ -215,6 +222,7 @@ impl TablePages {
         self.resident_bytes = self.resident_bytes + new.len() - old.len();
         let (lost, gained) = (count_marks(&content[old.clone()]), count_marks(&new));
         *marked = std::array::from_fn(|at| marked[at] + gained[at] - lost[at]);
+        *updated_ms = at_ms.max(*updated_ms);
         let (length, end) = (content.len(), content.len() + new.len() - old.len());
         content.reserve_exact(end.saturating_sub(length));
         content.resize(length.max(end), 0);
@@ -234,13 +242,20 @@ impl TablePages {
 
     /// Begins a new page with the record that has the byte `at`, or with the second one.
     fn split(&mut self, first: u128, at: usize) {
-        let Some(TablePage { content: Some(content), marked, .. }) = self.pages.get_mut(&first) else { return };
+        let Some(TablePage { content: Some(content), marked, updated_ms, .. }) = self.pages.get_mut(&first) else {
+            return;
+        };
         let Some(record) = records(content).skip(1).find(|record| record.span.end > at) else { return };
         let mut rest = Vec::with_capacity(BLOCK_BYTES);
         rest.extend(content.drain(record.span.start..));
         *marked = count_marks(content);
-        self.pages
-            .insert(record.key, TablePage { marked: count_marks(&rest), content: Some(rest), ..TablePage::default() });
+        let page = TablePage {
+            marked: count_marks(&rest),
+            updated_ms: *updated_ms,
+            content: Some(rest),
+            ..TablePage::default()
+        };
+        self.pages.insert(record.key, page);
         self.resident.push_back(record.key);
     }
 
