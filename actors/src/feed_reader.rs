@@ -11,17 +11,23 @@ use crate::{
 /// [`agora_domain::feed_cursor::FeedCursor`].
 pub struct FeedReader {
     after: u64,
+    more: bool,
     applied: watch::Receiver<u64>,
 }
 
 impl FeedReader {
     pub fn new(shop: &Shop, after: u64) -> Self {
-        Self { after, applied: shop.feed_wake() }
+        Self { after, more: false, applied: shop.feed_wake() }
     }
 
     /// Returns the log index of the last entry that was read.
     pub fn after(&self) -> u64 {
         self.after
+    }
+
+    /// Whether the last page was full, so that more events may be waiting.
+    pub fn has_more(&self) -> bool {
+        self.more
     }
 
     /// Waits for the next events, and returns them with the rows in which they were found. Entries are
@@ -35,10 +41,11 @@ impl FeedReader {
         loop {
             self.applied.mark_unchanged();
             let view = shop.read_local().map_err(|error| error.to_string())?;
-            let items = view.feed(self.after, limit).map_err(|error| error.to_string())?;
-            if let Some(last) = items.last() {
+            let page = view.feed_page(self.after, limit).map_err(|error| error.to_string())?;
+            self.more = page.more;
+            if let Some(last) = page.items.last() {
                 self.after = last.index;
-                return Ok((view, items));
+                return Ok((view, page.items));
             }
             self.after = self.after.max(view.index());
             drop(view);

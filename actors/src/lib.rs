@@ -101,7 +101,7 @@ pub use jobs::{Job, JobResult};
 pub use leader_services::LeaderService;
 pub use metrics::ShopMetrics;
 pub use quote::{GuestPricing, ListedVariant, Quote, QuoteOptions, Simulation, VariantOffer, shown_prices};
-pub use read::{CaseError, FeedItem, Movement, OrderFilter, ReadView, RowPage, StoredEntity};
+pub use read::{CaseError, FeedItem, FeedSlice, Movement, OrderFilter, ReadView, RowPage, StoredEntity};
 pub use request::{Consistency, ReadError, WriteError, WriteRequest, Written};
 pub use rules::ShopRules;
 pub use shop::Shop;

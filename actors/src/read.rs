@@ -129,6 +129,15 @@ pub struct FeedItem {
     pub fact: Fact,
 }
 
+/// A page of the feed.
+pub struct FeedSlice {
+    pub items: Vec<FeedItem>,
+    /// True if the page is full, so that more may follow.
+    pub more: bool,
+    /// Stored size of the events.
+    pub bytes: usize,
+}
+
 /// One consistent view of this node's rows.
 pub struct ReadView {
     view: TieredView,
@@ -464,11 +473,11 @@ impl ReadView {
     ///
     /// # Errors
     /// Storage errors.
-    pub fn feed_page(&self, after: u64, limit: usize) -> Result<RowPage<FeedItem>> {
+    pub fn feed_page(&self, after: u64, limit: usize) -> Result<FeedSlice> {
         self.feed_between(after, u64::MAX, limit)
     }
 
-    fn feed_between(&self, after: u64, last: u64, limit: usize) -> Result<RowPage<FeedItem>> {
+    fn feed_between(&self, after: u64, last: u64, limit: usize) -> Result<FeedSlice> {
         let bytes_max = if limit == usize::MAX { usize::MAX } else { FEED_PAGE_BYTES };
         let (mut bytes, mut is_full) = (0, false);
         let from = key::feed(after, u32::MAX);
@@ -492,7 +501,7 @@ impl ReadView {
             bytes += value.len();
             is_full = !items.is_empty() && (items.len() >= limit || bytes >= bytes_max);
         }
-        Ok(RowPage { items, more: is_full })
+        Ok(FeedSlice { items, more: is_full, bytes })
     }
 
     /// Returns the log index of the oldest entry in the feed or its archive, or 0 if there is none.

@@ -27,6 +27,8 @@ pub const EVENTS_MAX: usize = 1_000;
 /// Maximum number of events that a request for some event types reads before it returns its
 /// position: a fraction of a second of work.
 pub const EVENTS_READ_MAX: usize = 100_000;
+/// The same limit for the stored size of the events.
+const BYTES_READ_MAX: usize = 16 << 20;
 /// Time after which a client may retry on a node that is joining.
 const SOON: Duration = Duration::from_secs(1);
 /// Describes a parameter that lists event types.
@@ -60,6 +62,7 @@ pub struct Wanted {
     pub lineage: Option<u128>,
     /// Number of events that this request may still read.
     pub events_left: usize,
+    pub bytes_left: usize,
     /// The consumer. It receives the data of an event only if it may read the resource.
     pub caller: Caller,
 }
@@ -67,6 +70,10 @@ pub struct Wanted {
 impl Wanted {
     pub fn is_filtered(&self) -> bool {
         self.types.is_some() || self.actor.is_some() || self.is_readable_only
+    }
+
+    pub fn has_read_enough(&self) -> bool {
+        self.events_left == 0 || self.bytes_left == 0
     }
 
     pub fn selects(&self, item: &FeedItem) -> bool {
@@ -111,6 +118,7 @@ pub fn wanted(call: &Call) -> ApiResult<Wanted> {
         is_readable_only: query.read("readable_only", "true or false", |text| text.parse().ok())?.unwrap_or(false),
         lineage: lineage.flatten(),
         events_left: EVENTS_READ_MAX,
+        bytes_left: BYTES_READ_MAX,
         caller: call.caller,
     })
 }
@@ -178,7 +186,7 @@ fn other_history(
 
 /// Reads the feed from `wanted.after`, which moves past the entries that were read, up to the last
 /// applied one. Stops at the first events of the requested types, at the end of the feed, or when
-/// `wanted.events_left` is used up.
+/// the request has read enough.
 pub async fn page(view: &ReadView, lineage: u128, wanted: &mut Wanted) -> ApiResult<ChangesView> {
     let head_index = view.index();
     let oldest = view.feed_oldest()?;
@@ -190,7 +198,8 @@ pub async fn page(view: &ReadView, lineage: u128, wanted: &mut Wanted) -> ApiRes
     let mut data = Vec::new();
     loop {
         let page = view.feed_page(wanted.after, step)?;
-        let (mut items, mut is_last) = (page.items, !page.more);
+        let mut items = page.items;
+        let mut is_last = !page.more;
         // A consumer gets the events before a gap, and must then skip it explicitly.
         if view.has_lost(wanted.after.saturating_add(1)..=items.last().map_or(0, |last| last.index))?
             && let Some(gap) = view.gap_after(wanted.after)?
@@ -202,13 +211,14 @@ pub async fn page(view: &ReadView, lineage: u128, wanted: &mut Wanted) -> ApiRes
             is_last = false;
         }
         wanted.events_left = wanted.events_left.saturating_sub(items.len());
+        wanted.bytes_left = wanted.bytes_left.saturating_sub(page.bytes);
         let is_full = wanted.take(items, &mut data);
         if is_last && !is_full {
             // The last page also skips entries without events, such as a leader's first entry or a
             // checkpoint.
             wanted.after = head_index.max(wanted.after);
         }
-        if is_last || !data.is_empty() || wanted.events_left == 0 {
+        if is_last || !data.is_empty() || wanted.has_read_enough() {
             return Ok(ChangesView { data, head_index, next_after: wanted.after, lineage: Text(Trace(lineage)) });
         }
         // Lets other requests of this thread run between two steps.

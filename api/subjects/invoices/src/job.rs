@@ -57,7 +57,7 @@ async fn run(api: &ApiState) -> ApiResult<()> {
         if (must_store || !orders.is_empty()) && settle(api, &orders, after, reader.after(), must_store).await? {
             skipped = 0;
         }
-        if items.len() < EVENTS_PER_READ {
+        if !reader.has_more() {
             tokio::time::sleep(PAUSE).await;
         }
     }

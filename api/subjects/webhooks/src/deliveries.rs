@@ -228,18 +228,36 @@ async fn send_test(mut call: Call) -> ApiResult<Reply> {
     }
     let view = confirmed_view(&call).await?;
     let sender = sender_of(&call, &view, id)?;
-    let recent = view.feed(view.index().saturating_sub(RECENT_ENTRIES), RECENT_EVENTS_MAX)?;
-    let model =
-        recent.iter().rfind(|item| event_type(&item.fact.change) == wanted && sender.subscription.may_read(item));
-    let message = match model {
-        Some(item) => sender.subscription.message(&view, WaitingEvent { id: id_of(item), previous_id: None })?,
+    let message = match recent_event(&view, &sender, wanted).await? {
+        Some(id) => sender.subscription.message(&view, WaitingEvent { id, previous_id: None })?,
         None => merge([
             sender.subscription.own_message("", wanted),
             sample_event(wanted, call.api.shop.wall_ms()).unwrap_or_default(),
         ]),
     };
-    drop((view, recent));
+    drop(view);
     Ok(send_as_test(&call, id, &sender, message).await)
+}
+
+/// Returns the last of the recent events of a type that the webhook may read.
+async fn recent_event(view: &ReadView, sender: &WebhookSender, wanted: &str) -> ApiResult<Option<EventId>> {
+    let mut after = view.index().saturating_sub(RECENT_ENTRIES);
+    let mut left = RECENT_EVENTS_MAX;
+    let mut found = None;
+    while left > 0 {
+        let page = view.feed_page(after, left)?;
+        let model = page
+            .items
+            .iter()
+            .rfind(|item| event_type(&item.fact.change) == wanted && sender.subscription.may_read(item));
+        found = model.map(id_of).or(found);
+
+        let Some(last) = page.items.last().filter(|_| page.more) else { break };
+        after = last.index;
+        left = left.saturating_sub(page.items.len());
+        tokio::task::yield_now().await;
+    }
+    Ok(found)
 }
 
 async fn send_as_test(call: &Call, id: DocumentId<Webhook>, sender: &WebhookSender, mut message: Value) -> Reply {

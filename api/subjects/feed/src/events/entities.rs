@@ -111,7 +111,8 @@ pub fn entity_schema(aggregate: &str, event_type: &str) -> DeriveSchema {
         ("account", _) => OrderMoneyData::json_schema,
         ("claim", _) => ClaimData::json_schema,
         (_, "shop.quota.used") => QuotaUseData::json_schema,
-        _ => QuotaReleaseData::json_schema,
+        (_, "shop.quota.released") => QuotaReleaseData::json_schema,
+        _ => unreachable!("the event type {event_type} needs a schema"),
     }
 }
 

@@ -154,7 +154,8 @@ impl SinkProgress {
             Some((segment.first.max(after + 1), segment.last_ms))
         } else {
             // Behind a full page of other events, the next selected one is not searched.
-            let (page, wanted) = (view.feed_page(after, READ_EVENTS_MAX)?, subscription(api, sink)?);
+            let page = view.feed_page(after, READ_EVENTS_MAX)?;
+            let wanted = subscription(api, sink)?;
             let next = page.items.iter().find(|item| wanted.selects(item)).or(page.items.last().filter(|_| page.more));
             next.map(|item| (item.index, item.time_ms))
         };
