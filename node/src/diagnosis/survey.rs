@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 use agora_api::responses::ClusterStatus;
 use agora_client::{Client, http_port::HttpPort};
-use anyhow::ensure;
+use anyhow::{Context, ensure};
 use futures_util::future::join_all;
 use serde_json::Value;
 
@@ -28,7 +28,7 @@ pub struct ReachedNode {
 impl ReachedNode {
     async fn at(port: HttpPort, key: &str) -> anyhow::Result<(u64, Self)> {
         let mut node = Self { port, key: key.to_owned(), status: ClusterStatus::default() };
-        node.status = typed(&node.get(STATUS).await?).unwrap_or_default();
+        node.status = typed(&node.get(STATUS).await?).with_context(|| node.port.to_string())?;
         let id = node.status.node;
         ensure!(id > 0, "{} is not a node of Agora", node.port);
         Ok((id, node))

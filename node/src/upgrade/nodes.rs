@@ -13,7 +13,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
-use super::{progress::RolloutNode, thresholds::PROBE_ROUTE};
+use super::{progress::RolloutNode, rollout::tolerate, thresholds::PROBE_ROUTE};
 use crate::{
     config::Config,
     operation::access::{self, TIMEOUT},
@@ -68,10 +68,19 @@ impl NodeClients {
         typed(&self.get(id, STATUS).await?)
     }
 
-    /// Returns the response of each node that gives one.
-    pub async fn get_all<T: DeserializeOwned>(&self, path: &str) -> Vec<T> {
+    /// Returns the response of each node that gives one. Fails if one cannot be parsed.
+    pub async fn get_all<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<Vec<T>> {
         let bodies = join_all(self.ports.keys().map(|id| self.get(*id, path))).await;
-        bodies.iter().flatten().flat_map(typed).collect()
+        bodies.iter().flatten().map(typed).collect()
+    }
+
+    /// A status that cannot be parsed is reported and left out, so that a faulty release can be undone.
+    pub async fn statuses(&self) -> Vec<ClusterStatus> {
+        let mut statuses = Vec::new();
+        for body in join_all(self.ports.keys().map(|id| self.get(*id, STATUS))).await.iter().flatten() {
+            tolerate(typed(body).map(|status| statuses.push(status)));
+        }
+        statuses
     }
 
     /// Cancels an order that does not exist. The refusal takes the whole path of a write, through the

@@ -155,7 +155,7 @@ impl Rollout<'_> {
     }
 
     async fn undo(&mut self) -> anyhow::Result<()> {
-        let upgrades: Vec<UpgradeView> = self.clients.get_all(STATE).await;
+        let upgrades: Vec<UpgradeView> = self.clients.get_all(STATE).await?;
         let level = upgrades.iter().map(|upgrade| upgrade.feature_level).max().unwrap_or_default();
         ensure!(
             level <= self.progress.old_level,
@@ -184,7 +184,7 @@ impl Rollout<'_> {
         let mut left: Vec<usize> =
             (0..self.progress.nodes.len()).filter(|at| self.progress.nodes[*at].touched).collect();
         while !left.is_empty() {
-            let statuses: Vec<ClusterStatus> = self.clients.get_all(STATUS).await;
+            let statuses = self.clients.statuses().await;
             let nodes = &self.progress.nodes;
             // Voters that are down come first, because the others are needed until they are back.
             left.sort_by_key(|at| (!nodes[*at].votes, is_seen(&statuses, nodes[*at].id), nodes[*at].passed));
@@ -214,7 +214,7 @@ impl Rollout<'_> {
     async fn restore(&self, node: &RolloutNode) -> anyhow::Result<()> {
         let (id, version, limit) = (node.id, &self.progress.old_version, Duration::from_secs(self.args.start_timeout));
         let is_spare = async || -> anyhow::Result<()> {
-            let is_needed = node.votes && is_needed(&self.clients.get_all(STATUS).await, id);
+            let is_needed = node.votes && is_needed(&self.clients.statuses().await, id);
             ensure!(!is_needed, "restarting node {id} would lose the majority: start the missing voter");
             Ok(())
         };
@@ -224,7 +224,7 @@ impl Rollout<'_> {
         started
             .with_context(|| format!("node {id} has not started with release {version}, and its log has the reason"))?;
         // If the new release has crashed on most voters, the first one back cannot become ready.
-        let statuses: Vec<ClusterStatus> = self.clients.get_all(STATUS).await;
+        let statuses = self.clients.statuses().await;
         let running = statuses.iter().filter(|status| status.role != "learner").count();
         if running > self.progress.voters() / 2 {
             self.clients.await_ready(id, version, limit).await?;
@@ -233,7 +233,7 @@ impl Rollout<'_> {
     }
 }
 
-fn tolerate(result: anyhow::Result<()>) {
+pub fn tolerate(result: anyhow::Result<()>) {
     if let Err(error) = result {
         say(&format!("continuing despite this: {error:#}"));
     }
