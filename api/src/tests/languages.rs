@@ -242,19 +242,22 @@ async fn uploads_are_limited_and_stay_out_of_the_audit_trail() {
 #[tokio::test(flavor = "multi_thread")]
 async fn large_uploads_shorten_pages_of_the_feed_and_none_is_skipped() {
     let bench = Bench::start().await;
-    for count in 900..905 {
+    for count in 900..913 {
         let keys = agora_language::Languages::keys(TextArea::Console).into_iter().filter(|key| !key.contains('{'));
         let texts = Value::from_iter(keys.take(count).map(|key| (key, "ż".repeat(1_000))));
         bench.write(upload(polish(json!({"console": texts})))).await.expect(200);
     }
 
     let mut after = json!(0);
-    for expected in [3, 2, 0] {
+    for expected in [3, 3, 3, 3, 1, 0] {
         let page = bench.send(get(&format!("/api/v2/changes?after={after}"))).await.expect(200);
         let events = page["data"].as_array().unwrap().iter();
         assert_eq!(events.filter(|event| text(&event["type"]).starts_with("content.language.")).count(), expected);
         after = page["next_after"].clone();
     }
+
+    let filtered = bench.send(get("/api/v2/changes?types=order.paid")).await.expect(200);
+    assert!(filtered["next_after"].as_u64() < filtered["head_index"].as_u64(), "{filtered}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -275,6 +278,22 @@ async fn a_removed_language_is_accepted_only_in_retries() {
     let deadline = tokio::time::Instant::now() + std::time::Duration::from_secs(30);
     let result = bench.state.shop.submit(write_once(&bench.state, Command::Document(request)), deadline).await;
     assert_has(&format!("{result:?}"), &["language pl does not exist"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_setup_is_replayed_after_its_language_is_removed() {
+    let bench = Bench::start().await;
+    let setup = |language: &str| {
+        let body = json!({"country": "CN", "currency": "CNY", "time_zone": "Asia/Shanghai", "language": language});
+        post("/api/v2/setup", body)
+    };
+    bench.write(upload(polish(json!({})))).await.expect(200);
+    let first = bench.write(setup("pl").key("setup")).await.expect(200);
+    bench.write(setup("en")).await.expect(200);
+    bench.write(remove("pl")).await.expect(200);
+
+    assert_eq!(bench.write(setup("pl").key("setup")).await.expect(200), first);
+    bench.write(setup("pl")).await.expect(400);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -415,14 +415,14 @@ impl Call {
         Ok(view.outcome(self.key_hash()?)?.is_some())
     }
 
-    /// Returns the languages that this request may name. If this node lacks one of `named`, it first
+    /// Returns the languages that this request may name. If this node lacks one of `named`, a write first
     /// catches up with the leader. A retry may also name those that were removed since.
     ///
     /// # Errors
     /// 503 if the node cannot catch up.
     pub async fn storable_languages(&self, named: &[ShopLanguage]) -> ApiResult<Vec<ShopLanguage>> {
         let known = self.api.storable_languages();
-        if named.iter().all(|language| known.contains(language)) {
+        if self.endpoint.method.is_safe() || named.iter().all(|language| known.contains(language)) {
             return Ok(known);
         }
 

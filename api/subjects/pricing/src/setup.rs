@@ -201,12 +201,14 @@ fn given_payment(reader: &mut RuleReader<'_>, content: &Value) -> ApiResult<Opti
 
 async fn set_up(mut call: Call) -> ApiResult<Reply> {
     let write = RuleWrite::receive(&mut call, None).await?;
-    let setup = given_setup(&write)?;
-    if setup.public_url.is_some() {
+    // A retry gets its stored answer even if its body is no longer valid.
+    let setup = given_setup(&write);
+    if setup.as_ref().is_ok_and(|setup| setup.public_url.is_some()) {
         check_may_set_public_url(&call)?;
     }
-    let country = setup.country.clone();
-    let written = write.submit(&call, |_| Ok(Command::Rule(RuleRequest::SetUp(Box::new(setup))))).await?;
+
+    let country = write.given["country"].as_str().unwrap_or_default().to_owned();
+    let written = write.submit(&call, |_| Ok(Command::Rule(RuleRequest::SetUp(Box::new(setup?))))).await?;
     let general: GeneralSettings = written_document(&written)?.read()?;
     let level = general.reviewed_level();
     let reply = show(general.or(&call.api.shop.default_settings()), &country, level, &[]);
