@@ -46,6 +46,9 @@ async fn a_channel_is_created_tested_changed_and_deleted_without_showing_its_sec
     assert_eq!((&channel["medium"], &channel["secret_fields"]), (&json!("EMAIL"), &json!(["password"])));
     assert!(channel["scenes"].as_array().unwrap().contains(&json!("order.new")) && channel["paused"] == false);
 
+    let problem = bench.write(patch(&path, 1, json!({"settings": null}))).await.expect(400);
+    assert_eq!(problem["errors"][0]["pointer"], "/settings");
+
     let fields = json!({"scenes": ["order.paid", "auth.password_reset"], "settings": {"from_name": "Tea"}});
     let first = bench.write(patch(&path, 1, fields.clone()).key("once")).await.expect(200);
     assert_eq!(first["scenes"], json!(["order.paid"]));

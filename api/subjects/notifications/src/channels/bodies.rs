@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use agora_api_base::{
+    documents::json_text,
     kinds::{ChannelStatus, NotificationChannel, Scene},
     request::{
         body::pointer_step,
@@ -17,7 +18,7 @@ use agora_domain::{
     messages::{ChannelService, Medium},
 };
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::sending::ChannelClients;
@@ -121,17 +122,29 @@ impl NewNotificationChannel {
     }
 }
 
+#[derive(Default, PartialEq, Serialize)]
+struct GivenChannelFields<'a> {
+    name: Option<&'a str>,
+    status: Option<ChannelStatus>,
+    scenes: Option<&'a [Scene]>,
+    staff_recipients: Option<&'a [String]>,
+    settings: Option<&'a Value>,
+}
+
 impl NotificationChannelPatch {
     /// Returns the text by which a retry is recognised. Its hash is stored, so its form must not change.
     pub(super) fn fingerprint(&self) -> String {
-        format!(
-            r#"{{"name":{},"status":{},"scenes":{},"staff_recipients":{},"settings":{}}}"#,
-            json!(self.name.0.as_ref().map(|name| &name.0)),
-            json!(self.status.0),
-            json!(self.scenes.0),
-            json!(self.staff_recipients.0),
-            json!(self.settings.0),
-        )
+        json_text(&self.given())
+    }
+
+    fn given(&self) -> GivenChannelFields<'_> {
+        GivenChannelFields {
+            name: self.name.0.as_ref().map(|name| name.0.as_str()),
+            status: self.status.0,
+            scenes: self.scenes.0.as_deref(),
+            staff_recipients: self.staff_recipients.0.as_deref(),
+            settings: self.settings.0.as_ref(),
+        }
     }
 
     pub(super) fn apply(
@@ -140,7 +153,7 @@ impl NotificationChannelPatch {
         clients: &ChannelClients,
         mut channel: NotificationChannel,
     ) -> ApiResult<NotificationChannel> {
-        if self.fingerprint() == Self::default().fingerprint() {
+        if self.given() == GivenChannelFields::default() {
             check.wrong(format_args!(""), "REQUIRED", format_args!("must have at least one field"));
         }
         if let Some(name) = self.name.0 {
