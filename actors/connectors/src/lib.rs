@@ -40,7 +40,7 @@ pub use failure::PaymentFailure;
 pub use keys::{KeyFault, KeyField, ProviderKeys};
 pub use messages::{
     ALIYUN_SMS_URL, MessageClient, MessageNetwork, OutgoingMessage, SendFailure, WECHAT_MESSAGES_URL, WechatAppClient,
-    WechatCodeFailure, WechatUser, sms_number,
+    WechatCodeFailure, WechatJsConfig, WechatUser, sms_number,
 };
 pub use mock::{MockCallback, MockCharge, MockProvider};
 pub use oidc::{OidcClient, OidcUser, OidcVisit};

@@ -18,4 +18,4 @@ pub use client::MessageClient;
 pub use message::{OutgoingMessage, SendFailure, sms_number};
 pub use network::MessageNetwork;
 pub use wechat::WECHAT_MESSAGES_URL;
-pub use wechat_app::{WechatAppClient, WechatCodeFailure, WechatUser};
+pub use wechat_app::{WechatAppClient, WechatCodeFailure, WechatJsConfig, WechatUser};

@@ -7,7 +7,8 @@ use agora_domain::buyers::WechatAppKind;
 use parking_lot::Mutex;
 use reqwest::Client;
 use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
-use serde::Deserialize;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::{
@@ -75,6 +76,20 @@ pub enum WechatCodeFailure {
     Refused(String),
 }
 
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct WechatJsConfig {
+    /// The official account.
+    app_id: String,
+    /// The time of the signature, in seconds since the Unix epoch.
+    #[schemars(with = "u64")]
+    timestamp: i64,
+    /// A random text that the signature covers.
+    nonce_str: String,
+    /// Valid only for this page at the shop's `public_url`.
+    signature: String,
+}
+
 impl WechatAppClient {
     /// The codes for an access token that is invalid, malformed or expired.
     pub(super) const STALE_TOKEN: [i64; 3] = [40_001, 40_014, 42_001];
@@ -137,12 +152,12 @@ impl WechatAppClient {
     ///
     /// # Errors
     /// WeChat has issued no ticket.
-    pub async fn page_config(&self, url: &str, nonce: &str, now_ms: i64) -> Result<Value, SendFailure> {
+    pub async fn page_config(&self, url: &str, nonce: &str, now_ms: i64) -> Result<WechatJsConfig, SendFailure> {
         let ticket = self.jsapi_ticket(now_ms).await?;
         let timestamp = now_ms / 1_000;
         let signed = format!("jsapi_ticket={ticket}&noncestr={nonce}&timestamp={timestamp}&url={url}");
         let signature = upper_hex(digest(&SHA1_FOR_LEGACY_USE_ONLY, signed.as_bytes()).as_ref()).to_lowercase();
-        Ok(json!({"appId": self.app_id, "timestamp": timestamp, "nonceStr": nonce, "signature": signature}))
+        Ok(WechatJsConfig { app_id: self.app_id.clone(), timestamp, nonce_str: nonce.to_owned(), signature })
     }
 
     async fn jsapi_ticket(&self, now_ms: i64) -> Result<String, SendFailure> {

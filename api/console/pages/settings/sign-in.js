@@ -91,7 +91,7 @@ function Sms({ values, field, input, saved, working }) {
 }
 
 /** @param {Props} props */
-function Wechat({ values, field, input, saved, working }) {
+function Wechat({ values, set, field, input, saved, working }) {
   const shop = useResource('/settings').data;
   const has = (/** @type {Ways} */ ways, /** @type {string} */ id) => ways.wechat_apps.some(app => app.app_id === id);
   // Without the address, no official account works, whatever its secret.
@@ -102,6 +102,12 @@ function Wechat({ values, field, input, saved, working }) {
   const lacksAddress = hasPages(saved) && !!shop && !shop.public_url;
   /** An empty field keeps the stored secret. @param {string} id */
   const secretHint = id => (has(saved, id) && !unreadable.includes(id) ? t('Stored') : '');
+  /** @param {number} at @param {string} text */
+  const setSecret = (at, text) => {
+    const apps = [...values.wechat_apps];
+    apps[at] = { ...apps[at], app_secret: text || undefined };
+    set({ wechat_apps: apps });
+  };
   return html`
     <${FieldCard} title=${t('WeChat')} end=${standing(saved.wechat_apps.length > 0, lacksAddress || unreadable.length > 0)}>
       ${lacksAddress && html`
@@ -132,6 +138,7 @@ function Wechat({ values, field, input, saved, working }) {
             placeholder: secretHint(values.wechat_apps[at].app_id),
             type: 'password',
             autocomplete: 'new-password',
+            onInput: (/** @type {string} */ text) => setSecret(at, text),
           })}
         `}
       <//>

@@ -188,11 +188,12 @@ async fn pages_of_the_shop_are_signed_as_in_wechats_example() {
 
     let client = wechat_apps(&shop.state, &shop.state.shop.read_local().unwrap()).unwrap().remove(0).client;
     let example = client.page_config("http://mp.weixin.qq.com?params=value", "Wm3WZYTPz0wzccnW", 1_414_587_457_000);
-    assert_eq!(example.await.unwrap()["signature"], "0f9de62fce790f9a083d5c99e95740ceb90c27ed");
+    assert_eq!(json!(example.await.unwrap())["signature"], "0f9de62fce790f9a083d5c99e95740ceb90c27ed");
 
     let nonce = text(&config["nonceStr"]);
     let signed_ms = config["timestamp"].as_i64().unwrap() * 1_000;
-    assert_eq!(client.page_config("https://shop.example/agent?lang=en", &nonce, signed_ms).await.unwrap(), config);
+    let expected = client.page_config("https://shop.example/agent?lang=en", &nonce, signed_ms).await.unwrap();
+    assert_eq!(json!(expected), config);
     assert_eq!(wechat.books().issued_tickets, 1);
 }
 

@@ -68,8 +68,8 @@ pub struct WalletCreditView {
     #[serde(flatten)]
     credit: DocumentView<WalletCredit>,
     /// Only in lists.
-    #[schemars(skip_serializing_if = "String::is_empty")]
-    account_name: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    account_name: Option<String>,
 }
 
 async fn list(call: Call) -> ApiResult<Reply> {
@@ -79,7 +79,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
         let credit: WalletCredit = document.read()?;
         let account_name = view.customer_name(credit.account_id)?;
         let credit = DocumentView::with(credit, document, document.index);
-        Ok(Some(WalletCreditView { credit, account_name: account_name.unwrap_or_default() }))
+        Ok(Some(WalletCreditView { credit, account_name: Some(account_name.unwrap_or_default()) }))
     })
     .await
 }
@@ -111,5 +111,9 @@ async fn review(mut call: Call, read: fn(&[u8], String) -> ApiResult<CreditRevie
         }
     }
     let written = documents::change(&call, id, None, DocumentOperation::Perform(json_text(&review))).await?;
-    documents::show_written::<WalletCredit>(&written, written_document(&written)?, Success::Ok)
+
+    let document = written_document(&written)?;
+    let credit = DocumentView::with(document.read()?, document, written.index);
+    let reply = Reply::json(Success::Ok, &WalletCreditView { credit, account_name: None });
+    Ok(reply.version(document.version).written(written.index, written.replayed))
 }

@@ -15,6 +15,7 @@ use agora_api_base::{
         wechat_apps::{OPENID_PROOF_S, openid_proof, wechat_apps},
     },
 };
+use agora_connectors::WechatJsConfig;
 use agora_domain::{
     AUDIT_LEVEL,
     buyers::{ProvenIdentity, WechatApp, WechatAppKind},
@@ -26,7 +27,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     owners::enter,
     sms::{known_browser_cookie, prove_phone, send_code, sms_countries},
-    wechat::{WechatCode, WechatJsConfig, authorize, prove_user, sign_page},
+    wechat::{WechatCode, authorize, prove_user, sign_page},
 };
 use crate::{buyers::registration::SignedInCustomerView, inputs::TypedLabel, session_steps::begin_with};
 

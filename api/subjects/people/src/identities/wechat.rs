@@ -15,10 +15,10 @@ use agora_api_base::{
         wechat_apps::{ShopWechatApp, wechat_apps},
     },
 };
-use agora_connectors::WechatCodeFailure;
+use agora_connectors::{WechatCodeFailure, WechatJsConfig};
 use agora_domain::buyers::{IdentityKind, ProvenIdentity, WechatAppKind};
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use serde_json::json;
 use tokio::time::timeout;
 
@@ -73,19 +73,6 @@ pub fn authorize(
     Ok((url, named_cookie(call, STATE_COOKIE, &state, STATE_S)))
 }
 
-#[derive(Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct WechatJsConfig {
-    /// The official account.
-    app_id: String,
-    /// The time of the signature, in seconds since the Unix epoch.
-    timestamp: u64,
-    /// A random text that the signature covers.
-    nonce_str: String,
-    /// Valid only for this page at the shop's `public_url`.
-    signature: String,
-}
-
 /// Returns the parameters of `wx.config` for a page of the shop.
 pub async fn sign_page(call: &Call, app_id: Option<&str>, path: &str) -> ApiResult<WechatJsConfig> {
     check_path("/path", path)?;
@@ -96,7 +83,7 @@ pub async fn sign_page(call: &Call, app_id: Option<&str>, path: &str) -> ApiResu
 
     let nonce = format!("{:032x}", call.api.new_trace());
     let cause = match timeout(EXCHANGE_TIMEOUT, app.client.page_config(&url, &nonce, call.api.shop.wall_ms())).await {
-        Ok(Ok(config)) => return serde_json::from_value(config).map_err(Problem::storage),
+        Ok(Ok(config)) => return Ok(config),
         Ok(Err(failure)) => failure.to_string(),
         Err(_) => "no response in time".to_owned(),
     };

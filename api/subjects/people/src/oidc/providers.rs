@@ -10,7 +10,7 @@ use agora_api_base::{
     parts::Part,
     request::check::Check,
     response::{
-        problem::{ApiResult, Success},
+        problem::{ApiResult, Problem, Success},
         reply::Reply,
     },
 };
@@ -70,7 +70,7 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 /// The form requires all fields. One is missing in a patch, or after the form has reported it.
-#[derive(Default, Deserialize, JsonSchema)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(description = "")]
 struct NewIdentityProvider {
@@ -85,7 +85,7 @@ struct NewIdentityProvider {
     client_secret: Option<TypedLabel<TEXT_CHARS_MAX>>,
 }
 
-#[derive(Default, Deserialize, JsonSchema)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(transparent)]
 #[schemars(rename = "IdentityProvider", transform = |schema: &mut Schema| remove_fields(schema, &["issuer"]))]
 struct WithoutIssuer(NewIdentityProvider);
@@ -120,7 +120,7 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
     let write = RuleWrite::receive(&mut call, None).await?;
     let command = |write: &RuleWrite| {
         let content = write.read(|reader| {
-            let given = from_value(reader.content(&NEW_FORM, &write.given, &Value::Null)?).unwrap_or_default();
+            let given = from_value(reader.content(&NEW_FORM, &write.given, &Value::Null)?).map_err(Problem::storage)?;
             Ok(Some(content(&call, reader.check, given)))
         })?;
         write.request::<IdentityProvider>(DocumentOperation::Create(content)).map(Command::Document)
@@ -137,7 +137,7 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     let command = |write: &RuleWrite| {
         let patch = write.read(|reader| {
             let WithoutIssuer(given) =
-                from_value(reader.content(&PATCH_FORM, &write.given, &json!({}))?).unwrap_or_default();
+                from_value(reader.content(&PATCH_FORM, &write.given, &json!({}))?).map_err(Problem::storage)?;
             Ok(Some(content(&call, reader.check, given)))
         })?;
         write.request::<IdentityProvider>(DocumentOperation::Patch(patch)).map(Command::Document)
