@@ -75,6 +75,11 @@ impl Reply {
         Self::bytes(success, body, JSON)
     }
 
+    /// 200 with all keys in alphabetical order, in which the endpoints for operators were released.
+    pub fn sorted_json<T: Serialize>(value: &T) -> Self {
+        Self::json(Success::Ok, &serde_json::json!(value))
+    }
+
     /// A text with its own content type, such as metrics.
     pub fn text(body: String, content_type: &'static str) -> Self {
         Self::bytes(Success::Ok, body.into_bytes(), HeaderValue::from_static(content_type))

@@ -24,7 +24,6 @@ use agora_language::Languages;
 use http::{Method, header::ACCEPT_LANGUAGE};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 use tokio::time::timeout;
 
 use crate::{
@@ -164,7 +163,7 @@ fn runbook_view(call: &Call, policy: &AlertPolicy, rule: &AlertRule) -> RunbookV
     let runbook = rule.runbook(if call.headers.contains_key(ACCEPT_LANGUAGE) { &call.language } else { english });
     RunbookView {
         rule: rule.name.to_owned(),
-        level: format!("{:?}", rule.level),
+        level: rule.level.as_str().to_owned(),
         title: runbook.title.to_owned(),
         cause: runbook.cause.to_owned(),
         advice: runbook.steps.into_iter().map(str::to_owned).collect(),
@@ -177,7 +176,7 @@ fn receiver_view(policy: &AlertPolicy, id: &str, last_error: Option<String>) -> 
 }
 
 async fn show(call: Call) -> ApiResult<Reply> {
-    Ok(Reply::json(Success::Ok, &json!(overview(&call))))
+    Ok(Reply::sorted_json(&overview(&call)))
 }
 
 fn overview(call: &Call) -> AlertOverview {
@@ -246,5 +245,5 @@ async fn test(mut call: Call) -> ApiResult<Reply> {
         let view = task.await.ok();
         receivers.extend(view);
     }
-    Ok(Reply::json(Success::Ok, &json!(AlertTest { receivers })))
+    Ok(Reply::sorted_json(&AlertTest { receivers }))
 }

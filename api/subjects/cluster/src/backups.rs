@@ -33,7 +33,7 @@ use agora_storage::backup::{BACKUPS_MAX, Backup, BackupDirectory, BackupTarget};
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 pub(crate) use self::regions::is_cut_off;
 use self::state::{BackupTask, blocking, problem};
@@ -276,7 +276,7 @@ async fn made(call: &Call, keep: Option<usize>) -> ApiResult<(ListedBackup, Vec<
 }
 
 async fn backups(call: Call) -> ApiResult<Reply> {
-    Ok(Reply::json(Success::Ok, &json!(BackupList::of(&listed(&call).await?))))
+    Ok(Reply::sorted_json(&BackupList::of(&listed(&call).await?)))
 }
 
 async fn create(mut call: Call) -> ApiResult<Reply> {
@@ -319,7 +319,7 @@ async fn verify(mut call: Call) -> ApiResult<Reply> {
         }
         Err(error) => return Err(problem(error)),
     };
-    Ok(Reply::json(Success::Ok, &json!(view)))
+    Ok(Reply::sorted_json(&view))
 }
 
 async fn download(call: Call) -> ApiResult<Reply> {
@@ -361,7 +361,7 @@ async fn delete(call: Call) -> ApiResult<Reply> {
 async fn snapshots(call: Call) -> ApiResult<Reply> {
     let mut found: Vec<SnapshotView> = listed(&call).await?.iter().map(SnapshotView::from).collect();
     found.sort_by(|one, other| one.name.cmp(&other.name));
-    Ok(Reply::json(Success::Ok, &json!(SnapshotList { data: found })))
+    Ok(Reply::sorted_json(&SnapshotList { data: found }))
 }
 
 async fn create_snapshot(mut call: Call) -> ApiResult<Reply> {

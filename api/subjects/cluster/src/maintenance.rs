@@ -30,7 +30,6 @@ use agora_domain::{
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
-use serde_json::json;
 
 const ONE: &str = "/api/v2/cluster/maintenance/{name}";
 const NAME_BYTES_MAX: usize = 40;
@@ -158,7 +157,7 @@ fn now(call: &Call) -> Timestamp {
 }
 
 fn show(call: &Call, plan: MaintenancePlan) -> Reply {
-    Reply::json(Success::Ok, &json!(ListedWindows { windows: plan.windows, as_of_time: now(call) }))
+    Reply::sorted_json(&ListedWindows { windows: plan.windows, as_of_time: now(call) })
 }
 
 async fn read(call: Call) -> ApiResult<Reply> {

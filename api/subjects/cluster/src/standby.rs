@@ -10,7 +10,7 @@ use agora_api_base::{
     parts::Part,
     request::body::parse,
     response::{
-        problem::{ApiResult, Code, Problem, Success},
+        problem::{ApiResult, Code, Problem},
         reply::Reply,
     },
     state::ApiState,
@@ -20,7 +20,6 @@ use agora_raft::{Health, Member, MemberStatus, Role, Status};
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 use tokio::{sync::watch, task::JoinSet, time::timeout};
 
 use crate::{backups::is_cut_off, wire::HexText};
@@ -111,7 +110,7 @@ async fn promote(mut call: Call) -> ApiResult<Reply> {
         last_entry_at: Timestamp::clamped(api.shop.cluster().journal().log_time_ms()),
         started: request.confirm,
     };
-    Ok(Reply::json(Success::Ok, &json!(view)))
+    Ok(Reply::sorted_json(&view))
 }
 
 /// Returns this node as a member, or the reason why it must not become the shop.

@@ -18,7 +18,7 @@ use agora_api_base::{
     },
 };
 use agora_domain::{AUDIT_LEVEL, AccountId, Kind, OrderId, SkuId, Uid, id::PrefixedId, people::Permission};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use self::view::{ActorActivity, BusyActors, KINDS, describe};
 
@@ -68,7 +68,7 @@ async fn inspect(call: Call) -> ApiResult<Reply> {
     if actor.state.is_none() && activity.decisions.is_empty() {
         return Err(unknown());
     }
-    Ok(Reply::json(Success::Ok, &json!(actor)))
+    Ok(Reply::sorted_json(&actor))
 }
 
 /// Other reads of the cluster accept a key that may be revoked. These show data of the shop.

@@ -25,7 +25,6 @@ use agora_domain::{AUDIT_LEVEL, people::Permission, time::Timestamp};
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 use tokio::time::{Instant, timeout};
 
 use super::{
@@ -222,7 +221,7 @@ async fn status(call: Call) -> ApiResult<Reply> {
         last_good_drill: overview.drills.last_good.as_ref().map(drill_view),
         failures: failures.into_iter().map(|(work, problem)| FailingWork { work, problem }).collect(),
     };
-    Ok(Reply::json(Success::Ok, &json!(view)))
+    Ok(Reply::sorted_json(&view))
 }
 
 async fn schedule(call: Call) -> ApiResult<Reply> {
@@ -273,7 +272,7 @@ async fn set_schedule(mut call: Call) -> ApiResult<Reply> {
 async fn drill(mut call: Call) -> ApiResult<Reply> {
     let Nothing {} = parse_or_empty(&call.body().await?)?;
     let report = blocking(&call.api, BackupTask::Checking, |node| node.drill(&|| node.pace())).await?;
-    Ok(Reply::json(Success::Ok, &json!(drill_view(&report))))
+    Ok(Reply::sorted_json(&drill_view(&report)))
 }
 
 async fn plan(call: Call) -> ApiResult<Reply> {

@@ -8,7 +8,7 @@ use agora_api_base::{
     kinds::{KeyStage, SecretCipher},
     request::body::{Nothing, parse, parse_or_empty},
     response::{
-        problem::{ApiResult, Problem, Success, WasApplied},
+        problem::{ApiResult, Problem, WasApplied},
         reply::Reply,
     },
 };
@@ -16,7 +16,6 @@ use agora_domain::{AUDIT_LEVEL, form, people::Permission, time::Timestamp};
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 use tokio::time::Instant;
 
 use super::{
@@ -138,7 +137,7 @@ async fn show(call: Call) -> ApiResult<Reply> {
         nodes: now.members.nodes,
         secrets: now.members.secrets,
     };
-    Ok(Reply::json(Success::Ok, &json!(body)))
+    Ok(Reply::sorted_json(&body))
 }
 
 async fn step(mut call: Call, decide: &(dyn Fn(&mut KeyChange) -> ApiResult<()> + Sync)) -> ApiResult<Reply> {

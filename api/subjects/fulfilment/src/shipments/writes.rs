@@ -13,7 +13,6 @@ use agora_api_base::{
 use agora_domain::{Command, KeyRef, document::DocumentId, fulfilment::Shipment, id::PrefixedId};
 use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::json;
 
 use super::{
     bodies::{ParcelBatchBody, ParcelBody, ShipmentCorrection},
@@ -85,8 +84,7 @@ pub async fn create_many(mut call: Call) -> ApiResult<Reply> {
         shipment: result.as_ref().ok(),
         problem: result.as_ref().err().map(|problem| problem.view(PATH, call.trace, &call.language)),
     });
-    // The keys are sorted, so that a node of release 0.8 replays the same bytes.
-    let body = json!(ShipmentResults { results: results.collect(), log_index: index });
+    let body = ShipmentResults { results: results.collect(), log_index: index };
     Ok(Reply::json(Success::Ok, &body).written(index, replayed))
 }
 
