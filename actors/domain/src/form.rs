@@ -24,6 +24,7 @@ pub enum FormMark {
     CodeByDefault,
     ShopCurrencyByDefault,
     ByLanguage,
+    TimeOrDate,
     End,
     Duration,
     TimeZone,
@@ -36,7 +37,7 @@ impl FormMark {
         schema[MARKS_KEYWORD].as_array().is_some_and(|marks| marks.contains(&json!(self as u8)))
     }
 
-    fn put_on(self, schema: &mut Schema) {
+    pub fn put_on(self, schema: &mut Schema) {
         if let Value::Array(marks) = schema.ensure_object().entry(MARKS_KEYWORD).or_insert(json!([])) {
             marks.push(json!(self as u8));
         }

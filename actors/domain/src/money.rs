@@ -22,7 +22,7 @@ const ISO_CODES: &str = "\
 
 /// An ISO 4217 currency code: three capital letters.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
-#[schemars(inline, description = "", with = "String", extend("pattern" = "^[A-Z]{3}$"))]
+#[schemars(inline, description = "", with = "String", extend("pattern" = Currency::PATTERN))]
 pub struct Currency([u8; 3]);
 
 /// The text is not a currency code.
@@ -31,6 +31,7 @@ pub struct Currency([u8; 3]);
 pub struct BadCurrency;
 
 impl Currency {
+    pub const PATTERN: &str = "^[A-Z]{3}$";
     /// Renminbi, the currency of the demo shop.
     pub const CNY: Self = Self(*b"CNY");
 

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use agora_api_base::components::SchemaSet;
 use agora_api_people::privacy::redact_content;
 use agora_domain::{
     document::{
@@ -27,6 +26,12 @@ fn stored_of(kind: &str) -> impl Iterator<Item = &'static str> {
     stored().filter(move |(name, _)| *name == kind).map(|(_, text)| text)
 }
 
+/// Includes those that the schema skips: the error for an unknown field lists all others in backticks.
+fn stored_fields(rules: &DocumentRules) -> Vec<String> {
+    let error = rules.stored_form(r#"{"?":0}"#).expect_err("needs `deny_unknown_fields`").to_string();
+    error.split('`').skip(3).step_by(2).map(str::to_owned).collect()
+}
+
 #[test]
 fn stored_contents_are_read_and_written_unchanged() {
     for (name, text) in stored() {
@@ -45,10 +50,8 @@ fn stored_contents_are_read_and_written_unchanged() {
         let mut known: BTreeSet<&str> = first.as_object().unwrap().keys().map(String::as_str).collect();
         known.extend(rules.kind.additions.iter().map(|(name, _)| *name));
 
-        // The error for an unknown field lists all others in backticks.
-        let error = rules.stored_form(r#"{"?":0}"#).expect_err("needs `deny_unknown_fields`").to_string();
-        for field in error.split('`').skip(3).step_by(2) {
-            assert!(known.contains(field), "{name}: {field} is new, so it needs a line in `additions`");
+        for field in stored_fields(rules) {
+            assert!(known.contains(field.as_str()), "{name}: {field} is new, so it needs a line in `additions`");
         }
     }
 }
@@ -98,9 +101,8 @@ fn encrypted_fields_are_declared_and_can_be_rewritten() {
     for rules in kinds() {
         let kind = rules.kind.name;
         let declared: Vec<_> = rules.encrypted.iter().filter_map(|pointer| pointer.split('/').nth(1)).collect();
-        let schema = SchemaSet::of_responses().add(rules.schema);
-        let names = schema["properties"].as_object().unwrap().keys().map(String::as_str);
-        for name in names.chain(rules.secrets.iter().copied()) {
+        let fields = stored_fields(rules);
+        for name in fields.iter().map(String::as_str).chain(rules.secrets.iter().copied()) {
             let is_encrypted = name.starts_with("encrypted_") || name.starts_with("sealed_");
             assert!(!is_encrypted || declared.contains(&name), "add /{name} to ENCRYPTED of {kind}");
         }

@@ -135,6 +135,7 @@ fn no_response_contains_unmasked_contact_data_of_customers() {
         "ImportedCustomer",
         "ImportedOrder",
         "InvoiceParty",
+        "BillingDetails",
     ];
     let document = document();
     for (name, schema) in document["components"]["schemas"].as_object().unwrap() {

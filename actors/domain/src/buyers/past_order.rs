@@ -69,8 +69,10 @@ pub struct PastLine {
 #[serde(deny_unknown_fields)]
 #[schemars(inline)]
 pub struct PastParcel {
+    /// As the other shop has it.
     #[schemars(default, transform = form::example("DHL"))]
     pub carrier: String,
+    /// As the other shop has it.
     #[schemars(transform = form::example("JD0001"))]
     pub tracking_no: String,
 }

@@ -121,6 +121,12 @@ pub fn of_endpoints(endpoints: &[Endpoint]) -> Value {
     let mut named = responses.into_named();
     for (name, mut request) in requests.into_named() {
         if let Some(response) = named.get(&name) {
+            for field in response["properties"].as_object().into_iter().flat_map(Map::keys) {
+                debug_assert!(
+                    request["properties"].get(field).is_some(),
+                    "the request {name} hides {field} of a response: rename one"
+                );
+            }
             descriptions::copy_missing(response, &mut request, &mut Vec::new());
         }
         named.insert(name, request);

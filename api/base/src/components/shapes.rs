@@ -56,6 +56,8 @@ impl ShapeRules<'_> {
         let is_number = ["int", "uint", "float", "double"].iter().any(|width| format.starts_with(width));
         keywords.retain(|keyword, value| match keyword.as_str() {
             "format" => !is_number,
+            // JavaScript cannot represent it.
+            "maximum" if *value == i64::MAX => false,
             "maximum" => !(is_number && self.is_response && (*value == u8::MAX || *value == u16::MAX)),
             "default" => !self.is_response && !value.is_null(),
             "additionalProperties" => !self.is_response || *value != false,

@@ -17,7 +17,7 @@ use serde_json::{Map, Value, json};
 
 use super::{
     Form,
-    schema::{LIST_ITEMS_MAX, ORDER_KEYWORD, is_time_or_date, not_null, texts},
+    schema::{LIST_ITEMS_MAX, ORDER_KEYWORD, not_null, texts},
 };
 use crate::{
     request::{
@@ -28,7 +28,6 @@ use crate::{
     },
     response::{
         problem::{ApiResult, Code, FieldError, Problem},
-        schema::currency,
         time::{ShopZone, time_span},
     },
 };
@@ -150,13 +149,13 @@ impl RuleReader<'_> {
     fn text(&mut self, at: &str, schema: &Value, text: &str) -> ApiResult<Value> {
         let pointer = format!("{}{at}", self.root);
         let here = format_args!("{pointer}");
-        if schema["pattern"] == currency()["pattern"] {
+        if schema["pattern"] == Currency::PATTERN {
             return Ok(self.check.parsed::<Currency>(here, text).map(|code| code.to_string()).into());
         }
         if FormMark::TimeZone.is_on(schema) {
             return Ok(self.check.read(here, GivenZone(text.to_owned())).into());
         }
-        if is_time_or_date(schema) {
+        if FormMark::TimeOrDate.is_on(schema) {
             let zone = ShopZone::named(self.settings.time_zone.as_deref());
             return Ok(json!(check_window_bound(self.check, here, text, FormMark::End.is_on(schema), &zone)));
         }

@@ -14,8 +14,6 @@ pub(super) const LIST_ITEMS_MAX: usize = 1_000;
 /// The keyword that lists the fields of an object in the order of its struct.
 pub(super) const ORDER_KEYWORD: &str = "x-order";
 
-const DATE_RULE: &str = "A time, or a date in the time zone of the shop";
-
 /// The body that creates or replaces a `T`.
 #[derive(JsonSchema)]
 #[schemars(rename = "New{T}", description = "", schema_with = "published::<T, false>")]
@@ -68,13 +66,10 @@ fn adapt(schema: &mut Value, is_patch: bool) {
         adapt_fields(schema, is_patch);
     } else if schema["format"] == "date-time" {
         let day = if FormMark::End.is_on(schema) { "last" } else { "first" };
-        schema["x-rule"] = format!("{DATE_RULE}: the {day} day.").into();
+        schema["x-rule"] = format!("A time, or a date in the time zone of the shop: the {day} day.").into();
         remove(schema, "format");
+        FormMark::TimeOrDate.put_on(schema.try_into().expect("the schema of a time is an object"));
     }
-}
-
-pub(super) fn is_time_or_date(schema: &Value) -> bool {
-    schema["x-rule"].as_str().is_some_and(|rule| rule.starts_with(DATE_RULE))
 }
 
 fn adapt_fields(object: &mut Value, is_patch: bool) {

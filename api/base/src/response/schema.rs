@@ -56,7 +56,7 @@ pub fn whole(min: i64, max: i64) -> Value {
 }
 
 pub fn currency() -> Value {
-    json!({"type": "string", "pattern": "^[A-Z]{3}$"})
+    json!({"type": "string", "pattern": agora_domain::Currency::PATTERN})
 }
 
 pub fn count() -> Value {

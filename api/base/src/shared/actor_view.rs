@@ -21,12 +21,9 @@ use crate::{
 pub struct ActorView {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub actor: Option<Text<Actor>>,
-    /// The present name, if the actor is a member of staff.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub actor_name: Option<String>,
-    /// The name of a key or a customer, if the client may read it.
-    ///
-    /// It has its own field, because it can be that of any person.
+    // It has its own field, because it can be the name of any person.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub actor_label: Option<String>,
 }

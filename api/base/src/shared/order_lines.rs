@@ -3,34 +3,24 @@
 use std::{collections::BTreeMap, fmt};
 
 use agora_domain::{OrderId, id::PrefixedId, order::LineUnits, sku::QUANTITY_UNITS_MAX};
-use schemars::{JsonSchema, Schema};
+use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::json;
 
 use crate::{
     endpoint::Call,
     request::{check::Check, inputs::Ranged},
-    response::{problem::ApiResult, schema::about},
+    response::problem::ApiResult,
     shared::items::ITEMS_MAX,
 };
 
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[schemars(rename = "ReturnedLine", transform = add_older_name)]
+#[schemars(rename = "ReturnedLine")]
 pub struct LineUnitsBody {
     line_id: Ranged<u32, 1, { ITEMS_MAX as i64 }>,
-    /// Units of this line.
+    /// Units of this line. The deprecated name `qty` is also accepted.
     #[serde(alias = "qty")]
     quantity: Ranged<u32, 1, { QUANTITY_UNITS_MAX as i64 }>,
-}
-
-/// Declares `qty`, because a derived schema has no aliases.
-fn add_older_name(schema: &mut Schema) {
-    if let Some(fields) = schema.get_mut("properties") {
-        fields["qty"] = about(fields["quantity"].clone(), "Deprecated: use `quantity`.");
-    }
-    schema.insert("required".to_owned(), json!(["line_id"]));
-    schema.insert("anyOf".to_owned(), json!([{"required": ["quantity"]}, {"required": ["qty"]}]));
 }
 
 /// Returns the ids and quantities of the valid lines, as they were given.

@@ -162,7 +162,8 @@ async fn a_plain_order_closes_by_itself_and_keeps_its_fields() {
     let closed = sale.wait_for(&order, "CLOSED").await;
     assert_eq!(statuses(&closed), "CLOSED PAID DELIVERED NONE");
     for later in [&shipped, &closed] {
-        assert!(later.as_object().unwrap().keys().eq(order.as_object().unwrap().keys()), "{later}");
+        let kept = order.as_object().unwrap().keys().filter(|name| *name != "amount_due");
+        assert!(later.as_object().unwrap().keys().eq(kept), "{later}");
     }
     assert_eq!(sale.bench.write(ship).await.expect(200), shipped);
     for retry in ["ship", "confirm-receipt"] {

@@ -117,7 +117,7 @@ pub enum Details {
         /// Tells the consumer how to continue.
         hint: &'static str,
     },
-    /// The details of a [`CodedRefusal`], which contains them as JSON.
+    /// The details of a [`agora_domain::document::CodedRefusal`], which contains them as JSON.
     Coded(Value),
     /// The reasons why a node is not ready, or why an upgrade cannot be finished.
     Reasons {
