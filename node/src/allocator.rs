@@ -11,6 +11,7 @@
 #![allow(unsafe_code)]
 
 use std::{
+    alloc::{GlobalAlloc, Layout},
     ffi::{c_int, c_long},
     time::Duration,
 };
@@ -22,11 +23,43 @@ use agora_domain::{
     catalogue::{Import, ImportPart},
     document::DocumentBody,
 };
+use mimalloc::MiMalloc;
 
 /// Orders make many small allocations that are freed on another thread. This allocator is designed
 /// for that.
 #[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+static ALLOCATOR: NodeAllocator = NodeAllocator;
+
+/// [`MiMalloc`] sends every request down its slower path for aligned blocks. Most need none.
+struct NodeAllocator;
+
+/// Like `malloc`, mimalloc aligns a block for every fundamental type that fits into it.
+fn is_aligned_anyway(align: usize, bytes: usize) -> bool {
+    align <= 16 && align <= bytes
+}
+
+// SAFETY: both paths return mimalloc's blocks with the requested alignment, and it frees and resizes either kind.
+unsafe impl GlobalAlloc for NodeAllocator {
+    unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
+        if is_aligned_anyway(layout.align(), layout.size()) {
+            unsafe { libmimalloc_sys::mi_malloc(layout.size()).cast() }
+        } else {
+            unsafe { MiMalloc.alloc(layout) }
+        }
+    }
+
+    unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
+        unsafe { MiMalloc.alloc_zeroed(layout) }
+    }
+
+    unsafe fn realloc(&self, block: *mut u8, layout: Layout, bytes: usize) -> *mut u8 {
+        unsafe { MiMalloc.realloc(block, layout, bytes) }
+    }
+
+    unsafe fn dealloc(&self, block: *mut u8, layout: Layout) {
+        unsafe { MiMalloc.dealloc(block, layout) }
+    }
+}
 
 /// `mi_option_purge_delay`. The bindings have no name for it, so a test below checks the number.
 const PURGE_DELAY: c_int = 15;
@@ -94,6 +127,20 @@ fn keep_freed_memory(delay_ms: c_long) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn blocks_of_every_size_have_their_alignment() {
+        for align in [1, 8, 16, 64] {
+            for bytes in 1..=2_100 {
+                let layout = Layout::from_size_align(bytes, align).unwrap();
+                // SAFETY: the size is not zero, and each block is freed once, with its layout.
+                for block in [(); 4].map(|()| unsafe { ALLOCATOR.alloc(layout) }) {
+                    assert_eq!(block.addr() % align, 0, "{layout:?}");
+                    unsafe { ALLOCATOR.dealloc(block, layout) };
+                }
+            }
+        }
+    }
 
     #[test]
     fn the_option_is_the_delay() {
