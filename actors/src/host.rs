@@ -99,7 +99,7 @@ impl<E> Default for Host<E> {
 pub struct HostState<E: Entity> {
     config: HostConfig<E>,
     reign: u64,
-    residents: HashMap<u128, Resident<E>>,
+    residents: HashMap<u128, Resident<E>, ahash::RandomState>,
     /// Entities in the order in which they are checked for eviction.
     clock: VecDeque<u128>,
     /// Entities for which requests wait, so that a report need not search for them.
@@ -107,7 +107,7 @@ pub struct HostState<E: Entity> {
     ring: DecisionRing,
     reads: Option<Arc<ColdReads>>,
     /// Commands of this reign for entities that are not in memory, in the order of arrival.
-    parked: HashMap<u128, Vec<Ask<E>>>,
+    parked: HashMap<u128, Vec<Ask<E>>, ahash::RandomState>,
     parked_count: usize,
 }
 
@@ -125,12 +125,12 @@ impl<E: Hosted> Actor for Host<E> {
         let notify = Box::new(move |ids| drop(myself.cast(HostMessage::Warmed(ids))));
         Ok(HostState {
             reads: config.cold.clone().map(|rows| ColdReads::new(rows, notify)),
-            parked: HashMap::new(),
+            parked: HashMap::default(),
             parked_count: 0,
             config,
             ring,
             reign: 0,
-            residents: HashMap::new(),
+            residents: HashMap::default(),
             clock: VecDeque::new(),
             awaited: BTreeSet::new(),
         })
@@ -319,7 +319,7 @@ impl<E: Hosted> HostState<E> {
         if !self.enter(feed.reign) {
             return;
         }
-        let mut events: HashMap<u128, Vec<&E::Event>> = HashMap::new();
+        let mut events: HashMap<u128, Vec<&E::Event>, ahash::RandomState> = HashMap::default();
         for (id, event) in feed.changes.iter().filter_map(E::of) {
             if self.residents.contains_key(&id) {
                 events.entry(id).or_default().push(event);

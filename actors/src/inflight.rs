@@ -44,7 +44,7 @@ impl Running {
     }
 }
 
-type Shard = Mutex<HashMap<u128, Arc<Running>>>;
+type Shard = Mutex<HashMap<u128, Arc<Running>, ahash::RandomState>>;
 
 /// All pending keys of this node.
 pub struct InFlight {

@@ -33,8 +33,8 @@ struct CachedRow {
 /// younger half, so rows in use stay.
 #[derive(Default)]
 struct CacheShard {
-    younger: HashMap<EntityKey, CachedRow>,
-    older: HashMap<EntityKey, CachedRow>,
+    younger: HashMap<EntityKey, CachedRow, ahash::RandomState>,
+    older: HashMap<EntityKey, CachedRow, ahash::RandomState>,
     younger_bytes: usize,
 }
 
