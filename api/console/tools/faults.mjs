@@ -77,9 +77,6 @@ const elsewhere = {
   'webhooks.rs': [/^must be ACTIVE or PAUSED/],
 };
 
-/** Messages that have no sentence for merchants yet. */
-const UNTRANSLATED = /^(reaches only buyers|is only for EMAIL and SMS|does not apply to a bundle)/;
-
 const read = path => readFileSync(new URL(path, import.meta.url), 'utf8');
 const messages = sources.flatMap(([folder, pattern, onlyFile]) =>
   (onlyFile ? [onlyFile] : readdirSync(new URL(folder, import.meta.url), { recursive: true }))
@@ -101,7 +98,6 @@ const messages = sources.flatMap(([folder, pattern, onlyFile]) =>
 const missing = messages.filter(
   ({ file, text }) =>
     !isKnown(text) &&
-    !UNTRANSLATED.test(text) &&
     !elsewhere[/** @type {keyof typeof elsewhere} */ (file)]?.some(one => one.test(text)),
 );
 for (const { file, text } of missing) console.log(`missing  ${JSON.stringify(text)}   ${file}`);
