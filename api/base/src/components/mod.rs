@@ -122,7 +122,7 @@ pub fn of_endpoints(endpoints: &[Endpoint]) -> Value {
     for (name, mut request) in requests.into_named() {
         if let Some(response) = named.get(&name) {
             for field in response["properties"].as_object().into_iter().flat_map(Map::keys) {
-                debug_assert!(
+                assert!(
                     request["properties"].get(field).is_some(),
                     "the request {name} hides {field} of a response: rename one"
                 );
