@@ -70,7 +70,8 @@ impl Samples {
                 let has_units = name == "lines" && schema["properties"]["quantity"].is_object();
                 let names = names.chain(has_units.then(|| "quantity".to_owned()));
                 // An order needs one of the two names of its buyer.
-                let names = names.chain(schema["properties"].get("reservation_id").map(|_| "user_id".to_owned()));
+                let is_order = name == "orders" || schema["properties"]["reservation_id"].is_object();
+                let names = names.chain(is_order.then(|| "user_id".to_owned()));
                 names.map(|name| (name.clone(), self.value(&schema["properties"][&name], &name))).collect()
             }
             "array" => self.sized(schema, name, schema["minItems"].as_i64().unwrap_or(0)),
@@ -113,6 +114,8 @@ impl Samples {
                 let unknown = Self::default();
                 (0..size).map(|_| unknown.value(&schema["items"], name)).collect()
             }
+            // Alipay has only some scenes.
+            ("array", "scenes") => (0..size).map(|_| "NATIVE").collect(),
             ("array", _) => (0..size).map(|_| self.value(&schema["items"], name)).collect(),
             (_, "email") => padded("", "@example.com").into(),
             (_, "public_url") => padded("https://", ".example").into(),
