@@ -9,6 +9,7 @@ use crate::document::{PAYMENTS_LEVEL, SELLING_LEVEL};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 #[schemars(description = "")]
+#[schemars(extend("enum" = Self::ALL.map(Self::as_str)))]
 pub enum PaymentMethod {
     /// The buyer's wallet.
     Balance,

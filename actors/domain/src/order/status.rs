@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
 #[repr(u8)]
 #[schemars(description = "", rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(extend("enum" = Self::ALL.map(Self::as_str)))]
 pub enum OrderStatus {
     /// Stock is reserved; the order is not paid yet.
     Created = 1,
