@@ -9,4 +9,3 @@ pub use status::write_metrics;
 pub fn endpoints() -> Vec<Endpoint> {
     [status::endpoints(), dead_letters::endpoints()].concat()
 }
-

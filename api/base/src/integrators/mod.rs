@@ -16,4 +16,3 @@ use crate::endpoint::Endpoint;
 pub fn extend(endpoints: Vec<Endpoint>) -> Vec<Endpoint> {
     wrappers::wrap(endpoints).into_iter().map(buyer_names::wrap).collect()
 }
-

@@ -49,4 +49,3 @@ fn endpoints() -> Vec<Endpoint> {
     [log::endpoints(), resend::endpoints(), inbox::endpoints(), channels::endpoints(), templates::endpoints(), restock]
         .concat()
 }
-

@@ -399,4 +399,3 @@ impl RatioView {
         self.value.map(|value| format!("{value:.4}")).unwrap_or_default()
     }
 }
-

@@ -49,4 +49,3 @@ const CHAPTER: Chapter = Chapter {
 fn endpoints() -> Vec<Endpoint> {
     [webhooks::endpoints(), deliveries::endpoints(), sinks::endpoints()].concat()
 }
-

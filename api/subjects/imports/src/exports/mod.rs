@@ -77,4 +77,3 @@ fn products_parameter(name: &str) -> Option<Value> {
         )
     })
 }
-

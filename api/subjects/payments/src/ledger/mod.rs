@@ -49,4 +49,3 @@ fn parameter(name: &str) -> Option<Value> {
         _ => return None,
     })
 }
-

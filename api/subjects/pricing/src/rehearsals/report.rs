@@ -82,4 +82,3 @@ pub struct RehearsalActor {
     /// Time within which it answered 99 % of the commands, in microseconds.
     pub wait_p99_us: u64,
 }
-

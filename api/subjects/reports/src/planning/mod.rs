@@ -15,4 +15,3 @@ pub use self::forecast::write_metrics;
 pub fn endpoints() -> Vec<Endpoint> {
     vec![forecast::endpoint(), restock::endpoint(), stock::endpoint()]
 }
-
