@@ -68,7 +68,7 @@ export const requests = {
     "free_skus_blocked": {"kind":"switch","nullable":true},
     "line_quantity_max": {"kind":"count","max":1000000,"nullable":true},
     "paused_shipping_blocked": {"kind":"switch","nullable":true},
-    "payment_methods": {"kind":"choices","choices":["cash_on_delivery","bank_transfer","wechat","alipay","stripe","balance","mock"]},
+    "payment_methods": {"kind":"choices","choices":["balance","cash_on_delivery","bank_transfer","mock","wechat","alipay","stripe"]},
     "public_checkout": {"kind":"switch"},
     "unpaid_allowance_units": {"kind":"count","max":1000000,"nullable":true},
     "unpaid_orders_per_network_max": {"kind":"count","max":1000000,"nullable":true},
