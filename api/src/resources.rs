@@ -99,7 +99,7 @@ pub fn invented_event(event_type: &str, now_ms: i64) -> Option<Value> {
 
 pub fn document() -> Value {
     let endpoints = endpoints();
-    agora_api_reference::complete(openapi::document(&endpoints, &components::of_endpoints(&endpoints)), SUBJECTS)
+    agora_api_reference::complete(openapi::document(&endpoints, &components::endpoints::schemas(&endpoints)), SUBJECTS)
 }
 
 /// Returns a router for all endpoints, the pictures, the console, the API reference and the storefront.

@@ -21,6 +21,7 @@ mod documents;
 mod flat_fees;
 mod handling;
 mod holdings;
+mod languages;
 mod listing;
 mod old_slugs;
 mod order_actions;

@@ -13,7 +13,7 @@ use agora_domain::{
     pricing::{FlashSale, Promotion, TradeSettings},
     quota::QuotaKey,
     rule_request::RuleRequest,
-    shop::{GeneralSettings, LanguageFile, ShopLanguage},
+    shop::{GeneralSettings, LanguageFile},
     sku::LocationId,
     stock::{Location, SkuPolicy},
 };
@@ -25,7 +25,9 @@ use crate::{
     flows::{
         document_grants::journal_applied,
         documents::{self, write_also, written},
-        flat_fees, queues,
+        flat_fees,
+        languages::{check_language_unused, check_languages_exist},
+        queues,
         rule_checks::{check_room, refuse},
         setup,
     },
@@ -106,37 +108,6 @@ async fn check_never_stocked(checkout: &Checkout<'_>, id: Uid) -> FlowResult<()>
     let Some(sku) = first.and_then(|(key, _)| schema::tail_id(&key)) else { return Ok(()) };
     let (id, sku) = (LocationId(id).to_string(), SkuId(Uid(sku)).to_string());
     Err(refuse(checkout, in_use(&id, &sku, format!("location {id} has or had stock of {sku}: leave it empty instead"))))
-}
-
-/// A language can be removed after the API has checked it. Those that are offered already pass.
-pub(super) fn check_languages_exist<'a>(
-    checkout: &Checkout<'_>,
-    named: impl IntoIterator<Item = &'a ShopLanguage>,
-) -> FlowResult<()> {
-    for &language in named {
-        let id = LanguageFile::id_of(language).into();
-        if LanguageFile::is_needed_for(language)
-            && !checkout.applied_rules()?.languages.all().any(|offered| offered == language)
-            && ReadView::of(checkout.rows.as_ref())?.document::<LanguageFile>(id)?.is_none()
-        {
-            return Err(refuse(checkout, CodedRefusal::not_found("language", language.tag())));
-        }
-    }
-    Ok(())
-}
-
-fn check_language_unused(checkout: &Checkout<'_>, id: Uid) -> FlowResult<()> {
-    let rows = ReadView::of(checkout.rows.as_ref())?;
-    let Some(LanguageFile { tag, name: Some(_), .. }) = rows.content(id)? else { return Ok(()) };
-
-    let is_offered = checkout.applied_rules()?.languages.all().any(|offered| offered == tag);
-    let child = rows.document_ids::<LanguageFile>(LanguageFile::children_of(tag), None, false).next().transpose()?;
-    let detail = match child {
-        _ if is_offered => format!("the shop offers {}: remove it from the settings first", tag.tag()),
-        Some(_) => format!("{} is the parent of another language: change that one first", tag.tag()),
-        None => return Ok(()),
-    };
-    Err(refuse(checkout, CodedRefusal::new(RefusalCode::InUse, detail, &json!({"reason": "LANGUAGE"}))))
 }
 
 /// Checks that a promotion with coupons does not become one for everybody.

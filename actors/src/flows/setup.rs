@@ -22,7 +22,7 @@ fn request(kind: DocumentKind, operation: DocumentOperation) -> DocumentRequest 
 
 pub(super) async fn set_up(checkout: &Checkout<'_>, setup: &ShopSetup) -> FlowResult<Decided> {
     let lock = checkout.change_rules().await?;
-    super::rules::check_languages_exist(checkout, &setup.language)?;
+    super::languages::check_languages_exist(checkout, &setup.language)?;
     let (general, others) = {
         let rows = ReadView::of(checkout.rows.as_ref())?;
         let before: GeneralSettings = rows.content(GeneralSettings::KIND.only_id())?.unwrap_or_default();

@@ -84,7 +84,7 @@ fn a_request_takes_the_first_paragraph_of_its_response_and_adds_its_rule() {
     }
 
     let endpoint = Endpoint::write(Method::POST, "/", "create", |_| async { Ok(Reply::not_modified(1)) });
-    let schemas = components::of_endpoints(&[endpoint.body::<NewCrate>().creates::<Crate>()]);
+    let schemas = components::endpoints::schemas(&[endpoint.body::<NewCrate>().creates::<Crate>()]);
 
     let text = "Deprecated: use `name`. Without control characters, and without leading or trailing spaces.";
     assert_eq!(

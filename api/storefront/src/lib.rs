@@ -56,6 +56,7 @@ mod status;
 mod terms;
 mod theme;
 mod tiles;
+mod translated_text;
 mod visit;
 
 use std::sync::Arc;

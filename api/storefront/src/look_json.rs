@@ -1,18 +1,11 @@
 //! The look, the menus and the contact in the public catalogue. Texts have all their translations.
 
-use std::collections::BTreeMap;
-
-use agora_domain::content::{LookText, logo_path};
+use agora_domain::content::logo_path;
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Map, Value};
 
-use crate::{menus::ShownLink, own_frame::OwnFrame, tiles::picture_path};
-
-#[derive(Serialize, JsonSchema)]
-#[schemars(inline, with = "BTreeMap<String, String>")]
-#[schemars(extend("x-rule" = "It is under `default`, and translations are under tags such as `de`."))]
-pub struct TranslatedText(LookText);
+use crate::{menus::ShownLink, own_frame::OwnFrame, tiles::picture_path, translated_text::TranslatedText};
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(inline)]

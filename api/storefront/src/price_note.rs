@@ -10,7 +10,7 @@ use maud::{Markup, html};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::{look::text_in, look_json::TranslatedText, visit::Visit};
+use crate::{look::text_in, translated_text::TranslatedText, visit::Visit};
 
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "StorefrontPriceNote")]

@@ -13,12 +13,15 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
-use super::{progress::RolloutNode, rollout::tolerate, thresholds::PROBE_ROUTE};
+use super::{progress::RolloutNode, thresholds::PROBE_ROUTE};
 use crate::{
     config::Config,
     operation::access::{self, TIMEOUT},
     setup::init,
-    terminal::output::{or_dash, typed},
+    terminal::{
+        output::{or_dash, typed},
+        stderr::say,
+    },
 };
 
 /// The state of an upgrade: feature levels and releases.
@@ -78,7 +81,10 @@ impl NodeClients {
     pub async fn statuses(&self) -> Vec<ClusterStatus> {
         let mut statuses = Vec::new();
         for body in join_all(self.ports.keys().map(|id| self.get(*id, STATUS))).await.iter().flatten() {
-            tolerate(typed(body).map(|status| statuses.push(status)));
+            match typed(body) {
+                Ok(status) => statuses.push(status),
+                Err(error) => say(&format!("continuing without the status of a node: {error:#}")),
+            }
         }
         statuses
     }

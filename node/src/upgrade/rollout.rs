@@ -233,7 +233,7 @@ impl Rollout<'_> {
     }
 }
 
-pub fn tolerate(result: anyhow::Result<()>) {
+fn tolerate(result: anyhow::Result<()>) {
     if let Err(error) = result {
         say(&format!("continuing despite this: {error:#}"));
     }

@@ -10,7 +10,6 @@ use agora_domain::form::MARKS_KEYWORD;
 use serde_json::Value;
 
 use super::referred_name;
-use crate::endpoint::Endpoint;
 
 /// The beginning of a text that marks its field as deprecated.
 const DEPRECATED: &str = "Deprecated: ";
@@ -18,9 +17,7 @@ const DEPRECATED: &str = "Deprecated: ";
 /// The names of a response's schema and of the request's that takes its texts.
 type NamePair = (String, String);
 
-pub(super) fn complete(schemas: &mut Value, endpoints: &[Endpoint]) {
-    let names = |endpoint: &Endpoint| Some((endpoint.response_name()?.to_owned(), endpoint.request_name()?.to_owned()));
-    let mut pending: Vec<NamePair> = endpoints.iter().rev().filter_map(names).collect();
+pub(super) fn complete(schemas: &mut Value, mut pending: Vec<NamePair>) {
     let mut seen = BTreeSet::new();
     while let Some(pair) = pending.pop() {
         let response = schemas[&pair.0].clone();

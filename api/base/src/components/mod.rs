@@ -4,6 +4,7 @@
 //! [`shapes`] gives all schemas one form, and [`descriptions`] completes their texts.
 
 pub mod descriptions;
+pub mod endpoints;
 mod shapes;
 
 use std::{borrow::Cow, collections::BTreeSet};
@@ -13,7 +14,6 @@ use serde_json::{Map, Value};
 
 pub use self::shapes::require;
 use self::shapes::{ShapeRules, add_fields};
-use crate::{endpoint::Endpoint, response::problem::ProblemView};
 
 /// The beginning of a reference to a named schema.
 pub const SCHEMAS_PATH: &str = "#/components/schemas/";
@@ -104,37 +104,6 @@ impl SchemaSet {
         }
         named
     }
-}
-
-/// Returns the named schemas of all endpoints. If requests and responses share a name, it has
-/// the schema of requests, which states the limits.
-pub fn of_endpoints(endpoints: &[Endpoint]) -> Value {
-    let mut responses = SchemaSet::of_responses();
-    let mut requests = SchemaSet::of_requests();
-    responses.add(SchemaGenerator::subschema_for::<ProblemView<'_>>);
-    for endpoint in endpoints {
-        requests.add_body(endpoint.request.as_ref(), &endpoint.further_request_fields);
-        responses.add_body(endpoint.response.as_ref(), &endpoint.further_response_fields);
-        responses.add_body(endpoint.pending_response.as_ref(), &[]);
-    }
-
-    let mut named = responses.into_named();
-    for (name, mut request) in requests.into_named() {
-        if let Some(response) = named.get(&name) {
-            for field in response["properties"].as_object().into_iter().flat_map(Map::keys) {
-                assert!(
-                    request["properties"].get(field).is_some(),
-                    "the request {name} hides {field} of a response: rename one"
-                );
-            }
-            descriptions::copy_missing(response, &mut request, &mut Vec::new());
-        }
-        named.insert(name, request);
-    }
-
-    let mut named = Value::Object(named);
-    descriptions::complete(&mut named, endpoints);
-    named
 }
 
 /// Returns the name to which a schema refers.

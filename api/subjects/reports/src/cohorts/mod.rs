@@ -4,6 +4,7 @@ mod definitions;
 mod figures;
 mod metrics;
 mod report;
+mod schemas;
 mod sums;
 mod today;
 mod views;
@@ -11,7 +12,7 @@ mod waiting;
 
 use agora_api_base::endpoint::Endpoint;
 
-use self::{definitions::REPORTS, views::StepReportSchema};
+use self::{definitions::REPORTS, schemas::StepReportSchema};
 pub use self::{
     metrics::write_metrics,
     today::{buyers_today, today_schema},

@@ -1,18 +1,17 @@
-//! The responses of the reports in [`REPORTS`]. They share their types, and each definition adds its figures.
+//! The responses of the reports on cohorts. They share their types, and each definition adds its figures.
 
-use std::{borrow::Cow, collections::BTreeMap};
+use std::collections::BTreeMap;
 
-use agora_api_base::{components::require, documents::remove_fields, response::time::Time};
-use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use agora_api_base::response::time::Time;
+use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Value;
 
 use super::{
-    definitions::REPORTS,
-    figures::{StepCell, StepFigure, with_figures},
+    figures::{StepCell, StepFigure},
     waiting::WaitingOrdersView,
 };
-use crate::reading::{ReportHead, declare_field};
+use crate::reading::ReportHead;
 
 #[derive(Serialize, JsonSchema)]
 pub struct StepReportView<P = StepPeriodView> {
@@ -87,43 +86,5 @@ impl StepFiguresView {
             view.drill.extend(cell.drill(*measure).map(|token| (column.name, Value::String(token))));
         }
         view
-    }
-}
-
-/// The schema of a [`StepReportView`] of `REPORTS[AT]`.
-pub struct StepReportSchema<const AT: usize>;
-
-impl<const AT: usize> JsonSchema for StepReportSchema<AT> {
-    fn schema_name() -> Cow<'static, str> {
-        REPORTS[AT].schemas[0].into()
-    }
-
-    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
-        let mut schema = StepReportView::<StepPeriodSchema<AT>>::json_schema(generator);
-        if !REPORTS[AT].sources.has_durations {
-            remove_fields(&mut schema, &["waiting"]);
-        }
-        schema
-    }
-}
-
-/// The schema of a [`StepPeriodView`] of `REPORTS[AT]`.
-struct StepPeriodSchema<const AT: usize>;
-
-impl<const AT: usize> JsonSchema for StepPeriodSchema<AT> {
-    fn schema_name() -> Cow<'static, str> {
-        REPORTS[AT].schemas[1].into()
-    }
-
-    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
-        let report = &REPORTS[AT];
-        let mut schema = with_figures(StepPeriodView::json_schema(generator), report.figures, generator);
-        if let Some((field, _, shared)) = report.groups {
-            let group = with_figures(StepGroupView::json_schema(generator), &report.figures[..shared], generator);
-            let groups = json_schema!({"type": "array", "items": group});
-            declare_field(&mut schema, field, groups, "The figures of each one that has any.");
-            require(&mut schema, field);
-        }
-        schema
     }
 }
