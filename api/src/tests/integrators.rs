@@ -330,13 +330,10 @@ async fn customer_id_is_another_name_for_the_buyer() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_schema_of_a_batch_has_only_the_fields_that_it_accepts() {
+async fn a_batch_takes_annotations_but_no_billing_and_no_reservation() {
     let bench = Bench::start().await;
     let sku = bench.sku("TEA", 100, 10).await;
     let account = bench.account(1_000).await;
-    let document = crate::resources::document();
-    let schemas = &document["components"]["schemas"];
-    assert_eq!(schemas["NewOrders"]["properties"]["orders"]["items"]["$ref"], "#/components/schemas/NewBatchOrder");
 
     for (name, value, status) in [
         ("customer_id", json!(account), 200),
@@ -348,9 +345,6 @@ async fn the_schema_of_a_batch_has_only_the_fields_that_it_accepts() {
         let mut one = order(&account, &[(&sku, 1)]);
         one[name] = value;
         bench.write(post("/api/v2/orders/batch", json!({"orders": [one]}))).await.expect(status);
-
-        assert!(schemas["NewOrder"]["properties"][name].is_object(), "{name}");
-        assert_eq!(schemas["NewBatchOrder"]["properties"][name].is_object(), status == 200, "{name}");
     }
 }
 

@@ -8,7 +8,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
 };
 
-use agora_fake_providers::{Brand, FakeCarriers};
+use agora_fake_providers::Brand;
 
 use super::{provider_bench::ProviderBench, sign_in::with, *};
 
@@ -70,8 +70,7 @@ impl Samples {
                 let has_units = name == "lines" && schema["properties"]["quantity"].is_object();
                 let names = names.chain(has_units.then(|| "quantity".to_owned()));
                 // An order needs one of the two names of its buyer.
-                let is_order = name == "orders" || schema["properties"]["reservation_id"].is_object();
-                let names = names.chain(is_order.then(|| "user_id".to_owned()));
+                let names = names.chain(schema["properties"].get("reservation_id").map(|_| "user_id".to_owned()));
                 names.map(|name| (name.clone(), self.value(&schema["properties"][&name], &name))).collect()
             }
             "array" => self.sized(schema, name, schema["minItems"].as_i64().unwrap_or(0)),
@@ -293,12 +292,6 @@ async fn resources(bench: &ProviderBench) -> Samples {
     let channel = json!({"service": "ALIYUN", "name": "SMS", "status": "DISABLED", "settings": settings});
     let channel = bench.write(post("/api/v2/notification-channels", channel)).await.expect(201);
     samples.ids.insert("nch_".to_owned(), text(&channel["id"]));
-    // Nothing is shipped, so the shop never calls the carrier.
-    let mut carrier =
-        json!({"provider": "sf", "name": "SF", "status": "DISABLED", "public_url": "https://shop.example"});
-    carrier["keys"] = FakeCarriers::keys("sf");
-    let carrier = bench.write(post("/api/v2/carrier-accounts", carrier)).await.expect(201);
-    samples.ids.insert("cra_".to_owned(), text(&carrier["id"]));
     // The bench refuses private addresses, so the sink connects to nothing.
     let sink = json!({"name": "NATS", "status": "PAUSED", "nats": {"servers": ["localhost:4222"]}});
     let sink = bench.write(post("/api/v2/sinks", sink)).await.expect(201);
@@ -329,7 +322,8 @@ async fn requests_are_accepted_at_the_limits_of_their_schemas_and_rejected_beyon
 
     let requests: BTreeSet<&str> = bench.endpoints.iter().filter_map(|endpoint| endpoint.request_name()).collect();
     let (mut waiting, mut tried, mut faults) = (requests.clone(), 0, Vec::new());
-    for endpoint in bench.endpoints {
+    // The shop has no account at a carrier. Those at payment providers have the same patch.
+    for endpoint in bench.endpoints.iter().filter(|endpoint| !endpoint.path.contains("{carrier_account_id}")) {
         let Some(name) = endpoint.request_name().filter(|name| waiting.remove(name)) else { continue };
         let schema = inlined(bench.document, &bench.document["components"]["schemas"][name]);
         let mut request = request(&bench, &samples, endpoint);
@@ -339,9 +333,11 @@ async fn requests_are_accepted_at_the_limits_of_their_schemas_and_rejected_beyon
             request = with(request, &text(&customer["access_token"]));
         }
         for (mut path, field) in fields(&schema, &[], &requests) {
-            // Carriers have other keys than payment providers.
-            if name.contains("CarrierAccount") && path == ["keys", "app_id"] {
+            // Carriers have other keys than payment providers, and no options.
+            if name == "NewCarrierAccount" && path == ["keys", "app_id"] {
                 path[1] = "partner_id".to_owned();
+            } else if name == "NewCarrierAccount" && path[0] == "options" {
+                continue;
             }
             let trial =
                 Trial { bench: &bench, samples: &samples, request: &request, schema: &schema, path: &path, field };

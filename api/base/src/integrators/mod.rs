@@ -10,7 +10,7 @@ mod products;
 mod resources;
 mod wrappers;
 
-pub use self::{annotations::endpoints, buyer_names::BuyerField, fields::AnnotationPatch, products::products_with};
+pub use self::{annotations::endpoints, buyer_names::BuyerField, products::products_with};
 use crate::endpoint::Endpoint;
 
 pub fn extend(endpoints: Vec<Endpoint>) -> Vec<Endpoint> {

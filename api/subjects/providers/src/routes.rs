@@ -108,7 +108,7 @@ fn endpoints_of<S: ServiceFamily>(routes: &AccountRoutes) -> Vec<Endpoint> {
             .needs(Permission::ProvidersWrite)
             .about("Changes or disables an account, if `If-Match` names its version. Omitted keys are kept.")
             .versioned()
-            .body::<InFamily<S, ProviderAccountPatch>>()
+            .body::<InFamily<PaymentMethod, ProviderAccountPatch>>()
             .returns::<DeclaredAccount<S>>(),
         Endpoint::act(Method::POST, its_check, checking, check::<S>)
             .needs(Permission::ProvidersWrite)

@@ -6,7 +6,6 @@ use agora_actors::{Consistency, Written};
 use agora_api_base::{
     access::{identity, permissions::OpenTo},
     endpoint::{Call, Endpoint, odd_answer},
-    integrators::{AnnotationPatch, BuyerField},
     request::{body::parse, check::Check},
     response::{
         money::GivenMoney,
@@ -89,22 +88,10 @@ fn add_reservation(schema: &mut Schema) {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewOrders<'a> {
-    /// Each is placed or rejected by itself.
+    /// Each is placed or rejected by itself. None may have `billing` or `reservation_id`.
     #[serde(borrow)]
-    #[schemars(with = "Vec<NewBatchOrder>", length(min = 1, max = BATCH_ORDERS_MAX))]
+    #[schemars(length(min = 1, max = BATCH_ORDERS_MAX))]
     orders: Vec<NewOrder<'a>>,
-}
-
-/// As for `POST /orders`, without `billing` and `reservation_id`.
-#[derive(JsonSchema)]
-#[schemars(deny_unknown_fields)]
-pub struct NewBatchOrder {
-    #[schemars(flatten)]
-    pub purchase: PurchaseBody<'static>,
-    #[schemars(flatten)]
-    pub annotation: AnnotationPatch,
-    #[schemars(flatten)]
-    pub buyer: BuyerField,
 }
 
 #[derive(Deserialize, JsonSchema)]
