@@ -479,7 +479,8 @@ impl ReadView {
 
     fn feed_between(&self, after: u64, last: u64, limit: usize) -> Result<FeedSlice> {
         let bytes_max = if limit == usize::MAX { usize::MAX } else { FEED_PAGE_BYTES };
-        let (mut bytes, mut is_full) = (0, false);
+        let mut bytes = 0;
+        let mut is_full = false;
         let from = key::feed(after, u32::MAX);
         let to = key::feed(last, u32::MAX);
         let mut items: Vec<FeedItem> = Vec::new();

@@ -170,7 +170,8 @@ impl ReadView {
     /// Storage errors.
     pub fn price_as_of(&self, sku: SkuId, index: u64) -> Result<Option<Money>> {
         let list = AuditList::Object(sku.0);
-        let (from, to) = (list.key(index + 1, 0), list.key(u64::MAX, 0));
+        let from = list.key(index + 1, 0);
+        let to = list.key(u64::MAX, 0);
         let later = self.view.scan(Keyspace::Index, Bound::Included(&from), Bound::Included(&to), false);
         for row in later.take(SKU_CHANGES_MAX) {
             if let Before::Terms(terms) = schema::decode::<Before>(&row?.1)? {

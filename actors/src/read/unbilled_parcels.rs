@@ -99,7 +99,8 @@ impl ReadView {
         weighs_contents: bool,
         omitted: impl Fn(u32) -> u32,
     ) -> Result<Vec<(Article, u32)>> {
-        let (bundles, mut lines) = (order.bundles(), Vec::new());
+        let bundles = order.bundles();
+        let mut lines = Vec::new();
         for (line_id, line) in (1_u32..).zip(order.lines.iter()) {
             let is_gift = order.bill().is_some_and(|bill| bill.lines[line_id as usize - 1].gift);
             let Some(mut article) = self.stored_article(line.sku)?.filter(|_| !is_gift) else { continue };

@@ -149,7 +149,8 @@ impl SectionView<'_> {
 
     fn products(&self) -> ApiResult<Markup> {
         let (visit, rows, section) = (self.visit, self.rows, self.section);
-        let (mut usual, mut list) = (visit.say("New in the shop").to_owned(), "/search".to_owned());
+        let mut usual = visit.say("New in the shop").to_owned();
+        let mut list = "/search".to_owned();
         let tiles = if section.product_ids.is_empty() {
             if let Some(id) = section.category_id {
                 let Some(category) = rows.category_path(id)?.and_then(|mut path| path.pop()) else {

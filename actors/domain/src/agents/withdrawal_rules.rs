@@ -180,7 +180,8 @@ impl WithdrawalRules {
 /// The pointers are those in `/config/agents`, such as `/withdrawals/fee_bps`.
 impl CheckedRule for WithdrawalRules {
     fn faults(&self) -> Vec<FieldFault> {
-        let (mut check, mut seen) = (Check::default(), BTreeSet::new());
+        let mut check = Check::default();
+        let mut seen = BTreeSet::new();
         for (at, channel) in check.list("/withdrawals/channels", &self.channels, WithdrawalChannel::ALL.len()) {
             check.unique(format_args!("/withdrawals/channels/{at}"), *channel, &mut seen);
         }

@@ -93,7 +93,8 @@ fn check_section(check: &mut Check, at: &str, section: &HomeSection) {
 
 impl CheckedRule for ShopLook {
     fn faults(&self) -> Vec<FieldFault> {
-        let (mut check, contact) = (Check::default(), &self.contact);
+        let mut check = Check::default();
+        let contact = &self.contact;
         self.colours.check(&mut check);
         for (at, text, is_line) in [
             ("/description", &self.description, true),

@@ -82,7 +82,8 @@ pub async fn redeem(api: &ApiState, ticket: &str) -> ApiResult<Caller> {
     let bytes = ticket.strip_prefix(PREFIX).and_then(|sealed| api.tokens.open(PURPOSE, sealed));
     let bytes = bytes.filter(|bytes| bytes.len() == TICKET_BYTES);
     let bytes = bytes.ok_or_else(|| unauthenticated("the ticket is not one of this shop"))?;
-    let (expires_s, now_s) = (number::<8>(&bytes, 17) as u64, api.shop.wall_s());
+    let expires_s = number::<8>(&bytes, 17) as u64;
+    let now_s = api.shop.wall_s();
     if expires_s <= now_s {
         return Err(Problem::new(Code::TokenExpired, "the ticket has expired: request a new one"));
     }

@@ -283,7 +283,8 @@ fn page_of_kind<'a>(
         let cursor = call.cursor(&query, &name)?;
         let view = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
         let mut last = cursor.map(|cursor| Uid(cursor.after));
-        let (mut data, mut has_more) = (Vec::new(), false);
+        let mut data = Vec::new();
+        let mut has_more = false;
         let ids = |key: &ListKey| {
             view.ids_in_list(DocumentList { kind: kind.number, key: *key }, last, newest_first).peekable()
         };

@@ -199,7 +199,8 @@ fn send_file<'a>(
             api: call.api.clone(),
             credential: call.caller.credential,
         };
-        let (index, staleness) = (rows.index(), rows.staleness());
+        let index = rows.index();
+        let staleness = rows.staleness();
         let of_thread = file_name.clone();
         tokio::task::spawn_blocking(move || {
             let _permit = permit;

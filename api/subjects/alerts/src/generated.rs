@@ -29,7 +29,8 @@ fn check(path: &str, text: &str) {
 fn the_rule_file_equals_the_table() {
     let mut text = format!("# {SOURCE}\ngroups:\n- name: agora-alerts\n  rules:\n");
     for rule in RULES.iter().filter(|rule| rule.condition != "never") {
-        let (mut condition, runbook) = (rule.condition.to_owned(), rule.runbook(install().get(ShopLanguage::ENGLISH)));
+        let mut condition = rule.condition.to_owned();
+        let runbook = rule.runbook(install().get(ShopLanguage::ENGLISH));
         if !rule.is_per_node {
             condition = format!("max without (instance) ({condition})");
         }

@@ -228,7 +228,8 @@ async fn acknowledge(mut call: Call) -> ApiResult<Reply> {
 async fn test(mut call: Call) -> ApiResult<Reply> {
     parse_or_empty::<Nothing>(&call.body().await?)?;
     let (policy, since_ms) = (refresh_policy(&call.api), call.api.shop.wall_ms());
-    let (mut sending, mut receivers) = (Vec::new(), Vec::new());
+    let mut sending = Vec::new();
+    let mut receivers = Vec::new();
     for id in policy.receivers.keys() {
         let (api, policy, id) = (call.api.clone(), Arc::clone(&policy), id.clone());
         sending.push(tokio::spawn(async move {

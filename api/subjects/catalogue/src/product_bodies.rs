@@ -308,7 +308,8 @@ fn variants_of(
     for (row, mut variant) in variants.limited(check, "/variants").into_iter().enumerate() {
         let at = format!("/variants/{row}");
         let values = variant.options.0.take().flatten().unwrap_or_default();
-        let (count, keeps_values) = (values.0.len(), omitted.get(row).is_some_and(|omitted| omitted.options));
+        let count = values.0.len();
+        let keeps_values = omitted.get(row).is_some_and(|omitted| omitted.options);
         if let Some(options) = options.filter(|options| options.len() != count && !keeps_values) {
             let message = format_args!("must have one value for each of the {} options, has {count}", options.len());
             check.wrong(format_args!("{at}/options"), "WRONG_LENGTH", message);

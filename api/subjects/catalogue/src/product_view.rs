@@ -132,8 +132,10 @@ impl ProductView {
     pub fn read(view: &ReadView, pricing: &GuestPricing, document: &Document) -> ApiResult<Self> {
         let product: Product = document.read()?;
         let categories = pricing.categories(view, &product)?;
-        let (mut available, mut own_prices, mut for_sale, mut sale_prices) =
-            (0_u64, Vec::new(), Vec::new(), Vec::new());
+        let mut available = 0_u64;
+        let mut own_prices = Vec::new();
+        let mut for_sale = Vec::new();
+        let mut sale_prices = Vec::new();
         for variant in &product.variants {
             let Some(sku) = view.sku(variant.sku_id)? else { continue };
             let offer = pricing.offer(view, &ListedVariant::new(variant, &sku), &categories)?;

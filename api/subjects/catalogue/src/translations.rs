@@ -233,7 +233,8 @@ fn id_text(document: &Document) -> String {
 }
 
 async fn list(call: Call) -> ApiResult<Reply> {
-    let (language, query) = (language_in(&call).await?, call.query()?);
+    let language = language_in(&call).await?;
+    let query = call.query()?;
     let is_category = query.read("object", "product or category", |name| match name {
         "product" => Some(false),
         "category" => Some(true),

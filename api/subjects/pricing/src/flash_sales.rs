@@ -99,7 +99,8 @@ struct QueueToken {
 async fn join_queue(mut call: Call) -> ApiResult<Reply> {
     let id = path_id::<FlashSale>(&call)?;
     let given: NewQueueToken = parse_or_empty(&call.body().await?)?;
-    let (flash_sale, customer) = (id.uid(), customer_of(&call, given.customer_id)?);
+    let flash_sale = id.uid();
+    let customer = customer_of(&call, given.customer_id)?;
     let written = call.write(Command::Rule(RuleRequest::JoinQueue { flash_sale, customer })).await?;
     let place: QueuePlace = written_document(&written)?.read()?;
     let (from_ms, until_ms) = (place.admitted_at.ms(), place.expires_at.ms());

@@ -36,7 +36,8 @@ pub async fn export(call: Call) -> ApiResult<Reply> {
         }
         None => ListKey::ALL,
     };
-    let (masks, now_ms) = (call.code_masks()?, call.api.shop.wall_ms());
+    let masks = call.code_masks()?;
+    let now_ms = call.api.shop.wall_ms();
     let rules = call.api.shop.rules()?;
     download(&call, rows, "coupons", format, move |rows, output| {
         let mut file = TableWriter::begin(output, format, "Coupons", COLUMNS)?;

@@ -13,7 +13,8 @@ pub fn default_text<'a>(language: &'a Language, section: &str, name: &str) -> &'
 
 /// Returns `None` for WeChat, which sends only templates that it has approved.
 pub(super) fn default_template(scene: Scene, medium: Medium, language: &Language) -> Option<NotificationTemplate> {
-    let (section, mut template) = (scene.as_str(), NotificationTemplate::empty(scene, medium, language.id));
+    let section = scene.as_str();
+    let mut template = NotificationTemplate::empty(scene, medium, language.id);
     let heading = default_text(language, section, "heading");
     let short = || language.paragraphs(Messages, section, "short").join("\n");
     match medium {

@@ -25,7 +25,8 @@ pub struct WaitingOrdersView {
 }
 
 pub fn read(rows: &ReadView, currency: Option<Currency>, now_ms: i64) -> ApiResult<WaitingOrdersView> {
-    let (mut minutes, mut exact) = (Vec::new(), true);
+    let mut minutes = Vec::new();
+    let mut exact = true;
     for status in [OrderStatus::Paid, OrderStatus::Confirmed] {
         let (filter, mut after) = (OrderFilter { account: None, status: Some(status) }, None);
         for number in 1..=PAGES_MAX {

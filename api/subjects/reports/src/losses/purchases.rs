@@ -25,7 +25,9 @@ pub fn losses(
     period_ms: &Range<i64>,
     rules: &ShopRules,
 ) -> Result<(Vec<PurchaseLoss>, bool)> {
-    let (mut losses, mut seen, mut read) = (Vec::new(), BTreeSet::new(), 0);
+    let mut losses = Vec::new();
+    let mut seen = BTreeSet::new();
+    let mut read = 0;
     for id in changed {
         let Some(first) = rows.order_with_originals(*id)?.pop().filter(|first| seen.insert(first.id)) else {
             continue;
@@ -42,7 +44,9 @@ pub fn losses(
 /// Adds the number of orders to `read`. The result lacks cases once that is beyond the limit.
 fn shipped_order(rows: &ReadView, order: Order, rules: &ShopRules, read: &mut usize) -> Result<ShippedOrder> {
     *read += 1;
-    let (mut cases, mut reversals, mut excess_minor) = (Vec::new(), Vec::new(), 0);
+    let mut cases = Vec::new();
+    let mut reversals = Vec::new();
+    let mut excess_minor = 0;
     for hold in order.cases().into_iter().filter(|hold| !hold.is_open) {
         if let Some(case) = rows.content::<Aftersale>(hold.case)?.filter(|_| *read <= LOSS_ORDERS_MAX) {
             cases.push(ended_case(rows, case, order.opening_index(hold.case), rules, read)?);
@@ -81,7 +85,8 @@ fn ended_case(
     rules: &ShopRules,
     read: &mut usize,
 ) -> Result<EndedCase> {
-    let (mut prices, mut contents_minor) = (BTreeMap::new(), BTreeMap::new());
+    let mut prices = BTreeMap::new();
+    let mut contents_minor = BTreeMap::new();
     let replacement = case.replacement_order_id.map_or(Ok(None), |id| rows.order(id))?;
     let order = match replacement {
         Some(order) if order.was_shipped() => order,
