@@ -1,9 +1,11 @@
 //! The responses that commands read, also from nodes of earlier and later releases.
 //!
-//! They ignore unknown fields, and have choices as text. A field that is added needs a default.
+//! They ignore unknown fields, and most have choices as text. A field that is added needs a default.
 //! Some handlers send theirs through `json!`, which keeps the sorted fields that `--json` prints.
 
 pub use agora_api_alerts::{AlertOverview, AlertTest, ReceiverView};
+pub use agora_api_base::kinds::{BooksCheck, BooksStatus};
+pub use agora_api_base::response::{money::MoneyView, page::PageView};
 pub use agora_api_cluster::{
     ActorActivity, ActorCommand, BusyActors, CheckpointView, ClusterStatus, HexText, KeyringView, ListedWindows,
     MaintenanceNotices, MemberAddress, MemberList, MemberView, UpgradeView,
@@ -15,5 +17,7 @@ pub use agora_api_cluster::{
     standby::StandbyPromotion,
     variant_name,
 };
+pub use agora_api_feed::event_schemas::EventTypesView;
+pub use agora_api_pricing::rehearsals::report::{RehearsalLatency, RehearsalReport};
 
 pub use crate::smoke::{SmokeStep, SmokeTest};

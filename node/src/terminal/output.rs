@@ -7,7 +7,7 @@ use std::io::{self, Write};
 
 use agora_client::{Answer, table};
 use anyhow::Context;
-use serde::de::DeserializeOwned;
+use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::Value;
 
 use crate::cli::ClusterAccess;
@@ -79,6 +79,18 @@ pub fn show<T: DeserializeOwned>(
 /// Reads the body of a response as one of [`agora_api::responses`].
 pub fn typed<T: DeserializeOwned>(body: &Value) -> anyhow::Result<T> {
     T::deserialize(body).context("cannot read the response: check the address, and use the release of the nodes")
+}
+
+/// Reads a stored struct from a response that has further fields, such as a document's metadata.
+pub fn stored<T: DeserializeOwned>(body: &Value) -> anyhow::Result<T> {
+    // Stored structs deny unknown fields, but a flattened struct receives only its own.
+    #[derive(Deserialize)]
+    struct Flattened<T> {
+        #[serde(flatten)]
+        content: T,
+    }
+
+    Ok(typed::<Flattened<T>>(body)?.content)
 }
 
 pub fn or_dash(value: Option<impl ToString>) -> String {

@@ -50,11 +50,11 @@ impl<const MIN: i64> Unchecked for GivenMoney<MIN> {
 }
 
 /// An amount in a response: `{"amount": 12345, "currency": "CNY"}`, in minor units.
-#[derive(Clone, Copy, Debug, Serialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
 #[schemars(inline, description = "", with = "ReferenceTo<Money>")]
 pub struct MoneyView {
-    amount: i64,
-    currency: Text<Currency>,
+    pub amount: i64,
+    pub currency: Text<Currency>,
 }
 
 impl From<Money> for MoneyView {

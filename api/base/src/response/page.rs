@@ -2,11 +2,11 @@
 
 use agora_views::orders::RowCount;
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::{request::query::Query, response::problem::ApiResult};
 
-#[derive(Debug, Serialize, JsonSchema)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "{T}Page")]
 pub struct PageView<T> {
     pub data: Vec<T>,

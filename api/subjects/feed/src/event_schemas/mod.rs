@@ -17,7 +17,7 @@ use agora_api_base::{
     },
 };
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 pub use self::derived::{DerivedSchema, data_schemas, pushed_schema};
@@ -46,18 +46,18 @@ fn parameter(name: &str) -> Option<Value> {
     }
 }
 
-#[derive(Serialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "EventType")]
-struct EventTypeView {
+pub struct EventTypeView {
     /// Such as `order.order.paid`.
     #[serde(rename = "type")]
-    kind: String,
+    pub kind: String,
     /// The version of the format of `data`.
     version: u32,
     /// The kind of the object that has changed.
-    aggregate: &'static str,
+    aggregate: String,
     /// Other names that filters accept.
-    aliases: Vec<&'static str>,
+    pub aliases: Vec<String>,
     /// True if the filter `*` omits it.
     bookkeeping: bool,
     /// The path of the JSON Schema of `data`.
@@ -65,10 +65,10 @@ struct EventTypeView {
     schema_url: String,
 }
 
-#[derive(Serialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "EventTypes")]
-struct EventTypesView {
-    data: Vec<EventTypeView>,
+pub struct EventTypesView {
+    pub data: Vec<EventTypeView>,
 }
 
 /// A JSON Schema of draft 2020-12 that needs no other document.
@@ -86,11 +86,12 @@ fn described_types() -> Value {
     let mut types: Vec<_> = all_types().collect();
     types.sort_by(|one, other| one.name.cmp(&other.name));
     let describe = types.iter().map(|one| {
-        let aliases: Vec<_> = aliases().filter(|(_, name)| *name == one.name).map(|(alias, _)| alias).collect();
+        let aliases: Vec<_> =
+            aliases().filter(|(_, name)| *name == one.name).map(|(alias, _)| alias.to_owned()).collect();
         EventTypeView {
             kind: one.name.to_string(),
             version: DATA_VERSION,
-            aggregate: one.aggregate,
+            aggregate: one.aggregate.to_owned(),
             aliases,
             bookkeeping: one.is_bookkeeping,
             schema_url: format!("{LIST_PATH}/{}/{DATA_VERSION}", one.name),

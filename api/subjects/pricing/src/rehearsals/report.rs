@@ -1,10 +1,11 @@
-//! The schema of the report that the process of a rehearsal prints. The API passes it on unchanged.
+//! The report that the process of a rehearsal prints. The API passes it on unchanged.
 
-use agora_domain::Money;
+use agora_api_base::response::money::MoneyView;
 use schemars::JsonSchema;
+use serde::Deserialize;
 
 /// What the virtual buyers have got.
-#[derive(JsonSchema)]
+#[derive(Deserialize, JsonSchema)]
 pub struct RehearsalReport {
     /// The quota at the beginning.
     pub units: u64,
@@ -26,9 +27,9 @@ pub struct RehearsalReport {
     /// Requests that were repeated after an overload or a rate limit.
     pub retries: u64,
     /// The totals of all orders.
-    pub revenue: Money,
+    pub revenue: MoneyView,
     /// The sum of `discounts`.
-    pub discount: Money,
+    pub discount: MoneyView,
     /// What the sale and each promotion have given.
     pub discounts: Vec<RehearsalDiscount>,
     /// Response times, including retries and rejections.
@@ -37,7 +38,7 @@ pub struct RehearsalReport {
     pub busiest_actor: Option<RehearsalActor>,
 }
 
-#[derive(JsonSchema)]
+#[derive(Deserialize, JsonSchema)]
 pub struct RehearsalFailure {
     /// `SOLD_OUT`, `SALE_NOT_APPLIED`, `PAYMENT_FAILED`, `NO_RESPONSE`, or an error code of the API.
     pub code: String,
@@ -47,17 +48,17 @@ pub struct RehearsalFailure {
     pub detail: String,
 }
 
-#[derive(JsonSchema)]
+#[derive(Deserialize, JsonSchema)]
 pub struct RehearsalDiscount {
     /// The code of the flash sale or promotion.
     pub code: String,
     /// The number of orders to which it applied.
     pub orders: u64,
     /// Its discount in all of them.
-    pub amount: Money,
+    pub amount: MoneyView,
 }
 
-#[derive(JsonSchema)]
+#[derive(Deserialize, JsonSchema)]
 pub struct RehearsalLatency {
     /// Waiting in the queue and for the provider's callback is not included.
     #[schemars(extend("enum" = ["all", "cart", "queue", "checkout", "payment"]))]
@@ -70,7 +71,7 @@ pub struct RehearsalLatency {
     pub p99_us: u64,
 }
 
-#[derive(JsonSchema)]
+#[derive(Deserialize, JsonSchema)]
 pub struct RehearsalActor {
     /// The kind of entity.
     #[schemars(extend("enum" = ["sku", "order", "account"]))]
