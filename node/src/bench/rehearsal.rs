@@ -1,5 +1,6 @@
 //! `agora bench rehearsal`: rehearses flash sales on three nodes, then lets the same buyers buy them there.
 
+use agora_api::responses::RehearsalReport;
 use agora_client::{
     Client,
     table::{figures, render, words},
@@ -18,21 +19,23 @@ use crate::{
     rehearsal,
     running::limits,
     terminal::{
-        output::{print, text},
+        output::{print, text, typed},
         signals::Signals,
         stderr,
     },
 };
 
+type ReadFigure = fn(&RehearsalReport) -> Option<u64>;
+
 const SECONDS: u64 = 600;
 /// The compared figures, and their places in a report.
-const FIGURES: [(&str, &str); 6] = [
-    ("sold_out_ms", "/sold_out_ms"),
-    ("p50_us", "/latency/0/p50_us"),
-    ("p99_us", "/latency/0/p99_us"),
-    ("paid", "/paid"),
-    ("discount_minor", "/discount/amount"),
-    ("revenue_minor", "/revenue/amount"),
+const FIGURES: [(&str, ReadFigure); 6] = [
+    ("sold_out_ms", |report| report.sold_out_ms),
+    ("p50_us", |report| Some(report.latency.first()?.p50_us)),
+    ("p99_us", |report| Some(report.latency.first()?.p99_us)),
+    ("paid", |report| Some(report.paid)),
+    ("discount_minor", |report| report.discount.amount.try_into().ok()),
+    ("revenue_minor", |report| report.revenue.amount.try_into().ok()),
 ];
 
 pub async fn run(args: &RehearsalBenchArgs) -> anyhow::Result<()> {
@@ -64,9 +67,12 @@ async fn measure(args: &RehearsalBenchArgs, cluster: &Cluster) -> anyhow::Result
     for round in 1..=args.rounds {
         let plan = create_sale(&shop, args, &format!("SALE-{round}"), &method).await?;
         let request = json!({"buyers": args.buyers, "at_once": args.at_once, "seconds": SECONDS});
-        let rehearsed = rehearsal::command::complete(&shop, &plan.sale_id, &request).await?["report"].take();
+        let (finished, _) = rehearsal::command::complete(&shop, &plan.sale_id, &request).await?;
+        let rehearsed = finished.report;
         let real = rush::run(&plan, cluster, &drop).await?;
-        let [first, second] = [&rehearsed, &real].map(|report| &report["sold_out_ms"]);
+
+        let first = json!(typed::<RehearsalReport>(&rehearsed)?.sold_out_ms);
+        let second = json!(typed::<RehearsalReport>(&real)?.sold_out_ms);
         stderr::say(&format!("round {round}: sold out after {first} ms in the rehearsal, {second} ms in the shop"));
         rounds.push([rehearsed, real]);
     }
@@ -105,11 +111,9 @@ async fn create_sale(shop: &Client, args: &RehearsalBenchArgs, code: &str, metho
 
 fn compare(rounds: &[[Value; 2]], is_json: bool) -> anyhow::Result<()> {
     let (mut rows, mut all) = (Vec::new(), json!({"rounds": rounds}));
-    for (name, pointer) in FIGURES {
+    for (name, read) in FIGURES {
         let median = |side: usize| -> anyhow::Result<u64> {
-            let figure = |report: &Value| {
-                report.pointer(pointer).and_then(Value::as_u64).context(format!("no {name} in {report}"))
-            };
+            let figure = |report: &Value| read(&typed(report)?).context(format!("no {name} in {report}"));
             let mut values = rounds.iter().map(|round| figure(&round[side])).collect::<Result<Vec<_>, _>>()?;
             values.sort_unstable();
             Ok(values[values.len() / 2])
