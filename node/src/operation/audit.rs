@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use agora_actors::ReadView;
-use agora_api::responses::AuditChainCheck;
+use agora_api::responses::{AuditChainCheck, BooksCheck, BooksStatus};
 use agora_apply::chain_check::verify_chain;
 use agora_client::{Client, table::grouped};
 use agora_domain::books::BooksResult;
@@ -20,7 +20,7 @@ use crate::{
     operation::access::{self, KeyOf, TIMEOUT},
     recovery::{opened_backup, verify::with_stopped_rows},
     setup::init,
-    terminal::output::{counted, or_dash, print, text, typed},
+    terminal::output::{counted, or_dash, print, stored, typed},
 };
 
 /// Maximum time to wait for a running node.
@@ -76,11 +76,12 @@ async fn request_check(client: &Client) -> anyhow::Result<BooksResult> {
     let deadline = Instant::now() + CHECK_TIMEOUT;
     while Instant::now() < deadline {
         sleep(POLL_INTERVAL).await;
-        let mut check = client.get(&format!("{CHECKS}/{id}")).await?.body;
-        ensure!(check["status"] != "FAILED", "the check has failed: {}", text(&check, "error"));
-        if check["status"] != "RUNNING" {
-            return serde_json::from_value(check["result"].take())
-                .context("cannot read the result: use the release of the nodes");
+
+        let body = client.get(&format!("{CHECKS}/{id}")).await?.body;
+        let check: BooksCheck = stored(&body)?;
+        ensure!(check.status != BooksStatus::Failed, "the check has failed: {}", or_dash(check.error));
+        if check.status != BooksStatus::Running {
+            return check.result.context("cannot read the result: use the release of the nodes");
         }
     }
     bail!("the check is still running: read {CHECKS}/{id} later")
