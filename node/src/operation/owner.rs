@@ -1,5 +1,6 @@
 //! `agora owner reset-password`: lets an owner into the console again, with the shop's key.
 
+use agora_api::responses::PageView;
 use agora_client::Client;
 use anyhow::{Context, bail};
 use serde_json::{Value, json};
@@ -8,7 +9,7 @@ use crate::{
     cli::ResetPasswordArgs,
     operation::access::{self, KeyOf},
     setup::init::random_hex,
-    terminal::output::{list, show, text},
+    terminal::output::{show, text, typed},
 };
 
 const STAFF: &str = "/api/v2/staff";
@@ -67,10 +68,13 @@ async fn find_owner(client: &Client, email: Option<String>) -> anyhow::Result<Va
 async fn all_staff(client: &Client) -> anyhow::Result<Vec<Value>> {
     let (mut staff, mut cursor) = (Vec::new(), String::new());
     for _ in 0..PAGES_MAX {
-        let page = client.get(&format!("{STAFF}?limit=200&cursor={cursor}")).await?.success()?.body;
-        staff.extend_from_slice(list(&page, "data"));
-        let Some(next) = page["next_cursor"].as_str() else { return Ok(staff) };
-        next.clone_into(&mut cursor);
+        let body = client.get(&format!("{STAFF}?limit=200&cursor={cursor}")).await?.success()?.body;
+        // A member cannot be read as `Staff`, because responses omit its secrets.
+        let page: PageView<Value> = typed(&body)?;
+        staff.extend(page.data);
+
+        let Some(next) = page.next_cursor else { return Ok(staff) };
+        cursor = next;
     }
     bail!("the list of staff has more than {PAGES_MAX} pages")
 }
