@@ -1,7 +1,7 @@
 //! The reason why a row of a file was not imported.
 
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::problem::{Effect, RowProblem, Severity};
@@ -18,7 +18,7 @@ fn shortened(text: &str) -> String {
 }
 
 /// A problem of a row, found when the file was read or when its contents were written.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "ImportIssue")]
 pub struct RowIssue {
     /// The row as a spreadsheet shows it, from 1.
@@ -26,19 +26,19 @@ pub struct RowIssue {
     /// The line of the text file on which the row begins, from 1.
     line: u64,
     /// The name of the column in the file.
-    column: String,
+    pub column: String,
     /// The content of the cell.
-    value: String,
-    severity: Severity,
+    pub value: String,
+    pub severity: Severity,
     /// What the import does with the value or the row.
     effect: Effect,
     /// For programs.
-    code: String,
+    pub code: String,
     /// Tells apart the causes of `UNKNOWN_SKU` and of `IN_USE`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("enum" = ["LEADING_ZEROS", "SKU_OF_OTHER_PRODUCT"]))]
-    cause: Option<&'static str>,
-    message: String,
+    cause: Option<String>,
+    pub message: String,
 }
 
 impl From<RowProblem> for RowIssue {
@@ -80,7 +80,7 @@ impl RowIssue {
     }
 
     pub fn because(self, cause: &'static str) -> Self {
-        Self { cause: Some(cause), ..self }
+        Self { cause: Some(cause.to_owned()), ..self }
     }
 
     pub fn in_column(self, column: &str) -> Self {

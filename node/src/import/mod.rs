@@ -9,6 +9,7 @@ pub mod upload;
 use std::{fs::File, io, path::Path, time::Duration};
 
 use agora_client::{Client, http_port::HttpPort};
+use agora_domain::shop::GeneralSettings;
 use agora_files::{FileReport, ImportAnswers, ImportKind, ReadFile, TableMode};
 use anyhow::{Context, bail};
 use serde::Serialize;
@@ -17,7 +18,7 @@ use serde_json::Value;
 use crate::{
     cli::ImportArgs,
     operation::access::{self, KeyOf},
-    terminal::output::{list, print, text},
+    terminal::output::{list, print, stored, text},
 };
 
 /// Time limit of the request for the shop's settings. Without a response, the file is shown all the
@@ -40,7 +41,7 @@ pub async fn run(args: &ImportArgs) -> anyhow::Result<()> {
     };
     let settings = match &cluster {
         Some((endpoints, key)) => settings(endpoints, key).await.unwrap_or_default(),
-        None => Value::Null,
+        None => GeneralSettings::default(),
     };
     let mut answers = ImportAnswers {
         encoding: args.encoding,
@@ -50,8 +51,8 @@ pub async fn run(args: &ImportArgs) -> anyhow::Result<()> {
         map: args.map.clone(),
         mode: args.mode,
         dates: args.dates,
-        shop_currency: settings["currency"].as_str().and_then(|code| code.parse().ok()),
-        time_zone: settings["time_zone"].as_str().map(str::to_owned),
+        shop_currency: settings.currency,
+        time_zone: settings.time_zone,
     };
     let mut file = read(&args.file, &answers)?;
     let mut planned = Value::Null;
@@ -86,7 +87,7 @@ pub async fn run(args: &ImportArgs) -> anyhow::Result<()> {
     if !args.yes {
         show(args, &file, &name, None)?;
         if !args.access.json {
-            print(&summary::plan(&planned))?;
+            print(&summary::plan(&planned)?)?;
         }
         return Ok(());
     }
@@ -115,9 +116,9 @@ fn read(path: &Path, answers: &ImportAnswers) -> anyhow::Result<ReadFile> {
     agora_files::read(&open, answers).with_context(|| path.display().to_string())
 }
 
-async fn settings(endpoints: &[HttpPort], key: &str) -> Option<Value> {
+async fn settings(endpoints: &[HttpPort], key: &str) -> Option<GeneralSettings> {
     let client = Client::new(endpoints.to_vec(), Some(key), SETTINGS_TIMEOUT).ok()?;
-    Some(client.get("/api/v2/settings").await.ok()?.body)
+    stored(&client.get("/api/v2/settings").await.ok()?.body).ok()
 }
 
 /// The output of `--json`.

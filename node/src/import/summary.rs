@@ -1,13 +1,15 @@
 //! What a file contains, and what is wrong with it, as text for people.
 
 use agora_client::table::{self, Column, figures, grouped, words};
+use agora_domain::catalogue::ImportCounts;
 use agora_files::{
-    ColumnField, Effect, ImportKind, PlainTable, PriceTag, Question, QuestionId, ReadFile, RowProblem, Severity,
-    TableMode,
+    ColumnField, Effect, ImportKind, PlainTable, PriceTag, Question, QuestionId, ReadFile, RowIssue, RowProblem,
+    Severity, TableMode,
 };
 use serde_json::Value;
 
 use super::upload::Uploaded;
+use crate::terminal::output::{stored, typed};
 
 /// Maximum number of problems in the table. All are in the output of `--json`.
 const PROBLEMS_SHOWN: usize = 50;
@@ -61,18 +63,18 @@ pub fn text(file: &ReadFile, name: &str, result: Option<&Uploaded>) -> String {
 }
 
 /// Formats what the shop's preview says about customers, past orders or tracking numbers.
-pub fn plan(preview: &Value) -> String {
-    let Some(plan) = preview.get("plan") else { return String::new() };
-    let [created, changed, unchanged, failed] = ["created", "changed", "unchanged", "failed"].map(|name| &plan[name]);
+pub fn plan(preview: &Value) -> anyhow::Result<String> {
+    let Some(plan) = preview.get("plan") else { return Ok(String::new()) };
+    let ImportCounts { created, changed, unchanged, failed } = stored(plan)?;
+    let issues: Vec<RowIssue> = typed(&preview["issues"])?;
+
     let mut text =
         format!("\nIn this shop: {created} new, {changed} changed, {unchanged} unchanged, {failed} rejected\n");
     // The problems of the file alone are in the table, with their column.
-    let issues = preview["issues"].as_array().into_iter().flatten().filter(|issue| issue["column"] == "");
-    for issue in issues.take(PROBLEMS_SHOWN) {
-        let [value, message] = ["value", "message"].map(|name| one_line(issue[name].as_str().unwrap_or_default()));
-        text.push_str(&format!("row {}, {value}: {message}\n", issue["row"]));
+    for issue in issues.iter().filter(|issue| issue.column.is_empty()).take(PROBLEMS_SHOWN) {
+        text.push_str(&format!("row {}, {}: {}\n", issue.row, one_line(&issue.value), one_line(&issue.message)));
     }
-    text
+    Ok(text)
 }
 
 fn number_of_rows(file: &ReadFile) -> String {

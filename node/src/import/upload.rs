@@ -6,9 +6,10 @@ use std::{
     time::{Duration, Instant},
 };
 
+use agora_api::responses::PageView;
 use agora_client::{Answer, Client, http_port::HttpPort};
-use agora_domain::catalogue::ImportStatus;
-use agora_files::{AmountUnit, ReadFile};
+use agora_domain::catalogue::{ImportCounts, ImportResults, ImportStatus};
+use agora_files::{AmountUnit, ReadFile, RowIssue, Severity};
 use anyhow::{Context, anyhow, bail};
 use bytes::Bytes;
 use serde::Serialize;
@@ -17,7 +18,7 @@ use serde_json::Value;
 use crate::{
     cli::ImportArgs,
     terminal::{
-        output::{list, text},
+        output::{stored, text, typed},
         stderr,
     },
 };
@@ -102,26 +103,29 @@ pub async fn upload(
     let client = Client::new(endpoints.to_vec(), Some(key), REQUEST_TIMEOUT)?;
     let import = wait(&client, &id).await?;
     let (unknown, problems) = problems(&client, &id, file.problems.kept.len()).await?;
-    let has_records = import["results"]["records"].is_object();
+
+    // The whole response cannot be read as `Import`, because it omits the secrets.
+    let results: ImportResults = stored(&import["results"])?;
+    let has_records = results.records != ImportCounts::default();
     let (mut failures, mut warnings) = (Vec::new(), Vec::new());
     for problem in &problems {
-        let lines = if has_records && problem["severity"] == "warning" { &mut warnings } else { &mut failures };
-        lines.push(format!("row {}, {}: {}", problem["row"], text(problem, "value"), text(problem, "message")));
+        let lines = if has_records && problem.severity == Severity::Warning { &mut warnings } else { &mut failures };
+        lines.push(format!("row {}, {}: {}", problem.row, problem.value, problem.message));
     }
     file.skip_unknown_skus(|code| !unknown.contains(code));
-    let count = |subject: &str, done: &str| import["results"][subject][done].as_u64().unwrap_or(0);
+
     let result = Uploaded {
-        products_created: count("products", "created"),
-        products_changed: count("products", "changed"),
-        products_unchanged: count("products", "unchanged"),
-        stock_changed: count("stock", "changed"),
-        stock_unchanged: count("stock", "unchanged"),
-        price_lists_created: count("prices", "created"),
-        prices_changed: count("prices", "changed"),
-        prices_unchanged: count("prices", "unchanged"),
-        records_created: count("records", "created"),
-        records_changed: count("records", "changed"),
-        records_unchanged: count("records", "unchanged"),
+        products_created: results.products.created,
+        products_changed: results.products.changed,
+        products_unchanged: results.products.unchanged,
+        stock_changed: results.stock.changed,
+        stock_unchanged: results.stock.unchanged,
+        price_lists_created: results.prices.created,
+        prices_changed: results.prices.changed,
+        prices_unchanged: results.prices.unchanged,
+        records_created: results.records.created,
+        records_changed: results.records.changed,
+        records_unchanged: results.records.unchanged,
         failures,
         warnings,
         import_id: id,
@@ -211,24 +215,24 @@ async fn wait(client: &Client, id: &str) -> anyhow::Result<Value> {
 
 /// Returns the codes of SKUs that the shop does not have, and all other problems. `skipped` is the
 /// number of problems that are already known from reading the file.
-async fn problems(client: &Client, id: &str, skipped: usize) -> anyhow::Result<(BTreeSet<String>, Vec<Value>)> {
+async fn problems(client: &Client, id: &str, skipped: usize) -> anyhow::Result<(BTreeSet<String>, Vec<RowIssue>)> {
     let (mut unknown, mut others, mut seen, mut cursor) = (BTreeSet::new(), Vec::new(), 0, String::new());
     for _ in 0..PAGES_MAX {
         let path = format!("/api/v2/imports/{id}/problems?limit={PAGE}&cursor={}", encode(&cursor));
-        let page = client.get(&path).await?.body;
-        for problem in list(&page, "data") {
+        let page: PageView<RowIssue> = typed(&client.get(&path).await?.body)?;
+        for problem in page.data {
             seen += 1;
             if seen <= skipped {
                 continue;
             }
-            if problem["code"] == "UNKNOWN_SKU" {
-                unknown.insert(text(problem, "value"));
+            if problem.code == "UNKNOWN_SKU" {
+                unknown.insert(problem.value);
                 continue;
             }
-            others.push(problem.clone());
+            others.push(problem);
         }
-        match page["next_cursor"].as_str() {
-            Some(next) => next.clone_into(&mut cursor),
+        match page.next_cursor {
+            Some(next) => cursor = next,
             None => break,
         }
     }
