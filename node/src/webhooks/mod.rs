@@ -8,6 +8,7 @@ mod forwarder;
 
 use std::time::Duration;
 
+use agora_api::responses::EventTypesView;
 use agora_client::Client;
 use anyhow::{Context, ensure};
 use http::Method;
@@ -82,13 +83,12 @@ async fn test(args: &TestEventArgs) -> anyhow::Result<()> {
 
 /// Returns a copy of the latest event of a type as a test, or else an invented one.
 async fn test_event(client: &Client, name: &str) -> anyhow::Result<Value> {
-    let types = client.get("/api/v2/schemas/events").await?.body;
-    let is_named =
-        |known: &&Value| known["type"] == name || output::list(known, "aliases").iter().any(|alias| alias == name);
-    let event_type = output::list(&types, "data").iter().find(is_named).and_then(|known| known["type"].as_str());
-    let event_type = event_type.with_context(|| {
+    let types: EventTypesView = output::typed(&client.get("/api/v2/schemas/events").await?.body)?;
+    let named = types.data.iter().find(|known| known.kind == name || known.aliases.iter().any(|alias| alias == name));
+    let event_type = named.map(|known| known.kind.as_str()).with_context(|| {
         format!("{name} is not the full name of an event type, nor an alias: see /api/v2/schemas/events")
     })?;
+
     let latest = client.get(&format!("/api/v2/events?type={event_type}&limit=1")).await?.body;
     let index = latest["data"][0]["index"].as_u64();
     let filter = format!("types={event_type}");
