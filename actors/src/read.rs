@@ -461,7 +461,7 @@ impl ReadView {
 
     /// Returns the events after the log index `after`. Stops at the end of the entry that reaches
     /// `limit`, so entries are always complete and there may be more than `limit` events. Large events
-    /// end a page earlier, unless `limit` is `usize::MAX`: only an empty page marks the end.
+    /// end a page earlier, so only an empty page marks the end.
     ///
     /// # Errors
     /// Storage errors.
@@ -474,11 +474,18 @@ impl ReadView {
     /// # Errors
     /// Storage errors.
     pub fn feed_page(&self, after: u64, limit: usize) -> Result<FeedSlice> {
-        self.feed_between(after, u64::MAX, limit)
+        self.feed_slice(after, u64::MAX, limit, FEED_PAGE_BYTES)
     }
 
-    fn feed_between(&self, after: u64, last: u64, limit: usize) -> Result<FeedSlice> {
-        let bytes_max = if limit == usize::MAX { usize::MAX } else { FEED_PAGE_BYTES };
+    /// Returns all items after one entry, up to and including another. Only this range bounds them.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn feed_between(&self, after: u64, last: u64) -> Result<Vec<FeedItem>> {
+        Ok(self.feed_slice(after, last, usize::MAX, usize::MAX)?.items)
+    }
+
+    fn feed_slice(&self, after: u64, last: u64, limit: usize, bytes_max: usize) -> Result<FeedSlice> {
         let mut bytes = 0;
         let mut is_full = false;
         let from = key::feed(after, u32::MAX);

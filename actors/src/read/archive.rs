@@ -46,7 +46,7 @@ impl ReadView {
     /// Storage errors.
     pub fn feed_to_rewrite(&self, mut after: u64, limit: usize) -> Result<Vec<FeedItem>> {
         while let Some(segment) = self.segment_after(after)? {
-            let items = self.feed_between(after, segment.last, usize::MAX)?.items;
+            let items = self.feed_between(after, segment.last)?;
             if !items.is_empty() {
                 return Ok(items);
             }

@@ -384,7 +384,7 @@ impl ReadView {
         {
             return Ok(Some(body.into()));
         }
-        let events = self.feed_between(index.saturating_sub(1), index, 1)?.items;
+        let events = self.feed_between(index.saturating_sub(1), index)?;
         *scanned += events.len();
         Ok(events.iter().rev().find_map(|item| match &item.fact.change {
             Change::Document(changed, event) if *changed == id && item.fact.version < version => content_of(event),

@@ -287,7 +287,7 @@ async fn scheduled_work_is_done_once_however_often_epochs_end() {
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     let mut statuses: BTreeMap<Uid, Vec<(CategoryStatus, i64)>> = BTreeMap::new();
-    for item in view(&shop).await.feed(0, usize::MAX).unwrap() {
+    for item in view(&shop).await.feed_between(0, u64::MAX).unwrap() {
         if let Change::Document(id, event) = item.fact.change
             && let DocumentEvent::Written { body, .. } = *event
         {

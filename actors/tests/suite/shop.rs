@@ -279,7 +279,7 @@ async fn the_price_never_changes_within_an_order() {
     let view = shop.read(Consistency::Linearizable, None, soon()).await.unwrap();
     let mut price = money(100);
     let mut orders = 0;
-    for item in view.feed(0, usize::MAX).unwrap() {
+    for item in view.feed_between(0, u64::MAX).unwrap() {
         match item.fact.change {
             Change::Sku(_, SkuEvent::Changed { terms }) => price = terms.price,
             Change::Order(_, OrderEvent::Placed { lines, .. }) => {

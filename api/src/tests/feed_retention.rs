@@ -87,7 +87,7 @@ impl Bench {
 
     /// Whether any event, archived or not, contains a text.
     pub(super) fn feed_has(&self, text: &str) -> bool {
-        format!("{:?}", self.state.shop.read_local().unwrap().feed(0, usize::MAX).unwrap()).contains(text)
+        format!("{:?}", self.state.shop.read_local().unwrap().feed_between(0, u64::MAX).unwrap()).contains(text)
     }
 }
 
@@ -155,7 +155,7 @@ async fn finding_a_time_or_an_event_fetches_only_its_segment() {
         bench.archive_feed().await;
     }
     let (store, view) = (bench.archive_feed().await, bench.state.shop.read_local().unwrap());
-    let events = view.feed(0, usize::MAX).unwrap();
+    let events = view.feed_between(0, u64::MAX).unwrap();
     assert_eq!(std::mem::take(&mut *store.fetched.lock()).len(), 9);
     for event in &events {
         for time_ms in [event.time_ms - 1, event.time_ms] {

@@ -58,7 +58,7 @@ impl Books {
     async fn follow(&self) -> (u64, Vec<FactRow>) {
         let (deriver, index, rows) = &mut *self.live.lock().await;
         let view = self.bench.state.shop.read_local().unwrap();
-        for entry in view.feed(*index, usize::MAX).unwrap().chunk_by(|a, b| a.index == b.index) {
+        for entry in view.feed_between(*index, u64::MAX).unwrap().chunk_by(|a, b| a.index == b.index) {
             deriver.derive(entry, &view, rows).unwrap();
         }
         *index = view.index();
@@ -139,7 +139,7 @@ impl Books {
     async fn rows(&self) -> Vec<FactRow> {
         let (last, live) = self.follow().await;
         let view = self.bench.state.shop.read_local().unwrap();
-        let feed = view.feed(0, usize::MAX).unwrap();
+        let feed = view.feed_between(0, u64::MAX).unwrap();
         let (mut late, mut from_start) = (Vec::new(), (FactDeriver::default(), Vec::new()));
         for entry in feed.chunk_by(|a, b| a.index == b.index).take_while(|entry| entry[0].index <= last) {
             FactDeriver::default().derive(entry, &view, &mut late).unwrap();

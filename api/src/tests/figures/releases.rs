@@ -33,7 +33,7 @@ fn the_feed_of_every_release_gives_facts_that_equal_its_ledger() {
     for release in releases {
         let (rows, mut deriver, mut facts) = (recorded_rows(&release), FactDeriver::default(), Vec::new());
         let view = ReadView::of(&rows).unwrap();
-        for entry in view.feed(0, usize::MAX).unwrap().chunk_by(|a, b| a.index == b.index) {
+        for entry in view.feed_between(0, u64::MAX).unwrap().chunk_by(|a, b| a.index == b.index) {
             deriver.derive(entry, &view, &mut facts).unwrap_or_else(|error| panic!("{release:?}: {error}: {entry:?}"));
         }
         // The later orders of a recording only show formats, and post nothing.

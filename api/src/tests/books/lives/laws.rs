@@ -24,7 +24,7 @@ pub(super) struct ReportedSales {
 impl ReportedSales {
     fn follow(&mut self, view: &ReadView) {
         let mut rows = Vec::new();
-        for entry in view.feed(self.index, usize::MAX).unwrap().chunk_by(|a, b| a.index == b.index) {
+        for entry in view.feed_between(self.index, u64::MAX).unwrap().chunk_by(|a, b| a.index == b.index) {
             self.deriver.derive(entry, view, &mut rows).unwrap();
         }
         self.index = view.index();
