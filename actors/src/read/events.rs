@@ -19,6 +19,8 @@ use super::{FeedItem, OrderFilter, PAGE_MAX, ReadView, SCAN_MAX, place};
 
 /// Maximum number of events that are read for one page: a fraction of a second of work.
 const EVENTS_READ_MAX: usize = 100_000;
+/// Stored size of the events after which a page ends.
+const BYTES_READ_MAX: usize = 16 << 20;
 /// Maximum number of jumps to another entry for one page.
 const JUMPS_MAX: usize = 2_000;
 
@@ -83,6 +85,7 @@ impl ReadView {
             (lookup.object.is_none() || object_of(&fact.change).is_some_and(is_own)) && (lookup.matches)(fact)
         };
         let (mut items, mut until, mut read) = (Vec::new(), lookup.until, 0);
+        let mut bytes = 0;
         for _ in 0..JUMPS_MAX {
             let span = self.latest_span(&trail, until.0)?.filter(|(_, last)| *last >= lookup.first_index);
             let Some((first, last)) = span else { return Ok(FoundEvents { items, next: None }) };
@@ -98,13 +101,15 @@ impl ReadView {
                 for (sub, fact) in facts.filter(|(sub, _)| (index, *sub) <= until) {
                     read += 1;
                     let is_found = is_wanted(&fact);
-                    if read > EVENTS_READ_MAX || (is_found && items.len() == lookup.limit.clamp(1, PAGE_MAX)) {
+                    let has_read_enough = read > EVENTS_READ_MAX || bytes > BYTES_READ_MAX;
+                    if has_read_enough || (is_found && items.len() == lookup.limit.clamp(1, PAGE_MAX)) {
                         return Ok(FoundEvents { items, next: Some((index, sub)) });
                     }
                     if is_found {
                         items.push(self.item(index, sub, fact)?);
                     }
                 }
+                bytes += value.len();
             }
             let Some(earlier) = first.checked_sub(1) else { return Ok(FoundEvents { items, next: None }) };
             until = (earlier, u32::MAX);

@@ -258,6 +258,11 @@ async fn large_uploads_shorten_pages_of_the_feed_and_none_is_skipped() {
 
     let filtered = bench.send(get("/api/v2/changes?types=order.paid")).await.expect(200);
     assert!(filtered["next_after"].as_u64() < filtered["head_index"].as_u64(), "{filtered}");
+
+    let uploads = "/api/v2/events?types=content.language.*";
+    let latest = bench.send(get(uploads)).await.expect(200);
+    let earlier = bench.send(get(&format!("{uploads}&cursor={}", text(&latest["next_cursor"])))).await.expect(200);
+    assert_eq!([latest, earlier].map(|page| page["data"].as_array().unwrap().len()), [10, 3]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
