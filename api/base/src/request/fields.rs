@@ -61,19 +61,6 @@ pub fn object_or_empty<'de, D: Deserializer<'de>, T: Deserialize<'de> + Default,
     deserializer.deserialize_any(Visitor(PhantomData)).map(F::from)
 }
 
-/// A field that may be missing but not `null`. In a patch, `null` would mean to remove the value,
-/// which is not possible.
-pub fn present<'de, D: Deserializer<'de>, T: Deserialize<'de>>(deserializer: D) -> Result<Option<T>, D::Error> {
-    T::deserialize(deserializer).map(Some)
-}
-
-/// A field that may be missing or `null`, which are different: `None` and `Some(None)`.
-pub fn nullable<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
-    deserializer: D,
-) -> Result<Option<Option<T>>, D::Error> {
-    Option::deserialize(deserializer).map(Some)
-}
-
 /// A field that may be `null` but not missing.
 pub fn required<'de, D: Deserializer<'de>, T: Deserialize<'de>>(deserializer: D) -> Result<Option<T>, D::Error> {
     Option::deserialize(deserializer)

@@ -16,7 +16,7 @@ use agora_domain::{
     time::{TimeSpan, Timestamp},
 };
 use schemars::JsonSchema;
-use serde::{Deserialize, Deserializer};
+use serde::{Deserialize, Deserializer, Serialize};
 
 use super::{
     check::{Check, PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN, check_whole},
@@ -29,9 +29,15 @@ use crate::{
 
 /// A field that may be missing. It may be null only if `T` is an `Option`, and then the two differ.
 /// It needs `#[serde(default)]`, on itself or on its struct.
-#[derive(Clone, Debug, PartialEq, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
 #[schemars(inline, description = "", bound = "T: JsonSchema")]
 pub struct Omittable<T>(#[schemars(with = "T")] pub Option<T>);
+
+impl<T> Omittable<T> {
+    pub fn is_missing(&self) -> bool {
+        self.0.is_none()
+    }
+}
 
 impl<T> Default for Omittable<T> {
     fn default() -> Self {

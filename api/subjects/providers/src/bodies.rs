@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use agora_api_base::{
     request::{
         check::{Check, PUBLIC_URL_CHARS_MAX, check_public_url},
-        fields::{object_or_empty, present},
-        inputs::{FreeText, Label},
+        fields::object_or_empty,
+        inputs::{FreeText, Label, Omittable},
     },
     response::problem::ApiResult,
     state::ApiState,
@@ -60,19 +60,14 @@ pub struct NewProviderAccount<S> {
 #[derive(Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct ProviderAccountPatch {
-    #[serde(deserialize_with = "present")]
     #[schemars(with = "Label<NAME_CHARS_MAX>")]
-    name: Option<String>,
-    #[serde(deserialize_with = "present")]
-    #[schemars(with = "String", length(max = PUBLIC_URL_CHARS_MAX))]
-    public_url: Option<String>,
-    #[serde(deserialize_with = "present")]
-    #[schemars(with = "ProviderStatus")]
-    status: Option<ProviderStatus>,
+    name: Omittable<String>,
+    #[schemars(length(max = PUBLIC_URL_CHARS_MAX))]
+    public_url: Omittable<String>,
+    status: Omittable<ProviderStatus>,
     /// The credentials that change. Null removes an optional one.
-    #[serde(deserialize_with = "present")]
     #[schemars(with = "BTreeMap<String, Option<FreeText<KEY_BYTES_MAX>>>")]
-    keys: Option<KeyChanges>,
+    keys: Omittable<KeyChanges>,
     #[serde(
         deserialize_with = "object_or_empty::<_, AccountOptionsPatch, _>",
         skip_serializing_if = "Option::is_none"
@@ -120,12 +115,12 @@ impl ProviderAccountPatch {
         if self == Self::default() {
             check.wrong("", "REQUIRED", "must have at least one field");
         }
-        account.name = self.name.map_or(account.name, |text| check.value("/name", Label::<NAME_CHARS_MAX>(text)));
-        account.public_url = self.public_url.map_or(account.public_url, |text| check_public_url(&mut check, &text));
-        account.status = self.status.unwrap_or(account.status);
+        account.name = self.name.0.map_or(account.name, |text| check.value("/name", Label::<NAME_CHARS_MAX>(text)));
+        account.public_url = self.public_url.0.map_or(account.public_url, |text| check_public_url(&mut check, &text));
+        account.status = self.status.0.unwrap_or(account.status);
         account.options = self.options.unwrap_or_default().apply(account.options);
         check_account_options(&mut check, account.provider.name(), &account.options);
-        if let Some(changes) = self.keys {
+        if let Some(changes) = self.keys.0 {
             change_keys(&mut check, api, &mut account, changes);
         }
         check_wechat_options(

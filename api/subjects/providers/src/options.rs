@@ -4,7 +4,8 @@ use std::fmt;
 
 use agora_api_base::request::{
     check::{Check, check_whole},
-    fields::{Whole, nullable},
+    fields::Whole,
+    inputs::Omittable,
 };
 use agora_domain::{
     money::AMOUNT_MINOR_MAX,
@@ -24,35 +25,35 @@ use serde::{Deserialize, Serialize};
 #[derive(Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub(super) struct AccountOptionsPatch {
-    #[serde(deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Omittable::is_missing")]
     #[schemars(length(min = 1))]
-    scenes: Option<Option<Vec<PaymentScene>>>,
-    #[serde(deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    huabei: Option<Option<Vec<HuabeiPlan>>>,
-    #[serde(deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    order_codes: Option<Option<bool>>,
-    #[serde(deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    scenes: Omittable<Option<Vec<PaymentScene>>>,
+    #[serde(skip_serializing_if = "Omittable::is_missing")]
+    huabei: Omittable<Option<Vec<HuabeiPlan>>>,
+    #[serde(skip_serializing_if = "Omittable::is_missing")]
+    order_codes: Omittable<Option<bool>>,
+    #[serde(skip_serializing_if = "Omittable::is_missing")]
     #[schemars(length(max = APPS_MAX), inner(length(min = 1, max = APP_ID_CHARS_MAX)))]
-    app_ids: Option<Option<Vec<String>>>,
-    #[serde(deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    app_ids: Omittable<Option<Vec<String>>>,
+    #[serde(skip_serializing_if = "Omittable::is_missing")]
     #[schemars(length(max = APPS_MAX), inner(length(min = 1, max = APP_ID_CHARS_MAX)))]
-    shipping_app_ids: Option<Option<Vec<String>>>,
-    #[serde(deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    transfer_scene: Option<Option<TransferScene>>,
-    #[serde(deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    transfer_limits: Option<Option<TransferLimits>>,
+    shipping_app_ids: Omittable<Option<Vec<String>>>,
+    #[serde(skip_serializing_if = "Omittable::is_missing")]
+    transfer_scene: Omittable<Option<TransferScene>>,
+    #[serde(skip_serializing_if = "Omittable::is_missing")]
+    transfer_limits: Omittable<Option<TransferLimits>>,
 }
 
 impl AccountOptionsPatch {
     pub(super) fn apply(self, stored: AccountOptions) -> AccountOptions {
         AccountOptions {
-            scenes: self.scenes.unwrap_or(stored.scenes),
-            huabei: self.huabei.map_or(stored.huabei, Option::unwrap_or_default),
-            order_codes: self.order_codes.map_or(stored.order_codes, Option::unwrap_or_default),
-            app_ids: self.app_ids.map_or(stored.app_ids, Option::unwrap_or_default),
-            shipping_app_ids: self.shipping_app_ids.map_or(stored.shipping_app_ids, Option::unwrap_or_default),
-            transfer_scene: self.transfer_scene.unwrap_or(stored.transfer_scene),
-            transfer_limits: self.transfer_limits.unwrap_or(stored.transfer_limits),
+            scenes: self.scenes.0.unwrap_or(stored.scenes),
+            huabei: self.huabei.0.map_or(stored.huabei, Option::unwrap_or_default),
+            order_codes: self.order_codes.0.map_or(stored.order_codes, Option::unwrap_or_default),
+            app_ids: self.app_ids.0.map_or(stored.app_ids, Option::unwrap_or_default),
+            shipping_app_ids: self.shipping_app_ids.0.map_or(stored.shipping_app_ids, Option::unwrap_or_default),
+            transfer_scene: self.transfer_scene.0.unwrap_or(stored.transfer_scene),
+            transfer_limits: self.transfer_limits.0.unwrap_or(stored.transfer_limits),
         }
     }
 }
