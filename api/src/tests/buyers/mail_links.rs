@@ -527,6 +527,20 @@ async fn a_change_of_address_needs_the_password_and_ends_the_links_of_the_old_on
     bench.send(registration(ADA)).await.expect(201);
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_repeated_invitation_gets_its_response_after_the_member_is_disabled() {
+    let (bench, _inboxes, _) = mailing_shop().await;
+    let create = post("/api/v2/staff", json!({"email": ADA, "name": "Ada", "role": "SUPPORT", "invite": true}));
+    let path = format!("/api/v2/staff/{}", text(&bench.write(create).await.expect(201)["id"]));
+    let invite = |key| post(&format!("{path}/invite"), json!({})).key(key);
+    let first = bench.send(invite("first")).await.expect(202);
+
+    bench.write(change(&path, json!({"status": "DISABLED"})).header("if-match", "*")).await.expect(200);
+
+    assert_eq!(bench.send(invite("first")).await.expect(202), first);
+    bench.send(invite("second")).await.problem(409, "INVALID_TRANSITION");
+}
+
 /// natlas #136 also names invitations.
 #[tokio::test(flavor = "multi_thread")]
 async fn staff_are_invited_and_reset_their_passwords() {

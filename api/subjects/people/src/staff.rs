@@ -236,16 +236,16 @@ async fn create(mut call: Call) -> ApiResult<Reply> {
 
 /// Sends one invitation for each idempotency key, besides another write under that key.
 async fn invite(call: &Call, mails: &Mails, id: Uid, staff: &Staff) -> ApiResult<Written> {
-    let key =
-        KeyRef { hash: Uid::hash_of(&call.api.tokens.mark("invitation:", call.key_hash()?)).0, fingerprint: id.0 };
+    let key = KeyRef { hash: invitation_key(call)?, fingerprint: id.0 };
     let mail = mails.to(Scene::Invitation, Addressee::Staff(id), &staff.email);
     call.write_under(key, Command::Document(mail.create())).await
 }
 
-async fn invite_again(mut call: Call) -> ApiResult<Reply> {
-    let id = call.id::<DocumentId<Staff>>("staff_id")?;
-    let Nothing {} = parse_or_empty::<Nothing>(&call.body().await?)?;
-    let staff = below(&call, id).await?;
+fn invitation_key(call: &Call) -> ApiResult<u128> {
+    Ok(Uid::hash_of(&call.api.tokens.mark("invitation:", call.key_hash()?)).0)
+}
+
+fn check_invitable(staff: &Staff) -> ApiResult<()> {
     if !staff.identities.is_empty() {
         let detail = "the member signs in at a provider, and can request a link for a password on the sign-in page";
         return Err(Problem::new(Code::InvalidTransition, detail));
@@ -253,7 +253,21 @@ async fn invite_again(mut call: Call) -> ApiResult<Reply> {
     if !staff.needs_password || staff.status != StaffStatus::Active {
         return Err(cannot_invite());
     }
-    let mails = Mails::new(&call.api, &call.api.shop.read_local()?)?;
+    Ok(())
+}
+
+async fn invite_again(mut call: Call) -> ApiResult<Reply> {
+    let id = call.id::<DocumentId<Staff>>("staff_id")?;
+    let Nothing {} = parse_or_empty::<Nothing>(&call.body().await?)?;
+    let staff = below(&call, id).await?;
+
+    let rows = call.api.shop.read_local()?;
+    let is_retry = rows.outcome(invitation_key(&call)?)?.is_some();
+    if !is_retry {
+        check_invitable(&staff)?;
+    }
+
+    let mails = Mails::new(&call.api, &rows)?;
     let written = invite(&call, &mails, id.uid(), &staff).await?;
     Ok(accepted_mail().written(written.index, written.replayed))
 }
