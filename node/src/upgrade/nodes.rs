@@ -71,22 +71,25 @@ impl NodeClients {
         typed(&self.get(id, STATUS).await?)
     }
 
-    /// Returns the response of each node that gives one. Fails if one cannot be parsed.
+    /// Returns the response of each node that gives one. One that cannot be parsed is reported and left
+    /// out, so that a faulty release can be undone. Fails if that leaves none.
     pub async fn get_all<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<Vec<T>> {
         let bodies = join_all(self.ports.keys().map(|id| self.get(*id, path))).await;
-        bodies.iter().flatten().map(typed).collect()
-    }
-
-    /// A status that cannot be parsed is reported and left out, so that a faulty release can be undone.
-    pub async fn statuses(&self) -> Vec<ClusterStatus> {
-        let mut statuses = Vec::new();
-        for body in join_all(self.ports.keys().map(|id| self.get(*id, STATUS))).await.iter().flatten() {
+        let mut responses = Vec::new();
+        for body in bodies.iter().flatten() {
             match typed(body) {
-                Ok(status) => statuses.push(status),
-                Err(error) => say(&format!("continuing without the status of a node: {error:#}")),
+                Ok(response) => responses.push(response),
+                Err(error) => say(&format!("ignoring a node's response to {path}: {error:#}")),
             }
         }
-        statuses
+
+        let has_any_responded = bodies.iter().any(Result::is_ok);
+        ensure!(!has_any_responded || !responses.is_empty(), "no node's response to {path} can be parsed");
+        Ok(responses)
+    }
+
+    pub async fn statuses(&self) -> Vec<ClusterStatus> {
+        self.get_all(STATUS).await.unwrap_or_default()
     }
 
     /// Cancels an order that does not exist. The refusal takes the whole path of a write, through the
