@@ -101,6 +101,7 @@ mod stock_and_skus;
 mod stock_control;
 mod stock_locations;
 mod storefront;
+mod text_schema;
 mod texts;
 mod tracking;
 mod transfers;
@@ -380,7 +381,7 @@ impl Bench {
         }
     }
 
-    /// The part of JSON Schema that the document uses, but for patterns and lengths.
+    /// The part of JSON Schema that the document uses.
     #[track_caller]
     fn conforms(&self, schema: &Value, value: &Value, what: &str) {
         if let Some(reference) = schema["$ref"].as_str() {
@@ -418,6 +419,9 @@ impl Bench {
             other => panic!("unknown type {other}"),
         });
         assert!(fits, "{value} is no {kinds:?} in {what}");
+        if let Some(text) = value.as_str() {
+            text_schema::check(schema, text, what);
+        }
         for item in value.as_array().into_iter().flatten() {
             self.conforms(&schema["items"], item, what);
         }
