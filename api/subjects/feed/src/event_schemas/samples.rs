@@ -95,6 +95,7 @@ impl EventSampler<'_> {
             Some("[A-Z]{2}") => "CN".to_owned(),
             Some("[0-9a-f]{32}") => "0".repeat(32),
             Some("[0-9a-f]{64}") => "0".repeat(64),
+            Some(pattern) if pattern.starts_with("wx") => "wx0000000000000000".to_owned(),
             Some(pattern) if pattern.starts_with("(default|") => "default".to_owned(),
             Some(pattern) => match pattern.split_once("[0-7]") {
                 Some((prefix, _)) => format!("{}{UID}", prefix.trim_matches(['(', ')', '?'])),
