@@ -249,6 +249,7 @@ async fn running_old_nodes_are_rejected_by_a_restored_cluster() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_survivor_becomes_a_new_cluster_only_if_a_majority_is_lost() {
+    let _turn = Turn::idle();
     let cluster = Cluster::start(BINARY, 3, Overrides::none()).await;
     let client = cluster.client();
     let sku = stocked_sku(&client, "SURVIVOR", 100, UNITS).await.id;

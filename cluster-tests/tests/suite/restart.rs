@@ -137,6 +137,7 @@ type RowDamage = (&'static str, fn(&Path));
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn lost_or_damaged_rows_are_rebuilt_and_never_served() {
+    let _turn = Turn::idle();
     let harms: Vec<RowDamage> = vec![
         ("rows removed", |data| rows(data).iter().for_each(|dir| fs::remove_dir_all(dir).expect("removed"))),
         ("rows emptied", |data| {
