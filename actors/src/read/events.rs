@@ -15,12 +15,10 @@ use agora_domain::{
 };
 use agora_storage::{Keyspace, Result, key};
 
-use super::{FeedItem, OrderFilter, PAGE_MAX, ReadView, SCAN_MAX, place};
+use super::{FEED_PAGE_BYTES, FeedItem, OrderFilter, PAGE_MAX, ReadView, SCAN_MAX, place};
 
 /// Maximum number of events that are read for one page: a fraction of a second of work.
 const EVENTS_READ_MAX: usize = 100_000;
-/// Stored size of the events after which a page ends.
-const BYTES_READ_MAX: usize = 16 << 20;
 /// Maximum number of jumps to another entry for one page.
 const JUMPS_MAX: usize = 2_000;
 
@@ -97,19 +95,22 @@ impl ReadView {
                 if first_sub == 0 {
                     continue;
                 }
+                let found_before = items.len();
                 let facts = schema::decode_facts(&value, first_sub)?.into_iter().rev();
                 for (sub, fact) in facts.filter(|(sub, _)| (index, *sub) <= until) {
                     read += 1;
                     let is_found = is_wanted(&fact);
-                    let has_read_enough = read > EVENTS_READ_MAX || bytes > BYTES_READ_MAX;
-                    if has_read_enough || (is_found && items.len() == lookup.limit.clamp(1, PAGE_MAX)) {
+                    let is_full = items.len() == lookup.limit.clamp(1, PAGE_MAX) || bytes >= FEED_PAGE_BYTES;
+                    if read > EVENTS_READ_MAX || (is_found && is_full) {
                         return Ok(FoundEvents { items, next: Some((index, sub)) });
                     }
                     if is_found {
                         items.push(self.item(index, sub, fact)?);
                     }
                 }
-                bytes += value.len();
+                if items.len() > found_before {
+                    bytes += value.len();
+                }
             }
             let Some(earlier) = first.checked_sub(1) else { return Ok(FoundEvents { items, next: None }) };
             until = (earlier, u32::MAX);

@@ -259,10 +259,12 @@ async fn large_uploads_shorten_pages_of_the_feed_and_none_is_skipped() {
     let filtered = bench.send(get("/api/v2/changes?types=order.paid")).await.expect(200);
     assert!(filtered["next_after"].as_u64() < filtered["head_index"].as_u64(), "{filtered}");
 
-    let uploads = "/api/v2/events?types=content.language.*";
-    let latest = bench.send(get(uploads)).await.expect(200);
-    let earlier = bench.send(get(&format!("{uploads}&cursor={}", text(&latest["next_cursor"])))).await.expect(200);
-    assert_eq!([latest, earlier].map(|page| page["data"].as_array().unwrap().len()), [10, 3]);
+    let mut cursor = String::new();
+    for expected in [3, 3, 3, 3, 1] {
+        let page = bench.send(get(&format!("/api/v2/events?types=content.language.*{cursor}"))).await.expect(200);
+        assert_eq!(page["data"].as_array().unwrap().len(), expected);
+        cursor = format!("&cursor={}", page["next_cursor"].as_str().unwrap_or_default());
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
