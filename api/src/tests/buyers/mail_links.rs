@@ -528,7 +528,7 @@ async fn a_change_of_address_needs_the_password_and_ends_the_links_of_the_old_on
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_repeated_invitation_gets_its_response_after_the_member_is_disabled() {
+async fn a_repeated_invitation_gets_its_response_after_the_member_and_mail_are_disabled() {
     let (bench, _inboxes, _) = mailing_shop().await;
     let create = post("/api/v2/staff", json!({"email": ADA, "name": "Ada", "role": "SUPPORT", "invite": true}));
     let path = format!("/api/v2/staff/{}", text(&bench.write(create).await.expect(201)["id"]));
@@ -536,6 +536,7 @@ async fn a_repeated_invitation_gets_its_response_after_the_member_is_disabled() 
     let first = bench.send(invite("first")).await.expect(202);
 
     bench.write(change(&path, json!({"status": "DISABLED"})).header("if-match", "*")).await.expect(200);
+    bench.write(change("/api/v2/settings", json!({"public_url": null})).header("if-match", "*")).await.expect(200);
 
     assert_eq!(bench.send(invite("first")).await.expect(202), first);
     bench.send(invite("second")).await.problem(409, "INVALID_TRANSITION");
@@ -588,9 +589,10 @@ async fn imported_customers_are_invited_once_and_at_intervals() {
 
     let last = mails.pop().unwrap();
     let invite = post(&format!("/api/v2/customers/{}/invite", last.customer_id.unwrap()), json!({}));
-    bench.write(invite.clone()).await.expect(202);
+    bench.send(invite.clone().key("invite")).await.expect(202);
     let token = inboxes.token(&last.address.unwrap(), "#password=").await;
     assert_eq!(bench.send(choose(RESET, &token)).await.expect(200)["customer"]["email_verified"], true);
+    bench.send(invite.clone().key("invite")).await.expect(202);
     bench.write(invite).await.problem(409, "INVALID_TRANSITION");
 }
 

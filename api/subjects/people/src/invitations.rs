@@ -96,10 +96,12 @@ async fn invite_one(mut call: Call) -> ApiResult<Reply> {
     view.account(id)?.ok_or_else(|| Problem::not_found(AccountId::KIND, id.to_string()))?;
     let document = view.document::<Customer>(id.0.into())?.ok_or_else(cannot_invite)?;
     let customer: Customer = document.read()?;
-    if !customer.needs_password() || customer.status != CustomerStatus::Active {
+    let is_retry = call.is_retry(&view)?;
+    let is_invitable = customer.needs_password() && customer.status == CustomerStatus::Active;
+    if !is_invitable && !is_retry {
         return Err(cannot_invite());
     }
-    let requests = invitation(&Mails::new(&call.api, &view)?, &document)?;
+    let requests = invitation(&Mails::for_write(&call.api, &view, is_retry)?, &document)?;
     let key = call.key_of_content(id.to_string().as_bytes())?;
     let written = call.write_under(key, Command::Documents(requests.into())).await?;
     Ok(accepted_mail().written(written.index, written.replayed))

@@ -63,6 +63,14 @@ impl Mails {
         Self::available(api, view)?.ok_or_else(|| Problem::new(Code::MailUnavailable, detail))
     }
 
+    /// Like [`Self::new`], but a retry gets its stored response even if the shop no longer sends e-mail.
+    pub fn for_write(api: &ApiState, view: &ReadView, is_retry: bool) -> ApiResult<Self> {
+        match api.lineage() {
+            Some(lineage) if is_retry => Ok(Self { api: api.clone(), lineage, now_ms: api.shop.wall_ms() }),
+            _ => Self::new(api, view),
+        }
+    }
+
     pub fn to(&self, scene: Scene, to: Addressee, address: &str) -> Notification {
         let mail = Notification::to_mailbox(scene, to, self.lineage, self.now_ms);
         Notification { address: Some(address.to_owned()), ..mail }

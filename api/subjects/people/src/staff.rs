@@ -267,7 +267,7 @@ async fn invite_again(mut call: Call) -> ApiResult<Reply> {
         check_invitable(&staff)?;
     }
 
-    let mails = Mails::new(&call.api, &rows)?;
+    let mails = Mails::for_write(&call.api, &rows, is_retry)?;
     let written = invite(&call, &mails, id.uid(), &staff).await?;
     Ok(accepted_mail().written(written.index, written.replayed))
 }
