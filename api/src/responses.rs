@@ -1,6 +1,7 @@
 //! The responses that commands read, also from nodes of earlier and later releases.
 //!
-//! They ignore unknown fields, and most have choices as text. A field that is added needs a default.
+//! All but the stored `BooksCheck` ignore unknown fields, and have choices as text. A field that is
+//! added needs a default.
 //! Some handlers send theirs through `json!`, which keeps the sorted fields that `--json` prints.
 
 pub use agora_api_alerts::{AlertOverview, AlertTest, ReceiverView};

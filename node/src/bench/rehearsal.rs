@@ -28,7 +28,7 @@ use crate::{
 type ReadFigure = fn(&RehearsalReport) -> Option<u64>;
 
 const SECONDS: u64 = 600;
-/// The compared figures, and their places in a report.
+/// The compared figures, and the functions that read them.
 const FIGURES: [(&str, ReadFigure); 6] = [
     ("sold_out_ms", |report| report.sold_out_ms),
     ("p50_us", |report| Some(report.latency.first()?.p50_us)),

@@ -8,7 +8,7 @@ use std::{
 
 use agora_api::responses::PageView;
 use agora_client::{Answer, Client, http_port::HttpPort};
-use agora_domain::catalogue::{ImportCounts, ImportResults, ImportStatus};
+use agora_domain::catalogue::{ImportCounts, ImportStatus};
 use agora_files::{AmountUnit, ReadFile, RowIssue, Severity};
 use anyhow::{Context, anyhow, bail};
 use bytes::Bytes;
@@ -104,9 +104,14 @@ pub async fn upload(
     let import = wait(&client, &id).await?;
     let (unknown, problems) = problems(&client, &id, file.problems.kept.len()).await?;
 
-    // The whole response cannot be read as `Import`, because it omits the secrets.
-    let results: ImportResults = stored(&import["results"])?;
-    let has_records = results.records != ImportCounts::default();
+    // `Import` needs its secrets, and `ImportResults` would reject a count that a later release adds.
+    let counts = |part: &str| import["results"].get(part).map_or(Ok(ImportCounts::default()), stored);
+    let products = counts("products")?;
+    let stock = counts("stock")?;
+    let prices = counts("prices")?;
+    let records = counts("records")?;
+
+    let has_records = records != ImportCounts::default();
     let (mut failures, mut warnings) = (Vec::new(), Vec::new());
     for problem in &problems {
         let lines = if has_records && problem.severity == Severity::Warning { &mut warnings } else { &mut failures };
@@ -115,17 +120,17 @@ pub async fn upload(
     file.skip_unknown_skus(|code| !unknown.contains(code));
 
     let result = Uploaded {
-        products_created: results.products.created,
-        products_changed: results.products.changed,
-        products_unchanged: results.products.unchanged,
-        stock_changed: results.stock.changed,
-        stock_unchanged: results.stock.unchanged,
-        price_lists_created: results.prices.created,
-        prices_changed: results.prices.changed,
-        prices_unchanged: results.prices.unchanged,
-        records_created: results.records.created,
-        records_changed: results.records.changed,
-        records_unchanged: results.records.unchanged,
+        products_created: products.created,
+        products_changed: products.changed,
+        products_unchanged: products.unchanged,
+        stock_changed: stock.changed,
+        stock_unchanged: stock.unchanged,
+        price_lists_created: prices.created,
+        prices_changed: prices.changed,
+        prices_unchanged: prices.unchanged,
+        records_created: records.created,
+        records_changed: records.changed,
+        records_unchanged: records.unchanged,
         failures,
         warnings,
         import_id: id,
