@@ -71,21 +71,10 @@ impl NodeClients {
         typed(&self.get(id, STATUS).await?)
     }
 
-    /// Returns the response of each node that gives one. One that cannot be parsed is reported and left
-    /// out, so that a faulty release can be undone. Fails if that leaves none.
+    /// Returns the response of each node that gives one; see [`parsable`].
     pub async fn get_all<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<Vec<T>> {
         let bodies = join_all(self.ports.keys().map(|id| self.get(*id, path))).await;
-        let mut responses = Vec::new();
-        for body in bodies.iter().flatten() {
-            match typed(body) {
-                Ok(response) => responses.push(response),
-                Err(error) => say(&format!("ignoring a node's response to {path}: {error:#}")),
-            }
-        }
-
-        let has_any_responded = bodies.iter().any(Result::is_ok);
-        ensure!(!has_any_responded || !responses.is_empty(), "no node's response to {path} can be parsed");
-        Ok(responses)
+        parsable(path, &Vec::from_iter(bodies.into_iter().flatten()))
     }
 
     pub async fn statuses(&self) -> Vec<ClusterStatus> {
@@ -206,6 +195,21 @@ pub fn is_needed(statuses: &[ClusterStatus], id: u64) -> bool {
     is_seen(statuses, id) && !statuses.iter().any(has_majority_without)
 }
 
+/// Reports and leaves out bodies that cannot be parsed, so that a faulty release can be undone.
+/// Fails if all are such.
+fn parsable<T: DeserializeOwned>(path: &str, bodies: &[Value]) -> anyhow::Result<Vec<T>> {
+    let mut responses = Vec::new();
+    for body in bodies {
+        match typed(body) {
+            Ok(response) => responses.push(response),
+            Err(error) => say(&format!("ignoring a node's response to {path}: {error:#}")),
+        }
+    }
+
+    ensure!(bodies.is_empty() || !responses.is_empty(), "no node's response to {path} can be parsed");
+    Ok(responses)
+}
+
 #[cfg(test)]
 mod tests {
     use tokio::{
@@ -255,6 +259,14 @@ mod tests {
     #[test]
     fn crashed_nodes_can_go_back_without_a_majority() {
         assert!(!is_needed(&[], 2) && !is_needed(&[status(["ok", "unreachable", "unreachable"])], 2));
+    }
+
+    #[test]
+    fn an_unreadable_response_is_an_error_only_without_a_readable_one() {
+        let levels = |bodies: &[Value]| parsable::<u32>(STATUS, bodies).ok();
+        assert_eq!(levels(&[json!("broken"), json!(8)]), Some(vec![8]));
+        assert_eq!(levels(&[json!("broken")]), None);
+        assert_eq!(levels(&[]), Some(Vec::new()));
     }
 
     #[test]
