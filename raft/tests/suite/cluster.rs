@@ -331,8 +331,12 @@ async fn a_dead_learner_is_not_promoted_if_its_vote_would_be_needed() {
     cluster.write("x").await;
     cluster.start(2, Boot::Join).await;
     cluster.node(1).add_learner(member(2)).await.unwrap();
-    let caught_up = cluster.node(1).applied_index();
-    cluster.node(2).wait_applied(caught_up, soon()).await.unwrap();
+    // More appends than may be in flight, so the leader has received an acknowledgement.
+    for _ in 0..20 {
+        cluster.write("more").await;
+        let caught_up = cluster.node(1).applied_index();
+        cluster.node(2).wait_applied(caught_up, soon()).await.unwrap();
+    }
     cluster.kill(2).await;
     eventually_ok("the refusal", || async {
         match cluster.node(1).promote(2).await {
