@@ -4,6 +4,7 @@
 //! ```text
 //! <dir>/lock                      held exclusively while the process runs
 //! <dir>/log.redb                  the log, see `log`
+//! <dir>/log.segments/<number>     its entries, see `log::segments`
 //! <dir>/log.end                   number of the log's last commit, see `log::witness`
 //! <dir>/rows-<generation>/        one row store each; the log records which is current
 //! <dir>/snapshots/<name>          snapshot streams, see `snapshot`
@@ -28,7 +29,7 @@ use crate::{
     error::{Error, Result},
     file_backend::CountedFile,
     fjall_rows::{Dir, FjallRows},
-    log::LogStore,
+    log::{LogStore, SegmentFile, SegmentFiles},
     overlay::Overlay,
     rows::{RowOptions, Rows},
 };
@@ -119,7 +120,7 @@ pub struct SnapshotInfo {
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct DiskUsage {
-    /// Size of the log file, in bytes.
+    /// Size of the log's files, in bytes.
     pub log_bytes: u64,
     /// Disk space used by all row generations, in bytes.
     pub rows_bytes: u64,
@@ -146,6 +147,7 @@ pub(crate) fn check_snapshot_name(name: &str) -> Result<()> {
 
 const TEMPORARY: &str = ".new";
 const LOG_FILE: &str = "log.redb";
+const SEGMENTS_DIR: &str = "log.segments";
 const WITNESS_FILE: &str = "log.end";
 
 /// Directories in which a new node is built before it takes over this data directory. Each name
@@ -277,7 +279,8 @@ impl FileDisk {
                 .map_err(Error::io(format!("open {}", path.display())))?;
             Ok(CountedFile { file, syncs: syncs.clone() })
         };
-        let opened = LogStore::open(backend, syncs.clone(), Some(&self.dir.join(WITNESS_FILE)));
+        let segments = Box::new(SegmentDir { home: self.dir.clone(), syncs: syncs.clone() });
+        let opened = LogStore::open(backend, segments, syncs.clone(), Some(&self.dir.join(WITNESS_FILE)));
         opened.map_err(|error| match error {
             Error::Corrupt(what) => Error::LogLost(format!(
                 "the log {} is damaged: {what}; this node may have promised what it no longer knows, so it must not come back under its id: remove the node from the cluster, move {} aside, and add it again with a new id",
@@ -403,7 +406,8 @@ impl Disk for FileDisk {
     fn usage(&self) -> DiskUsage {
         let generations = self.list_generations().unwrap_or_default();
         DiskUsage {
-            log_bytes: fs::metadata(self.dir.join(LOG_FILE)).map_or(0, |file| file.len()),
+            log_bytes: fs::metadata(self.dir.join(LOG_FILE)).map_or(0, |file| file.len())
+                + tree_bytes(&self.dir.join(SEGMENTS_DIR)),
             rows_bytes: generations.into_iter().map(|generation| tree_bytes(&self.rows_dir(generation))).sum(),
             snapshot_bytes: tree_bytes(&self.dir.join("snapshots")),
         }
@@ -412,6 +416,54 @@ impl Disk for FileDisk {
     fn free_bytes(&self) -> Option<u64> {
         let volume = rustix::fs::statvfs(&self.dir).ok()?;
         Some(volume.f_bavail.saturating_mul(volume.f_frsize))
+    }
+}
+
+/// The segments of the log in a data directory.
+struct SegmentDir {
+    home: PathBuf,
+    syncs: Arc<AtomicU64>,
+}
+
+impl SegmentDir {
+    fn dir(&self) -> PathBuf {
+        self.home.join(SEGMENTS_DIR)
+    }
+
+    fn file(&self, number: u32, is_new: bool) -> Result<SegmentFile> {
+        let path = self.dir().join(number.to_string());
+        let file = OpenOptions::new().read(true).write(true).create_new(is_new).open(&path);
+        let file = file.map_err(Error::io(format!("open {}", path.display())))?;
+        Ok(Box::new(CountedFile { file, syncs: self.syncs.clone() }))
+    }
+}
+
+impl SegmentFiles for SegmentDir {
+    fn create(&self, number: u32) -> Result<SegmentFile> {
+        let dir = self.dir();
+        if number == 1 || !dir.exists() {
+            private_dir().create(&dir).map_err(Error::io(format!("create {}", dir.display())))?;
+            sync_dir(&self.home)?;
+        }
+        let file = self.file(number, true)?;
+        sync_dir(&dir)?;
+        Ok(file)
+    }
+
+    fn open(&self, number: u32) -> Result<SegmentFile> {
+        self.file(number, false)
+    }
+
+    fn remove(&self, number: u32) -> Result<()> {
+        remove_file(&self.dir().join(number.to_string()))?;
+        sync_dir(&self.dir())
+    }
+
+    fn list(&self) -> Result<Vec<u32>> {
+        if !self.dir().exists() {
+            return Ok(Vec::new());
+        }
+        Ok(file_names(&self.dir())?.iter().filter_map(|name| name.parse().ok()).collect())
     }
 }
 

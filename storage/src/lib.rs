@@ -3,8 +3,8 @@
 //!
 //! The crate knows neither the commerce domain nor Raft types. Its main modules:
 //!
-//! - [`log`]: entries, vote, purge mark and identity, in redb. Small, and must never be lost. One
-//!   fsync per group commit.
+//! - [`log`]: entries in segments; vote, purge mark and identity in redb. Small, and must never be
+//!   lost. One fsync per group of entries.
 //! - [`rows`]: the stored state, behind one trait with two implementations: [`fjall_rows`] (an LSM
 //!   tree on disk, with recently applied rows in an `overlay` in memory) and [`mem_rows`]
 //!   (deterministic, in memory). Large, and can be rebuilt if lost.

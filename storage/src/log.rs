@@ -1,58 +1,57 @@
-//! The Raft log, the vote and the node's identity: everything that must never be lost, in one redb
-//! file.
+//! The Raft log, the vote and the node's identity: everything that must never be lost.
 //!
-//! One call of [`LogStore::write`] is one redb commit and one fsync: it is the node's group commit.
-//! redb provides atomic commits and checksummed pages. Every entry also has its own checksum over
-//! its index and bytes, because redb verifies page checksums only during a repair or on request.
+//! Entries are appended to [`segments`], and everything else is in redb's [`tables`]. Until an upgrade
+//! to [`SEGMENTS_LEVEL`] is finished, entries go to redb too, where earlier releases read them. They
+//! stay there until they are purged.
 //!
 //! The log is small, because its caller bounds it in bytes (see [`LogBounds::bytes`]). Opening it
 //! can therefore read all of it, which finds gaps and flipped bits at the start and not during an
 //! election.
 //!
-//! redb's quick repair stays off: it would need two fsyncs per commit.
-//!
-//! Every commit has a number, which is stored in the state table and then in a second file next to
+//! Every commit has a number, which is stored with it and then in a second file next to
 //! the log. This makes a lost commit detectable, see [`witness`]. A log without commit numbers was
 //! written by an earlier release; its next commit gets number 1.
 
+mod record;
+mod recovery;
+mod segments;
+mod tables;
 mod witness;
 
 use std::{
+    collections::BTreeSet,
     ops::Range,
     path::Path,
     sync::{
         Arc,
-        atomic::{AtomicU64, Ordering},
+        atomic::{AtomicBool, AtomicU64, Ordering},
     },
 };
 
 use bytes::Bytes;
-use parking_lot::Mutex;
-use redb::{
-    Builder, Database, DatabaseError, Durability, ReadableDatabase, ReadableTable, StorageBackend, StorageError,
-    TableDefinition,
-};
+use parking_lot::{Mutex, RwLock};
+use redb::{Database, Durability, ReadableDatabase, StorageBackend};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use crate::{
-    codec,
     entry::ENTRY_BYTES_MAX,
     error::{Error, Result},
-    file_backend::CopyOnWrite,
 };
 
-use self::witness::{Witness, Word};
+pub(crate) use self::segments::{SegmentFile, SegmentFiles};
+use self::{
+    recovery::FoundSegments,
+    segments::{SegmentIndex, SegmentList, TailSegment},
+    tables::{
+        COMMIT, ENTRIES, STATE, Writing, builder, checked_entry, database_error, engine, look, state_of, storage_error,
+    },
+    witness::{Witness, Word},
+};
 
-/// `index` → `crc32c over index (u64 LE) and bytes, u32 LE ‖ bytes`.
-const ENTRIES: TableDefinition<u64, &[u8]> = TableDefinition::new("entries");
-/// `name` → codec frame, version 1: `identity` ([`Identity`]), `vote` (bytes), `purge`
-/// ([`PurgeMark`]), `commit` (u64, number of the last commit), `addresses` (bytes).
-const STATE: TableDefinition<&str, &[u8]> = TableDefinition::new("state");
-
-/// Row of the state table that holds the number of the last commit.
-const COMMIT: &str = "commit";
-
-const STATE_VERSION: u8 = 1;
+/// Feature level from which a node may call [`LogStore::use_segments`].
+pub const SEGMENTS_LEVEL: u32 = 9;
+/// [`Identity::format`] of a log with segments. Earlier releases refuse it, instead of missing their entries.
+pub const FORMAT_WITH_SEGMENTS: u32 = 4;
 
 /// Size of the log's page cache, in bytes. It serves followers that lag; callers keep the newest
 /// entries in memory themselves.
@@ -124,7 +123,7 @@ pub enum LogOp {
     Addresses(Vec<u8>),
 }
 
-/// Range and size of the log. Kept in memory, so reading it is cheap.
+/// Range and size of the log.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct LogBounds {
     /// Index of the first entry held; `None` if the log holds no entries.
@@ -149,7 +148,11 @@ impl LogBounds {
 /// The open log. All methods block. Only one thread should call `write`.
 pub struct LogStore {
     database: Database,
+    files: Box<dyn SegmentFiles>,
     head: Mutex<LogHead>,
+    /// Apart from `head`, so that a read does not wait for an fsync.
+    index: RwLock<SegmentIndex>,
+    uses_segments: AtomicBool,
     syncs: Arc<AtomicU64>,
     commits: AtomicU64,
 }
@@ -157,11 +160,21 @@ pub struct LogStore {
 /// State of the open log that is kept in memory.
 #[derive(Debug, Default)]
 struct LogHead {
-    bounds: LogBounds,
+    /// The purge mark, and the entries in redb.
+    table: LogBounds,
+    /// As last stored; `None` before the first segment.
+    list: Option<SegmentList>,
+    tail: Option<TailSegment>,
     /// Number of the last commit; 0 before the first commit and in a log of an earlier release.
     commit: u64,
     /// Records the number of every commit. `None` for a log in memory.
     witness: Option<Witness>,
+}
+
+impl LogHead {
+    fn note_commit(&self) -> Result<()> {
+        self.witness.as_ref().map_or(Ok(()), |witness| witness.note(self.commit, self.list.is_some()))
+    }
 }
 
 impl std::fmt::Debug for LogStore {
@@ -177,6 +190,7 @@ impl LogStore {
     /// [`witness`]. A log that lacks a recorded commit is refused before anything is changed.
     pub(crate) fn open<B: StorageBackend>(
         backend: impl Fn() -> Result<B>,
+        files: Box<dyn SegmentFiles>,
         syncs: Arc<AtomicU64>,
         witness: Option<&Path>,
     ) -> Result<LogStore> {
@@ -184,7 +198,12 @@ impl LogStore {
         let found = look(backend()?)?;
         let is_new = found.is_none();
         let mut head = found.unwrap_or_default();
-        word.check(head.commit, end_of(&head.bounds))?;
+        let list = head.list.clone().unwrap_or_default();
+        let segments = FoundSegments::read(&*files, &list, head.commit, head.table.end().map(|end| end + 1))?;
+        head.commit = segments.commit;
+        word.check(head.commit, end_of(&head.table))?;
+
+        segments.repeat_last_write(&*files)?;
         let database = builder().create_with_backend(backend()?).map_err(database_error)?;
         if is_new {
             // Creating the tables now means that reads never have to handle their absence.
@@ -193,8 +212,24 @@ impl LogStore {
             transaction.open_table(STATE).map_err(engine)?;
             transaction.commit().map_err(engine)?;
         }
-        head.witness = witness.map(|path| Witness::open(path, word, head.commit, &syncs)).transpose()?;
-        Ok(LogStore { database, head: Mutex::new(head), syncs, commits: AtomicU64::new(0) })
+        let has_segments = head.list.is_some();
+        head.witness = witness.map(|path| Witness::open(path, word, head.commit, has_segments, &syncs)).transpose()?;
+        // redb has synced its file, so no earlier list can return.
+        remove_unlisted(&*files, files.list()?, &list)?;
+        Ok(LogStore {
+            database,
+            files,
+            head: Mutex::new(head),
+            index: RwLock::new(segments.index),
+            uses_segments: AtomicBool::new(has_segments),
+            syncs,
+            commits: AtomicU64::new(0),
+        })
+    }
+
+    /// Appends all further entries to segments. The first of them makes this permanent.
+    pub fn use_segments(&self) {
+        self.uses_segments.store(true, Ordering::Relaxed);
     }
 
     /// Whether the witness file records a log that held something.
@@ -202,35 +237,89 @@ impl LogStore {
         witness::read(witness).map(Word::knows_of_a_log)
     }
 
-    /// Applies all operations in order, atomically and durably, with one commit and one fsync.
-    /// [`Error::OutOfOrder`] and [`Error::TooLarge`] leave the log unchanged. After any other error
-    /// the node must stop.
+    /// Applies all operations in order, durably: the node's group commit. Without segments, it is atomic
+    /// and has one fsync. With them, appends and other operations have separate fsyncs, so a crash or
+    /// an error may leave only the first entries and operations.
+    ///
+    /// After any error but [`Error::OutOfOrder`] and [`Error::TooLarge`], the node must stop.
     pub fn write(&self, ops: Vec<LogOp>) -> Result<()> {
         if ops.is_empty() {
             return Ok(());
         }
         let mut head = self.head.lock();
+        let uses_segments = self.uses_segments.load(Ordering::Relaxed);
+        let is_for_segment = |op: &LogOp| uses_segments && matches!(op, LogOp::Append { .. });
+        for run in ops.chunk_by(|one, next| is_for_segment(one) == is_for_segment(next)) {
+            if is_for_segment(&run[0]) {
+                self.append(&mut head, run)?;
+            } else {
+                self.commit(&mut head, run)?;
+            }
+            head.note_commit()?;
+        }
+        self.commits.fetch_add(1, Ordering::Relaxed);
+        Ok(())
+    }
+
+    fn append(&self, head: &mut LogHead, ops: &[LogOp]) -> Result<()> {
+        let mut last = self.index.read().range().next_back().or(head.table.end());
+        let mut all = Vec::new();
+        for op in ops {
+            if let LogOp::Append { first, entries } = op {
+                check_append(last, *first, entries)?;
+                last = (*first..first + entries.len() as u64).next_back().or(last);
+                all.extend(entries);
+            }
+        }
+        let Some(first) = last.map(|last| last + 1 - all.len() as u64) else { return Ok(()) };
+
+        if head.tail.as_ref().is_none_or(TailSegment::is_full) {
+            let list = head.list.get_or_insert_default();
+            list.newest += 1;
+            head.tail = Some(TailSegment::create(&*self.files, list.newest)?);
+            self.commit(head, &[])?;
+        }
+        let tail = head.tail.as_mut().expect("a commit that removes no entries keeps the tail");
+        let records = tail.append(head.commit + 1, first, &all)?;
+        head.commit += records.len() as u64;
+
+        let mut index = self.index.write();
+        (first..).zip(records).for_each(|(at, record)| index.push(at, record));
+        Ok(())
+    }
+
+    /// Makes one commit of redb.
+    fn commit(&self, head: &mut LogHead, ops: &[LogOp]) -> Result<()> {
+        let kept = kept_by(ops);
+        let tail = head.tail.as_ref().map(|tail| tail.end);
+        let list = head.list.as_ref().map(|list| self.index.read().list(&kept, tail, list.newest));
+
         let mut transaction = self.database.begin_write().map_err(engine)?;
         transaction.set_durability(Durability::Immediate).map_err(engine)?;
         let bounds = {
             let mut writing = Writing {
                 entries: transaction.open_table(ENTRIES).map_err(engine)?,
                 state: transaction.open_table(STATE).map_err(engine)?,
-                bounds: head.bounds.clone(),
+                bounds: head.table.clone(),
             };
             for op in ops {
-                writing.apply(op)?;
+                writing.apply(op.clone())?;
+            }
+            if let Some(list) = &list {
+                writing.put_segments(list)?;
             }
             writing.put(COMMIT, &(head.commit + 1))?;
             writing.bounds
         };
         transaction.commit().map_err(engine)?;
-        head.bounds = bounds;
+        head.table = bounds;
         head.commit += 1;
-        if let Some(witness) = &head.witness {
-            witness.note(head.commit)?;
-        }
-        self.commits.fetch_add(1, Ordering::Relaxed);
+
+        let Some(list) = list else { return Ok(()) };
+        self.index.write().retain(&kept);
+        head.tail.take_if(|_| list.tail.is_none());
+        remove_unlisted(&*self.files, head.list.iter().flat_map(SegmentList::numbers), &list)?;
+        head.list = Some(list);
         Ok(())
     }
 
@@ -241,24 +330,71 @@ impl LogStore {
         if range.is_empty() {
             return Ok(entries);
         }
+        // Read first: once segments have entries, redb gets no more.
+        let held = self.index.read().range();
         let transaction = self.database.begin_read().map_err(engine)?;
         let table = transaction.open_table(ENTRIES).map_err(engine)?;
         let mut bytes = 0;
-        for row in table.range(range).map_err(storage_error)? {
+        for row in table.range(range.clone()).map_err(storage_error)? {
             let (index, stored) = row.map_err(storage_error)?;
             let entry = checked_entry(index.value(), stored.value())?;
             if !entries.is_empty() && bytes + entry.len() > bytes_max {
-                break;
+                return Ok(entries);
             }
             bytes += entry.len();
             entries.push((index.value(), Bytes::copy_from_slice(entry)));
         }
+
+        let mut open = None;
+        for at in range.start.max(held.start)..range.end.min(held.end) {
+            // The lock keeps a purge from removing the file before it is open.
+            let index = self.index.read();
+            let record = match index.get(at) {
+                Some(record) if entries.is_empty() || bytes + record.entry_bytes as usize <= bytes_max => record,
+                None if entries.is_empty() => continue,
+                _ => break,
+            };
+            let file = match open.take() {
+                Some((segment, file)) if segment == record.place.segment => file,
+                _ => self.files.open(record.place.segment)?,
+            };
+            drop(index);
+
+            bytes += record.entry_bytes as usize;
+            entries.push((at, record.read(&file, at)?));
+            open = Some((record.place.segment, file));
+        }
         Ok(entries)
+    }
+
+    /// Returns the index up to which the oldest entries have `bytes_max`, or `upto` if that is lower.
+    ///
+    /// redb reads every entry that it removes. After this call, the purge finds them in memory.
+    pub fn prepare_purge(&self, upto: u64, bytes_max: usize) -> Result<u64> {
+        let has_entries_in_redb = self.head.lock().table.last.is_some();
+        if has_entries_in_redb {
+            return Ok(self.read(0..upto + 1, bytes_max)?.last().map_or(upto, |(index, _)| *index));
+        }
+        Ok(self.index.read().reaching(bytes_max).map_or(upto, |index| index.min(upto)))
     }
 
     /// Returns the range and size of the log.
     pub fn bounds(&self) -> Result<LogBounds> {
-        Ok(self.head.lock().bounds.clone())
+        let head = self.head.lock();
+        let mut bounds = head.table.clone();
+        let held = self.index.read().range();
+        if let Some(last) = held.clone().next_back() {
+            bounds.first.get_or_insert(held.start);
+            bounds.last = Some(last);
+            bounds.last_entry = self.read(last..held.end, 0)?.pop().map(|(_, entry)| entry);
+            bounds.bytes += self.index.read().entry_bytes;
+        }
+        Ok(bounds)
+    }
+
+    /// Returns [`LogBounds::bytes`] without reading an entry.
+    pub fn bytes(&self) -> u64 {
+        self.head.lock().table.bytes + self.index.read().entry_bytes
     }
 
     /// Returns the vote as last written.
@@ -297,213 +433,30 @@ fn end_of(bounds: &LogBounds) -> u64 {
     bounds.end().map_or(0, |end| end + 1)
 }
 
-/// A write transaction in progress, with the bounds that the log will have after it.
-struct Writing<'t> {
-    entries: redb::Table<'t, u64, &'static [u8]>,
-    state: redb::Table<'t, &'static str, &'static [u8]>,
-    bounds: LogBounds,
+fn check_append(end: Option<u64>, first: u64, entries: &[Bytes]) -> Result<()> {
+    if let Some(end) = end.filter(|end| first != end + 1) {
+        return Err(Error::OutOfOrder(format!("append at index {first} to a log that ends at {end}")));
+    }
+    if let Some(entry) = entries.iter().find(|entry| entry.len() > LOG_ENTRY_BYTES_MAX) {
+        return Err(Error::TooLarge {
+            what: "log entry",
+            bytes: entry.len() as u64,
+            bytes_max: LOG_ENTRY_BYTES_MAX as u64,
+        });
+    }
+    Ok(())
 }
 
-impl Writing<'_> {
-    fn apply(&mut self, op: LogOp) -> Result<()> {
-        match op {
-            LogOp::Append { first, entries } => self.append(first, entries),
-            LogOp::TruncateFrom(index) => self.remove(index..=u64::MAX),
-            LogOp::PurgeTo { index, mark } => self.purge(PurgeMark { index, mark }),
-            LogOp::Vote(vote) => self.put("vote", &vote),
-            LogOp::Identity(identity) => self.put("identity", &identity),
-            LogOp::Addresses(addresses) => self.put("addresses", &addresses),
-            LogOp::RowsSynced { generation, index } => {
-                let mut identity = self.identity()?;
-                identity.generation = generation;
-                identity.synced_index = index;
-                self.put("identity", &identity)
-            }
-        }
-    }
-
-    fn identity(&self) -> Result<Identity> {
-        match self.state.get("identity").map_err(storage_error)? {
-            Some(stored) => codec::unframe(STATE_VERSION, stored.value()),
-            None => Err(Error::OutOfOrder("rows synced before the log has an identity".into())),
-        }
-    }
-
-    fn append(&mut self, first: u64, entries: Vec<Bytes>) -> Result<()> {
-        if let Some(end) = self.bounds.end()
-            && first != end + 1
-        {
-            return Err(Error::OutOfOrder(format!("append at index {first} to a log that ends at {end}")));
-        }
-        let mut index = first;
-        for entry in &entries {
-            if entry.len() > LOG_ENTRY_BYTES_MAX {
-                return Err(Error::TooLarge {
-                    what: "log entry",
-                    bytes: entry.len() as u64,
-                    bytes_max: LOG_ENTRY_BYTES_MAX as u64,
-                });
-            }
-            let mut stored = self.entries.insert_reserve(index, 4 + entry.len()).map_err(storage_error)?;
-            let stored = stored.as_mut();
-            stored[..4].copy_from_slice(&entry_sum(index, entry).to_le_bytes());
-            stored[4..].copy_from_slice(entry);
-            self.bounds.bytes += entry.len() as u64;
-            index += 1;
-        }
-        if let Some(last) = entries.last() {
-            self.bounds.first.get_or_insert(first);
-            self.bounds.last = Some(index - 1);
-            // Copied, because the caller's buffer may be a slice of a much larger one.
-            self.bounds.last_entry = Some(Bytes::copy_from_slice(last));
-        }
-        Ok(())
-    }
-
-    fn purge(&mut self, mark: PurgeMark) -> Result<()> {
-        if self.bounds.purged.as_ref().is_some_and(|purged| purged.index >= mark.index) {
-            return Ok(());
-        }
-        self.remove(0..=mark.index)?;
-        self.put("purge", &mark)?;
-        self.bounds.purged = Some(mark);
-        Ok(())
-    }
-
-    fn remove(&mut self, range: std::ops::RangeInclusive<u64>) -> Result<()> {
-        let mut bytes = 0;
-        self.entries
-            .retain_in(range, |_, stored| {
-                bytes += stored.len().saturating_sub(4) as u64;
-                false
-            })
-            .map_err(storage_error)?;
-        self.bounds.bytes -= bytes;
-        let first = self.entries.first().map_err(storage_error)?;
-        self.bounds.first = first.map(|(index, _)| index.value());
-        let last = self.entries.last().map_err(storage_error)?;
-        (self.bounds.last, self.bounds.last_entry) = match last {
-            None => (None, None),
-            Some((index, stored)) => {
-                let index = index.value();
-                if self.bounds.last == Some(index) {
-                    (Some(index), self.bounds.last_entry.take())
-                } else {
-                    let entry = checked_entry(index, stored.value())?;
-                    (Some(index), Some(Bytes::copy_from_slice(entry)))
-                }
-            }
-        };
-        Ok(())
-    }
-
-    fn put<T: Serialize>(&mut self, name: &'static str, value: &T) -> Result<()> {
-        self.state.insert(name, codec::frame(STATE_VERSION, value).as_slice()).map_err(storage_error)?;
-        Ok(())
-    }
+/// Returns the indexes that none of the operations removes.
+fn kept_by(ops: &[LogOp]) -> Range<u64> {
+    ops.iter().fold(0..u64::MAX, |kept, op| match op {
+        LogOp::TruncateFrom(index) => kept.start..kept.end.min(*index),
+        LogOp::PurgeTo { index, .. } => kept.start.max(index + 1)..kept.end,
+        _ => kept,
+    })
 }
 
-fn builder() -> Builder {
-    let mut builder = Database::builder();
-    builder.set_cache_size(LOG_CACHE_BYTES_MAX);
-    builder
-}
-
-/// Reads the whole log without changing it; `None` if nothing was ever written.
-///
-/// redb verifies its pages only on request or after a crash, and may panic on damaged pages that it
-/// did not verify. After a crash it falls back to the previous commit if the last one is damaged.
-/// That is correct, because the damaged commit was never acknowledged. A log that was closed
-/// cleanly has no such fallback: its last commit was written in two phases.
-fn look(backend: impl StorageBackend) -> Result<Option<LogHead>> {
-    let overlay = CopyOnWrite::new(backend).map_err(Error::io("log file"))?;
-    if overlay.len().map_err(Error::io("log file"))? == 0 {
-        return Ok(None);
-    }
-    let database = builder().set_check_integrity_on_open(true).create_with_backend(overlay).map_err(database_error)?;
-    let transaction = database.begin_read().map_err(engine)?;
-    let is_new = transaction.list_tables().map_err(storage_error)?.next().is_none();
-    drop(transaction);
-    if is_new { Ok(None) } else { read_all(&database).map(Some) }
-}
-
-/// Reads every entry once, checks the checksums, rejects gaps, and adds up the sizes.
-fn read_all(database: &Database) -> Result<LogHead> {
-    let transaction = database.begin_read().map_err(engine)?;
-    let state = transaction.open_table(STATE).map_err(engine)?;
-    let purged: Option<PurgeMark> = state_of(&state, "purge")?;
-    let commit = state_of(&state, COMMIT)?.unwrap_or_default();
-    let table = transaction.open_table(ENTRIES).map_err(engine)?;
-    let mut bounds = LogBounds { purged, ..LogBounds::default() };
-    let mut expected = bounds.purged.as_ref().map(|purged| purged.index + 1);
-    let mut last_entry = None;
-    for row in table.iter().map_err(storage_error)? {
-        let (index, stored) = row.map_err(storage_error)?;
-        let index = index.value();
-        if expected.is_some_and(|expected| expected != index) {
-            return Err(Error::corrupt(format!(
-                "log entry {} is missing: the next one held is {index}",
-                expected.unwrap_or_default()
-            )));
-        }
-        bounds.bytes += checked_entry(index, stored.value())?.len() as u64;
-        bounds.first.get_or_insert(index);
-        bounds.last = Some(index);
-        last_entry = Some(stored);
-        expected = Some(index + 1);
-    }
-    bounds.last_entry = last_entry.map(|stored| Bytes::copy_from_slice(&stored.value()[4..]));
-    Ok(LogHead { bounds, commit, witness: None })
-}
-
-fn state_of<T: DeserializeOwned>(
-    state: &impl ReadableTable<&'static str, &'static [u8]>,
-    name: &str,
-) -> Result<Option<T>> {
-    let stored = state.get(name).map_err(storage_error)?;
-    stored.map(|stored| codec::unframe(STATE_VERSION, stored.value())).transpose()
-}
-
-fn entry_sum(index: u64, entry: &[u8]) -> u32 {
-    crc32c::crc32c_append(crc32c::crc32c(&index.to_le_bytes()), entry)
-}
-
-fn checked_entry(index: u64, stored: &[u8]) -> Result<&[u8]> {
-    let Some((sum, entry)) = stored.split_first_chunk::<4>() else {
-        return Err(Error::corrupt(format!("log entry {index} has {} bytes", stored.len())));
-    };
-    if u32::from_le_bytes(*sum) != entry_sum(index, entry) {
-        return Err(Error::corrupt(format!("log entry {index} of {} bytes: checksum does not match", entry.len())));
-    }
-    Ok(entry)
-}
-
-fn engine(error: impl Into<redb::Error>) -> Error {
-    match error.into() {
-        redb::Error::Corrupted(what) => Error::corrupt(format!("log: {what}")),
-        redb::Error::Io(source) => Error::Io { what: "log file".into(), source },
-        redb::Error::DatabaseAlreadyOpen => Error::Locked { what: "the log".into() },
-        other => Error::Engine { engine: "redb", what: other.to_string() },
-    }
-}
-
-fn storage_error(error: StorageError) -> Error {
-    engine(error)
-}
-
-fn database_error(error: DatabaseError) -> Error {
-    match error {
-        DatabaseError::UpgradeRequired(found) => {
-            Error::TooOld { what: "the log file", found: u32::from(found), oldest: u32::from(found) + 1 }
-        }
-        other => match engine(other) {
-            // Returned by redb for a file of another format, and for a truncated one.
-            Error::Io { what, source }
-                if matches!(source.kind(), std::io::ErrorKind::InvalidData | std::io::ErrorKind::UnexpectedEof) =>
-            {
-                Error::corrupt(format!("{what}: {source}"))
-            }
-            other => other,
-        },
-    }
+fn remove_unlisted(files: &dyn SegmentFiles, numbers: impl IntoIterator<Item = u32>, list: &SegmentList) -> Result<()> {
+    let listed = list.numbers().collect();
+    BTreeSet::from_iter(numbers).difference(&listed).try_for_each(|number| files.remove(*number))
 }

@@ -13,17 +13,17 @@
 //! The log uses the real redb on a [`redb::StorageBackend`]. The rows are
 //! [`crate::mem_rows::MemRows`].
 
+mod log_files;
+
 use std::{
     collections::{BTreeMap, BTreeSet},
     io::{self, Cursor, Seek, SeekFrom, Write},
-    sync::{
-        Arc,
-        atomic::{AtomicU64, Ordering},
-    },
+    sync::{Arc, atomic::AtomicU64},
 };
 
 use parking_lot::Mutex;
 
+use self::log_files::{MemBackend, MemLog, REDB};
 use crate::{
     disk::{Disk, DiskUsage, OpenedRows, ReadSeekSend, SnapshotFile, SnapshotInfo, check_snapshot_name},
     error::{Error, Result},
@@ -34,11 +34,6 @@ use crate::{
     rows::Rows,
 };
 
-/// Maximum number of log writes that a crash can undo. Older ones count as synced.
-const UNSYNCED_WRITES_MAX: usize = 100_000;
-/// Size of the unit that a disk writes atomically, in bytes.
-const SECTOR_BYTES: usize = 512;
-
 /// A disk in memory, see the [module](self).
 #[derive(Clone, Default)]
 pub struct MemDisk {
@@ -47,7 +42,7 @@ pub struct MemDisk {
 
 #[derive(Default)]
 struct MemGenerations {
-    log: Arc<MemFile>,
+    log: Arc<MemLog>,
     generations: BTreeMap<u64, Arc<MemRowsShared>>,
     /// Generations whose rows are damaged.
     spoiled: BTreeSet<u64>,
@@ -130,10 +125,7 @@ impl MemDisk {
 
     /// Damages the log, which must not be open. Returns whether the data has changed.
     pub fn spoil_log(&self, spoil: Spoil) -> bool {
-        let log = self.inner.lock().log.clone();
-        let mut state = log.state.lock();
-        state.unsynced.clear();
-        spoil.apply(&mut state.data)
+        self.inner.lock().log.spoil(spoil)
     }
 
     /// Damages the newest row generation, which must not be open. The next open reports it as lost,
@@ -192,7 +184,8 @@ impl MemDisk {
     /// the file; a position beyond its end has no effect.
     pub fn rot_log(&self, at_bit: u64) {
         let inner = self.inner.lock();
-        let mut file = inner.log.state.lock();
+        let mut state = inner.log.state.lock();
+        let file = state.files.entry(REDB).or_default();
         if let Some(byte) = file.data.get_mut((at_bit / 8) as usize) {
             *byte ^= 1 << (at_bit % 8);
         }
@@ -211,11 +204,12 @@ impl Disk for MemDisk {
                 return Err(Error::Locked { what: "the log of a disk in memory".into() });
             }
             state.open = true;
+            state.files.entry(REDB).or_default();
             state.epoch
         };
         let syncs = Arc::new(AtomicU64::new(0));
-        let backend = || Ok(MemBackend { file: file.clone(), epoch, syncs: syncs.clone(), faults: faults.clone() });
-        LogStore::open(backend, syncs.clone(), None).map_err(|error| {
+        let backend = MemBackend { number: REDB, log: file.clone(), epoch, syncs: syncs.clone(), faults };
+        LogStore::open(|| Ok(backend.clone()), Box::new(backend.clone()), syncs, None).map_err(|error| {
             file.state.lock().open = false;
             match error {
                 Error::Corrupt(what) => {
@@ -326,7 +320,7 @@ impl Disk for MemDisk {
     fn usage(&self) -> DiskUsage {
         let inner = self.inner.lock();
         DiskUsage {
-            log_bytes: inner.log.state.lock().data.len() as u64,
+            log_bytes: inner.log.state.lock().files.values().map(|file| file.data.len() as u64).sum(),
             rows_bytes: inner.generations.values().map(|shared| shared.handle().stats().memtable_bytes).sum(),
             snapshot_bytes: inner.snapshots.values().map(|bytes| bytes.len() as u64).sum(),
         }
@@ -365,204 +359,6 @@ impl SnapshotFile for MemSnapshot {
             .and_then(|()| inner.faults.call(MemCall::Rename))
             .map_err(Error::io("finish a snapshot"))?;
         inner.snapshots.insert(self.name, bytes);
-        Ok(())
-    }
-}
-
-/// A file that records its unsynced writes.
-#[derive(Debug, Default)]
-struct MemFile {
-    state: Mutex<FileState>,
-}
-
-#[derive(Debug, Default, Clone)]
-struct FileState {
-    epoch: u64,
-    open: bool,
-    data: Vec<u8>,
-    unsynced: Vec<Unsynced>,
-    /// Number of writes until the power fails; `None` if it does not.
-    writes_left: Option<u64>,
-}
-
-impl FileState {
-    /// Subtracts from `writes_left`. Fails if the power has failed.
-    fn spend(&mut self, writes: u64) -> io::Result<()> {
-        match &mut self.writes_left {
-            None => Ok(()),
-            Some(left) if *left >= writes.max(1) => {
-                *left -= writes;
-                Ok(())
-            }
-            Some(_) => Err(io::Error::other("the disk in memory has lost power")),
-        }
-    }
-}
-
-/// A write that a crash may undo.
-#[derive(Debug, Clone)]
-enum Unsynced {
-    Write { offset: usize, old: Vec<u8>, new: Vec<u8> },
-    Length { old: Vec<u8>, old_bytes: usize, new_bytes: usize },
-}
-
-impl Unsynced {
-    fn undo(&self, data: &mut Vec<u8>) {
-        match self {
-            Unsynced::Write { offset, old, .. } => {
-                data[*offset..offset + old.len()].copy_from_slice(old);
-            }
-            Unsynced::Length { old, old_bytes, new_bytes } => {
-                data.truncate(*old_bytes.min(new_bytes));
-                data.extend_from_slice(old);
-                data.resize(*old_bytes, 0);
-            }
-        }
-    }
-
-    fn redo(&self, data: &mut Vec<u8>) {
-        match self {
-            Unsynced::Write { offset, new, .. } => {
-                let end = offset + new.len();
-                if data.len() < end {
-                    data.resize(end, 0);
-                }
-                data[*offset..end].copy_from_slice(new);
-            }
-            Unsynced::Length { new_bytes, .. } => data.resize(*new_bytes, 0),
-        }
-    }
-
-    /// Writes only some sectors of a write.
-    fn tear(&self, data: &mut Vec<u8>, random: &mut SplitMix) {
-        let Unsynced::Write { offset, new, .. } = self else { return };
-        for (number, part) in new.chunks(SECTOR_BYTES).enumerate() {
-            if random.next().is_multiple_of(2) {
-                let at = offset + number * SECTOR_BYTES;
-                Unsynced::Write { offset: at, old: Vec::new(), new: part.to_vec() }.redo(data);
-            }
-        }
-    }
-}
-
-impl MemFile {
-    fn crash(&self, random: &mut SplitMix) {
-        let mut state = self.state.lock();
-        state.epoch += 1;
-        state.open = false;
-        state.writes_left = None;
-        let unsynced = std::mem::take(&mut state.unsynced);
-        for write in unsynced.iter().rev() {
-            write.undo(&mut state.data);
-        }
-        for write in &unsynced {
-            // Changes of the length always survive, because file systems keep metadata in order,
-            // and later writes need them.
-            match random.next() % 8 {
-                _ if matches!(write, Unsynced::Length { .. }) => write.redo(&mut state.data),
-                0..4 => write.redo(&mut state.data),
-                4 => write.tear(&mut state.data, random),
-                _ => {}
-            }
-        }
-    }
-
-    fn kill(&self) {
-        let mut state = self.state.lock();
-        state.epoch += 1;
-        state.open = false;
-        state.writes_left = None;
-    }
-
-    fn fork(&self) -> MemFile {
-        let mut state = self.state.lock().clone();
-        state.open = false;
-        state.writes_left = None;
-        MemFile { state: Mutex::new(state) }
-    }
-}
-
-struct MemBackend {
-    file: Arc<MemFile>,
-    epoch: u64,
-    syncs: Arc<AtomicU64>,
-    faults: Arc<Faults>,
-}
-
-impl MemBackend {
-    fn state(&self) -> io::Result<parking_lot::MutexGuard<'_, FileState>> {
-        let state = self.file.state.lock();
-        if state.epoch != self.epoch {
-            return Err(io::Error::other("the disk in memory has crashed"));
-        }
-        Ok(state)
-    }
-}
-
-impl std::fmt::Debug for MemBackend {
-    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        out.debug_struct("MemBackend").field("epoch", &self.epoch).finish_non_exhaustive()
-    }
-}
-
-fn beyond_end(offset: u64, bytes: usize) -> io::Error {
-    io::Error::new(io::ErrorKind::UnexpectedEof, format!("{bytes} bytes at offset {offset} are beyond the end"))
-}
-
-impl redb::StorageBackend for MemBackend {
-    fn len(&self) -> io::Result<u64> {
-        Ok(self.state()?.data.len() as u64)
-    }
-
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
-        let state = self.state()?;
-        let from = offset as usize;
-        let bytes = state.data.get(from..from + out.len()).ok_or_else(|| beyond_end(offset, out.len()))?;
-        out.copy_from_slice(bytes);
-        Ok(())
-    }
-
-    fn set_len(&self, len: u64) -> io::Result<()> {
-        let mut state = self.state()?;
-        state.spend(1)?;
-        if len > state.data.len() as u64 {
-            self.faults.grow()?;
-        }
-        let (old_bytes, new_bytes) = (state.data.len(), len as usize);
-        let old = state.data.get(new_bytes..).unwrap_or_default().to_vec();
-        state.data.resize(new_bytes, 0);
-        state.unsynced.push(Unsynced::Length { old, old_bytes, new_bytes });
-        Ok(())
-    }
-
-    fn sync_data(&self) -> io::Result<()> {
-        self.syncs.fetch_add(1, Ordering::Relaxed);
-        let mut state = self.state()?;
-        state.spend(0)?;
-        self.faults.log_sync()?;
-        state.unsynced.clear();
-        Ok(())
-    }
-
-    fn write(&self, offset: u64, bytes: &[u8]) -> io::Result<()> {
-        let mut state = self.state()?;
-        state.spend(1)?;
-        self.faults.log_write()?;
-        let from = offset as usize;
-        let place = state.data.get_mut(from..from + bytes.len()).ok_or_else(|| beyond_end(offset, bytes.len()))?;
-        let old = place.to_vec();
-        place.copy_from_slice(bytes);
-        if state.unsynced.len() >= UNSYNCED_WRITES_MAX {
-            state.unsynced.remove(0);
-        }
-        state.unsynced.push(Unsynced::Write { offset: from, old, new: bytes.to_vec() });
-        Ok(())
-    }
-
-    fn close(&self) -> io::Result<()> {
-        if let Ok(mut state) = self.state() {
-            state.open = false;
-        }
         Ok(())
     }
 }

@@ -18,11 +18,11 @@ fn entries(from: u64, count: u64) -> Vec<Bytes> {
     (from..from + count).map(|index| Bytes::from(format!("entry {index}"))).collect()
 }
 
-fn append(first: u64, count: u64) -> LogOp {
+pub fn append(first: u64, count: u64) -> LogOp {
     LogOp::Append { first, entries: entries(first, count) }
 }
 
-fn identity() -> Identity {
+pub fn identity() -> Identity {
     Identity {
         format: 1,
         cluster: "shop".into(),
@@ -35,7 +35,7 @@ fn identity() -> Identity {
     }
 }
 
-fn indexes(log: &LogStore) -> Vec<u64> {
+pub fn indexes(log: &LogStore) -> Vec<u64> {
     let read = log.read(0..u64::MAX, usize::MAX).unwrap();
     for (index, bytes) in &read {
         assert_eq!(bytes, &format!("entry {index}"));
@@ -276,7 +276,7 @@ fn files_in(dir: &std::path::Path) -> (Vec<u8>, Vec<u8>) {
     (fs::read(dir.join("log.redb")).unwrap(), fs::read(dir.join("log.end")).unwrap())
 }
 
-fn open_in(dir: &std::path::Path) -> Result<LogStore, Error> {
+pub fn open_in(dir: &std::path::Path) -> Result<LogStore, Error> {
     FileDisk::new(dir, RowOptions::default()).unwrap().open_log()
 }
 
@@ -451,14 +451,14 @@ fn half_a_log_left_by_a_crash_while_making_it_is_made_again() {
 
 /// What the log must hold, kept beside it.
 #[derive(Clone, Debug, Default, PartialEq)]
-struct Model {
+pub struct Model {
     entries: BTreeMap<u64, Vec<u8>>,
     purged: u64,
     vote: Option<Vec<u8>>,
 }
 
 #[derive(Clone, Debug)]
-enum Act {
+pub enum Act {
     Append(Vec<u16>),
     Truncate(u8),
     Purge(u8),
@@ -471,7 +471,7 @@ impl Model {
     }
 
     /// Applies an act and says what to ask of the log.
-    fn act(&mut self, act: &Act) -> LogOp {
+    pub fn act(&mut self, act: &Act) -> LogOp {
         match act {
             Act::Append(lengths) => {
                 let first = self.end() + 1;
@@ -498,7 +498,7 @@ impl Model {
         }
     }
 
-    fn of(log: &LogStore) -> Model {
+    pub fn of(log: &LogStore) -> Model {
         let bounds = log.bounds().unwrap();
         let entries: BTreeMap<u64, Vec<u8>> = log
             .read(0..u64::MAX, usize::MAX)
@@ -514,7 +514,7 @@ impl Model {
     }
 }
 
-fn act() -> impl Strategy<Value = Act> {
+pub fn act() -> impl Strategy<Value = Act> {
     prop_oneof![
         6 => proptest::collection::vec(0u16..6000, 1..8).prop_map(Act::Append),
         1 => (0u8..5).prop_map(Act::Truncate),

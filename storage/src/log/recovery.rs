@@ -1,0 +1,118 @@
+//! Reads all segments when the log is opened, and tells a torn write from damage.
+//!
+//! Only the last write can be torn, and it was never acknowledged. So an invalid record is damage if
+//! the list counts it, or if a later write follows it. The [witness](super::witness) covers the last
+//! write.
+
+use super::{
+    record::{RecordHead, SegmentPlace, SegmentRecord},
+    segments::{IndexedRecord, ROOM_BYTES, SegmentFiles, SegmentIndex, SegmentList, failed},
+};
+use crate::error::{Error, Result};
+
+/// Limit of plausible indexes and commits. It spares the search for a write most checksums.
+const NUMBER_MAX: u64 = 1 << 48;
+
+pub(super) struct FoundSegments {
+    pub(super) index: SegmentIndex,
+    /// Number of the last commit, whether of redb or of a record.
+    pub(super) commit: u64,
+    /// `None` if the log never had an entry.
+    next_index: Option<u64>,
+    /// The last write after the list, whose fsync may have failed or never begun.
+    last_write: Option<(SegmentPlace, Vec<u8>)>,
+}
+
+impl FoundSegments {
+    /// Changes no file. `commit` is the last one of redb, and `next_index` follows its entries.
+    pub(super) fn read(
+        files: &dyn SegmentFiles,
+        list: &SegmentList,
+        commit: u64,
+        next_index: Option<u64>,
+    ) -> Result<Self> {
+        check_files(files, list)?;
+
+        let mut found = Self { index: SegmentIndex::default(), commit, next_index, last_write: None };
+        let mut indexes = list.first..;
+        for &(mut place, count) in &list.spans {
+            let bytes = read_file(files, place.segment)?;
+            for index in indexes.by_ref().take(count as usize) {
+                let record = record_at(&bytes, place, |head| head.index == index).ok_or_else(|| place.damaged())?;
+                place = found.add(&record, place)?;
+            }
+        }
+        if let Some(tail) = list.tail {
+            found.read_tail(&read_file(files, tail.segment)?, tail)?;
+        }
+        Ok(found)
+    }
+
+    fn read_tail(&mut self, bytes: &[u8], mut place: SegmentPlace) -> Result<()> {
+        if bytes.is_empty() || !bytes.len().is_multiple_of(ROOM_BYTES as usize) {
+            return Err(Error::corrupt(format!("segment {} is cut off at byte {}", place.segment, bytes.len())));
+        }
+
+        let mut last_write = None;
+        while let Some(record) = record_at(bytes, place, |head| head.commit == self.commit + 1) {
+            if record.head.begins_write {
+                last_write = Some(place);
+            }
+            self.commit += 1;
+            place = self.add(&record, place)?;
+        }
+        self.last_write = last_write.map(|start| (start, bytes[start.offset as usize..place.offset as usize].to_vec()));
+
+        if has_write_from(bytes, place) { Err(place.damaged()) } else { Ok(()) }
+    }
+
+    /// Returns the place after the record.
+    fn add(&mut self, record: &SegmentRecord<'_>, place: SegmentPlace) -> Result<SegmentPlace> {
+        let index = record.head.index;
+        if let Some(missing) = self.next_index.replace(index + 1).filter(|expected| *expected != index) {
+            return Err(Error::corrupt(format!("log entry {missing} is missing: the next one held is {index}")));
+        }
+        self.index.push(index, IndexedRecord { place, bytes: record.bytes() as u32, entry_bytes: record.entry_bytes });
+        Ok(place.after(record.bytes()))
+    }
+
+    /// Makes all entries durable before the node relies on them. An fsync alone would skip pages
+    /// whose earlier fsync has failed.
+    pub(super) fn repeat_last_write(&self, files: &dyn SegmentFiles) -> Result<()> {
+        let Some((place, bytes)) = &self.last_write else { return Ok(()) };
+        let file = files.open(place.segment)?;
+        file.write(place.offset.into(), bytes).and_then(|()| file.sync_data()).map_err(failed)
+    }
+}
+
+fn check_files(files: &dyn SegmentFiles, list: &SegmentList) -> Result<()> {
+    let present = files.list()?;
+    if let Some(missing) = list.numbers().find(|number| !present.contains(number)) {
+        return Err(Error::corrupt(format!("segment {missing} is missing")));
+    }
+
+    // A segment is listed before its first entry is written.
+    for segment in present.into_iter().filter(|number| *number > list.newest) {
+        if has_write_from(&read_file(files, segment)?, SegmentPlace { segment, offset: 0 }) {
+            return Err(Error::corrupt(format!("it does not list segment {segment}: its last commit is gone")));
+        }
+    }
+    Ok(())
+}
+
+fn has_write_from(bytes: &[u8], from: SegmentPlace) -> bool {
+    let is_write = |head: RecordHead| head.begins_write && head.index.max(head.commit) < NUMBER_MAX;
+    let used = bytes.iter().rposition(|byte| *byte != 0).unwrap_or(0) as u32;
+    (from.offset..used).any(|offset| record_at(bytes, SegmentPlace { offset, ..from }, is_write).is_some())
+}
+
+fn record_at(bytes: &[u8], place: SegmentPlace, is_wanted: impl Fn(RecordHead) -> bool) -> Option<SegmentRecord<'_>> {
+    SegmentRecord::parse(bytes.get(place.offset as usize..)?, place, is_wanted)
+}
+
+fn read_file(files: &dyn SegmentFiles, segment: u32) -> Result<Vec<u8>> {
+    let file = files.open(segment)?;
+    let mut bytes = vec![0; file.len().map_err(failed)? as usize];
+    file.read(0, &mut bytes).map_err(failed)?;
+    Ok(bytes)
+}
