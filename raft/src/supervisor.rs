@@ -421,6 +421,7 @@ pub(crate) async fn keep_house(core: Arc<Core>) {
     let mut joint = Joint::default();
     loop {
         tokio::time::sleep(HOUSE_INTERVAL).await;
+        core.log.follow_level(core.journal.feature_level());
         core.apply.rows().remove_retired(&*core.world.disk, HOUSE_INTERVAL);
         reconcile(&core, &mut joint).await;
         let applied = core.apply.with_progress(|progress| progress.applied.index);

@@ -2,7 +2,7 @@
 //! newest entries.
 //!
 //! `append` puts entries into the cache and the queue, and returns. The log thread writes
-//! everything that is queued in **one** commit, which is one fsync, and then calls back. Votes,
+//! everything that is queued in **one** commit, whose appends share an fsync, and then calls back. Votes,
 //! truncations and purges use the same queue, and their callers wait for them. So everything
 //! reaches the disk in the order of the engine's requests.
 //!
@@ -19,7 +19,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use agora_storage::codec;
-use agora_storage::log::{LogOp, LogStore};
+use agora_storage::log::{LogOp, LogStore, SEGMENTS_LEVEL};
 use agora_storage::meta::LogPosition;
 use bytes::Bytes;
 use openraft::storage::IOFlushed;
@@ -371,12 +371,17 @@ impl LogHandle {
         self.shared.store.read(range, READ_BYTES_MAX)
     }
 
-    /// Returns the index up to which the oldest entries have `bytes_max`, or `upto` if that is lower.
-    ///
-    /// redb reads every entry that it removes. After this read, the log thread finds them in memory.
+    /// Lets the log use the formats of a feature level that this node has applied.
+    pub(crate) fn follow_level(&self, feature_level: u32) {
+        if feature_level >= SEGMENTS_LEVEL {
+            self.shared.store.use_segments();
+        }
+    }
+
+    /// See [`LogStore::prepare_purge`].
     pub(crate) async fn prepare_purge(&self, upto: u64, bytes_max: usize) -> u64 {
         let store = Arc::clone(&self.shared.store);
-        let read = move || Some(store.read(0..upto + 1, bytes_max).ok()?.last()?.0);
+        let read = move || store.prepare_purge(upto, bytes_max).ok();
         let last = match self.shared.exec {
             Exec::Inline => read(),
             Exec::Threads => tokio::task::spawn_blocking(read).await.ok().flatten(),
@@ -485,9 +490,7 @@ impl LogShared {
         self.counters.log_commit_us.record_us(u64::try_from(took.as_micros()).unwrap_or(u64::MAX));
         self.counters.log_fsyncs.set(self.store.fsyncs());
         self.counters.log_bytes_written.add(bytes as u64);
-        if let Ok(bounds) = self.store.bounds() {
-            self.counters.log_bytes.set(bounds.bytes);
-        }
+        self.counters.log_bytes.set(self.store.bytes());
         Ok(())
     }
 

@@ -7,6 +7,7 @@
 //! free pages. Damage there would prove nothing.
 
 use std::{
+    collections::BTreeSet,
     ffi::OsStr,
     fs::{self, File, OpenOptions},
     os::unix::fs::FileExt,
@@ -100,7 +101,8 @@ pub fn corrupt(data_dir: &Path, part: Part, damage: Damage) -> Result<String, St
 pub fn files_of(data_dir: &Path, part: Part) -> Result<Vec<PathBuf>, String> {
     let below = |dir: PathBuf| files_below(&dir).map_err(|error| format!("{}: {error}", dir.display()));
     if part == Part::Log {
-        return Ok(Some(data_dir.join("log.redb")).into_iter().filter(|path| path.exists()).collect());
+        let segments = segment_numbers(data_dir).into_iter().map(|number| segment_path(data_dir, number));
+        return Ok(segments.chain([data_dir.join("log.redb")]).filter(|path| path.exists()).collect());
     }
     if part == Part::Snapshot {
         let dir = data_dir.join("snapshots");
@@ -115,6 +117,16 @@ pub fn files_of(data_dir: &Path, part: Part) -> Result<Vec<PathBuf>, String> {
         }));
     }
     Ok(found)
+}
+
+/// Returns the numbers of the log's segments.
+pub fn segment_numbers(data_dir: &Path) -> BTreeSet<u32> {
+    let files = fs::read_dir(data_dir.join("log.segments")).into_iter().flatten();
+    files.filter_map(|file| file.ok()?.file_name().to_str()?.parse().ok()).collect()
+}
+
+pub fn segment_path(data_dir: &Path, number: u32) -> PathBuf {
+    data_dir.join(format!("log.segments/{number}"))
 }
 
 /// Returns the directories with row generations, oldest first.

@@ -10,7 +10,7 @@ use agora_scenario::cluster::Part;
 
 use super::corrupt::{
     Change, SECTOR_BYTES, Written, change, copy_tree, files_below, files_of, generations, log_header, pages_with,
-    read_used, second_slot_is_current, used_bytes, written,
+    read_used, second_slot_is_current, segment_numbers, segment_path, used_bytes, written,
 };
 
 /// A stopped node, and directories that may replace its files.
@@ -180,7 +180,7 @@ fn log_cases() -> Vec<Case> {
     ] {
         cases.push(header(name, bit));
     }
-    for key in ["identity", "vote", "purge"] {
+    for key in ["identity", "vote", "purge", "segments"] {
         cases.push(case("log", format!("value of {key}, all copies, a bit"), Scope::One, move |site| {
             let path = site.data.join("log.redb");
             let places = state_values(&path, key)?;
@@ -190,11 +190,7 @@ fn log_cases() -> Vec<Case> {
             Ok(format!("{}: {} copies of {key}", path.display(), places.len()))
         }));
     }
-    cases.push(case("log", "newest copy of an entry page, a bit", Scope::One, |site| {
-        let path = site.data.join("log.redb");
-        let (start, _) = newest_entry_page(&path)?;
-        done(&path, Change::Flip { at: start + 2_000, bit: 4 })
-    }));
+    cases.extend(segment_cases());
     for at in [120_000, 350_000, 550_000, 800_000, 990_000] {
         cases.push(case("log", format!("a bit, at {at} of a million"), Scope::One, move |site| {
             spoil(&site.data, Part::Log, agora_scenario::cluster::Damage::FlipBit { at, bit: 5 })
@@ -224,6 +220,35 @@ fn log_cases() -> Vec<Case> {
         }),
     ]);
     cases
+}
+
+fn segment_cases() -> [Case; 6] {
+    let changed = |name: &str, change_of: fn(u64) -> Change| {
+        case("log", format!("newest segment, {name}"), Scope::One, move |site| {
+            let (path, used) = newest_segment(&site.data)?;
+            done(&path, change_of(used))
+        })
+    };
+    [
+        changed("a bit of the last entry", |used| Change::Flip { at: used - 1, bit: 4 }),
+        changed("a bit in the middle", |used| Change::Flip { at: used / 2, bit: 4 }),
+        changed("last sector zeroed", |used| Change::Zero {
+            at: (used - 1) / SECTOR_BYTES * SECTOR_BYTES,
+            bytes: SECTOR_BYTES,
+        }),
+        changed("cut in half", |used| Change::Truncate { at: used / 2 }),
+        changed("cut to nothing", |_| Change::Truncate { at: 0 }),
+        case("log", "newest segment, removed", Scope::One, |site| removed(&newest_segment(&site.data)?.0)),
+    ]
+}
+
+/// Returns the last segment of the log that has entries, and their size.
+fn newest_segment(data: &Path) -> Result<(PathBuf, u64), String> {
+    let newest = segment_numbers(data).into_iter().rev().find_map(|number| {
+        let path = segment_path(data, number);
+        used_bytes(&path).ok().filter(|used| *used > 0).map(|used| (path, used))
+    });
+    newest.ok_or_else(|| format!("no segment of the log in {}", data.display()))
 }
 
 fn spoil(data: &Path, part: Part, damage: agora_scenario::cluster::Damage) -> Result<String, String> {
@@ -539,29 +564,6 @@ fn leaf_value(page: &[u8], key: &[u8]) -> Option<u64> {
         key_from = key_to;
     }
     None
-}
-
-/// Returns the leaf page with the highest entry, which belongs to one of the last commits.
-fn newest_entry_page(path: &Path) -> Result<(u64, u64), String> {
-    let bytes = read_used(path).map_err(|error| error.to_string())?;
-    let mut newest = None;
-    for (number, page) in bytes.chunks_exact(SECTOR_BYTES as usize).enumerate() {
-        // Keys of fixed length have no ends: `01 ‖ 00 ‖ entries u16 ‖ ends of values, u32 each ‖
-        // keys, u64 each ‖ values`.
-        let count = usize::from(u16::from_le_bytes([page[2], page[3]]));
-        let last_key = 4 + 4 * count + 8 * count.saturating_sub(1);
-        if page[0] != 1 || page[1] != 0 || count == 0 || last_key + 8 > page.len() {
-            continue;
-        }
-        let first_key = 4 + 4 * count;
-        let index = |at: usize| u64::from_le_bytes(page[at..at + 8].try_into().expect("eight bytes"));
-        let (first, last) = (index(first_key), index(last_key));
-        let rises = last >= first && last - first == count as u64 - 1 && last < 1 << 40 && first > 0;
-        if rises && newest.is_none_or(|(_, known)| last > known) {
-            newest = Some((number as u64 * SECTOR_BYTES, last));
-        }
-    }
-    newest.ok_or_else(|| format!("{} holds no page of entries", path.display()))
 }
 
 #[cfg(test)]

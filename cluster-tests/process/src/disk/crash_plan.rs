@@ -192,7 +192,7 @@ pub fn phase_met(driven: Phase, hit: &Hit, rows_synced: bool, purging: bool) -> 
 pub fn file_kind(path: &Path) -> &'static str {
     let text = path.to_string_lossy();
     let name = path.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
-    if name.starts_with("log.redb") {
+    if name.starts_with("log.redb") || text.contains("/log.segments") {
         "log"
     } else if name.ends_with(".jnl") {
         "journal"
@@ -266,6 +266,7 @@ mod tests {
     fn the_kind_of_a_file_follows_from_its_path() {
         for (path, kind) in [
             ("/d/log.redb", "log"),
+            ("/d/log.segments/3", "log"),
             ("/d/log.redb.new", "log"),
             ("/d/rows-1/0.jnl", "journal"),
             ("/d/rows-1/keyspaces/3/tables/7", "table"),

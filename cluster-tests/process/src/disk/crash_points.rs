@@ -555,8 +555,8 @@ fn start_paths(data: &Path, point: Point, current: u64) -> Vec<PathBuf> {
     if point.phase == Phase::Open {
         // Only calls on files count, because waking a thread is a write too.
         let journals = watched(data, Part::RowsJournal).unwrap_or_default();
-        let dirs = [data.to_path_buf(), data.join(format!("rows-{current}")), data.join("log.redb")];
-        return [dirs.to_vec(), journals].concat();
+        let dirs = [data.to_path_buf(), data.join(format!("rows-{current}"))];
+        return [dirs.to_vec(), watched(data, Part::Log).unwrap_or_default(), journals].concat();
     }
     let mut paths = Vec::new();
     for generation in current + 1..=current + 4 {

@@ -108,6 +108,11 @@ pub fn watched(data_dir: &Path, part: Part) -> Result<Vec<PathBuf>, String> {
     if files.is_empty() && part != Part::Snapshot {
         return Err(format!("no file of {part:?} in {}", data_dir.display()));
     }
+    if part == Part::Log {
+        // A small log begins a segment with most purges.
+        let newest = super::corrupt::segment_numbers(data_dir).pop_last().unwrap_or(0);
+        files.extend((newest + 1..=newest + 128).map(|number| super::corrupt::segment_path(data_dir, number)));
+    }
     if part == Part::RowsJournal {
         // Journals rotate, so the names of the next ones are known.
         let newest = files.iter().filter_map(|path| path.file_stem()?.to_str()?.parse::<u64>().ok()).max().unwrap_or(0);
