@@ -68,7 +68,10 @@ pub use aftersales::CaseError;
 pub use agent_debts::PaidOutCommission;
 pub use agora_apply::audit::AuditSubject;
 pub use agora_apply::chain_check::ChainReport;
-pub use agora_apply::{archive::UNAVAILABLE as ARCHIVE_UNAVAILABLE, trim_plan::TrimLimits};
+pub use agora_apply::{
+    archive::{ListSweep, UNAVAILABLE as ARCHIVE_UNAVAILABLE},
+    trim_plan::TrimLimits,
+};
 pub use audit::{AuditEvent, AuditFilter, AuditRecord, EarlierState};
 pub use books::BooksScan;
 pub use entities::StoredEntity;
@@ -385,20 +388,13 @@ impl ReadView {
     ) -> Result<(RowPage<Movement>, Option<(u64, u32)>)> {
         let limit = limit.clamp(1, PAGE_MAX);
         let Some(sku) = sku else { return self.all_movements(after, limit) };
-        let prefix = key::index_entry(schema::MOVEMENTS, &sku.0.0.to_be_bytes(), &[]);
-        let end = key::prefix_end(&prefix).unwrap_or_default();
+        let cursor = after.unwrap_or_default();
+        let oldest = cursor.0.saturating_add((cursor.1 == u32::MAX).into());
         // A row contains several movements, and its key is the position of the first. So the cursor
         // lies in the last row whose key is not greater.
-        let first = match after {
-            None => prefix.clone(),
-            Some((index, sub)) => {
-                let edge = schema::movement(sku, index, sub);
-                let (from, to) = (Bound::Included(prefix.as_slice()), Bound::Included(&*edge));
-                let row = self.view.scan(Keyspace::Index, from, to, true).next().transpose()?;
-                row.map_or_else(|| prefix.clone(), |(row_key, _)| row_key)
-            }
-        };
-        let rows = self.view.scan(Keyspace::Index, Bound::Included(&first), Bound::Excluded(&end), false);
+        let row = self.movement_rows(sku, oldest, (0, 0)..=cursor, true)?.next().transpose()?;
+        let first = row.map_or(Ok(cursor), |(row_key, _)| audit::listed_place(&row_key))?;
+        let rows = self.movement_rows(sku, oldest, first..=(u64::MAX, u32::MAX), false)?;
         let latest = self.row::<Sku>(Kind::Sku, sku.0.0)?.map(|(_, moves)| Ok(moves));
         let (mut items, mut last) = (Vec::new(), None);
         for moves in rows.map(|row| schema::decode::<Moves>(&row?.1)).chain(latest) {

@@ -480,7 +480,7 @@ impl Machine {
             if staged.rewrite.is_some() {
                 return Ok(Err(Impossible::because("two rewrites in one entry")));
             }
-            if let Err(impossible) = rewrite::check(rows, rewrite)? {
+            if let Err(impossible) = rewrite::check(rows, rewrite, self.state.feature_level)? {
                 return Ok(Err(impossible));
             }
         }

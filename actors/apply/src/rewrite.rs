@@ -4,6 +4,7 @@ use std::ops::Bound;
 
 use agora_domain::{
     Account, Claim, Document, Impossible, Order,
+    document::TERMS_LEVEL,
     rewrite::{FeedTrim, Rewrite, RewrittenEntity},
     transaction::OutcomeRow,
 };
@@ -15,14 +16,21 @@ use agora_storage::{
 };
 
 use crate::{
-    archive::{ATTESTED_AT, ArchiveState},
+    archive::{
+        ATTESTED_AT, ArchiveState,
+        lists::{self, LIST_INDEXES},
+    },
     indexes::{DocumentRows, IndexChanges},
     schema,
     tables::Tables,
 };
 
 /// Checks that each new row has the events, or answers the request, of the one that it replaces.
-pub(crate) fn check(rows: &dyn Rows, rewrite: &Rewrite) -> Result<std::result::Result<(), Impossible>> {
+pub(crate) fn check(
+    rows: &dyn Rows,
+    rewrite: &Rewrite,
+    feature_level: u32,
+) -> Result<std::result::Result<(), Impossible>> {
     // A row that is written twice would count twice in the digest.
     if !rewrite.feed.is_sorted_by(|a, b| a.0 < b.0) || !rewrite.outcomes.is_sorted_by(|a, b| a.0 < b.0) {
         return Ok(Err(Impossible::because("the rows of a rewrite are not in order")));
@@ -45,13 +53,21 @@ pub(crate) fn check(rows: &dyn Rows, rewrite: &Rewrite) -> Result<std::result::R
             return Ok(Err(Impossible::because("a rewrite gives a key to another request")));
         }
     }
-    check_archive(rows, rewrite)
+    check_archive(rows, rewrite, feature_level)
 }
 
 /// Checks that a trim removes exactly the rows that were archived, and leaves no gap.
-fn check_archive(rows: &dyn Rows, rewrite: &Rewrite) -> Result<std::result::Result<(), Impossible>> {
+fn check_archive(
+    rows: &dyn Rows,
+    rewrite: &Rewrite,
+    feature_level: u32,
+) -> Result<std::result::Result<(), Impossible>> {
+    let archived = ArchiveState::read(&*rows.view()?)?.last;
     let is_allowed = |(row_key, new): &(Vec<u8>, Option<Vec<u8>>)| match row_key.first() {
         Some(&schema::ARCHIVE) => *row_key != ATTESTED_AT && new.iter().all(|new| schema::fits(new).is_ok()),
+        Some(first) if LIST_INDEXES.contains(first) && feature_level >= TERMS_LEVEL => {
+            new.is_none() && lists::parse_key(row_key).is_ok_and(|(_, index)| index <= archived)
+        }
         first => first == Some(&schema::REDACTED) && new.is_none() && rewrite.trim.is_some(),
     };
     if !rewrite.archive.is_sorted_by(|a, b| a.0 < b.0) || !rewrite.archive.iter().all(is_allowed) {
@@ -60,7 +76,7 @@ fn check_archive(rows: &dyn Rows, rewrite: &Rewrite) -> Result<std::result::Resu
     let Some(trim) = rewrite.trim else { return Ok(Ok(())) };
     let hashes = trimmed_rows(rows, trim)?.into_iter().map(|row| row_hash(Keyspace::Feed, &row.0, &row.1));
     let is_exact = hashes.fold(0, u128::wrapping_add) == trim.digest && rewrite.feed.is_empty();
-    if !is_exact || ArchiveState::read(&*rows.view()?)?.last != trim.after {
+    if !is_exact || archived != trim.after {
         return Ok(Err(Impossible::because(format!("the entries up to {} are not those archived", trim.through))));
     }
     Ok(Ok(()))

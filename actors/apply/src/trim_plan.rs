@@ -66,9 +66,7 @@ pub fn plan_trim(view: &dyn RowView, store: &dyn SegmentStore, limits: TrimLimit
     if through == after {
         return Ok(None);
     }
-    if !is_attested(view, &ArchiveState::read(view)?)? {
-        return Err(broken(after));
-    }
+    require_attested(view)?;
     if stored_head(view, through + 1)? != Some(change.state.head) {
         return Err(broken(through));
     }
@@ -77,6 +75,12 @@ pub fn plan_trim(view: &dyn RowView, store: &dyn SegmentStore, limits: TrimLimit
     let mut record = Redaction::default();
     change.store(store, &mut rewrite, &mut record)?;
     command(view, record, rewrite).map(Some)
+}
+
+/// Keeps a plan from attesting a state of the archive that was tampered with.
+pub(crate) fn require_attested(view: &dyn RowView) -> Result<()> {
+    let state = ArchiveState::read(view)?;
+    if is_attested(view, &state)? { Ok(()) } else { Err(broken(state.last)) }
 }
 
 fn broken(index: u64) -> Error {

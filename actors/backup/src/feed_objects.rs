@@ -3,7 +3,7 @@
 
 use std::{collections::BTreeSet, ops::RangeInclusive};
 
-use agora_apply::archive::FeedSegment;
+use agora_apply::archive::{FeedSegment, lists::ListPage};
 use agora_storage::{RowView, codec, rows::Row};
 
 use crate::{
@@ -37,10 +37,11 @@ pub fn feed_list_name(backup: &str) -> String {
     format!("rows/{backup}/feed")
 }
 
-/// Omits those whose loss was accepted.
+/// Includes the pages of lists, and omits the segments whose loss was accepted.
 pub fn segments_in(view: &dyn RowView) -> Result<Vec<FeedSegment>> {
     let stored = FeedSegment::since(view, 0).filter(|one| !one.as_ref().is_ok_and(FeedSegment::is_lost));
-    Ok(stored.collect::<agora_storage::Result<_>>()?)
+    let pages = ListPage::since(view, &[]).map(|page| Ok(page?.segment));
+    Ok(stored.chain(pages).collect::<agora_storage::Result<_>>()?)
 }
 
 fn lost(segment: &FeedSegment) -> ArchiveError {

@@ -20,6 +20,8 @@ use crate::{error::ArchiveError, repository::Repository};
 
 /// Maximum size of the segments in memory, in bytes.
 const CACHE_BYTES_MAX: u64 = 32 << 20;
+/// Approximate memory of a row besides its key and value, in bytes. It is most of a page of lists.
+const ROW_BYTES: u64 = 64;
 /// Maximum number of segments in memory.
 const CACHED_MAX: usize = 1_024;
 /// Maximum number of concurrent downloads.
@@ -84,10 +86,12 @@ impl FeedStore {
             return Ok(rows);
         }
         let rows = Arc::new(self.fetch(*segment, permit)?);
-        let (mut cache, mut bytes) = (self.cache.lock(), segment.bytes);
-        cache.retain(|(known, _)| {
-            bytes += known.bytes;
-            known.last != segment.last && bytes <= CACHE_BYTES_MAX
+        let mut cache = self.cache.lock();
+        let mut bytes = segment.bytes + ROW_BYTES * rows.len() as u64;
+        cache.retain(|(known, known_rows)| {
+            bytes += known.bytes + ROW_BYTES * known_rows.len() as u64;
+            let is_replaced = known_rows.first().map(|row| &row.0) == rows.first().map(|row| &row.0);
+            !is_replaced && bytes <= CACHE_BYTES_MAX
         });
         cache.push_front((*segment, Arc::clone(&rows)));
         cache.truncate(CACHED_MAX);
@@ -102,6 +106,10 @@ impl SegmentStore for FeedStore {
         }
         let has_workers = Handle::try_current().is_ok_and(|own| own.runtime_flavor() == RuntimeFlavor::MultiThread);
         if has_workers { tokio::task::block_in_place(|| self.load(segment)) } else { self.load(segment) }
+    }
+
+    fn read_once(&self, segment: &FeedSegment) -> Result<Vec<Row>> {
+        self.repository.feed_rows(segment).map_err(unavailable)
     }
 
     fn write(&self, segments: &[(FeedSegment, Vec<u8>)]) -> Result<()> {

@@ -4,7 +4,8 @@
 use std::{ops::RangeInclusive, sync::Arc};
 
 use agora_apply::{
-    archive::{ArchiveState, FeedSegment, SegmentStore, kept, losses, unavailable},
+    archive::{ArchiveState, FeedSegment, ListSweep, SegmentStore, kept, lists, losses, unavailable},
+    schema::{AUDIT, MOVEMENTS},
     trim_plan::{TrimLimits, plan_trim},
 };
 use agora_domain::{Command, SkuId, stock::StockSums};
@@ -63,6 +64,13 @@ impl ReadView {
     }
 
     /// # Errors
+    /// Those of [`ListSweep::step`].
+    pub fn plan_sweep(&self, sweep: &mut ListSweep) -> Result<Option<Command>> {
+        let store = self.view.store.as_deref().ok_or_else(|| unavailable("set backup.store"))?;
+        sweep.step(self.view.local(), store)
+    }
+
+    /// # Errors
     /// Those of [`losses::plan`].
     pub fn plan_loss(&self, segments: &[FeedSegment]) -> Result<Command> {
         let store = self.view.store.as_deref().ok_or_else(|| unavailable("set backup.store"))?;
@@ -98,11 +106,14 @@ impl ReadView {
         Ok(gaps)
     }
 
-    /// Whether any of these entries is lost.
+    /// Whether any of these entries is lost. A range from 0 means the whole history, with its lists.
     ///
     /// # Errors
     /// Storage errors.
     pub fn has_lost(&self, indexes: RangeInclusive<u64>) -> Result<bool> {
+        if *indexes.start() == 0 && (self.has_lost_rows(AUDIT, 0)? || self.has_lost_rows(MOVEMENTS, 0)?) {
+            return Ok(true);
+        }
         Ok(self.lost_since(*indexes.start())?.is_some_and(|segment| segment.first <= *indexes.end()))
     }
 
@@ -112,6 +123,19 @@ impl ReadView {
         } else {
             Ok(())
         }
+    }
+
+    /// Whether the lists of [`AUDIT`] or [`MOVEMENTS`] may lack rows from a log index on.
+    pub(super) fn has_lost_rows(&self, lists: u8, index: u64) -> Result<bool> {
+        let is_archived = index.max(1) <= self.archived_through()?;
+        Ok(is_archived && lists::lost_through(self.view.local(), lists)? >= Some(index))
+    }
+
+    pub(super) fn require_movements(&self, first_index: u64) -> Result<()> {
+        if self.has_lost_rows(MOVEMENTS, first_index)? {
+            return Err(unavailable("this read needs an index of movements that is permanently lost"));
+        }
+        Ok(())
     }
 
     fn lost_since(&self, index: u64) -> Result<Option<FeedSegment>> {

@@ -124,7 +124,7 @@ impl ReadView {
     /// Returns a document as it was after an entry. The present one stands in for a version that only the
     /// archive of the feed has.
     pub(super) fn known_as_of<T: DocumentBody>(&self, id: Uid, index: u64) -> Result<Option<T>> {
-        if self.has_earlier_version(id, index)? { self.content_as_of(id, index) } else { self.content(id) }
+        if self.has_earlier_version(id, index)? { self.kept_content_as_of(id, index) } else { self.content(id) }
     }
 
     pub(super) fn all_as_of<T: DocumentBody>(

@@ -7,7 +7,10 @@
 use std::{ops::Bound, sync::Arc};
 
 use agora_apply::{
-    archive::kept::{self, KeptStep},
+    archive::{
+        RowScan,
+        kept::{self, KeptStep},
+    },
     audit::{AuditList, AuditSubject, Before},
     schema,
 };
@@ -98,12 +101,13 @@ impl PlaceList {
         Self::Rows { list, found: None }
     }
 
-    /// Returns the last place that is not after `until`, which must never rise between calls.
-    fn seek(&mut self, view: &ReadView, until: Place) -> Result<Option<Place>> {
+    /// Returns the last place that is not after `until`, which must never rise between calls. It may
+    /// omit those before the log index `oldest`.
+    fn seek(&mut self, view: &ReadView, oldest: u64, until: Place) -> Result<Option<Place>> {
         match self {
             Self::Known(places) => Ok(places.iter().rev().copied().find(|place| *place <= until)),
             Self::Rows { found: Some(found), .. } if *found <= Some(until) => Ok(*found),
-            Self::Rows { list, found } => Ok(*found.insert(view.end_of(*list, until, true)?)),
+            Self::Rows { list, found } => Ok(*found.insert(view.end_of(*list, oldest, until, true)?)),
         }
     }
 }
@@ -123,18 +127,25 @@ impl ReadView {
         let mut conditions = self.conditions(filter)?;
         let (mut items, mut events, mut scanned) = (Vec::new(), 0, 0);
         let mut bytes = 0;
+        // The entries on the node are searched first, so that a page of them needs no store.
+        let mut oldest = filter.first_index.max(self.archived_through()? + 1);
         for _ in 0..SKIPS_MAX {
             let mut earliest = Some(until);
             for lists in &mut conditions {
                 let mut latest = None;
                 for list in lists {
-                    latest = latest.max(list.seek(self, until)?);
+                    latest = latest.max(list.seek(self, oldest, until)?);
                 }
                 earliest = earliest.min(latest);
             }
-            let Some(found) = earliest.filter(|(index, _)| *index >= filter.first_index && !conditions.is_empty())
-            else {
-                return Ok((RowPage { items, more: false }, until));
+            let Some(found) = earliest.filter(|(index, _)| *index >= oldest && !conditions.is_empty()) else {
+                if oldest <= filter.first_index.max(1) {
+                    return Ok((RowPage { items, more: false }, until));
+                }
+                until = until.min((oldest - 1, u32::MAX));
+                oldest = filter.first_index;
+                conditions = self.conditions(filter)?;
+                continue;
             };
             if found < until {
                 until = found;
@@ -157,12 +168,13 @@ impl ReadView {
         Ok((RowPage { items, more: true }, until))
     }
 
-    /// Returns the origin of the transaction that created a document, if it is known.
+    /// Returns the origin of the transaction that created a document, if it is known. The nodes must keep
+    /// the lists of its kind: see [`kept`].
     ///
     /// # Errors
     /// Storage errors.
     pub fn creator_of(&self, id: Uid) -> Result<Option<Origin>> {
-        let Some(first) = self.end_of(AuditList::Object(id), (u64::MAX, 0), false)? else { return Ok(None) };
+        let Some(first) = self.kept_end(AuditList::Object(id), false)? else { return Ok(None) };
         if self.before(id, first)? != Before::Nothing {
             return Ok(None);
         }
@@ -172,20 +184,21 @@ impl ReadView {
         Ok(if self.has_lost(first.0..=first.0)? { None } else { self.record(first)?.origin })
     }
 
-    /// Whether the audit trail lists any transaction of an actor.
+    /// Whether the audit trail lists any transaction of an actor whose list the nodes keep.
     ///
     /// # Errors
     /// Storage errors.
     pub fn has_acted(&self, actor: Actor) -> Result<bool> {
-        Ok(self.end_of(AuditList::Actor(actor), (u64::MAX, 0), true)?.is_some())
+        Ok(self.kept_end(AuditList::Actor(actor), true)?.is_some())
     }
 
-    /// Returns the last content of a document that was removed at feature level 8 or later.
+    /// Returns the last content of a document that was removed at feature level 8 or later. The nodes
+    /// must keep the lists of its kind.
     ///
     /// # Errors
     /// Storage errors.
     pub fn removed_content(&self, id: Uid) -> Result<Option<Arc<str>>> {
-        let Some(last) = self.end_of(AuditList::Object(id), (u64::MAX, 0), true)? else { return Ok(None) };
+        let Some(last) = self.kept_end(AuditList::Object(id), true)? else { return Ok(None) };
         let Before::WrittenAt(index) = self.before(id, last)? else { return Ok(None) };
         self.content_at(id, index, u64::MAX, &mut 0)
     }
@@ -196,8 +209,26 @@ impl ReadView {
     /// # Errors
     /// Storage errors, and a content that cannot be parsed.
     pub fn content_as_of<T: DocumentBody>(&self, id: Uid, index: u64) -> Result<Option<T>> {
-        let content = self.body_as_of(T::KIND.number, id, index)?.map(|body| parse_body(id, &body));
-        content.transpose().map_err(|error| Error::corrupt(error.to_string()))
+        let kind = T::KIND.number;
+        if index >= self.archived_through()? || kept::keeps_lists_of(kind) {
+            return self.kept_content_as_of(id, index);
+        }
+        if let Some(unchanged) = self.document_of_kind(kind, id)?.filter(|document| document.index <= index) {
+            return parsed(id, Some(unchanged.body));
+        }
+        if self.has_lost_rows(schema::AUDIT, index + 1)? {
+            return Ok(None);
+        }
+
+        let list = AuditList::Object(id);
+        let later = self.view.scan_list(&list.key(index + 1, 0), &list.key(u64::MAX, 0), false)?;
+        parsed(id, self.body_before(kind, id, later)?)
+    }
+
+    /// Like [`Self::content_as_of`], if the node has the next row of the document's list.
+    pub(super) fn kept_content_as_of<T: DocumentBody>(&self, id: Uid, index: u64) -> Result<Option<T>> {
+        let later = self.kept_rows(AuditList::Object(id), index + 1, false);
+        parsed(id, self.body_before(T::KIND.number, id, later)?)
     }
 
     /// Returns the content that the log entry `index` has given a document, if it has written it.
@@ -205,15 +236,12 @@ impl ReadView {
     /// # Errors
     /// Storage errors, and a content that cannot be parsed.
     pub fn content_written_at<T: DocumentBody>(&self, id: Uid, index: u64) -> Result<Option<T>> {
-        let content = self.content_at(id, index, u64::MAX, &mut 0)?.map(|body| parse_body(id, &body));
-        content.transpose().map_err(|error| Error::corrupt(error.to_string()))
+        parsed(id, self.content_at(id, index, u64::MAX, &mut 0)?)
     }
 
-    fn body_as_of(&self, kind: u16, id: Uid, index: u64) -> Result<Option<Arc<str>>> {
-        let list = AuditList::Object(id);
-        let (from, to) = (list.key(index + 1, 0), list.key(u64::MAX, 0));
-        let later = self.view.scan(Keyspace::Index, Bound::Included(&from), Bound::Included(&to), false).take(SCAN_MAX);
-        let mut later = later.map(|row| -> Result<Before> { schema::decode(&row?.1) });
+    /// `later` has the rows of the document's list after the time in question.
+    fn body_before(&self, kind: u16, id: Uid, later: RowScan<'_>) -> Result<Option<Arc<str>>> {
+        let mut later = later.take(SCAN_MAX).map(|row| -> Result<Before> { schema::decode(&row?.1) });
         // A customer has the id of its account, so the list also has the changes of the wallet.
         let next = later.find(|before| !matches!(before, Ok(Before::Balance(_))));
         let Some(before) = next.transpose()? else {
@@ -276,7 +304,7 @@ impl ReadView {
         let list = AuditList::Object(account.0);
         let (from, to) = (list.key(index + 1, 0), list.key(u64::MAX, 0));
         let (mut payments, mut read) = (Vec::new(), 0);
-        for row in self.view.scan(Keyspace::Index, Bound::Included(&from), Bound::Included(&to), false).take(SCAN_MAX) {
+        for row in self.view.scan_list(&from, &to, false)?.take(SCAN_MAX) {
             let (row_key, before) = row?;
             let at = listed_place(&row_key)?;
             if !matches!(schema::decode(&before)?, Before::Balance(_)) || self.has_lost(at.0..=at.0)? {
@@ -316,11 +344,21 @@ impl ReadView {
         Ok(conditions)
     }
 
-    /// Returns the last or the first place of a list, among those up to `until`.
-    pub(super) fn end_of(&self, list: AuditList, until: Place, is_last: bool) -> Result<Option<Place>> {
-        let (from, to) = (list.key(0, 0), list.key(until.0, until.1));
-        let row = self.view.scan(Keyspace::Index, Bound::Included(&from), Bound::Included(&to), is_last).next();
+    /// Returns the last or the first place of a list, among those from the entry `oldest` up to `until`.
+    pub(super) fn end_of(&self, list: AuditList, oldest: u64, until: Place, is_last: bool) -> Result<Option<Place>> {
+        let row = self.view.scan_list(&list.key(oldest, 0), &list.key(until.0, until.1), is_last)?.next();
         row.map(|row| listed_place(&row?.0)).transpose()
+    }
+
+    fn kept_end(&self, list: AuditList, is_last: bool) -> Result<Option<Place>> {
+        self.kept_rows(list, 0, is_last).next().map(|row| listed_place(&row?.0)).transpose()
+    }
+
+    /// Scans the rows of a list that are on the node, from the entry `oldest` on.
+    fn kept_rows(&self, list: AuditList, oldest: u64, reverse: bool) -> RowScan<'_> {
+        let from = list.key(oldest, 0);
+        let to = list.key(u64::MAX, 0);
+        self.view.scan(Keyspace::Index, Bound::Included(&from), Bound::Included(&to), reverse)
     }
 
     /// Returns the transactions that have changed an order, oldest first.
@@ -372,7 +410,11 @@ impl ReadView {
     }
 
     fn before(&self, id: Uid, (index, sub): Place) -> Result<Before> {
-        let row = self.view.get(Keyspace::Index, &AuditList::Object(id).key(index, sub))?;
+        let row_key = AuditList::Object(id).key(index, sub);
+        let mut row = self.view.get(Keyspace::Index, &row_key)?;
+        if row.is_none() && index <= self.archived_through()? {
+            row = self.view.scan_list(&row_key, &row_key, false)?.next().transpose()?.map(|(_, value)| value);
+        }
         row.map_or(Ok(Before::Nothing), |row| schema::decode(&row))
     }
 
@@ -422,6 +464,10 @@ impl ReadView {
 /// Returns the place at the end of the key of a list's row.
 pub(super) fn listed_place(row_key: &[u8]) -> Result<Place> {
     place(row_key.last_chunk::<12>().map_or(&[], |end| end.as_slice()))
+}
+
+fn parsed<T: DocumentBody>(id: Uid, body: Option<Arc<str>>) -> Result<Option<T>> {
+    body.map(|body| parse_body(id, &body)).transpose().map_err(|error| Error::corrupt(error.to_string()))
 }
 
 fn changes_order(event: &FactEvent, order: OrderId) -> bool {

@@ -85,7 +85,8 @@ impl ReadView {
         let (mut items, mut until, mut read) = (Vec::new(), lookup.until, 0);
         let mut bytes = 0;
         for _ in 0..JUMPS_MAX {
-            let span = self.latest_span(&trail, until.0)?.filter(|(_, last)| *last >= lookup.first_index);
+            let span =
+                self.latest_span(&trail, lookup.first_index, until.0)?.filter(|(_, last)| *last >= lookup.first_index);
             let Some((first, last)) = span else { return Ok(FoundEvents { items, next: None }) };
             until = until.min((last, u32::MAX));
             let (from, to) = (key::feed(first.max(lookup.first_index), 0), key::feed(until.0, until.1));
@@ -123,11 +124,11 @@ impl ReadView {
         Ok(FeedItem { index, sub, time_ms: entry.time_ms, prev_head: entry.prev_head, fact })
     }
 
-    /// Returns the newest entries of a trail, up to the entry `until`.
-    fn latest_span(&self, trail: &ObjectTrail, until: u64) -> Result<Option<EntrySpan>> {
+    /// Returns the newest entries of a trail, up to the entry `until`. It may omit those before `oldest`.
+    fn latest_span(&self, trail: &ObjectTrail, oldest: u64, until: u64) -> Result<Option<EntrySpan>> {
         let mut latest = trail.steps.range(..=until).next_back().copied();
         for list in trail.list.into_iter().chain(trail.annotation.map(AuditList::Object)) {
-            latest = latest.max(self.end_of(list, (until, u32::MAX), true)?.map(|(index, _)| index));
+            latest = latest.max(self.end_of(list, oldest, (until, u32::MAX), true)?.map(|(index, _)| index));
         }
         if let Some(sku) = trail.movements {
             let (_, last) = self.latest_movements(Some(sku), Some((until, u32::MAX)), 1)?;
@@ -172,8 +173,8 @@ impl ReadView {
             };
         } else if let Some(document) = self.entity::<Document>(Kind::Document, id.0)? {
             let (from, to) = (list.key(0, 0), list.key(u64::MAX, 0));
-            let rows = self.view.scan(Keyspace::Index, Bound::Included(&from), Bound::Included(&to), false);
-            if (rows.take(SCAN_MAX).count() as u64) < document.version {
+            let rows = self.view.scan_list(&from, &to, false)?;
+            if rows.take(SCAN_MAX).try_fold(0, |count, row| row.map(|_| count + 1))? < document.version {
                 trail.unlisted = Some((self.first_index_at(document.created_ms)?, document.index));
             }
         }
@@ -183,7 +184,7 @@ impl ReadView {
     /// Returns the entries from the creation of an object to the beginning of its list, or to its last
     /// change if it has none. Lists begin with feature level 8.
     fn before_list(&self, list: AuditList, created_ms: i64, last_index: u64) -> Result<EntrySpan> {
-        let listed = self.end_of(list, (u64::MAX, 0), false)?;
+        let listed = self.end_of(list, 0, (u64::MAX, 0), false)?;
         Ok((self.first_index_at(created_ms)?, listed.map_or(last_index, |(index, _)| index)))
     }
 

@@ -1,8 +1,11 @@
 //! Queries for stock movements, newest first.
 
-use std::ops::Bound;
+use std::ops::{Bound, RangeInclusive};
 
-use agora_apply::schema::{self, Moves};
+use agora_apply::{
+    archive::RowScan,
+    schema::{self, Moves},
+};
 use agora_domain::{Change, Kind, Sku, SkuId};
 use agora_storage::{Keyspace, Result, key};
 
@@ -42,11 +45,9 @@ impl ReadView {
         before: Option<(u64, u32)>,
         limit: usize,
     ) -> Result<(RowPage<Movement>, Option<(u64, u32)>)> {
-        let prefix = key::index_entry(schema::MOVEMENTS, &sku.0.0.to_be_bytes(), &[]);
         // The key of a row is the position of its first movement.
-        let (index, sub) = before.unwrap_or((u64::MAX, u32::MAX));
-        let end = schema::movement(sku, index, sub);
-        let rows = self.view.scan(Keyspace::Index, Bound::Included(&prefix), Bound::Excluded(&*end), true);
+        let end = before.unwrap_or((u64::MAX, u32::MAX));
+        let rows = self.movement_rows(sku, after.saturating_add(1), (0, 0)..=end, true)?;
         let latest = self.row::<Sku>(Kind::Sku, sku.0.0)?.map(|(_, moves)| Ok(moves));
         let (mut items, mut last) = (Vec::new(), None);
         for moves in latest.into_iter().chain(rows.map(|row| schema::decode::<Moves>(&row?.1))) {
@@ -64,6 +65,23 @@ impl ReadView {
             }
         }
         Ok((RowPage { items, more: false }, last))
+    }
+
+    /// Scans the rows of a SKU's movements that begin at some places. It may omit those that end before
+    /// the log index `oldest`, so recent movements need no store.
+    pub(super) fn movement_rows(
+        &self,
+        sku: SkuId,
+        oldest: u64,
+        places: RangeInclusive<(u64, u32)>,
+        reverse: bool,
+    ) -> Result<RowScan<'_>> {
+        let from = schema::movement(sku, places.start().0, places.start().1);
+        let to = schema::movement(sku, places.end().0, places.end().1);
+        if oldest > self.archived_through()? {
+            return Ok(self.view.scan(Keyspace::Index, Bound::Included(&from), Bound::Included(&to), reverse));
+        }
+        self.view.scan_list(&from, &to, reverse)
     }
 
     #[allow(clippy::type_complexity)]

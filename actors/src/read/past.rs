@@ -15,7 +15,7 @@ use agora_domain::{
     fact::Fact,
     sku::{MoveKind, SkuLocations},
 };
-use agora_storage::{Error, Keyspace, key};
+use agora_storage::{Error, Keyspace};
 
 use super::{PAGE_MAX, ReadView, audit::listed_place, events::EventLookup};
 
@@ -167,7 +167,9 @@ impl<'a> ShopPast<'a> {
         }
         let (latest, _) = self.rows.latest_movements(Some(sku.id), Some((self.index + 1, 0)), 1)?;
         // A later movement may be among the lost ones.
-        self.rows.require_entries(latest.items.first().map_or(0, |movement| movement.index)..=self.index)?;
+        let moved_at = latest.items.first().map_or(0, |movement| movement.index);
+        self.rows.require_entries(moved_at..=self.index)?;
+        self.rows.require_movements(moved_at)?;
         let after = latest.items.first().and_then(|movement| movement.fact.stock);
         Ok(Some(after.map_or((0, 0), |after| (after.on_hand_post, after.reserved_post))))
     }
@@ -181,9 +183,7 @@ impl<'a> ShopPast<'a> {
         let (rows, mut locations, mut version) = (self.rows, sku.extension().cloned(), sku.stock_version);
         // The locations whose safety stock was set later, and whose earlier one is not found yet.
         let mut unknown = BTreeSet::new();
-        let prefix = key::index_entry(schema::MOVEMENTS, &sku.id.0.0.to_be_bytes(), &[]);
-        let end = schema::movement(sku.id, u64::MAX, u32::MAX);
-        let earlier = rows.view.scan(Keyspace::Index, Bound::Included(&prefix), Bound::Excluded(&*end), true);
+        let earlier = rows.movement_rows(sku.id, 0, (0, 0)..=(u64::MAX, u32::MAX), true)?;
         let latest = rows.row::<Sku>(Kind::Sku, sku.id.0.0)?.map(|(_, moves)| Ok(moves));
         'rows: for moves in latest.into_iter().chain(earlier.map(|row| schema::decode::<Moves>(&row?.1))) {
             let places: Vec<(u64, u32)> = moves?.places().collect();
@@ -206,9 +206,13 @@ impl<'a> ShopPast<'a> {
                     }
                     unknown.retain(|location| locations.at(*location).version > 0);
                 } else if sets_safety && unknown.remove(&movement.location) {
+                    rows.require_movements(index)?;
                     locations.set_safety(movement.location, movement.quantity.unsigned_abs());
                 }
             }
+        }
+        if !unknown.is_empty() {
+            rows.require_movements(0)?;
         }
         let available = locations.as_ref().map_or(on_hand.saturating_sub(reserved), SkuLocations::available);
         Ok(Some(PastStock { level: StockLevel { sku: sku.id, on_hand, reserved, available, version }, locations }))
@@ -227,7 +231,7 @@ impl<'a> ShopPast<'a> {
         }
         let (rows, id, list) = (self.rows, document.id, AuditList::Object(document.id));
         let (from, to) = (list.key(self.index + 1, 0), list.key(u64::MAX, 0));
-        let next = rows.view.scan(Keyspace::Index, Bound::Included(&from), Bound::Included(&to), false).next();
+        let next = rows.view.scan_list(&from, &to, false)?.next();
         let written = match next.map(|row| schema::decode::<Before>(&row?.1)).transpose()? {
             Some(Before::WrittenAt(index)) => index,
             _ => document.index,

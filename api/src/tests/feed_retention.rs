@@ -3,15 +3,15 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
-    sync::atomic::AtomicBool,
+    sync::atomic::{AtomicBool, AtomicUsize},
     time::Duration,
 };
 
-use agora_actors::read::TrimLimits;
+use agora_actors::read::{ListSweep, TrimLimits};
 use agora_api_base::{config::BackupPlace, documents::row_steps::run, parts::Part};
-use agora_apply::archive::{FeedSegment, SegmentStore, TieredView, unavailable};
+use agora_apply::archive::{FeedSegment, SegmentStore, TieredView, lists::ListPage, unavailable};
 use agora_storage::{
-    Result,
+    Result, key,
     rows::{Row, RowView},
 };
 use parking_lot::Mutex;
@@ -24,6 +24,8 @@ const RETENTION: &str = "/api/v2/cluster/feed-retention";
 #[derive(Default)]
 pub(super) struct Segments {
     objects: Mutex<BTreeMap<[u8; 32], Vec<u8>>>,
+    /// The number of stored objects with events.
+    segments: AtomicUsize,
     fetched: Mutex<BTreeSet<u64>>,
     is_down: AtomicBool,
     pub(super) fails_once: AtomicBool,
@@ -35,7 +37,7 @@ impl Segments {
     }
 
     pub(super) fn count(&self) -> usize {
-        self.objects.lock().len()
+        self.segments.load(Ordering::Relaxed)
     }
 }
 
@@ -45,11 +47,19 @@ impl SegmentStore for Segments {
             return Err(unavailable("the test has stopped it"));
         }
         self.fetched.lock().insert(segment.first);
-        Ok(Arc::new(segment.decode(&self.objects.lock()[&segment.hash]).unwrap()))
+        self.read_once(segment).map(Arc::new)
+    }
+
+    fn read_once(&self, segment: &FeedSegment) -> Result<Vec<Row>> {
+        Ok(segment.decode(&self.objects.lock()[&segment.hash]).unwrap())
     }
 
     fn write(&self, segments: &[(FeedSegment, Vec<u8>)]) -> Result<()> {
         self.objects.lock().extend(segments.iter().map(|(segment, content)| (segment.hash, content.clone())));
+        for (segment, _) in segments {
+            let has_events = self.read_once(segment)?[0].0 == key::feed(segment.first, 0);
+            self.segments.fetch_add(has_events.into(), Ordering::Relaxed);
+        }
         Ok(())
     }
 }
@@ -63,12 +73,14 @@ impl Part for OwnSegments {
 }
 
 impl Bench {
-    /// Moves all events to a store in memory.
+    /// Moves all events and their lists to a store in memory.
     pub(super) async fn archive_feed(&self) -> &Segments {
         let store = &self.state.part::<OwnSegments>().0;
         self.state.shop.set_feed_archive(store.clone());
         let limits = TrimLimits { index: u64::MAX, time_ms: i64::MAX, overdue_ms: i64::MAX };
         while run(&self.state, limits, |limits, view| Ok((view.plan_trim(*limits)?, true))).await.unwrap().1 {}
+        let sweep = ListSweep::new(self.state.shop.read_local().unwrap().archived_through().unwrap(), 1);
+        run(&self.state, sweep, |sweep, view| Ok((view.plan_sweep(sweep)?, sweep.is_done()))).await.unwrap();
         store
     }
 
@@ -285,4 +297,102 @@ async fn a_loss_is_accepted_only_with_the_number_of_missing_segments() {
     assert_eq!(check(json!({})).await.expect(200), json!({"missing": [], "accepted": false}));
     bench.send(post("/api/v2/cluster/backups", json!({}))).await.expect(201);
     assert_eq!(bench.send(post("/api/v2/cluster/backups/latest/verify", json!({}))).await.expect(200)["ok"], true);
+}
+
+/// Returns the items of all pages of a list.
+async fn read_pages(bench: &Bench, path: &str) -> Vec<Value> {
+    let mut items = Vec::new();
+    let mut cursor = String::new();
+    loop {
+        let page = bench.send(get(&format!("/api/v2/{path}&limit=7{cursor}"))).await.expect(200);
+        items.extend_from_slice(page["data"].as_array().unwrap());
+        let Some(next) = page["next_cursor"].as_str() else { return items };
+        cursor = format!("&cursor={next}");
+    }
+}
+
+/// Makes enough movements for a row of their index. Returns the path of the stock after the first.
+async fn sell(bench: &Bench, sku: &str, account: &str) -> String {
+    let first = bench.place(account, &[(sku, 1)]).await.expect(201);
+    for _ in 0..18 {
+        bench.place(account, &[(sku, 1)]).await.expect(201);
+    }
+    format!("skus/{sku}/stock?as_of={}", first["log_index"])
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn lists_continue_from_the_node_in_the_archive_and_their_newest_items_need_no_store() {
+    let bench = Bench::without_jobs().await;
+    let sku = bench.sku("A", 100, 99).await;
+    let account = bench.account(1_000).await;
+    let stock = sell(&bench, &sku, &account).await;
+    let stock_then = read(&bench, &stock).await;
+    let lists = [
+        "audit?actor=shop".to_owned(),
+        "audit?topic_in=money".to_owned(),
+        format!("stock/movements?sku_id={sku}&sort=-time"),
+        format!("stock/movements?sku_id={sku}"),
+        format!("audit?actor=shop&object={account}"),
+    ];
+    let read_all = || futures_util::future::join_all(lists.iter().map(|path| read_pages(&bench, path)));
+    for round in 1..=2 {
+        let before = read_all().await;
+        assert_eq!(before[2].len(), 1 + 19 * round);
+        bench.archive_feed().await;
+        assert_eq!(read_all().await, before);
+        assert_eq!(read(&bench, &stock).await, stock_then);
+
+        bench.account(5).await;
+        sell(&bench, &sku, &bench.account(7).await).await;
+    }
+
+    bench.state.part::<OwnSegments>().0.fail();
+    for path in &lists[..3] {
+        assert_ne!(read(&bench, &format!("{path}&limit=1")).await, json!([]));
+    }
+}
+
+/// grafana/loki#3652: a missing file of the index made whole queries fail.
+#[tokio::test(flavor = "multi_thread")]
+async fn after_a_loss_of_pages_lists_continue_and_no_earlier_stock_is_guessed() {
+    let bench = Bench::without_jobs().await;
+    let sku = bench.sku("A", 100, 99).await;
+    let account = bench.account(0).await;
+    let stock = sell(&bench, &sku, &account).await;
+    bench.archive_feed().await;
+    let pages: Vec<_> = ListPage::since(&*bench.rows_with_archive(), &[]).map(|page| page.unwrap().segment).collect();
+    run(&bench.state, pages, |lost, view| Ok((Some(view.plan_loss(lost)?), true))).await.unwrap();
+
+    let later_stock = sell(&bench, &sku, &account).await;
+    bench.archive_feed().await;
+    bench.send(get(&format!("/api/v2/{stock}"))).await.problem(503, "ARCHIVE_UNAVAILABLE");
+    assert_eq!(read(&bench, &later_stock).await["reserved"], 20);
+    assert_eq!(read_pages(&bench, &format!("stock/movements?sku_id={sku}")).await.len(), 39 - 16);
+    assert_eq!(until(&bench, "reports/sales", |sales| sales["building"] == false).await["events_lost"], true);
+    assert_eq!(bench.send(post("/api/v2/cluster/audit-chain/verify", json!({}))).await.expect(200)["ok"], true);
+}
+
+/// grafana/loki#8359: the retention deleted the index of data that it kept.
+#[tokio::test(flavor = "multi_thread")]
+async fn the_leader_moves_lists_by_itself_and_backups_name_their_pages() {
+    let dir = tempfile::tempdir().unwrap();
+    let bench = Bench::with(backups::config(dir.path(), BackupPlace::Directory, vec![[1; 32]])).await;
+    for _ in 0..50 {
+        bench.account(1).await;
+    }
+    let before = read_pages(&bench, "audit?topic_in=money").await;
+    keep(&bench, json!("1s")).await.expect(200);
+    let first_page = || ListPage::since(&*bench.rows_with_archive(), &[]).next();
+    until(&bench, "cluster/feed-retention", |_| first_page().is_some()).await;
+    keep(&bench, Value::Null).await.expect(200);
+    bench.send(post("/api/v2/cluster/backups", json!({}))).await.expect(201);
+    assert_eq!(read_pages(&bench, "audit?topic_in=money").await, before);
+
+    let hash = u128::from_be_bytes(*first_page().unwrap().unwrap().segment.hash.first_chunk().unwrap());
+    let folder = fs::read_dir(dir.path().join("feed")).unwrap().next().unwrap().unwrap().path();
+    let mut objects = fs::read_dir(folder).unwrap().map(|object| object.unwrap().path());
+    fs::remove_file(objects.find(|path| path.to_string_lossy().ends_with(&format!("{hash:032x}"))).unwrap()).unwrap();
+    bench.send(get("/api/v2/cluster/backups/latest/download")).await.problem(409, "BACKUP_REFUSED");
+    let accept = post(&format!("{RETENTION}/check"), json!({"accept_loss_of": 1}));
+    assert_eq!(bench.send(accept).await.expect(200)["accepted"], true);
 }

@@ -28,6 +28,11 @@ pub trait SegmentStore: Send + Sync {
     /// Returns the rows of a segment, after checking their hash.
     fn read(&self, segment: &FeedSegment) -> Result<Arc<Vec<Row>>>;
 
+    /// Returns the rows of a segment that is about to be replaced, and is not worth caching.
+    fn read_once(&self, segment: &FeedSegment) -> Result<Vec<Row>> {
+        self.read(segment).map(Arc::unwrap_or_clone)
+    }
+
     /// Stores segments durably, each with its content.
     fn write(&self, segments: &[(FeedSegment, Vec<u8>)]) -> Result<()>;
 }
@@ -76,7 +81,7 @@ pub(crate) fn fold_hash(hashes: &mut [u8; 32], hash: &[u8; 32]) {
     hashes.iter_mut().zip(hash).for_each(|(all, one)| *all ^= one);
 }
 
-/// Consecutive whole entries. Stored in rows, so it must never change.
+/// Consecutive whole entries, or a page of lists. Stored in rows, so it must never change.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FeedSegment {
     pub first: u64,

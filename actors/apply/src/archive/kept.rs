@@ -8,10 +8,11 @@ use std::{
 };
 
 use agora_domain::{
-    Change, DocumentEvent, OrderId, SkuId, Uid,
+    Account, Change, Document, DocumentEvent, Entity, OrderId, Sku, SkuId, Uid,
     aftersales::AftersaleSettings,
-    buyers::{Cart, CustomerLevels},
-    catalogue::{BulkChange, Import, PriceList},
+    agents::Agent,
+    buyers::{Cart, Customer, CustomerLevels},
+    catalogue::{BulkChange, Category, Import, PriceList, Product},
     content::{Page, PageLink},
     document::DocumentBody,
     fact::{FactEvent, FactRow, FactSource},
@@ -25,7 +26,10 @@ use agora_storage::{Error, Keyspace, Result, key, rows::RowView};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use super::change::ArchiveChange;
-use crate::schema::{self, ARCHIVE};
+use crate::{
+    audit::AuditList,
+    schema::{self, ARCHIVE},
+};
 
 /// (log index) → the [`KeptStep`]s of an entry.
 const STEPS: u8 = 3;
@@ -53,6 +57,8 @@ const TERMS: [u16; 11] = [
 ];
 /// The kinds whose creator decides who may do something.
 const OWNED: [u16; 4] = [Refund::KIND.number, Staff::KIND.number, Import::KIND.number, BulkChange::KIND.number];
+/// The other kinds whose lists tell a decision what existed at the time of a sale.
+const DATED: [u16; 4] = [GeneralSettings::KIND.number, Product::KIND.number, Category::KIND.number, Agent::KIND.number];
 
 /// A step of an order. Stored in rows, so it must never change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -117,6 +123,45 @@ pub fn stock_sums(view: &dyn RowView, after: Option<SkuId>, limit: usize) -> Res
         Ok((SkuId(Uid(id)), schema::decode(&value)?))
     });
     sums.collect()
+}
+
+/// Whether the audit trail's lists of the documents of a kind stay on the nodes.
+pub fn keeps_lists_of(kind: u16) -> bool {
+    TERMS.contains(&kind) || OWNED.contains(&kind) || DATED.contains(&kind)
+}
+
+/// Whether the list whose keys begin with `list` stays on the nodes.
+pub(super) fn keeps_list(view: &dyn RowView, list: &[u8]) -> Result<bool> {
+    let id = Uid(schema::tail_id(list).ok_or_else(|| Error::corrupt("a list without an id"))?);
+    let is = |known: AuditList| known.key(0, 0).starts_with(list);
+    if is(AuditList::Actor(Actor::Staff(id))) {
+        // Only this list tells that an unchanged first owner has used the printed password.
+        let member = entity::<Document>(view, id)?;
+        return Ok(member.is_some_and(|member| member.version == 1 && member.keys.contains(&Staff::FIRST_OWNERS)));
+    }
+    if !is(AuditList::Object(id)) {
+        return Ok(false);
+    }
+
+    match entity::<Document>(view, id)? {
+        // An account may have ordered before it became a customer.
+        Some(customer) if customer.kind == Customer::KIND.number => {
+            Ok(entity::<Account>(view, id)?.is_some_and(|account| account.created_ms < customer.created_ms))
+        }
+        Some(document) => Ok(keeps_lists_of(document.kind)),
+        None => Ok(entity::<Sku>(view, id)?.is_some() || creator(view, id)?.is_some() || has_contents(view, id)?),
+    }
+}
+
+fn entity<E: Entity>(view: &dyn RowView, id: Uid) -> Result<Option<E>> {
+    let row = view.get(Keyspace::Entity, &schema::entity(E::KIND, id.0))?;
+    row.map(|row| Ok(schema::decode_entity(&row)?.0)).transpose()
+}
+
+fn has_contents(view: &dyn RowView, id: Uid) -> Result<bool> {
+    let from = content_key(id, 0);
+    let to = content_key(id, u64::MAX);
+    Ok(view.scan(Keyspace::Index, Bound::Included(&from), Bound::Included(&to), false).next().transpose()?.is_some())
 }
 
 /// Derives the kept rows of consecutive entries.

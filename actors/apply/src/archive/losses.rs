@@ -9,6 +9,7 @@ use agora_storage::{Keyspace, Result, key, rows::RowView};
 use super::{
     catalogue::{FeedSegment, SegmentStore, fold_hash, unavailable},
     change::ArchiveChange,
+    lists::lose_pages,
 };
 use crate::{
     rewrite_plan::command,
@@ -28,10 +29,10 @@ pub fn since(view: &dyn RowView, index: u64) -> impl Iterator<Item = Result<Feed
     view.scan(Keyspace::Index, Bound::Included(&from), Bound::Included(&to), false).map(|row| schema::decode(&row?.1))
 }
 
-/// Returns the command that accepts the loss of segments, which are given oldest first.
+/// Returns the command that accepts the loss of segments and of pages of lists.
 pub fn plan(view: &dyn RowView, store: &dyn SegmentStore, segments: &[FeedSegment]) -> Result<Command> {
     let mut change = ArchiveChange::new(view)?;
-    for segment in segments {
+    for segment in &lose_pages(&mut change, segments)? {
         if FeedSegment::since(view, segment.last).next().transpose()? != Some(*segment) {
             return Err(unavailable("a segment was replaced meanwhile: check again"));
         }
@@ -42,7 +43,8 @@ pub fn plan(view: &dyn RowView, store: &dyn SegmentStore, segments: &[FeedSegmen
         change.rows.insert(lost_key(segment.last), Some(schema::encode(segment)));
     }
     change.state.last_rewrite_index = Some(u64::MAX);
-    change.rewritten = segments.first().zip(segments.last()).map(|(oldest, newest)| [oldest.first, newest.last]);
+    let first = segments.iter().map(|one| one.first).min();
+    change.rewritten = first.zip(segments.iter().map(|one| one.last).max()).map(Into::into);
     let (mut rewrite, mut record) = (Rewrite::default(), Redaction::default());
     change.store(store, &mut rewrite, &mut record)?;
     command(view, record, rewrite)

@@ -4,12 +4,15 @@
 //! A segment never changes. The leader stores it first, and then proposes a
 //! [`agora_domain::rewrite::Rewrite`] that names it, so apply never uses the store.
 //!
-//! Reading order: `catalogue`, `tiered` (reads), `change`, `kept`, `losses`, then [`crate::trim_plan`].
+//! Reading order: `catalogue`, `tiered` (reads), `change`, `kept`, `losses`, [`crate::trim_plan`],
+//! then `lists` and `sweep`.
 
 mod catalogue;
 mod change;
 pub mod kept;
+pub mod lists;
 pub mod losses;
+mod sweep;
 mod tiered;
 
 pub(crate) use self::{
@@ -18,5 +21,6 @@ pub(crate) use self::{
 };
 pub use self::{
     catalogue::{ArchiveState, FeedSegment, SegmentStore, UNAVAILABLE, unavailable},
-    tiered::TieredView,
+    sweep::ListSweep,
+    tiered::{RowScan, TieredView},
 };

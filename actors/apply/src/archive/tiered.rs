@@ -13,7 +13,7 @@ use agora_storage::{
 
 use super::catalogue::{ArchiveState, FeedSegment, SegmentStore, unavailable};
 
-type RowScan<'a> = Box<dyn Iterator<Item = Result<Row>> + 'a>;
+pub type RowScan<'a> = Box<dyn Iterator<Item = Result<Row>> + 'a>;
 type KeyRange = (Bound<Vec<u8>>, Bound<Vec<u8>>);
 
 pub struct TieredView {
@@ -77,7 +77,12 @@ impl TieredView {
         Ok(if reverse { Box::new(recent.chain(old)) } else { Box::new(old.chain(recent)) })
     }
 
-    fn scan_segment(&self, segment: &FeedSegment, (from, to): &KeyRange, reverse: bool) -> Result<RowScan<'static>> {
+    pub(super) fn scan_segment(
+        &self,
+        segment: &FeedSegment,
+        (from, to): &KeyRange,
+        reverse: bool,
+    ) -> Result<RowScan<'static>> {
         if segment.is_lost() {
             return Ok(Box::new(iter::empty()));
         }

@@ -25,6 +25,7 @@ mod record_reversals;
 mod record_selling;
 mod record_visitors;
 mod rewrites;
+mod sweeps;
 mod trims;
 
 use std::{

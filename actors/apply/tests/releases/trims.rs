@@ -32,7 +32,7 @@ use super::{
 };
 
 #[derive(Default)]
-struct Segments(RwLock<BTreeMap<[u8; 32], Vec<u8>>>);
+pub struct Segments(RwLock<BTreeMap<[u8; 32], Vec<u8>>>);
 
 impl SegmentStore for Segments {
     fn read(&self, segment: &FeedSegment) -> Result<Arc<Vec<Row>>> {
@@ -45,7 +45,7 @@ impl SegmentStore for Segments {
     }
 }
 
-fn plan(shop: &Recorder, store: &Segments, index: u64) -> Result<Option<Command>> {
+pub fn plan(shop: &Recorder, store: &Segments, index: u64) -> Result<Option<Command>> {
     plan_trim(&*shop.rows.view()?, store, TrimLimits { index, time_ms: i64::MAX, overdue_ms: i64::MAX })
 }
 

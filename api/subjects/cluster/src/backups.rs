@@ -8,6 +8,7 @@ mod audit;
 pub(crate) mod feed_retention;
 mod feed_trimmer;
 mod jobs;
+mod list_sweeper;
 mod regions;
 mod rush;
 mod state;

@@ -25,7 +25,10 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::state::{NodeBackups, problem};
+use super::{
+    list_sweeper::ListSweeper,
+    state::{NodeBackups, problem},
+};
 use crate::backups::feed_retention::kind::FeedRetention;
 
 /// The name under which the leader reports its progress.
@@ -83,6 +86,7 @@ async fn follow(api: ApiState, job: Job) -> JobResult {
     let lease = TrimLease(&api.part::<FeedTrimmer>().0);
     let mut watch = api.shop.watch_document(FeedRetention::KIND.only_id());
     let mut unproven_since_ms = Some(job.log_time_ms());
+    let mut sweeper = ListSweeper::default();
     loop {
         let read = || settings(&api.shop.read_local()?);
         let Some(keep) = read().map_err(|problem| problem.detail.into_owned())?.keep else {
@@ -91,7 +95,7 @@ async fn follow(api: ApiState, job: Job) -> JobResult {
             continue;
         };
         let began = Instant::now();
-        let progress = round(&api, job.log_time_ms(), keep.ms.cast_signed(), &mut unproven_since_ms)
+        let mut progress = round(&api, job.log_time_ms(), keep.ms.cast_signed(), &mut unproven_since_ms)
             .await
             .unwrap_or_else(|problem| {
                 if lease.0.lock().problem.is_none() {
@@ -99,8 +103,16 @@ async fn follow(api: ApiState, job: Job) -> JobResult {
                 }
                 TrimProgress { problem: Some(problem.detail.into_owned()), is_stuck: true, ..TrimProgress::default() }
             });
+        let has_store = progress.problem.is_none() && unproven_since_ms.is_none();
+        let mut pause = Duration::from_millis((keep.ms / 10).clamp(POLL_MS[0], POLL_MS[1]));
+        if has_store {
+            sweeper.advance(&api, keep.ms).await;
+            progress.problem.clone_from(&sweeper.problem);
+            progress.is_stuck |= progress.problem.is_some();
+            pause = pause.min(sweeper.pause_max());
+        }
+
         lease.0.lock().clone_from(&progress);
-        let pause = Duration::from_millis((keep.ms / 10).clamp(POLL_MS[0], POLL_MS[1]));
         if progress.is_moving {
             sleep((began.elapsed() / 4).min(pause)).await;
         } else {
