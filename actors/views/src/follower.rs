@@ -336,6 +336,9 @@ impl<V: FeedView> FollowerShared<V> {
         {
             return Ok(());
         }
+        if !self.shop.cluster().is_disk_full() {
+            followed.view.save_copies(&home.dir);
+        }
         let (lineage, event_ms) = (self.shop.cluster().status().lineage, last_event_ms(rows, index));
         let saved = followed.files.save(&Savepoint { lineage, index, event_ms, summary: followed.view.summary() });
         if let Err(error) = &saved
@@ -383,7 +386,7 @@ impl<V: FeedView> FollowerShared<V> {
             events.iter().try_for_each(|event| view.fold(event, rows))?;
             index = reached;
             if index == rows.index() {
-                view.load_unsaved(rows)?;
+                view.load_unsaved(dir, rows)?;
                 files.check()?;
                 self.publish(view, files, ViewProgress { index, is_whole: true });
                 tracing::info!(
@@ -486,6 +489,7 @@ fn follow<V: FeedView>(shared: &Weak<FollowerShared<V>>) {
             continue;
         }
         let began = Instant::now();
+        let had_view = shared.progress.borrow().index > 0;
         let advanced = shared.advance();
         let worked = began.elapsed();
         if let Err(error) = &advanced {
@@ -498,7 +502,10 @@ fn follow<V: FeedView>(shared: &Weak<FollowerShared<V>>) {
         let is_disk_full = shared.shop.cluster().is_disk_full();
         has_failed = advanced.is_err() && shared.was_used();
         drop(shared);
-        thread::sleep(worked.saturating_mul(REST_RATIO).min(REST_MAX));
+        // The first readers also wait for the events that arrived during the start.
+        if had_view {
+            thread::sleep(worked.saturating_mul(REST_RATIO).min(REST_MAX));
+        }
         match advanced {
             Ok(true) => thread::park_timeout(INTERVAL),
             Ok(false) => {}

@@ -41,7 +41,8 @@ mod spelling;
 pub mod tables;
 pub mod text;
 mod translations;
-pub mod view;
+pub mod value_file;
+mod view;
 mod word_index;
 
 pub use follower::{Follower, ViewExtent, ViewHome};

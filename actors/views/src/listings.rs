@@ -17,6 +17,7 @@ use agora_domain::{
 };
 use agora_storage::Result;
 use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
 
 /// Identifies a state of something, so that what was made from it can be kept. Each new one differs from
 /// all others in this process.
@@ -31,7 +32,7 @@ impl Default for StateStamp {
 }
 
 /// Positions among the variants of a product.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct VariantSet([u64; VARIANTS_MAX.div_ceil(64)]);
 
 impl VariantSet {

@@ -1,5 +1,6 @@
 //! All products, with the index that searches them, and the stock of their variants.
 
+mod file;
 mod lists;
 mod properties;
 
@@ -18,9 +19,11 @@ use agora_domain::{
     markdown::to_plain,
 };
 use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
 
 pub use self::properties::{FILTERS_MAX, PropertyCount};
 use self::{
+    file::SavedProducts,
     lists::{KeptLists, ListSource, SortedList},
     properties::{ProductProperty, PropertyTally, properties_of},
 };
@@ -43,7 +46,7 @@ const PRODUCTS_MAX: usize = 1_000_000;
 const FACET_VALUES_MAX: usize = 50;
 
 /// A SKU of a product.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct VariantEntry {
     pub sku: SkuId,
     pub options: Vec<String>,
@@ -71,7 +74,7 @@ impl VariantEntry {
 }
 
 /// A product with the fields that lists show.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProductEntry {
     pub id: Uid,
     pub title: String,
@@ -91,7 +94,9 @@ pub struct ProductEntry {
     /// Hash of the first picture.
     pub picture: Option<String>,
     /// The available stock of all variants, whether or not it can be ordered.
+    #[serde(skip)]
     pub available_units: u64,
+    #[serde(skip)]
     listing: ListingCell,
     pub hidden: bool,
     /// Index of the log entry that last changed the product.
@@ -334,6 +339,8 @@ pub struct ProductTable {
     pub(crate) translations: TranslatedNames,
     listings: Mutex<ListingCache>,
     lists: Mutex<KeptLists>,
+    /// `None` if the table has no file, or an outdated one.
+    pub(crate) saved: Mutex<Option<SavedProducts>>,
     /// Changes with each product, category and translation.
     pub stamp: StateStamp,
 }
@@ -420,7 +427,10 @@ impl ProductTable {
         entry.status = ProductStatus::Archived;
         let skus: Vec<SkuId> = entry.variants.iter().map(|variant| variant.sku).collect();
         for sku in skus {
-            self.rows_by_sku.remove(&sku);
+            // A start reads changed products in any order, so another one may have the SKU already.
+            if self.rows_by_sku.get(&sku) == Some(&row) {
+                self.rows_by_sku.remove(&sku);
+            }
             self.outdate_dependents(sku.0);
         }
     }

@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use crate::paged::{FullDiskProbe, SharedPages, TableFailure};
 
 /// Changes with the entries or their meaning within a release.
-const FORMAT: u8 = 3;
+const FORMAT: u8 = 4;
 /// Each release builds its own tables, so it can correct them.
 const RELEASE: &str = env!("CARGO_PKG_VERSION");
 const SAVEPOINT: &str = "savepoint";
@@ -53,7 +53,7 @@ pub(crate) fn remove_files(dir: &Path) {
     let _ = fs::remove_dir_all(dir);
 }
 
-fn take<T: DeserializeOwned>(bytes: &mut &[u8]) -> Result<T> {
+pub(crate) fn take<T: DeserializeOwned>(bytes: &mut &[u8]) -> Result<T> {
     let part = &bytes[..bytes.len().min(codec::FRAME_BYTES_MAX)];
     let (value, rest) = codec::take(part)?;
     *bytes = &bytes[part.len() - rest.len()..];

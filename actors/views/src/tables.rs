@@ -1,6 +1,6 @@
 //! All tables as one view, so that they are always at the same log index.
 
-use std::{mem, panic::resume_unwind, sync::mpsc, thread};
+use std::{mem, panic::resume_unwind, path::Path, sync::mpsc, thread};
 
 use agora_actors::{FeedItem, OrderFilter, ReadView, StoredEntity, read::PAGE_MAX};
 use agora_domain::{
@@ -133,6 +133,30 @@ impl ShopTables {
         }
     }
 
+    fn delete_document(&mut self, kind: u16, id: Uid) {
+        match kind {
+            PRODUCTS => self.products.delete(id),
+            CATEGORIES => self.products.delete_category(id),
+            TRANSLATIONS => self.products.translations.delete(id),
+            _ => self.numbers.delete(kind, id),
+        }
+    }
+
+    /// Reads the products from their file, and later changes from the rows.
+    fn open_products(&mut self, dir: &Path, rows: &ReadView) -> Result<()> {
+        let saved = self.products.saved.get_mut().take();
+        let saved = saved.ok_or_else(|| Error::Missing("it is outdated, or was not written".to_owned()))?;
+        self.products = ProductTable::open(dir, &saved, &self.skus)?;
+
+        for (kind, id) in saved.changed {
+            match rows.document_of_kind(kind, id)? {
+                Some(document) => self.load(StoredEntity::Document(document)),
+                None => self.delete_document(kind, id),
+            }
+        }
+        Ok(())
+    }
+
     fn place(&mut self, entry: OrderEntry, placed_ms: i64) {
         self.customers.change(entry.account, |customer| {
             customer.last_order_ms = customer.last_order_ms.max(Some(placed_ms));
@@ -255,16 +279,23 @@ impl FeedView for ShopTables {
         tables.into_iter().cloned().collect()
     }
 
+    fn save_copies(&self, dir: &Path) {
+        self.products.save(dir);
+    }
+
     fn summary(&self) -> Vec<u8> {
-        codec::encode(&(&self.orders.tally, &self.numbering))
+        codec::encode(&(&self.orders.tally, &self.numbering, &*self.products.saved.lock()))
     }
 
     fn load_summary(&mut self, summary: &[u8]) -> Result<()> {
-        (self.orders.tally, self.numbering) = codec::decode(summary)?;
+        (self.orders.tally, self.numbering, *self.products.saved.get_mut()) = codec::decode(summary)?;
         Ok(())
     }
 
-    fn load_unsaved(&mut self, rows: &ReadView) -> Result<()> {
+    fn load_unsaved(&mut self, dir: &Path, rows: &ReadView) -> Result<()> {
+        let Err(reason) = self.open_products(dir, rows) else { return Ok(()) };
+        tracing::info!(%reason, "file of the products not usable; reading them from the rows");
+
         self.products = ProductTable::default();
         self.load_described(&|visit| {
             visit_listed::<Category>(rows, ListKey::ALL, visit)?;
@@ -279,10 +310,11 @@ impl FeedView for ShopTables {
     }
 
     fn fold(&mut self, item: &FeedItem, rows: &ReadView) -> Result<()> {
-        if let Change::Document(_, event) = &item.fact.change
+        if let Change::Document(id, event) = &item.fact.change
             && [PRODUCTS, CATEGORIES, TRANSLATIONS].contains(&event.kind())
         {
             self.products.stamp = StateStamp::default();
+            self.products.note_change(event.kind(), *id);
         }
         match &item.fact.change {
             Change::Sku(id, event) => self.change_sku(*id, event, item),
@@ -307,12 +339,7 @@ impl FeedView for ShopTables {
                 DocumentEvent::Written { kind: REDACTION, body, .. } => self.redact_orders(body, rows)?,
                 DocumentEvent::Written { kind: ERASURES, body, .. } => self.redact_refunds(body, rows)?,
                 DocumentEvent::Written { kind, body, .. } => self.write_document(*kind, *id, body, item.index),
-                DocumentEvent::Removed { kind, .. } => match *kind {
-                    PRODUCTS => self.products.delete(*id),
-                    CATEGORIES => self.products.delete_category(*id),
-                    TRANSLATIONS => self.products.translations.delete(*id),
-                    _ => self.numbers.delete(*kind, *id),
-                },
+                DocumentEvent::Removed { kind, .. } => self.delete_document(*kind, *id),
             },
             Change::Quota(id, _) => self.products.outdate_dependents(*id),
             Change::Account(..) | Change::Claim(..) => {}

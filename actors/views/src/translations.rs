@@ -1,11 +1,13 @@
 //! The translated names of products and categories, by which the search finds them too.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, io};
 
 use agora_domain::{Uid, catalogue::Translation, document::state::parse_body};
+use agora_storage::Result;
 
 use crate::{
     phrase::SearchPhrase,
+    value_file::{ValueWriter, take_all},
     word_index::{IN_LABEL, IN_TITLE, WordIndex},
 };
 
@@ -20,6 +22,16 @@ pub(crate) struct TranslatedNames {
 }
 
 impl TranslatedNames {
+    pub(crate) fn save(&self, file: &mut ValueWriter) -> io::Result<()> {
+        file.put_all(self.rows.iter())?;
+        file.put_all(self.objects.iter())?;
+        self.index.save(file)
+    }
+
+    pub(crate) fn open(bytes: &mut &[u8]) -> Result<Self> {
+        Ok(Self { rows: take_all(bytes)?, objects: take_all(bytes)?, index: WordIndex::open(bytes)? })
+    }
+
     pub(crate) fn write(&mut self, id: Uid, body: &str) {
         let Ok(translation) = parse_body::<Translation>(id, body) else { return };
         let Some(object) = translation.object() else { return };

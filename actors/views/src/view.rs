@@ -1,5 +1,7 @@
 //! The trait of all views.
 
+use std::path::Path;
+
 use agora_actors::{FeedItem, ReadView, StoredEntity};
 use agora_storage::Result;
 
@@ -22,6 +24,9 @@ pub trait FeedView: Default + Send + Sync + 'static {
     /// Returns the tables that a savepoint contains, always in the same order.
     fn paged_tables(&self) -> Vec<SharedPages>;
 
+    /// Writes files that speed up [`Self::load_unsaved`]. Called before each savepoint.
+    fn save_copies(&self, _dir: &Path) {}
+
     /// Returns the values that a savepoint contains beside the tables.
     fn summary(&self) -> Vec<u8>;
 
@@ -35,7 +40,7 @@ pub trait FeedView: Default + Send + Sync + 'static {
     ///
     /// # Errors
     /// Storage errors.
-    fn load_unsaved(&mut self, rows: &ReadView) -> Result<()>;
+    fn load_unsaved(&mut self, dir: &Path, rows: &ReadView) -> Result<()>;
 
     /// Applies the next event of the feed. `rows` are at the index of the event or later, so only
     /// data that never changes may be read from them.

@@ -14,13 +14,19 @@
 
 use std::{
     collections::{BTreeMap, HashMap},
+    io,
     ops::Bound,
 };
 
+use agora_storage::Result;
+use serde::{Deserialize, Serialize};
+
 use crate::{
     phrase::{PhraseSpan, SearchPhrase, SpanKind},
+    savepoint::take,
     spelling::{is_one_error_apart, other_forms},
     text::{Script, compact, index_terms, shortened},
+    value_file::{ValueWriter, take_all},
 };
 
 /// Maximum number of rows, by the bits of a [`TermReference`].
@@ -47,7 +53,7 @@ const COMPOUND: u8 = 3;
 const CORRECTED: u8 = 2;
 
 /// A row that contains a term: 20 bits for the row, 8 for its generation, and 4 for the weight.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 struct TermReference(u32);
 
 impl TermReference {
@@ -131,6 +137,22 @@ fn is_word(term: &str) -> bool {
 }
 
 impl WordIndex {
+    pub(crate) fn save(&self, file: &mut ValueWriter) -> io::Result<()> {
+        file.put_all(self.words.iter())?;
+        file.put_all(self.others.iter())?;
+        file.put(&self.generations)?;
+        file.put(&self.outdated)
+    }
+
+    pub(crate) fn open(bytes: &mut &[u8]) -> Result<Self> {
+        Ok(Self {
+            words: take_all(bytes)?,
+            others: take_all(bytes)?,
+            generations: take(bytes)?,
+            outdated: take(bytes)?,
+        })
+    }
+
     /// Adds a text to a row. All texts of a row are added one after the other.
     pub fn add_text(&mut self, row: u32, text: &str, weight: u8) {
         index_terms(text, |term| self.add_term(row, term, weight));

@@ -224,8 +224,8 @@ impl<const IS_GATED: bool> FeedView for WatchedTables<IS_GATED> {
         self.tables.load_summary(summary)
     }
 
-    fn load_unsaved(&mut self, rows: &ReadView) -> agora_storage::Result<()> {
-        self.tables.load_unsaved(rows)
+    fn load_unsaved(&mut self, dir: &Path, rows: &ReadView) -> agora_storage::Result<()> {
+        self.tables.load_unsaved(dir, rows)
     }
 }
 
@@ -360,7 +360,7 @@ impl FeedView for ManySkus {
         Ok(())
     }
 
-    fn load_unsaved(&mut self, _: &ReadView) -> agora_storage::Result<()> {
+    fn load_unsaved(&mut self, _: &Path, _: &ReadView) -> agora_storage::Result<()> {
         Ok(())
     }
 }

@@ -104,3 +104,52 @@ async fn running_restarted_and_new_lists_need_no_archive() {
         check_tables(&bench, follower).await;
     }
 }
+
+/// orientechnologies/orientdb#1086: after a restart, an index returned what a document had been.
+#[tokio::test(flavor = "multi_thread")]
+async fn products_that_changed_after_their_file_are_found_as_they_are_now() {
+    let bench = Bench::start().await;
+    let files = ListFiles::default();
+    let read = |name: &str| fs::read(files.0.path().join(name)).ok();
+    let start = async || {
+        bench.account(1).await;
+        let before = read("savepoint");
+        let follower = files.follower(&bench);
+        check_tables(&bench, &follower).await;
+
+        let began = std::time::Instant::now();
+        while read("savepoint") == before {
+            assert!(began.elapsed() < PATIENCE, "no new savepoint");
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+        let texts = ["mug", "bowl", "盘子", "茶碗"];
+        follower.read(|tables, _| texts.map(|text| tables.products.find(text, 9).count())).unwrap()
+    };
+    let create = async |title: &str, code: &str| {
+        let product = json!({"title": title, "variants": [{"code": code, "price": money(100)}]});
+        text(&bench.write(post("/api/v2/products", product)).await.expect(201)["id"])
+    };
+    let translation = |id: &str| format!("/api/v2/translations/{id}/zh-CN");
+    let translate = async |id: &str, name: &str| {
+        let request = ask(Method::PUT, &translation(id)).json(&json!({"name": name}));
+        bench.write(request.header("if-match", "\"v0\"")).await;
+    };
+
+    let mug = create("Mug", "A").await;
+    let plate = create("Plate", "B").await;
+    translate(&plate, "盘子").await;
+    assert_eq!(start().await, [1, 0, 1, 0]);
+    let copy = read("products").unwrap();
+
+    let rename = ask(Method::PATCH, &format!("/api/v2/products/{mug}")).json(&json!({"title": "Bowl"}));
+    bench.write(rename.header("if-match", "*")).await.expect(200);
+    bench.write(ask(Method::DELETE, &translation(&plate)).header("if-match", "*")).await;
+    translate(&mug, "茶碗").await;
+    for source in ["the feed", "the savepoint"] {
+        assert_eq!(start().await, [0, 1, 0, 1], "changes from {source}");
+        assert_eq!(read("products").unwrap(), copy);
+    }
+
+    fs::write(files.0.path().join("products"), &copy[1..]).unwrap();
+    assert_eq!(start().await, [0, 1, 0, 1]);
+}

@@ -3,11 +3,13 @@
 //! The handling only decides what a new order takes. Every later step uses the order's holdings,
 //! which contain no uncounted goods. So it can change while orders are open, without a lock.
 
+use serde::{Deserialize, Serialize};
+
 /// Stands for the units of a supply without a limit. Sums of it do not overflow.
 pub const UNLIMITED_UNITS: u64 = 1_000_000_000_000;
 
 /// How a SKU is stocked and delivered. The default is that of a SKU without a product.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Handling {
     pub is_uncounted: bool,
     pub needs_no_shipping: bool,

@@ -9,6 +9,7 @@ use std::{
 };
 
 use agora_domain::{Uid, catalogue::Product};
+use serde::{Deserialize, Serialize};
 
 use super::ProductEntry;
 use crate::{id_hash::IdMap, listings::VariantSet};
@@ -26,7 +27,7 @@ const VALUES_MAX: usize = 20_000;
 const SIZES: [&str; 12] = ["xxs", "xs", "s", "m", "l", "xl", "xxl", "2xl", "xxxl", "3xl", "4xl", "5xl"];
 
 /// One value of an option or an attribute of a product.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct ProductProperty {
     name: u64,
     /// Also depends on the name.
@@ -42,7 +43,7 @@ fn filter_of(name: &str, value: &str) -> String {
 }
 
 /// Returns [`ProductProperty::name`] and [`ProductProperty::value`].
-fn hashes(filter: &str) -> (u64, u64) {
+pub(super) fn hashes(filter: &str) -> (u64, u64) {
     let (filter, mut hasher) = (filter.to_lowercase(), DefaultHasher::new());
     let (name, value) = filter.split_once(':').unwrap_or((filter.as_str(), ""));
     name.trim().hash(&mut hasher);

@@ -1,6 +1,6 @@
 //! Tests of the table of products.
 
-use std::sync::Arc;
+use std::{fs, path::Path, sync::Arc};
 
 use agora_actors::FeedItem;
 use agora_domain::{
@@ -170,4 +170,46 @@ fn a_product_is_found_by_its_present_external_id() {
     }
     let found = |external_id: &str| table.with_external_id(external_id).map(|id| id.0).collect::<Vec<_>>();
     assert_eq!([found("17"), found("18"), found("1")], [vec![21, 23], vec![22], vec![]]);
+}
+
+fn reopened(table: &ProductTable, dir: &Path) -> agora_storage::Result<ProductTable> {
+    ProductTable::open(dir, table.saved.lock().as_ref().unwrap(), &skus())
+}
+
+/// rnewson/couchdb-lucene#179: the first query after each restart built the index again.
+#[test]
+fn a_table_from_its_file_finds_the_same_products() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut table = table();
+    table.write(Uid(22), &product("Glass mug", "ACTIVE", 12, "new", &[3]), 6, &skus());
+    table.save(dir.path());
+
+    let opened = reopened(&table, dir.path()).unwrap();
+    assert_eq!(opened, table);
+    for text in ["tea", "mugs", "龙井", "lj-100", "picked", "x"] {
+        assert!(opened.matching(text).eq(table.matching(text)), "{text}");
+    }
+}
+
+/// antflydb/antfly#309: the cost grew with all data instead of the changes.
+#[test]
+fn the_file_is_written_again_only_after_many_changes() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut table = table();
+    table.save(dir.path());
+    fs::write(dir.path().join("products"), "damaged").unwrap();
+
+    for id in 0..=file::CHANGED_MAX {
+        table.note_change(1, Uid(id as u128));
+        table.save(dir.path());
+        assert_eq!(reopened(&table, dir.path()).is_ok(), id == file::CHANGED_MAX);
+    }
+}
+
+#[test]
+fn a_moved_sku_has_its_new_product_also_if_that_is_written_first() {
+    let mut table = table();
+    table.write(Uid(21), &product("Tea set", "ACTIVE", 10, "green", &[1, 2, 3]), 7, &skus());
+    table.delete(Uid(22));
+    assert_eq!(table.of_sku(SkuId(Uid(3))).unwrap().0.id, Uid(21));
 }
