@@ -485,3 +485,21 @@ async fn private_addresses_and_unknown_types_are_refused() {
     bench.write(ask(Method::DELETE, &path).header("if-match", "*")).await.expect(200);
     bench.write(create).await.expect(201);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_receiver_gets_more_calls_at_once_if_its_responses_allow_them() {
+    let (bench, mut inbox) = start().await;
+    subscribe(&bench, &inbox, SKUS).await;
+    for number in 0..33 {
+        bench.sku(&format!("TEA-{number}"), 100, 1).await;
+    }
+    for _ in 0..16 {
+        inbox.next().await.answer([("Webhook-Concurrency", "64")]);
+    }
+
+    let mut unanswered = Vec::new();
+    for _ in 0..17 {
+        unanswered.push(inbox.next().await);
+    }
+    assert!(unanswered.iter().all(|posted| !posted.reply.is_closed()));
+}

@@ -33,6 +33,8 @@ const RESPONSE_BYTES_MAX: usize = 2 * 1_024;
 const HEADERS_MAX: usize = 16;
 /// Maximum size of an error, and of the name or the value of a header, in the log.
 const LINE_BYTES_MAX: usize = 256;
+/// The header of a response with the number of simultaneous calls that the receiver allows.
+const CONCURRENCY: &str = "webhook-concurrency";
 
 pub struct WebhookSender {
     api: ApiState,
@@ -109,7 +111,7 @@ impl WebhookSender {
         let request = headers.iter().fold(request, |request, (name, value)| request.header(name, value));
         let sent = timeout_at(deadline, request.body(body).send()).await;
         let mut response = sent.map_err(late)?.map_err(|error| TargetClient::cause(&error))?;
-        let is_needed = |name: &str| name == "retry-after" || name == "location";
+        let is_needed = |name: &str| ["retry-after", "location", CONCURRENCY].contains(&name);
         let headers = response.headers().iter().enumerate();
         let headers = headers.filter(|(place, (name, _))| *place < HEADERS_MAX || is_needed(name.as_str()));
         let line = |bytes: &[u8]| beginning(bytes, LINE_BYTES_MAX);
@@ -126,6 +128,10 @@ impl WebhookSender {
         let _ = timeout(BODY_TIMEOUT, read).await;
         Ok(WebhookResponse { status, headers, body: beginning(&body, RESPONSE_BYTES_MAX) })
     }
+}
+
+pub fn allowed_calls(attempt: &WebhookAttempt) -> Option<usize> {
+    attempt.response.as_ref()?.headers.get(CONCURRENCY)?.parse().ok()
 }
 
 fn beginning(bytes: &[u8], bytes_max: usize) -> String {

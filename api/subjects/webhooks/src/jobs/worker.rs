@@ -19,7 +19,7 @@ use super::rows;
 use crate::{
     board::{SharedSchedule, WebhookBoard, log_time_ms},
     schedule::{READ_EVENTS_MAX, ReceiverHealth, SendResult},
-    sender::WebhookSender,
+    sender::{WebhookSender, allowed_calls},
     subscription::id_of,
 };
 
@@ -156,7 +156,7 @@ impl WebhookWorker<'_> {
         while let Some((object, event)) = schedule.start_call(now) {
             let (api, id, sender, shared) = (self.api.clone(), self.id, Arc::clone(sender), Arc::clone(&self.shared));
             self.calls.spawn(async move {
-                let result = call(&api, id, &sender, event).await;
+                let result = call(&api, id, &sender, &shared, event).await;
                 let result = result.unwrap_or_else(|problem| SendResult::Failed(problem.detail.to_string()));
                 let now = log_time_ms(&api);
                 shared.schedule.lock().finish_call(object, result, now);
@@ -166,9 +166,18 @@ impl WebhookWorker<'_> {
     }
 }
 
-async fn call(api: &ApiState, id: Uid, sender: &WebhookSender, event: WaitingEvent) -> ApiResult<SendResult> {
+async fn call(
+    api: &ApiState,
+    id: Uid,
+    sender: &WebhookSender,
+    shared: &SharedSchedule,
+    event: WaitingEvent,
+) -> ApiResult<SendResult> {
     let message = sender.subscription.message(&api.shop.read_local()?, event)?;
     let (attempt, result) = sender.send(message).await;
+    if result == SendResult::Accepted {
+        shared.schedule.lock().allow_calls(allowed_calls(&attempt));
+    }
     api.part::<WebhookBoard>().running.record(id, attempt);
     Ok(result)
 }

@@ -26,8 +26,10 @@ const HOUR: i64 = 60 * MINUTE;
 pub const LIVE: u64 = 0;
 /// The object of [`EventId::RESTORE`]. No entity has this id.
 pub const HISTORY: Uid = Uid(0);
-/// Maximum number of calls in flight.
+/// Maximum number of calls in flight, unless the receiver allows more. Released receivers may rely on it.
 const CALLS_MAX: usize = 16;
+/// Maximum number of calls in flight that a receiver can allow.
+const ALLOWED_CALLS_MAX: usize = 64;
 /// Failures after which an event is parked, if others succeed.
 const PARKING_FAILURES: u32 = 3;
 /// Maximum number of parked objects.
@@ -145,6 +147,8 @@ pub struct DeliverySchedule {
     settled: Vec<(Uid, Option<ParkedDelivery>)>,
     in_flight: usize,
     calls_max: usize,
+    /// The number up to which successes raise `calls_max`.
+    allowed_calls: usize,
     hold_until: i64,
     successes: u64,
     consecutive_failures: u32,
@@ -169,6 +173,7 @@ impl DeliverySchedule {
             settled: Vec::new(),
             in_flight: 0,
             calls_max: CALLS_MAX,
+            allowed_calls: CALLS_MAX,
             hold_until: 0,
             successes: 0,
             consecutive_failures: 0,
@@ -298,6 +303,12 @@ impl DeliverySchedule {
         times.into_iter().flatten().filter(|at| *at > now).min()
     }
 
+    /// Takes the number of simultaneous calls that the receiver's latest response allows.
+    pub fn allow_calls(&mut self, count: Option<usize>) {
+        self.allowed_calls = count.map_or(CALLS_MAX, |count| count.clamp(CALLS_MAX, ALLOWED_CALLS_MAX));
+        self.calls_max = self.calls_max.min(self.allowed_calls);
+    }
+
     pub fn finish_call(&mut self, object: Uid, result: SendResult, now: i64) {
         let Some(queue) = self.queues.get_mut(&object) else { return };
         queue.is_in_flight = false;
@@ -349,7 +360,7 @@ impl DeliverySchedule {
         self.successes += 1;
         self.note_health();
         if self.successes.is_multiple_of(CALLS_MAX as u64) {
-            self.calls_max = (self.calls_max + 1).min(CALLS_MAX);
+            self.calls_max = (self.calls_max + 1).min(self.allowed_calls);
         }
         self.drop_first(object);
     }

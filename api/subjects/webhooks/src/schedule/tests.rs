@@ -205,6 +205,24 @@ fn too_many_requests_pause_and_halve_the_calls() {
     assert_eq!(run.start_all().len(), 8);
 }
 
+/// rmyndharis/OpenWA#511: the response time capped the rate. nickna/Conduit#187: bursts can overwhelm a receiver.
+#[test]
+fn calls_exceed_sixteen_only_while_the_receiver_allows_it() {
+    let mut run = ScheduleRun::new();
+    for (allowed, expected) in [(None, 16), (Some(40), 40), (Some(9_999), 64), (None, 16), (Some(0), 16)] {
+        run.schedule.allow_calls(allowed);
+        run.add(many(1_000));
+        run.until(0, |_| SendResult::Accepted);
+
+        run.add(many(100));
+        let started = run.start_all();
+        assert_eq!(started.len(), expected);
+        for (object, _) in started {
+            run.schedule.finish_call(object, SendResult::Accepted, 0);
+        }
+    }
+}
+
 #[test]
 fn a_full_window_behind_a_parked_event_stops_the_reading_and_counts_as_failing() {
     let (mut run, _) = ScheduleRun::with_parked();
