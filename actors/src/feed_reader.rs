@@ -41,13 +41,16 @@ impl FeedReader {
         loop {
             self.applied.mark_unchanged();
             let view = shop.read_local().map_err(|error| error.to_string())?;
-            let page = view.feed_page(self.after, limit).map_err(|error| error.to_string())?;
-            self.more = page.more;
-            if let Some(last) = page.items.last() {
-                self.after = last.index;
-                return Ok((view, page.items));
+            self.more = false;
+            if view.index() > self.after {
+                let page = view.feed_page(self.after, limit).map_err(|error| error.to_string())?;
+                self.more = page.more;
+                if let Some(last) = page.items.last() {
+                    self.after = last.index;
+                    return Ok((view, page.items));
+                }
+                self.after = view.index();
             }
-            self.after = self.after.max(view.index());
             drop(view);
             self.applied.changed().await.map_err(|_| "the node has stopped")?;
         }

@@ -291,15 +291,17 @@ fn route(clients: &Mutex<LiveClients>, view: &ReadView, items: &[FeedItem], hint
     if !clients.lock().listeners.want_orders() {
         return Ok(());
     }
+    let want_accounts = clients.lock().listeners.want_accounts();
     let mut due: BTreeMap<(u64, LiveTopic), Vec<LiveNotice>> = BTreeMap::new();
     for item in items {
         let mut add = |topic: LiveTopic, notice: LiveNotice| due.entry((item.index, topic)).or_default().push(notice);
         if let Some(notice) = OrderNotice::of(item) {
             add(LiveTopic::Order(notice.order), LiveNotice::Order(notice));
-            if let Some(order) = view.order(notice.order)? {
+            if want_accounts && let Some(order) = view.order(notice.order)? {
                 add(LiveTopic::Account(order.account), LiveNotice::Order(notice));
             }
-        } else if let Some((id, notification)) = new_in_inbox(item)
+        } else if want_accounts
+            && let Some((id, notification)) = new_in_inbox(item)
             && let Some(customer) = notification.customer_id
         {
             add(LiveTopic::Account(customer), LiveNotice::Inbox(id));

@@ -105,6 +105,11 @@ impl LiveListeners {
         self.by_topic.len() > usize::from(self.want_hints())
     }
 
+    /// Guests listen only to single orders.
+    pub fn want_accounts(&self) -> bool {
+        self.by_topic.keys().any(|topic| matches!(topic, LiveTopic::Account(_) | LiveTopic::Accounts(..)))
+    }
+
     /// Removes a listener whose queue is full, so that it never receives what follows a lost notice.
     pub fn deliver(&mut self, topic: LiveTopic, index: u64, notices: impl Fn(&LiveListener) -> Vec<LiveNotice>) {
         let mut full = Vec::new();

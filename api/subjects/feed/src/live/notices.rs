@@ -16,10 +16,12 @@ use agora_domain::{
     aftersales::Aftersale,
     document::{DocumentBody, DocumentId},
     fulfilment::Shipment,
+    id::PrefixedId,
     messages::Medium,
     payments::{Payment, Refund},
 };
 use agora_language::Language;
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 #[derive(Clone, Debug)]
@@ -52,10 +54,7 @@ impl OrderNotice {
         let (order, status, kind, id) = match &item.fact.change {
             Change::Order(order, event) => (*order, new_status(event), ("order", "ord_"), order.0),
             Change::Document(id, event) => {
-                let (order, kind) = order_of(event, |payment: Payment| payment.order_id)
-                    .or_else(|| order_of(event, |refund: Refund| refund.order_id))
-                    .or_else(|| order_of(event, |shipment: Shipment| shipment.order_id))
-                    .or_else(|| order_of(event, |case: Aftersale| case.order_id))?;
+                let (order, kind) = order_of(event)?;
                 (order, None, kind, *id)
             }
             Change::Sku(..) | Change::Account(..) | Change::Claim(..) | Change::Quota(..) => return None,
@@ -117,11 +116,19 @@ fn new_status(event: &OrderEvent) -> Option<OrderStatus> {
     }
 }
 
-fn order_of<T: DocumentBody>(
-    event: &DocumentEvent,
-    order: fn(T) -> OrderId,
-) -> Option<(OrderId, (&'static str, &'static str))> {
-    written(event).map(|content| (order(content), (T::KIND.name, T::KIND.id_prefix)))
+/// The one field that sockets need of the documents of an order. Every node reads it of each of them.
+#[derive(Deserialize)]
+struct OrderReference<'a> {
+    order_id: &'a str,
+}
+
+fn order_of(event: &DocumentEvent) -> Option<(OrderId, (&'static str, &'static str))> {
+    let DocumentEvent::Written { kind, body, .. } = event else { return None };
+    let shown = [&Payment::KIND, &Refund::KIND, &Shipment::KIND, &Aftersale::KIND];
+    let kind = shown.into_iter().find(|shown| shown.number == *kind)?;
+
+    let OrderReference { order_id } = serde_json::from_str(body).ok()?;
+    Some((OrderId::parse_prefixed(order_id).ok()?, (kind.name, kind.id_prefix)))
 }
 
 fn written<T: DocumentBody>(event: &DocumentEvent) -> Option<T> {

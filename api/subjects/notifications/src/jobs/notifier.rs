@@ -34,6 +34,10 @@ const EVENTS_PER_READ: usize = 1_000;
 const SKIPPED_MAX: usize = 10_000;
 /// Shortest time between two searches for a first channel. Its events are not lost meanwhile.
 const IDLE_PAUSE: Duration = Duration::from_millis(200);
+/// Number of events in one read from which the shop counts as busy.
+const BUSY_EVENTS: usize = 50;
+/// Time for which a busy shop's events are collected, so that their messages share a transaction.
+const BUSY_PAUSE: Duration = Duration::from_millis(100);
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(10);
 /// The stored index while no channel is active.
 const RESTING: u64 = 0;
@@ -180,6 +184,10 @@ async fn follow(api: &ApiState, lineage: u128) -> ApiResult<()> {
             skipped = 0;
         }
         credits.shrink();
+
+        if items.len() >= BUSY_EVENTS && !reader.has_more() {
+            tokio::time::sleep(BUSY_PAUSE).await;
+        }
     }
     if position.after != RESTING {
         position.mail_until_ms = 0;
