@@ -186,6 +186,16 @@ fn plan(view: &ReadView, fields: &ProductFields, changes_prices: bool) -> ApiRes
             break;
         }
     }
+
+    // A repeated import must not pull all products through the cache of the rows.
+    let is_unchanged = |variant: &RequestedVariant| match (&variant.sku, sku_of(&known, variant)) {
+        (RequestedSku::New { price, .. }, Some(sku)) => !changes_prices || sku.terms.price == *price,
+        _ => false,
+    };
+    if owner.is_some() && variants.iter().all(is_unchanged) {
+        return Ok(Ok(StepPlan::Nothing));
+    }
+
     let owner = owner.map(|id| view.document(id)).transpose()?.flatten();
     let Some(owner) = owner else {
         return create(view, fields, &known, changes_prices).map(Ok);
@@ -207,9 +217,6 @@ fn plan(view: &ReadView, fields: &ProductFields, changes_prices: bool) -> ApiRes
             Some(_) => {}
             None => new.push(variant.clone()),
         }
-    }
-    if prices.is_empty() && new.is_empty() {
-        return Ok(Ok(StepPlan::Nothing));
     }
     // The file has no options either, so its variants differ by their codes.
     let gets_codes = !new.is_empty() && before.options.is_empty() && fields.options.iter().flatten().eq([CODE_OPTION]);
