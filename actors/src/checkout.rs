@@ -8,7 +8,10 @@
 //! cannot deadlock. The only exception are changes of products, one at a time, for which no request
 //! with grants waits.
 
-use std::sync::Arc;
+use std::sync::{
+    Arc,
+    atomic::{AtomicBool, Ordering},
+};
 
 use agora_domain::{
     Account, Change, Claim, Document, Entity, Kind, Order, OrderId, Quota, Rejection, Sku, SkuId,
@@ -159,6 +162,8 @@ pub struct Checkout<'a> {
     /// Lock for requests that have received *not now* too often, so that they run one at a time. A
     /// request holds no grants while it waits for this lock.
     pub turnstile: &'a tokio::sync::Mutex<()>,
+    /// Whether the request has had to drop its grants and begin again.
+    pub is_repeated: AtomicBool,
 }
 
 impl Decided {
@@ -194,7 +199,6 @@ impl Checkout<'_> {
     where
         F: Future<Output = FlowResult<Decided>>,
     {
-        let mut one_by_one = false;
         let mut alone = None;
         let mut apart = 0;
         for round in 0..ROUNDS_MAX {
@@ -202,7 +206,7 @@ impl Checkout<'_> {
                 alone = Some(self.turnstile.lock().await);
             }
             let together = apart < together::ROUNDS_MAX;
-            let halt = match flow(Round { one_by_one, together }).await {
+            let halt = match flow(Round { one_by_one: round > 0, together }).await {
                 Ok(decided) => return Ok(decided),
                 Err(halt) => halt,
             };
@@ -217,7 +221,7 @@ impl Checkout<'_> {
                     self.hosts.skus.settle(self.reign, id.0.0).await;
                 }
             }
-            one_by_one = true;
+            self.is_repeated.store(true, Ordering::Relaxed);
         }
         drop(alone);
         Err(Undecided::Overloaded)

@@ -170,6 +170,7 @@ impl Leader {
             rows: self.node.raft.rows(),
             journal: self,
             turnstile: &self.turnstile,
+            is_repeated: false.into(),
         };
         let undecided = |undecided| match undecided {
             Undecided::Stale => WriteError::NoLeader,

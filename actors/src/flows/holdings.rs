@@ -25,7 +25,7 @@ use crate::{
         coupon_claims::take_back_coupon,
         document_grants::{again_if_refused, failed},
         documents::{create, perform},
-        quotas::change_quota,
+        quotas::{change_quota, change_quotas},
         units::{Demand, move_units, reserved_in},
     },
     quote::{OwnChanges, Quote},
@@ -195,9 +195,11 @@ async fn secure_quotas(
             _ => holdings.quotas.push((id, amount)),
         }
     }
-    for (id, amounts) in before_and_after(quota_amounts(holder.has), quota_amounts(&holdings)) {
-        resize_quota(checkout, holder, id, amounts, limits.get(&id).copied().unwrap_or(u64::MAX), decided).await?;
-    }
+
+    let amounts = before_and_after(quota_amounts(holder.has), quota_amounts(&holdings));
+    let resize = |(id, amounts)| holder.resize_quota(id, amounts, limits.get(&id).copied().unwrap_or(u64::MAX));
+    let commands: Vec<_> = amounts.into_iter().filter_map(resize).collect();
+    hold_quotas(checkout, &commands, decided).await?;
     Ok(holdings)
 }
 
@@ -210,24 +212,26 @@ fn before_and_after<K: Ord, V: Default>(
     both
 }
 
-async fn resize_quota(
+async fn hold_quotas(
     checkout: &Checkout<'_>,
-    holder: &Holder<'_>,
-    id: Uid,
-    (before, after): (u64, u64),
-    limit: u64,
+    commands: &[(Uid, QuotaCommand)],
     decided: &mut Decided,
 ) -> FlowResult<()> {
-    let (by, amount) = (holder.order.0, before.abs_diff(after));
-    let command = match after.cmp(&before) {
-        Ordering::Greater => QuotaCommand::Use { by, amount, limit },
-        Ordering::Less => QuotaCommand::Release { by, amount },
-        Ordering::Equal => return Ok(()),
-    };
-    change_quota(checkout, id, command, decided).await?.map_err(|_| Halt::NotNow(Kind::Quota, id.0))
+    let full = change_quotas(checkout, commands, decided).await?;
+    full.map_or(Ok(()), |id| Err(Halt::NotNow(Kind::Quota, id.0)))
 }
 
 impl Holder<'_> {
+    fn resize_quota(&self, id: Uid, (before, after): (u64, u64), limit: u64) -> Option<(Uid, QuotaCommand)> {
+        let by = self.order.0;
+        let amount = before.abs_diff(after);
+        match after.cmp(&before) {
+            Ordering::Greater => Some((id, QuotaCommand::Use { by, amount, limit })),
+            Ordering::Less => Some((id, QuotaCommand::Release { by, amount })),
+            Ordering::Equal => None,
+        }
+    }
+
     fn coupon_action(&self) -> CouponAction {
         let (order, customer) = (self.order, self.account);
         if self.is_paid { CouponAction::Spend { order, customer } } else { CouponAction::Lock { order, customer } }
@@ -257,7 +261,7 @@ async fn claim_coupon(
     let promotion =
         promotions.find(|promotion| promotion.coupon_code.as_ref() == Some(&batch.code)).ok_or_else(unknown)?;
     for QuotaUse { quota, amount, limit } in batch.claim_uses(batch_id, holder.account) {
-        resize_quota(checkout, holder, quota.id(), (0, amount), limit, decided).await?;
+        hold_quotas(checkout, holder.resize_quota(quota.id(), (0, amount), limit).as_slice(), decided).await?;
     }
     let id = checkout.ids.next(checkout.now_ms, checkout.reign);
     let code = Coupon::claimed_code(&batch.code, id);

@@ -20,7 +20,7 @@ use crate::{
         holdings::{present_limits, quota_amounts, take_turn},
         order_revival::{check_revivable, check_shared_limits},
         order_stock::{move_stock, reserve_again},
-        quotas::change_quota,
+        quotas::{change_quota, change_quotas},
         unpaid::count_step,
         wallets::change_account,
     },
@@ -238,29 +238,30 @@ impl StepEffects<'_> {
 
     async fn change_growth(&mut self, after: &Order) -> FlowResult<()> {
         let by = after.id.0;
+        let mut commands = Vec::new();
         for ((quota, was), (_, now)) in growth_quotas(self.order).into_iter().zip(growth_quotas(after)) {
             let command = match now.cmp(&was) {
                 Ordering::Equal => continue,
                 Ordering::Greater => QuotaCommand::Use { by, amount: now - was, limit: u64::MAX },
                 Ordering::Less => QuotaCommand::Release { by, amount: was - now },
             };
-            self.change_quota(quota.id(), command).await?;
+            commands.push((quota.id(), command));
         }
-        Ok(())
+        self.change_quotas(&commands).await
     }
 
     async fn release_quotas(&mut self, quotas: Vec<(Uid, u64)>) -> FlowResult<()> {
         for (quota, amount) in quotas {
-            self.change_quota(quota, QuotaCommand::Release { by: self.order.id.0, amount }).await?;
+            self.change_quotas(&[(quota, QuotaCommand::Release { by: self.order.id.0, amount })]).await?;
         }
         Ok(())
     }
 
-    async fn change_quota(&mut self, quota: Uid, command: QuotaCommand) -> FlowResult<()> {
+    async fn change_quotas(&mut self, commands: &[(Uid, QuotaCommand)]) -> FlowResult<()> {
         // A release is never refused, and growth points are the only use.
         let full =
             |_| Halt::Refuse(Rejection::LimitExceeded { what: "the buyer's growth points".into(), limit: u64::MAX }, 0);
-        change_quota(self.checkout, quota, command, self.decided).await?.map_err(full)
+        change_quotas(self.checkout, commands, self.decided).await?.map(full).map_or(Ok(()), Err)
     }
 
     async fn change_coupons(&mut self, coupons: Vec<Uid>, action: CouponAction) -> FlowResult<()> {

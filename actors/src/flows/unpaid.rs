@@ -22,7 +22,7 @@ use agora_domain::{
 
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt, Undecided},
-    flows::{agents::restocks, document_grants::failed, holdings::present_limits, quotas::change_quota},
+    flows::{agents::restocks, document_grants::failed, holdings::present_limits, quotas::change_quotas},
     network::network_of,
     read::ReadView,
     rules::ShopRules,
@@ -108,7 +108,7 @@ impl UnpaidCounter {
         self.allow_small_order(checkout, rules, &after, &mut limits)?;
         limits.insert(QuotaKey::UnpaidOrders(self.id), self.limit);
         let full = count(checkout, id, (UnpaidQuotas::new(), after), &limits, decided).await?;
-        full.map_or(Ok(()), |quota| Err(Halt::NotNow(Kind::Quota, quota.id().0)))
+        full.map_or(Ok(()), |quota| Err(Halt::NotNow(Kind::Quota, quota.0)))
     }
 
     /// Lets a small order exceed the unpaid share, as the only one of its network.
@@ -303,16 +303,18 @@ async fn count(
     (before, after): (UnpaidQuotas, UnpaidQuotas),
     limits: &UnpaidQuotas,
     decided: &mut Decided,
-) -> FlowResult<Option<QuotaKey>> {
+) -> FlowResult<Option<Uid>> {
     let quotas: BTreeSet<QuotaKey> = before.keys().chain(after.keys()).copied().collect();
+    let mut commands = Vec::new();
     for quota in quotas {
         let [was, now] = [&before, &after].map(|amounts| amounts.get(&quota).copied().unwrap_or(0));
         let (by, amount, limit) = (order.0, was.abs_diff(now), limits.get(&quota).copied().unwrap_or(u64::MAX));
         let command =
             if now > was { QuotaCommand::Count { by, amount, limit } } else { QuotaCommand::Release { by, amount } };
-        if amount > 0 && change_quota(checkout, quota.id(), command, decided).await?.is_err() {
-            return Ok(Some(quota));
+        if amount > 0 {
+            commands.push((quota.id(), command));
         }
     }
-    Ok(None)
+
+    change_quotas(checkout, &commands, decided).await
 }

@@ -107,6 +107,7 @@ async fn refused(rows: &MemRows, hosts: &Hosts, items: &[(SkuId, u32)]) -> (u64,
         rows,
         journal: &EmptyJournal,
         turnstile: &turnstile,
+        is_repeated: false.into(),
     };
     let order = PlaceOrder {
         account: BUYER,
