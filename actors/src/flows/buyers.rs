@@ -1,24 +1,28 @@
 //! Flows for customers and carts that change several entities in one transaction.
 
 use agora_domain::{
-    AccountEvent, AccountId, AccountKind, Change, Uid,
+    AccountEvent, AccountId, AccountKind, Change, Kind, Uid,
     agents::Agent,
-    buyers::{BuyerRequest, Cart, CartAction, CartStatus, Customer, CustomerAction},
+    buyers::{BuyerRequest, Cart, CartAction, CartStatus, Customer, CustomerAction, NewGuest, Registration},
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
     id::PrefixedId,
     privacy::Redaction,
     purchase::{NamedAgent, Purchase},
     transaction::Outcome,
 };
+use serde_json::json;
 
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
     flows::{
         document_grants::{failed, use_document},
         documents::{self, create, json_of, perform, perform_on},
-        purchase::place,
+        purchase::place_after,
     },
+    ids::claim_id,
+    quote::OwnChanges,
     read::ReadView,
+    rules::ShopRules,
 };
 
 pub(super) async fn request(checkout: &Checkout<'_>, request: &BuyerRequest) -> FlowResult<Decided> {
@@ -55,17 +59,31 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &BuyerRequest) -> 
             Ok(Decided { outcome: Outcome::Rewritten(rewrite.clone()), ..documents::request(checkout, &put).await? })
         }
         BuyerRequest::MergeCarts { from, into } => merge(checkout, *from, *into).await,
-        BuyerRequest::CheckOut { cart, version, purchase } => check_out(checkout, *cart, *version, purchase).await,
+        BuyerRequest::CheckOut { cart, version, purchase } => {
+            check_out(checkout, *cart, *version, purchase, None).await
+        }
+        BuyerRequest::CheckOutAsNewGuest { cart, version, purchase, guest } => {
+            check_out(checkout, *cart, *version, purchase, Some(guest)).await
+        }
     }
 }
 
 pub(super) async fn open_account(checkout: &Checkout<'_>, name: &str, customer: Customer) -> FlowResult<Decided> {
+    let mut decided = Decided::nothing(Outcome::Document(customer.account_id.0), 0);
+    add_account(checkout, name, &customer, &mut decided).await?;
+    Ok(decided)
+}
+
+async fn add_account(
+    checkout: &Checkout<'_>,
+    name: &str,
+    customer: &Customer,
+    decided: &mut Decided,
+) -> FlowResult<()> {
     let id = customer.account_id;
-    let mut decided = Decided::nothing(Outcome::Document(id.0), 0);
     let created = AccountEvent::Created { id, kind: AccountKind::Customer, name: name.to_owned() };
     decided.changes.push(Change::Account(id, created));
-    create(checkout, id.0, &customer, &mut decided).await?;
-    Ok(decided)
+    create(checkout, id.0, customer, decided).await
 }
 
 async fn merge(checkout: &Checkout<'_>, from: Uid, into: Uid) -> FlowResult<Decided> {
@@ -80,17 +98,30 @@ async fn merge(checkout: &Checkout<'_>, from: Uid, into: Uid) -> FlowResult<Deci
     Ok(decided)
 }
 
-async fn check_out(checkout: &Checkout<'_>, id: Uid, version: u64, purchase: &Purchase) -> FlowResult<Decided> {
+async fn check_out(
+    checkout: &Checkout<'_>,
+    id: Uid,
+    version: u64,
+    purchase: &Purchase,
+    guest: Option<&NewGuest>,
+) -> FlowResult<Decided> {
     let rules = checkout.lock_rules().await?;
     let mut decided = Decided::nothing(Outcome::Document(id), 0);
     let held = hold(checkout, id, &mut decided).await?;
     held.cart.check_orderable(held.version == version).map_err(|refusal| Halt::Refuse(refusal.into(), held.index))?;
+
+    let mut purchase = purchase.clone();
+    let mut own = OwnChanges::default();
+    if let Some(guest) = guest {
+        purchase.account = Some(guest_account(checkout, &rules, guest, &mut own, &mut decided).await?);
+    }
+
     let invitation = match (&held.cart.invite_code, purchase.account) {
         (Some(code), Some(buyer)) if rules.agents.enabled => invitation(checkout, code, buyer)?,
         _ => None,
     };
     let seller = invitation.map(|invitation| NamedAgent::Seller(invitation.agent.uid()));
-    let order = place(checkout, &rules, purchase, seller, &mut decided).await?;
+    let order = place_after(checkout, &rules, &purchase, None, seller, &own, &mut decided).await?;
     if let Some(CartInvitation { agent, binds: Some((buyer, version)) }) = invitation {
         let bind = CustomerAction::SetAgents { agent_id: None, referrer_id: Some(agent) };
         perform_on::<Customer>(checkout, buyer.0, version, &bind, &mut decided).await?;
@@ -100,6 +131,42 @@ async fn check_out(checkout: &Checkout<'_>, id: Uid, version: u64, purchase: &Pu
     decided.outcome = Outcome::Order(order);
     decided.grants.rules = Some(rules.into());
     Ok(decided)
+}
+
+/// Adds a guest's account to the transaction, unless another checkout with this address was faster.
+async fn guest_account(
+    checkout: &Checkout<'_>,
+    rules: &ShopRules,
+    guest: &NewGuest,
+    own: &mut OwnChanges,
+    decided: &mut Decided,
+) -> FlowResult<AccountId> {
+    let known = ReadView::of(checkout.rows.as_ref())?.guest_with(&guest.email)?;
+    if let Some(account) = known {
+        let stored = ReadView::of(checkout.rows.as_ref())?.content::<Customer>(account.0)?;
+        let present = stored.and_then(|customer| customer.language).unwrap_or(rules.languages.own);
+        if guest.language.is_some_and(|wanted| wanted != present) {
+            let operation = DocumentOperation::Patch(json!({"language": guest.language}).to_string());
+            let patch =
+                DocumentRequest { kind: Customer::KIND.number, id: Some(account.0), if_version: None, operation };
+            documents::write_also(checkout, account.0, &patch, decided).await?;
+        }
+        return Ok(account);
+    }
+
+    let account = AccountId(checkout.ids.next(checkout.now_ms, checkout.reign));
+    let mut customer = Customer::with_email(account, &guest.email, "", None);
+    customer.language = guest.language.filter(|wanted| *wanted != rules.languages.own);
+    own.new_guest_email.clone_from(&customer.email);
+
+    match add_account(checkout, &guest.name, &customer, decided).await {
+        // The address was taken a moment ago. The next round finds its account in the rows.
+        Err(Halt::Refuse(..)) => {
+            let claim = claim_id(&Customer::KIND.code_realm(), &Registration::Guest.code(&guest.email));
+            Err(Halt::NotNow(Kind::Claim, claim.0.0))
+        }
+        added => added.map(|()| account),
+    }
 }
 
 /// The effect of a cart's invite code.

@@ -164,7 +164,7 @@ pub(super) async fn place(
 }
 
 /// The order takes over the reservation `named`, or else the buyer's own.
-async fn place_after(
+pub(super) async fn place_after(
     checkout: &Checkout<'_>,
     rules: &ShopRules,
     purchase: &Purchase,

@@ -4,6 +4,7 @@
 
 mod agent_stock;
 mod billing;
+mod carts;
 mod corrections;
 #[path = "../../apply/tests/releases/files.rs"]
 mod files;
@@ -179,7 +180,8 @@ fn requests() -> impl Iterator<Item = Forwarded> {
         .chain(team::commands())
         .chain(agent_stock::commands())
         .chain(billing::commands())
-        .chain(order_terms::commands());
+        .chain(order_terms::commands())
+        .chain(carts::commands());
     commands().into_iter().chain(later).map(move |command| Forwarded {
         key,
         trace: 0xfeed,

@@ -62,7 +62,8 @@ pub(super) fn buyer(
 ) -> std::result::Result<(Buyer, BuyerAgents), QuoteError> {
     let tier_use = if is_restock { TierUse::Restock } else { supply.rules.commission.tier_use() };
     let (mut buyer, mut agents) = (Buyer { account, tier_use, ..Buyer::default() }, BuyerAgents::default());
-    if let Some(account) = account {
+    // A new guest has neither a level nor an agent.
+    if let Some(account) = account.filter(|_| supply.own.new_guest_email.is_none()) {
         supply.view.account(account)?.ok_or(Rejection::AccountNotFound(account))?;
         buyer.level = supply.view.customer_level(supply.rules, account)?;
         agents = supply.view.buyer_agents(supply.rules, account)?;

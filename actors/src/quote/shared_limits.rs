@@ -38,7 +38,7 @@ impl Supply<'_> {
     /// See [`agora_domain::pricing::Availability::coupons_shared`].
     pub(crate) fn coupons_shared(&self, buyer: AccountId, batch: Uid) -> Result<u64> {
         let has_claimed = |other| coupons_in_batch(self.view, other, batch).map(|coupons| !coupons.is_empty());
-        let others = self.view.sharing_accounts(buyer, has_claimed)?;
+        let others = self.sharing_accounts(buyer, has_claimed)?;
         let mut used = 0_u64;
         for other in &others {
             for id in coupons_in_batch(self.view, other.id, batch)? {
@@ -60,19 +60,34 @@ impl Supply<'_> {
     /// Returns the use of a counter that is refused once an account of the mailbox has placed another order
     /// with a turn. A buyer also needs one without other accounts, if one can begin with its checkout.
     pub(crate) fn shared_turn(&self, buyer: AccountId) -> Result<Option<QuotaUse>> {
-        let customer = self.view.content::<Customer>(buyer.0)?;
-        let Some((own, email)) = customer.and_then(|customer| customer.registration.zip(customer.email)) else {
+        let Some((own, email)) = self.email_of(buyer)? else {
             return Ok(None);
         };
-        if own == Registration::Guest && !self.view.is_set_up()? && self.view.other_account(buyer)?.is_none() {
+        if own == Registration::Guest && !self.view.is_set_up()? && self.view.counterpart(own, &email)?.is_none() {
             return Ok(None);
         }
         let quota = QuotaKey::SharedOrders(Customer::mailbox_id(&email));
         Ok(Some(QuotaUse { quota, amount: 1, limit: self.used(quota)? + 1 }))
     }
 
+    fn email_of(&self, buyer: AccountId) -> Result<Option<(Registration, String)>> {
+        if let Some(email) = &self.own.new_guest_email {
+            return Ok(Some((Registration::Guest, email.clone())));
+        }
+        Ok(self.view.content::<Customer>(buyer.0)?.and_then(|customer| customer.registration.zip(customer.email)))
+    }
+
+    fn sharing_accounts(
+        &self,
+        buyer: AccountId,
+        has_used: impl Fn(AccountId) -> Result<bool>,
+    ) -> Result<Vec<OtherAccount>> {
+        let Some((own, email)) = self.email_of(buyer)? else { return Ok(Vec::new()) };
+        self.view.sharing_accounts(buyer, own, &email, has_used)
+    }
+
     fn used_by_others(&self, buyer: AccountId, quota_of: impl Fn(AccountId) -> QuotaKey) -> Result<u64> {
-        let others = self.view.sharing_accounts(buyer, |other| Ok(self.view.quota_used(quota_of(other))? > 0))?;
+        let others = self.sharing_accounts(buyer, |other| Ok(self.view.quota_used(quota_of(other))? > 0))?;
         others.iter().map(|other| self.used_by_other(other, quota_of(other.id))).sum()
     }
 

@@ -41,6 +41,8 @@ pub(crate) struct OwnChanges {
     pub(crate) coupons: BTreeMap<Uid, Coupon>,
     /// The terms that an edited order keeps.
     pub(crate) agreement: Option<Arc<Agreement>>,
+    /// The buyer's address, if the transaction creates the account, so that the rows lack it.
+    pub(crate) new_guest_email: Option<String>,
 }
 
 impl OwnChanges {

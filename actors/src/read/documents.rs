@@ -8,7 +8,7 @@ use std::sync::Arc;
 use agora_domain::{
     AccountId, Claim, Document, Kind, Order, Sku, SkuId, Uid,
     annotation::{AnnotatedKind, Annotation},
-    buyers::Customer,
+    buyers::{Customer, Registration},
     catalogue::{Category, Handling, PRODUCT_OLD_SKUS, PRODUCT_OLD_SLUGS, PRODUCT_SKUS, Product},
     document::{
         DocumentBody, DocumentId, DocumentKind, DocumentList, ListKey,
@@ -164,6 +164,14 @@ impl ReadView {
     /// Storage errors.
     pub fn document_by_code<T: DocumentBody>(&self, code: &str) -> Result<Option<Document>> {
         self.document_with_code(&T::KIND, code)
+    }
+
+    /// Returns the account of the guests with an e-mail address, if one has checked out before.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn guest_with(&self, email: &str) -> Result<Option<AccountId>> {
+        Ok(self.document_by_code::<Customer>(&Registration::Guest.code(email))?.map(|guest| AccountId(guest.id)))
     }
 
     /// Returns the object that has an external id.

@@ -30,11 +30,16 @@ impl ReadView {
         let Some((own, email)) = customer.and_then(|customer| customer.registration.zip(customer.email)) else {
             return Ok(None);
         };
+        self.counterpart(own, &email)
+    }
+
+    /// Returns the registered customer for a guest's e-mail address, and the guest for a customer's.
+    pub(crate) fn counterpart(&self, own: Registration, email: &str) -> Result<Option<OtherAccount>> {
         let registration = match own {
             Registration::Registered => Registration::Guest,
             Registration::Guest => Registration::Registered,
         };
-        self.account_with(registration, &email)
+        self.account_with(registration, email)
     }
 
     /// Returns the guest or the registered customer with the same e-mail address, and the guests of a
@@ -53,21 +58,20 @@ impl ReadView {
     pub(crate) fn sharing_accounts(
         &self,
         buyer: AccountId,
+        own: Registration,
+        email: &str,
         has_used: impl Fn(AccountId) -> Result<bool>,
     ) -> Result<Vec<OtherAccount>> {
-        let mut accounts: Vec<OtherAccount> = self.other_account(buyer)?.into_iter().collect();
-        let customer = self.content::<Customer>(buyer.0)?;
-        if let Some((_, email)) = customer.and_then(|customer| customer.registration.zip(customer.email))
-            && self.is_set_up()?
-        {
-            let mailbox = Customer::mailbox(&email);
+        let mut accounts: Vec<OtherAccount> = self.counterpart(own, email)?.into_iter().collect();
+        if self.is_set_up()? {
+            let mailbox = Customer::mailbox(email);
             if mailbox != email {
                 for registration in [Registration::Registered, Registration::Guest] {
                     accounts.extend(self.account_with(registration, &mailbox)?);
                 }
             }
             let accounts_max = accounts.len() + TAGGED_USERS_MAX;
-            for id in self.document_ids::<Customer>(Customer::tagged_like(&email), None, true).take(TAGGED_ACCOUNTS_MAX)
+            for id in self.document_ids::<Customer>(Customer::tagged_like(email), None, true).take(TAGGED_ACCOUNTS_MAX)
             {
                 let id = AccountId(PrefixedId::uid(id?));
                 if id != buyer && accounts.iter().all(|other| other.id != id) && has_used(id)? {

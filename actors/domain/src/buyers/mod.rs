@@ -24,7 +24,7 @@ pub use self::{
         PAST_LINES_MAX, PAST_PARCELS_MAX, PastLine, PastOrder, PastParcel, PastPaymentStatus, PastShippingStatus,
     },
     past_order_lists::{PastOrderList, PastOrderTerm},
-    request::BuyerRequest,
+    request::{BuyerRequest, NewGuest},
     session::CustomerSession,
     sign_in_settings::{SignInSettings, WechatApp, WechatAppKind},
 };

@@ -4,11 +4,12 @@ use serde::{Deserialize, Serialize};
 
 use super::{customer::PasswordReset, identity::ProvenIdentity, moved_customer::MovedCustomer};
 use crate::{
-    document::{AUDIT_LEVEL, SELLING_LEVEL},
+    document::{AUDIT_LEVEL, SELLING_LEVEL, TERMS_LEVEL},
     id::Uid,
     privacy::Redaction,
     purchase::Purchase,
     rewrite::Rewrite,
+    shop::ShopLanguage,
 };
 
 /// Sent between nodes: append only.
@@ -39,6 +40,18 @@ pub enum BuyerRequest {
     SignUp { name: String, identities: Vec<ProvenIdentity> },
     /// Removes personal data from rows that were read while the [`Redaction`] had `version`.
     Rewrite { version: u64, record: Box<Redaction>, rewrite: Box<Rewrite> },
+    /// Checks out like [`Self::CheckOut`], and creates the guest's account in the same transaction,
+    /// unless it exists by then. `purchase` names no account.
+    CheckOutAsNewGuest { cart: Uid, version: u64, purchase: Box<Purchase>, guest: Box<NewGuest> },
+}
+
+/// Sent between nodes, so its fields must never change.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct NewGuest {
+    pub email: String,
+    pub name: String,
+    /// `None` if the guest accepts none that the shop offers.
+    pub language: Option<ShopLanguage>,
 }
 
 impl BuyerRequest {
@@ -47,6 +60,7 @@ impl BuyerRequest {
             Self::Register { .. } | Self::MergeCarts { .. } => SELLING_LEVEL,
             Self::CheckOut { purchase, .. } => purchase.required_level(),
             Self::MoveIn(_) | Self::Create { .. } | Self::SignUp { .. } | Self::Rewrite { .. } => AUDIT_LEVEL,
+            Self::CheckOutAsNewGuest { .. } => TERMS_LEVEL,
         }
     }
 }

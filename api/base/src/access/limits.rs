@@ -356,6 +356,17 @@ impl RequestLimits {
         self.count_client((client, LimitedAction::NewAccount), self.config().new_accounts_per_hour, 1).map(drop)
     }
 
+    /// Takes back [`Self::count_new_account`] for an account that was not created.
+    pub fn release_new_account(&self, network: Option<IpAddr>) {
+        let Some(client) = network.map(LimitedClient::Address) else { return };
+        let config = self.config();
+        let Some(interval) = (60 * MINUTE_NS).checked_div(config.new_accounts_per_hour) else { return };
+
+        let mut busy = self.busy.lock();
+        let busy_until = busy.get_mut((client, LimitedAction::NewAccount), config.clients_max);
+        *busy_until = busy_until.saturating_sub(interval);
+    }
+
     /// Counts a request for an e-mail about a sold-out SKU. Like an account, it names any address.
     ///
     /// # Errors

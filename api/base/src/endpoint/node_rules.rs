@@ -81,7 +81,9 @@ fn offers_mock(request: &DocumentRequest) -> bool {
 
 fn purchases(command: &Command) -> &[Purchase] {
     match command {
-        Command::Buyer(BuyerRequest::CheckOut { purchase, .. }) => slice::from_ref(&**purchase),
+        Command::Buyer(BuyerRequest::CheckOut { purchase, .. } | BuyerRequest::CheckOutAsNewGuest { purchase, .. }) => {
+            slice::from_ref(&**purchase)
+        }
         Command::Purchase(request) => match request {
             PurchaseRequest::Place(purchase)
             | PurchaseRequest::PlaceReserved { purchase, .. }

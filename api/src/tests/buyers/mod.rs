@@ -10,6 +10,7 @@ mod identities;
 mod limits;
 mod mail_links;
 mod message_outages;
+mod new_guests;
 mod notifications;
 mod notified_scenes;
 mod pages;

@@ -2,7 +2,7 @@
 
 use agora_actors::{Consistency, ReadView};
 use agora_domain::{
-    AccountId, Document, Uid,
+    Document, Uid,
     buyers::{Cart, Customer, CustomerStatus, Registration},
     document::DocumentBody,
 };
@@ -44,11 +44,6 @@ impl StoredCart {
         let view = read(&call.api, Consistency::Linearizable, None).await?;
         Ok((Self::in_view(call, &view)?, view))
     }
-}
-
-/// Returns the account of the guests with an e-mail address, if one has checked out before.
-pub fn guest_with(view: &ReadView, email: &str) -> ApiResult<Option<AccountId>> {
-    Ok(customer_with(view, Registration::Guest, email)?.map(|guest| guest.account_id))
 }
 
 /// # Errors

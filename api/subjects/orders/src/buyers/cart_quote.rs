@@ -5,7 +5,6 @@ use agora_actors::{Quote, QuoteOptions, ReadView};
 use agora_api_base::{
     endpoint::Call,
     response::problem::{ApiResult, Problem},
-    shared::buyers::cart_access::guest_with,
 };
 use agora_domain::{
     Money, Rejection, Sku, SkuId,
@@ -56,7 +55,7 @@ impl CartQuote {
     pub fn new(call: &Call, view: &ReadView, cart: &Cart) -> ApiResult<Self> {
         let mut purchase = purchase_of(cart);
         if let (None, Some(email)) = (purchase.account, &cart.email) {
-            purchase.account = guest_with(view, email)?;
+            purchase.account = view.guest_with(email)?;
         }
         for (sku, quantity) in std::mem::take(&mut purchase.items) {
             if is_for_sale(call, view, &find_sku(view, sku)?)? {

@@ -16,16 +16,16 @@ use agora_api_base::{
     },
     response::{
         money::GivenMoney,
-        problem::{ApiResult, Code, FieldError, Problem, Success},
+        problem::{ApiResult, Code, FieldError, Problem, Success, WasApplied},
         reply::Reply,
     },
     shared::{
         approvals::approval_rules,
         billing::{BillingField, billed, take_billing},
         buyers::{
-            cart_access::{StoredCart, check_not_disabled, guest_with},
+            cart_access::{StoredCart, check_not_disabled},
             check_buyer_email,
-            language::remember_language,
+            language::{accepted_language, remember_language},
         },
         postal_address::{AddressBody, check_postal_rules},
         purchase_body::{check_shipping_method, read_destination},
@@ -33,9 +33,9 @@ use agora_api_base::{
 };
 use agora_domain::{
     AccountId, Answer, Command,
-    buyers::{BuyerRequest, Cart, Customer},
+    buyers::{BuyerRequest, Cart, Customer, NewGuest},
     command::CODE_CHARS_MAX,
-    document::DocumentId,
+    document::{DocumentId, TERMS_LEVEL},
     people::Permission,
     pricing::ShippingMethod,
     purchase::{Destination, Purchase, QUEUE_PASSES_MAX},
@@ -170,14 +170,30 @@ async fn check_out(mut call: Call) -> ApiResult<Reply> {
         command(NO_VERSION, Purchase::default())
     } else if cart.check_orderable(is_as_seen).is_ok() {
         call.check_consent(&view, accepted_terms.as_deref())?;
-        command(version, complete(&call, &view, &cart, chosen, hides_code).await?)
+        match complete(&call, &view, &cart, chosen, hides_code).await? {
+            (purchase, None) => command(version, purchase),
+            (purchase, Some(guest)) => Command::Buyer(BuyerRequest::CheckOutAsNewGuest {
+                cart: id,
+                version,
+                purchase: Box::new(purchase),
+                guest: Box::new(guest),
+            }),
+        }
     } else {
         // The leader rejects this command, unless it has the outcome of an earlier attempt.
         command(if is_as_seen { version } else { NO_VERSION }, Purchase::default())
     };
     // The token would show the order with its codes.
     let has_token = cart.account().is_none() && gets_guest_tokens(&call, &view)? && !hides_code;
-    let written = call.write_under(key, billed(&call.api, command, billing)).await?;
+
+    let is_new_guest = matches!(command, Command::Buyer(BuyerRequest::CheckOutAsNewGuest { .. }));
+    let written = call.write_under(key, billed(&call.api, command, billing)).await;
+    // A guest who tries again and again in a sale must not use up the new accounts of the network.
+    if is_new_guest && written.as_ref().is_err_and(|problem| problem.applied != WasApplied::Unknown) {
+        call.api.limits.release_new_account(call.network);
+    }
+
+    let written = written?;
     let Answer::Order { order, .. } = &written.answer else { return Err(odd_answer(&written)) };
     let order_token = has_token.then(|| call.api.tokens.orders.token(order.id.0));
     let body =
@@ -186,14 +202,15 @@ async fn check_out(mut call: Call) -> ApiResult<Reply> {
     Ok(reply.version(order.version()).written(written.index, written.replayed))
 }
 
-/// Combines the request with the cart, and checks the result.
+/// Combines the request with the cart, and checks the result. Also returns the guest whose account
+/// the order has to create.
 async fn complete(
     call: &Call,
     view: &ReadView,
     cart: &Cart,
     chosen: CheckoutChoices,
     hides_code: bool,
-) -> ApiResult<Purchase> {
+) -> ApiResult<(Purchase, Option<NewGuest>)> {
     call.check_public()?;
     // Staff choose the buyer and the address, so they could spend the code without reading it.
     if hides_code && approval_rules(call, view)?.needs_second_person() {
@@ -219,33 +236,42 @@ async fn complete(
         if purchase.expected_total.is_none_or(|total| total.minor != 0) {
             purchase.payment_method.ok_or_else(|| missing("/payment_provider"))?;
         }
-        purchase.account = Some(guest_account(call, view, email, purchase.destination.as_ref()).await?);
+
+        check_not_disabled(view, email)?;
+        purchase.account = view.guest_with(email)?;
+        if purchase.account.is_none() {
+            let guest = new_guest(call, email, purchase.destination.as_ref())?;
+            // Staff and programs may choose the wallet, whose account must exist first.
+            if call.caller.is_buyer() && call.require_level(TERMS_LEVEL).is_ok() {
+                return Ok((purchase, Some(guest)));
+            }
+            purchase.account = Some(register(call, guest).await?);
+        }
     }
     if let Some(account) = purchase.account {
         call.check_unpaid(view, account)?;
         remember_language(call, account).await;
     }
-    Ok(purchase)
+    Ok((purchase, None))
 }
 
-/// Returns the account of the guests with an e-mail address. The first checkout creates it, and it
-/// remains if the order is then rejected.
-async fn guest_account(call: &Call, view: &ReadView, email: &str, to: Option<&Destination>) -> ApiResult<AccountId> {
-    check_not_disabled(view, email)?;
-    if let Some(account) = guest_with(view, email)? {
-        return Ok(account);
-    }
+fn new_guest(call: &Call, email: &str, to: Option<&Destination>) -> ApiResult<NewGuest> {
     call.api.limits.count_new_account(call.network)?;
     let name = match to {
         Some(Destination::Address(address)) if !address.name.is_empty() => address.name.clone(),
         _ => Customer::GUEST_NAME.to_owned(),
     };
-    let request = BuyerRequest::Register { email: email.to_owned(), name, phone: String::new(), password_hash: None };
+    Ok(NewGuest { email: email.to_owned(), name, language: accepted_language(call)? })
+}
+
+/// Creates a guest's account before the order. It remains if the order is then rejected.
+async fn register(call: &Call, NewGuest { email, name, .. }: NewGuest) -> ApiResult<AccountId> {
+    let request = BuyerRequest::Register { email: email.clone(), name, phone: String::new(), password_hash: None };
     match call.write_once(Command::Buyer(request)).await {
         // Another checkout has created it at the same time.
         Err(problem) if problem.code == Code::DuplicateExternalId => {
             let view = read(&call.api, Consistency::Linearizable, None).await?;
-            guest_with(&view, email)?.ok_or(problem)
+            view.guest_with(&email)?.ok_or(problem)
         }
         written => Ok(AccountId(written_document(&written?)?.id)),
     }

@@ -1,0 +1,14 @@
+//! The commands for carts that need feature level 9.
+
+use agora_domain::{
+    Command, Uid,
+    buyers::{BuyerRequest, NewGuest},
+};
+
+pub(super) fn commands() -> impl Iterator<Item = Command> {
+    let cart = Uid(7);
+    let language = serde_json::from_str(r#""en""#).unwrap();
+    let guest = Box::new(NewGuest { email: "ada@example.com".into(), name: "Ada".into(), language });
+    let requests = [BuyerRequest::CheckOutAsNewGuest { cart, version: 3, purchase: Box::default(), guest }];
+    requests.into_iter().map(Command::Buyer)
+}
