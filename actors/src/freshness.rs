@@ -142,6 +142,10 @@ impl FreshRows {
         const KEPT_MAX: usize = 8;
         let mut fresh = self.fresh.lock();
         if fresh.back().is_none_or(|(last, _)| *last < asked) {
+            // The many reads of one round must not displace the indexes that the rows have reached.
+            if fresh.back().is_some_and(|(_, last)| *last == index) {
+                fresh.pop_back();
+            }
             fresh.push_back((asked, index));
         }
         if fresh.len() > KEPT_MAX {

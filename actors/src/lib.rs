@@ -100,7 +100,9 @@ pub use feed_reader::FeedReader;
 pub use jobs::{Job, JobResult};
 pub use leader_services::LeaderService;
 pub use metrics::ShopMetrics;
-pub use quote::{GuestPricing, ListedVariant, Quote, QuoteOptions, Simulation, VariantOffer, shown_prices};
+pub use quote::{
+    CartQuote, GuestPricing, ListedVariant, Quote, QuoteOptions, Simulation, VariantOffer, purchase_of, shown_prices,
+};
 pub use read::{CaseError, FeedItem, FeedSlice, Movement, OrderFilter, ReadView, RowPage, StoredEntity};
 pub use request::{Consistency, ReadError, WriteError, WriteRequest, Written};
 pub use rules::ShopRules;

@@ -8,6 +8,7 @@ use std::sync::{Arc, OnceLock, atomic::AtomicU64};
 use agora_apply::archive::SegmentStore;
 use agora_domain::{
     Account, Claim, Document, Order, OrderId, PAYMENTS_LEVEL, Quota, Rejection, Sku, Uid,
+    buyers::Cart,
     purchase::Purchase,
     shop::{GeneralSettings, MaintenancePlan},
 };
@@ -29,7 +30,7 @@ use crate::{
     machine::ShopMachine,
     metrics::{ShopCounters, ShopMetrics, WriteStages},
     node::ShopNode,
-    quote::{Quote, QuoteError, QuoteOptions, Supply, quote},
+    quote::{CartQuote, Quote, QuoteOptions, Supply},
     read::ReadView,
     request::{Consistency, ReadError, WriteError, WriteRequest, Written},
     rules::ShopRules,
@@ -348,18 +349,17 @@ impl Shop {
         is_restock: bool,
     ) -> agora_storage::Result<Vec<Result<Quote, Rejection>>> {
         Supply::of_view(view, &*self.rules()?, |supply| {
-            let of_buyer = |purchase: &Purchase| {
-                supply.for_buyer(purchase.account, &purchase.items, |supply| {
-                    quote(supply, purchase, options, None, None, is_restock)
-                })
-            };
-            let quotes = purchases.map(|purchase| match of_buyer(purchase)? {
-                Ok(quote) => Ok(Ok(quote)),
-                Err(QuoteError::Rejected(rejection)) => Ok(Err(rejection)),
-                Err(QuoteError::Storage(error)) => Err(error),
-            });
-            quotes.collect()
+            purchases.map(|purchase| supply.preview(purchase, options, is_restock)).collect()
         })
+    }
+
+    /// Prices a cart at the present time.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn quote_cart(&self, view: &ReadView, cart: &Cart, for_visitor: bool) -> agora_storage::Result<CartQuote> {
+        let options = QuoteOptions { now_ms: self.wall_ms(), simulation: None, for_visitor };
+        Supply::of_view(view, &*self.rules()?, |supply| CartQuote::new(supply, cart, &options))
     }
 
     /// Returns the latency of the stages of writes.

@@ -1,9 +1,12 @@
 //! Flows for customers and carts that change several entities in one transaction.
 
 use agora_domain::{
-    AccountEvent, AccountId, AccountKind, Change, Kind, Uid,
+    AccountEvent, AccountId, AccountKind, Change, Kind, SkuId, Uid,
     agents::Agent,
-    buyers::{BuyerRequest, Cart, CartAction, CartStatus, Customer, CustomerAction, NewGuest, Registration},
+    buyers::{
+        BuyerRequest, Cart, CartAction, CartLine, CartStatus, Customer, CustomerAction, NewGuest, Registration,
+        SeenPrice,
+    },
     document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
     id::PrefixedId,
     privacy::Redaction,
@@ -20,7 +23,7 @@ use crate::{
         purchase::place_after,
     },
     ids::claim_id,
-    quote::OwnChanges,
+    quote::{CartQuote, OwnChanges, QuoteOptions, Supply},
     read::ReadView,
     rules::ShopRules,
 };
@@ -58,6 +61,13 @@ pub(super) async fn request(checkout: &Checkout<'_>, request: &BuyerRequest) -> 
                 DocumentRequest { kind: kind.number, id: Some(kind.only_id()), if_version: Some(*version), operation };
             Ok(Decided { outcome: Outcome::Rewritten(rewrite.clone()), ..documents::request(checkout, &put).await? })
         }
+        &BuyerRequest::SetCartLine { cart, sku_id, quantity, now_ms } => {
+            let price = line_price(checkout, cart, sku_id, quantity, now_ms)?;
+            let operation =
+                DocumentOperation::Perform(json_of(&(CartAction::SetLine { sku_id, quantity, price }, now_ms))?);
+            let change = DocumentRequest { kind: Cart::KIND.number, id: Some(cart), if_version: None, operation };
+            documents::request(checkout, &change).await
+        }
         BuyerRequest::MergeCarts { from, into } => merge(checkout, *from, *into).await,
         BuyerRequest::CheckOut { cart, version, purchase } => {
             check_out(checkout, *cart, *version, purchase, None).await
@@ -84,6 +94,28 @@ async fn add_account(
     let created = AccountEvent::Created { id, kind: AccountKind::Customer, name: name.to_owned() };
     decided.changes.push(Change::Account(id, created));
     create(checkout, id.0, customer, decided).await
+}
+
+/// Returns `None` if a visitor cannot buy the SKU, or there is no such cart.
+fn line_price(
+    checkout: &Checkout<'_>,
+    cart: Uid,
+    sku_id: SkuId,
+    quantity: u32,
+    now_ms: i64,
+) -> FlowResult<Option<SeenPrice>> {
+    let view = ReadView::of(checkout.rows.as_ref())?;
+    let Some((mut cart, sku)) = view.content::<Cart>(cart)?.zip(view.sku(sku_id)?) else { return Ok(None) };
+    if !view.is_for_sale(&sku, true)? {
+        return Ok(None);
+    }
+    cart.set_line(CartLine { sku_id, quantity, seen_price: sku.terms.price.into() });
+
+    let rules = checkout.applied_rules()?;
+    let item = |sku| checkout.hosts.items.get(checkout.reign, sku, || ReadView::of(checkout.rows.as_ref()));
+    let options = QuoteOptions { now_ms, simulation: None, for_visitor: true };
+    let priced = CartQuote::new(&Supply::new(&view, &rules, &OwnChanges::default(), &item), &cart, &options)?;
+    Ok(Some(priced.unit_price(sku_id).unwrap_or(sku.terms.price).into()))
 }
 
 async fn merge(checkout: &Checkout<'_>, from: Uid, into: Uid) -> FlowResult<Decided> {

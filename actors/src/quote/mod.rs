@@ -6,6 +6,7 @@
 
 mod agents;
 mod buyer;
+mod cart;
 mod listed;
 mod shared_limits;
 mod stock;
@@ -36,6 +37,7 @@ pub(crate) use self::{
 };
 pub use self::{
     buyer::Simulation,
+    cart::{CartQuote, purchase_of},
     listed::{GuestPricing, ListedVariant, VariantOffer, shown_prices},
 };
 use crate::rules::ShopRules;
@@ -87,6 +89,23 @@ impl Quote {
             is_visitor,
             exceeds_unpaid_share,
             carrier_collects: false,
+        }
+    }
+}
+
+impl Supply<'_> {
+    /// Returns the quote that a buyer sees before ordering.
+    pub(crate) fn preview(
+        &self,
+        purchase: &Purchase,
+        options: &QuoteOptions,
+        is_restock: bool,
+    ) -> agora_storage::Result<Result<Quote, Rejection>> {
+        let of_buyer = |supply: &Supply<'_>| quote(supply, purchase, options, None, None, is_restock);
+        match self.for_buyer(purchase.account, &purchase.items, of_buyer)? {
+            Ok(quote) => Ok(Ok(quote)),
+            Err(QuoteError::Rejected(rejection)) => Ok(Err(rejection)),
+            Err(QuoteError::Storage(error)) => Err(error),
         }
     }
 }

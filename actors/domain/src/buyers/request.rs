@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::{customer::PasswordReset, identity::ProvenIdentity, moved_customer::MovedCustomer};
 use crate::{
     document::{AUDIT_LEVEL, SELLING_LEVEL, TERMS_LEVEL},
-    id::Uid,
+    id::{SkuId, Uid},
     privacy::Redaction,
     purchase::Purchase,
     rewrite::Rewrite,
@@ -43,6 +43,9 @@ pub enum BuyerRequest {
     /// Checks out like [`Self::CheckOut`], and creates the guest's account in the same transaction,
     /// unless it exists by then. `purchase` names no account.
     CheckOutAsNewGuest { cart: Uid, version: u64, purchase: Box<Purchase>, guest: Box<NewGuest> },
+    /// Performs a visitor's [`super::CartAction::SetLine`] with the price in the leader's rows, so that
+    /// the node that sends it need not be up to date.
+    SetCartLine { cart: Uid, sku_id: SkuId, quantity: u32, now_ms: i64 },
 }
 
 /// Sent between nodes, so its fields must never change.
@@ -60,7 +63,7 @@ impl BuyerRequest {
             Self::Register { .. } | Self::MergeCarts { .. } => SELLING_LEVEL,
             Self::CheckOut { purchase, .. } => purchase.required_level(),
             Self::MoveIn(_) | Self::Create { .. } | Self::SignUp { .. } | Self::Rewrite { .. } => AUDIT_LEVEL,
-            Self::CheckOutAsNewGuest { .. } => TERMS_LEVEL,
+            Self::CheckOutAsNewGuest { .. } | Self::SetCartLine { .. } => TERMS_LEVEL,
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The commands for carts that need feature level 9.
 
 use agora_domain::{
-    Command, Uid,
+    Command, SkuId, Uid,
     buyers::{BuyerRequest, NewGuest},
 };
 
@@ -9,6 +9,9 @@ pub(super) fn commands() -> impl Iterator<Item = Command> {
     let cart = Uid(7);
     let language = serde_json::from_str(r#""en""#).unwrap();
     let guest = Box::new(NewGuest { email: "ada@example.com".into(), name: "Ada".into(), language });
-    let requests = [BuyerRequest::CheckOutAsNewGuest { cart, version: 3, purchase: Box::default(), guest }];
+    let requests = [
+        BuyerRequest::CheckOutAsNewGuest { cart, version: 3, purchase: Box::default(), guest },
+        BuyerRequest::SetCartLine { cart, sku_id: SkuId(Uid(1)), quantity: 2, now_ms: 5 },
+    ];
     requests.into_iter().map(Command::Buyer)
 }

@@ -318,6 +318,11 @@ impl Call {
         Box::pin(pace(&self.api, self.network, estimate)).await
     }
 
+    /// Whether a basket is so small that a buyer needs no turn to have it priced.
+    pub fn is_quick_to_price(lines: usize) -> bool {
+        lines <= QUICK_LINES_MAX
+    }
+
     async fn price_in_turn<T: Send + 'static>(
         &self,
         lines: usize,

@@ -1,41 +1,11 @@
-//! Prices a cart as far as possible. A problem that would reject an order does not prevent that the
-//! cart is shown and corrected.
+//! The SKUs and prices of a cart, as the client of a request may see them.
 
-use agora_actors::{Quote, QuoteOptions, ReadView};
+use agora_actors::{CartQuote, ReadView};
 use agora_api_base::{
     endpoint::Call,
     response::problem::{ApiResult, Problem},
 };
-use agora_domain::{
-    Money, Rejection, Sku, SkuId,
-    address::Address,
-    buyers::{Cart, CartArea},
-    id::PrefixedId,
-    pricing::PromotionType,
-    purchase::{Destination, Purchase},
-};
-
-pub struct CartQuote {
-    /// Contains only the lines that are for sale.
-    pub purchase: Purchase,
-    /// Without shipping if the chosen method does not deliver.
-    pub quote: Option<Quote>,
-    /// The reason why the quote or its shipping is missing.
-    pub obstacle: Option<Rejection>,
-}
-
-/// Returns the purchase of everything in a cart.
-pub fn purchase_of(cart: &Cart) -> Purchase {
-    let address = |CartArea { country, region }| Box::new(Address { country, region, ..Address::default() });
-    Purchase {
-        account: cart.account(),
-        items: cart.lines.iter().map(|line| (line.sku_id, line.quantity)).collect(),
-        coupon_codes: cart.coupon_codes.clone(),
-        destination: cart.destination.clone().map(address).map(Destination::Address),
-        shipping_method: cart.shipping_method_id.map(PrefixedId::uid),
-        ..Purchase::default()
-    }
-}
+use agora_domain::{Sku, SkuId, buyers::Cart, id::PrefixedId};
 
 pub fn find_sku(view: &ReadView, id: SkuId) -> ApiResult<Sku> {
     view.sku(id)?.ok_or_else(|| Problem::not_found(SkuId::KIND, id.to_string()))
@@ -45,51 +15,6 @@ pub fn is_for_sale(call: &Call, view: &ReadView, sku: &Sku) -> ApiResult<bool> {
     view.is_for_sale(sku, call.caller.is_buyer()).map_err(Problem::storage)
 }
 
-fn quote_now(call: &Call, view: &ReadView, purchase: &Purchase) -> ApiResult<Result<Quote, Rejection>> {
-    let options =
-        QuoteOptions { now_ms: call.api.shop.wall_ms(), simulation: None, for_visitor: call.caller.is_buyer() };
-    call.api.shop.quote(view, purchase, &options).map_err(Problem::storage)
-}
-
-impl CartQuote {
-    pub fn new(call: &Call, view: &ReadView, cart: &Cart) -> ApiResult<Self> {
-        let mut purchase = purchase_of(cart);
-        if let (None, Some(email)) = (purchase.account, &cart.email) {
-            purchase.account = view.guest_with(email)?;
-        }
-        for (sku, quantity) in std::mem::take(&mut purchase.items) {
-            if is_for_sale(call, view, &find_sku(view, sku)?)? {
-                purchase.items.push((sku, quantity));
-            }
-        }
-        if purchase.items.is_empty() {
-            return Ok(Self { purchase, quote: None, obstacle: None });
-        }
-        let (mut quote, obstacle) = match quote_now(call, view, &purchase)? {
-            Ok(quote) => (Some(quote), None),
-            Err(obstacle) => {
-                purchase.shipping_method = None;
-                (quote_now(call, view, &purchase)?.ok(), Some(obstacle))
-            }
-        };
-        // Anybody can enter an e-mail address, so warnings must not tell what its guests have bought.
-        if let Some(quote) = quote.as_mut().filter(|quote| cart.account().is_none() && !quote.exceeded.is_empty()) {
-            let anonymous = quote_now(call, view, &Purchase { account: None, ..purchase.clone() })?;
-            quote.exceeded = anonymous.map(|quote| quote.exceeded).unwrap_or_default();
-        }
-        Ok(Self { purchase, quote, obstacle })
-    }
-
-    /// Returns the price of one unit as a product page shows it: after price lists, member prices and
-    /// flash sales, before other discounts.
-    pub fn unit_price(&self, sku: SkuId) -> Option<Money> {
-        let bill = &self.quote.as_ref()?.priced.bill;
-        let line = bill.lines.iter().find(|line| line.sku == sku && !line.gift)?;
-        let sets_price = |at: u32| {
-            bill.promotions.get(at as usize).is_some_and(|applied| applied.kind == PromotionType::MemberPrice)
-        };
-        let off_minor: i64 =
-            line.discounts.iter().filter(|off| sets_price(off.promotion)).map(|off| off.amount_minor).sum();
-        Some(Money::new((line.total_minor - off_minor).checked_div(line.quantity.into())?, bill.currency))
-    }
+pub fn quote_cart(call: &Call, view: &ReadView, cart: &Cart) -> ApiResult<CartQuote> {
+    call.api.shop.quote_cart(view, cart, call.caller.is_buyer()).map_err(Problem::storage)
 }

@@ -1,6 +1,6 @@
 //! A cart in a response: its contents with current prices, the choices for checking out, and warnings.
 
-use agora_actors::{ReadView, ShopRules};
+use agora_actors::{CartQuote, ReadView, ShopRules};
 use agora_api_base::{
     access::{auth::Principal, order_tokens::order_token},
     endpoint::Call,
@@ -30,7 +30,7 @@ use agora_domain::{
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::cart_quote::{CartQuote, find_sku, is_for_sale};
+use super::cart_quote::quote_cart;
 
 /// Number of orderable units at or below which a cart warns.
 const LOW_STOCK_UNITS: u64 = 5;
@@ -166,9 +166,9 @@ pub fn show_cart(call: &Call, view: &ReadView, stored: StoredCart, success: Succ
         cart.lines.clear();
     }
     let rules = call.api.shop.rules()?;
-    let mut priced = CartQuote::new(call, view, &cart)?;
+    let mut priced = quote_cart(call, view, &cart)?;
     let mut lines: Vec<CartLineView> =
-        cart.lines.iter().map(|line| show_line(call, view, &priced, line)).collect::<ApiResult<_>>()?;
+        cart.lines.iter().map(|line| show_line(view, &priced, line)).collect::<ApiResult<_>>()?;
     if let Some(language) = buyer_language(call)?
         && !lines.is_empty()
         && view.has_translations(language)?
@@ -229,9 +229,10 @@ pub fn gets_guest_tokens(call: &Call, view: &ReadView) -> ApiResult<bool> {
     Ok(call.caller.is_buyer() || !approval_rules(call, view)?.needs_second_person())
 }
 
-fn show_line(call: &Call, view: &ReadView, priced: &CartQuote, line: &CartLine) -> ApiResult<CartLineView> {
-    let sku = find_sku(view, line.sku_id)?;
-    let (sellable, terms) = (is_for_sale(call, view, &sku)?, sku.terms);
+fn show_line(view: &ReadView, priced: &CartQuote, line: &CartLine) -> ApiResult<CartLineView> {
+    // The view lacks a new SKU if this node could not catch up with a write, which must not fail for it.
+    let terms = view.sku(line.sku_id)?.map(|sku| sku.terms);
+    let sellable = priced.purchase.items.contains(&(line.sku_id, line.quantity));
     // A product that is not for sale may be a draft, whose page and next price are not public.
     let product = view.product_with(line.sku_id)?.filter(|_| sellable);
     let product = product.as_ref().map(|(_, product)| product);
@@ -239,8 +240,8 @@ fn show_line(call: &Call, view: &ReadView, priced: &CartQuote, line: &CartLine) 
         .and_then(|product| product.picture_of(product.variants.iter().find(|variant| variant.sku_id == line.sku_id)?));
     Ok(CartLineView {
         sku_id: Text(line.sku_id),
-        code: terms.code.to_string(),
-        name: terms.name.to_string(),
+        code: terms.as_ref().map(|terms| terms.code.clone()).unwrap_or_default(),
+        name: terms.as_ref().map(|terms| terms.name.clone()).unwrap_or_default(),
         quantity: line.quantity,
         sellable,
         unit_price: priced.unit_price(line.sku_id).unwrap_or(line.seen_price.into()).into(),

@@ -28,10 +28,10 @@ use agora_api_base::{
     },
 };
 use agora_domain::{
-    AccountId, Command, SkuId, Uid,
+    AccountId, Command, KeyRef, SkuId, Uid,
     agents::Agent,
     buyers::{BuyerRequest, Cart, CartAction, CartArea, CartChoice, CartLine},
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest},
+    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, TERMS_LEVEL},
     id::PrefixedId,
     people::Permission,
     pricing::{Coupon, ShippingMethod},
@@ -43,7 +43,8 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{
-    cart_quote::{CartQuote, find_sku, is_for_sale},
+    cart_freshness::{RECENT_MAX, recent_cart, view_after},
+    cart_quote::{find_sku, is_for_sale, quote_cart},
     cart_view::{CartView, show_cart},
 };
 
@@ -215,7 +216,16 @@ async fn read(call: Call) -> ApiResult<Reply> {
 
 async fn patch(mut call: Call) -> ApiResult<Reply> {
     let mut choices = parse::<CartPatch>(&call.body().await?)?.into_choices()?;
-    let (StoredCart { id, cart, .. }, view) = StoredCart::latest(&call).await?;
+    // Codes are checked against those that the cart has.
+    let has_codes =
+        choices.iter().any(|choice| matches!(choice, CartChoice::CouponCodes(_) | CartChoice::InviteCode(_)));
+    let recent = if has_codes { None } else { recent_cart(&call, RECENT_MAX).await };
+    let is_latest = recent.is_none();
+    let (StoredCart { id, cart, .. }, view) = match recent {
+        Some(recent) => recent,
+        None => StoredCart::latest(&call).await?,
+    };
+
     let (mut requested, masks) = (choices.clone(), call.code_masks()?);
     for pair in requested.iter_mut().zip(&mut choices) {
         if let (CartChoice::CouponCodes(sent), CartChoice::CouponCodes(codes)) = pair {
@@ -239,7 +249,11 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
         choices.retain(|choice| *choice != CartChoice::InviteCode(None) || cart.invite_code.is_some());
     }
     count_size(&call, &cart)?;
-    perform(&call, view, id, &CartAction::Choose(requested), &CartAction::Choose(choices)).await
+
+    let key = key_of(&call, id, &CartAction::Choose(requested))?;
+    let written = call.write_under(key, command(id, &CartAction::Choose(choices), call.api.shop.wall_ms())).await?;
+    let view = if is_latest { view } else { view_after(&call, view, &written).await };
+    show_written(&call, view, &written, Success::Ok).await
 }
 
 fn remove_repeats(codes: &mut Vec<String>) {
@@ -256,6 +270,22 @@ async fn put_line(mut call: Call) -> ApiResult<Reply> {
 
 async fn set_line(call: &Call, quantity: u32) -> ApiResult<Reply> {
     let sku_id = call.id::<SkuId>("sku_id")?;
+    let action = |price| CartAction::SetLine { sku_id, quantity, price };
+
+    if call.require_level(TERMS_LEVEL).is_ok()
+        && let Some((StoredCart { id, mut cart, .. }, view)) = recent_cart(call, RECENT_MAX).await
+        && let Some(sku) = view.sku(sku_id)?
+        && quantity > 0
+        && Call::is_quick_to_price(cart.lines.len() + 1)
+    {
+        cart.set_line(CartLine { sku_id, quantity, seen_price: sku.terms.price.into() });
+        count_size(call, &cart)?;
+
+        let request = BuyerRequest::SetCartLine { cart: id, sku_id, quantity, now_ms: call.api.shop.wall_ms() };
+        let written = call.write_under(key_of(call, id, &action(None))?, Command::Buyer(request)).await?;
+        return show_written(call, view_after(call, view, &written).await, &written, Success::Ok).await;
+    }
+
     let (StoredCart { id, mut cart, .. }, mut view) = StoredCart::latest(call).await?;
     let sku = find_sku(&view, sku_id)?;
     let list_price = sku.terms.price;
@@ -263,14 +293,16 @@ async fn set_line(call: &Call, quantity: u32) -> ApiResult<Reply> {
     if quantity > 0 && is_for_sale(call, &view, &sku)? {
         cart.set_line(CartLine { sku_id, quantity, seen_price: list_price.into() });
         let pricing = call.price_basket(cart.lines.len(), move |call| {
-            let quoted = CartQuote::new(call, &view, &cart)?.unit_price(sku_id);
+            let quoted = quote_cart(call, &view, &cart)?.unit_price(sku_id);
             Ok((Some(quoted.unwrap_or(list_price).into()), view, cart))
         });
         (price, view, cart) = pricing.await?;
     }
     count_size(call, &cart)?;
-    let action = |price| CartAction::SetLine { sku_id, quantity, price };
-    perform(call, view, id, &action(None), &action(price)).await
+
+    let key = key_of(call, id, &action(None))?;
+    let written = call.write_under(key, command(id, &action(price), call.api.shop.wall_ms())).await?;
+    show_written(call, view, &written, Success::Ok).await
 }
 
 /// A checkout is not counted, so a buyer who has reached the limit can still order.
@@ -281,21 +313,15 @@ fn count_size(call: &Call, cart: &Cart) -> ApiResult<()> {
     call.api.limits.count_cart(call.principal(), call.network.filter(|_| call.caller.is_buyer()), json_text(cart).len())
 }
 
-/// Performs an action. The fingerprint contains only its `requested` part, because a retry has
-/// another time and may find another price.
-async fn perform(
-    call: &Call,
-    view: ReadView,
-    id: Uid,
-    requested: &CartAction,
-    action: &CartAction,
-) -> ApiResult<Reply> {
-    let command = |action: &CartAction, now_ms: i64| {
-        let operation = DocumentOperation::Perform(json_text(&(action, now_ms)));
-        Command::Document(DocumentRequest { kind: Cart::KIND.number, id: Some(id), if_version: None, operation })
-    };
-    let written = call.write_under(call.key(&command(requested, 0))?, command(action, call.api.shop.wall_ms())).await?;
-    show_written(call, view, &written, Success::Ok).await
+fn command(id: Uid, action: &CartAction, now_ms: i64) -> Command {
+    let operation = DocumentOperation::Perform(json_text(&(action, now_ms)));
+    Command::Document(DocumentRequest { kind: Cart::KIND.number, id: Some(id), if_version: None, operation })
+}
+
+/// The fingerprint contains only the `requested` part of an action, because a retry has another time
+/// and may find another price.
+fn key_of(call: &Call, id: Uid, requested: &CartAction) -> ApiResult<KeyRef> {
+    call.key(&command(id, requested, 0))
 }
 
 async fn merge(mut call: Call) -> ApiResult<Reply> {
@@ -314,7 +340,6 @@ async fn show_read(call: &Call, view: ReadView, stored: StoredCart, success: Suc
     call.price_basket(lines, show).await
 }
 
-/// `view` is from before the write: waiting for a later one could fail a request that has succeeded.
 async fn show_written(call: &Call, view: ReadView, written: &Written, success: Success) -> ApiResult<Reply> {
     let stored = StoredCart::new(written_document(written)?)?;
     let reply =

@@ -3,7 +3,7 @@
 //! This node reads the cart and makes a purchase of it. The leader places the order and closes the
 //! cart in one transaction, and only if the cart still has the version that was read.
 
-use agora_actors::{Consistency, ReadView};
+use agora_actors::{Consistency, ReadView, purchase_of};
 use agora_api_base::{
     access::{identity::read, permissions::OpenTo},
     documents::json_text,
@@ -45,7 +45,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{cart_quote::purchase_of, cart_view::gets_guest_tokens};
+use super::cart_view::gets_guest_tokens;
 use crate::orders::{OrderView, hidden_codes::has_hidden_code, replies::ORDERS};
 
 /// A version that no cart has.

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use agora_actors::{Quote, QuoteOptions, ReadView, ShopRules};
+use agora_actors::{Quote, QuoteOptions, ReadView, ShopRules, purchase_of};
 use agora_api_base::{
     access::auth::Access,
     endpoint::{Call, Endpoint},
@@ -27,8 +27,6 @@ use agora_domain::{
 };
 use schemars::JsonSchema;
 use serde::Serialize;
-
-use super::cart_quote::purchase_of;
 
 /// Time after its last change for which a cart is listed, in milliseconds.
 const RECENT_MS: i64 = 7 * 24 * 60 * 60 * 1_000;

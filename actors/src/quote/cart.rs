@@ -1,0 +1,83 @@
+//! Prices a cart as far as possible. A problem that would reject an order does not prevent that the
+//! cart is shown and corrected.
+
+use agora_domain::{
+    Money, Rejection, SkuId,
+    address::Address,
+    buyers::{Cart, CartArea},
+    id::PrefixedId,
+    pricing::PromotionType,
+    purchase::{Destination, Purchase},
+};
+use agora_storage::Result;
+
+use super::{Quote, QuoteOptions, Supply};
+
+pub struct CartQuote {
+    /// Contains only the lines that are for sale.
+    pub purchase: Purchase,
+    /// Without shipping if the chosen method does not deliver.
+    pub quote: Option<Quote>,
+    /// The reason why the quote or its shipping is missing.
+    pub obstacle: Option<Rejection>,
+}
+
+/// Returns the purchase of everything in a cart.
+pub fn purchase_of(cart: &Cart) -> Purchase {
+    let address = |CartArea { country, region }| Box::new(Address { country, region, ..Address::default() });
+    Purchase {
+        account: cart.account(),
+        items: cart.lines.iter().map(|line| (line.sku_id, line.quantity)).collect(),
+        coupon_codes: cart.coupon_codes.clone(),
+        destination: cart.destination.clone().map(address).map(Destination::Address),
+        shipping_method: cart.shipping_method_id.map(PrefixedId::uid),
+        ..Purchase::default()
+    }
+}
+
+impl CartQuote {
+    pub(crate) fn new(supply: &Supply<'_>, cart: &Cart, options: &QuoteOptions) -> Result<Self> {
+        let quote_of = |purchase: &Purchase| supply.preview(purchase, options, false);
+
+        let mut purchase = purchase_of(cart);
+        if let (None, Some(email)) = (purchase.account, &cart.email) {
+            purchase.account = supply.view.guest_with(email)?;
+        }
+        for (sku, quantity) in std::mem::take(&mut purchase.items) {
+            if let Some(found) = supply.sku(sku)?
+                && supply.view.is_for_sale(&found, options.for_visitor)?
+            {
+                purchase.items.push((sku, quantity));
+            }
+        }
+        if purchase.items.is_empty() {
+            return Ok(Self { purchase, quote: None, obstacle: None });
+        }
+        let (mut quote, obstacle) = match quote_of(&purchase)? {
+            Ok(quote) => (Some(quote), None),
+            Err(obstacle) => {
+                purchase.shipping_method = None;
+                (quote_of(&purchase)?.ok(), Some(obstacle))
+            }
+        };
+        // Anybody can enter an e-mail address, so warnings must not tell what its guests have bought.
+        if let Some(quote) = quote.as_mut().filter(|quote| cart.account().is_none() && !quote.exceeded.is_empty()) {
+            let anonymous = quote_of(&Purchase { account: None, ..purchase.clone() })?;
+            quote.exceeded = anonymous.map(|quote| quote.exceeded).unwrap_or_default();
+        }
+        Ok(Self { purchase, quote, obstacle })
+    }
+
+    /// Returns the price of one unit as a product page shows it: after price lists, member prices and
+    /// flash sales, before other discounts.
+    pub fn unit_price(&self, sku: SkuId) -> Option<Money> {
+        let bill = &self.quote.as_ref()?.priced.bill;
+        let line = bill.lines.iter().find(|line| line.sku == sku && !line.gift)?;
+        let sets_price = |at: u32| {
+            bill.promotions.get(at as usize).is_some_and(|applied| applied.kind == PromotionType::MemberPrice)
+        };
+        let off_minor: i64 =
+            line.discounts.iter().filter(|off| sets_price(off.promotion)).map(|off| off.amount_minor).sum();
+        Some(Money::new((line.total_minor - off_minor).checked_div(line.quantity.into())?, bill.currency))
+    }
+}
