@@ -193,7 +193,9 @@ impl Cart {
         CodedRefusal::new(RefusalCode::QuoteStale, detail, &json!({"reason": reason, "order_no": self.order_no}))
     }
 
-    fn changed_at(self, now_ms: i64) -> Self {
+    /// Sets the expiry, which depends on whether the cart has lines.
+    #[must_use]
+    pub fn changed_at(self, now_ms: i64) -> Self {
         let lifetime_ms = if self.lines.is_empty() { EMPTY_CART_MS } else { CART_MS };
         Self { expires_at: Timestamp::from_ms(now_ms.saturating_add(lifetime_ms)).unwrap_or(self.expires_at), ..self }
     }
@@ -206,7 +208,7 @@ impl Cart {
         }
     }
 
-    fn choose(&mut self, choice: CartChoice) {
+    pub fn choose(&mut self, choice: CartChoice) {
         match choice {
             CartChoice::CouponCodes(codes) => self.coupon_codes = codes,
             CartChoice::Destination(area) => self.destination = area,

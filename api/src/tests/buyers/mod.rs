@@ -5,6 +5,7 @@ mod checkout;
 mod contact_data;
 mod customers;
 mod exports;
+mod filled_carts;
 mod handling;
 mod identities;
 mod limits;

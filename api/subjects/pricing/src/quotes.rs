@@ -102,7 +102,7 @@ struct ShippingOptions {
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "ShippingOption")]
 pub struct ShippingOptionView {
-    shipping_method_id: DocumentId<ShippingMethod>,
+    pub shipping_method_id: DocumentId<ShippingMethod>,
     /// The code of the method.
     code: String,
     name: String,

@@ -7,10 +7,25 @@
 use std::time::Duration;
 
 use agora_actors::{Consistency, ReadView, Written};
-use agora_api_base::{access::identity::read, endpoint::Call, shared::buyers::cart_access::StoredCart};
+use agora_api_base::{
+    access::identity::read,
+    endpoint::Call,
+    request::headers::{Freshness, Reading, freshness},
+    shared::buyers::cart_access::StoredCart,
+};
 
 /// Maximum age of the view before a write. A node that lags more would hardly reach the write's index.
 pub const RECENT_MAX: Duration = Duration::from_secs(1);
+/// Maximum age of the prices in a write with `Consistency: bounded`.
+const BOUNDED_MAX: Duration = Duration::from_millis(100);
+
+/// Returns the age of prices that the client accepts. An invalid header is ignored, as in other writes.
+pub fn accepted_age(call: &Call) -> Option<Duration> {
+    let Freshness { consistency, min_index } = freshness(&call.headers, Reading::One).ok()?;
+    let Consistency::Bounded { max_staleness } = consistency else { return None };
+    let has_index = call.api.shop.cluster().applied_index() >= min_index.unwrap_or(0);
+    has_index.then_some(max_staleness.min(BOUNDED_MAX))
+}
 
 /// Returns `None` for staff and programs, and if such a view needs a barrier.
 pub async fn recent_view(call: &Call, max_staleness: Duration) -> Option<ReadView> {

@@ -251,7 +251,7 @@ fn show_line(view: &ReadView, priced: &CartQuote, line: &CartLine) -> ApiResult<
 }
 
 /// Returns the shipping methods that deliver to the cart's destination.
-fn deliveries(call: &Call, view: &ReadView, priced: &CartQuote) -> ApiResult<Vec<ShippingOptionView>> {
+pub fn deliveries(call: &Call, view: &ReadView, priced: &CartQuote) -> ApiResult<Vec<ShippingOptionView>> {
     if priced.quote.is_none() || priced.purchase.destination.is_none() {
         return Ok(Vec::new());
     }

@@ -1,7 +1,5 @@
 //! `/carts`: creating, changing and merging carts.
 
-use std::collections::BTreeSet;
-
 use agora_actors::{Consistency, ReadView, Written};
 use agora_api_base::{
     access::{
@@ -15,26 +13,20 @@ use agora_api_base::{
         body::{parse, parse_or_empty},
         check::Check,
         headers::Reading,
-        inputs::{GivenId, Omittable, Ranged},
+        inputs::Ranged,
     },
     response::{
         problem::{ApiResult, Code, FieldError, Problem, Success},
         reply::Reply,
     },
-    shared::{
-        buyers::{cart_access::StoredCart, check_buyer_email},
-        postal_address::AddressBody,
-        purchase_body::{CouponCodes, check_coupon_codes},
-    },
+    shared::buyers::cart_access::StoredCart,
 };
 use agora_domain::{
     AccountId, Command, KeyRef, SkuId, Uid,
-    agents::Agent,
-    buyers::{BuyerRequest, Cart, CartAction, CartArea, CartChoice, CartLine},
-    document::{DocumentBody, DocumentId, DocumentOperation, DocumentRequest, TERMS_LEVEL},
+    buyers::{BuyerRequest, Cart, CartAction, CartChoice, CartLine},
+    document::{DocumentBody, DocumentOperation, DocumentRequest, TERMS_LEVEL},
     id::PrefixedId,
     people::Permission,
-    pricing::{Coupon, ShippingMethod},
     sku::QUANTITY_UNITS_MAX,
     time::Timestamp,
 };
@@ -43,7 +35,8 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{
-    cart_freshness::{RECENT_MAX, recent_cart, view_after},
+    cart_contents::{CartContents, CartPatch, NewCart, cheapest_shipping, check_codes, remove_repeats},
+    cart_freshness::{RECENT_MAX, accepted_age, recent_cart, view_after},
     cart_quote::{find_sku, is_for_sale, quote_cart},
     cart_view::{CartView, show_cart},
 };
@@ -61,6 +54,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .requires(Access::Visitor)
             .about("Creates a guest's cart with its token. For an account, returns its open cart or creates one.")
             .optional_body::<NewCart>()
+.may_fail_with(&[Code::NotFound, Code::SkuNotSellable])
             .creates::<CartView>(),
         Endpoint::get(ONE, Access::Shop, "getCart", read)
             .needs(Permission::OrdersRead)
@@ -93,15 +87,6 @@ pub fn endpoints() -> Vec<Endpoint> {
     ]
 }
 
-#[derive(Default, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct NewCart {
-    /// For staff and programs: returns this account's open cart, and creates it if necessary.
-    user_id: Option<GivenId<AccountId>>,
-    /// An agent's code for the cart. An invalid one is left out.
-    invite_code: Option<String>,
-}
-
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct CartQuantity {
@@ -116,62 +101,33 @@ struct CartMerge {
     cart_token: String,
 }
 
-#[derive(Default, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-struct CartPatch {
-    #[schemars(with = "Option<CouponCodes>")]
-    coupon_codes: Omittable<Option<Vec<String>>>,
-    destination: Omittable<Option<AddressBody>>,
-    shipping_method_id: Omittable<Option<GivenId<DocumentId<ShippingMethod>>>>,
-    /// That of a guest.
-    email: Omittable<Option<String>>,
-    invite_code: Omittable<Option<String>>,
-}
-
-impl CartPatch {
-    fn into_choices(self) -> ApiResult<Vec<CartChoice>> {
-        let (mut check, mut choices) = (Check::default(), Vec::new());
-        if let Some(typed) = self.coupon_codes.0 {
-            let codes = check_coupon_codes(&mut check, "", typed.unwrap_or_default());
-            choices.push(CartChoice::CouponCodes(codes.iter().map(|code| Coupon::normal_code(code)).collect()));
-        }
-        if let Some(given) = self.destination.0 {
-            let address = given.and_then(|given| check.read("/destination", given));
-            choices
-                .push(CartChoice::Destination(address.map(|to| CartArea { country: to.country, region: to.region })));
-        }
-        if let Some(id) = self.shipping_method_id.0 {
-            choices.push(CartChoice::ShippingMethod(check.value("/shipping_method_id", id)));
-        }
-        if let Some(email) = self.email.0 {
-            choices.push(CartChoice::Email(email.and_then(|email| check_buyer_email(&mut check, &email))));
-        }
-        if let Some(typed) = self.invite_code.0 {
-            choices.push(CartChoice::InviteCode(typed.as_deref().map(Agent::normal_code)));
-        }
-        Ok(check.done(Some(choices))?)
-    }
-}
-
 async fn open(mut call: Call) -> ApiResult<Reply> {
     call.check_public()?;
-    let given = parse_or_empty::<NewCart>(&call.body().await?)?;
+    let mut given = parse_or_empty::<NewCart>(&call.body().await?)?;
     let mut check = Check::default();
-    let named = check.value("/user_id", given.user_id);
+    let named = check.value("/user_id", given.user_id.take());
     let own = if let Principal::Customer(own) = call.principal() { Some(own) } else { None };
     let account = check.done(Some(named))?.or(own);
-    let invite_code = match given.invite_code {
+
+    let typed_code = given.invite_code.take();
+    let contents = given.into_contents()?;
+    if account.is_some() && contents != CartContents::default() {
+        let message = "an account may have a cart already: open it without lines and choices, then change it";
+        return Err(Problem::invalid(FieldError::body("", "INVALID", message)));
+    }
+
+    let invite_code = match typed_code {
         // An old link must not keep a buyer from shopping, so an invalid code is left out.
         Some(typed) => call.inviter(&typed).await?.map(|(_, agent)| agent.invite_code),
         None => None,
     };
     let invite_code = invite_code.as_deref();
-    let Some(account) = account else { return create(&call, None, invite_code).await };
+    let Some(account) = account else { return create(&call, None, invite_code, contents).await };
     call.check_account(account)?;
     if let Some(reply) = open_cart_of(&call, account, invite_code).await? {
         return Ok(reply);
     }
-    match create(&call, Some(account), invite_code).await {
+    match create(&call, Some(account), invite_code, contents).await {
         // Another request has created the account's cart at the same time.
         Err(problem) if problem.code == Code::DuplicateExternalId => {
             open_cart_of(&call, account, invite_code).await?.ok_or(problem)
@@ -197,13 +153,19 @@ async fn open_cart_of(call: &Call, account: AccountId, invite_code: Option<&str>
     show_read(call, view, stored, Success::Created).await.map(Some)
 }
 
-async fn create(call: &Call, account: Option<AccountId>, invite_code: Option<&str>) -> ApiResult<Reply> {
+async fn create(
+    call: &Call,
+    account: Option<AccountId>,
+    invite_code: Option<&str>,
+    contents: CartContents,
+) -> ApiResult<Reply> {
     call.count_write()?;
-    let mut cart = Cart::new(account, Timestamp::clamped(call.api.shop.wall_ms()));
+    let now = Timestamp::clamped(call.api.shop.wall_ms());
+    let (mut cart, view) = contents.fill(call, Cart::new(account, now)).await?;
     cart.invite_code = invite_code.map(str::to_owned);
     count_size(call, &cart)?;
-    let operation = DocumentOperation::Create(json_text(&cart));
-    let view = call.api.shop.read_local()?;
+
+    let operation = DocumentOperation::Create(json_text(&cart.changed_at(now.ms())));
     show_written(call, view, &write_unkeyed::<Cart>(call, None, None, operation).await?, Success::Created).await
 }
 
@@ -215,27 +177,29 @@ async fn read(call: Call) -> ApiResult<Reply> {
 }
 
 async fn patch(mut call: Call) -> ApiResult<Reply> {
-    let mut choices = parse::<CartPatch>(&call.body().await?)?.into_choices()?;
+    let given = parse::<CartPatch>(&call.body().await?)?;
+    let wants_cheapest = given.cheapest_shipping;
+    let mut choices = given.into_choices()?;
+
     // Codes are checked against those that the cart has.
     let has_codes =
         choices.iter().any(|choice| matches!(choice, CartChoice::CouponCodes(_) | CartChoice::InviteCode(_)));
-    let recent = if has_codes { None } else { recent_cart(&call, RECENT_MAX).await };
+    let age_max = if wants_cheapest { accepted_age(&call) } else { Some(RECENT_MAX) };
+    let recent = match age_max {
+        Some(age) if !has_codes => recent_cart(&call, age).await,
+        _ => None,
+    };
     let is_latest = recent.is_none();
-    let (StoredCart { id, cart, .. }, view) = match recent {
+    let (StoredCart { id, mut cart, .. }, mut view) = match recent {
         Some(recent) => recent,
         None => StoredCart::latest(&call).await?,
     };
 
-    let (mut requested, masks) = (choices.clone(), call.code_masks()?);
+    let mut requested = choices.clone();
     for pair in requested.iter_mut().zip(&mut choices) {
         if let (CartChoice::CouponCodes(sent), CartChoice::CouponCodes(codes)) = pair {
-            if let Some(masks) = &masks {
-                masks.unmask(codes, &cart.coupon_codes)?;
-            }
             remove_repeats(sent);
-            remove_repeats(codes);
-            let added: Vec<String> = codes.iter().filter(|code| !cart.coupon_codes.contains(code)).cloned().collect();
-            call.check_guesses(&added).await?;
+            check_codes(&call, codes, &cart.coupon_codes).await?;
         }
     }
     for choice in &choices {
@@ -250,15 +214,25 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     }
     count_size(&call, &cart)?;
 
-    let key = key_of(&call, id, &CartAction::Choose(requested))?;
+    if wants_cheapest {
+        for choice in &choices {
+            cart.choose(choice.clone());
+        }
+        let pricing = call.price_basket(cart.lines.len(), move |call| {
+            choices.extend(cheapest_shipping(call, &view, &cart, &quote_cart(call, &view, &cart)?)?);
+            Ok((choices, view))
+        });
+        (choices, view) = pricing.await?;
+    }
+
+    let key = if wants_cheapest {
+        call.key_of_content(json_text(&(id.to_string(), requested, "cheapest_shipping")).as_bytes())?
+    } else {
+        key_of(&call, id, &CartAction::Choose(requested))?
+    };
     let written = call.write_under(key, command(id, &CartAction::Choose(choices), call.api.shop.wall_ms())).await?;
     let view = if is_latest { view } else { view_after(&call, view, &written).await };
     show_written(&call, view, &written, Success::Ok).await
-}
-
-fn remove_repeats(codes: &mut Vec<String>) {
-    let mut seen = BTreeSet::new();
-    codes.retain(|code| seen.insert(code.clone()));
 }
 
 async fn put_line(mut call: Call) -> ApiResult<Reply> {

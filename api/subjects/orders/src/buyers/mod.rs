@@ -1,5 +1,6 @@
 //! The carts of customers and guests, and their checkout.
 
+mod cart_contents;
 mod cart_freshness;
 mod cart_quote;
 pub mod cart_view;

@@ -1,0 +1,206 @@
+//! The lines and choices that a request gives a cart.
+
+use std::collections::BTreeSet;
+
+use agora_actors::{CartQuote, Consistency, ReadView};
+use agora_api_base::{
+    access::identity::read,
+    endpoint::Call,
+    request::{
+        check::Check,
+        inputs::{GivenId, Omittable},
+    },
+    response::problem::{ApiResult, Problem},
+    shared::{
+        buyers::check_buyer_email,
+        items::GivenItems,
+        postal_address::AddressBody,
+        purchase_body::{CouponCodes, check_coupon_codes},
+    },
+};
+use agora_domain::{
+    AccountId, Rejection, SkuId,
+    agents::Agent,
+    buyers::{Cart, CartArea, CartChoice, CartLine},
+    document::DocumentId,
+    pricing::{Coupon, ShippingMethod},
+};
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use super::{
+    cart_freshness::{accepted_age, recent_view},
+    cart_quote::{find_sku, is_for_sale, quote_cart},
+    cart_view::deliveries,
+};
+
+/// A guest's cart can begin with lines and choices. An account's takes only `invite_code`.
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewCart {
+    /// For staff and programs: returns this account's open cart, and creates it if necessary.
+    pub user_id: Option<GivenId<AccountId>>,
+    /// An agent's code for the cart. An invalid one is left out.
+    pub invite_code: Option<String>,
+    /// All must be for sale, or no cart is created.
+    lines: Option<GivenItems>,
+    #[schemars(with = "Option<CouponCodes>")]
+    coupon_codes: Option<Vec<String>>,
+    destination: Option<AddressBody>,
+    shipping_method_id: Option<GivenId<DocumentId<ShippingMethod>>>,
+    /// Selects the cheapest of the cart's `shipping_methods`, unless the selected one is among them.
+    #[serde(default)]
+    cheapest_shipping: bool,
+    /// That of a guest.
+    email: Option<String>,
+}
+
+/// The valid lines and choices of a [`NewCart`].
+#[derive(Default, PartialEq)]
+pub struct CartContents {
+    lines: Vec<(SkuId, u32)>,
+    choices: Vec<CartChoice>,
+    cheapest_shipping: bool,
+}
+
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct CartPatch {
+    #[schemars(with = "Option<CouponCodes>")]
+    coupon_codes: Omittable<Option<Vec<String>>>,
+    destination: Omittable<Option<AddressBody>>,
+    shipping_method_id: Omittable<Option<GivenId<DocumentId<ShippingMethod>>>>,
+    /// Selects the cheapest of the cart's `shipping_methods`, unless the selected one is among them.
+    pub cheapest_shipping: bool,
+    /// That of a guest.
+    email: Omittable<Option<String>>,
+    invite_code: Omittable<Option<String>>,
+}
+
+impl CartPatch {
+    pub fn into_choices(self) -> ApiResult<Vec<CartChoice>> {
+        let (mut check, mut choices) = (Check::default(), Vec::new());
+        if let Some(typed) = self.coupon_codes.0 {
+            let codes = check_coupon_codes(&mut check, "", typed.unwrap_or_default());
+            choices.push(CartChoice::CouponCodes(codes.iter().map(|code| Coupon::normal_code(code)).collect()));
+        }
+        if let Some(given) = self.destination.0 {
+            let address = given.and_then(|given| check.read("/destination", given));
+            choices
+                .push(CartChoice::Destination(address.map(|to| CartArea { country: to.country, region: to.region })));
+        }
+        if let Some(id) = self.shipping_method_id.0 {
+            choices.push(CartChoice::ShippingMethod(check.value("/shipping_method_id", id)));
+        }
+        if let Some(email) = self.email.0 {
+            choices.push(CartChoice::Email(email.and_then(|email| check_buyer_email(&mut check, &email))));
+        }
+        if let Some(typed) = self.invite_code.0 {
+            choices.push(CartChoice::InviteCode(typed.as_deref().map(Agent::normal_code)));
+        }
+        Ok(check.done(Some(choices))?)
+    }
+}
+
+impl NewCart {
+    pub fn into_contents(self) -> ApiResult<CartContents> {
+        let mut check = Check::default();
+        let lines = self.lines.and_then(|lines| check.read("/lines", lines));
+        let lines = check.done(Some(lines.unwrap_or_default()))?;
+
+        let patch = CartPatch {
+            coupon_codes: Omittable(self.coupon_codes.map(Some)),
+            destination: Omittable(self.destination.map(Some)),
+            shipping_method_id: Omittable(self.shipping_method_id.map(Some)),
+            email: Omittable(self.email.map(Some)),
+            ..CartPatch::default()
+        };
+        Ok(CartContents { lines, choices: patch.into_choices()?, cheapest_shipping: self.cheapest_shipping })
+    }
+}
+
+impl CartContents {
+    /// Fills a new cart. Also returns the view from which its prices are.
+    pub async fn fill(self, call: &Call, mut cart: Cart) -> ApiResult<(Cart, ReadView)> {
+        let view;
+        (cart.lines, view) = self.read_lines(call).await?;
+        for choice in self.choices {
+            cart.choose(choice);
+        }
+        check_codes(call, &mut cart.coupon_codes, &[]).await?;
+
+        let pricing = call.price_basket(cart.lines.len(), move |call| {
+            let priced = quote_cart(call, &view, &cart)?;
+            for line in &mut cart.lines {
+                line.seen_price = priced.unit_price(line.sku_id).map_or(line.seen_price, Into::into);
+            }
+            if self.cheapest_shipping
+                && let Some(choice) = cheapest_shipping(call, &view, &cart, &priced)?
+            {
+                cart.choose(choice);
+            }
+            Ok((cart, view))
+        });
+        pricing.await
+    }
+
+    async fn read_lines(&self, call: &Call) -> ApiResult<(Vec<CartLine>, ReadView)> {
+        if self.lines.is_empty() {
+            return Ok((Vec::new(), call.api.shop.read_local()?));
+        }
+
+        if let Some(age) = accepted_age(call)
+            && let Some(view) = recent_view(call, age).await
+            && let Ok(lines) = self.lines_in(call, &view)
+        {
+            return Ok((lines, view));
+        }
+
+        let view = read(&call.api, Consistency::Linearizable, None).await?;
+        Ok((self.lines_in(call, &view)?, view))
+    }
+
+    fn lines_in(&self, call: &Call, view: &ReadView) -> ApiResult<Vec<CartLine>> {
+        let mut lines = Vec::new();
+        let mut withdrawn = Vec::new();
+        for &(sku_id, quantity) in &self.lines {
+            let sku = find_sku(view, sku_id)?;
+            if is_for_sale(call, view, &sku)? {
+                lines.push(CartLine { sku_id, quantity, seen_price: sku.terms.price.into() });
+            } else {
+                withdrawn.push(sku_id);
+            }
+        }
+
+        if withdrawn.is_empty() { Ok(lines) } else { Err(Box::new(Problem::from(&Rejection::NotSellable(withdrawn)))) }
+    }
+}
+
+/// Returns the choice of the cheapest method; `None` if the cart's own delivers, or none does.
+pub fn cheapest_shipping(
+    call: &Call,
+    view: &ReadView,
+    cart: &Cart,
+    priced: &CartQuote,
+) -> ApiResult<Option<CartChoice>> {
+    let options = deliveries(call, view, priced)?;
+    let is_available = options.iter().any(|option| Some(option.shipping_method_id) == cart.shipping_method_id);
+    let cheapest = options.first().filter(|_| !is_available);
+    Ok(cheapest.map(|option| CartChoice::ShippingMethod(Some(option.shipping_method_id))))
+}
+
+/// Prepares the coupon codes that replace the `present` ones, and counts the guesses among them.
+pub async fn check_codes(call: &Call, codes: &mut Vec<String>, present: &[String]) -> ApiResult<()> {
+    if let Some(masks) = call.code_masks()? {
+        masks.unmask(codes, present)?;
+    }
+    remove_repeats(codes);
+
+    let added: Vec<String> = codes.iter().filter(|code| !present.contains(code)).cloned().collect();
+    call.check_guesses(&added).await
+}
+
+pub fn remove_repeats(codes: &mut Vec<String>) {
+    let mut seen = BTreeSet::new();
+    codes.retain(|code| seen.insert(code.clone()));
+}
