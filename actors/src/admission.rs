@@ -15,6 +15,8 @@
 //! the same, so no node can displace the others at the leader, and few writes are forwarded only to
 //! be rejected.
 //!
+//! The steps of a purchase have gates of their own, see `purchase_gate`.
+//!
 //! **Invariants**
 //!
 //! - The limit never falls below [`LEAST`].
@@ -33,6 +35,8 @@ use std::{
 
 use agora_raft::Clock;
 use parking_lot::Mutex;
+
+use crate::purchase_gate::PurchaseGate;
 
 /// One in this many places is reserved for retries of requests that may have been sent before.
 const RETRY_RESERVE: u64 = 8;
@@ -198,18 +202,25 @@ impl Drop for Place<'_> {
     }
 }
 
-/// Both gates of a node.
+/// The gates of a node.
 pub(crate) struct Gates {
     /// Writes that this node's clients wait for.
     pub(crate) asked: Gate,
     /// Writes that this node decides as leader.
     pub(crate) deciding: Gate,
+    pub(crate) asked_purchases: PurchaseGate,
+    pub(crate) deciding_purchases: PurchaseGate,
 }
 
 impl Gates {
-    /// Creates two gates that admit up to `max` pending writes each, including retries.
+    /// Each [`Gate`] admits up to `max` pending writes, including retries.
     pub(crate) fn new(clock: &Arc<dyn Clock>, max: u64) -> Self {
-        Self { asked: Gate::new(clock, max), deciding: Gate::new(clock, max) }
+        Self {
+            asked: Gate::new(clock, max),
+            deciding: Gate::new(clock, max),
+            asked_purchases: PurchaseGate::new(clock, max),
+            deciding_purchases: PurchaseGate::new(clock, max),
+        }
     }
 }
 

@@ -27,6 +27,7 @@ use crate::{
     inflight::{Entered, InFlight, Ticket},
     node::ShopNode,
     order_counter::OrderCounter,
+    purchase_gate::PurchaseStage,
     request::{Attempt, WriteError, WriteRequest, Written},
     spans::{self, OpenSpan, SpanRole},
 };
@@ -62,8 +63,9 @@ impl Leader {
         if let Err(error) = self.check_level(&request.command) {
             return Attempt::No(error);
         }
+        let stage = PurchaseStage::of(&request.command);
         // Checked before the lookups below, because a rejection must cost less than a decision.
-        if !retry && self.node.gates.deciding.is_full() && !self.remembers(request.key.hash) {
+        if !retry && stage.is_none() && self.node.gates.deciding.is_full() && !self.remembers(request.key.hash) {
             return self.turn_away();
         }
         let mut ticket = match self.inflight.enter(request.key) {
@@ -89,7 +91,11 @@ impl Leader {
             }
             Err(error) => return Attempt::No(WriteError::Internal(error.to_string())),
         }
-        let Some(_place) = self.node.gates.deciding.enter(retry) else { return self.turn_away() };
+        let place = if stage.is_none() { self.node.gates.deciding.enter(retry) } else { None };
+        let purchase_place = stage.and_then(|stage| self.node.gates.deciding_purchases.enter(stage, retry));
+        if place.is_none() && purchase_place.is_none() {
+            return self.turn_away();
+        }
         let mut deciding = OpenSpan::child("decide", SpanRole::Internal);
         deciding.set_error(Some("not decided"));
         let propose =

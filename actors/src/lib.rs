@@ -21,7 +21,7 @@
 //! | [`grant`], [`host`], [`hosts`] | one entity: messages and grants, its actor, the registry |
 //! | [`checkout`], `refusals`, `flows` | one request: collecting grants, then a file per subject |
 //! | `settings`, `stock_signals`, [`machine`] | applies log entries to the rows and to what is in memory |
-//! | [`admission`], `node` | the limit on pending writes, and state shared by the modules below |
+//! | `purchase_gate`, [`admission`], `node` | the limit on pending writes, and state shared by the modules below |
 //! | [`inflight`], `leader` | one write on the leader: idempotency, decision, journal |
 //! | `due_rows`, `due_queues`, [`timers`] | work that is due at a certain time |
 //! | [`external`] | calls to external services; `machine` and `node` use only its shared state |
@@ -75,6 +75,7 @@ mod node;
 mod order_counter;
 mod paced_checks;
 mod payment_counts;
+mod purchase_gate;
 mod quote;
 pub mod read;
 mod refusals;

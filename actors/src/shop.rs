@@ -260,7 +260,8 @@ impl Shop {
     /// Returns the current values of all counters and gauges.
     pub fn metrics(&self) -> ShopMetrics {
         let node = &self.inner.node;
-        node.counters.read(node.hosts.residents(), node.gates.deciding.inside())
+        node.counters
+            .read(node.hosts.residents(), node.gates.deciding.inside() + node.gates.deciding_purchases.pending())
     }
 
     /// Returns the name and the counters of each kind of entity. They change only on the leader.
@@ -387,6 +388,15 @@ impl Shop {
     /// [`WriteError::Overloaded`].
     pub fn admit(&self, key_hash: impl FnOnce() -> u128) -> Result<(), WriteError> {
         self.inner.writes.admit(key_hash)
+    }
+
+    /// Rejects a new cart while the purchases that have begun need all the capacity.
+    ///
+    /// # Errors
+    /// [`WriteError::Overloaded`].
+    pub fn admit_new_cart(&self) -> Result<(), WriteError> {
+        let node = &self.inner.node;
+        if node.gates.asked_purchases.is_overloaded() { Err(node.overloaded()) } else { Ok(()) }
     }
 
     /// Submits a write to the leader, on whichever node it is, and retries with the same key until

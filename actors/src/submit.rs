@@ -20,6 +20,7 @@ use crate::{
     leader::Leader,
     metrics::ShopCounters,
     node::{LEADER_WAIT, ShopNode},
+    purchase_gate::PurchaseStage,
     request::{Attempt, WriteError, WriteRequest, Written},
     spans::{OpenSpan, SpanRole},
 };
@@ -59,9 +60,13 @@ impl Submitter {
     /// See [`crate::Shop::submit`].
     pub(crate) async fn submit(&self, request: WriteRequest, deadline: Instant) -> Result<Written, WriteError> {
         let begun = self.node.now();
-        let place = self.node.gates.asked.count();
+        let is_purchase = PurchaseStage::of(&request.command).is_some();
+        let place = (!is_purchase).then(|| self.node.gates.asked.count());
+        let _purchase_place = is_purchase.then(|| self.node.gates.asked_purchases.count());
         let result = self.place(request, deadline).await;
-        if result == Err(WriteError::CROWDED) {
+        if let Some(place) = place
+            && result == Err(WriteError::CROWDED)
+        {
             place.turned_away();
         }
         self.node.counters.stages.submit.record(begun, self.node.now());

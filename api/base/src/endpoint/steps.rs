@@ -198,7 +198,9 @@ async fn run(
     if endpoint.is_keyed && !is_dry_run {
         let key = headers::idempotency_key(&parts.headers)?;
         let hash = || key_hash(caller.principal, endpoint.method.as_str(), endpoint.path, key);
-        api.shop.admit(hash)?;
+        if !continues_purchase(endpoint) {
+            api.shop.admit(hash)?;
+        }
         // A file takes space before its write is submitted.
         if endpoint.takes_file && (api.shop.cluster().is_disk_guarded() || api.shop.cluster().is_disk_full()) {
             replay::admit(api, vec![hash()], disk_guard::disk_full(api)).await?;
@@ -246,6 +248,12 @@ async fn run(
         Some(schema) => Box::pin(warnings::add(api, schema, reply, deadline)).await,
         None => Ok(reply),
     }
+}
+
+/// Under overload, new carts are rejected instead of these writes.
+fn continues_purchase(endpoint: &Endpoint) -> bool {
+    endpoint.path.starts_with("/api/v2/carts/")
+        || matches!(endpoint.operation, "createPayment" | "createPaymentByAlias")
 }
 
 fn is_open_in_copy(endpoint: &Endpoint) -> bool {

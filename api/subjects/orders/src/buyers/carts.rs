@@ -108,6 +108,10 @@ async fn open(mut call: Call) -> ApiResult<Reply> {
     let named = check.value("/user_id", given.user_id.take());
     let own = if let Principal::Customer(own) = call.principal() { Some(own) } else { None };
     let account = check.done(Some(named))?.or(own);
+    // An account also needs a cart when a guest signs in during the checkout.
+    if account.is_none() {
+        call.api.shop.admit_new_cart()?;
+    }
 
     let typed_code = given.invite_code.take();
     let contents = given.into_contents()?;
