@@ -61,4 +61,10 @@ pub trait Connector: Send + Sync + 'static {
 
     /// Returns the command that records a failure, or `None` if it shall not count.
     fn failed(&self, document: &Document, failure: CallFailure, now_ms: i64) -> Option<Command>;
+
+    /// Maximum number of results that wait for their commit without counting as calls, so that a slow
+    /// log does not slow down the lane. A new leader repeats their calls.
+    fn uncommitted_max(&self) -> usize {
+        0
+    }
 }

@@ -73,6 +73,8 @@ pub(super) struct LaneState {
     pub(super) refusals: RefusalStreak,
     /// Ids of the documents with a call in flight.
     pub(super) in_flight: BTreeSet<u128>,
+    /// Number of those in flight whose result waits for its commit.
+    pub(super) uncommitted: usize,
     succeeded: u64,
     failed: u64,
     last_error: Option<String>,

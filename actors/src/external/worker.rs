@@ -98,11 +98,14 @@ pub(crate) async fn run(leader: Arc<Leader>, lane: Arc<CallLane>, connector: Box
 impl LaneWorker {
     fn start_calls(self: &Arc<Self>, calls: &mut JoinSet<()>) -> Result<()> {
         let (node, mut state) = (&self.leader.node, self.lane.state.lock());
-        let LaneState { backlog: Some(backlog), breaker, in_flight, .. } = &mut *state else { return Ok(()) };
+        let LaneState { backlog: Some(backlog), breaker, in_flight, uncommitted, .. } = &mut *state else {
+            return Ok(());
+        };
         // Read before the view is opened, so that the view contains the rows that were reported.
         backlog.added(self.lane.added_ms.swap(i64::MAX, Ordering::AcqRel));
         let (now, now_ms) = (node.now(), node.journal().log_time_ms());
-        let room = breaker.allowed(self.lane.config.calls_max, now).saturating_sub(in_flight.len());
+        let calling = in_flight.len() - self.connector.uncommitted_max().min(*uncommitted);
+        let room = breaker.allowed(self.lane.config.calls_max, now).saturating_sub(calling);
         if room == 0 {
             return Ok(());
         }
@@ -198,9 +201,21 @@ impl LaneWorker {
     async fn commit(&self, row: DueRow, command: Option<Command>) -> ResultCommit {
         let Some(command) = command else { return ResultCommit::Done };
         let span = OpenSpan::under(spans::cause_of(Uid(row.1)), ["commit", "result"], SpanRole::Internal);
+
+        self.begin_commit();
         let commit = timeout(COMMIT_TIMEOUT, self.propose(row, &command)).await.unwrap_or(ResultCommit::Busy);
+        self.lane.state.lock().uncommitted -= 1;
+
         span.end((commit != ResultCommit::Done).then_some("not recorded"));
         commit
+    }
+
+    fn begin_commit(&self) {
+        let mut state = self.lane.state.lock();
+        state.uncommitted += 1;
+        if state.in_flight.len() >= self.lane.config.calls_max {
+            self.lane.wake.notify_one();
+        }
     }
 
     async fn propose(&self, row: DueRow, command: &Command) -> ResultCommit {

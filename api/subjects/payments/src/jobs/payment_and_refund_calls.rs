@@ -34,6 +34,8 @@ use crate::reversals::{query_reversals, record_reversals};
 
 /// Maximum number of concurrent calls to the mock. They only wait for their commit.
 const MOCK_CALLS_MAX: usize = 512;
+/// See [`Connector::uncommitted_max`]. Providers recognize a repeated call by its number.
+const UNCOMMITTED_MAX: usize = 2_048;
 /// Maximum time for a call, which can consist of several requests.
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -61,6 +63,10 @@ impl Connector for PaymentConnector {
         } else {
             Box::pin(self.call_for_refund(document, now_ms).map_ok(move |command| judged(document, command)))
         }
+    }
+
+    fn uncommitted_max(&self) -> usize {
+        UNCOMMITTED_MAX
     }
 
     fn failed(&self, document: &Document, failure: CallFailure, now_ms: i64) -> Option<Command> {
