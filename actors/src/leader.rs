@@ -127,8 +127,13 @@ impl Leader {
         attempt
     }
 
-    /// Checks that the cluster supports a command. Old commands cost nothing here.
+    /// Checks that the cluster supports a command.
     pub(crate) fn check_level(&self, command: &Command) -> Result<(), WriteError> {
+        // Finding the level of a document takes parsing it.
+        if self.node.journal().feature_level() >= agora_apply::FEATURE_LEVEL {
+            return Ok(());
+        }
+
         let required = command.required_level();
         if required <= 1 {
             return Ok(());

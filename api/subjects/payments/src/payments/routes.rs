@@ -4,7 +4,10 @@ use std::time::Duration;
 
 use agora_actors::{ReadView, Written};
 use agora_api_base::{
-    access::{auth::Access, permissions::OpenTo},
+    access::{
+        auth::{Access, Principal},
+        permissions::OpenTo,
+    },
     endpoint::{Call, Endpoint, written_document},
     request::{
         body::{Nothing, parse, parse_or_empty},
@@ -159,7 +162,10 @@ async fn start(mut call: Call, default_provider: Option<PaymentMethod>) -> ApiRe
         (choices.app_id, request.payer.openid) = (Some(app_id), Some(openid));
     }
     let request = complete(request, call.address, &call.headers)?;
-    call.check_order(request.order).await?;
+    // The token proves the order, which this node may not have applied yet.
+    if call.principal() != Principal::GuestOrder(request.order) {
+        call.check_order(request.order).await?;
+    }
     call.check_order_payment(request.order, request.provider)?;
     if request.provider == PaymentMethod::CashOnDelivery {
         call.check_guest_enabled(request.order).await?;
