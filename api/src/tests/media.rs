@@ -181,6 +181,10 @@ impl NetListener for Named {
 
 /// Starts two nodes that serve HTTP on real sockets and keep pictures in `dir`.
 pub(super) async fn two_nodes(dir: &std::path::Path) -> [Bench; 2] {
+    two_nodes_on(dir, |_| MemDisk::new()).await
+}
+
+pub(super) async fn two_nodes_on(dir: &std::path::Path, disk_of: impl Fn(u64) -> MemDisk) -> [Bench; 2] {
     let names = Arc::new(Names::default());
     let (mut listeners, mut members) = (Vec::new(), Vec::new());
     for id in [1, 2] {
@@ -198,7 +202,7 @@ pub(super) async fn two_nodes(dir: &std::path::Path) -> [Bench; 2] {
             http_advertise: member.http_addr.clone(),
             ..RaftConfig::default()
         };
-        let mut world = World::real(Arc::new(MemDisk::new()));
+        let mut world = World::real(Arc::new(disk_of(member.id)));
         world.net = Arc::clone(&names) as _;
         let boot = Boot::Create { lineage: 7, members: members.clone() };
         crate::set_kinds();

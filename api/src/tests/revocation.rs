@@ -23,7 +23,11 @@ fn deletion(key: &Value) -> Ask {
 
 /// Returns the leader and the follower of a new cluster.
 pub async fn leader_and_follower(dir: &std::path::Path) -> (Bench, Bench) {
-    let [first, second] = two_nodes(dir).await;
+    by_role(two_nodes(dir).await).await
+}
+
+/// Waits for the election, and returns the leader first.
+pub async fn by_role([first, second]: [Bench; 2]) -> (Bench, Bench) {
     let begun = Instant::now();
     let account = post("/api/v2/accounts", json!({"name": "Ada", "kind": "customer"})).key("first");
     while second.write_through(account.clone()).await.status != 201 {

@@ -8,6 +8,7 @@ mod exports;
 mod filled_carts;
 mod handling;
 mod identities;
+mod lagging_node;
 mod limits;
 mod mail_links;
 mod message_outages;

@@ -1,0 +1,143 @@
+//! Promise: a node whose rows lag gives a change of a cart the same response as the leader.
+
+use std::time::Duration;
+
+use agora_storage::{
+    Batch, Keyspace, MemRows, Result,
+    rows::{RowStats, RowView, Rows},
+};
+
+use super::*;
+use crate::tests::{media::two_nodes_on, revocation::by_role};
+
+/// The id of the node that applies no entries, or 0.
+type HeldNode = Arc<AtomicU64>;
+
+struct HeldRows {
+    rows: MemRows,
+    node: u64,
+    held: HeldNode,
+}
+
+impl Rows for HeldRows {
+    fn commit(&self, batch: Batch) -> Result<()> {
+        while self.held.load(Ordering::SeqCst) == self.node {
+            std::thread::sleep(Duration::from_millis(1));
+        }
+        self.rows.commit(batch)
+    }
+
+    fn get(&self, keyspace: Keyspace, key: &[u8]) -> Result<Option<Vec<u8>>> {
+        self.rows.get(keyspace, key)
+    }
+
+    fn view(&self) -> Result<Box<dyn RowView>> {
+        self.rows.view()
+    }
+
+    fn applied(&self) -> u64 {
+        self.rows.applied()
+    }
+
+    fn sync(&self) -> Result<u64> {
+        self.rows.sync()
+    }
+
+    fn ingest(&self, rows: Vec<(Keyspace, Vec<u8>, Vec<u8>)>) -> Result<()> {
+        self.rows.ingest(rows)
+    }
+
+    fn ingest_finish(&self, applied: u64) -> Result<()> {
+        self.rows.ingest_finish(applied)
+    }
+
+    fn stats(&self) -> RowStats {
+        self.rows.stats()
+    }
+}
+
+struct LaggingPair {
+    leader: Bench,
+    follower: Bench,
+    held: HeldNode,
+}
+
+impl LaggingPair {
+    async fn start(dir: &std::path::Path) -> Self {
+        let held = HeldNode::default();
+        let disk =
+            |node| MemDisk::with_rows(Arc::new(HeldRows { rows: MemRows::new(), node, held: Arc::clone(&held) }));
+        let (leader, follower) = by_role(two_nodes_on(dir, disk).await).await;
+        Self { leader, follower, held }
+    }
+
+    /// Keeps the follower's rows at the present, which it knows to be recent.
+    async fn hold(&self) {
+        self.follower.write_through(get("/api/v2/accounts").header("consistency", "linearizable")).await.expect(200);
+        self.held.store(self.follower.state.node, Ordering::SeqCst);
+    }
+
+    /// Sends a request to the follower, which catches up a moment later.
+    async fn send(&self, guest: &Shopper<'_>, ask: Ask) -> Got {
+        let release = async {
+            tokio::time::sleep(Duration::from_millis(100)).await;
+            self.held.store(0, Ordering::SeqCst);
+        };
+        tokio::join!(self.follower.write_through(with(ask, &guest.token)), release).0
+    }
+
+    async fn change_unseen(&self, sku: &str, body: Value) {
+        self.hold().await;
+        self.leader.write(change(&format!("/api/v2/skus/{sku}"), body).header("if-match", "*")).await.expect(200);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_line_has_the_terms_that_its_node_has_not_seen_yet() {
+    let home = tempfile::tempdir().unwrap();
+    let pair = LaggingPair::start(home.path()).await;
+    let tea = pair.leader.sku("TEA", 1_000, 10).await;
+    let one = json!({"quantity": 1});
+
+    pair.hold().await;
+    let guest = Shopper::guest(&pair.leader).await;
+    let put = async |sku: &str, key: &str| pair.send(&guest, guest.line(sku, one.clone()).key(key)).await;
+    put(&tea, "new cart").await.expect(200);
+
+    pair.change_unseen(&tea, json!({"price": money(1_200)})).await;
+    let cart = put(&tea, "new price").await.expect(200);
+    assert_eq!(cart["lines"][0]["unit_price"], money(1_200));
+    assert_eq!(cart["warnings"], json!([]));
+
+    pair.change_unseen(&tea, json!({"price": money(1_300)})).await;
+    assert_eq!(put(&tea, "new price").await.expect(200)["lines"][0]["unit_price"], money(1_300), "a retry");
+
+    pair.change_unseen(&tea, json!({"sellable": false})).await;
+    put(&tea, "withdrawn").await.problem(409, "SKU_NOT_SELLABLE");
+    pair.change_unseen(&tea, json!({"sellable": true})).await;
+    put(&tea, "back on sale").await.expect(200);
+
+    pair.hold().await;
+    put(&pair.leader.sku("POT", 500, 10).await, "new SKU").await.expect(200);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_change_that_was_written_succeeds_although_its_node_lacks_a_sku_of_the_cart() {
+    let home = tempfile::tempdir().unwrap();
+    let pair = LaggingPair::start(home.path()).await;
+    let guest = Shopper::guest(&pair.leader).await;
+    let email = |email: &str| change(&guest.cart, json!({"email": email})).key(email);
+
+    pair.hold().await;
+    guest.put(&pair.leader.sku("TEA", 500, 10).await, 1).await;
+    assert_eq!(pair.send(&guest, email("ada@example.com")).await.expect(200)["lines"][0]["code"], "TEA");
+
+    pair.hold().await;
+    guest.put(&pair.leader.sku("POT", 500, 10).await, 1).await;
+    let got = pair.follower.write_through(with(email("bo@example.com"), &guest.token)).await;
+    pair.held.store(0, Ordering::SeqCst);
+
+    // On a slow machine, the follower's rows are too old to begin the change.
+    let is_written = guest.read().await["email"] == "bo@example.com";
+    got.expect(if is_written { 200 } else { 503 });
+}
