@@ -3,7 +3,6 @@
 use agora_domain::{
     Order, SkuId, Uid,
     catalogue::{Product, Translation, sku_name},
-    id::PrefixedId,
     shop::ShopLanguage,
 };
 use agora_storage::Result;
@@ -31,11 +30,11 @@ impl ReadView {
     /// # Errors
     /// Storage errors.
     pub fn translate_name(&self, sku: SkuId, name: &mut String, language: ShopLanguage) -> Result<()> {
-        let Some(id) = self.product_of(sku)? else { return Ok(()) };
-        let Some(translation) = self.translation(id.uid(), language)? else { return Ok(()) };
-        let Some(mut product) = self.content::<Product>(id.uid())? else { return Ok(()) };
+        let Some((id, product)) = self.product_with(sku)? else { return Ok(()) };
+        let Some(translation) = self.translation(id, language)? else { return Ok(()) };
         let Some(at) = product.variants.iter().position(|variant| variant.sku_id == sku) else { return Ok(()) };
         if *name == sku_name(&product.title, &product.variants[at].options) {
+            let mut product = Product::clone(&product);
             translation.apply(&mut product);
             *name = sku_name(&product.title, &product.variants[at].options);
         }

@@ -169,10 +169,7 @@ pub fn show_cart(call: &Call, view: &ReadView, stored: StoredCart, success: Succ
     let mut priced = quote_cart(call, view, &cart)?;
     let mut lines: Vec<CartLineView> =
         cart.lines.iter().map(|line| show_line(view, &priced, line)).collect::<ApiResult<_>>()?;
-    if let Some(language) = buyer_language(call)?
-        && !lines.is_empty()
-        && view.has_translations(language)?
-    {
+    if let Some(language) = buyer_language(call)? {
         let quoted = priced.quote.iter_mut().flat_map(|quote| &mut quote.lines).map(|line| (line.sku, &mut line.name));
         for (sku, name) in lines.iter_mut().map(|line| (line.sku_id.0, &mut line.name)).chain(quoted) {
             view.translate_name(sku, name, language)?;
