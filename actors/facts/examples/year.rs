@@ -214,6 +214,11 @@ fn main() -> Outcome<()> {
         ("scope of a region: product", true, "dim=product"),
         ("category and region", false, "dim=category,region"),
         ("product and region", false, "dim=product,region"),
+        ("product and provider", false, "dim=product,provider"),
+        ("SKU and agent", false, "dim=sku,agent"),
+        ("category and promotion", false, "dim=category,promotion"),
+        ("product by day", false, "dim=product&interval=day&limit=10"),
+        ("product and region by day", false, "dim=product,region&interval=day&limit=10"),
     ] {
         let (key, expected) = if is_scoped { (&analyst, of_region) } else { (&shop.key, of_shop) };
         let report = shop.measure(name, key, &format!("sales?{YEAR}&{query}"))?;

@@ -11,8 +11,9 @@ use std::{collections::BTreeMap, fs, io, ops::ControlFlow, path::PathBuf, sync::
 use parking_lot::Mutex;
 
 use crate::{
+    batch::FactBatch,
     calendar::{FactCalendar, QUARTER_MS},
-    columns::FactEncoder,
+    columns::{FactColumns, FactEncoder},
     error::FactError,
     file::{FactFile, FactLabel, IMPORTED, LOGGED, RollUpKey, SERIES},
     roll_up::{due_roll_ups, sum_up},
@@ -238,7 +239,7 @@ impl FactArchive {
             };
             let mut encoder = FactEncoder::default();
             let cells: Vec<_> = rows.iter().map(|row| encoder.cells(row)).collect();
-            let bytes = encoder.finish(&|column| cells.iter().map(|row| row[column]).collect());
+            let bytes = encoder.finish(&|column| cells.iter().map(|row| row[column]).collect(), false);
             let bytes = bytes.map_err(|error| FactError::Unreadable(error.to_string()))?;
             Ok(Arc::new(FactFile::new(self.dir.as_deref(), label, bytes)))
         };
@@ -314,13 +315,33 @@ impl FactArchive {
         sieve: Option<FactSieve<'_>>,
         visit: &mut dyn FnMut(usize, &FactRow) -> ControlFlow<()>,
     ) -> Result<(), FactError> {
+        let (mut contents, as_of) = self.contents_at(scan.as_of)?;
+        contents.segments.retain(|file| file.label.through >= first);
+        contents.scan(&FactScan { as_of, ..*scan }, sieve, self.limits.scan_rows, visit)
+    }
+
+    /// Visits some columns of the rows, for [`crate::groups`]. The detail must have these columns, and they
+    /// must have the keys that the sieve tests.
+    ///
+    /// # Errors
+    /// See [`FactError`].
+    pub fn scan_batches(
+        &self,
+        scan: &FactScan<'_>,
+        columns: FactColumns,
+        sieve: Option<FactSieve<'_>>,
+        visit: &mut dyn FnMut(&mut FactBatch) -> ControlFlow<()>,
+    ) -> Result<(), FactError> {
+        let (contents, as_of) = self.contents_at(scan.as_of)?;
+        contents.scan_batches(&FactScan { as_of, ..*scan }, columns, sieve, self.limits.scan_rows, visit)
+    }
+
+    /// Returns the contents, and the log index up to which a scan may read them.
+    fn contents_at(&self, as_of: u64) -> Result<(FactContents, u64), FactError> {
         let state = self.state.lock();
-        let (mut contents, index) = (state.contents.clone(), state.position.index);
-        if index < scan.as_of.min(state.reached) {
+        if state.position.index < as_of.min(state.reached) {
             return Err(FactError::Unreadable("a file is being rebuilt".to_owned()));
         }
-        drop(state);
-        contents.segments.retain(|file| file.label.through >= first);
-        contents.scan(&FactScan { as_of: scan.as_of.min(index), ..*scan }, sieve, self.limits.scan_rows, visit)
+        Ok((state.contents.clone(), as_of.min(state.position.index)))
     }
 }

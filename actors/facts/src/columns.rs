@@ -3,20 +3,17 @@
 //! Zero stands for `None`, so a column that is not read leaves its field empty. Texts and lists of ids
 //! are numbers of a dictionary in the file's metadata, so that reading a row allocates nothing.
 
-use std::{collections::HashMap, ops::ControlFlow, sync::Arc};
+use std::{collections::HashMap, ops::BitOr, sync::Arc};
 
 use agora_domain::id::{AccountId, SkuId, Uid};
 use bytes::Bytes;
 use parquet::{
-    basic::Compression,
-    column::reader::{ColumnReader, ColumnReaderImpl},
+    basic::{Compression, Encoding},
     data_type::Int64Type,
     errors::{ParquetError, Result},
     file::{
         metadata::KeyValue,
         properties::{EnabledStatistics, WriterProperties},
-        reader::{FileReader, SerializedFileReader},
-        statistics::Statistics,
         writer::SerializedFileWriter,
     },
     schema::parser::parse_message_type,
@@ -32,18 +29,18 @@ pub const TIME: usize = 0;
 const KIND: usize = 1;
 pub const SINCE: usize = 2;
 const MINUTES: usize = 3;
-const CURRENCY: usize = 4;
+pub const CURRENCY: usize = 4;
 const CHANNEL: usize = 5;
 pub const PROVIDER: usize = 6;
 /// Its second bit is `is_unknown_buyer`, and its third `is_test`.
 const IS_RETURNING: usize = 7;
-const IS_SHIPPING: usize = 8;
+pub const IS_SHIPPING: usize = 8;
 pub const REGION: usize = 9;
 pub const AGENT: usize = 10;
 const TAX_PPM: usize = 11;
 const PROMOTIONS: usize = 12;
 const COUPON_BATCHES: usize = 13;
-const SKU: usize = 14;
+pub const SKU: usize = 14;
 /// The columns before this one are the keys of a roll-up.
 pub const INDEX: usize = 16;
 const ORDER: usize = 17;
@@ -51,8 +48,6 @@ const LINE: usize = 19;
 const ACCOUNT: usize = 20;
 pub const SUMS: usize = 22;
 pub const COLUMNS: usize = 34;
-/// Number of rows that are decoded at a time.
-const BATCH_ROWS: usize = 2_048;
 
 /// Lists the variants of an enum in their order, with their published words. None can be left out.
 macro_rules! variants {
@@ -84,6 +79,44 @@ fn is_needed(column: usize, detail: FactDetail) -> bool {
     }
 }
 
+/// The columns that a scan reads, beside time, log index and currency.
+#[derive(Clone, Copy, Debug)]
+pub struct FactColumns(u64);
+
+impl FactColumns {
+    pub const CHANNEL: Self = Self(1 << CHANNEL);
+    pub const PROVIDER: Self = Self(1 << PROVIDER);
+    /// `is_returning`, `is_unknown_buyer` and `is_test`.
+    pub const BUYER: Self = Self(1 << IS_RETURNING);
+    pub const REGION: Self = Self(1 << REGION);
+    pub const AGENT: Self = Self(1 << AGENT);
+    pub const TAX_RATE: Self = Self(1 << TAX_PPM);
+    pub const PROMOTIONS: Self = Self((1 << PROMOTIONS) | (1 << IS_SHIPPING));
+    pub const COUPON_BATCHES: Self = Self(1 << COUPON_BATCHES);
+    pub const GOODS: Self = Self((0b11 << SKU) | (1 << IS_SHIPPING));
+    pub const SUMS: Self = Self(u64::MAX << SUMS);
+
+    pub(crate) fn matching(is_read: impl Fn(usize) -> bool) -> Self {
+        Self((0..COLUMNS).filter(|column| is_read(*column)).fold(0, |bits, column| bits | (1 << column)))
+    }
+
+    pub(crate) fn of_detail(detail: FactDetail) -> Self {
+        Self::matching(|column| is_needed(column, detail))
+    }
+
+    pub(crate) fn has(self, column: usize) -> bool {
+        matches!(column, TIME | INDEX | CURRENCY) || self.0 & (1 << column) != 0
+    }
+}
+
+impl BitOr for FactColumns {
+    type Output = Self;
+
+    fn bitor(self, other: Self) -> Self {
+        Self(self.0 | other.0)
+    }
+}
+
 pub fn time_cell(time_ms: Option<i64>) -> i64 {
     time_ms.map_or(0, |ms| ms ^ i64::MIN)
 }
@@ -101,8 +134,12 @@ fn id_cells(id: Option<Uid>) -> [i64; 2] {
     [(bits >> 64) as i64, bits as i64]
 }
 
+pub fn id_bits(high: i64, low: i64) -> u128 {
+    (u128::from(high as u64) << 64) | u128::from(low as u64)
+}
+
 fn id_of(high: i64, low: i64) -> Option<Uid> {
-    ((u128::from(high as u64) << 64) | u128::from(low as u64)).checked_sub(1).map(Uid)
+    id_bits(high, low).checked_sub(1).map(Uid)
 }
 
 /// Turns the rows of one file into numbers. Texts and lists are numbered from 1.
@@ -156,15 +193,29 @@ impl FactEncoder {
         cells
     }
 
+    pub fn into_decoder(self) -> FactDecoder {
+        FactDecoder::new(numbered(self.texts), numbered(self.lists))
+    }
+
     /// Returns the file. `column` returns the cells of one column.
-    pub fn finish(self, column: &dyn Fn(usize) -> Vec<i64>) -> Result<Bytes> {
+    pub fn finish(self, column: &dyn Fn(usize) -> Vec<i64>, has_sorted_skus: bool) -> Result<Bytes> {
         let words = serde_json::to_string(&(numbered(self.texts), numbered(self.lists))).map_err(malformed)?;
         let fields: Vec<_> = NAMES.split(' ').map(|name| format!("required int64 {name};")).collect();
         let schema = parse_message_type(&format!("message facts {{ {} }}", fields.join(" ")))?;
-        let properties = WriterProperties::builder()
+        let mut properties = WriterProperties::builder()
             .set_compression(Compression::SNAPPY)
             .set_statistics_enabled(EnabledStatistics::Chunk)
             .set_key_value_metadata(Some(vec![KeyValue::new("words".to_owned(), words)]));
+        if has_sorted_skus {
+            // Differences are smaller than a dictionary, and faster to read.
+            for name in ["sku_high", "sku_low"] {
+                properties = properties
+                    .set_column_dictionary_enabled(name.into(), false)
+                    .set_column_encoding(name.into(), Encoding::DELTA_BINARY_PACKED)
+                    .set_column_compression(name.into(), Compression::UNCOMPRESSED);
+            }
+        }
+
         let mut bytes = Vec::new();
         let out: &mut (dyn std::io::Write + Send) = &mut bytes;
         let mut file = SerializedFileWriter::new(out, Arc::new(schema), Arc::new(properties.build()))?;
@@ -194,7 +245,7 @@ pub fn malformed(why: impl ToString) -> ParquetError {
 }
 
 /// The one row that a reader of a file sees, with the cells that it was last filled from.
-struct FactDecoder {
+pub struct FactDecoder {
     texts: Vec<Arc<str>>,
     lists: Vec<Vec<Uid>>,
     keys: [i64; INDEX],
@@ -202,12 +253,16 @@ struct FactDecoder {
 }
 
 impl FactDecoder {
-    fn passes(&self, sieve: FactSieve<'_>, region: i64, agent: i64) -> bool {
+    pub fn new(texts: Vec<String>, lists: Vec<Vec<Uid>>) -> Self {
+        Self { texts: texts.into_iter().map(Arc::from).collect(), lists, keys: [0; INDEX], row: FactRow::default() }
+    }
+
+    pub fn passes(&self, sieve: FactSieve<'_>, region: i64, agent: i64) -> bool {
         let agent = self.lists.get(agent as usize).and_then(|list| list.first().copied());
         sieve(self.texts.get(region as usize).filter(|_| region != 0), agent)
     }
 
-    fn fill(&mut self, cells: &[i64; COLUMNS]) {
+    pub fn fill(&mut self, cells: &[i64; COLUMNS]) -> &FactRow {
         let Self { texts, lists, keys, row } = self;
         let text = |column: usize| texts.get(cells[column] as usize).filter(|_| cells[column] != 0);
         let list = |column: usize| lists.get(cells[column] as usize).map_or(&[][..], Vec::as_slice);
@@ -246,91 +301,6 @@ impl FactDecoder {
         for (sum, cell) in row.sums.fields_mut().into_iter().zip(&cells[SUMS..]) {
             *sum = *cell;
         }
+        row
     }
-}
-
-/// A column that has several values.
-struct VaryingColumn {
-    at: usize,
-    reader: ColumnReaderImpl<Int64Type>,
-    /// The first row that `reader` has not passed.
-    next: usize,
-    batch: Vec<i64>,
-}
-
-impl VaryingColumn {
-    fn read_batch(&mut self, first: usize, count: usize) -> Result<()> {
-        self.next += self.reader.skip_records(first - self.next)?;
-        self.batch.clear();
-        self.reader.read_records(count, None, None, &mut self.batch)?;
-        self.next += self.batch.len();
-        if self.next == first + count { Ok(()) } else { Err(malformed("a column is too short")) }
-    }
-}
-
-/// Visits the rows of a file that pass the sieve. Its checksum must have been verified: `parquet`
-/// can panic on other bytes.
-pub fn read_rows(
-    bytes: Bytes,
-    detail: FactDetail,
-    sieve: Option<FactSieve<'_>>,
-    visit: &mut dyn FnMut(&FactRow) -> ControlFlow<()>,
-) -> Result<ControlFlow<()>> {
-    let file = SerializedFileReader::new(bytes)?;
-    if file.num_row_groups() == 0 {
-        return Ok(ControlFlow::Continue(()));
-    }
-    let words = file.metadata().file_metadata().key_value_metadata().and_then(|all| all.first()?.value.as_deref());
-    let (texts, lists): (Vec<String>, _) = serde_json::from_str(words.unwrap_or_default()).map_err(malformed)?;
-    let texts = texts.into_iter().map(Arc::from).collect();
-    let mut decoder = FactDecoder { texts, lists, keys: [0; INDEX], row: FactRow::default() };
-
-    let (group, mut cells) = (file.get_row_group(0)?, [0; COLUMNS]);
-    let (mut sifted, mut others) = (Vec::<VaryingColumn>::new(), Vec::<VaryingColumn>::new());
-    for (at, (column, cell)) in group.metadata().columns().iter().zip(&mut cells).enumerate() {
-        if !is_needed(at, detail) {
-            continue;
-        }
-        // Many columns have one value in all rows.
-        if let Some(Statistics::Int64(range)) = column.statistics()
-            && let Some(value) = range.min_opt().filter(|min| Some(*min) == range.max_opt())
-        {
-            *cell = *value;
-        } else if let ColumnReader::Int64ColumnReader(reader) = group.get_column_reader(at)? {
-            let columns = if sieve.is_some() && matches!(at, REGION | AGENT) { &mut sifted } else { &mut others };
-            columns.push(VaryingColumn { at, reader, next: 0, batch: Vec::with_capacity(BATCH_ROWS) });
-        }
-    }
-    let rows = usize::try_from(group.metadata().num_rows())?;
-    let (mut wanted, mut tested, mut has_passed) = (Vec::with_capacity(BATCH_ROWS), None, true);
-    for first in (0..rows).step_by(BATCH_ROWS) {
-        let count = BATCH_ROWS.min(rows - first);
-        sifted.iter_mut().try_for_each(|column| column.read_batch(first, count))?;
-        wanted.clear();
-        for row in 0..count {
-            for column in &sifted {
-                cells[column.at] = column.batch[row];
-            }
-            let (region, agent) = (cells[REGION], cells[AGENT]);
-            if let Some(sieve) = sieve.filter(|_| tested != Some((region, agent))) {
-                (tested, has_passed) = (Some((region, agent)), decoder.passes(sieve, region, agent));
-            }
-            if has_passed {
-                wanted.push(row);
-            }
-        }
-        if !wanted.is_empty() {
-            others.iter_mut().try_for_each(|column| column.read_batch(first, count))?;
-        }
-        for &row in &wanted {
-            for column in sifted.iter().chain(&others) {
-                cells[column.at] = column.batch[row];
-            }
-            decoder.fill(&cells);
-            if visit(&decoder.row).is_break() {
-                return Ok(ControlFlow::Break(()));
-            }
-        }
-    }
-    Ok(ControlFlow::Continue(()))
 }

@@ -11,10 +11,11 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 
 use crate::{
+    batch::{FactBatch, read_batches},
     calendar::RollUpSpan,
-    columns::read_rows,
+    columns::FactColumns,
     error::FactError,
-    row::{FactDetail, FactRow, FactSeries, FactSieve},
+    row::{FactDetail, FactSeries, FactSieve},
 };
 
 pub const SERIES: [(FactSeries, &str); 2] = [(FactSeries::Sales, "sales"), (FactSeries::Steps, "steps")];
@@ -160,11 +161,11 @@ impl FactFile {
     /// Visits the rows, or marks the file as damaged.
     pub fn read(
         &self,
-        detail: FactDetail,
+        columns: FactColumns,
         sieve: Option<FactSieve<'_>>,
-        visit: &mut dyn FnMut(&FactRow) -> ControlFlow<()>,
+        visit: &mut dyn FnMut(&mut FactBatch) -> ControlFlow<()>,
     ) -> Result<ControlFlow<()>, FactError> {
-        self.bytes().and_then(|bytes| Ok(read_rows(bytes, detail, sieve, visit)?)).map_err(|error| {
+        self.bytes().and_then(|bytes| Ok(read_batches(bytes, columns, sieve, visit)?)).map_err(|error| {
             if !self.is_damaged.swap(true, Ordering::Relaxed) {
                 tracing::warn!(path = ?self.path, %error, "cannot read a file of the reports; rebuilding it");
             }

@@ -1,6 +1,7 @@
 //! Facts: the rows that reports sum. Each node derives them from the feed and keeps them in files.
 
 mod archive;
+mod batch;
 mod calendar;
 mod catalogue;
 mod columns;
@@ -8,6 +9,8 @@ mod derive;
 mod error;
 mod file;
 pub mod forecast;
+mod grid;
+pub mod groups;
 mod product_changes;
 mod publish;
 mod roll_up;
@@ -18,7 +21,9 @@ mod store;
 mod tests;
 
 pub use archive::{FactArchive, FactLimits, FactPosition};
+pub use batch::FactBatch;
 pub use catalogue::{write_categories, write_products};
+pub use columns::FactColumns;
 pub use derive::FactDeriver;
 pub use error::FactError;
 pub use row::{

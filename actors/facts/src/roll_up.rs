@@ -9,7 +9,7 @@ use bytes::Bytes;
 
 use crate::{
     calendar::{DAY_MS, FactCalendar, QUARTER_MS, RollUpSpan},
-    columns::{AGENT, FactEncoder, INDEX, PROVIDER, REGION, SINCE, SUMS, TIME, time_cell},
+    columns::{AGENT, FactEncoder, INDEX, PROVIDER, REGION, SINCE, SKU, SUMS, TIME, id_bits, time_cell},
     error::FactError,
     file::{FactLabel, LAYERS, RollUpKey, SERIES},
     row::{FactDetail, FactScan, FactSeries, FactSums},
@@ -104,9 +104,9 @@ pub fn sum_up(
         return Ok(None);
     }
     (label.highest, label.rows) = (highest, groups.len() as u64);
-    // A scan with a sieve then skips whole pages.
+    // A scan with a sieve then skips whole pages, and finds each SKU close to the last one.
     let mut groups: Vec<_> = groups.iter().collect();
-    groups.sort_by_cached_key(|(key, _)| (key[AGENT], key[REGION]));
+    groups.sort_by_cached_key(|(key, _)| (key[AGENT], id_bits(key[SKU], key[SKU + 1]), key[REGION]));
     let column = |at: usize| -> Vec<i64> {
         match at {
             0..INDEX => groups.iter().map(|(key, _)| key[at]).collect(),
@@ -115,5 +115,5 @@ pub fn sum_up(
             _ => vec![0; groups.len()],
         }
     };
-    encoder.finish(&column).map(Some).map_err(|error| FactError::Unreadable(error.to_string()))
+    encoder.finish(&column, true).map(Some).map_err(|error| FactError::Unreadable(error.to_string()))
 }

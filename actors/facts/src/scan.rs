@@ -6,7 +6,9 @@
 use std::{collections::BTreeMap, ops::ControlFlow, sync::Arc};
 
 use crate::{
+    batch::{BatchRow, FactBatch},
     calendar::{QUARTER_MS, RollUpSpan},
+    columns::FactColumns,
     error::FactError,
     file::{FactFile, FactLabel, IMPORTED, LAYERS, LOGGED, RollUpKey, SERIES},
     row::{FactRow, FactScan, FactSieve, SalesChannel},
@@ -20,6 +22,13 @@ pub struct FactContents {
     pub roll_ups: BTreeMap<RollUpKey, Arc<FactFile>>,
     /// The rows that are in no segment yet.
     pub recent: Vec<Arc<Vec<FactRow>>>,
+}
+
+/// Some rows of a scan.
+enum ScannedRows<'a> {
+    Filed(&'a mut FactBatch),
+    /// The number that a batch would have as its source, and the rows with their periods.
+    Recent(usize, &'a [(usize, &'a FactRow)]),
 }
 
 pub fn layer_of(row: &FactRow) -> usize {
@@ -39,6 +48,38 @@ impl FactContents {
         sieve: Option<FactSieve<'_>>,
         rows_max: u64,
         visit: &mut dyn FnMut(usize, &FactRow) -> ControlFlow<()>,
+    ) -> Result<(), FactError> {
+        self.walk(scan, FactColumns::of_detail(scan.detail), sieve, rows_max, &mut |rows| match rows {
+            ScannedRows::Filed(batch) => (0..batch.rows.len()).try_for_each(|row| {
+                let BatchRow { at, period } = batch.rows[row];
+                visit(period, batch.row(at))
+            }),
+            ScannedRows::Recent(_, rows) => rows.iter().try_for_each(|(period, row)| visit(*period, row)),
+        })
+    }
+
+    /// Visits some columns of the rows that [`Self::scan`] visits.
+    pub fn scan_batches(
+        &self,
+        scan: &FactScan<'_>,
+        columns: FactColumns,
+        sieve: Option<FactSieve<'_>>,
+        rows_max: u64,
+        visit: &mut dyn FnMut(&mut FactBatch) -> ControlFlow<()>,
+    ) -> Result<(), FactError> {
+        self.walk(scan, columns, sieve, rows_max, &mut |rows| match rows {
+            ScannedRows::Filed(batch) => visit(batch),
+            ScannedRows::Recent(source, rows) => visit(&mut FactBatch::of_rows(rows, columns, source)),
+        })
+    }
+
+    fn walk(
+        &self,
+        scan: &FactScan<'_>,
+        columns: FactColumns,
+        sieve: Option<FactSieve<'_>>,
+        rows_max: u64,
+        visit: &mut dyn FnMut(ScannedRows<'_>) -> ControlFlow<()>,
     ) -> Result<(), FactError> {
         let &[from_ms, .., to_ms] = scan.edges else { return Ok(()) };
         let is_wanted = |label: &FactLabel| {
@@ -63,35 +104,44 @@ impl FactContents {
         }
 
         let (mut period, mut times) = (0, 0..0);
-        let mut offer = |row: &FactRow, replacing: &[&FactFile]| {
-            if row.index > scan.as_of || !(from_ms..to_ms).contains(&row.time_ms) {
-                return ControlFlow::Continue(());
+        let mut period_of = |time_ms: i64, index: u64, replacing: &[&FactFile]| {
+            if index > scan.as_of || !(from_ms..to_ms).contains(&time_ms) {
+                return None;
             }
-            let roll_up = replacing.get(replacing.partition_point(|file| file.label.to_ms <= row.time_ms));
-            if roll_up.is_some_and(|file| file.label.from_ms <= row.time_ms && row.index <= file.label.through) {
-                return ControlFlow::Continue(());
+            let roll_up = replacing.get(replacing.partition_point(|file| file.label.to_ms <= time_ms));
+            if roll_up.is_some_and(|file| file.label.from_ms <= time_ms && index <= file.label.through) {
+                return None;
             }
-            if !times.contains(&row.time_ms) {
-                period = scan.edges.partition_point(|edge| *edge <= row.time_ms).clamp(1, scan.edges.len() - 1) - 1;
+            if !times.contains(&time_ms) {
+                period = scan.edges.partition_point(|edge| *edge <= time_ms).clamp(1, scan.edges.len() - 1) - 1;
                 times = scan.edges[period]..scan.edges[period + 1];
             }
-            visit(period, row)
+            Some(period)
         };
-        for file in &roll_ups {
-            if file.read(scan.detail, sieve, &mut |row| offer(row, &[]))?.is_break() {
-                return Ok(());
-            }
-        }
+
+        let mut source = 0;
+        let mut files: Vec<(&FactFile, &[&FactFile])> = roll_ups.iter().map(|file| (*file, &[][..])).collect();
         for layer in [IMPORTED, LOGGED] {
-            for file in segments.iter().filter(|file| file.label.layer == layer) {
-                let replacing = overlapping(&roll_ups, &file.label);
-                if file.read(scan.detail, sieve, &mut |row| offer(row, replacing))?.is_break() {
+            let of_layer = segments.iter().filter(|file| file.label.layer == layer);
+            files.extend(of_layer.map(|file| (file.as_ref(), overlapping(&roll_ups, &file.label))));
+            for (file, replacing) in files.drain(..) {
+                source += 1;
+                let flow = file.read(columns, sieve, &mut |batch| {
+                    batch.source = source;
+                    batch.assign_periods(|time_ms, index| period_of(time_ms, index, replacing));
+                    if batch.rows.is_empty() { ControlFlow::Continue(()) } else { visit(ScannedRows::Filed(batch)) }
+                })?;
+                if flow.is_break() {
                     return Ok(());
                 }
             }
+
             for rows in self.recent.iter().take_while(|rows| rows.first().is_some_and(|row| row.index <= scan.as_of)) {
-                let mut rows = rows.iter().filter(|row| row.kind.series() == scan.series && layer_of(row) == layer);
-                if rows.try_for_each(|row| offer(row, &roll_ups)).is_break() {
+                source += 1;
+                let rows = rows.iter().filter(|row| row.kind.series() == scan.series && layer_of(row) == layer);
+                let rows: Vec<_> =
+                    rows.filter_map(|row| Some((period_of(row.time_ms, row.index, &roll_ups)?, row))).collect();
+                if !rows.is_empty() && visit(ScannedRows::Recent(source, &rows)).is_break() {
                     return Ok(());
                 }
             }

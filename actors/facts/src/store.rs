@@ -21,6 +21,8 @@ use tokio::sync::watch;
 
 use crate::{
     archive::{FactArchive, FactLimits},
+    batch::FactBatch,
+    columns::FactColumns,
     derive::FactDeriver,
     error::FactError,
     product_changes::{ProductChanges, product_change},
@@ -154,6 +156,20 @@ impl FactStore {
         visit: &mut dyn FnMut(usize, &FactRow) -> ControlFlow<()>,
     ) -> Result<(), FactError> {
         self.archive()?.scan_from(0, scan, sieve, visit)
+    }
+
+    /// Calls [`FactArchive::scan_batches`], which blocks.
+    ///
+    /// # Errors
+    /// See [`FactError`].
+    pub fn scan_batches(
+        &self,
+        scan: &FactScan<'_>,
+        columns: FactColumns,
+        sieve: Option<FactSieve<'_>>,
+        visit: &mut dyn FnMut(&mut FactBatch) -> ControlFlow<()>,
+    ) -> Result<(), FactError> {
+        self.archive()?.scan_batches(scan, columns, sieve, visit)
     }
 
     /// Calls [`FactArchive::write_parquet`], which blocks.

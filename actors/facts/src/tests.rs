@@ -1,5 +1,7 @@
 //! The archive is compared with a plain list of rows.
 
+mod groups;
+
 use std::{collections::HashMap, fs, ops::ControlFlow, path::PathBuf, sync::Arc};
 
 use agora_domain::{

@@ -3,6 +3,7 @@
 mod cohorts;
 mod derive;
 mod forecast;
+mod groups;
 mod parquet;
 mod past;
 mod releases;

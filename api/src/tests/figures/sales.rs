@@ -24,22 +24,22 @@ fn english(path: &str) -> Ask {
 }
 
 /// Reads a report when the facts contain all earlier writes.
-async fn report(bench: &Bench, path: &str) -> Value {
+pub(super) async fn report(bench: &Bench, path: &str) -> Value {
     let index = bench.state.shop.read_local().unwrap().index();
     let has_all = |report: &Value| report["building"] == false && report["as_of_index"].as_u64() >= Some(index);
     bench.until("/api/v2/reports/sales?metrics=units", has_all).await;
     bench.send(english(path)).await.expect(200)
 }
 
-async fn drill(bench: &Bench, cell: &Value, query: &str) -> Value {
+pub(super) async fn drill(bench: &Bench, cell: &Value, query: &str) -> Value {
     bench.send(english(&format!("drill?cell={}{query}", text(&cell["cell"])))).await.expect(200)
 }
 
-fn each(list: &Value) -> &[Value] {
+pub(super) fn each(list: &Value) -> &[Value] {
     list.as_array().unwrap()
 }
 
-fn figure(cell: &Value, name: &str) -> i64 {
+pub(super) fn figure(cell: &Value, name: &str) -> i64 {
     let value = &cell["figures"][name];
     value.get("amount").unwrap_or(value).as_i64().unwrap_or_else(|| panic!("no {name} in {cell}"))
 }

@@ -9,6 +9,7 @@
 //! ```
 
 mod cell;
+mod grouping;
 mod known_places;
 mod selection;
 mod table;
@@ -45,6 +46,7 @@ use serde_json::Value;
 use self::known_places::NodePlaces;
 pub use self::{
     cell::{DrillCell, StepSelection},
+    grouping::{KeptGroups, MergedSales, SalesGrouping},
     selection::{GroupKey, ReportDimension, RowFilter, RowSelection},
     table::{ReportColumn, ReportTable, amount_text, period_cells, period_columns},
 };

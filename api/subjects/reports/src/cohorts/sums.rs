@@ -11,7 +11,10 @@ use agora_facts::{FactDetail, FactError, FactKind, FactRow, FactSeries, FactSums
 
 use crate::{
     range::{DAY_MS, ReportInterval, bounds},
-    reading::{FactReading, GroupKey, ReportDimension, RowSelection, fact_problem, is_too_many_rows, too_many_groups},
+    reading::{
+        FactReading, GroupKey, MergedSales, ReportDimension, RowSelection, SalesGrouping, fact_problem,
+        is_too_many_rows, too_many_groups,
+    },
     visits::tally::{VisitReader, VisitSums},
 };
 
@@ -21,6 +24,8 @@ const GROUPS_MAX: usize = 20_000;
 const DURATIONS_MAX: usize = 2_000_000;
 /// Maximum number of sales whose accounts are counted. Each takes 16 bytes.
 const BUYER_SALES_MAX: u64 = 4_000_000;
+/// The keys of sales that these reports distinguish.
+const SALES_DIMENSIONS: [ReportDimension; 2] = [ReportDimension::CustomerType, ReportDimension::CouponBatch];
 
 /// What a report reads, beside the steps of its range.
 #[derive(Clone, Copy)]
@@ -107,6 +112,20 @@ pub struct RangeSums {
 /// The scan must have an edge at each day, or a roll-up can have the time of its month.
 pub fn is_in_time(row: &FactRow, zone: &ShopZone) -> bool {
     row.kind != FactKind::CartMerged || row.since_ms.is_some_and(|since| row.time_ms < zone.day_start(since, 2))
+}
+
+/// Returns one row for sales and returns that were merged by [`SALES_DIMENSIONS`].
+fn row_of(sales: &MergedSales<'_>, time_ms: i64) -> FactRow {
+    let mut row = FactRow { time_ms, kind: FactKind::Sale, sums: sales.sums, ..FactRow::default() };
+    row.order_keys.currency = sales.currency;
+    for [customer_type, batch] in sales.groups {
+        row.order_keys.is_returning = *customer_type == GroupKey::Number(1);
+        row.order_keys.is_unknown_buyer = *customer_type == GroupKey::Missing;
+        if let GroupKey::Id(batch) = batch {
+            row.line_keys.coupon_batches.push(*batch);
+        }
+    }
+    row
 }
 
 /// One request's view of the facts.
@@ -206,7 +225,10 @@ impl StepReader<'_> {
             reading.scan(FactSeries::Steps, &followed_edges, detail, &self.selection, &mut visit)?;
         }
         let Some(select) = sources.sales else { return Ok(()) };
-        reading.scan(FactSeries::Sales, edges, detail, &select(self.selection.clone()), &mut visit)
+        let filter = &mut reading.filter(&select(self.selection.clone()));
+        let dimensions = if has_batches { &SALES_DIMENSIONS } else { &SALES_DIMENSIONS[..1] };
+        let grouping = SalesGrouping { reading, filter, dimensions };
+        grouping.merge(edges, None, &mut |sales| visit(sales.period, &row_of(sales, edges[sales.period])))
     }
 
     /// Roll-ups know only the day of a cart, so this reads single rows. If they are too many, the periods

@@ -116,7 +116,8 @@ impl SoldUnits {
         let (mut scope, mut wanted) = (reading.filter(&RowSelection::default()), reading.filter(&goods.selection()));
         let add = |sum: Option<&mut i64>, more: i64| sum.into_iter().for_each(|sum| *sum = sum.saturating_add(more));
         let is_of_shop = reading.scope.dimensions().all(|dimension| dimension == ReportDimension::Category);
-        reading.scan_all(FactSeries::Sales, &edges, scope.detail(FactDetail::Skus), &mut |period, row| {
+        let detail = scope.detail(FactDetail::Skus);
+        reading.scan_about(FactSeries::Sales, &edges, detail, &RowSelection::default(), &mut |period, row| {
             if let Some(currency) = row.order_keys.currency
                 && scope.accepts(row)?
             {

@@ -10,14 +10,14 @@ use agora_api_base::response::problem::ApiResult;
 use agora_domain::{
     Currency, SkuId, Uid, catalogue::Product, id::PrefixedId, people::ReportScope, pricing::place_codes,
 };
-use agora_facts::{FactDetail, FactRow, SalesChannel};
+use agora_facts::{
+    FactColumns, FactDetail, FactRow, OrderKeys, SalesChannel,
+    groups::{DIGEST_MIXER, FactSide},
+};
 use agora_views::id_hash::IdMap;
 use serde::{Deserialize, Serialize};
 
 use super::known_places::{KnownPlaces, SkuPlace};
-
-/// An odd number with mixed bits, for digests.
-const MIXER: u64 = 0x9e37_79b9_7f4a_7c15;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ReportDimension {
@@ -50,6 +50,25 @@ impl ReportDimension {
     pub(super) fn is_sifted(self) -> bool {
         matches!(self, Self::Region | Self::Agent)
     }
+
+    fn side(self) -> FactSide {
+        if matches!(self, Self::Category | Self::Product | Self::Sku) { FactSide::Goods } else { FactSide::Keys }
+    }
+
+    /// Returns the columns on which its keys depend.
+    pub(super) fn columns(self) -> FactColumns {
+        match self {
+            Self::Category | Self::Product | Self::Sku => FactColumns::GOODS,
+            Self::Promotion => FactColumns::PROMOTIONS,
+            Self::CouponBatch => FactColumns::COUPON_BATCHES,
+            Self::Agent => FactColumns::AGENT,
+            Self::Provider => FactColumns::PROVIDER,
+            Self::Region => FactColumns::REGION,
+            Self::Channel => FactColumns::CHANNEL,
+            Self::CustomerType => FactColumns::BUYER,
+            Self::TaxRate | Self::TaxStatus => FactColumns::TAX_RATE,
+        }
+    }
 }
 
 /// A value of a dimension.
@@ -69,7 +88,7 @@ pub enum GroupKey {
 
 impl GroupKey {
     fn digest(&self) -> u64 {
-        let mix = |digest: u64, part: u64| (digest.rotate_left(23) ^ part).wrapping_mul(MIXER);
+        let mix = |digest: u64, part: u64| (digest.rotate_left(23) ^ part).wrapping_mul(DIGEST_MIXER);
         match self {
             Self::Id(id) => mix(mix(1, (id.0 >> 64) as u64), id.0 as u64),
             Self::Code(code) => code.bytes().map(u64::from).fold(2, mix),
@@ -81,7 +100,18 @@ impl GroupKey {
 
     /// Returns a hash of a group's keys that is the same on all nodes, and shorter in a token.
     pub fn digest_of(keys: &[Self]) -> u64 {
-        keys.iter().fold(0, |digest, key| (digest.rotate_left(29) ^ key.digest()).wrapping_mul(MIXER))
+        keys.iter().fold(0, |digest, key| (digest.rotate_left(29) ^ key.digest()).wrapping_mul(DIGEST_MIXER))
+    }
+
+    /// Returns the share of one side, from which `group_digest` calculates [`Self::digest_of`]. The keys
+    /// of the other side must be missing.
+    pub(super) fn share_of(side: FactSide, keys: &[Self; 2]) -> u64 {
+        let unmixed = |keys: &[Self; 2]| Self::digest_of(&keys[..1]).rotate_left(29) ^ keys[1].digest();
+        match side {
+            FactSide::Keys => unmixed(keys),
+            // In each dimension, one of the two sides has added a missing key. This cancels them.
+            FactSide::Goods => unmixed(keys) ^ unmixed(&[Self::Missing, Self::Missing]),
+        }
     }
 }
 
@@ -277,17 +307,41 @@ impl<'a> SkuPlaces<'a> {
         groups: &mut Vec<[GroupKey; 2]>,
     ) -> ApiResult<()> {
         groups.clear();
-        let count = |at: usize| dimensions.get(at).map_or(1, |dimension| Self::count(*dimension, row));
+        self.add_groups([0, 1].map(|at| dimensions.get(at).copied()), row, groups)
+    }
+
+    fn add_groups(
+        &mut self,
+        dimensions: [Option<ReportDimension>; 2],
+        row: &FactRow,
+        groups: &mut Vec<[GroupKey; 2]>,
+    ) -> ApiResult<()> {
+        let count = |at: usize| dimensions[at].map_or(1, |dimension| Self::count(dimension, row));
         for first in 0..count(0) {
             for second in 0..count(1) {
                 let mut keys = [GroupKey::Missing, GroupKey::Missing];
                 for ((key, dimension), at) in keys.iter_mut().zip(dimensions).zip([first, second]) {
-                    *key = self.key(*dimension, row, at)?;
+                    if let Some(dimension) = dimension {
+                        *key = self.key(dimension, row, at)?;
+                    }
                 }
                 groups.push(keys);
             }
         }
         Ok(())
+    }
+
+    /// Returns the groups of a row with the keys of one side only. Its goods are in one group.
+    pub(super) fn side_groups(
+        &mut self,
+        side: FactSide,
+        dimensions: &[ReportDimension],
+        row: &FactRow,
+    ) -> ApiResult<Vec<[GroupKey; 2]>> {
+        let own = [0, 1].map(|at| dimensions.get(at).copied().filter(|dimension| dimension.side() == side));
+        let mut groups = Vec::with_capacity(1);
+        self.add_groups(own, row, &mut groups)?;
+        Ok(groups)
     }
 
     fn has(&mut self, row: &FactRow, dimension: ReportDimension, keys: &[GroupKey], is_exact: bool) -> ApiResult<bool> {
@@ -318,9 +372,9 @@ fn lies_below(path: &[Uid], keys: &[GroupKey]) -> bool {
 /// Applies a selection to rows.
 pub struct RowFilter<'a> {
     pub places: SkuPlaces<'a>,
-    selection: RowSelection,
+    pub(super) selection: RowSelection,
     groups: Vec<[GroupKey; 2]>,
-    /// The last region and agent, and whether they were admitted. Roll-ups are sorted by them.
+    /// The last region and agent, and whether they were admitted. Neighbouring rows often share them.
     tested: Option<(Option<Arc<str>>, Option<Uid>, bool)>,
 }
 
@@ -364,32 +418,48 @@ impl<'a> RowFilter<'a> {
     }
 
     pub fn accepts(&mut self, row: &FactRow) -> ApiResult<bool> {
-        let (selection, keys) = (&self.selection, &row.order_keys);
-        let is_other = selection.currency.zip(keys.currency).is_some_and(|(wanted, own)| wanted != own);
-        if is_other || (selection.without_mock && keys.provider.as_deref() == Some("mock")) {
+        let is_accepted = self.accepts_side(FactSide::Keys, row)?
+            && self.accepts_side(FactSide::Goods, row)?
+            && (!self.selection.is_from_stock || self.places.is_from_stock(row)?);
+        if !is_accepted {
             return Ok(false);
         }
-        if selection.is_from_stock && !self.places.is_from_stock(row)? {
+
+        let Some((dimensions, listed)) = &self.selection.rest else { return Ok(true) };
+        self.places.groups(dimensions, row, &mut self.groups)?;
+        Ok(self.groups.iter().any(|keys| listed.binary_search(&GroupKey::digest_of(keys)).is_err()))
+    }
+
+    /// Tests the conditions on one side. `rest` and `is_from_stock` depend on both, and are not among them.
+    pub(super) fn accepts_side(&mut self, side: FactSide, row: &FactRow) -> ApiResult<bool> {
+        if side == FactSide::Keys && !self.accepts_order(&row.order_keys) {
             return Ok(false);
         }
-        if self.tested.as_ref().is_none_or(|last| last.0 != keys.region || last.1 != keys.agent) {
-            self.tested = Some((keys.region.clone(), keys.agent, selection.admits(keys.region.as_ref(), keys.agent)));
-        }
-        if matches!(self.tested, Some((.., false))) {
-            return Ok(false);
-        }
-        for (dimension, key) in selection.exactly.iter().filter(|it| !it.0.is_sifted()) {
+
+        let is_tested = |dimension: ReportDimension| dimension.side() == side && !dimension.is_sifted();
+        for (dimension, key) in self.selection.exactly.iter().filter(|it| is_tested(it.0)) {
             if !self.places.has(row, *dimension, std::slice::from_ref(key), true)? {
                 return Ok(false);
             }
         }
-        for (dimension, keys) in selection.within.iter().filter(|it| !it.0.is_sifted()) {
+        for (dimension, keys) in self.selection.within.iter().filter(|it| is_tested(it.0)) {
             if !self.places.has(row, *dimension, keys, false)? {
                 return Ok(false);
             }
         }
-        let Some((dimensions, listed)) = &selection.rest else { return Ok(true) };
-        self.places.groups(dimensions, row, &mut self.groups)?;
-        Ok(self.groups.iter().any(|keys| listed.binary_search(&GroupKey::digest_of(keys)).is_err()))
+        Ok(true)
+    }
+
+    /// Tests the currency, the mock, the region and the agent.
+    fn accepts_order(&mut self, keys: &OrderKeys) -> bool {
+        let selection = &self.selection;
+        let is_other = selection.currency.zip(keys.currency).is_some_and(|(wanted, own)| wanted != own);
+        if is_other || (selection.without_mock && keys.provider.as_deref() == Some("mock")) {
+            return false;
+        }
+        if self.tested.as_ref().is_none_or(|last| last.0 != keys.region || last.1 != keys.agent) {
+            self.tested = Some((keys.region.clone(), keys.agent, selection.admits(keys.region.as_ref(), keys.agent)));
+        }
+        matches!(self.tested, Some((.., true)))
     }
 }

@@ -94,7 +94,7 @@ fn find(
                     }
                 }
                 if sums && let Some(entry) = found.get_mut(&position) {
-                    entry.tally.add(row, cell.steps.is_none().then_some(&step));
+                    entry.tally.add(&row.sums, cell.steps.is_none().then_some(&step));
                 }
                 Ok(())
             })

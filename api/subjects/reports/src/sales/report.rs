@@ -12,13 +12,13 @@ use super::{
     invoices::InvoiceComparison,
     keys::{self, GroupKeyView, KeyNamer},
     metrics::{METRICS, MetricSet, SalesMetric, SalesMetricsView},
-    tally::{GroupPart, KeptGroups, SalesCounter, SalesGroup, SalesTallies, TALLIES_MAX},
+    tally::{GroupPart, SalesCounter, SalesGroup, SalesTallies, TALLIES_MAX},
 };
 use crate::{
     range::{ReportRange, bounds, invalid},
     reading::{
-        DrillCell, FactReading, GroupKey, ReportColumn, ReportDimension, ReportHead, ReportTable, RowSelection,
-        period_cells, period_columns, too_many_groups,
+        DrillCell, FactReading, GroupKey, KeptGroups, ReportColumn, ReportDimension, ReportHead, ReportTable,
+        RowSelection, period_cells, period_columns, too_many_groups,
     },
 };
 
@@ -124,7 +124,7 @@ impl SalesRequest {
     fn sum_ranges(
         &self,
         counter: &mut SalesCounter<'_>,
-        kept: Option<KeptGroups<'_>>,
+        kept: Option<&KeptGroups>,
     ) -> ApiResult<Option<(SalesTallies, Option<SalesTallies>)>> {
         let Some(own) = counter.sum(&self.range.edges, kept)? else { return Ok(None) };
         let Some(compared) = &self.range.compared else { return Ok(Some((own, None))) };
@@ -142,8 +142,7 @@ impl SalesRequest {
         let mut summed = self.sum_ranges(&mut counter, None)?;
         if let Some(limit) = limit.filter(|_| summed.is_none() && !metric.needs_orders()) {
             let first = counter.rank(&self.range.edges, &|sums| signed(metric.of(sums, true).unwrap_or(0)), limit)?;
-            let is_kept: KeptGroups<'_> = &|group| first.contains(group);
-            summed = self.sum_ranges(&mut counter, Some(is_kept))?;
+            summed = self.sum_ranges(&mut counter, Some(&first))?;
         }
         let (own, earlier) = summed.ok_or_else(|| too_many_groups(TALLIES_MAX))?;
         if metric.needs_orders() && !own.counts_all() && !self.dimensions.is_empty() {

@@ -1,6 +1,6 @@
 //! Sums sales by group and period, with the least detail that the groups need.
 
-use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
+use std::collections::BTreeSet;
 
 use agora_api_base::response::problem::ApiResult;
 use agora_domain::{Currency, Uid};
@@ -10,15 +10,13 @@ use agora_views::id_hash::IdMap;
 use crate::{
     range::bounds,
     reading::{
-        FactReading, GroupKey, ReportDimension, RowFilter, RowSelection, fact_problem, is_too_many_rows,
-        too_many_groups,
+        FactReading, GroupKey, KeptGroups, MergedSales, ReportDimension, RowFilter, RowSelection, SalesGrouping,
+        fact_problem, is_too_many_rows, too_many_groups,
     },
 };
 
 /// Maximum number of groups times periods in one scan. Each takes about 100 bytes.
 pub const TALLIES_MAX: usize = 400_000;
-/// Maximum number of groups that are ranked by one figure. Together they take up to about 110 MB.
-const RANKED_MAX: usize = 3_500_000;
 /// Maximum number of order lines that are read one by one only to count distinct orders.
 const COUNTED_LINES_MAX: u64 = 500_000;
 
@@ -31,49 +29,6 @@ pub enum GroupPart {
 }
 
 pub type SalesGroup = (Currency, GroupPart);
-/// Tells the groups that have sums of their own from those of the rest.
-pub type KeptGroups<'a> = &'a dyn Fn(&SalesGroup) -> bool;
-
-/// One figure for each of more groups than there can be tallies. Keys are known by their digests.
-#[derive(Default)]
-pub struct GroupRanking {
-    values: BTreeMap<Currency, IdMap<u64, i64>>,
-    groups: usize,
-}
-
-impl GroupRanking {
-    fn digest(keys: &[GroupKey]) -> u64 {
-        // A table looks at the last bits, which are the least mixed.
-        GroupKey::digest_of(keys).rotate_left(32)
-    }
-
-    fn add(&mut self, currency: Currency, keys: &[GroupKey], value: i64) {
-        let sum = self.values.entry(currency).or_default().entry(Self::digest(keys)).or_insert_with(|| {
-            self.groups += 1;
-            0
-        });
-        *sum = sum.saturating_add(value);
-    }
-
-    /// Keeps the `limit` lowest values of each currency.
-    fn truncate(&mut self, limit: usize) {
-        for values in self.values.values_mut() {
-            let mut lowest = BinaryHeap::new();
-            for (digest, value) in values.iter() {
-                lowest.push((*value, *digest));
-                if lowest.len() > limit {
-                    lowest.pop();
-                }
-            }
-            *values = lowest.into_iter().map(|(value, digest)| (digest, value)).collect();
-        }
-    }
-
-    pub fn contains(&self, group: &SalesGroup) -> bool {
-        let GroupPart::Keys(keys) = &group.1 else { return false };
-        self.values.get(&group.0).is_some_and(|values| values.contains_key(&Self::digest(keys)))
-    }
-}
 
 /// The step of an order whose rows are being visited. Only its first row counts the order.
 #[derive(Default)]
@@ -108,10 +63,10 @@ pub struct SalesTally {
 
 impl SalesTally {
     /// With a step, counts its order once, whichever of its rows are added.
-    pub fn add(&mut self, row: &FactRow, step: Option<&VisitedStep>) {
-        let Some(step) = step else { return self.sums.add(&row.sums) };
+    pub fn add(&mut self, sums: &FactSums, step: Option<&VisitedStep>) {
+        let Some(step) = step else { return self.sums.add(sums) };
         let first = if self.last_step == step.serial { FactSums::default() } else { step.first };
-        self.sums.add(&FactSums { count: first.count, new_customers: first.new_customers, ..row.sums });
+        self.sums.add(&FactSums { count: first.count, new_customers: first.new_customers, ..*sums });
         self.last_step = step.serial;
     }
 }
@@ -171,7 +126,7 @@ impl<'a> SalesCounter<'a> {
     }
 
     /// Sums every group, or those that are `kept` and the rest. Returns `None` if they are too many.
-    pub fn sum(&mut self, edges: &[i64], kept: Option<KeptGroups<'_>>) -> ApiResult<Option<SalesTallies>> {
+    pub fn sum(&mut self, edges: &[i64], kept: Option<&KeptGroups>) -> ApiResult<Option<SalesTallies>> {
         let (least, whole) = (self.filter.detail_with(self.dimensions), <[i64; 2]>::from(bounds(edges)));
         let mut tallies = self.scan(edges, least, kept)?;
         let has_periods = tallies.is_some();
@@ -201,23 +156,9 @@ impl<'a> SalesCounter<'a> {
     }
 
     /// Returns the `limit` groups of each currency in which `value` has the lowest sum.
-    pub fn rank(&mut self, edges: &[i64], value: &dyn Fn(&FactSums) -> i64, limit: usize) -> ApiResult<GroupRanking> {
-        let Self { reading, selection, filter, dimensions, .. } = self;
-        let (detail, whole) = (filter.detail_with(dimensions), <[i64; 2]>::from(bounds(edges)));
-        let (mut ranking, mut keys) = (GroupRanking::default(), Vec::new());
-        reading.scan_about(FactSeries::Sales, &whole, detail, selection, &mut |_, row| {
-            if let Some(currency) = row.order_keys.currency
-                && filter.accepts(row)?
-            {
-                filter.places.groups(dimensions, row, &mut keys)?;
-                for group in &keys {
-                    ranking.add(currency, group, value(&row.sums));
-                }
-            }
-            if ranking.groups > RANKED_MAX { Err(too_many_groups(RANKED_MAX)) } else { Ok(()) }
-        })?;
-        ranking.truncate(limit);
-        Ok(ranking)
+    pub fn rank(&mut self, edges: &[i64], value: &dyn Fn(&FactSums) -> i64, limit: usize) -> ApiResult<KeptGroups> {
+        let Self { reading, filter, dimensions, .. } = self;
+        SalesGrouping { reading, filter, dimensions }.rank(bounds(edges).into(), value, limit)
     }
 
     /// Merges the groups that are not `kept` into the rest. The result has periods.
@@ -232,8 +173,13 @@ impl<'a> SalesCounter<'a> {
         // A row or an order that is in two groups of the rest counts once in it.
         let is_shared = |it: &ReportDimension| it.overlaps() || (it.divides_orders() && tallies.counts_groups);
         if !tallies.has_periods || (!rest.is_empty() && self.dimensions.iter().any(is_shared)) {
-            let is_kept: KeptGroups<'_> = &|group| kept.contains(group);
-            return self.scan(edges, tallies.detail, Some(is_kept))?.ok_or_else(|| too_many_groups(TALLIES_MAX));
+            let digests = kept.iter().filter_map(|(currency, part)| match part {
+                GroupPart::Keys(keys) => Some((*currency, GroupKey::digest_of(keys))),
+                GroupPart::Total | GroupPart::Rest => None,
+            });
+            return self
+                .scan(edges, tallies.detail, Some(&digests.collect()))?
+                .ok_or_else(|| too_many_groups(TALLIES_MAX));
         }
         for group in rest {
             let merged = tallies.groups.remove(&group).unwrap_or_default();
@@ -251,45 +197,55 @@ impl<'a> SalesCounter<'a> {
         &mut self,
         edges: &[i64],
         detail: FactDetail,
-        kept: Option<KeptGroups<'_>>,
+        kept: Option<&KeptGroups>,
     ) -> ApiResult<Option<SalesTallies>> {
         let Self { reading, selection, filter, dimensions, .. } = self;
         let (periods, has_rows) = (edges.len().saturating_sub(1), detail == FactDetail::Rows);
         let mut groups = IdMap::<SalesGroup, Vec<SalesTally>>::default();
-        let (mut step, mut keys, mut is_full) = (VisitedStep::default(), Vec::new(), false);
-        let scanned = reading.scan_about(FactSeries::Sales, edges, detail, selection, &mut |period, row| {
-            if has_rows {
-                step.observe(row);
-            }
-            let Some(currency) = row.order_keys.currency else { return Ok(()) };
-            if !filter.accepts(row)? {
-                return Ok(());
-            }
-            let mut add = |group: SalesGroup| {
-                let tallies = groups.entry(group).or_insert_with(|| vec![SalesTally::default(); periods]);
-                if let Some(tally) = tallies.get_mut(period) {
-                    tally.add(row, has_rows.then_some(&step));
+        let mut is_full = false;
+        let mut add_sales = |sales: &MergedSales<'_>, step: Option<&VisitedStep>| {
+            let Some(currency) = sales.currency else { return Ok(()) };
+            let mut add = |part: GroupPart| {
+                let tallies = groups.entry((currency, part)).or_insert_with(|| vec![SalesTally::default(); periods]);
+                if let Some(tally) = tallies.get_mut(sales.period) {
+                    tally.add(&sales.sums, step);
                 }
             };
-            add((currency, GroupPart::Total));
+            add(GroupPart::Total);
             if !dimensions.is_empty() {
-                filter.places.groups(dimensions, row, &mut keys)?;
-            }
-            let mut is_in_rest = false;
-            for keys in keys.drain(..) {
-                let group = (currency, GroupPart::Keys(keys));
-                if kept.is_none_or(|is_kept| is_kept(&group)) {
-                    add(group);
-                } else {
-                    is_in_rest = true;
+                let mut is_in_rest = sales.groups.is_empty();
+                for keys in sales.groups {
+                    if kept.is_none_or(|kept| kept.contains(&(currency, GroupKey::digest_of(keys)))) {
+                        add(GroupPart::Keys(keys.clone()));
+                    } else {
+                        is_in_rest = true;
+                    }
+                }
+                if is_in_rest {
+                    add(GroupPart::Rest);
                 }
             }
-            if is_in_rest {
-                add((currency, GroupPart::Rest));
-            }
-            is_full = groups.len() * periods > TALLIES_MAX;
+            is_full = sales.cells_min.max(groups.len() * periods) > TALLIES_MAX;
             if is_full { Err(too_many_groups(TALLIES_MAX)) } else { Ok(()) }
-        });
+        };
+
+        // Counting orders and splitting bundles need each row.
+        let scanned = if has_rows || selection.is_from_stock {
+            let mut step = VisitedStep::default();
+            let mut keys = Vec::new();
+            reading.scan_about(FactSeries::Sales, edges, detail, selection, &mut |period, row| {
+                step.observe(row);
+                if !filter.accepts(row)? {
+                    return Ok(());
+                }
+                filter.places.groups(dimensions, row, &mut keys)?;
+                let currency = row.order_keys.currency;
+                let sales = MergedSales { period, currency, groups: &keys, sums: row.sums, cells_min: 0 };
+                add_sales(&sales, has_rows.then_some(&step))
+            })
+        } else {
+            SalesGrouping { reading, filter, dimensions }.merge(edges, kept, &mut |sales| add_sales(sales, None))
+        };
         if is_full {
             return Ok(None);
         }
@@ -297,24 +253,5 @@ impl<'a> SalesCounter<'a> {
         let counts_totals = has_rows || !filter.divides_orders();
         let counts_groups = has_rows || (counts_totals && !dimensions.iter().any(|it| it.divides_orders()));
         Ok(Some(SalesTallies { groups, has_periods: true, detail, counts_totals, counts_groups }))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_ranking_keeps_the_first_groups_of_each_currency_by_their_sums() {
-        let (yuan, yen) = (Currency::CNY, "JPY".parse::<Currency>().unwrap());
-        let keys = |id: u128| [GroupKey::Id(Uid(id)), GroupKey::Code("DE".into())];
-        let mut ranking = GroupRanking::default();
-        for (currency, id, value) in [(yuan, 1, -9), (yuan, 2, -3), (yuan, 3, -4), (yuan, 1, 8), (yen, 1, 0)] {
-            ranking.add(currency, &keys(id), value);
-        }
-        assert_eq!(ranking.groups, 4);
-        ranking.truncate(2);
-        let kept = |currency: Currency| [1, 2, 3].map(|id| ranking.contains(&(currency, GroupPart::Keys(keys(id)))));
-        assert_eq!([kept(yuan), kept(yen)], [[false, true, true], [true, false, false]]);
     }
 }
