@@ -28,6 +28,9 @@ const sleep = ms => new Promise(done => setTimeout(done, ms));
  * @property {(index: number) => Promise<boolean>} read reads rows that contain this log index, which is 0 without a socket.
  *   Returns whether it has succeeded. Calls never overlap.
  * @property {(frame: any) => boolean} [concerns] whether a change requires a read
+ * @property {() => number} [after] the log index up to which the page has every change, or 0. A socket continues from
+ *   there, and needs no first read.
+ * @property {() => void} [onGap] is called if changes may have happened without a frame
  */
 
 /** Returns the function that ends it. @param {Watcher} watcher */
@@ -49,13 +52,18 @@ export function watch(watcher) {
 }
 
 /** @param {Watcher} watcher @param {AbortSignal} stop */
-async function follow({ mode, types = '', ticket, read, concerns = () => true }, stop) {
+async function follow({ mode, types = '', ticket, read, concerns = () => true, after = () => 0, onGap }, stop) {
   const want = paced(read, stop);
+  const closeGap = (/** @type {number} */ index) => {
+    onGap?.();
+    want(index);
+  };
+  let resumeAfter = 0;
   let isOpen = false;
   const poll = (/** @type {number} */ pause) =>
     setTimeout(() => {
       if (stop.aborted) return;
-      if (!isOpen) want(0);
+      if (!isOpen) closeGap(0);
       poll(isOpen ? POLL_MS_MIN : Math.min(POLL_MS_MAX, pause * 1.5));
     }, pause);
   poll(POLL_MS_MIN);
@@ -63,15 +71,18 @@ async function follow({ mode, types = '', ticket, read, concerns = () => true },
   /** @param {any} frame */
   const onFrame = frame => {
     isOpen = true;
-    if (frame.event === 'ready' || frame.event === 'gap') want(frame.resume_after);
+    if ((frame.event === 'ready' && !resumeAfter) || frame.event === 'gap') closeGap(frame.resume_after);
     else if (frame.index && concerns(frame)) want(frame.index);
   };
   for (let pause = RETRY_MS_MIN; !stop.aborted; pause = Math.min(RETRY_MS_MAX, pause * 2)) {
     const started = Date.now();
+    resumeAfter = after();
+    const query = `mode=${mode}&types=${types}${resumeAfter ? `&resume_after=${resumeAfter}` : ''}`;
     // Each failure has the same remedy.
     await ticket()
-      .then(reply => listen(`mode=${mode}&types=${types}&ticket=${encodeURIComponent(reply.ticket)}`, onFrame, stop))
+      .then(reply => listen(`${query}&ticket=${encodeURIComponent(reply.ticket)}`, onFrame, stop))
       .catch(() => {});
+    onGap?.();
     if (isOpen && Date.now() - started > OPENING_MS) pause = RETRY_MS_MIN;
     isOpen = false;
     await sleep(pause * (0.5 + Math.random()));

@@ -25,5 +25,6 @@ test('a buyer is asked to come back, and can continue afterwards', async () => {
   await press('Add to cart');
   await see('can’t take new orders or changes right now');
   expectFailures(/507/);
-  await Promise.all([page.waitForResponse(reply => reply.url().includes('/lines/') && reply.ok()), press('Add to cart')]);
+  await Promise.all([page.waitForResponse(reply => reply.url().endsWith('/carts') && reply.ok()), press('Add to cart')]);
+  await page.getByRole('link', { name: 'Cart 1' }).waitFor();
 });

@@ -3,7 +3,7 @@
 import { Stepper } from '../../console/components/fields.js';
 import { t } from '../../console/lib/i18n.js';
 import { html, useEffect, useRef, useState } from '../../console/lib/ui.js';
-import { prepareToAdd, setQuantity } from './cart.js';
+import { addLine, cart, prepareToAdd } from './cart.js';
 import { Failure, Notice, link, starter, useAction } from './page.js';
 
 /** Outlives the form, which is rebuilt for each variant. */
@@ -25,10 +25,10 @@ function AddToCart({ sku, most }) {
   const add = async () => {
     setOutcome(null);
     // The previous attempt may have succeeded, so its units must not be counted again.
-    if (!problem?.isTemporary) before.current = null;
+    if (!problem?.isTemporary || !cart.value) before.current = null;
     before.current ??= await prepareToAdd(sku);
     const wanted = before.current + quantity;
-    await setQuantity(sku, Math.min(wanted, max));
+    await addLine(sku, Math.min(wanted, max));
     setOutcome(
       wanted > max
         ? { tone: 'warn', text: t('Your cart has {n}, the most you can order.', { n: max }) }

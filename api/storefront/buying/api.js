@@ -9,6 +9,8 @@ import { memory } from './memory.js';
 
 /** Attempts before the buyer is asked to try again. The pauses between them add up to 20 seconds. */
 const ATTEMPTS_MAX = 9;
+/** A busy shop rejects new carts so that other buyers can finish. Insisting would take that time from them. */
+const BUSY_CART_ATTEMPTS_MAX = 3;
 const TIMEOUT_MS = 15_000;
 const FILE_TIMEOUT_MS = 120_000;
 
@@ -38,16 +40,17 @@ export const ignore =
 /** @param {number} ms */
 export const sleep = ms => new Promise(done => setTimeout(done, ms));
 
-/** @typedef {{ body?: object, token?: string, key?: string, index?: number }} Options */
+/** @typedef {{ body?: object, token?: string, key?: string, index?: number, consistency?: 'local' | 'bounded' }} Options */
 
 /** @param {string} method @param {string} path @param {Options} options */
-async function exchange(method, path, { body, token, key, index }) {
+async function exchange(method, path, { body, token, key, index, consistency }) {
   // Nodes of release 0.8 answer in Chinese unless they know one of the languages.
   const headers = new Headers({ 'Accept-Language': `${lang.value}, en` });
   const content = body instanceof Blob ? body : JSON.stringify(body);
   if (typeof content === 'string') headers.set('Content-Type', 'application/json');
   if (token) headers.set('Authorization', `Bearer ${token}`);
   if (index) headers.set('Min-Index', String(index));
+  if (consistency) headers.set('Consistency', consistency);
   if (key) headers.set('Idempotency-Key', key);
   for (let attempt = 1; ; attempt += 1) {
     let problem;
@@ -62,7 +65,8 @@ async function exchange(method, path, { body, token, key, index }) {
       problem = new Problem(0, {});
     }
     const lasts = [429, 507].includes(problem.status) || problem.code === 'UPGRADING' || problem.code === 'MAINTENANCE';
-    if (!problem.isTemporary || lasts || attempt === ATTEMPTS_MAX) throw problem;
+    const isCartRejected = problem.code === 'OVERLOADED' && path === '/carts' && !token;
+    if (!problem.isTemporary || lasts || attempt >= (isCartRejected ? BUSY_CART_ATTEMPTS_MAX : ATTEMPTS_MAX)) throw problem;
     await sleep(Math.min(4_000, 125 * 2 ** attempt) * (0.75 + Math.random() / 2));
   }
 }
@@ -122,6 +126,9 @@ async function request(method, path, options) {
 /** @param {string} path @param {string} [token] of a guest @param {number} [index] a log index that the answer must contain */
 export const get = (path, token, index) => request('GET', path, { token, index });
 
+/** Reads a change whose log index is known, for which the node need not contact the others. @type {typeof get} */
+export const getLocal = (path, token, index) => request('GET', path, { token, index, consistency: 'local' });
+
 /** @param {string} [token] of a guest */
 export const socketTicket = token => request('POST', '/ws/ticket', { token });
 
@@ -147,12 +154,15 @@ export async function getFile(path, token) {
 /** The latest write, while its outcome is unknown. If the buyer repeats it, it keeps its key. */
 let pending = { write: '', key: '' };
 
-/** @param {string} method @param {string} path @param {object} [body] @param {string} [token] of a guest */
-export async function send(method, path, body, token) {
+/**
+ * @param {string} method @param {string} path @param {object} [body] @param {string} [token] of a guest
+ * @param {'bounded'} [consistency] of the prices in the response
+ */
+export async function send(method, path, body, token, consistency) {
   const write = JSON.stringify([method, path, body]);
   const key = pending.write === write ? pending.key : uuid();
   pending = { write: '', key: '' };
-  return request(method, path, { body, token, key }).catch(problem => {
+  return request(method, path, { body, token, key, consistency }).catch(problem => {
     if (problem.isTemporary) pending = { write, key };
     throw problem;
   });

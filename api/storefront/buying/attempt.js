@@ -37,7 +37,7 @@ const leaveFor = href => Object.assign(document.createElement('a'), { href, refe
 
 /**
  * Follows the latest attempt of an order, also one that began before this page was loaded.
- * @param {any} order @param {string | undefined} token of a guest @param {() => unknown} onEnd
+ * @param {any} order @param {string | undefined} token of a guest @param {(index: number) => unknown} onEnd
  */
 export function useAttempt(order, token, onEnd) {
   const [attempt, setAttempt] = useState(/** @type {Payment | undefined} */ (undefined));
@@ -59,7 +59,7 @@ export function useAttempt(order, token, onEnd) {
 
   useEffect(() => {
     if (!attempt) return;
-    if (!isOpen(attempt)) return void onEnd();
+    if (!isOpen(attempt)) return void onEnd(attempt.log_index);
     if (attempt.action.url && mayLeave.current) {
       mayLeave.current = false;
       leaveFor(attempt.action.url);

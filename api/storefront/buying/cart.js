@@ -6,6 +6,9 @@ import { customer, get, ignore, resume, send } from './api.js';
 import { acceptInvite, inviteCode, withInvite } from './invitation.js';
 import { keepGuestOrder, memory } from './memory.js';
 
+/** Time for which a page may begin with the cart that an earlier one has received. */
+const SEEN_CART_MS = 1_800_000;
+
 /** `undefined` until it is loaded, `null` if the buyer has none. */
 export const cart = signal(/** @type {any} */ (undefined));
 /** Number of lines in a guest's cart that could not be merged. That cart is kept, and tried again with each load. */
@@ -22,10 +25,40 @@ function inTurn(task) {
   return result;
 }
 
+/** @param {any} of a cart @returns {number} */
+const unitsIn = of => of?.lines.reduce((/** @type {number} */ sum, /** @type {any} */ line) => sum + line.quantity, 0) ?? 0;
+
+/** @param {any} of a cart @param {string} sku @returns {number} */
+const quantityIn = (of, sku) => of?.lines.find((/** @type {any} */ line) => line.sku_id === sku)?.quantity ?? 0;
+
+/** @param {any} next */
+function remember(next) {
+  const seen = memory.seenCart.get()?.cart;
+  const isAnonymous = next && !next.user_id && !next.email && !next.destination;
+  const isOvertaken = next && seen?.id === next.id && seen.version > next.version;
+  if (isAnonymous && !isOvertaken) memory.seenCart.set({ cart: next, until: Date.now() + SEEN_CART_MS });
+  else memory.seenCart.clear();
+}
+
+/** Continues with the guest's cart of an earlier page, and returns whether it does. @param {(seen: any) => boolean} suffices */
+function recall(suffices) {
+  const guest = memory.guestCart.get();
+  const { cart: seen, until } = memory.seenCart.get() ?? {};
+  const isGuest = guest && !customer.value && !memory.signedIn.get();
+  // The pages of release 0.8 store only the units.
+  const isCurrent = isGuest && seen?.id === guest.id && until > Date.now() && unitsIn(seen) === memory.units.get();
+  if (!isCurrent || seen.invite_code !== inviteCode() || !suffices(seen)) return false;
+
+  token = guest.token;
+  cart.value = seen;
+  return true;
+}
+
 /** @param {any} next */
 function show(next) {
   cart.value = next;
-  memory.units.set(next?.lines.reduce((/** @type {number} */ sum, /** @type {any} */ line) => sum + line.quantity, 0) ?? 0);
+  remember(next);
+  memory.units.set(unitsIn(next));
   dispatchEvent(new Event('cart'));
 }
 
@@ -69,10 +102,21 @@ async function load() {
 /** Loads the cart. After a sign-in, the items that the buyer chose as a guest are added to it. */
 export const loadCart = () => inTurn(load);
 
+/** Loads the cart, unless the checkout begins by setting its destination, which returns it too. */
+export const loadCartToDeliver = () =>
+  inTurn(async () => void (recall(seen => seen.quote && seen.has_goods_to_ship) || (await load())));
+
+/** Ignores the rejection of a field that nodes of release 0.8 do not know. @param {any} problem */
+function ignoreOlderNode(problem) {
+  if (!['UNKNOWN_FIELD', 'UPGRADING'].includes(problem.code)) throw problem;
+}
+
 /** @param {string} method @param {string} path below the cart @param {object} body */
 async function write(method, path, body) {
+  // The response may be lost.
+  memory.seenCart.clear();
   try {
-    show(await send(method, `/carts/${cart.value.id}${path}`, body, token));
+    show(await send(method, `/carts/${cart.value.id}${path}`, body, token, 'bounded'));
   } catch (/** @type {any} */ problem) {
     if (problem.code === 'QUOTE_STALE' || [401, 404].includes(problem.status)) await load();
     throw problem;
@@ -85,16 +129,45 @@ export const changeCart = fields => inTurn(() => write('PATCH', '', fields));
 /** @param {string} sku @param {number} quantity */
 export const setQuantity = (sku, quantity) => inTurn(() => write('PUT', `/lines/${sku}`, { quantity }));
 
-/** Returns the units of a SKU in the cart, which is created if necessary. @param {string} sku @returns {Promise<number>} */
+/** Prices the cart for a place. If its shipping method does not go there, the cheapest one is chosen. @param {string} country @param {string | null} region */
+export const deliverTo = (country, region) =>
+  inTurn(async () => {
+    const destination = { country, region };
+    const isThere = () => cart.value.destination?.country === country && cart.value.destination.region === region;
+    if (!isThere()) await write('PATCH', '', { destination, cheapest_shipping: true }).catch(ignoreOlderNode);
+    if (!isThere()) await write('PATCH', '', { destination });
+
+    const ids = cart.value.shipping_methods.map((/** @type {any} */ method) => method.shipping_method_id);
+    if (ids.length && !ids.includes(cart.value.shipping_method_id)) await write('PATCH', '', { shipping_method_id: ids[0] });
+  });
+
+/** Returns the units of a SKU in the cart. @param {string} sku */
 export const prepareToAdd = sku =>
   inTurn(async () => {
-    await load();
-    if (!cart.value) {
-      show(await send('POST', '/carts', { invite_code: inviteCode() }));
-      token = cart.value.token;
-      memory.guestCart.set({ id: cart.value.id, token });
+    if (!recall(seen => !quantityIn(seen, sku))) await load();
+    return quantityIn(cart.value, sku);
+  });
+
+/** Creates a guest's cart. @param {object} fields */
+async function create(fields) {
+  const created = await send('POST', '/carts', { ...fields, invite_code: inviteCode() }, undefined, 'bounded');
+  token = created.token;
+  memory.guestCart.set({ id: created.id, token });
+  show(created);
+}
+
+/** Sets a quantity after `prepareToAdd`, in a new cart if the buyer has no open one. @param {string} sku_id @param {number} quantity */
+export const addLine = (sku_id, quantity) =>
+  inTurn(async () => {
+    const put = () => write('PUT', `/lines/${sku_id}`, { quantity });
+    try {
+      if (cart.value) return await put();
+    } catch (problem) {
+      if (cart.value) throw problem;
     }
-    return cart.value.lines.find((/** @type {any} */ line) => line.sku_id === sku)?.quantity ?? 0;
+
+    await create({ lines: [{ sku_id, quantity }] }).catch(ignoreOlderNode);
+    if (!cart.value) await create({}).then(put);
   });
 
 /** Returns why a coupon in the cart does not apply, or nothing. @param {string} code */
@@ -113,14 +186,20 @@ export async function recoverOrder() {
   return no ? finish(no) : undefined;
 }
 
+/** Only reads of an order translate the names of its lines. @param {any} order */
+const hasShownNames = order =>
+  order.lines.every((/** @type {any} */ line, /** @type {number} */ at) => line.name === cart.value.quote?.lines[at]?.name);
+
 /** Places the order and returns its number. After a rejection, the cart is current again. @param {object} details */
 export const checkOut = details =>
   inTurn(async () => {
     const { id, version } = cart.value;
     memory.pendingCheckout.set({ id, token });
+    memory.seenCart.clear();
     try {
       const order = await send('POST', `/carts/${id}/checkout`, { ...details, cart_version: version }, token);
       if (order.order_token) keepGuestOrder(order.order_no, order.order_token);
+      if (hasShownNames(order)) memory.placedOrder.set(order);
       return finish(order.order_no);
     } catch (/** @type {any} */ problem) {
       if (problem.isTemporary) throw problem;

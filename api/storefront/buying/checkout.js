@@ -4,13 +4,13 @@
 import { Check, Text } from '../../console/components/fields.js';
 import { clock, money, number } from '../../console/lib/format.js';
 import { language, t } from '../../console/lib/i18n.js';
-import { addressText } from '../../console/lib/regions.js';
+import { addressText, listedCode } from '../../console/lib/regions.js';
 import { html, useEffect, useLayoutEffect, useRef, useState } from '../../console/lib/ui.js';
 import { AddressFields, PlaceFields, addressIn, reopen } from './address.js';
 import { customer, get, ownContact, send, sleep } from './api.js';
 import { Items, feeText } from './bill.js';
 import { CheckoutBilling, billingIn, billingPart } from './billing.js';
-import { cart, changeCart, checkOut, couponRejection, loadCart, recoverOrder } from './cart.js';
+import { cart, changeCart, checkOut, couponRejection, deliverTo, loadCartToDeliver, recoverOrder } from './cart.js';
 import { Choices } from './choices.js';
 import { useForm } from './form.js';
 import { InvitedBy } from './invitation.js';
@@ -33,7 +33,7 @@ const showOrder = no => new Promise(() => location.replace(link(`/o/${no}`)));
 /** Returns the saved addresses. */
 async function load() {
   // A shop that refuses the customer's next cart must still show the order that has closed the last one.
-  const refusal = await loadCart().catch(problem => {
+  const refusal = await loadCartToDeliver().catch(problem => {
     if (!['MAINTENANCE', 'DISK_GUARD'].includes(problem.code)) throw problem;
     return problem;
   });
@@ -64,13 +64,12 @@ async function checkOutInQueues(details, onWait) {
   }
 }
 
-/** Prices the cart for a place. If its shipping method does not go there, the cheapest one is chosen. @param {string} country @param {string | null} region */
-async function deliverTo(country, region) {
-  const { destination } = cart.value;
-  if (destination?.country !== country || destination.region !== region) await changeCart({ destination: { country, region } });
-  const ids = cart.value.shipping_methods.map((/** @type {any} */ method) => method.shipping_method_id);
-  if (ids.length && !ids.includes(cart.value.shipping_method_id)) await changeCart({ shipping_method_id: ids[0] });
-}
+/**
+ * Whether a region can have other fees or taxes than its country.
+ * @param {string} region @param {string} regions those that rules name @param {string} territories those that are countries too
+ */
+const affectsPrice = (region, regions, territories) =>
+  regions.includes(region.slice(0, 3)) || territories.split(' ').map(listedCode).includes(listedCode(region));
 
 /** Without fields for a place, the buyer could not correct an earlier destination. */
 async function deliverNowhere() {
@@ -135,9 +134,9 @@ function FlashTerms({ queues, flashMs }) {
 
 /**
  * @param {{ saved: any[], country: string, regions: string, countries: string, destinations: string, queues: string,
- *   flashMs: string, billing?: string }} props
+ *   territories: string, flashMs: string, billing?: string }} props
  */
-function Checkout({ saved, country: home, regions, countries, destinations, queues, flashMs, billing }) {
+function Checkout({ saved, country: home, regions, countries, destinations, queues, territories = '', flashMs, billing }) {
   const served = (cart.value.needs_shipping ? destinations : countries).split(' ').filter(Boolean);
   const country = served.length && !served.includes(home) ? served[0] : home;
   const { quote, has_goods_to_ship, needs_shipping, shipping_methods, coupon_codes } = cart.value;
@@ -163,9 +162,13 @@ function Checkout({ saved, country: home, regions, countries, destinations, queu
   const unavailable = isFree ? [] : refused;
   // The buyer may still be typing the code.
   const region = new RegExp(`^${address.country}-[A-Z0-9]{1,3}$`).test(address.region) ? address.region : null;
-  const price = () => pricing.run(() => (hasPlace ? deliverTo(address.country, region) : deliverNowhere()));
+  // After a rejection, the rules may no longer be those that came with the page.
+  const wasRejected = useRef(false);
+  wasRejected.current ||= ['PRICE_CHANGED', 'NOT_DELIVERABLE'].includes(form.problem?.code ?? '');
+  const pricedRegion = region && (wasRejected.current || affectsPrice(region, regions, territories)) ? region : null;
+  const price = () => pricing.run(() => (hasPlace ? deliverTo(address.country, pricedRegion) : deliverNowhere()));
   useEffect(() => memory.draft.set(values), [values]);
-  useLayoutEffect(() => void price(), [address.country, region, cart.value.id, hasAddress, hasPlace]);
+  useLayoutEffect(() => void price(), [address.country, pricedRegion, cart.value.id, hasAddress, hasPlace]);
 
   const place = async () => {
     if (!consent.confirm()) return;

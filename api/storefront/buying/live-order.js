@@ -4,8 +4,8 @@
 import { isUnpaid, mayHaveCase } from '../../console/lib/orders.js';
 import { watch } from '../../console/lib/socket.js';
 import { useEffect, useRef, useState } from '../../console/lib/ui.js';
-import { customer, get, ignore, resume, socketTicket } from './api.js';
-import { guestOrders, keepGuestOrder } from './memory.js';
+import { customer, get, getLocal, ignore, resume, socketTicket } from './api.js';
+import { guestOrders, keepGuestOrder, memory } from './memory.js';
 
 /** @param {string} other the number of an order */
 const tokenOf = other => guestOrders().find(one => one.no === other)?.token;
@@ -19,6 +19,8 @@ export const paysOnly = () => !!token?.startsWith('pt_');
 
 /** Log index of the latest change that the socket has reported. */
 let index = 0;
+/** Whether this page has received every frame since the checkout, and none of a refund. */
+let isFollowed = false;
 
 /** @param {string} list */
 const ofOrder = async list => (await get(`${list}?order_no=${no}&limit=200`, token, index)).data;
@@ -45,13 +47,13 @@ async function travelsAlone(addition) {
   return !isWaiting || JSON.stringify(first.address) !== JSON.stringify(addition.address);
 }
 
-/** @param {any} [known] the previous result */
-async function read(known) {
-  const order = await get(path, token, index);
+/** @param {any} [known] the previous result @param {typeof get} getOrder */
+async function read(known, getOrder = get) {
+  const order = await getOrder(path, token, index);
   // A customer's session opens the linked orders, also if this one was opened with a token.
   if (token && (order.adds_to || order.additions || order.replaces)) await resume();
   // The order's own list omits the refunds of surplus payments, which only orders that went to a provider can have.
-  const mayHaveRefunds = order.refunds || order.payments?.length || stepTo(order, 'PAYING');
+  const mayHaveRefunds = order.refunds || (!isFollowed && (order.payments?.length || stepTo(order, 'PAYING')));
   // A busy shop first shows the order without returns. A later read fails instead, so that it is repeated.
   const withoutReturns = (/** @type {any} */ problem) => {
     const isBusy = problem.status === 503 && problem.code !== 'UPGRADING';
@@ -64,7 +66,9 @@ async function read(known) {
     order.aftersales && !paysOnly() ? ofOrder('/aftersales').then(all => Promise.all(all.map(withDebt))) : [],
     known?.returnable && known.version === order.version
       ? known.returnable
-      : mayHaveCase(order) && !paysOnly() && get(`${path}/returnable`, token, index).catch(withoutReturns),
+      : mayHaveCase(order) &&
+        !paysOnly() &&
+        getLocal(`${path}/returnable`, token, Math.max(index, order.log_index)).catch(withoutReturns),
     !order.adds_to || travelsAlone(order),
   ]);
   return { ...order, refunds, parcels: parcels.toReversed(), cases, returnable, isAlone };
@@ -79,11 +83,22 @@ export async function load() {
   }
 }
 
+/** Reads the order, unless the checkout has just left it here. */
+function readFirst() {
+  const placed = memory.placedOrder.get();
+  memory.placedOrder.clear();
+  isFollowed = placed?.order_no === no;
+  if (!isFollowed) return read();
+
+  index = placed.log_index;
+  return read(undefined, async () => placed);
+}
+
 async function loadWithToken() {
   if (!token || paysOnly()) await resume();
   // The customer's own session allows more than a link to pay.
   if (paysOnly() && customer.value && (await get(path).catch(ignore(403, 404)))) token = undefined;
-  const order = (token || customer.value) && (await read().catch(ignore(400, 401, 403, 404)));
+  const order = (token || customer.value) && (await readFirst().catch(ignore(400, 401, 403, 404)));
   if (order && token) {
     keepGuestOrder(no, token);
     history.replaceState(null, '', `#${token}`);
@@ -94,15 +109,20 @@ async function loadWithToken() {
 /** @param {string} [other] the number of an order */
 const isReplacedBy = other => (/** @type {any} */ one) => !!other && one.replacement_order_no === other;
 
+/** @param {any} order @param {string} time */
+const asPaying = (order, time) => ({ ...order, status: 'PAYING', history: [...order.history, { status: 'PAYING', time }] });
+
 /** Keeps an order current while the page is visible. @param {any} first */
 export function useLiveOrder(first) {
   const [order, setOrder] = useState(first);
   const [isLive, setLive] = useState(true);
-  const reads = useRef({ started: 0, shown: 0, order }).current;
+  const reads = useRef({ started: 0, shown: 0, order, latest: Promise.resolve(true) }).current;
   reads.order = order;
-  const reload = async () => {
+  /** @param {typeof get} getOrder */
+  const readWith = async getOrder => {
     const turn = (reads.started += 1);
-    const next = await read(reads.order).catch(() => null);
+    const next = await read(reads.order, getOrder).catch(() => null);
+    if (!next) isFollowed = false;
     // Parcels and cases change without the order's version, so a slow read could replace a newer one.
     if (turn < reads.shown) return true;
     reads.shown = turn;
@@ -110,21 +130,40 @@ export function useLiveOrder(first) {
     if (next) setOrder((/** @type {any} */ known) => (next.version >= known.version ? next : known));
     return !!next;
   };
+  const reload = () => readWith(get);
+  /** Reads the change at a log index, once if both the socket and the payment report it. @param {number} reported */
+  const readAt = reported => {
+    if (isFollowed && reported <= index) return reads.latest;
+
+    index = reported;
+    reads.latest = readWith(reported ? getLocal : get);
+    return reads.latest;
+  };
+  const catchUp = (/** @type {number} */ changed) => readAt(Math.max(index, changed));
+  /** Takes what a frame says, and returns whether the order must be read. @param {any} frame */
+  const takeFrame = ({ data, version }) => {
+    if (data?.order_no !== reads.order.order_no) return reads.order.cases.some(isReplacedBy(data?.order_no));
+    if (data.kind === 'refund') isFollowed = false;
+    if (data.status === 'PAYING')
+      setOrder((/** @type {any} */ known) => (version > known.version ? asPaying(known, data.updated_at) : known));
+
+    // `attempt.js` follows the payment. If that changes the order, another frame reports it.
+    return data.status !== 'PAYING' && data.kind !== 'payment';
+  };
   // No status is final: a late payment revives an expired order, or is refunded.
   useEffect(
     () =>
       watch({
         mode: 'orders',
         ticket: () => socketTicket(token),
-        concerns: ({ data }) => data?.order_no === reads.order.order_no || reads.order.cases.some(isReplacedBy(data?.order_no)),
-        read: reported => {
-          index = reported;
-          return reload();
-        },
+        concerns: takeFrame,
+        read: readAt,
+        after: () => (isFollowed ? first.log_index : 0),
+        onGap: () => (isFollowed = false),
       }),
     [],
   );
-  return { order, reload, isLive };
+  return { order, reload, catchUp, isLive };
 }
 
 /** @param {any} order @param {string[]} statuses */

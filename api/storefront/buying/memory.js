@@ -16,6 +16,8 @@ export const memory = {
   /** Whether `shop.js` has found that the customer has neither a level nor a tier. */
   hasGuestPrices: slot(sessionStorage, 'guest-prices'),
   guestCart: slot(localStorage, 'cart'),
+  /** The guest's cart as any tab last received it, and until when it is used. It has no address of any kind. */
+  seenCart: slot(localStorage, 'seen-cart'),
   guestOrders: slot(localStorage, 'orders'),
   /** `shop.js` shows this number in the header. */
   units: slot(localStorage, 'units'),
@@ -31,6 +33,8 @@ export const memory = {
   openid: slot(sessionStorage, 'openid'),
   /** The cart of a checkout whose outcome is unknown. */
   pendingCheckout: slot(sessionStorage, 'checkout'),
+  /** The response to a checkout, until the page of the order takes it. */
+  placedOrder: slot(sessionStorage, 'placed'),
   /** An agent's withdrawal, delivery or restock whose outcome is unknown, with its key. */
   unsettled: slot(sessionStorage, 'unsettled'),
 };

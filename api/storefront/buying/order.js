@@ -67,7 +67,7 @@ function refundText({ refund_due, payment_status, payment_provider, history }) {
 
 /** @param {{ first: any, bank: string, transfers?: string, cash?: string, methods: string, regions: string, country: string, destinations: string, billing?: string }} props */
 function Order({ first, bank, transfers, cash, methods, regions, country, destinations, billing }) {
-  const { order, reload, isLive } = useLiveOrder(first);
+  const { order, reload, catchUp, isLive } = useLiveOrder(first);
   const { isBusy, problem, on } = useAction();
   /** What could be returned when the form was opened. */
   const [requesting, setRequesting] = useState(null);
@@ -165,7 +165,7 @@ function Order({ first, bank, transfers, cash, methods, regions, country, destin
         !order.refunds.length && html`<${Notice} text=${refundText(order)} />`
       ) : html`
         <${Stages} order=${order} />
-        <${Due} ...${{ order, token, bank, transfers, cash, methods }} onChange=${reload} />
+        <${Due} ...${{ order, token, bank, transfers, cash, methods }} onChange=${reload} onAttemptEnd=${catchUp} />
       `}
       <div class="stack panels">
         ${order.cases.map((/** @type {any} */ one, /** @type {number} */ at) => html`

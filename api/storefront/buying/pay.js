@@ -22,7 +22,8 @@ import { ensureOpenid, isBackFromWechat } from './wechat.js';
 const COUNTDOWN_MS_MAX = 3_600_000;
 
 /**
- * @typedef {{ order: any, token?: string, methods: string, onChange: () => Promise<unknown> }} Props
+ * @typedef {{ order: any, token?: string, methods: string, onChange: () => Promise<unknown>,
+ *   onAttemptEnd: (index: number) => unknown }} Props
  *   `methods`: those that pay at once, separated by blanks.
  */
 
@@ -143,8 +144,8 @@ function ConfirmFree({ order, token, onChange, kind }) {
 }
 
 /** @param {Props & { kind?: string, due: { amount: number, currency: string } }} props */
-function PayNow({ order, token, methods, onChange, kind, due }) {
-  const { attempt: latest, sheet, start, query, stay } = useAttempt(order, token, onChange);
+function PayNow({ order, token, methods, onChange, onAttemptEnd, kind, due }) {
+  const { attempt: latest, sheet, start, query, stay } = useAttempt(order, token, onAttemptEnd);
   const { isBusy, problem, run, on } = useAction();
   const [chosen, choose] = useState(isBackFromWechat('PAY') ? 'wechat' : '');
   const [chosenMonths, chooseMonths] = useState(/** @type {number | undefined} */ (undefined));

@@ -65,6 +65,8 @@ export function explain({ code, status, details, message, isTemporary }) {
           : t('Maintenance is taking longer than expected: no new orders yet.');
       return `${headline} ${details.translations[lang.value] ?? details.reason}`;
     }
+    case 'OVERLOADED':
+      return t('The shop is very busy. Please try again in a moment: nothing will be ordered or paid twice.');
     case 'UPGRADING':
       return t('The shop is being updated. Please try again later.');
   }

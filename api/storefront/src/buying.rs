@@ -9,7 +9,7 @@ use agora_domain::{
     document::DocumentId,
     fulfilment::{CarrierCode, KNOWN_CARRIERS, TrackingNo},
     order::PaymentMethod,
-    pricing::{FlashSale, RuleSet},
+    pricing::{FlashSale, RuleSet, SAME_PLACES},
 };
 use maud::{Markup, html};
 use serde_json::{Value, json};
@@ -59,6 +59,7 @@ pub fn page(visit: &Visit, which: BuyingPage, rows: &StoreRows) -> ApiResult<(Pa
         div data-module=(module_address(module)) data-country=(set.trade.country) data-regions=(regions(set))
             data-countries=(rules.checkout.countries.join(" ")) data-options=[options]
             data-destinations=(Vec::from_iter(rules.for_visitors().destinations()).join(" "))
+            data-territories=[(which == BuyingPage::Checkout).then(|| SAME_PLACES.concat().join(" "))]
             data-languages=[(which == BuyingPage::Account).then_some(&languages)]
             data-queues=(queues(set)) data-flash-ms=(rules.checkout.flash_order_overtime.ms)
             data-applications[rules.agents.applications_open] data-cash[has_cash] data-prefixes=[prefixes] data-billing=[billing]

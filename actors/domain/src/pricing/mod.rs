@@ -35,7 +35,7 @@ pub use self::{
         coupon_batch::{CouponBatch, PRINTED_COUPONS_MAX},
         faults::CheckedRule,
         flash_sale::FlashSale,
-        place::{canonical_place, country_of_region, is_country, is_known_country, place_codes},
+        place::{SAME_PLACES, canonical_place, country_of_region, is_country, is_known_country, place_codes},
         promotion::{
             DiscountAllocation, DiscountTier, Gift, MemberPrice, MissedBalance, Promotion, PromotionStage,
             PromotionType, ShippingCoverage, WHOLE_BPS,

@@ -1,7 +1,7 @@
 //! Codes of countries and regions.
 
 /// Places that have two codes: one as a region and one as a country, or an official and a common one.
-const SAME_PLACES: [[&str; 2]; 12] = [
+pub const SAME_PLACES: [[&str; 2]; 12] = [
     ["CN-HK", "HK"],
     ["CN-MO", "MO"],
     ["CN-TW", "TW"],

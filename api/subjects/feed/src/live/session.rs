@@ -112,8 +112,11 @@ impl LiveSession {
     /// Goes back to an earlier position. Returns a buyer's missed frames; other clients read theirs from
     /// the feed.
     pub async fn resume(&mut self, from: ResumePoint) -> ApiResult<Vec<Value>> {
+        let mut view = self.api.shop.read_local()?;
         // The client may come from a node that is ahead of this one.
-        let view = read(&self.api, Consistency::Linearizable, None).await?;
+        if from.after > view.index() {
+            view = read(&self.api, Consistency::Linearizable, None).await?;
+        }
         let is_known = from.after <= view.index() && from.lineage.is_none_or(|lineage| lineage == self.lineage);
         let (notices, is_complete) = match self.mode {
             LiveMode::Hints(_) => return Ok(Vec::new()),
