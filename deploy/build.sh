@@ -60,18 +60,19 @@ case "${1:-}" in
     while read -r scenario; do
         echo "  agora bench $scenario"
         # shellcheck disable=SC2086 # the scenario is several words
-        "$program" bench $scenario --warmup 1 --json </dev/null >/dev/null || fail "agora bench $scenario failed"
+        "$program" bench $scenario --warmup 0 --json </dev/null >/dev/null || fail "agora bench $scenario failed"
     done <<'SCENARIOS'
-orders --connections 256 --seconds 10
-orders --connections 256 --seconds 6 --distribution uniform
-orders --connections 16 --seconds 5 --batch 50
-orders --connections 1 --seconds 3
-pay --connections 64 --seconds 6
-reads --connections 64 --seconds 4
-mixed --seconds 5
-marketplace --seconds 5
-checkout --connections 128 --seconds 8 --protections
-shop --connections 64 --seconds 6
+orders --connections 256 --seconds 11
+orders --connections 256 --seconds 7 --distribution uniform
+orders --connections 16 --seconds 6 --batch 50
+orders --connections 1 --seconds 4
+pay --connections 64 --seconds 7
+reads --connections 64 --seconds 5
+mixed --seconds 6
+marketplace --seconds 6
+checkout --connections 128 --seconds 9 --protections
+storefront --connections 64 --seconds 8 --protections
+shop --connections 64 --seconds 7
 SCENARIOS
     "$profdata" merge -o "$target/agora.profdata" "$counts"/*.profraw
     rm -rf "$counts"

@@ -495,7 +495,8 @@ class Vendure(Postgres):
         return processes
 
     def buy(self, seconds: int) -> subprocess.Popen:
-        command = ["node", HERE / "vendure/buyers.mjs", self.goods, self.connections, seconds, *self.http_ports]
+        requests = "fewest" if self.args.fewest else "usual"
+        command = ["node", HERE / "vendure/buyers.mjs", self.goods, requests, self.connections, seconds, *self.http_ports]
         return self.servers.start(command, self.dir / "buyers.log")
 
     def results(self, generator: subprocess.Popen) -> tuple[list[dict], int]:
@@ -551,6 +552,8 @@ class Agora(Cell):
         # Release 0.7 has no protections, and both programs must do the same work.
         if args.checkout and not args.baseline:
             work.append("--protections")
+        if args.fewest and not self.program:
+            work.append("--fewest")
         command = [args.agora, "bench", *work, "--connections", self.connections, "--seconds", args.seconds, "--json",
                    *(["--program", self.program] if self.program else [])]
         # Its nodes keep their data where the peers keep theirs.
@@ -810,6 +813,8 @@ def arguments():
     parser.add_argument("--checkout", action="store_true",
                         help="measure whole checkouts, then 60 buyers for 20 units; changes the defaults to "
                              "--peers vendure --connections 32 --seconds 30 --warmup 20")
+    parser.add_argument("--fewest", action="store_true",
+                        help="with --checkout, send the fewest requests that each system allows; --baseline keeps its seven")
     parser.add_argument("--baseline", type=Path, metavar="PROGRAM", help="also measure this earlier agora, like a peer")
     parser.add_argument("--connections", type=numbers, default=[64, 256], metavar="N,…",
                         help="connections, each waiting for its answer [64,256]")
@@ -833,6 +838,8 @@ def arguments():
     args = parser.parse_args()
     if any((peer == VENDURE) != args.checkout for peer in args.peers):
         parser.error("vendure needs --checkout, and is its only peer")
+    if args.fewest and not args.checkout:
+        parser.error("--fewest needs --checkout")
     if args.checkout and CHECKOUT not in args.distributions:
         parser.error("--distributions is for plain orders: leave it out")
     args.baseline = args.baseline and args.baseline.resolve()

@@ -154,6 +154,15 @@ async fn the_benchmark_of_sockets_measures_frames_and_alerts() {
     }
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn guests_pay_with_the_fewest_requests_and_with_those_of_each_storefront() {
+    let _turn = Turn::busy();
+    for scenario in ["checkout --fewest", "storefront", "storefront --sequence 0.8"] {
+        let words = format!("{scenario} --protections --connections 4 --skus 5 --sessions 8 --seconds 120 --json");
+        assert_eq!(run(&words, &[]).await["remarks"][0][1], "agree with 8 paid and 0 unknown");
+    }
+}
+
 /// vendurehq/vendure#1738, #3065 and #3508, saleor/saleor#543: simultaneous checkouts paid for more units than there were.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn sixty_guests_get_exactly_twenty_units_from_a_given_program() {

@@ -10,6 +10,8 @@ use clap::{Args, ValueEnum};
 pub enum Scenario {
     /// Lets guests fill a cart, order and pay.
     Checkout(CheckoutArgs),
+    /// Lets guests buy with the requests of a browser.
+    Storefront(StorefrontArgs),
     /// Lets guests browse, search and buy.
     Shop(GuestArgs),
     /// Reports open payments as paid, each several times.
@@ -45,6 +47,7 @@ impl Scenario {
     pub fn load(&self) -> &Load {
         match self {
             Scenario::Checkout(args) => &args.guests.load,
+            Scenario::Storefront(args) => &args.guests.load,
             Scenario::Shop(args) => &args.load,
             Scenario::Callbacks(args) => &args.load,
             Scenario::Orders(args) => &args.load,
@@ -66,6 +69,7 @@ impl Scenario {
             // Connections of one phase may still be closing while those of the next one are opened.
             Scenario::Overload(args) => 2 * args.crowd as u64,
             Scenario::Live(args) => (args.load.connections as u64).saturating_add(args.sockets as u64),
+            Scenario::Storefront(args) => 2 * args.guests.load.connections as u64,
             _ => self.load().connections as u64,
         }
     }
@@ -167,7 +171,7 @@ pub struct Load {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..), conflicts_with = "warmup")]
     pub sessions: Option<u64>,
     /// Time before measuring starts, in seconds [default: 2, or 0 with --orders or --units, and in
-    /// flash and callbacks]
+    /// flash, callbacks and a storefront without --rate]
     #[arg(long, value_name = "S")]
     pub warmup: Option<u64>,
     /// Also report rate, latency, memory and stored data for each period of S seconds
@@ -203,7 +207,7 @@ pub struct Goods {
     pub stock: Option<u64>,
 }
 
-/// `agora bench shop`, and a part of `agora bench checkout`.
+/// `agora bench shop`, and a part of `checkout` and `storefront`.
 #[derive(Clone, Debug, Args)]
 pub struct GuestArgs {
     /// Number of products, each with one SKU
@@ -226,6 +230,30 @@ pub struct CheckoutArgs {
     /// Let one buyer on each connection compete for N units of a product, and count what they get
     #[arg(long, value_name = "N", conflicts_with = "rate")]
     pub units: Option<u64>,
+    /// Create each cart with its lines and delivery: four requests instead of seven; needs release 0.9
+    #[arg(long)]
+    pub fewest: bool,
+    /// The shop and the load.
+    #[command(flatten)]
+    pub guests: GuestArgs,
+}
+
+/// The release whose storefront sends the requests.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum BrowserSequence {
+    /// This release
+    Current,
+    /// Release 0.8, whose requests later nodes accept too
+    #[value(name = "0.8")]
+    Release08,
+}
+
+/// `agora bench storefront`.
+#[derive(Clone, Debug, Args)]
+pub struct StorefrontArgs {
+    /// Send the requests of the storefront of this release
+    #[arg(long, value_enum, default_value_t = BrowserSequence::Current)]
+    pub sequence: BrowserSequence,
     /// The shop and the load.
     #[command(flatten)]
     pub guests: GuestArgs,
@@ -291,6 +319,8 @@ pub struct AgentsArgs {
 pub enum SideWork {
     /// A webhook sends all events of orders to the benchmark
     Webhook,
+    /// With `webhook`, its receiver allows 64 calls at once instead of 16
+    Concurrency,
     /// A client asks the leader for its live figures every 2 seconds
     Reports,
     /// The log is archived in a directory, and a backup begins halfway through the run

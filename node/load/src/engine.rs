@@ -24,6 +24,7 @@ use std::{
     time::Duration,
 };
 
+use futures_util::future::LocalBoxFuture;
 use tokio::{
     sync::Semaphore,
     time::{Instant, sleep, timeout},
@@ -64,6 +65,12 @@ pub const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The requests of one connection.
 pub trait Script {
+    /// Returns work outside this connection that must precede the next request. Its time counts
+    /// only for the session.
+    fn prepare(&mut self) -> Option<LocalBoxFuture<'_, anyhow::Result<()>>> {
+        None
+    }
+
     /// Writes the next request of the current session, or the first one of a new session. Returns
     /// the kind of the request, or `None` if the script has finished.
     fn next(&mut self, request: &mut Request) -> Option<usize>;
@@ -406,6 +413,10 @@ impl<D: Dial> Line<D> {
         let mut sent = session.due;
         let mut failed = false;
         loop {
+            while let Some(work) = self.script.prepare() {
+                work.await.map_err(|error| format!("{error:#}"))?;
+                sent = Instant::now();
+            }
             self.request.at(self.at);
             let Some(op) = self.script.next(&mut self.request) else { return Ok(false) };
             let open = match &mut self.open {
@@ -435,7 +446,8 @@ impl<D: Dial> Line<D> {
             if head.close {
                 self.open = None;
             }
-            if verdict.count.errors > 0 && matches!(head.status, 429 | 500..) {
+            let must_pause = verdict.count.errors > 0 || !self.shared.is_open();
+            if must_pause && matches!(head.status, 429 | 500..) {
                 sleep(ERROR_PAUSE).await;
             }
             if !verdict.more {

@@ -259,6 +259,11 @@ impl Used {
         self.of_all(|node| node.fsyncs).map(|fsyncs| fsyncs / self.nodes.len() as f64)
     }
 
+    /// Returns the bytes written to disk, as the mean over the nodes.
+    pub fn disk_bytes(&self) -> Option<f64> {
+        self.of_all(|node| node.disk_bytes).map(|bytes| bytes / self.nodes.len() as f64)
+    }
+
     fn of_all(&self, of: impl Fn(&NodeUse) -> Option<f64>) -> Option<f64> {
         let all: Option<Vec<f64>> = self.nodes.iter().map(of).collect();
         all.filter(|all| !all.is_empty()).map(|all| all.iter().sum())

@@ -152,6 +152,8 @@ pub struct Report {
     pub log_bytes_per_order: Option<f64>,
     /// Bytes of keys and values written to the rows of one node.
     pub row_bytes_per_order: Option<f64>,
+    /// Bytes that the kernel wrote to disk, as the mean over the nodes.
+    pub disk_bytes_per_order: Option<f64>,
     /// Processor time of the generator.
     pub generator_cpu_us_per_order: Option<f64>,
     /// Figures per kind of request.
@@ -188,7 +190,9 @@ fn rounded(value: f64) -> f64 {
 impl Report {
     /// Calculates the report from the recorded responses and the resources used.
     pub fn new(recorder: &Recorder, subject: Subject, used: &Used) -> Report {
-        let decided = (recorder.in_time.done + recorder.in_time.refused) as f64;
+        // The cheap rejections of an overload must not lower the cost of a success.
+        let refused = if recorder.refusals.is_some() { 0 } else { recorder.in_time.refused };
+        let decided = (recorder.in_time.done + refused) as f64;
         let each = |value: Option<f64>| value.filter(|_| decided > 0.0).map(|value| rounded(value / decided));
         let per = |value: Option<f64>| value.filter(|value| *value > 0.0).map(|value| rounded(decided / value));
         let per_second = rounded(recorder.in_time.done as f64 / subject.seconds.max(1e-9));
@@ -225,6 +229,7 @@ impl Report {
             orders_per_entry: per(used.entries),
             log_bytes_per_order: each(used.log_bytes),
             row_bytes_per_order: each(used.row_bytes),
+            disk_bytes_per_order: each(used.disk_bytes()),
             generator_cpu_us_per_order: each(used.generator_cpu_us),
             operations: recorder.ops.iter().map(op).collect(),
             nodes: used.nodes.iter().enumerate().map(node).collect(),
@@ -504,6 +509,7 @@ pub mod tests {
         assert_eq!(value["orders_per_fsync"], 10.0);
         assert_eq!(value["orders_per_entry"], 5.0);
         assert_eq!(value["log_bytes_per_order"], 300.0);
+        assert_eq!(value["disk_bytes_per_order"], 5_000.0);
         assert_eq!(value["row_bytes_per_order"], 1_000.0);
         assert_eq!(value["nodes"][1]["leads"], true);
         assert_eq!(value["nodes"][1]["cpu_us"], 20.0);

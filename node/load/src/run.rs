@@ -22,7 +22,7 @@ use crate::{
     request::Request,
     scenario::{
         Prepared, agents, callbacks, flash, guests, live, marketplace, mixed, orders, overload, pages, pay, payments,
-        reads, reports::LiveWatcher,
+        reads, reports::LiveWatcher, storefront::BenchShop,
     },
 };
 
@@ -62,6 +62,7 @@ async fn measure(command: &Scenario, ground: &Ground) -> anyhow::Result<()> {
     let (mut sale, mut sockets, mut books, mut watcher, mut shop, mut storm) = (None, None, None, None, None, None);
     let prepared = match command {
         Scenario::Checkout(args) => keep(guests::checkout(args, ground).await?, &mut shop),
+        Scenario::Storefront(args) => keep(guests::storefront(args, ground).await?, &mut shop),
         Scenario::Shop(args) => keep(guests::shop(args, ground).await?, &mut shop),
         Scenario::Callbacks(args) => keep(callbacks::prepare(args, ground).await?, &mut storm),
         Scenario::Orders(args) => orders::prepare(args, ground).await?,
@@ -91,8 +92,8 @@ async fn measure(command: &Scenario, ground: &Ground) -> anyhow::Result<()> {
         seconds: 0.0,
         remarks: Vec::new(),
     };
-    let (shared, seconds, used, periods) = load_up(prepared, ground).await?;
-    let checked = match (sale, sockets, books, watcher, shop, storm) {
+    let (shared, seconds, used, periods) = load_up(prepared, shop.as_deref(), ground).await?;
+    let checked = match (sale, sockets, books, watcher, &shop, storm) {
         (Some(sale), ..) => sale.verify(ground, &shared).await,
         (_, Some(sockets), ..) => sockets.remarks(ground).await,
         (_, _, Some(books), ..) => books.verify(ground).await,
@@ -103,7 +104,10 @@ async fn measure(command: &Scenario, ground: &Ground) -> anyhow::Result<()> {
     };
     // The figures of a long run help to explain why its check has failed.
     let remarks = checked.as_ref().map_or_else(|_| vec![("final check".to_owned(), "FAILED".to_owned())], Vec::clone);
-    let report = shared.look(|recorder| Report::new(recorder, Subject { seconds, remarks, ..subject }, &used));
+    let mut report = shared.look(|recorder| Report::new(recorder, Subject { seconds, remarks, ..subject }, &used));
+    if shop.is_some() {
+        guests::complete(&mut report);
+    }
     checked.and(show(&Report { periods, ..report }, &ground.load, ground.console))
 }
 
@@ -115,7 +119,11 @@ fn keep<T>((prepared, check): (Prepared, T), place: &mut Option<T>) -> Prepared 
 
 /// Runs the load. Returns the recorded responses, the measured time in seconds, the resources that
 /// the nodes used, and the figures of the periods.
-async fn load_up(prepared: Prepared, ground: &Ground) -> anyhow::Result<(Rc<Shared>, f64, Used, Vec<PeriodFigures>)> {
+async fn load_up(
+    prepared: Prepared,
+    shop: Option<&BenchShop>,
+    ground: &Ground,
+) -> anyhow::Result<(Rc<Shared>, f64, Used, Vec<PeriodFigures>)> {
     let load = &ground.load;
     let targets = ground.targets().await?;
     let ends = prepared.ends || load.sessions.is_some();
@@ -127,7 +135,9 @@ async fn load_up(prepared: Prepared, ground: &Ground) -> anyhow::Result<(Rc<Shar
     let lines = lines.collect();
     let mut before = if warmup == 0 { Some(ground.read().await) } else { None };
     let schedule = prepared.rate.map(|rate| Schedule::new(Instant::now() + START_MARGIN, rate));
-    let shared = Shared::new(Recorder::new(prepared.ops, load.seconds), schedule.clone());
+    let recorder = Recorder::new(prepared.ops, load.seconds);
+    let refusals_mean_overload = shop.is_some_and(|shop| shop.scarce_units.is_none());
+    let shared = Shared::new(if refusals_mean_overload { recorder.apart() } else { recorder }, schedule.clone());
     shared.end_after(load.sessions.unwrap_or(u64::MAX));
     if before.is_some() {
         shared.measure();
@@ -152,6 +162,10 @@ async fn load_up(prepared: Prepared, ground: &Ground) -> anyhow::Result<(Rc<Shar
     }
     shared.seal();
     let ended = Instant::now();
+    // Late mails are a part of the cost.
+    if let Some(mail) = shop.and_then(|shop| shop.mail.as_ref()) {
+        mail.drain().await;
+    }
     let after = ground.read().await;
     if let Some(pacer) = pacer.filter(|_| !ended_by_itself) {
         wait(Instant::now() + DRAIN_TIMEOUT, || pacer.is_finished() && shared.is_drained()).await;

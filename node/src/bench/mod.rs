@@ -9,7 +9,7 @@ pub mod rehearsal;
 
 use agora_load::{
     Cluster, Console,
-    args::{CheckoutArgs, Scenario, SideWork},
+    args::{CheckoutArgs, Scenario, SideWork, StorefrontArgs},
     book::Book,
 };
 use anyhow::{bail, ensure};
@@ -83,9 +83,15 @@ pub async fn run(command: MeasureCommand) -> anyhow::Result<()> {
 fn settings_for(scenario: &Scenario) -> anyhow::Result<Vec<Setting>> {
     let mut settings: Vec<Setting> = Vec::new();
     match scenario {
-        Scenario::Checkout(CheckoutArgs { guests, .. }) | Scenario::Shop(guests) => {
+        Scenario::Checkout(CheckoutArgs { guests, .. })
+        | Scenario::Storefront(StorefrontArgs { guests, .. })
+        | Scenario::Shop(guests) => {
             // The benchmark names the address of each guest.
             settings.push(("limits", "proxies", "127.0.0.1".into()));
+            if matches!(scenario, Scenario::Storefront(_)) {
+                // The benchmark is the mail server.
+                settings.push(("notifications", "private_networks", "allow".into()));
+            }
             if guests.retention.is_some() {
                 settings.extend(init::local_backups()?);
             }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use agora_load::args::{
     AgentsArgs, CallbacksArgs, CheckoutArgs, FillArgs, FlashArgs, GuestArgs, LiveArgs, MarketplaceArgs, MixedArgs,
-    OrdersArgs, OverloadArgs, PagesArgs, PayArgs, ReadsArgs, Scenario,
+    OrdersArgs, OverloadArgs, PagesArgs, PayArgs, ReadsArgs, Scenario, StorefrontArgs,
 };
 use clap::{Args, Subcommand};
 
@@ -29,6 +29,9 @@ pub enum MeasureCommand {
     /// Let guests fill a cart, order with promotion, tax and shipping, and pay through the mock
     /// provider; checks that stock and money add up
     Checkout(Measure<CheckoutArgs>),
+    /// Let guests buy with the requests that the storefront sends in a browser; checks that each gets
+    /// the frames of its socket and a mail
+    Storefront(Measure<StorefrontArgs>),
     /// Let guests read pages of the storefront, search and fill carts; one in ten checks out
     Shop(Measure<GuestArgs>),
     /// Send signed callbacks for many open payments, each several times, and check that each payment
@@ -71,6 +74,7 @@ impl MeasureCommand {
     pub fn into_parts(self) -> (Scenario, NodesArgs) {
         match self {
             MeasureCommand::Checkout(measure) => (Scenario::Checkout(measure.scenario), measure.nodes),
+            MeasureCommand::Storefront(measure) => (Scenario::Storefront(measure.scenario), measure.nodes),
             MeasureCommand::Shop(measure) => (Scenario::Shop(measure.scenario), measure.nodes),
             MeasureCommand::Callbacks(measure) => (Scenario::Callbacks(measure.scenario), measure.nodes),
             MeasureCommand::Orders(measure) => (Scenario::Orders(measure.scenario), measure.nodes),

@@ -1,6 +1,6 @@
 // Guests who check out at Vendure's Shop API on this machine, as those of `agora bench checkout` do.
 //
-//   node buyers.mjs GOODS_FILE CONNECTIONS SECONDS PORT…
+//   node buyers.mjs GOODS_FILE usual|fewest CONNECTIONS SECONDS PORT…
 //
 // With 0 seconds, each connection is one buyer of the first product. Prints a line of JSON for each guest.
 
@@ -10,24 +10,39 @@ import { json } from 'node:stream/consumers';
 
 const TIMEOUT_MS = 120_000;
 const SHIPPING_MINOR = 1200;
+const ORDER_FIELDS = '{ state totalWithTax total lines { quantity linePriceWithTax } }';
 const ORDER = `{
-  ... on Order { state totalWithTax total lines { quantity linePriceWithTax } }
+  ... on Order ${ORDER_FIELDS}
   ... on ErrorResult { errorCode message }`;
 const TRANSITION = '... on OrderStateTransitionError { transitionError }';
 const ADDRESS = 'fullName: "Ada Li", countryCode: "CN", province: "Zhejiang", city: "Hangzhou", streetLine1: "1 Longjing Road"';
 
 // Variables keep the texts constant, so that the server can cache the parsed queries.
 const ADD = `mutation ($id: ID!) { addItemToOrder(productVariantId: $id, quantity: 1) ${ORDER} } }`;
-const DELIVER = `mutation ($email: String!, $method: ID!) {
+const RECIPIENT = `
   setCustomerForOrder(input: { emailAddress: $email, firstName: "Ada", lastName: "Li" }) { ... on ErrorResult { errorCode } }
-  setOrderShippingAddress(input: { ${ADDRESS} }) { ... on ErrorResult { errorCode } }
+  setOrderShippingAddress(input: { ${ADDRESS} }) { ... on ErrorResult { errorCode } }`;
+const DELIVER = `mutation ($email: String!, $method: ID!) {
+  ${RECIPIENT}
   setOrderShippingMethod(shippingMethodId: [$method]) ${ORDER} }
 }`;
 const PLACE = `mutation { transitionOrderToState(state: "ArrangingPayment") ${ORDER} ${TRANSITION} } }`;
-const PAY = `mutation { addPaymentToOrder(input: { method: "mock", metadata: {} }) ${ORDER} ${TRANSITION} } }`;
+const PAYMENT = `addPaymentToOrder(input: { method: "mock", metadata: {} }) ${ORDER} ${TRANSITION} }`;
+const PAY = `mutation { ${PAYMENT} }`;
+// Two requests are the fewest: without the token of the first response, each mutation would get a session of its own.
+const ADD_ALL = `mutation ($inputs: [AddItemInput!]!) {
+  addItemsToOrder(inputs: $inputs) { order ${ORDER_FIELDS} errorResults { ... on ErrorResult { errorCode message } } }
+}`;
+const FINISH = `mutation ($email: String!, $method: ID!) {
+  ${RECIPIENT}
+  setOrderShippingMethod(shippingMethodId: [$method]) { ... on ErrorResult { errorCode } }
+  transitionOrderToState(state: "ArrangingPayment") { ... on ErrorResult { errorCode } ${TRANSITION} }
+  ${PAYMENT}
+}`;
 
 const { variants, shipping } = JSON.parse(readFileSync(process.argv[2], 'utf8'));
-const [connections, seconds, ...ports] = process.argv.slice(3).map(Number);
+const isFewest = process.argv[3] === 'fewest';
+const [connections, seconds, ...ports] = process.argv.slice(4).map(Number);
 /** @type {(bound: number) => number} */
 const below = bound => Math.floor(Math.random() * bound);
 
@@ -45,15 +60,18 @@ async function checkOut(port, email) {
     headers.authorization ??= `Bearer ${response.headers['vendure-auth-token']}`;
     const body = await json(response);
     const results = Object.values(body.data ?? {});
-    if (!body.data || body.errors || results.some(result => result.errorCode)) throw new Error(JSON.stringify(body));
+    const isRejected = results.some(result => result?.errorCode || result?.errorResults?.length);
+    if (!body.data || body.errors || isRejected) throw new Error(JSON.stringify(body));
     return results.at(-1);
   };
   const first = seconds === 0 ? 0 : below(variants.length);
   const lines = [first, (first + 1 + below(variants.length - 1)) % variants.length].map(at => variants[at]);
-  for (const { id } of lines) await send(ADD, { id });
-  await send(DELIVER, { email, method: shipping });
-  await send(PLACE);
-  const order = await send(PAY);
+  const delivery = { email, method: shipping };
+  const requests = isFewest
+    ? [[ADD_ALL, { inputs: lines.map(({ id }) => ({ productVariantId: id, quantity: 1 })) }], [FINISH, delivery]]
+    : [...lines.map(({ id }) => [ADD, { id }]), [DELIVER, delivery], [PLACE], [PAY]];
+  let order;
+  for (const [query, variables] of requests) order = await send(query, variables);
   const total = ((lines[0].price + lines[1].price) * 9) / 10 + SHIPPING_MINOR;
   if (order.state !== 'PaymentSettled' || order.totalWithTax !== total || order.total >= total) {
     throw new Error(`expected a paid order of ${total} with tax: ${JSON.stringify(order)}`);

@@ -15,7 +15,10 @@ use tokio::{
     task::{JoinHandle, JoinSet, spawn_local},
     time::{Instant, sleep, timeout},
 };
-use tokio_tungstenite::{WebSocketStream, client_async_with_config, tungstenite::protocol::WebSocketConfig};
+use tokio_tungstenite::{
+    WebSocketStream, client_async_with_config,
+    tungstenite::{client::IntoClientRequest, protocol::WebSocketConfig},
+};
 
 use super::{Prepared, alerts, micros_since, pay, side_work::SideJobs, text_after};
 use crate::{
@@ -39,7 +42,7 @@ const FIRST_FRAME_TIMEOUT: Duration = Duration::from_secs(30);
 /// Pause between the orders of the buyer that measures from its requests.
 const PROBE_PAUSE: Duration = Duration::from_millis(100);
 
-type BuyerSocket = WebSocketStream<Box<dyn NetStream>>;
+pub type BuyerSocket = WebSocketStream<Box<dyn NetStream>>;
 
 pub struct OpenSockets {
     /// One task for each socket, which ends with it.
@@ -92,10 +95,15 @@ async fn open(shop: &Client, key: &str, node: &HttpPort, account: &str) -> anyho
     let answer = shop.post("/api/v2/ws/ticket", key, &json!({})).await?;
     let ticket = answer.body["ticket"].as_str().context("a response without a ticket")?;
     let url = format!("ws://{node}/api/v2/ws?ticket={ticket}&mode=orders&user_id={account}");
-    let config = WebSocketConfig::default().read_buffer_size(READ_BUFFER_BYTES);
-    let (mut socket, _) = client_async_with_config(url, node.connect().await?, Some(config)).await?;
+    let mut socket = connect(node, url).await?;
     let first = socket.next().await.context("the node has closed it")??;
     ensure!(first.is_text(), "its first frame is {first:?}");
+    Ok(socket)
+}
+
+pub async fn connect(node: &HttpPort, request: impl IntoClientRequest + Unpin) -> anyhow::Result<BuyerSocket> {
+    let config = WebSocketConfig::default().read_buffer_size(READ_BUFFER_BYTES);
+    let (socket, _) = client_async_with_config(request, node.connect().await?, Some(config)).await?;
     Ok(socket)
 }
 

@@ -5,6 +5,8 @@ mod alerts;
 pub mod basket;
 pub mod callbacks;
 pub mod flash;
+mod guest_mail;
+mod guest_socket;
 pub mod guests;
 pub mod live;
 pub mod marketplace;
@@ -16,8 +18,9 @@ pub mod pay;
 pub mod payments;
 pub mod reads;
 pub mod reports;
+mod sequences;
 mod side_work;
-mod storefront;
+pub mod storefront;
 
 use crate::engine::Script;
 
@@ -33,7 +36,7 @@ pub struct Prepared {
     pub scripts: Vec<Box<dyn Script>>,
     /// Sessions per second, or `None` for a closed loop.
     pub rate: Option<f64>,
-    /// Whether every script finishes by itself. There is then no default warm-up.
+    /// Whether every session counts, as when the scripts finish by themselves. There is then no default warm-up.
     pub ends: bool,
 }
 

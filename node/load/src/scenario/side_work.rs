@@ -46,7 +46,7 @@ impl SideJobs {
         if with.contains(&SideWork::Webhook) {
             let (listener, delays) = (TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?, Rc::default());
             let webhook = json!({"url": format!("http://{}/", listener.local_addr()?), "types": ["order.*"]});
-            let receiver = spawn_local(receive(listener, Rc::clone(&delays)));
+            let receiver = spawn_local(receive(listener, Rc::clone(&delays), with.contains(&SideWork::Concurrency)));
             let id = create(&ground.shop()?, "webhooks", &format!("{}-webhook", ground.run), webhook).await?;
             jobs.webhook = Some(BenchWebhook { id, delays, receiver });
         }
@@ -95,7 +95,7 @@ async fn back_up(admin: Client, after: Duration) -> anyhow::Result<String> {
 }
 
 /// Acknowledges all messages, and records the time since each event.
-async fn receive(listener: TcpListener, delays: Rc<RefCell<Histogram>>) -> std::io::Result<()> {
+async fn receive(listener: TcpListener, delays: Rc<RefCell<Histogram>>, allows_more: bool) -> std::io::Result<()> {
     loop {
         let (stream, _) = listener.accept().await?;
         let delays = Rc::clone(&delays);
@@ -107,7 +107,12 @@ async fn receive(listener: TcpListener, delays: Rc<RefCell<Histogram>>) -> std::
                     if let Some(delay_us) = time.and_then(|time| micros_since(time, Timestamp::now())) {
                         delays.borrow_mut().record(delay_us);
                     }
-                    Response::new(Empty::<Bytes>::new())
+
+                    let mut response = Response::new(Empty::<Bytes>::new());
+                    if allows_more {
+                        response.headers_mut().insert("webhook-concurrency", 64.into());
+                    }
+                    response
                 })
             });
             http1::Builder::new().serve_connection(TokioIo::new(stream), accept).await

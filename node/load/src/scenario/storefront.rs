@@ -2,13 +2,16 @@
 //!
 //! It uses only requests that release 0.7 has, unless an option asks for more.
 
-use std::cell::RefCell;
+use std::{
+    cell::{Cell, RefCell},
+    rc::Rc,
+};
 
 use agora_client::Client;
 use anyhow::{Context, ensure};
 use serde_json::{Value, json};
 
-use super::{agents::booked, pages::create, payments::offer_mock};
+use super::{agents::booked, guest_mail::GuestMail, pages::create, payments::offer_mock};
 use crate::{
     args::GuestArgs,
     goods::{SETUP_TIMEOUT, Task, run_all},
@@ -35,6 +38,9 @@ pub struct BenchShop {
     pub ordered: RefCell<SalesTally>,
     /// Orders whose buyers have read that they are paid.
     pub paid: RefCell<SalesTally>,
+    pub mail: Option<Rc<GuestMail>>,
+    /// Number of frames for which guests wait, or have waited in vain.
+    pub missing_frames: Cell<u64>,
 }
 
 /// Units by product.
@@ -109,7 +115,16 @@ impl BenchShop {
         let page = |(number, id): (usize, &String)| format!("/c/range-{number}-{}", id.trim_start_matches("cat_"));
         let categories = categories.iter().enumerate().map(page).collect();
         let paid = RefCell::new(SalesTally(vec![0; skus.len()]));
-        Ok(BenchShop { skus, categories, shipping_method, scarce_units, ordered: paid.clone(), paid })
+        Ok(BenchShop {
+            skus,
+            categories,
+            shipping_method,
+            scarce_units,
+            ordered: paid.clone(),
+            paid,
+            mail: None,
+            missing_frames: Cell::new(0),
+        })
     }
 
     /// Compares the stock of every product and the ledger with the responses to the buyers.
@@ -120,7 +135,7 @@ impl BenchShop {
             stocks.push(shop.get(&format!("/api/v2/skus/{sku}/stock")).await?.body);
         }
         let ledger = shop.get("/api/v2/ledger/trial-balance").await?.body;
-        let ordered = self.ordered.borrow();
+        let ordered = self.ordered.borrow().clone();
         judge(&stocks, &ledger, self.scarce_units.unwrap_or(UNITS), [&paid, &ordered])?;
         let result = format!("agree with {} paid and {} unknown", paid.orders(), ordered.orders() - paid.orders());
         let mut remarks = vec![("stock and money".to_owned(), result)];
@@ -128,6 +143,10 @@ impl BenchShop {
             let (sold, left) = (paid.orders(), &stocks[0]["available"]);
             remarks.push(("sold".to_owned(), format!("{sold} of {units} units; {left} are left")));
         }
+        if let Some(mail) = &self.mail {
+            remarks.push(mail.verify().await?);
+        }
+        ensure!(self.missing_frames.get() == 0, "{} frames have not reached their guests", self.missing_frames.get());
         Ok(remarks)
     }
 }

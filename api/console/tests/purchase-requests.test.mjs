@@ -1,0 +1,216 @@
+// The requests of a purchase: that `agora bench storefront` sends the same as a browser, and that a buyer loses
+// nothing by those that the storefront leaves out.
+
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { createInterface } from 'node:readline';
+import { before, test } from 'node:test';
+import { context, page, visit } from './browser.mjs';
+import {
+  add,
+  beginToBuy,
+  button,
+  checkOut,
+  expectFailures,
+  fill,
+  fillAddress,
+  follow,
+  newEmail,
+  press,
+  product,
+  see,
+  unique,
+} from './buyer.mjs';
+import { api, cny, home, signInApi } from './shop.mjs';
+
+const ANY_VERSION = { 'if-match': '*' };
+const withProgram = { skip: !process.env.AGORA_NODE && 'set AGORA_NODE to the program', timeout: 180_000 };
+
+before(() => signInApi());
+
+/** Runs an idle benchmark until the end of a test, and returns the origin of its shop. */
+async function benchShop(running) {
+  const words = 'bench storefront --protections --skus 2 --rate 0.001 --seconds 180'.split(' ');
+  const bench = spawn(process.env.AGORA_NODE, words, { stdio: ['ignore', 'ignore', 'pipe'] });
+  const ended = once(bench, 'exit');
+  running.after(() => bench.kill() && ended);
+
+  let printed = '';
+  for await (const line of createInterface(bench.stderr)) {
+    if (line.includes('the storefront is at')) return line.split(' ').at(-1);
+    printed += line;
+  }
+  assert.fail(printed);
+}
+
+function benchRequests() {
+  const text = readFileSync(new URL('../../../node/load/src/scenario/sequences.txt', import.meta.url), 'utf8');
+  const steps = text.split('[storefront]\n')[1].split('\n\n')[0].split('\n');
+  return steps.filter(step => !step.startsWith('frame ')).map(step => step.replace(/^\w+ /, ''));
+}
+
+/** Returns a list that receives the requests of the page, in the form of `sequences.txt`. @param {string} origin */
+function record(origin) {
+  const sent = [];
+  page.on('websocket', socket => sent.push(`GET ${socket.url().replace(/^ws:\/\/[^/]+/, '')}`));
+  page.on('request', request => {
+    const path = request.url().slice(origin.length);
+    const { consistency, 'min-index': index } = request.headers();
+    const parts = [
+      request.method(),
+      path,
+      consistency && `Consistency:${consistency}`,
+      index && `Min-Index:${index}`,
+      request.postData(),
+    ];
+    if (!path.startsWith('/assets/')) sent.push(parts.filter(Boolean).join(' '));
+  });
+  return sent;
+}
+
+/** @param {string} request @param {string} template */
+const matches = (request, template) =>
+  new RegExp(`^${template.replace(/[.?+[\]{}]/g, '\\$&').replace(/\$\w+/g, '(http://)?[\\w@.:-]+')}$`).test(request);
+
+test('the benchmark sends the requests of a browser', withProgram, async running => {
+  const origin = await benchShop(running);
+  await visit({}, '', origin);
+  await page.addInitScript(() => {
+    // Automated browsers count no visits.
+    Object.defineProperty(navigator, 'webdriver', { value: false });
+    // On a slow machine, the page would begin to poll before its socket is open.
+    const start = setTimeout;
+    globalThis.setTimeout = (task, ms) => start(task, ms >= 2_000 ? 60_000 : ms);
+  });
+  const sent = record(origin);
+
+  for (const slug of ['tea-0', 'tea-1']) {
+    await page.goto(`${origin}/p/${slug}`);
+    await press('Add to cart');
+    await see('Added to cart');
+  }
+  await follow('View cart');
+  await follow('Go to checkout');
+  await fill('E-mail', newEmail());
+  await fillAddress();
+  await fill('Name', 'Ada Li');
+  await fill('Street address', '1 Longjing Road');
+
+  const socket = page.waitForEvent('websocket');
+  const frame = text => socket.then(open => open.waitForEvent('framereceived', ({ payload }) => payload.includes(text)));
+  await Promise.all([frame('"ready"'), press(/Place order for .*39.00/)]);
+  await Promise.all([frame('"PAID"'), page.waitForResponse(/wait=/), press(/^Pay /)]);
+  await button('Cancel items').waitFor();
+  // A read that is left over would follow the socket's pause.
+  await page.waitForTimeout(1_000);
+
+  // The socket can overtake a response, so the order is not compared.
+  const expected = benchRequests();
+  const found = sent.map(request => expected.find(template => matches(request, template)) ?? request);
+  const unnumbered = list => list.map(line => line.replace(/\$slug\d/, '$slug')).sort();
+  await context.close();
+  assert.deepEqual(unnumbered(found), unnumbered(expected));
+});
+
+test('a guest buys from nodes of release 0.8, which reject the newer fields', async () => {
+  await visit({}, '');
+  await page.route(/\/api\/v2\/carts/, route =>
+    /"lines"|"cheapest_shipping"/.test(route.request().postData())
+      ? route.fulfill({ status: 400, json: { code: 'UNKNOWN_FIELD' } })
+      : route.continue(),
+  );
+  await add(await product());
+  await checkOut();
+  await press('Place order for ¥112.00');
+  await see('Pay within');
+  expectFailures(/400/);
+});
+
+// PrestaShop/PrestaShop#10764: buyers click twice.
+test('a busy shop says so, and a double click afterwards adds once', async () => {
+  await visit({}, (await product()).path);
+  await page.route('**/api/v2/carts', route => route.fulfill({ status: 503, json: { code: 'OVERLOADED' } }), { times: 3 });
+  await press('Add to cart');
+  await see('The shop is very busy');
+
+  await button('Add to cart').dblclick();
+  await see('Added to cart');
+  await follow('Cart 1');
+  expectFailures(/503/);
+});
+
+// awesomemotive/easy-digital-downloads#2294: the same product from two tabs did not add up.
+test('units add up across tabs, also after a lost response', async () => {
+  const tea = await product();
+  await visit({}, '');
+  const other = await context.newPage();
+  await other.goto(home + tea.path);
+  await add(await product());
+
+  await page.goto(home + tea.path);
+  await page.route('**/lines/*', route => route.fetch().then(() => route.fulfill({ status: 429, json: {} })));
+  await press('Add to cart');
+  await see('Too many attempts');
+  await other.getByRole('button', { name: 'Add to cart' }).click();
+  await follow('Cart 3');
+  expectFailures(/429/);
+});
+
+test('a remembered cart is replaced if it is closed, and gets the present prices at the checkout', async () => {
+  const tea = await product();
+  await visit({}, '');
+  await add(await product());
+  const { id } = await page.evaluate(() => JSON.parse(localStorage.getItem('agora.shop.cart')));
+  await api('POST', `/carts/${id}/checkout`, { email: newEmail(), payment_provider: 'mock' });
+
+  await add(tea);
+  await api('PATCH', `/skus/${tea.sku}`, { price: cny(12_000) }, ANY_VERSION);
+  await checkOut();
+  await button('Place order for ¥132.00').click({ trial: true });
+  expectFailures(/409/);
+});
+
+// woocommerce/woocommerce#63687: a new address replaced the chosen shipping method.
+test('a region gets its fee if it is also a country, or if its rule is newer than the page', async running => {
+  const fees = { CN: 3_000, 'CN-33': 4_000, HK: 5_000 };
+  const zones = Object.entries(fees).map(([place, fee]) => ({ regions: [place], first: 1, first_fee_minor: fee }));
+  const template = await api('POST', '/shipping-templates', { code: unique(), by: 'QUANTITY', zones });
+  const method = await api('POST', '/shipping-methods', { code: unique(), name: 'Courier', template_id: template.id });
+  running.after(async () => {
+    await api('PATCH', `/shipping-methods/${method.id}`, { status: 'PAUSED' }, ANY_VERSION);
+    await api('PATCH', `/shipping-templates/${template.id}`, { zones: zones.slice(0, 1) }, ANY_VERSION);
+  });
+
+  await visit({}, '');
+  await add(await product());
+  await page.route(`${home}/checkout`, async route => {
+    const response = await route.fetch();
+    await route.fulfill({ response, body: (await response.text()).replace(/data-regions=".*?"/, 'data-regions=""') });
+  });
+  await page.evaluate(() => sessionStorage.setItem('agora.shop.draft', '{"region":"CN-91"}'));
+  await page.goto(`${home}/checkout`);
+  await page.getByLabel('Courier').check();
+  await button('Place order for ¥150.00').click({ trial: true });
+
+  await fill('E-mail', newEmail());
+  await fillAddress();
+  await press('Place order for ¥130.00');
+  await see('The total has changed from ¥130.00 to ¥140.00');
+  await button('Place order for ¥140.00').click({ trial: true });
+  expectFailures(/409/);
+});
+
+for (const hasSockets of [true, false]) {
+  test(`an order that changes before its page opens is shown as it is, ${hasSockets ? 'with' : 'without'} sockets`, async () => {
+    await beginToBuy(await product());
+    if (!hasSockets) await page.routeWebSocket(/./, socket => socket.close());
+    await page.route('**/o/*', async route => {
+      await api('POST', `/orders/${route.request().url().split('/').at(-1)}/cancel`, { reason: 'ordered by mistake' });
+      await route.continue();
+    });
+    await press('Place order for');
+    await see('Nothing was charged');
+  });
+}
