@@ -56,7 +56,7 @@ const FULL_DISK_PAUSE_MAX: Duration = Duration::from_secs(300);
 pub struct ViewHome {
     /// The view creates and removes this directory.
     pub dir: PathBuf,
-    /// Minimum interval between two savepoints.
+    /// Minimum interval between two savepoints, unless the view requests one.
     pub interval: Duration,
 }
 
@@ -331,8 +331,9 @@ impl<V: FeedView> FollowerShared<V> {
         let state = self.state.read();
         let Some((followed, home)) = state.as_ref().zip(self.home.as_ref()) else { return Ok(()) };
         let (index, mut saving) = (followed.progress.index, followed.saving.lock());
+        let interval = if followed.view.take_save_request() { Duration::ZERO } else { home.interval };
         if index > rows.index()
-            || saving.is_some_and(|last| last.index == Some(index) || last.ended.elapsed() < home.interval)
+            || saving.is_some_and(|last| last.index == Some(index) || last.ended.elapsed() < interval)
         {
             return Ok(());
         }

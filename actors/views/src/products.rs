@@ -8,6 +8,7 @@ use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
     ops::RangeInclusive,
     sync::Arc,
+    time::Instant,
 };
 
 use agora_actors::{GuestPricing, ListedVariant, ReadView};
@@ -341,6 +342,7 @@ pub struct ProductTable {
     lists: Mutex<KeptLists>,
     /// `None` if the table has no file, or an outdated one.
     pub(crate) saved: Mutex<Option<SavedProducts>>,
+    save_at: Mutex<Option<Instant>>,
     /// Changes with each product, category and translation.
     pub stamp: StateStamp,
 }

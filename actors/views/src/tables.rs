@@ -1,6 +1,6 @@
 //! All tables as one view, so that they are always at the same log index.
 
-use std::{mem, panic::resume_unwind, path::Path, sync::mpsc, thread};
+use std::{mem, panic::resume_unwind, path::Path, sync::mpsc, thread, time::Instant};
 
 use agora_actors::{FeedItem, OrderFilter, ReadView, StoredEntity, read::PAGE_MAX};
 use agora_domain::{
@@ -281,6 +281,10 @@ impl FeedView for ShopTables {
 
     fn save_copies(&self, dir: &Path) {
         self.products.save(dir);
+    }
+
+    fn take_save_request(&self) -> bool {
+        self.products.take_save_request(Instant::now())
     }
 
     fn summary(&self) -> Vec<u8> {

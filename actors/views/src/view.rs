@@ -27,6 +27,11 @@ pub trait FeedView: Default + Send + Sync + 'static {
     /// Writes files that speed up [`Self::load_unsaved`]. Called before each savepoint.
     fn save_copies(&self, _dir: &Path) {}
 
+    /// Returns true once if the next savepoint should not wait for its interval.
+    fn take_save_request(&self) -> bool {
+        false
+    }
+
     /// Returns the values that a savepoint contains beside the tables.
     fn summary(&self) -> Vec<u8>;
 

@@ -3,7 +3,12 @@
 //! Invariant: the file differs from the table only in the stock and in [`SavedProducts::changed`]. So
 //! orders and single edits do not make a node write it again.
 
-use std::{collections::BTreeSet, fs, io, path::Path};
+use std::{
+    collections::BTreeSet,
+    fs, io,
+    path::Path,
+    time::{Duration, Instant},
+};
 
 use agora_domain::Uid;
 use agora_storage::{Error, Result};
@@ -22,6 +27,8 @@ use crate::{
 const NAME: &str = "products";
 /// Maximum number of documents that a start reads from the rows. With more, the file is written again.
 pub(super) const CHANGED_MAX: usize = 1_000;
+/// Time without a change after which an outdated file does not wait for the next regular savepoint.
+pub(super) const CALM: Duration = Duration::from_secs(5);
 /// A property whose hashes are stored, because another compiler may hash differently.
 const SAMPLE_PROPERTY: &str = "size:l";
 
@@ -35,11 +42,20 @@ pub(crate) struct SavedProducts {
 
 impl ProductTable {
     pub(crate) fn note_change(&mut self, kind: u16, id: Uid) {
-        let Some(saved) = self.saved.get_mut() else { return };
-        saved.changed.insert((kind, id));
-        if saved.changed.len() > CHANGED_MAX {
-            *self.saved.get_mut() = None;
+        match self.saved.get_mut() {
+            Some(saved) if saved.changed.len() < CHANGED_MAX => {
+                saved.changed.insert((kind, id));
+            }
+            outdated => {
+                *outdated = None;
+                *self.save_at.get_mut() = Some(Instant::now() + CALM);
+            }
         }
+    }
+
+    /// Returns true once when many changes have ended, as those of an import.
+    pub(crate) fn take_save_request(&self, now: Instant) -> bool {
+        self.save_at.lock().take_if(|at| *at <= now).is_some()
     }
 
     /// Writes the file, unless the last one still serves.

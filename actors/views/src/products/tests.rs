@@ -207,6 +207,16 @@ fn the_file_is_written_again_only_after_many_changes() {
 }
 
 #[test]
+fn an_outdated_file_requests_one_savepoint_when_the_changes_have_ended() {
+    let began = Instant::now();
+    let mut table = table();
+    table.note_change(1, Uid(21));
+
+    let later = Instant::now() + file::CALM;
+    assert_eq!([began, later, later].map(|now| table.take_save_request(now)), [false, true, false]);
+}
+
+#[test]
 fn a_moved_sku_has_its_new_product_also_if_that_is_written_first() {
     let mut table = table();
     table.write(Uid(21), &product("Tea set", "ACTIVE", 10, "green", &[1, 2, 3]), 7, &skus());
