@@ -139,7 +139,12 @@ impl Repository {
             let advice = "the leader has not written to this node's backup store: give all nodes the same one";
             return Err(ArchiveError::Refused(advice.to_owned()));
         }
-        let (segments, mut missing) = (segments_in(&*shop.rows().view()?)?, Vec::new());
+
+        // A client accepts the loss of the range from the first to the last, which must touch them all.
+        let mut segments = segments_in(&*shop.rows().view()?)?;
+        segments.sort_by_key(|segment| segment.first);
+
+        let mut missing = Vec::new();
         for segment in segments.into_iter().filter(|one| one.last >= *indexes.start() && one.first <= *indexes.end()) {
             pace()?;
             match self.feed_rows(&segment) {

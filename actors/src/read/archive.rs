@@ -106,12 +106,21 @@ impl ReadView {
         Ok(gaps)
     }
 
+    /// Returns the log index up to which lists may lack rows, if the loss of a page was accepted.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn lists_lost_through(&self) -> Result<Option<u64>> {
+        let local = self.view.local();
+        Ok(lists::lost_through(local, AUDIT)?.max(lists::lost_through(local, MOVEMENTS)?))
+    }
+
     /// Whether any of these entries is lost. A range from 0 means the whole history, with its lists.
     ///
     /// # Errors
     /// Storage errors.
     pub fn has_lost(&self, indexes: RangeInclusive<u64>) -> Result<bool> {
-        if *indexes.start() == 0 && (self.has_lost_rows(AUDIT, 0)? || self.has_lost_rows(MOVEMENTS, 0)?) {
+        if *indexes.start() == 0 && self.lists_lost_through()?.is_some() {
             return Ok(true);
         }
         Ok(self.lost_since(*indexes.start())?.is_some_and(|segment| segment.first <= *indexes.end()))

@@ -394,5 +394,16 @@ async fn the_leader_moves_lists_by_itself_and_backups_name_their_pages() {
     fs::remove_file(objects.find(|path| path.to_string_lossy().ends_with(&format!("{hash:032x}"))).unwrap()).unwrap();
     bench.send(get("/api/v2/cluster/backups/latest/download")).await.problem(409, "BACKUP_REFUSED");
     let accept = post(&format!("{RETENTION}/check"), json!({"accept_loss_of": 1}));
-    assert_eq!(bench.send(accept).await.expect(200)["accepted"], true);
+    let check = bench.send(accept).await.expect(200);
+    assert_eq!(check["accepted"], true);
+
+    let status = bench.send(get(RETENTION)).await.expect(200);
+    assert_eq!(status["lost"][0]["index_only"], true);
+    assert_eq!(status["lost"][0]["through_time"], check["missing"][0]["through_time"]);
+
+    // The console names the range from the first missing segment to the last.
+    fs::remove_dir_all(dir.path().join("feed")).unwrap();
+    let check = bench.send(post(&format!("{RETENTION}/check"), json!({}))).await.expect(200);
+    let missing = check["missing"].as_array().unwrap();
+    assert!(missing.len() > 2 && missing.is_sorted_by_key(|one| one["from_index"].as_u64()), "{check}");
 }

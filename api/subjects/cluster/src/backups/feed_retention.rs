@@ -134,10 +134,13 @@ struct FeedGapView {
     through_index: u64,
     /// The time of the last entry.
     through_time: Time,
+    /// Only in `lost`: true if the loss is a part of the index of these entries.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    index_only: Option<bool>,
 }
 
 fn gap_view(from_index: u64, through_index: u64, last_ms: i64) -> FeedGapView {
-    FeedGapView { from_index, through_index, through_time: Time(last_ms) }
+    FeedGapView { from_index, through_index, through_time: Time(last_ms), index_only: None }
 }
 
 async fn check(mut call: Call) -> ApiResult<Reply> {
@@ -203,6 +206,11 @@ async fn show(api: &ApiState, rows: &ReadView, keep: Option<TimeSpan>) -> ApiRes
         TrimProgress { .. } => "CURRENT",
     };
     let (archive, mut lost) = (rows.archive()?, Vec::new());
+    if let Some(through) = rows.lists_lost_through()?
+        && let Some(end) = rows.segment_after(through - 1)?
+    {
+        lost.push(FeedGapView { index_only: Some(true), ..gap_view(archive.first, end.last, end.last_ms) });
+    }
     for gap in rows.gaps()? {
         lost.extend(rows.segment_after(gap.end() - 1)?.map(|end| gap_view(*gap.start(), end.last, end.last_ms)));
     }
