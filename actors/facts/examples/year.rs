@@ -215,6 +215,7 @@ fn main() -> Outcome<()> {
         ("category and region", false, "dim=category,region"),
         ("product and region", false, "dim=product,region"),
         ("product and provider", false, "dim=product,provider"),
+        ("product and promotion", false, "dim=product,promotion"),
         ("SKU and agent", false, "dim=sku,agent"),
         ("category and promotion", false, "dim=category,promotion"),
         ("product by day", false, "dim=product&interval=day&limit=10"),

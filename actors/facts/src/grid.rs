@@ -84,6 +84,10 @@ impl PairNumbering {
         self.pairs.len()
     }
 
+    pub fn pairs(&self) -> &[(u32, u32)] {
+        &self.pairs
+    }
+
     #[inline]
     pub fn number(&mut self, line: u32, at: u32) -> u32 {
         let number = self.numbers.value(line, at);

@@ -12,6 +12,8 @@ use crate::{
 
 /// Number of SKUs above which their classes are forgotten. They take about 50 MB.
 const GOODS_MAX: usize = if cfg!(test) { 200 } else { 450_000 };
+/// Maximum number of known SKUs that are passed for each row. Beyond it, the hash table is faster.
+const STEPS_PER_ROW_MAX: usize = 16;
 
 /// A [`FactClass`] without allocations, because there is one for each SKU.
 pub struct GoodsClass {
@@ -45,7 +47,7 @@ pub struct KnownGoods {
 
 impl KnownGoods {
     /// Sorts the classes when looking up the unsorted ones has cost about as much.
-    pub fn begin_file(&mut self) {
+    pub fn sort_if_due(&mut self) {
         if self.unsorted_rows <= self.classes.len() / 2 {
             return;
         }
@@ -87,13 +89,18 @@ impl KnownGoods {
         positions
     }
 
-    /// Most guesses are right if the SKUs ascend.
+    /// Most guesses are right if the SKUs ascend and are close together.
     fn guess_positions(&self, skus: &[u128]) -> Vec<usize> {
         let mut positions = vec![0; skus.len()];
         let Some(first) = skus.first().filter(|_| skus.is_sorted()) else { return positions };
 
         let sorted = &self.skus[..self.sorted];
         let mut at = sorted.partition_point(|known| known < first);
+        let is_sparse = sorted.get(at + STEPS_PER_ROW_MAX * skus.len()).is_some_and(|far| Some(far) < skus.last());
+        if is_sparse {
+            return positions;
+        }
+
         let mut row = 0;
         // A branch on the comparison could not be predicted.
         while at < sorted.len() && row < skus.len() {

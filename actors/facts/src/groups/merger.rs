@@ -53,12 +53,12 @@ impl FactMerger {
 
     /// Returns whether the cells must be taken before a batch: they are many, or their period has passed.
     pub fn is_due(&self, next: &FactBatch) -> bool {
-        self.cells.count() > CELLS_MAX || next.rows.first().map(|row| row.period) != self.period
+        self.cells.count() > CELLS_MAX || next.rows.first().is_some_and(|row| Some(row.period) != self.period)
     }
 
     /// All batches must be of one scan.
     pub fn add(&mut self, batch: &mut FactBatch, classify: FactClassifier<'_>) {
-        self.period = batch.rows.first().map(|row| row.period);
+        self.period = batch.rows.first().map(|row| row.period).or(self.period);
         let cell_of = |row: &SortedRow<'_>| {
             let mut digests = row.keys.shares.iter().map(|share| group_digest(row.goods.share, *share));
             let is_kept = self.kept.as_ref().is_none_or(|kept| digests.any(|digest| kept.contains(&digest)));
@@ -81,8 +81,13 @@ impl FactMerger {
         }
     }
 
+    /// Returns the class of keys of each cell.
+    pub fn keys(&self) -> impl Iterator<Item = u32> {
+        self.cells.pairs().iter().map(|(line, _)| self.lines.pairs()[*line as usize].1)
+    }
+
     /// Removes all cells. Later rows can make the same ones again.
-    pub fn take(&mut self) -> impl ExactSizeIterator<Item = FactCell> {
+    pub fn take(&mut self) -> impl Iterator<Item = FactCell> {
         let columns = std::mem::take(&mut self.sums);
         let lines = self.lines.take();
         self.cells.take().into_iter().enumerate().map(move |(at, (line, goods))| {

@@ -4,12 +4,14 @@
 //! rows, but each side alone has few values, and every dimension and filter depends on one side only.
 //! So the reader is asked once for the *class* of each value, and rows are summed by pairs of classes.
 
+mod chosen;
 mod goods;
 mod merger;
 mod ranking;
 mod sorter;
 
 pub use self::{
+    chosen::ChosenGoods,
     merger::{FactCell, FactMerger},
     ranking::FactRanking,
 };

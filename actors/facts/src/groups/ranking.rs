@@ -1,7 +1,7 @@
 //! Sums one figure for each of millions of groups, to find the first ones. Groups are known by their digests.
 
 use std::{
-    collections::{BTreeMap, BTreeSet, BinaryHeap},
+    collections::{BTreeMap, BinaryHeap},
     hash::Hash,
     hint::select_unpredictable,
 };
@@ -118,14 +118,15 @@ impl FactRanking {
         }
     }
 
-    /// Returns the digests of the `limit` groups with the lowest sums in each currency.
-    pub fn lowest(&self, limit: usize) -> BTreeSet<(Currency, u64)> {
+    /// Returns the digests of the `limit` groups with the lowest sums in each currency, each with the share of its goods.
+    pub fn lowest(&self, limit: usize) -> BTreeMap<(Currency, u64), u64> {
         let mut of_currencies = BTreeMap::<Currency, BinaryHeap<_>>::new();
         for (line, at, sum) in self.sums.entries() {
             let (currency, share) = self.lines.all[line as usize];
-            let digest = group_digest(self.positions.all[at as usize], share);
+            let goods_share = self.positions.all[at as usize];
+            let digest = group_digest(goods_share, share);
             // Equal sums have the same order on all nodes and in all releases.
-            let group = (sum, digest.rotate_left(32), (currency, digest));
+            let group = (sum, digest.rotate_left(32), (currency, digest), goods_share);
             let lowest = of_currencies.entry(currency).or_default();
             if lowest.len() < limit {
                 lowest.push(group);
@@ -133,6 +134,6 @@ impl FactRanking {
                 *last = group;
             }
         }
-        of_currencies.into_values().flatten().map(|(.., group)| group).collect()
+        of_currencies.into_values().flatten().map(|(.., group, goods_share)| (group, goods_share)).collect()
     }
 }

@@ -43,7 +43,7 @@ impl FactSorter {
             self.source = batch.source;
             self.stages.clear();
             self.keys.clear();
-            self.goods.begin_file();
+            self.goods.sort_if_due();
         }
         let keys = self.classify_keys(batch, classify);
         let goods = self.goods.classify(batch, classify);

@@ -15,7 +15,7 @@ use super::{ArchiveBench, BERLIN, FactDice, ms};
 use crate::{
     FactBatch, FactColumns, FactDetail, FactLimits, FactRow, FactScan, FactSeries, FactSums,
     calendar::DAY_MS,
-    groups::{FactClass, FactMerger, FactRanking, FactSide, group_digest},
+    groups::{ChosenGoods, FactClass, FactMerger, FactRanking, FactSide, group_digest},
 };
 
 fn classify(side: FactSide, row: &FactRow) -> Option<FactClass> {
@@ -84,7 +84,7 @@ fn check_ranking(ranking: &FactRanking, sums: &BTreeMap<(Currency, u64), i64>) {
     sorted.sort_by_key(|group| (group.0, sums[group], group.1.rotate_left(32)));
     for limit in [1, 2, 30, 200, 10_000] {
         let lowest = sorted.chunk_by(|a, b| a.0 == b.0).flat_map(|groups| groups.iter().copied().take(limit));
-        assert_eq!(ranking.lowest(limit), lowest.collect::<BTreeSet<_>>());
+        assert_eq!(ranking.lowest(limit).into_keys().collect::<BTreeSet<_>>(), lowest.collect::<BTreeSet<_>>());
     }
 }
 
@@ -130,4 +130,35 @@ fn merged_and_ranked_groups_equal_plain_sums() {
         visit_batches(&bench, &scan, ranking.columns(), &mut |batch| ranking.add(batch, &mut classify));
         check_ranking(&ranking, &figures);
     }
+}
+
+#[test]
+fn taking_other_goods_keeps_the_sums_of_periods_currencies_keys_and_chosen_goods() {
+    let start_ms = ms("2026-06-09T22:00:00Z");
+    let bench = random_archive(&mut FactDice(2), start_ms);
+    let edges = [0, start_ms + DAY_MS / 2, i64::MAX];
+    let scan = FactScan { series: FactSeries::Sales, edges: &edges, as_of: 4, detail: FactDetail::SkusAndKeys };
+    let chosen_sku = |row: &FactRow| row.sku.filter(|sku| sku.0.0.is_multiple_of(20));
+    let mut chosen = ChosenGoods::default();
+    visit_batches(&bench, &scan, FactColumns::GOODS, &mut |batch| {
+        chosen.add(batch, &mut |_, row| chosen_sku(row).map(|_| FactClass::default()));
+    });
+
+    let [(plain, all_rows), (shortened, left_rows)] = [None, Some(&chosen)].map(|chosen| {
+        let mut rows = Vec::new();
+        visit_batches(&bench, &scan, FactColumns::SUMS, &mut |batch| {
+            rows.extend(chosen.and_then(|chosen| chosen.take_others(batch, FactColumns::REGION)));
+            let left = std::mem::take(&mut batch.rows);
+            rows.extend(left.iter().map(|row| (row.period, batch.row(row.at).clone())));
+        });
+
+        let mut sums = BTreeMap::<_, FactSums>::new();
+        for (period, row) in &rows {
+            let key = (*period, row.order_keys.currency, row.order_keys.region.clone(), chosen_sku(row));
+            sums.entry(key).or_default().add(&row.sums);
+        }
+        (sums, rows.len())
+    });
+    assert_eq!(shortened, plain);
+    assert!(left_rows < all_rows);
 }

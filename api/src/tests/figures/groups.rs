@@ -245,6 +245,29 @@ async fn the_sales_of_customers_and_coupons_in_the_scope_of_a_category_equal_pla
     }
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_second_scan_for_the_periods_of_the_first_groups_equals_plain_sums() {
+    let mut dice = Dice(3);
+    let shop = FilledShop::start().await;
+    let skus: Vec<_> = (1..5_000).map(|id| SkuId(Uid(id))).collect();
+    let known: Vec<_> = shop.places.keys().copied().collect();
+    let all: Vec<_> = (0..4_000).map(|at| dice.row(if at < 50 { &known } else { &skus })).collect();
+    shop.fill(&all).await;
+
+    // So many groups times days do not fit into the first scan.
+    let year = "from=2024-07-01&to=2025-06-30&interval=day&metrics=net_sales&limit=6";
+    for (dimensions, filter, keys) in [
+        (["sku", "promotion"], "region", "DE,none"),
+        (["region", "sku"], "provider", "stripe,none"),
+        (["sku", "agent"], "product", "none"),
+    ] {
+        let query = format!("dim={}&{filter}={keys}", dimensions.join(","));
+        let rows: Vec<_> = all.iter().filter(|row| keys.contains(&shop.keys(filter, row)[0])).collect();
+        let shown = report(&shop.bench, &format!("sales?{year}&{query}")).await;
+        shop.check(&shown, &dimensions, &rows, &query);
+    }
+}
+
 /// Reports: apache/druid#10519 and opensearch-project/OpenSearch#20324 (the first groups of many have wrong sums).
 #[tokio::test(flavor = "multi_thread")]
 async fn the_first_of_more_groups_than_fit_into_a_report_is_exact() {

@@ -51,7 +51,7 @@ impl ReportDimension {
         matches!(self, Self::Region | Self::Agent)
     }
 
-    fn side(self) -> FactSide {
+    pub(super) fn side(self) -> FactSide {
         if matches!(self, Self::Category | Self::Product | Self::Sku) { FactSide::Goods } else { FactSide::Keys }
     }
 
@@ -101,6 +101,12 @@ impl GroupKey {
     /// Returns a hash of a group's keys that is the same on all nodes, and shorter in a token.
     pub fn digest_of(keys: &[Self]) -> u64 {
         keys.iter().fold(0, |digest, key| (digest.rotate_left(29) ^ key.digest()).wrapping_mul(DIGEST_MIXER))
+    }
+
+    /// Returns the share of the goods in a group of `dimensions`.
+    pub fn goods_share(dimensions: &[ReportDimension], keys: &[Self; 2]) -> u64 {
+        let is_goods = |at: usize| dimensions.get(at).is_some_and(|it| it.side() == FactSide::Goods);
+        Self::share_of(FactSide::Goods, &[0, 1].map(|at| if is_goods(at) { keys[at].clone() } else { Self::Missing }))
     }
 
     /// Returns the share of one side, from which `group_digest` calculates [`Self::digest_of`]. The keys

@@ -1,6 +1,6 @@
 //! Sums sales by group and period, with the least detail that the groups need.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use agora_api_base::response::problem::ApiResult;
 use agora_domain::{Currency, Uid};
@@ -19,6 +19,8 @@ use crate::{
 pub const TALLIES_MAX: usize = 400_000;
 /// Maximum number of order lines that are read one by one only to count distinct orders.
 const COUNTED_LINES_MAX: u64 = 500_000;
+/// Maximum number of groups in all [`OverlappingSales`] of one scan. Each takes up to about 200 bytes.
+const OVERLAPS_MAX: usize = 100_000;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum GroupPart {
@@ -71,12 +73,22 @@ impl SalesTally {
     }
 }
 
+/// The sum of some rows, which counts in each of their groups but only once in the rest.
+struct OverlappingSales {
+    currency: Currency,
+    period: usize,
+    groups: Vec<[GroupKey; 2]>,
+    sums: FactSums,
+}
+
 /// The sums of one range.
 pub struct SalesTallies {
     /// One tally for each period.
     pub groups: IdMap<SalesGroup, Vec<SalesTally>>,
     /// False if the periods were too many, so that each group has one tally for the whole range.
     pub has_periods: bool,
+    /// All sales, if groups overlap and are few. The rest then needs no second scan.
+    overlaps: Option<Vec<OverlappingSales>>,
     detail: FactDetail,
     counts_totals: bool,
     counts_groups: bool,
@@ -168,27 +180,43 @@ impl<'a> SalesCounter<'a> {
         edges: &[i64],
         kept: &BTreeSet<SalesGroup>,
     ) -> ApiResult<SalesTallies> {
-        let is_rest = |group: &&SalesGroup| group.1 != GroupPart::Total && !kept.contains(*group);
-        let rest: Vec<SalesGroup> = tallies.groups.keys().filter(is_rest).cloned().collect();
+        let is_rest = |group: &SalesGroup| group.1 != GroupPart::Total && !kept.contains(group);
         // A row or an order that is in two groups of the rest counts once in it.
         let is_shared = |it: &ReportDimension| it.overlaps() || (it.divides_orders() && tallies.counts_groups);
-        if !tallies.has_periods || (!rest.is_empty() && self.dimensions.iter().any(is_shared)) {
+        let can_add = tallies.overlaps.is_some() || !self.dimensions.iter().any(is_shared);
+        if !tallies.has_periods || (!can_add && tallies.groups.keys().any(is_rest)) {
+            let dimensions = self.dimensions;
             let digests = kept.iter().filter_map(|(currency, part)| match part {
-                GroupPart::Keys(keys) => Some((*currency, GroupKey::digest_of(keys))),
+                GroupPart::Keys(keys) => {
+                    Some(((*currency, GroupKey::digest_of(keys)), GroupKey::goods_share(dimensions, keys)))
+                }
                 GroupPart::Total | GroupPart::Rest => None,
             });
             return self
                 .scan(edges, tallies.detail, Some(&digests.collect()))?
                 .ok_or_else(|| too_many_groups(TALLIES_MAX));
         }
-        for group in rest {
-            let merged = tallies.groups.remove(&group).unwrap_or_default();
-            let sums = tallies.groups.entry((group.0, GroupPart::Rest)).or_default();
-            sums.resize(merged.len(), SalesTally::default());
-            for (sum, tally) in sums.iter_mut().zip(merged) {
-                sum.sums.add(&tally.sums);
+
+        let mut rests = BTreeMap::<Currency, Vec<SalesTally>>::new();
+        let mut add = |currency: Currency, period: usize, sums: &FactSums| {
+            let rest = rests.entry(currency).or_insert_with(|| vec![SalesTally::default(); edges.len() - 1]);
+            rest[period].sums.add(sums);
+        };
+        if let Some(overlaps) = tallies.overlaps.take() {
+            tallies.groups.retain(|group, _| !is_rest(group));
+            for OverlappingSales { currency, period, groups, sums } in overlaps {
+                if groups.into_iter().any(|keys| is_rest(&(currency, GroupPart::Keys(keys)))) {
+                    add(currency, period, &sums);
+                }
+            }
+        } else {
+            for (group, merged) in tallies.groups.extract_if(|group, _| group.1 == GroupPart::Rest || is_rest(group)) {
+                for (period, tally) in merged.iter().enumerate() {
+                    add(group.0, period, &tally.sums);
+                }
             }
         }
+        tallies.groups.extend(rests.into_iter().map(|(currency, rest)| ((currency, GroupPart::Rest), rest)));
         Ok(tallies)
     }
 
@@ -203,8 +231,19 @@ impl<'a> SalesCounter<'a> {
         let (periods, has_rows) = (edges.len().saturating_sub(1), detail == FactDetail::Rows);
         let mut groups = IdMap::<SalesGroup, Vec<SalesTally>>::default();
         let mut is_full = false;
+        let keeps_overlaps = kept.is_none() && !has_rows && dimensions.iter().any(|it| it.overlaps());
+        let mut overlaps = keeps_overlaps.then(Vec::new);
+        let mut overlap_count = 0;
         let mut add_sales = |sales: &MergedSales<'_>, step: Option<&VisitedStep>| {
             let Some(currency) = sales.currency else { return Ok(()) };
+            overlap_count += sales.groups.len();
+            if overlap_count > OVERLAPS_MAX {
+                overlaps = None;
+            } else if let Some(overlaps) = &mut overlaps {
+                let MergedSales { period, sums, .. } = *sales;
+                overlaps.push(OverlappingSales { currency, period, groups: sales.groups.to_vec(), sums });
+            }
+
             let mut add = |part: GroupPart| {
                 let tallies = groups.entry((currency, part)).or_insert_with(|| vec![SalesTally::default(); periods]);
                 if let Some(tally) = tallies.get_mut(sales.period) {
@@ -215,7 +254,7 @@ impl<'a> SalesCounter<'a> {
             if !dimensions.is_empty() {
                 let mut is_in_rest = sales.groups.is_empty();
                 for keys in sales.groups {
-                    if kept.is_none_or(|kept| kept.contains(&(currency, GroupKey::digest_of(keys)))) {
+                    if kept.is_none_or(|kept| kept.contains_key(&(currency, GroupKey::digest_of(keys)))) {
                         add(GroupPart::Keys(keys.clone()));
                     } else {
                         is_in_rest = true;
@@ -252,6 +291,6 @@ impl<'a> SalesCounter<'a> {
         scanned?;
         let counts_totals = has_rows || !filter.divides_orders();
         let counts_groups = has_rows || (counts_totals && !dimensions.iter().any(|it| it.divides_orders()));
-        Ok(Some(SalesTallies { groups, has_periods: true, detail, counts_totals, counts_groups }))
+        Ok(Some(SalesTallies { groups, has_periods: true, overlaps, detail, counts_totals, counts_groups }))
     }
 }
