@@ -32,7 +32,14 @@ pub fn of(endpoint: &Endpoint) -> Vec<Value> {
         ("Min-Index", is_read),
     ];
     let headers = headers.into_iter().filter(|(_, applies)| *applies).map(|(name, _)| shared("parameters", name));
-    in_path.chain(in_query).chain(headers).collect()
+    let of_cart = matches!(endpoint.operation, "openCart" | "changeCart").then(cart_consistency);
+    in_path.chain(in_query).chain(headers).chain(of_cart).collect()
+}
+
+fn cart_consistency() -> Value {
+    let description = "With `bounded`, a buyer accepts data that is up to 100 ms old for `lines` and \
+                       `cheapest_shipping`, which is faster. Default: `linearizable`.";
+    parameter("Consistency", "header", about(one_of(&["linearizable", "bounded"]), description))
 }
 
 /// Moves the description from the schema to the parameter, where generators expect it.

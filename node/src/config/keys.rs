@@ -345,7 +345,7 @@ const KEYS: &[Key] = &[
         1_000_000,
         "requests",
         "Writes being decided or waiting for their outcome at once, at most; fewer while they take long. Beyond it the \
-         answer is 503 OVERLOADED.",
+         answer is 503 OVERLOADED. Carts, checkouts and payments are counted apart, up to twice as many.",
     ),
     number(
         "shop",

@@ -85,3 +85,17 @@ async fn the_cheapest_method_replaces_only_one_that_does_not_deliver() {
     assert_eq!(guest.send(to("CN-33", false).key("first")).await.json()["code"], "IDEMPOTENCY_KEY_REUSED");
     assert_eq!(selected(to("CN-11", true)).await, post);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_contents_of_a_new_cart_count_for_the_daily_amount() {
+    let limits = LimitsConfig { cart_kib_per_day: 2, ..LimitsConfig::default() };
+    let bench = Bench::with(ApiConfig { limits, ..ApiConfig::default() }).await;
+    bench.set_up().await;
+    let mut lines = Vec::new();
+    for number in 0..12 {
+        lines.push(json!({"sku_id": bench.sku(&format!("TEA-{number}"), 100, 1).await, "quantity": 1}));
+    }
+
+    bench.send(filled(json!({"lines": lines}))).await.expect(201);
+    bench.send(filled(json!({}))).await.problem(429, "RATE_LIMITED");
+}

@@ -54,7 +54,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .requires(Access::Visitor)
             .about("Creates a guest's cart with its token. For an account, returns its open cart or creates one.")
             .optional_body::<NewCart>()
-.may_fail_with(&[Code::NotFound, Code::SkuNotSellable])
+            .may_fail_with(&[Code::NotFound, Code::SkuNotSellable])
             .creates::<CartView>(),
         Endpoint::get(ONE, Access::Shop, "getCart", read)
             .needs(Permission::OrdersRead)
