@@ -394,9 +394,13 @@ fn shop_config(config: &Config) -> ShopConfig {
 
 /// Returns the storage options from the configuration.
 pub fn row_options(config: &Config) -> RowOptions {
+    // All nodes write the same rows. With equal memtables, they would all merge their files at once.
+    let percent = [100, 92, 85][(config.node_id % 3) as usize];
+    let staggered = |bytes: u64| bytes * percent / 100;
     RowOptions {
         cache_bytes: config.storage.cache_bytes,
-        memtable_bytes: config.storage.memtable_bytes,
+        memtable_bytes: staggered(config.storage.memtable_bytes),
+        outcomes_memtable_bytes: staggered(RowOptions::default().outcomes_memtable_bytes),
         journal_bytes_max: config.storage.journal_bytes_max,
         ..RowOptions::default()
     }
@@ -445,7 +449,8 @@ mod tests {
     #[test]
     fn the_defaults_of_the_file_are_those_of_the_parts() {
         let config = config();
-        assert_eq!(row_options(&config), RowOptions::default());
+        assert_eq!(row_options(&Config { node_id: 3, ..self::config() }), RowOptions::default());
+        assert_eq!(row_options(&config).memtable_bytes, RowOptions::default().memtable_bytes * 85 / 100);
         let (ours, theirs) = (raft_config(&config), RaftConfig::default());
         assert_eq!(
             (ours.heartbeat_ms, ours.election_min_ms, ours.election_max_ms, ours.entry_count_max, ours.entry_bytes_max),

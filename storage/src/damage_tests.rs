@@ -31,7 +31,9 @@ fn options() -> RowOptions {
 fn batch(index: u64) -> Batch {
     let mut batch = Batch::new(index);
     let bytes = if index.is_multiple_of(7) { 9000 } else { 300 };
-    batch.insert(Keyspace::Entity, index.to_be_bytes(), vec![index as u8; bytes]);
+    // Rows must fill most of their compressed file.
+    let noise = (0..bytes).map(|at: u64| xxhash_rust::xxh3::xxh3_64(&(index << 32 | at).to_le_bytes()) as u8);
+    batch.insert(Keyspace::Entity, index.to_be_bytes(), noise.collect::<Vec<_>>());
     batch.insert(Keyspace::Feed, index.to_be_bytes(), vec![1; 60]);
     batch.insert(Keyspace::Index, index.to_le_bytes(), *b"");
     batch.insert(Keyspace::Outcomes((index / 10) as u32), index.to_be_bytes(), *b"out");

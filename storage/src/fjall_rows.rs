@@ -25,10 +25,10 @@
 mod account;
 mod background;
 mod damage;
-mod memtables;
 mod merging;
 mod reclaim;
 mod sealing;
+mod shape;
 mod view;
 
 use std::{
@@ -41,10 +41,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use fjall::{
-    CompressionType, Database, KeyspaceCreateOptions, OwnedWriteBatch, PersistMode, Readable, Snapshot,
-    compaction::Leveled, config::PinningPolicy,
-};
+use fjall::{CompressionType, Database, OwnedWriteBatch, PersistMode, Readable, Snapshot};
 use parking_lot::{Mutex, RwLock};
 
 use self::{
@@ -54,6 +51,7 @@ use self::{
     merging::Merger,
     reclaim::Reclaimer,
     sealing::Sealer,
+    shape::{keyspace_options, memtable_bytes},
     view::{FjallView, SnapshotLease, read_row},
 };
 use crate::{
@@ -87,9 +85,6 @@ const MEMTABLE_BYTES_MIN: u64 = 1024 * 1024;
 /// them overlap all of that level, so each merge rewrites it. Keyspaces keep the number with which
 /// they were created.
 const MERGED_MEMTABLES: u8 = 8;
-
-/// Size of a sorted file, in bytes. The first level holds [`MERGED_MEMTABLES`] of them.
-const TABLE_BYTES: u64 = 32 * 1024 * 1024;
 
 /// Maximum number of memtables that wait to be flushed during an ingest.
 const INGEST_FLUSHES_WAITING_MAX: usize = 2;
@@ -178,15 +173,13 @@ impl FjallRows {
     /// directory's own name is not.
     pub(crate) fn create(dir: &Path, options: &RowOptions) -> Result<FjallRows> {
         let database = open_database(dir, options).map_err(engine)?;
-        let made = |name: &str, made: fn(u64) -> KeyspaceCreateOptions| -> Result<Handle> {
-            let keyspace =
-                database.keyspace(name, || made(memtable_bytes(name.as_bytes(), options))).map_err(engine)?;
+        let fixed = |name: &str| -> Result<Handle> {
+            let keyspace = database.keyspace(name, || keyspace_options(name, options)).map_err(engine)?;
             Ok(Handle::new(keyspace, 0))
         };
-        let fixed = |name: &str| made(name, keyspace_options);
         let handles = Keyspaces {
             meta: fixed("meta")?,
-            entity: made("entity", entity_options)?,
+            entity: fixed("entity")?,
             index: fixed("index")?,
             feed: fixed("feed")?,
             outcomes: BTreeMap::new(),
@@ -276,7 +269,7 @@ impl FjallRows {
                 ));
             }
         }
-        memtables::apply(dir, options);
+        shape::apply(dir, options);
         let database = match open_database(dir, options) {
             Ok(database) => database,
             Err(error) if is_damage(&error) => {
@@ -358,7 +351,7 @@ impl FjallRows {
             let name = bucket_name(bucket, version);
             let keyspace = self
                 .database
-                .keyspace(&name, || keyspace_options(memtable_bytes(name.as_bytes(), &self.options)))
+                .keyspace(&name, || keyspace_options(&name, &self.options))
                 .map_err(|error| self.failed(error))?;
             handles.outcomes.insert(bucket, Handle::new(keyspace, version));
         }
@@ -655,31 +648,6 @@ fn open_database(dir: &Path, options: &RowOptions) -> fjall::Result<Database> {
         .max_cached_files(Some(options.open_files.max(16)))
         .max_journaling_size(options.journal_bytes_max.max(64 * 1024 * 1024))
         .open()
-}
-
-/// Memtable size at which a keyspace of this name is flushed, in bytes.
-fn memtable_bytes(name: &[u8], options: &RowOptions) -> u64 {
-    let is_bucket = name.starts_with(BUCKET_PREFIX.as_bytes());
-    let bytes = if is_bucket { options.outcomes_memtable_bytes } else { options.memtable_bytes };
-    bytes.max(MEMTABLE_BYTES_MIN)
-}
-
-fn keyspace_options(memtable_bytes: u64) -> KeyspaceCreateOptions {
-    let levels = Leveled::default().with_l0_threshold(MERGED_MEMTABLES).with_table_target_size(TABLE_BYTES);
-    KeyspaceCreateOptions::default()
-        .compaction_strategy(Arc::new(levels))
-        .manual_journal_persist(true)
-        .max_memtable_size(memtable_bytes)
-}
-
-/// Entities are read one at a time by id, at random places of the keyspace. Index and filter blocks
-/// therefore stay in memory; they take about 1% of the size of the rows.
-fn entity_options(memtable_bytes: u64) -> KeyspaceCreateOptions {
-    keyspace_options(memtable_bytes)
-        .index_block_partitioning_policy(PinningPolicy::all(false))
-        .filter_block_partitioning_policy(PinningPolicy::all(false))
-        .index_block_pinning_policy(PinningPolicy::all(true))
-        .filter_block_pinning_policy(PinningPolicy::all(true))
 }
 
 fn bucket_name(bucket: u32, created: u64) -> String {

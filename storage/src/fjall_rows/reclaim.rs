@@ -197,11 +197,19 @@ mod tests {
         path::Path,
     };
 
-    use lsm_tree::compaction::{Leveled, MoveDown};
+    use lsm_tree::{
+        compaction::{Leveled, MoveDown},
+        config::BlockSizePolicy,
+    };
     use proptest::{collection::vec, prelude::*};
 
     use super::*;
-    use crate::{Batch, Keyspace, RowOptions, RowView, Rows, fjall_rows::FjallRows, journal_cut, rows::Row};
+    use crate::{
+        Batch, Keyspace, RowOptions, RowView, Rows,
+        fjall_rows::{FjallRows, keyspace_options, open_database},
+        journal_cut,
+        rows::Row,
+    };
 
     const FILE_BYTES: u64 = 8_000;
 
@@ -245,7 +253,12 @@ mod tests {
     impl SmallFiles {
         fn new() -> Self {
             let dir = tempfile::tempdir().unwrap();
-            let rows = FjallRows::create(&dir.path().join("rows"), &RowOptions::default()).unwrap();
+            let path = dir.path().join("rows");
+            let options = RowOptions::default();
+            // A file has at least one block.
+            let small_blocks = || keyspace_options("feed", &options).data_block_size_policy(BlockSizePolicy::all(4096));
+            open_database(&path, &options).unwrap().keyspace("feed", small_blocks).unwrap();
+            let rows = FjallRows::create(&path, &options).unwrap();
             Self { rows, model: BTreeMap::new(), commits: BTreeMap::new(), dir }
         }
 

@@ -56,8 +56,8 @@ mod tests {
     fn the_writer_seals_a_full_memtable_that_no_worker_seals() {
         let dir = tempfile::tempdir().unwrap();
         let database = fjall::Database::builder(dir.path()).worker_threads_unchecked(0).open().unwrap();
-        let keyspace = database.keyspace("feed", || keyspace_options(MEMTABLE_BYTES_MIN)).unwrap();
         let options = RowOptions { memtable_bytes: MEMTABLE_BYTES_MIN, ..RowOptions::default() };
+        let keyspace = database.keyspace("feed", || keyspace_options("feed", &options)).unwrap();
         let mut sealer = Sealer::default();
         let mut sealed_after = |commits: usize, bytes: usize| {
             for _ in 0..commits {
