@@ -164,6 +164,7 @@ fn read_cost(rows: &dyn Rows) {
 
 fn log_cost(disk: &FileDisk, bytes: usize) {
     let log = disk.open_log().expect("log");
+    log.use_segments();
     let entry = Bytes::from(vec![7; bytes]);
     let groups = 2_000u64;
     let first = log.bounds().expect("bounds").end().map_or(1, |end| end + 1);

@@ -10,7 +10,7 @@
 //! <dir>/snapshots/<name>          snapshot streams, see `snapshot`
 //! ```
 //!
-//! Every creation, renaming or removal of a file is followed by an fsync of its directory.
+//! The creation, renaming or removal of a file is followed by an fsync of its directory.
 //! Otherwise the file could be missing, or present again, after a power failure.
 
 use std::{
@@ -455,8 +455,8 @@ impl SegmentFiles for SegmentDir {
     }
 
     fn remove(&self, number: u32) -> Result<()> {
-        remove_file(&self.dir().join(number.to_string()))?;
-        sync_dir(&self.dir())
+        // Not synced, because appends would wait. A segment that returns is removed at the next start.
+        remove_file(&self.dir().join(number.to_string()))
     }
 
     fn list(&self) -> Result<Vec<u32>> {

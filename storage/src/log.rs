@@ -1,8 +1,8 @@
 //! The Raft log, the vote and the node's identity: everything that must never be lost.
 //!
-//! Entries are appended to [`segments`], and everything else is in redb's [`tables`]. Until an upgrade
-//! to [`SEGMENTS_LEVEL`] is finished, entries go to redb too, where earlier releases read them. They
-//! stay there until they are purged.
+//! Entries are appended to [`segments`], and everything else is in redb's [`tables`]. Until an
+//! upgrade to [`SEGMENTS_LEVEL`] is finished, entries go to redb too, where earlier releases read
+//! them. They stay there until they are purged.
 //!
 //! The log is small, because its caller bounds it in bytes (see [`LogBounds::bytes`]). Opening it
 //! can therefore read all of it, which finds gaps and flipped bits at the start and not during an
@@ -19,7 +19,7 @@ mod tables;
 mod witness;
 
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     ops::Range,
     path::Path,
     sync::{
@@ -50,8 +50,6 @@ use self::{
 
 /// Feature level from which a node may call [`LogStore::use_segments`].
 pub const SEGMENTS_LEVEL: u32 = 9;
-/// [`Identity::format`] of a log with segments. Earlier releases refuse it, instead of missing their entries.
-pub const FORMAT_WITH_SEGMENTS: u32 = 4;
 
 /// Size of the log's page cache, in bytes. It serves followers that lag; callers keep the newest
 /// entries in memory themselves.
@@ -171,12 +169,6 @@ struct LogHead {
     witness: Option<Witness>,
 }
 
-impl LogHead {
-    fn note_commit(&self) -> Result<()> {
-        self.witness.as_ref().map_or(Ok(()), |witness| witness.note(self.commit, self.list.is_some()))
-    }
-}
-
 impl std::fmt::Debug for LogStore {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("LogStore").field("head", &*self.head.lock()).finish_non_exhaustive()
@@ -213,7 +205,7 @@ impl LogStore {
             transaction.commit().map_err(engine)?;
         }
         let has_segments = head.list.is_some();
-        head.witness = witness.map(|path| Witness::open(path, word, head.commit, has_segments, &syncs)).transpose()?;
+        head.witness = witness.map(|path| Witness::open(path, word, head.commit, &syncs)).transpose()?;
         // redb has synced its file, so no earlier list can return.
         remove_unlisted(&*files, files.list()?, &list)?;
         Ok(LogStore {
@@ -237,9 +229,9 @@ impl LogStore {
         witness::read(witness).map(Word::knows_of_a_log)
     }
 
-    /// Applies all operations in order, durably: the node's group commit. Without segments, it is atomic
-    /// and has one fsync. With them, appends and other operations have separate fsyncs, so a crash or
-    /// an error may leave only the first entries and operations.
+    /// Applies all operations in order, durably: the node's group commit. Without segments, it is
+    /// atomic and has one fsync. With them, appends and other operations have separate fsyncs, so a
+    /// crash or an error may leave only the first entries and operations.
     ///
     /// After any error but [`Error::OutOfOrder`] and [`Error::TooLarge`], the node must stop.
     pub fn write(&self, ops: Vec<LogOp>) -> Result<()> {
@@ -255,7 +247,9 @@ impl LogStore {
             } else {
                 self.commit(&mut head, run)?;
             }
-            head.note_commit()?;
+            if let Some(witness) = &head.witness {
+                witness.note(head.commit)?;
+            }
         }
         self.commits.fetch_add(1, Ordering::Relaxed);
         Ok(())
@@ -301,6 +295,7 @@ impl LogStore {
                 entries: transaction.open_table(ENTRIES).map_err(engine)?,
                 state: transaction.open_table(STATE).map_err(engine)?,
                 bounds: head.table.clone(),
+                has_segments: list.is_some(),
             };
             for op in ops {
                 writing.apply(op.clone())?;
@@ -330,12 +325,19 @@ impl LogStore {
         if range.is_empty() {
             return Ok(entries);
         }
-        // Read first: once segments have entries, redb gets no more.
-        let held = self.index.read().range();
+        // The lock gives one state of redb and the segments, and keeps a purge from removing files.
+        let index = self.index.read();
         let transaction = self.database.begin_read().map_err(engine)?;
+        let records = index.within(&range, bytes_max);
+        let mut files = BTreeMap::new();
+        for segment in records.iter().map(|(_, record)| record.place.segment).collect::<BTreeSet<_>>() {
+            files.insert(segment, self.files.open(segment)?);
+        }
+        drop(index);
+
         let table = transaction.open_table(ENTRIES).map_err(engine)?;
         let mut bytes = 0;
-        for row in table.range(range.clone()).map_err(storage_error)? {
+        for row in table.range(range).map_err(storage_error)? {
             let (index, stored) = row.map_err(storage_error)?;
             let entry = checked_entry(index.value(), stored.value())?;
             if !entries.is_empty() && bytes + entry.len() > bytes_max {
@@ -345,29 +347,19 @@ impl LogStore {
             entries.push((index.value(), Bytes::copy_from_slice(entry)));
         }
 
-        let mut open = None;
-        for at in range.start.max(held.start)..range.end.min(held.end) {
-            // The lock keeps a purge from removing the file before it is open.
-            let index = self.index.read();
-            let record = match index.get(at) {
-                Some(record) if entries.is_empty() || bytes + record.entry_bytes as usize <= bytes_max => record,
-                None if entries.is_empty() => continue,
-                _ => break,
-            };
-            let file = match open.take() {
-                Some((segment, file)) if segment == record.place.segment => file,
-                _ => self.files.open(record.place.segment)?,
-            };
-            drop(index);
-
+        for (index, record) in records {
             bytes += record.entry_bytes as usize;
-            entries.push((at, record.read(&file, at)?));
-            open = Some((record.place.segment, file));
+            // A truncation is visible in redb a moment earlier.
+            if entries.last().is_some_and(|(last, _)| last + 1 != index || bytes > bytes_max) {
+                break;
+            }
+            entries.push((index, record.read(&files[&record.place.segment], index)?));
         }
         Ok(entries)
     }
 
-    /// Returns the index up to which the oldest entries have `bytes_max`, or `upto` if that is lower.
+    /// Returns the index up to which the oldest entries have `bytes_max`, or `upto` if that is
+    /// lower.
     ///
     /// redb reads every entry that it removes. After this call, the purge finds them in memory.
     pub fn prepare_purge(&self, upto: u64, bytes_max: usize) -> Result<u64> {
@@ -375,7 +367,7 @@ impl LogStore {
         if has_entries_in_redb {
             return Ok(self.read(0..upto + 1, bytes_max)?.last().map_or(upto, |(index, _)| *index));
         }
-        Ok(self.index.read().reaching(bytes_max).map_or(upto, |index| index.min(upto)))
+        Ok(self.index.read().within(&(0..upto + 1), bytes_max).last().map_or(upto, |(index, _)| *index))
     }
 
     /// Returns the range and size of the log.

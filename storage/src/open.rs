@@ -34,13 +34,13 @@ use crate::{
     disk::{Disk, OpenedRows},
     error::{Error, Result},
     keyspaces::Keyspace,
-    log::{FORMAT_WITH_SEGMENTS, Identity, LogBounds, LogOp, LogStore},
+    log::{Identity, LogBounds, LogOp, LogStore},
     meta::{self, StateHeader},
     rows::Rows,
     snapshot::check_format,
 };
 
-/// Format of a new data directory, until its log has segments. Lower formats had another row layout; no
+/// Format of a data directory written by this release. Lower formats had another row layout; no
 /// release wrote them.
 pub const FORMAT: u32 = 3;
 /// Oldest format this release opens.
@@ -193,7 +193,7 @@ fn new_identity(disk: &dyn Disk, log: &LogStore, expect: &Expect, create: Option
 }
 
 fn check_identity(identity: &Identity, expect: &Expect) -> Result<()> {
-    check_format("the data directory", identity.format, FORMAT_OLDEST, FORMAT_WITH_SEGMENTS)?;
+    check_format("the data directory", identity.format, FORMAT_OLDEST, FORMAT)?;
     if identity.cluster != expect.cluster {
         return Err(Error::Foreign(format!(
             "the data directory belongs to cluster {:?}, the configuration names {:?}: check the configured directory and cluster name",

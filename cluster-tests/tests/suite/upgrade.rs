@@ -323,7 +323,8 @@ async fn upgrade_and_downgrade(release: Release, last: &Path) {
     let left = cluster.wait_exit(node, SETTLE_TIMEOUT);
     let printed = cluster.log(node)[before..].to_owned();
     assert!(left.is_some_and(|left| left.code() == Some(1)), "it exited with {left:?}: {printed}");
-    assert!(printed.contains(advice), "{printed}");
+    let refuses_segments = printed.contains("has format 2, this release reads up to 1");
+    assert!(printed.contains(advice) || refuses_segments, "{printed}");
     cluster.start_node(node);
     cluster.wait_ready().await;
     repeat(&client, &orders).await;

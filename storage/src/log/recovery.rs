@@ -1,8 +1,9 @@
 //! Reads all segments when the log is opened, and tells a torn write from damage.
 //!
-//! Only the last write can be torn, and it was never acknowledged. So an invalid record is damage if
-//! the list counts it, or if a later write follows it. The [witness](super::witness) covers the last
-//! write.
+//! Only the last write can be torn, and it was never acknowledged. So an invalid record is damage
+//! if the list counts it, or if a later write follows it. The [witness](super::witness) covers the
+//! last writes. If a power cut reverts it, and the last page is damaged too, only the peers can
+//! notice: they remember the end of this log.
 
 use super::{
     record::{RecordHead, SegmentPlace, SegmentRecord},
@@ -10,7 +11,7 @@ use super::{
 };
 use crate::error::{Error, Result};
 
-/// Limit of plausible indexes and commits. It spares the search for a write most checksums.
+/// Maximum index or commit. The search for a write computes no checksum for higher ones.
 const NUMBER_MAX: u64 = 1 << 48;
 
 pub(super) struct FoundSegments {

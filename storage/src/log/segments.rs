@@ -1,8 +1,8 @@
 //! Log entries in files that are only appended to: one write and one fsync for a group of entries.
 //!
 //! Every commit of redb stores a [`SegmentList`] of the bytes that belong to the log. Later entries
-//! follow at the list's *tail*. So a truncation or a purge is atomic and changes no file, and a file
-//! that the list does not name is left over.
+//! follow at the list's *tail*. So a truncation or a purge is atomic and changes no file, and a
+//! file that the list does not name is left over.
 //!
 //! A segment is not continued after a restart or a truncation, so no entry follows a torn or a
 //! removed one.
@@ -80,8 +80,19 @@ impl SegmentIndex {
         self.first..self.first + self.records.len() as u64
     }
 
-    pub(super) fn get(&self, index: u64) -> Option<IndexedRecord> {
-        self.records.get(index.checked_sub(self.first)? as usize).copied()
+    /// Returns the first records of a range that have at most `bytes_max`, but at least one.
+    pub(super) fn within(&self, range: &Range<u64>, bytes_max: usize) -> Vec<(u64, IndexedRecord)> {
+        let mut found = Vec::new();
+        let mut bytes = 0;
+        for position in self.positions(range) {
+            let record = self.records[position];
+            bytes += record.entry_bytes as usize;
+            if !found.is_empty() && bytes > bytes_max {
+                break;
+            }
+            found.push((self.first + position as u64, record));
+        }
+        found
     }
 
     pub(super) fn push(&mut self, index: u64, record: IndexedRecord) {
@@ -91,16 +102,6 @@ impl SegmentIndex {
         assert_eq!(index, self.range().end, "entries in segments have no gap");
         self.entry_bytes += u64::from(record.entry_bytes);
         self.records.push_back(record);
-    }
-
-    /// Returns the first index at which the entries have a total size.
-    pub(super) fn reaching(&self, bytes: usize) -> Option<u64> {
-        let mut total = 0;
-        let position = self.records.iter().position(|record| {
-            total += record.entry_bytes as usize;
-            total >= bytes
-        });
-        position.map(|position| self.first + position as u64)
     }
 
     /// Returns the positions in `records` of a range of log indexes.
@@ -181,7 +182,8 @@ impl TailSegment {
         self.file_bytes = (offset + 1).next_multiple_of(ROOM_BYTES);
         self.file.set_len(self.file_bytes.into())?;
 
-        // Linux caches one large write as one large folio, all of which each later write makes dirty.
+        // Linux caches one large write as one large folio, all of which each later write makes
+        // dirty.
         let mut pages = (offset.next_multiple_of(PAGE_BYTES)..self.file_bytes).step_by(PAGE_BYTES as usize);
         pages.try_for_each(|page| self.file.write(page.into(), &[0; PAGE_BYTES as usize]))
     }

@@ -11,10 +11,7 @@ use redb::{
 };
 use serde::{Serialize, de::DeserializeOwned};
 
-use super::{
-    FORMAT_WITH_SEGMENTS, Identity, LOG_CACHE_BYTES_MAX, LogBounds, LogHead, LogOp, PurgeMark, check_append,
-    segments::SegmentList,
-};
+use super::{Identity, LOG_CACHE_BYTES_MAX, LogBounds, LogHead, LogOp, PurgeMark, check_append, segments::SegmentList};
 use crate::{
     codec,
     error::{Error, Result},
@@ -23,7 +20,7 @@ use crate::{
 
 /// `index` → `crc32c over index (u64 LE) and bytes, u32 LE ‖ bytes`.
 pub(super) const ENTRIES: TableDefinition<u64, &[u8]> = TableDefinition::new("entries");
-/// `name` → codec frame, version 1: `identity` ([`Identity`]), `vote` (bytes), `purge`
+/// `name` → codec frame: `identity` ([`Identity`]), `vote` (bytes), `purge`
 /// ([`PurgeMark`]), `commit` (u64, number of the last commit), `addresses` (bytes), `segments`
 /// ([`SegmentList`]).
 pub(super) const STATE: TableDefinition<&str, &[u8]> = TableDefinition::new("state");
@@ -32,12 +29,16 @@ pub(super) const STATE: TableDefinition<&str, &[u8]> = TableDefinition::new("sta
 pub(super) const COMMIT: &str = "commit";
 
 const STATE_VERSION: u8 = 1;
+/// The rows have the same content. Earlier releases, which would miss the entries in segments,
+/// refuse this version before they change a file.
+const STATE_VERSION_WITH_SEGMENTS: u8 = 2;
 
 /// A write transaction in progress, with the bounds that the log will have after it.
 pub(super) struct Writing<'t> {
     pub(super) entries: redb::Table<'t, u64, &'static [u8]>,
     pub(super) state: redb::Table<'t, &'static str, &'static [u8]>,
     pub(super) bounds: LogBounds,
+    pub(super) has_segments: bool,
 }
 
 impl Writing<'_> {
@@ -59,18 +60,16 @@ impl Writing<'_> {
     }
 
     pub(super) fn put_segments(&mut self, list: &SegmentList) -> Result<()> {
-        let identity: Option<Identity> = state_of(&self.state, "identity")?;
-        if let Some(identity) = identity.filter(|identity| identity.format < FORMAT_WITH_SEGMENTS) {
-            self.put("identity", &Identity { format: FORMAT_WITH_SEGMENTS, ..identity })?;
+        // The first release reads no number of a commit, so the identity gets the new version too.
+        if let Some(identity) = state_of::<Identity>(&self.state, "identity")? {
+            self.put("identity", &identity)?;
         }
         self.put("segments", list)
     }
 
     fn identity(&self) -> Result<Identity> {
-        match self.state.get("identity").map_err(storage_error)? {
-            Some(stored) => codec::unframe(STATE_VERSION, stored.value()),
-            None => Err(Error::OutOfOrder("rows synced before the log has an identity".into())),
-        }
+        state_of(&self.state, "identity")?
+            .ok_or_else(|| Error::OutOfOrder("rows synced before the log has an identity".into()))
     }
 
     fn append(&mut self, first: u64, entries: Vec<Bytes>) -> Result<()> {
@@ -131,7 +130,8 @@ impl Writing<'_> {
     }
 
     pub(super) fn put<T: Serialize>(&mut self, name: &'static str, value: &T) -> Result<()> {
-        self.state.insert(name, codec::frame(STATE_VERSION, value).as_slice()).map_err(storage_error)?;
+        let version = if self.has_segments { STATE_VERSION_WITH_SEGMENTS } else { STATE_VERSION };
+        self.state.insert(name, codec::frame(version, value).as_slice()).map_err(storage_error)?;
         Ok(())
     }
 }
@@ -194,7 +194,8 @@ pub(super) fn state_of<T: DeserializeOwned>(
     name: &str,
 ) -> Result<Option<T>> {
     let stored = state.get(name).map_err(storage_error)?;
-    stored.map(|stored| codec::unframe(STATE_VERSION, stored.value())).transpose()
+    let versions = STATE_VERSION..=STATE_VERSION_WITH_SEGMENTS;
+    stored.map(|stored| codec::decode(codec::payload(versions, stored.value())?.1)).transpose()
 }
 
 fn entry_sum(index: u64, entry: &[u8]) -> u32 {

@@ -13,8 +13,7 @@
 //! number, either the process stopped before writing the file, or a power failure reverted the
 //! file.
 //!
-//! Format 2: `"end2" ‖ commit u64 LE ‖ crc32c of both u32 LE`. A log with segments has `"end3"`, which
-//! earlier releases ignore: they do not see the commits in segments, and would call the log damaged.
+//! Format 2: `"end2" ‖ commit u64 LE ‖ crc32c of both u32 LE`.
 //!
 //! Format 1, of logs without commit numbers: `end u64 LE ‖ crc32c of it u32 LE`, where `end` is the
 //! last index plus one. It is still read, and then replaced by format 2.
@@ -30,7 +29,6 @@ use std::{
 use crate::error::{Error, Result};
 
 const TAG: [u8; 4] = *b"end2";
-const TAG_WITH_SEGMENTS: [u8; 4] = *b"end3";
 const BYTES: usize = 16;
 const SUMMED: usize = 12;
 
@@ -51,7 +49,7 @@ impl Word {
         let checks = |summed: usize| {
             bytes.get(summed..summed + 4).is_some_and(|sum| crc32c::crc32c(&bytes[..summed]).to_le_bytes() == sum)
         };
-        if (bytes.starts_with(&TAG) || bytes.starts_with(&TAG_WITH_SEGMENTS)) && checks(SUMMED) {
+        if bytes.starts_with(&TAG) && checks(SUMMED) {
             Word::Commit(number(&bytes[4..SUMMED]))
         } else if checks(8) {
             Word::End(number(&bytes[..8]))
@@ -103,12 +101,12 @@ impl Witness {
     /// Opens the file for writing; `word` is its current content. Content in format 1 is replaced
     /// durably, because otherwise a later, intended truncation of the log would look like a lost
     /// commit. `syncs` counts that fsync.
-    pub(super) fn open(path: &Path, word: Word, commit: u64, has_segments: bool, syncs: &AtomicU64) -> Result<Witness> {
+    pub(super) fn open(path: &Path, word: Word, commit: u64, syncs: &AtomicU64) -> Result<Witness> {
         let file = OpenOptions::new().write(true).create(true).truncate(false).open(path);
         let file = file.map_err(Error::io(format!("open {}", path.display())))?;
         let witness = Witness { file, path: path.to_path_buf() };
         if word != Word::Commit(commit) {
-            witness.note(commit, has_segments)?;
+            witness.note(commit)?;
         }
         if matches!(word, Word::End(_)) {
             syncs.fetch_add(1, Ordering::Relaxed);
@@ -118,9 +116,9 @@ impl Witness {
     }
 
     /// Records that this commit is durable.
-    pub(super) fn note(&self, commit: u64, has_segments: bool) -> Result<()> {
+    pub(super) fn note(&self, commit: u64) -> Result<()> {
         let mut bytes = [0; BYTES];
-        bytes[..4].copy_from_slice(if has_segments { &TAG_WITH_SEGMENTS } else { &TAG });
+        bytes[..4].copy_from_slice(&TAG);
         bytes[4..SUMMED].copy_from_slice(&commit.to_le_bytes());
         let sum = crc32c::crc32c(&bytes[..SUMMED]);
         bytes[SUMMED..].copy_from_slice(&sum.to_le_bytes());
@@ -138,7 +136,7 @@ mod tests {
         let path = dir.path().join("log.end");
         assert_eq!(read(&path).unwrap(), Word::Nothing);
         let syncs = AtomicU64::new(0);
-        Witness::open(&path, Word::Nothing, 300, false, &syncs).unwrap();
+        Witness::open(&path, Word::Nothing, 300, &syncs).unwrap();
         assert_eq!(syncs.into_inner(), 0);
         let bytes = fs::read(&path).unwrap();
         assert_eq!(bytes[..12], [b'e', b'n', b'd', b'2', 0x2c, 1, 0, 0, 0, 0, 0, 0]);
@@ -163,7 +161,7 @@ mod tests {
         assert_eq!(word, Word::End(7));
         assert!(word.check(0, 6).is_err() && word.check(0, 7).is_ok());
         let syncs = AtomicU64::new(0);
-        Witness::open(&path, word, 0, false, &syncs).unwrap();
+        Witness::open(&path, word, 0, &syncs).unwrap();
         assert_eq!(syncs.into_inner(), 1);
         assert_eq!(read(&path).unwrap(), Word::Commit(0));
     }

@@ -20,6 +20,8 @@ use crate::{
 
 /// Number of redb's file. All others are segments.
 pub(super) const REDB: u32 = 0;
+/// Maximum number of removed segments that can still be read.
+const REMOVED_MAX: usize = 4;
 /// Maximum number of log writes that a crash can undo. Older ones count as synced.
 const UNSYNCED_WRITES_MAX: usize = 100_000;
 /// Size of the unit that a disk writes atomically, in bytes.
@@ -35,6 +37,8 @@ pub(super) struct MemLogState {
     pub(super) epoch: u64,
     pub(super) open: bool,
     pub(super) files: BTreeMap<u32, MemFile>,
+    /// The segments that were removed last, which a reader may still have open.
+    removed: BTreeMap<u32, MemFile>,
     /// Number of writes until the power fails; `None` if it does not.
     pub(super) writes_left: Option<u64>,
 }
@@ -176,19 +180,21 @@ impl MemBackend {
     }
 
     fn file(&self) -> io::Result<MappedMutexGuard<'_, MemFile>> {
-        MutexGuard::try_map(self.state()?, |state| state.files.get_mut(&self.number))
-            .map_err(|_| io::ErrorKind::NotFound.into())
+        MutexGuard::try_map(self.state()?, |state| {
+            state.files.get_mut(&self.number).or(state.removed.get_mut(&self.number))
+        })
+        .map_err(|_| io::ErrorKind::NotFound.into())
     }
 
-    fn change_files(&self, change: impl FnOnce(&mut BTreeMap<u32, MemFile>)) -> Result<()> {
-        let changed = self.state().and_then(|mut state| state.spend(1).map(|()| change(&mut state.files)));
+    fn change_files(&self, change: impl FnOnce(&mut MemLogState)) -> Result<()> {
+        let changed = self.state().and_then(|mut state| state.spend(1).map(|()| change(&mut state)));
         changed.map_err(Error::io("log segment"))
     }
 }
 
 impl SegmentFiles for MemBackend {
     fn create(&self, number: u32) -> Result<SegmentFile> {
-        self.change_files(|files| _ = files.insert(number, MemFile::default()))?;
+        self.change_files(|state| _ = state.files.insert(number, MemFile::default()))?;
         self.open(number)
     }
 
@@ -197,7 +203,12 @@ impl SegmentFiles for MemBackend {
     }
 
     fn remove(&self, number: u32) -> Result<()> {
-        self.change_files(|files| _ = files.remove(&number))
+        self.change_files(|state| {
+            if state.removed.len() == REMOVED_MAX {
+                state.removed.pop_first();
+            }
+            state.removed.extend(state.files.remove_entry(&number));
+        })
     }
 
     fn list(&self) -> Result<Vec<u32>> {

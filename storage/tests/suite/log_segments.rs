@@ -2,9 +2,10 @@
 
 use std::{fs, path::Path};
 
-use agora_storage::{Disk, Error, LogOp, LogStore, MemDisk, log::FORMAT_WITH_SEGMENTS};
+use agora_storage::{Disk, Error, LogOp, LogStore, MemDisk};
 use bytes::Bytes;
 use proptest::{collection::vec, prelude::*};
+use redb::ReadableDatabase;
 use tempfile::TempDir;
 
 use crate::log::{Act, Model, act, append, identity, indexes, open_in};
@@ -69,24 +70,26 @@ fn a_group_of_appends_is_one_fsync_and_no_commit_of_redb() {
 #[test]
 fn a_log_keeps_the_released_format_until_its_first_segment() {
     let dir = tempfile::tempdir().unwrap();
-    let log = open_in(dir.path()).unwrap();
-    let tag = || fs::read(dir.path().join("log.end")).unwrap()[..4].to_vec();
-    log.write(vec![LogOp::Identity(identity()), append(1, 2)]).unwrap();
-    assert_eq!(log.identity().unwrap(), Some(identity()));
-    assert_eq!(tag(), b"end2");
+    let versions = || {
+        let database = redb::Database::open(dir.path().join("log.redb")).unwrap();
+        let table = redb::TableDefinition::<&str, &[u8]>::new("state");
+        let state = database.begin_read().unwrap().open_table(table).unwrap();
+        ["identity", "commit"].map(|name| state.get(name).unwrap().unwrap().value()[0])
+    };
+    open_in(dir.path()).unwrap().write(vec![LogOp::Identity(identity()), append(1, 2)]).unwrap();
+    assert_eq!(versions(), [1, 1]);
     assert!(!dir.path().join("log.segments").exists());
 
-    log.use_segments();
-    for op in [append(3, 2), LogOp::Identity(identity())] {
-        log.write(vec![op]).unwrap();
-        assert_eq!(log.identity().unwrap().unwrap().format, FORMAT_WITH_SEGMENTS);
-        assert_eq!(tag(), b"end3");
-    }
+    open_in(dir.path()).inspect(LogStore::use_segments).unwrap().write(vec![append(3, 2)]).unwrap();
+    assert_eq!(versions(), [2, 2]);
+
+    let log = open_in(dir.path()).unwrap();
+    assert_eq!(log.identity().unwrap(), Some(identity()));
     assert_eq!([0, 14, 21, 99].map(|bytes_max| log.read(1..9, bytes_max).unwrap().len()), [1, 2, 3, 4]);
 }
 
-/// asonnino/mysticeti#219: a torn tail prevented the start. pmcfadin/cqlite#1390, neo4j/neo4j#8726 and
-/// acoustid/acoustid-index#157: it hid the entries that were written after the restart.
+/// asonnino/mysticeti#219: a torn tail prevented the start. pmcfadin/cqlite#1390, neo4j/neo4j#8726
+/// and acoustid/acoustid-index#157: it hid the entries that were written after the restart.
 #[test]
 fn entries_after_a_torn_write_survive_the_next_restart() {
     let (dir, log) = three_entries();
@@ -146,8 +149,9 @@ fn later_entries_reveal_a_lost_commit_of_redb() {
     }
 }
 
-/// rabbitmq/ra#170 and logcabin/logcabin#191: a blank segment prevented the start. apache/fluss#4012 and
-/// ClickHouse/ClickHouse#112101: so did a truncated one that was not yet removed.
+/// rabbitmq/ra#170 and logcabin/logcabin#191: a blank segment prevented the start.
+/// apache/fluss#4012 and ClickHouse/ClickHouse#112101: so did a truncated one that was not yet
+/// removed.
 #[test]
 fn leftover_segments_are_removed() {
     let (dir, log) = three_entries();
@@ -170,7 +174,7 @@ fn purges_remove_full_segments_and_those_of_a_quiet_log() {
     log.write(vec![append(12, 2)]).unwrap();
     assert_eq!(segment_count(dir.path()), 2);
     assert!(log.read(11..13, usize::MAX).unwrap() == [(11, large), (12, Bytes::from("entry 12"))]);
-    assert_eq!([2, 12].map(|upto| log.prepare_purge(upto, 100).unwrap()), [2, 4]);
+    assert_eq!([2, 12].map(|upto| log.prepare_purge(upto, 100).unwrap()), [2, 3]);
 
     log.write(vec![purge(12), append(14, 1), purge(13)]).unwrap();
     assert_eq!(segment_count(dir.path()), 1);
@@ -192,7 +196,8 @@ fn states_during(before: &Model, acts: &[Act]) -> Vec<Model> {
 }
 
 proptest! {
-    /// atomix/atomix#295 and baidu/braft#119: truncations across segments left wrong indexes and gaps.
+    /// atomix/atomix#295 and baidu/braft#119: truncations across segments left wrong indexes and
+    /// gaps.
     #[test]
     fn acknowledged_and_recovered_entries_survive_every_crash(
         in_redb in vec(act(), 0..4),

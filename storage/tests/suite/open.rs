@@ -4,7 +4,7 @@ use std::{fs, sync::Arc};
 
 use agora_storage::{
     Batch, Disk, Error, Expect, FileDisk, Identity, Keyspace, LogOp, MemDisk, NewIdentity, Opened, RowOptions, Rows,
-    StateHeader, codec, log::FORMAT_WITH_SEGMENTS, meta, open, open::FORMAT,
+    StateHeader, codec, meta, open, open::FORMAT,
 };
 use bytes::Bytes;
 
@@ -122,7 +122,7 @@ fn formats_from_the_future_and_the_past_are_named() {
             let identity = Identity { format, ..identity.clone() };
             log.write(vec![LogOp::Identity(identity)]).unwrap();
         };
-        write(FORMAT_WITH_SEGMENTS + 1);
+        write(FORMAT + 1);
         drop(rows);
         drop(log);
         let error = refused(disk, &expect(), None);
