@@ -77,6 +77,7 @@ impl StoreBuilder<TypeConfig, LogAdapter, EngineMachine, MemDisk> for SuiteBuild
         let Opened::Ready { log, identity, rows } = opened else { panic!("a new directory has its rows") };
         let counters = Arc::new(Counters::default());
         let fatal = Fatal::new();
+        log.use_segments();
         let log = LogHandle::open(log, world.exec, world.clock.clone(), 4096, counters.clone(), fatal.clone()).unwrap();
         log.start().unwrap();
         let rows = Arc::new(RowsCell::new(identity.generation, rows));

@@ -151,6 +151,7 @@ fn append_to_log(bencher: Bencher, orders: u64) {
     let folder = tempfile::tempdir().expect("a folder");
     let disk = FileDisk::new(folder.path(), RowOptions::default()).expect("a disk");
     let log = disk.open_log().expect("a log");
+    log.use_segments();
     let entry = entry_of_orders(0, orders, UNIFORM);
     let mut index = 0;
     bencher.counter(ItemsCount::new(orders)).bench_local(|| {

@@ -122,7 +122,7 @@ impl Link {
 /// A file in a node's directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Part {
-    /// `log.redb`.
+    /// `log.redb` and the segments.
     Log,
     /// The rows' journal.
     RowsJournal,

@@ -2,8 +2,8 @@
 //! newest entries.
 //!
 //! `append` puts entries into the cache and the queue, and returns. The log thread writes
-//! everything that is queued in **one** commit, whose appends share an fsync, and then calls back. Votes,
-//! truncations and purges use the same queue, and their callers wait for them. So everything
+//! everything that is queued in **one** commit, whose appends share an fsync, and then calls back.
+//! Votes, truncations and purges use the same queue, and their callers wait for them. So everything
 //! reaches the disk in the order of the engine's requests.
 //!
 //! After a failed write, nothing more is written: memory and disk may differ, so the node stops.

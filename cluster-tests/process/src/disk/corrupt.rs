@@ -76,12 +76,14 @@ pub fn change(path: &Path, change: Change) -> Result<(), String> {
 /// # Errors
 /// If the node has no such file, or the file is empty.
 pub fn corrupt(data_dir: &Path, part: Part, damage: Damage) -> Result<String, String> {
-    // The largest file contains most of the data.
+    // The largest file contains most of the data. The log's two kinds of files take turns.
+    let (Damage::FlipBit { at, .. } | Damage::ZeroSector { at } | Damage::Truncate { at }) = damage;
+    let has_turn = |path: &PathBuf| path.ends_with("log.redb") == at.is_multiple_of(2);
     let size = |path: &PathBuf| used_bytes(path).unwrap_or(0);
     let path = files_of(data_dir, part)?
         .into_iter()
         .filter(|path| size(path) > 0)
-        .max_by_key(size)
+        .max_by_key(|path| (has_turn(path), size(path)))
         .ok_or_else(|| format!("no file of {part:?} in {} to damage", data_dir.display()))?;
     let what = match damage {
         Damage::FlipBit { at, bit } => Change::Flip { at: place(&path, at)?, bit },

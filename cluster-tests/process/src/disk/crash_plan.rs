@@ -94,7 +94,7 @@ impl std::str::FromStr for Point {
     }
 }
 
-/// The highest N for each phase and kind of call. One commit of the log is 6 to 10 writes and one
+/// The highest N for each phase and kind of call. One commit of redb is 6 to 10 writes and one
 /// sync.
 const REACH: [(Phase, Kind, u64, &[Role]); 25] = {
     const BOTH: &[Role] = &[Role::Leader, Role::Follower];

@@ -109,6 +109,7 @@ pub fn watched(data_dir: &Path, part: Part) -> Result<Vec<PathBuf>, String> {
         return Err(format!("no file of {part:?} in {}", data_dir.display()));
     }
     if part == Part::Log {
+        files.push(data_dir.join("log.segments"));
         // A small log begins a segment with most purges.
         let newest = super::corrupt::segment_numbers(data_dir).pop_last().unwrap_or(0);
         files.extend((newest + 1..=newest + 128).map(|number| super::corrupt::segment_path(data_dir, number)));
