@@ -22,12 +22,12 @@ pub(super) struct Pace {
 
 impl Pace {
     /// Returns the pace after an entry that was in flight from `closed` until `now`. `count` is the
-    /// number of its transactions and of those in the queue. The wait is at most twice as long
+    /// number of its transactions and of those in the queue. The wait is at most four times as long
     /// as the entry took, rounded up by the timer.
     pub(super) fn after(count: usize, closed: Duration, now: Duration) -> Self {
         let took = now.saturating_sub(closed);
         let expected_count = if count < BUSY_COUNT_MIN { 0 } else { count };
-        Self { took, expected_count, until: now + (2 * took).min(WAIT_MAX) }
+        Self { took, expected_count, until: now + (4 * took).min(WAIT_MAX) }
     }
 
     pub(super) fn is_busy(self) -> bool {
@@ -55,7 +55,7 @@ mod tests {
 
     #[test]
     fn a_busy_journal_waits_for_all_its_clients() {
-        let pace = Pace::after(64, ms(8), ms(10));
+        let pace = Pace::after(64, ms(9), ms(10));
         assert_eq!([pace.wait(63, ms(10)), pace.wait(64, ms(10))], [Some(ms(4)), None]);
     }
 
