@@ -232,7 +232,9 @@ fn a_busy_journal_closes_an_entry_when_its_clients_are_back_or_late() {
     desk.pass(2);
     desk.apply(second);
     assert!(close_after(&desk, 1).is_none());
-    desk.pass(4);
+    desk.pass(5);
+    assert!(close_after(&desk, 0).is_none());
+    desk.pass(1);
     assert_eq!(close_after(&desk, 0).unwrap().count, 1);
 }
 
