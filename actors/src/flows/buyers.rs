@@ -13,7 +13,6 @@ use agora_domain::{
     purchase::{NamedAgent, Purchase},
     transaction::Outcome,
 };
-use serde_json::json;
 
 use crate::{
     checkout::{Checkout, Decided, FlowResult, Halt},
@@ -25,7 +24,6 @@ use crate::{
     ids::claim_id,
     quote::{CartQuote, OwnChanges, QuoteOptions, Supply},
     read::ReadView,
-    rules::ShopRules,
 };
 
 pub(super) async fn request(checkout: &Checkout<'_>, request: &BuyerRequest) -> FlowResult<Decided> {
@@ -145,7 +143,7 @@ async fn check_out(
     let mut purchase = purchase.clone();
     let mut own = OwnChanges::default();
     if let Some(guest) = guest {
-        purchase.account = Some(guest_account(checkout, &rules, guest, &mut own, &mut decided).await?);
+        purchase.account = Some(guest_account(checkout, guest, &mut own, &mut decided).await?);
     }
 
     let invitation = match (&held.cart.invite_code, purchase.account) {
@@ -168,27 +166,17 @@ async fn check_out(
 /// Adds a guest's account to the transaction, unless another checkout with this address was faster.
 async fn guest_account(
     checkout: &Checkout<'_>,
-    rules: &ShopRules,
     guest: &NewGuest,
     own: &mut OwnChanges,
     decided: &mut Decided,
 ) -> FlowResult<AccountId> {
     let known = ReadView::of(checkout.rows.as_ref())?.guest_with(&guest.email)?;
     if let Some(account) = known {
-        let stored = ReadView::of(checkout.rows.as_ref())?.content::<Customer>(account.0)?;
-        let present = stored.and_then(|customer| customer.language).unwrap_or(rules.languages.own);
-        if guest.language.is_some_and(|wanted| wanted != present) {
-            let operation = DocumentOperation::Patch(json!({"language": guest.language}).to_string());
-            let patch =
-                DocumentRequest { kind: Customer::KIND.number, id: Some(account.0), if_version: None, operation };
-            documents::write_also(checkout, account.0, &patch, decided).await?;
-        }
         return Ok(account);
     }
 
     let account = AccountId(checkout.ids.next(checkout.now_ms, checkout.reign));
-    let mut customer = Customer::with_email(account, &guest.email, "", None);
-    customer.language = guest.language.filter(|wanted| *wanted != rules.languages.own);
+    let customer = Customer::with_email(account, &guest.email, "", None);
     own.new_guest_email.clone_from(&customer.email);
 
     match add_account(checkout, &guest.name, &customer, decided).await {

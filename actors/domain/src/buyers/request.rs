@@ -9,7 +9,6 @@ use crate::{
     privacy::Redaction,
     purchase::Purchase,
     rewrite::Rewrite,
-    shop::ShopLanguage,
 };
 
 /// Sent between nodes: append only.
@@ -53,8 +52,6 @@ pub enum BuyerRequest {
 pub struct NewGuest {
     pub email: String,
     pub name: String,
-    /// `None` if the guest accepts none that the shop offers.
-    pub language: Option<ShopLanguage>,
 }
 
 impl BuyerRequest {

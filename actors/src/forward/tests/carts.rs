@@ -7,8 +7,7 @@ use agora_domain::{
 
 pub(super) fn commands() -> impl Iterator<Item = Command> {
     let cart = Uid(7);
-    let language = serde_json::from_str(r#""en""#).unwrap();
-    let guest = Box::new(NewGuest { email: "ada@example.com".into(), name: "Ada".into(), language });
+    let guest = Box::new(NewGuest { email: "ada@example.com".into(), name: "Ada".into() });
     let requests = [
         BuyerRequest::CheckOutAsNewGuest { cart, version: 3, purchase: Box::default(), guest },
         BuyerRequest::SetCartLine { cart, sku_id: SkuId(Uid(1)), quantity: 2, now_ms: 5 },

@@ -122,7 +122,7 @@ async fn a_line_has_the_terms_that_its_node_has_not_seen_yet() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_change_that_was_written_succeeds_although_its_node_lacks_a_sku_of_the_cart() {
+async fn a_written_change_is_neither_rejected_nor_shown_with_old_rows() {
     let home = tempfile::tempdir().unwrap();
     let pair = LaggingPair::start(home.path()).await;
     let guest = Shopper::guest(&pair.leader).await;
@@ -139,5 +139,6 @@ async fn a_change_that_was_written_succeeds_although_its_node_lacks_a_sku_of_the
 
     // On a slow machine, the follower's rows are too old to begin the change.
     let is_written = guest.read().await["email"] == "bo@example.com";
-    got.expect(if is_written { 200 } else { 503 });
+    got.expect(if is_written { 504 } else { 503 });
+    assert_eq!(pair.send(&guest, email("bo@example.com")).await.expect(200)["lines"][1]["code"], "POT");
 }

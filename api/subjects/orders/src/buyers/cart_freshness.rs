@@ -6,11 +6,12 @@
 
 use std::time::Duration;
 
-use agora_actors::{Consistency, ReadView, Written};
+use agora_actors::{Consistency, ReadView, WriteError, Written};
 use agora_api_base::{
     access::identity::read,
     endpoint::Call,
     request::headers::{Freshness, Reading, freshness},
+    response::problem::ApiResult,
     shared::buyers::cart_access::StoredCart,
 };
 
@@ -41,13 +42,17 @@ pub async fn recent_cart(call: &Call, max_staleness: Duration) -> Option<(Stored
     Some((StoredCart::in_view(call, &view).ok()?, view))
 }
 
-/// Returns the view for the response to a write. That has succeeded, so a node that cannot catch up
-/// responds with the rows that it has.
-pub async fn view_after(call: &Call, before: ReadView, written: &Written) -> ReadView {
-    if written.replayed {
-        return read(&call.api, Consistency::Linearizable, None).await.unwrap_or(before);
-    }
-
-    let _ = call.api.shop.cluster().wait_applied(written.index, call.deadline).await;
-    call.api.shop.read_local().unwrap_or(before)
+/// Returns the view for the response to a write.
+///
+/// # Errors
+/// 504 if this node cannot catch up. A retry under the same key gets the response.
+pub async fn view_after(call: &Call, written: &Written) -> ApiResult<ReadView> {
+    let shop = &call.api.shop;
+    let view = if written.replayed {
+        read(&call.api, Consistency::Linearizable, None).await.ok()
+    } else {
+        let applied = shop.cluster().wait_applied(written.index, call.deadline).await;
+        applied.ok().and_then(|()| shop.read_local().ok())
+    };
+    Ok(view.ok_or(WriteError::Unknown)?)
 }

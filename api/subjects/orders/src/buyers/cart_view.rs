@@ -227,7 +227,7 @@ pub fn gets_guest_tokens(call: &Call, view: &ReadView) -> ApiResult<bool> {
 }
 
 fn show_line(view: &ReadView, priced: &CartQuote, line: &CartLine) -> ApiResult<CartLineView> {
-    // The view lacks a new SKU if this node could not catch up with a write, which must not fail for it.
+    // A view from before a write may lack the SKU of a simultaneous one. The write must not fail for it.
     let terms = view.sku(line.sku_id)?.map(|sku| sku.terms);
     let sellable = priced.purchase.items.contains(&(line.sku_id, line.quantity));
     // A product that is not for sale may be a draft, whose page and next price are not public.

@@ -235,7 +235,7 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
         key_of(&call, id, &CartAction::Choose(requested))?
     };
     let written = call.write_under(key, command(id, &CartAction::Choose(choices), call.api.shop.wall_ms())).await?;
-    let view = if is_latest { view } else { view_after(&call, view, &written).await };
+    let view = if is_latest { view } else { view_after(&call, &written).await? };
     show_written(&call, view, &written, Success::Ok).await
 }
 
@@ -261,7 +261,7 @@ async fn set_line(call: &Call, quantity: u32) -> ApiResult<Reply> {
 
         let request = BuyerRequest::SetCartLine { cart: id, sku_id, quantity, now_ms: call.api.shop.wall_ms() };
         let written = call.write_under(key_of(call, id, &action(None))?, Command::Buyer(request)).await?;
-        return show_written(call, view_after(call, view, &written).await, &written, Success::Ok).await;
+        return show_written(call, view_after(call, &written).await?, &written, Success::Ok).await;
     }
 
     let (StoredCart { id, mut cart, .. }, mut view) = StoredCart::latest(call).await?;

@@ -25,7 +25,7 @@ use agora_api_base::{
         buyers::{
             cart_access::{StoredCart, check_not_disabled},
             check_buyer_email,
-            language::{accepted_language, remember_language},
+            language::{buyer_language, remember_language},
         },
         postal_address::{AddressBody, check_postal_rules},
         purchase_body::{check_shipping_method, read_destination},
@@ -241,8 +241,10 @@ async fn complete(
         purchase.account = view.guest_with(email)?;
         if purchase.account.is_none() {
             let guest = new_guest(call, email, purchase.destination.as_ref())?;
-            // Staff and programs may choose the wallet, whose account must exist first.
-            if call.caller.is_buyer() && call.require_level(TERMS_LEVEL).is_ok() {
+            // The account must exist first for the event that changes its language, and for the wallet,
+            // which staff and programs may choose.
+            let is_buyer_in_own_language = buyer_language(call)? == Some(call.api.shop.rules()?.languages.own);
+            if is_buyer_in_own_language && call.require_level(TERMS_LEVEL).is_ok() {
                 return Ok((purchase, Some(guest)));
             }
             purchase.account = Some(register(call, guest).await?);
@@ -261,11 +263,11 @@ fn new_guest(call: &Call, email: &str, to: Option<&Destination>) -> ApiResult<Ne
         Some(Destination::Address(address)) if !address.name.is_empty() => address.name.clone(),
         _ => Customer::GUEST_NAME.to_owned(),
     };
-    Ok(NewGuest { email: email.to_owned(), name, language: accepted_language(call)? })
+    Ok(NewGuest { email: email.to_owned(), name })
 }
 
 /// Creates a guest's account before the order. It remains if the order is then rejected.
-async fn register(call: &Call, NewGuest { email, name, .. }: NewGuest) -> ApiResult<AccountId> {
+async fn register(call: &Call, NewGuest { email, name }: NewGuest) -> ApiResult<AccountId> {
     let request = BuyerRequest::Register { email: email.clone(), name, phone: String::new(), password_hash: None };
     match call.write_once(Command::Buyer(request)).await {
         // Another checkout has created it at the same time.
