@@ -41,8 +41,8 @@ mod spelling;
 pub mod tables;
 pub mod text;
 mod translations;
-pub mod value_file;
-mod view;
+mod value_file;
+pub mod view;
 mod word_index;
 
 pub use follower::{Follower, ViewExtent, ViewHome};

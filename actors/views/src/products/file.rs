@@ -27,6 +27,8 @@ use crate::{
 const NAME: &str = "products";
 /// Maximum number of documents that a start reads from the rows. With more, the file is written again.
 pub(super) const CHANGED_MAX: usize = 1_000;
+/// Maximum number of deleted products in a file that a start uses.
+const DELETED_MAX: usize = 10_000;
 /// Time without a change after which an outdated file does not wait for the next regular savepoint.
 pub(super) const CALM: Duration = Duration::from_secs(5);
 /// A property whose hashes are stored, because another compiler may hash differently.
@@ -116,6 +118,12 @@ impl ProductTable {
             saved: Mutex::new(Some(saved.clone())),
             ..Self::default()
         };
+
+        // Only a table that is built from the rows frees the places of deleted products.
+        let deleted = table.products.len().saturating_sub(table.rows.len());
+        if deleted > DELETED_MAX {
+            return Err(Error::Foreign(format!("it has {deleted} deleted products")));
+        }
 
         for (sku, units) in skus.select(|id, sku| Some((id, sku.available_units()))) {
             table.change_stock(sku, 0, units);
