@@ -124,9 +124,8 @@ async function buy(buyer, { name, region, address, language, amounts }, legalTex
     );
   await buyer.getByRole('link', { name: 'Sencha' }).first().click();
   await buyer.locator('main').getByText(amounts.price).first().waitFor();
-  const isAdded = buyer.waitForResponse(reply => reply.url().includes('/lines/') && reply.ok());
   await buyer.locator('main button[data-kind=main]').first().click();
-  await isAdded;
+  await buyer.waitForFunction(() => localStorage.getItem('agora.shop.units') === '1');
   await buyer.goto(new URL('/checkout', buyer.url()).href);
   const fields = { email: 'ada@example.com', name: 'Ada', 'street-address': 'Road 1', ...address };
   if (region) await buyer.locator('[autocomplete=address-level1]').selectOption(region);

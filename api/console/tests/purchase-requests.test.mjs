@@ -30,7 +30,7 @@ const withProgram = { skip: !process.env.AGORA_NODE && 'set AGORA_NODE to the pr
 
 before(() => signInApi());
 
-/** Runs an idle benchmark until the end of a test, and returns the origin of its shop. */
+/** Runs an idle benchmark until the end of a test, and returns the origin of its shop. @param {import('node:test').TestContext} running */
 async function benchShop(running) {
   const words = 'bench storefront --protections --skus 2 --rate 0.001 --seconds 180'.split(' ');
   const bench = spawn(process.env.AGORA_NODE, words, { stdio: ['ignore', 'ignore', 'pipe'] });

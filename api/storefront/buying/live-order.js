@@ -136,7 +136,8 @@ export function useLiveOrder(first) {
     if (isFollowed && reported <= index) return reads.latest;
 
     index = reported;
-    reads.latest = readWith(reported ? getLocal : get);
+    // After a gap, the index may be that of a node that lags.
+    reads.latest = readWith(isFollowed ? getLocal : get);
     return reads.latest;
   };
   const catchUp = (/** @type {number} */ changed) => readAt(Math.max(index, changed));
