@@ -316,7 +316,9 @@ mod tests {
 
     fn line_of(connection: usize) -> GuestLine {
         let paid = RefCell::new(SalesTally(vec![0; 2]));
-        let (skus, categories, shipping_method) = (vec!["a".into(), "b".into()], vec!["/c".into()], "m".into());
+        let skus = vec!["a".into(), "b".into()];
+        let categories = vec!["/c".into()];
+        let shipping_method = "m".into();
         let shop = BenchShop {
             skus,
             categories,

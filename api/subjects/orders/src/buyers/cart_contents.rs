@@ -79,7 +79,8 @@ pub struct CartPatch {
 
 impl CartPatch {
     pub fn into_choices(self) -> ApiResult<Vec<CartChoice>> {
-        let (mut check, mut choices) = (Check::default(), Vec::new());
+        let mut check = Check::default();
+        let mut choices = Vec::new();
         if let Some(typed) = self.coupon_codes.0 {
             let codes = check_coupon_codes(&mut check, "", typed.unwrap_or_default());
             choices.push(CartChoice::CouponCodes(codes.iter().map(|code| Coupon::normal_code(code)).collect()));
