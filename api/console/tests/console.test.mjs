@@ -552,6 +552,7 @@ for (const look of ['light', 'dark']) {
   ])) {
     test(`every page is accessible and fits, ${look}, ${device}`, async () => {
       await visit({ colorScheme: look, reducedMotion: 'reduce', bypassCSP: true, ...options });
+      await page.getByRole('heading', { level: 1 }).waitFor();
       await assertAccessible('the sign-in page');
       await signIn();
       for (const address of everyPage()) {
