@@ -51,7 +51,7 @@ test('an address finds its operation first', () => {
 
 test('a field finds the operation that takes it first', () => {
   assertFirst({
-    coupon_codes: 'placeOrder',
+    coupon_codes: 'openCart',
     expected_total: 'placeOrder',
     tracking_no: 'createShipment',
     sku_code: 'createSku',
