@@ -43,6 +43,14 @@ impl BatchColumn<'_> {
             Self::Varying(cells) => cells[at],
         }
     }
+
+    /// Returns whether all cells of the batch are 0, as the shipping fees of goods are.
+    pub fn is_zero(self) -> bool {
+        match self {
+            Self::Constant(cell) => cell == 0,
+            Self::Varying(cells) => cells.chunks(64).all(|some| some.iter().fold(0, |bits, cell| bits | cell) == 0),
+        }
+    }
 }
 
 pub struct FactBatch {

@@ -63,7 +63,8 @@ impl ChosenGoods {
         for (column, sum) in (SUMS..).zip(others.sums.fields_mut()) {
             let exact: i128 = match batch.column(column) {
                 BatchColumn::Constant(cell) => i128::from(cell) * taken.len() as i128,
-                BatchColumn::Varying(cells) => taken.iter().map(|at| i128::from(cells[*at])).sum(),
+                // It cannot wrap, and a check would slow the loop.
+                BatchColumn::Varying(cells) => taken.iter().map(|at| cells[*at].into()).fold(0, i128::wrapping_add),
             };
             *sum = exact.clamp(i64::MIN.into(), i64::MAX.into()) as i64;
         }

@@ -3,6 +3,8 @@
 //! They do not fit into the processor's fast caches, so a hash table would take most of a scan's time. But
 //! roll-ups are sorted by SKU: in a sorted list, the goods of a row are mostly just behind those of the last one.
 
+use std::{array, hint::select_unpredictable};
+
 use super::{FactClass, FactClassifier, FactSide};
 use crate::{
     batch::FactBatch,
@@ -12,8 +14,10 @@ use crate::{
 
 /// Number of SKUs above which their classes are forgotten. They take about 50 MB.
 const GOODS_MAX: usize = if cfg!(test) { 200 } else { 450_000 };
-/// Maximum number of known SKUs that are passed for each row. Beyond it, the hash table is faster.
+/// Maximum number of known SKUs that are passed for each row. Beyond it, a binary search is faster.
 const STEPS_PER_ROW_MAX: usize = 16;
+/// Number of parts of a batch that are walked in turn. Each step of one walk must wait for the one before it.
+const WALKS: usize = 4;
 
 /// A [`FactClass`] without allocations, because there is one for each SKU.
 pub struct GoodsClass {
@@ -69,7 +73,8 @@ impl KnownGoods {
 
         let [high, low, shipping] = [SKU, SKU + 1, IS_SHIPPING].map(|column| batch.column(column));
         let skus: Vec<_> = batch.rows.iter().map(|row| id_bits(high.cell(row.at), low.cell(row.at))).collect();
-        let mut positions = self.guess_positions(&skus);
+        let sorted = &self.skus[..self.sorted];
+        let mut positions = walk_to(&skus, sorted).unwrap_or_else(|| search_for(&skus, sorted));
         let mut new_goods = Vec::new();
         for ((position, sku), row) in positions.iter_mut().zip(skus).zip(&batch.rows) {
             let key = (sku, shipping.cell(row.at) != 0);
@@ -88,27 +93,69 @@ impl KnownGoods {
         }
         positions
     }
+}
 
-    /// Most guesses are right if the SKUs ascend and are close together.
-    fn guess_positions(&self, skus: &[u128]) -> Vec<usize> {
-        let mut positions = vec![0; skus.len()];
-        let Some(first) = skus.first().filter(|_| skus.is_sorted()) else { return positions };
+/// Guesses the positions of SKUs by passing the known ones. Returns `None` unless they ascend and are close together.
+fn walk_to(skus: &[u128], sorted: &[u128]) -> Option<Vec<usize>> {
+    let last = skus.len().checked_sub(1).filter(|_| skus.is_sorted())?;
+    let edges: [_; WALKS + 1] = array::from_fn(|walk| {
+        let row = last * walk / WALKS;
+        (row, sorted.partition_point(|known| *known < skus[row]))
+    });
+    let steps = edges.map(|(row, at)| row + at).windows(2).map(|ends| ends[1] - ends[0]).max()?;
+    if steps * WALKS > STEPS_PER_ROW_MAX * skus.len() {
+        return None;
+    }
 
-        let sorted = &self.skus[..self.sorted];
-        let mut at = sorted.partition_point(|known| known < first);
-        let is_sparse = sorted.get(at + STEPS_PER_ROW_MAX * skus.len()).is_some_and(|far| Some(far) < skus.last());
-        if is_sparse {
-            return positions;
+    let mut positions = vec![0; skus.len()];
+    let [mut walks @ .., _] = edges;
+    for _ in 0..=steps {
+        for (row, at) in &mut walks {
+            if *at < sorted.len() && *row < skus.len() {
+                // A branch on the comparison could not be predicted.
+                let is_passed = sorted[*at] < skus[*row];
+                positions[*row] = *at;
+                *at += usize::from(is_passed);
+                *row += usize::from(!is_passed);
+            }
         }
+    }
+    Some(positions)
+}
 
-        let mut row = 0;
-        // A branch on the comparison could not be predicted.
-        while at < sorted.len() && row < skus.len() {
-            let is_passed = sorted[at] < skus[row];
-            positions[row] = at;
-            at += usize::from(is_passed);
-            row += usize::from(!is_passed);
+/// Guesses the positions of SKUs by binary searches. These advance together, so their waits for memory overlap.
+fn search_for(skus: &[u128], sorted: &[u128]) -> Vec<usize> {
+    let mut positions = vec![0; skus.len()];
+    let mut width = sorted.len();
+    while width > 1 {
+        let half = width / 2;
+        for (at, sku) in positions.iter_mut().zip(skus) {
+            let middle = *at + half;
+            *at = select_unpredictable(sorted[middle] <= *sku, middle, *at);
         }
-        positions
+        width -= half;
+    }
+    positions
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A wrong guess only costs time, so no test of sums would notice it.
+    #[test]
+    fn the_positions_of_known_skus_are_guessed() {
+        let sorted: Vec<u128> = (0..1_000).collect();
+        let positions: Vec<usize> = (0..500).map(|row| row * row / 250).collect();
+        let skus: Vec<_> = positions.iter().map(|at| sorted[*at]).collect();
+        assert_eq!(search_for(&skus, &sorted), positions);
+        assert_eq!(search_for(&[999, 0, 7], &sorted), [999, 0, 7]);
+
+        // A walk can stop in a row of the next one.
+        let walked = walk_to(&skus, &sorted).unwrap();
+        assert!(walked.iter().zip(&positions).filter(|(guess, at)| guess != at).count() < WALKS);
+        for unsuitable in [&[][..], &[2, 1], &[0, 999]] {
+            assert_eq!(walk_to(unsuitable, &sorted), None);
+        }
     }
 }

@@ -11,7 +11,7 @@ use crate::{
     row::FactSums,
 };
 
-/// Number of cells above which they are due. They take up to about 50 MB.
+/// Number of cells above which they are due. They take up to about 70 MB.
 const CELLS_MAX: usize = 450_000;
 /// Maximum number of places in the arrays that find the cells, of 4 bytes each.
 const ARRAY_CELLS_MAX: usize = if cfg!(test) { 300 } else { 4_000_000 };
@@ -24,6 +24,37 @@ pub struct FactCell {
     pub sums: FactSums,
 }
 
+/// One field of the sums of all cells. Zeros at the end may be missing.
+#[derive(Default)]
+struct SumColumn {
+    /// Adding mostly waits for memory, so these have half the size of a sum.
+    recent: Vec<i32>,
+    /// The amounts that have not fitted into `recent`.
+    carried: Vec<i64>,
+}
+
+impl SumColumn {
+    /// Each target is a position in `values`, and one of `count` cells.
+    fn add(&mut self, values: BatchColumn<'_>, targets: &[(usize, usize)], count: usize) {
+        self.recent.resize(count, 0);
+        let recent = self.recent.as_mut_slice();
+        for &(at, cell) in targets {
+            let sum = values.cell(at).saturating_add(recent[cell].into());
+            recent[cell] = i32::try_from(sum).unwrap_or_else(|_| {
+                self.carried.resize(count, 0);
+                self.carried[cell] = self.carried[cell].saturating_add(sum);
+                0
+            });
+        }
+    }
+
+    fn sum(&self, cell: usize) -> i64 {
+        let recent = self.recent.get(cell).copied().unwrap_or_default();
+        let carried = self.carried.get(cell).copied().unwrap_or_default();
+        carried.saturating_add(recent.into())
+    }
+}
+
 pub struct FactMerger {
     sorter: FactSorter,
     kept: Option<DigestSet>,
@@ -31,8 +62,8 @@ pub struct FactMerger {
     lines: PairNumbering,
     /// Positions in `sums`, by line and by the class of goods plus 1, or 0 for rows without a kept group.
     cells: PairNumbering,
-    /// One column for each field of [`FactSums`]. Zeros at the end may be missing.
-    sums: [Vec<i64>; COLUMNS - SUMS],
+    /// One column for each field of [`FactSums`].
+    sums: [SumColumn; COLUMNS - SUMS],
     /// The period of the first row of the last batch.
     period: Option<usize>,
 }
@@ -70,13 +101,8 @@ impl FactMerger {
 
         for (column, sums) in (SUMS..).zip(&mut self.sums) {
             let values = batch.column(column);
-            if matches!(values, BatchColumn::Constant(0)) {
-                continue;
-            }
-            sums.resize(self.cells.count(), 0);
-            let sums = sums.as_mut_slice();
-            for &(at, cell) in &targets {
-                sums[cell] = sums[cell].saturating_add(values.cell(at));
+            if !values.is_zero() {
+                sums.add(values, &targets, self.cells.count());
             }
         }
     }
@@ -94,7 +120,7 @@ impl FactMerger {
             let (period, keys) = lines[line as usize];
             let mut sums = FactSums::default();
             for (sum, column) in sums.fields_mut().into_iter().zip(&columns) {
-                *sum = column.get(at).copied().unwrap_or_default();
+                *sum = column.sum(at);
             }
             FactCell { period: period as usize, goods: goods.checked_sub(1), keys, sums }
         })

@@ -97,6 +97,9 @@ impl FactRanking {
         let mut values = vec![0_i64; rows.len()];
         for &(column, factor) in &self.terms {
             let cells = batch.column(column);
+            if cells.is_zero() {
+                continue;
+            }
             for (value, row) in values.iter_mut().zip(&rows) {
                 *value = value.saturating_add(cells.cell(row.at as usize).saturating_mul(factor));
             }

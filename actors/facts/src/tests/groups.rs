@@ -43,6 +43,8 @@ fn random_archive(dice: &mut FactDice, start_ms: i64) -> ArchiveBench {
             let mut row = dice.row(time_ms);
             row.sku = row.sku.map(|_| SkuId(Uid::new(dice.below(2), 0, dice.below(120) as u64)));
             row.line_keys.promotions = (0..=dice.below(2)).map(|at| Uid((at * 4 + dice.below(4)) as u128)).collect();
+            // Some values and many sums exceed 32 bits.
+            row.sums.tax = (dice.below(9) - 4) * 700_000_001;
             row
         };
         bench.add(time_ms, (0..count).map(row).collect());
