@@ -162,41 +162,12 @@ impl SalesGrouping<'_, '_> {
 
     /// Returns the `limit` groups of each currency in which `figure` has the lowest sum.
     pub fn rank(mut self, range: [i64; 2], figure: &dyn Fn(&FactSums) -> i64, limit: usize) -> ApiResult<KeptGroups> {
-        if self.filter.selection.is_from_stock {
-            return self.rank_rows(range, figure, limit);
-        }
         let mut ranking = FactRanking::new(self.excluded(), figure);
         self.scan(&range, ranking.columns(), &mut |this, batch| {
             this.classifying(&mut |_| 0, &mut |classify| ranking.add(batch, classify))?;
             if ranking.groups() > RANKED_MAX { Err(too_many_groups(RANKED_MAX)) } else { Ok(()) }
         })?;
         Ok(ranking.lowest(limit))
-    }
-
-    /// Ranks row by row, for a filter that depends on both the goods and the order.
-    fn rank_rows(self, range: [i64; 2], figure: &dyn Fn(&FactSums) -> i64, limit: usize) -> ApiResult<KeptGroups> {
-        let Self { reading, filter, dimensions } = self;
-        let selection = filter.selection.clone();
-        let mut sums = BTreeMap::<_, i64>::new();
-        let mut groups = Vec::new();
-        reading.scan_about(FactSeries::Sales, &range, filter.detail_with(dimensions), &selection, &mut |_, row| {
-            if let Some(currency) = row.order_keys.currency
-                && filter.accepts(row)?
-            {
-                filter.places.groups(dimensions, row, &mut groups)?;
-                for keys in &groups {
-                    let group = (currency, GroupKey::digest_of(keys));
-                    let sum = sums.entry((group, GroupKey::goods_share(dimensions, keys))).or_default();
-                    *sum = sum.saturating_add(figure(&row.sums));
-                }
-            }
-            if sums.len() > RANKED_MAX { Err(too_many_groups(RANKED_MAX)) } else { Ok(()) }
-        })?;
-
-        let mut ranked = Vec::from_iter(sums);
-        ranked.sort_unstable_by_key(|&(((currency, digest), _), sum)| (currency, sum, digest.rotate_left(32)));
-        let of_currencies = ranked.chunk_by(|(((one, _), _), _), (((next, _), _), _)| one == next);
-        Ok(of_currencies.flat_map(|groups| groups.iter().take(limit).map(|(group, _)| *group)).collect())
     }
 
     fn excluded(&self) -> Option<&[u64]> {

@@ -110,7 +110,7 @@ pub struct SummedSales<'a> {
     counter: SalesCounter<'a>,
     own: SalesTallies,
     earlier: Option<SalesTallies>,
-    /// The groups with keys, by currency and in the requested order.
+    /// The groups with keys, by currency and in the requested order. With a limit, only the first ones.
     pub ranked: Vec<SalesGroup>,
 }
 
@@ -132,6 +132,7 @@ impl SalesRequest {
     }
 
     /// Sums every group if that is possible, and otherwise the first `limit` ones and the rest.
+    /// A selection from stock cannot have a limit: see [`crate::reading::SalesGrouping`].
     pub fn sum_first<'a>(&'a self, reading: &'a FactReading, limit: Option<usize>) -> ApiResult<SummedSales<'a>> {
         reading.check_currency(self.range.currency)?;
         let (metric, is_descending) = (&METRICS[self.sorting.0], self.sorting.1);
@@ -154,16 +155,21 @@ impl SalesRequest {
         // A group that has sold only in the compared range is listed with zeros.
         let only_earlier = earlier.iter().flat_map(|it| it.groups.keys()).filter(|it| !own.groups.contains_key(*it));
         let groups = own.groups.keys().chain(only_earlier).filter(|group| group.1 != GroupPart::Total);
-        let mut ranked: Vec<SalesGroup> = groups.cloned().collect();
-        if let Some(nonzero) = self.nonzero.filter(|it| own.counts_all() || !it.needs_orders()) {
-            ranked.retain(|group| !nonzero.is_zero(&own.sums(group, None)));
-        }
-        ranked.sort_by_cached_key(|group| {
+        let nonzero = self.nonzero.filter(|it| own.counts_all() || !it.needs_orders());
+        let sort_keys = groups.filter_map(|group| {
             let sums = own.sums(group, None);
             let values = [metric.of(&sums, true).unwrap_or(0), sums.total_sales()];
             let is_rest = group.1 == GroupPart::Rest;
-            (group.0 != reading.shop_currency, group.0, is_rest, values.map(signed), group.1.clone())
+            let is_listed = nonzero.is_none_or(|it| !it.is_zero(&sums));
+            is_listed.then_some((group.0 != reading.shop_currency, group.0, is_rest, values.map(signed), group))
         });
+        let mut sort_keys: Vec<_> = sort_keys.collect();
+        sort_keys.sort_unstable();
+
+        // One more group shows that there is a rest.
+        let count = limit.map_or(usize::MAX, |limit| limit + 1);
+        let of_currencies = sort_keys.chunk_by(|one, next| one.1 == next.1);
+        let ranked = of_currencies.flat_map(|keys| keys.iter().take(count)).map(|&(.., group)| group.clone()).collect();
         Ok(SummedSales { request: self, reading, counter, own, earlier, ranked })
     }
 }
