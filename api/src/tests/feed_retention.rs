@@ -407,3 +407,76 @@ async fn the_leader_moves_lists_by_itself_and_backups_name_their_pages() {
     let missing = check["missing"].as_array().unwrap();
     assert!(missing.len() > 2 && missing.is_sorted_by_key(|one| one["from_index"].as_u64()), "{check}");
 }
+
+/// OCA/server-tools#3260: the trail of a deleted object vanished. collectiveidea/audited#713: pruning lost the
+/// oldest former value.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_deleted_object_keeps_its_trail_and_its_former_values() {
+    let bench = Bench::without_jobs().await;
+    let created = bench.write(post("/api/v2/categories", json!({"name": "Tea"}))).await.expect(201);
+    let id = text(&created["id"]);
+    let path = format!("/api/v2/categories/{id}");
+    bench.archive_feed().await;
+    bench.write(patch(&path, 1, json!({"name": "Cups"}))).await.expect(200);
+    bench.write(ask(Method::DELETE, &path).header("if-match", "*")).await.expect(200);
+    bench.archive_feed().await;
+
+    let trail = read_pages(&bench, &format!("audit?object={id}")).await;
+    let former_names: Value = trail.iter().map(|record| record["changes"][0]["before"]["name"].clone()).collect();
+    assert_eq!(former_names, json!(["Cups", "Tea", null]));
+}
+
+/// embercsi/ember-csi#125: a cursor failed when the remaining items had been removed. mikkelchokolate/Veil#89:
+/// a filter found nothing behind newer events of other objects.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_cursor_continues_after_its_items_have_moved_behind_those_of_other_objects() {
+    let bench = Bench::without_jobs().await;
+    let sku = bench.sku("A", 100, 99).await;
+    let account = bench.account(0).await;
+    sell(&bench, &sku, &account).await;
+
+    let mut pages = Vec::new();
+    for list in [
+        "audit?actor=shop".to_owned(),
+        format!("stock/movements?sku_id={sku}"),
+        format!("stock/movements?sku_id={sku}&sort=-time"),
+    ] {
+        let first = bench.send(get(&format!("/api/v2/{list}&limit=1"))).await.expect(200);
+        let path = format!("{list}&limit=50&cursor={}", text(&first["next_cursor"]));
+        pages.push((read(&bench, &path).await, path));
+    }
+    let filtered = format!("audit?actor=shop&object={sku}");
+    pages.push((read(&bench, &filtered).await, filtered));
+
+    bench.archive_feed().await;
+    sell(&bench, &bench.sku("B", 100, 99).await, &account).await;
+    for (before, path) in pages {
+        assert_ne!(before, json!([]), "{path}");
+        assert_eq!(read(&bench, &path).await, before, "{path}");
+    }
+}
+
+/// frappe/erpnext#41580: the opening stock depended on where the range began. msupply-foundation/open-msupply#5368:
+/// past stock counted a sale but not its cancellation.
+#[tokio::test(flavor = "multi_thread")]
+async fn past_stock_is_exact_after_each_movement_on_both_sides_of_the_end_of_the_archive() {
+    let bench = Bench::without_jobs().await;
+    let sku = bench.sku("A", 100, 99).await;
+    let account = bench.account(0).await;
+    let mut reservations = Vec::new();
+    for quantity in 1..=26 {
+        let placed = bench.place(&account, &[(&sku, quantity)]).await.expect(201);
+        if quantity % 9 == 0 {
+            bench.archive_feed().await;
+        }
+        let cancel = post(&format!("/api/v2/orders/{}/cancel", text(&placed["order_no"])), json!({}));
+        let cancelled = bench.write(cancel).await.expect(200);
+        reservations.extend([(placed, quantity), (cancelled, 0)]);
+    }
+
+    for (step, reserved) in reservations {
+        let stock = read(&bench, &format!("skus/{sku}/stock?as_of={}", step["log_index"])).await;
+        assert_eq!(stock["reserved"], reserved);
+        assert_eq!(stock["on_hand"], 99);
+    }
+}

@@ -4,16 +4,22 @@ use std::{collections::BTreeMap, ops::Range, sync::Arc};
 
 use agora_apply::{
     TransactionResult,
-    archive::{ArchiveState, ListSweep, SegmentStore, TieredView, lists::ListPage},
+    archive::{ArchiveState, FeedSegment, ListSweep, SegmentStore, TieredView, lists::ListPage, unavailable},
     audit::AuditList,
     schema::{AUDIT, MOVEMENTS},
 };
 use agora_domain::{
-    AccountEvent, AccountId, AccountKind, Change, SkuEvent, Uid,
+    AccountEvent, AccountId, AccountKind, Change, Command, SkuEvent, Uid,
     people::{Actor, Origin},
     transaction::Outcome,
 };
-use agora_storage::{Keyspace, codec, entry::EntryKind, key, rows::Rows, scrub};
+use agora_storage::{
+    Keyspace, Result, codec,
+    entry::EntryKind,
+    key,
+    rows::{Row, Rows},
+    scrub,
+};
 
 use super::{
     all_rows,
@@ -126,4 +132,50 @@ fn apply_removes_no_row_of_an_entry_that_is_not_archived() {
 
     let command = ListSweep::new(shop.index, 1).step(&*shop.rows.view().unwrap(), &store).unwrap();
     assert!(!is_applied(&mut shop, &transaction_of(command)));
+}
+
+/// A store whose uploads fail after the first object.
+struct FullStore<'a>(&'a Segments);
+
+impl SegmentStore for FullStore<'_> {
+    fn read(&self, segment: &FeedSegment) -> Result<Arc<Vec<Row>>> {
+        self.0.read(segment)
+    }
+
+    fn write(&self, segments: &[(FeedSegment, Vec<u8>)]) -> Result<()> {
+        self.0.write(&segments[..1])?;
+        Err(unavailable("it is full"))
+    }
+}
+
+fn first_step(shop: &Recorder, store: &dyn SegmentStore) -> Result<Option<Command>> {
+    let view = shop.rows.view()?;
+    ListSweep::new(ArchiveState::read(&*view)?.last, 1).step(&*view, store)
+}
+
+/// scylladb/scylladb#4479: a full disk lost the data of a compaction. slatedb/slatedb#1769: one that resumed with
+/// a later limit skipped rows. benbjohnson/litestream#1151: two writers left overlapping files.
+#[test]
+fn failed_abandoned_and_competing_sweeps_lose_and_repeat_no_row() {
+    let mut shop = shops().last().unwrap();
+    let store = Arc::new(Segments::default());
+    let mut expected = BTreeMap::new();
+    for first in [0, 100, 200] {
+        open_accounts(&mut shop, first..first + 40);
+        trim(&mut shop, &store);
+        assert!(first_step(&shop, &FullStore(&store)).is_err());
+        let outdated = first_step(&shop, &*store).unwrap();
+
+        open_accounts(&mut shop, first + 40..first + 80);
+        trim(&mut shop, &store);
+        expected.extend(list_rows(&shop));
+        let current = first_step(&shop, &*store).unwrap();
+        assert!(is_applied(&mut shop, &transaction_of(current)));
+        assert!(!is_applied(&mut shop, &transaction_of(outdated)));
+        check_scans(&TieredView::new(shop.rows.view().unwrap(), Some(store.clone())), &store, &expected);
+    }
+
+    sweep(&mut shop, &store, 1);
+    check_scans(&TieredView::new(shop.rows.view().unwrap(), Some(store.clone())), &store, &expected);
+    assert_eq!(first_changed(&shop), None);
 }
