@@ -13,6 +13,9 @@ const WRITES_MIN: f64 = 2.0;
 const WRITES_MAX: f64 = 64.0;
 /// The latency may be this many times that of a quiet cluster.
 const LATENCY_FACTOR: f64 = 2.5;
+/// The latency may be higher by this, in seconds. After the import has reduced its writes, the journal waits
+/// so long for the missing ones. If that counted as load, each reduction would cause the next.
+const JOURNAL_WAIT_S: f64 = 0.008;
 /// Number of writes over which the latency is averaged.
 const AVERAGED: f64 = 32.0;
 /// By this factor, the lowest latency rises with each write, until a lower one is measured again. So
@@ -47,7 +50,7 @@ impl Pace {
         measured.latency_s += (took.as_secs_f64() - measured.latency_s) / AVERAGED;
         measured.lowest_s = (measured.lowest_s * FORGETTING).min(measured.latency_s);
         let step = 1.0 / measured.writes;
-        let is_fast = measured.latency_s <= measured.lowest_s * LATENCY_FACTOR;
+        let is_fast = measured.latency_s <= measured.lowest_s * LATENCY_FACTOR + JOURNAL_WAIT_S;
         let writes = if is_fast { measured.writes + step } else { measured.writes - step };
         measured.writes = writes.clamp(WRITES_MIN, WRITES_MAX);
     }
@@ -75,5 +78,14 @@ mod tests {
         assert_eq!(after(10_000, 10), 64);
         pace.back_off();
         assert_eq!(pace.writes(), 32);
+    }
+
+    #[test]
+    fn the_wait_of_the_journal_is_no_load_also_on_a_fast_disk() {
+        let pace = Pace::default();
+        for latency_ms in [1, 8] {
+            (0..10_000).for_each(|_| pace.record(Duration::from_millis(latency_ms)));
+            assert_eq!(pace.writes(), 64);
+        }
     }
 }
