@@ -1,5 +1,7 @@
 //! The contents of a file: products with their variants, changes of stock and prices, and [`crate::records`].
 
+mod compact;
+
 use std::{
     collections::{BTreeMap, HashMap, HashSet},
     sync::Arc,
@@ -8,6 +10,7 @@ use std::{
 use schemars::JsonSchema;
 use serde::Serialize;
 
+pub use self::compact::CompactProduct;
 pub use crate::amount::PriceTag;
 use crate::{
     problem::{ProblemCode, Problems},
@@ -206,7 +209,7 @@ pub struct ImportedVariant {
     pub safety: Option<Box<ImportedSafety>>,
     /// The name of its SKU, if that is not made from title and options.
     #[serde(skip)]
-    pub sku_name: Option<Box<str>>,
+    pub sku_name: Option<String>,
 }
 
 impl ImportedVariant {
@@ -365,7 +368,7 @@ pub struct ExportedPriceList {
 /// Everything that a file contains.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Catalogue {
-    pub products: Vec<ImportedProduct>,
+    pub products: Vec<CompactProduct>,
     pub stock: Vec<ImportedStock>,
     pub prices: Vec<ImportedPrice>,
     pub customers: Vec<ImportedCustomer>,
@@ -398,15 +401,22 @@ pub struct StockTarget<'a> {
 }
 
 impl Catalogue {
-    pub fn variants(&self) -> impl Iterator<Item = &ImportedVariant> {
-        self.products.iter().flat_map(|product| &product.variants)
+    /// Unpacks one product after the other.
+    pub fn products(&self) -> impl Iterator<Item = ImportedProduct> {
+        self.products.iter().map(CompactProduct::unpack)
+    }
+
+    pub fn variants(&self) -> impl Iterator<Item = ImportedVariant> {
+        self.products().flat_map(|product| product.variants)
     }
 
     /// Reports each tax class that the shop does not have, at its first product.
     pub fn check_tax_classes(&self, problems: &mut Problems, is_unknown: impl Fn(&str) -> bool) {
         let mut seen = HashSet::new();
-        for product in &self.products {
-            if let Some(class) = product.tax_class.as_deref().filter(|class| seen.insert(*class) && is_unknown(class)) {
+        for product in self.products() {
+            if let Some(class) =
+                product.tax_class.as_ref().filter(|&class| seen.insert(class.clone()) && is_unknown(class))
+            {
                 let place = CellPlace { row: product.row, line: product.line, column: "Tax class", value: class };
                 let message = format!("the shop has no tax class {class}: add it before its products are sold");
                 problems.keep(&place, ProblemCode::UnknownTaxClass, message);
@@ -430,7 +440,8 @@ impl Catalogue {
     /// Leaves out the products for which `fault` returns a message, and reports them.
     pub fn check_products(&mut self, problems: &mut Problems, fault: impl Fn(&ImportedProduct) -> Option<String>) {
         self.products.retain(|product| {
-            let Some(message) = fault(product) else { return true };
+            let product = product.unpack();
+            let Some(message) = fault(&product) else { return true };
             let place = CellPlace { row: product.row, line: product.line, column: "", value: &product.title };
             problems.skip(&place, ProblemCode::InvalidProduct, message);
             false
@@ -442,6 +453,7 @@ impl Catalogue {
     /// belongs to the same product, which is then left out.
     pub fn check_zeros(&mut self, problems: &mut Problems, mut twin: impl FnMut(&str, &str) -> Option<(String, bool)>) {
         self.products.retain(|product| {
+            let product = product.unpack();
             for variant in &product.variants {
                 let Some((bare, is_same)) = twin(&variant.sku_code, &product.title) else { continue };
                 let place = CellPlace { row: variant.row, line: variant.line, column: "SKU", value: &variant.sku_code };

@@ -63,9 +63,9 @@ use agora_tables::escape;
 pub use amount::{BadDecimalMark, DecimalMark};
 pub use assignment::{AssignedColumn, PlainTable};
 pub use catalogue::{
-    Catalogue, ExportedPriceList, ImportedCategory, ImportedPolicy, ImportedPrice, ImportedProduct, ImportedSafety,
-    ImportedStock, ImportedVariant, ListedPrice, PriceAudience, PriceTag, PriceTerms, SalePrice, StockTarget,
-    Visibility,
+    Catalogue, CompactProduct, ExportedPriceList, ImportedCategory, ImportedPolicy, ImportedPrice, ImportedProduct,
+    ImportedSafety, ImportedStock, ImportedVariant, ListedPrice, PriceAudience, PriceTag, PriceTerms, SalePrice,
+    StockTarget, Visibility,
 };
 pub use dates::{BadDateOrder, DateOrder};
 pub use encoding::{BadEncoding, TextEncoding};

@@ -12,7 +12,7 @@ use agora_domain::{
 };
 
 use crate::{
-    catalogue::{ImportedProduct, ImportedVariant},
+    catalogue::{CompactProduct, ImportedProduct, ImportedVariant},
     escape::shorten,
     html::{markdown_of, plain_text},
     problem::ProblemCode,
@@ -55,6 +55,9 @@ impl Shelf {
         self.fit_lists(&mut product);
         self.distinguish(&mut product);
         product.variants.shrink_to_fit();
+
+        let mut product = CompactProduct::new(product);
+        product.pack();
         self.catalogue.products.push(product);
     }
 

@@ -14,7 +14,7 @@ use serde::{Serialize, Serializer};
 
 use crate::{
     assignment::PlainTable,
-    catalogue::{Catalogue, ImportedPrice, ImportedProduct, ImportedStock, PriceTag},
+    catalogue::{Catalogue, CompactProduct, ImportedPrice, ImportedProduct, ImportedStock, PriceTag},
     fields::{ColumnField, TableMode},
     formats::ImportKind,
     price_lists::ImportedPriceList,
@@ -51,7 +51,7 @@ pub struct FileReport<'a> {
     /// Shows whether the amounts are read correctly; null without any.
     prices: Option<PriceRange>,
     /// The first of them, as they would be imported.
-    #[schemars(with = "Vec<ListedProduct<'static>>")]
+    #[schemars(with = "Vec<ListedProduct>")]
     products: ListedProducts<'a>,
     /// The first of them, as they would be imported.
     stock: &'a [ImportedStock],
@@ -170,21 +170,22 @@ struct PriceRange {
     highest: PriceTag,
 }
 
-struct ListedProducts<'a>(&'a [ImportedProduct]);
+struct ListedProducts<'a>(&'a [CompactProduct]);
 
 /// A product, and the request that creates it.
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "ImportedProduct")]
-struct ListedProduct<'a> {
+struct ListedProduct {
     #[serde(flatten)]
-    product: &'a ImportedProduct,
+    product: ImportedProduct,
     /// The `POST /products` that creates it.
     request: ProductRequest,
 }
 
 impl Serialize for ListedProducts<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_seq(self.0.iter().map(|product| ListedProduct { product, request: product.request(&[]) }))
+        let products = self.0.iter().map(CompactProduct::unpack);
+        serializer.collect_seq(products.map(|product| ListedProduct { request: product.request(&[]), product }))
     }
 }
 
@@ -275,8 +276,7 @@ impl ReadFile {
                 products: catalogue.products.len(),
                 variants: catalogue.variants().count(),
                 images: catalogue
-                    .products
-                    .iter()
+                    .products()
                     .map(|product| product.pictures.len() + product.described_pictures().len())
                     .sum(),
                 stock: catalogue.stock.len(),
@@ -363,16 +363,15 @@ impl ReadFile {
     /// Warns once of each location in the file for which `problem` returns a message.
     pub fn check_locations(&mut self, problem: impl Fn(&str) -> Option<&'static str>) {
         let mut seen = HashSet::new();
-        let changes = self.catalogue.stock.iter().filter_map(|row| Some((row.row, row.line, row.location.as_ref()?)));
-        let opening = self
-            .catalogue
-            .variants()
-            .flat_map(|variant| variant.located.iter().map(move |(location, _)| (variant.row, variant.line, location)));
+        let changes = self.catalogue.stock.iter().filter_map(|row| Some((row.row, row.line, row.location.clone()?)));
+        let opening = self.catalogue.variants().flat_map(|variant| {
+            variant.located.into_iter().map(move |(location, _)| (variant.row, variant.line, location))
+        });
         for (row, line, value) in changes.chain(opening) {
-            if seen.insert(value)
-                && let Some(message) = problem(value)
+            if seen.insert(value.clone())
+                && let Some(message) = problem(&value)
             {
-                let place = CellPlace { row, line, column: "Location", value };
+                let place = CellPlace { row, line, column: "Location", value: &value };
                 self.problems.change(&place, ProblemCode::UnknownLocation, message);
             }
         }

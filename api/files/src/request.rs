@@ -53,6 +53,12 @@ impl ImportedProduct {
 
     /// Returns the request that creates the product. Its categories must exist already.
     pub fn request(&self, category_ids: &[String]) -> ProductRequest {
+        let body = self.request_body(category_ids);
+        ProductRequest { key: request_key(&self.external_id, &body), body }
+    }
+
+    /// Returns the body of [`Self::request`].
+    pub fn request_body(&self, category_ids: &[String]) -> Value {
         let variants = self.variants.iter().map(|variant| {
             let mut fields = json!({
                 "code": variant.sku_code,
@@ -105,6 +111,6 @@ impl ImportedProduct {
         for (name, text) in &self.plain_fields {
             body[name] = json!((!text.is_empty()).then_some(text));
         }
-        ProductRequest { key: request_key(&self.external_id, &body), body }
+        body
     }
 }

@@ -417,10 +417,13 @@ impl Shelf {
             room -= 1;
             true
         };
-        for variant in self.catalogue.products.iter_mut().flat_map(|product| &mut product.variants) {
-            if variant.sale.is_some() && !keep(variant.row, variant.line) {
-                variant.sale = None;
+        for product in &mut self.catalogue.products {
+            for (at, variant) in product.unpack().variants.iter().enumerate() {
+                if variant.sale.is_some() && !keep(variant.row, variant.line) {
+                    product.open().variants[at].sale = None;
+                }
             }
+            product.pack();
         }
         self.catalogue.prices.retain(|price| price.list.is_none() || keep(price.row, price.line));
         if let Some((row, line)) = first {

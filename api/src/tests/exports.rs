@@ -71,7 +71,7 @@ async fn exported_products_are_the_requests_that_made_them() {
         let file = read(&got);
         // Shopify has neither products without variants nor SKUs without a product.
         assert_eq!(file.catalogue.products.len(), if format == "shopify" { 1 } else { 3 });
-        let product = file.catalogue.products.iter().find(|product| product.variants.len() == 2).unwrap();
+        let product = file.catalogue.products().find(|product| product.variants.len() == 2).unwrap();
         let body = product.request(&[]).body;
         let first = json!({
             "code": "0017", "price": money(4_900), "on_hand": 12, "options": ["100 g"], "barcode": "0690", "weight_g": 120,
@@ -144,7 +144,7 @@ async fn customers_are_exported_only_for_those_who_may_read_them() {
     }
     // The stock of products is part of what the key may not read.
     let products = read_bytes(&read("products").await.body, &ImportAnswers::default()).unwrap();
-    assert_eq!(products.catalogue.products[0].variants[0].on_hand, None);
+    assert_eq!(products.catalogue.products[0].unpack().variants[0].on_hand, None);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -136,7 +136,7 @@ fn contents(file: &ReadFile, text: &mut String) {
         let [lowest, median, highest] = prices.map(|PriceTag(price)| price);
         text.push_str(&format!("prices: lowest {lowest}, median {median}, highest {highest}\n"));
     }
-    let pictures: usize = catalogue.products.iter().map(|product| product.pictures.len()).sum();
+    let pictures: usize = catalogue.products().map(|product| product.pictures.len()).sum();
     let untracked = catalogue.variants().filter(|variant| variant.on_hand.is_none()).count();
     for (count, one, note) in [
         (pictures, "picture", "only imported with --pictures"),

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, HashMap};
 
 use super::{CurrencyRule, ImportKind, Properties, RowReader, own_columns::OwnColumns};
 use crate::{
-    catalogue::{ImportedPrice, ImportedProduct, ImportedVariant, UNTAXED_CLASS, Visibility},
+    catalogue::{CompactProduct, ImportedPrice, ImportedProduct, ImportedVariant, UNTAXED_CLASS, Visibility},
     copies::TEXT_BYTES,
     escape::{category_path, split_pair},
     problem::ProblemCode,
@@ -79,8 +79,8 @@ struct Grouped {
 
 /// A product whose rows are still being read.
 struct Group {
-    /// In a box, whose memory is free as soon as the product has moved to the shelf.
-    product: Box<ImportedProduct>,
+    /// Packed once, when the next one begins. Packing it after each scattered row would take quadratic time.
+    product: CompactProduct,
     /// Whether the row with the fields of the product was read.
     has_head: bool,
     /// Whether a row had a variant, which may have been invalid.
@@ -144,15 +144,18 @@ impl Grouped {
         let at = *self.by_handle.entry(handle.to_owned()).or_insert_with(|| {
             let (row, line) = (cells.record.row, cells.record.line);
             let product = ImportedProduct { row, line, external_id: handle.to_owned(), ..ImportedProduct::default() };
-            self.products.push(Group { product: Box::new(product), has_head: false, has_variants: false });
+            if let Some(previous) = self.products.last_mut() {
+                previous.product.pack();
+            }
+            self.products.push(Group { product: CompactProduct::new(product), has_head: false, has_variants: false });
             self.products.len() - 1
         });
-        let group = &self.products[at];
-        if title.is_empty() || group.has_head && group.product.title == title {
+        let group = &mut self.products[at];
+        if title.is_empty() || group.has_head && group.product.open().title == title {
             return Some(at);
         }
         if group.has_head {
-            let message = format!("row {} is a product with the same handle", group.product.row);
+            let message = format!("row {} is a product with the same handle", group.product.open().row);
             shelf.problems.skip(&cells.place(self.handle), ProblemCode::DuplicateHandle, message);
             return None;
         }
@@ -164,7 +167,7 @@ impl Grouped {
     fn read_head(&mut self, at: usize, title: String, cells: &Cells<'_>, shelf: &mut Shelf) {
         let group = &mut self.products[at];
         group.has_head = true;
-        let product = &mut group.product;
+        let product = group.product.open();
         product.title = title;
         product.slug = match cells.text(self.slug) {
             "" if self.is_own => None,
@@ -215,7 +218,7 @@ impl Grouped {
         if !self.is_own && options == ["Default Title"] {
             options.clear();
         }
-        let product = &self.products[at].product;
+        let product = self.products[at].product.open();
         let handle = product.slug.as_deref().unwrap_or(&product.external_id);
         let code = shelf.variant_code(cells, self.sku, handle, &options);
         let currency = shelf.currency(cells, self.currency)?;
@@ -249,7 +252,7 @@ impl Grouped {
             }
         }
         shelf.claim(&variant);
-        let product = &mut self.products[at].product;
+        let product = self.products[at].product.open();
         if let Some(is_taxed) = shelf.flag(cells, self.taxable) {
             let class = (!is_taxed).then_some(UNTAXED_CLASS);
             if product.variants.is_empty() {
@@ -295,7 +298,7 @@ impl RowReader for Grouped {
             true => list(cells, self.picture),
             false => vec![cells.text(self.picture).to_owned()],
         };
-        let product = &mut self.products[at].product;
+        let product = self.products[at].product.open();
         for picture in pictures {
             if !picture.is_empty() && !product.pictures.contains(&picture) {
                 product.pictures.push(picture);
@@ -313,7 +316,7 @@ impl RowReader for Grouped {
         self.by_handle = HashMap::new();
         shelf.catalogue.products.reserve_exact(self.products.len());
         for Group { product, has_head, has_variants } in std::mem::take(&mut self.products) {
-            let mut product = *product;
+            let mut product = product.unpack();
             if !has_head {
                 let place = CellPlace { row: product.row, line: product.line, column: "Title", value: "" };
                 let message = format!("no row of {} has a title: its first row is missing", product.external_id);
@@ -328,7 +331,8 @@ impl RowReader for Grouped {
             complete_options(&mut product, shelf);
             shelf.add(product);
         }
-        if !self.is_own {
+        let has_attributes = !self.attributes.is_empty() || self.attribute_list.is_some();
+        if !self.is_own && has_attributes {
             sort_into_types(shelf);
         }
     }
@@ -337,18 +341,20 @@ impl RowReader for Grouped {
 /// Gives the products of a file without categories those of their types, because Shopify does not export
 /// its collections. Without any type, its standard categories are used.
 fn sort_into_types(shelf: &mut Shelf) {
-    let products = &mut shelf.catalogue.products;
+    let catalogue = &mut shelf.catalogue;
     for column in ["Type", "Product category"] {
-        if products.iter().any(|product| !product.categories.is_empty()) {
+        if catalogue.products().any(|product| !product.categories.is_empty()) {
             return;
         }
-        for product in products.iter_mut() {
+        for compact in &mut catalogue.products {
+            let product = compact.open();
             let values = product.attributes.iter().filter(|(name, _)| name.eq_ignore_ascii_case(column));
             let values = values.map(|(_, value)| one_line(value)).filter(|value| value != "Uncategorized");
             let path = |value: String| if column == "Type" { category_path(&[value]) } else { value };
             product.categories = values.take(1).map(path).collect();
+            compact.pack();
         }
-        if let Some(first) = products.iter().find(|product| !product.categories.is_empty()) {
+        if let Some(first) = catalogue.products().find(|product| !product.categories.is_empty()) {
             let place = CellPlace { row: first.row, line: first.line, column, value: &first.categories[0] };
             let message = "the file has no collections: each product gets the category in this column";
             shelf.problems.keep(&place, ProblemCode::TypeAsCategory, message);

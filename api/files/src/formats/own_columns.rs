@@ -155,7 +155,7 @@ impl OwnColumns {
             let message = format!("it has more than {NAME_CHARS_MAX} characters: it is left out");
             shelf.problems.change(&cells.place(self.sku_name), ProblemCode::TextTooLong, message);
         } else if !name.is_empty() {
-            variant.sku_name = Some(name.into());
+            variant.sku_name = Some(name);
         }
     }
 

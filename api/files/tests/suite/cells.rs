@@ -23,7 +23,7 @@ fn codes(file: &ReadFile) -> Vec<(u64, ProblemCode)> {
 
 /// Returns a field of the request of each product, with null for a default.
 fn products(file: &ReadFile, field: &str) -> Value {
-    file.catalogue.products.iter().map(|product| product.request(&[]).body[field].clone()).collect()
+    file.catalogue.products().map(|product| product.request(&[]).body[field].clone()).collect()
 }
 
 /// Returns a field of each variant in the requests, with null for a default.
@@ -100,7 +100,7 @@ fn a_woocommerce_shop_without_counted_stock_arrives_buyable() {
     assert_eq!(variants(&file, "needs_shipping"), json!([false, null, null, null, null]));
     assert_eq!(products(&file, "hidden"), json!([true, null]));
     assert_eq!(products(&file, "tax_class"), json!(["zero-rate", "reduced-rate"]));
-    let cap = &file.catalogue.products[1];
+    let cap = &file.catalogue.products[1].unpack();
     assert_eq!((cap.pictures.len(), cap.variants[1].picture.as_ref()), (2, cap.pictures.last()));
     assert_eq!(
         codes(&file),
@@ -111,15 +111,15 @@ fn a_woocommerce_shop_without_counted_stock_arrives_buyable() {
 #[test]
 fn the_export_keeps_how_goods_are_sold() {
     let mut file = read(GOODS);
-    file.catalogue.products[1].hidden_categories = vec!["Staff > Hats, old".to_owned()];
+    file.catalogue.products[1].open().hidden_categories = vec!["Staff > Hats, old".to_owned()];
     for format in [TableFormat::Csv { has_mark: true }, TableFormat::Xlsx] {
         let mut bytes = Vec::new();
         let mut export = ProductFile::begin(&mut bytes, format, ProductLayout::Agora).unwrap();
-        file.catalogue.products.iter().for_each(|product| export.write(product).unwrap());
+        file.catalogue.products().for_each(|product| export.write(&product).unwrap());
         export.finish().unwrap();
         let again = read(bytes);
         assert_eq!((again.catalogue.products.len(), codes(&again), again.ignored_columns.len()), (2, vec![], 0));
-        for (old, new) in file.catalogue.products.iter().zip(&again.catalogue.products) {
+        for (old, new) in file.catalogue.products().zip(again.catalogue.products()) {
             assert_eq!((old.request(&[]), &old.hidden_categories), (new.request(&[]), &new.hidden_categories));
         }
         assert!(file.catalogue.variants().zip(again.catalogue.variants()).all(|(old, new)| old.picture == new.picture));
@@ -148,7 +148,7 @@ fn shopify_variants_keep_their_pictures() {
          a,A,Size,S,S,5,https://a.example/1,\n\
          a,,,M,M,5,,https://a.example/2\n",
     );
-    let product = &file.catalogue.products[0];
+    let product = &file.catalogue.products[0].unpack();
     assert_eq!(product.pictures, ["https://a.example/1", "https://a.example/2"]);
     assert_eq!((&product.variants[0].picture, product.variants[1].picture.as_ref()), (&None, product.pictures.last()));
 }
@@ -163,7 +163,7 @@ fn shopify_types_are_the_categories_of_a_file_without_others() {
     ] {
         let file =
             read(format!("Handle,Title,Variant SKU,Variant Price,Type,Product Category,Categories\na,A,A,5,{cells}\n"));
-        assert_eq!(file.catalogue.products[0].categories.concat(), expected);
+        assert_eq!(file.catalogue.products[0].unpack().categories.concat(), expected);
         assert_eq!(codes(&file), vec![(2, ProblemCode::TypeAsCategory); problems]);
     }
 }
@@ -184,10 +184,13 @@ fn variations_inherit_their_weight_and_can_be_switched_off() {
 #[test]
 fn a_sale_has_its_days_or_is_left_out() {
     let file = sample("woocommerce-chinese-sale");
-    assert_eq!(file.catalogue.products[0].variants[0].sale.as_ref().unwrap().until.as_deref(), Some("2025-11-11"));
+    assert_eq!(
+        file.catalogue.products[0].unpack().variants[0].sale.as_ref().unwrap().until.as_deref(),
+        Some("2025-11-11")
+    );
     let file = read("Type,SKU,Name,Fim da promoção,Sale price,Regular price\nsimple,A,A,2025-11-11 0:00:00,4,5\n");
     assert_eq!(
-        (&file.catalogue.products[0].variants[0].sale, codes(&file)),
+        (&file.catalogue.products[0].unpack().variants[0].sale, codes(&file)),
         (&None, vec![(2, ProblemCode::InvalidDate)])
     );
 }
@@ -205,7 +208,7 @@ fn a_currency_that_is_not_understood_never_becomes_the_default() {
 fn texts_arrive_as_the_previous_shop_showed_them() {
     let file = sample("woocommerce-html");
     assert_eq!(products(&file, "title")[0], "Salt & pepper mill");
-    assert_eq!(file.catalogue.products[0].categories, ["Kitchen & Table"]);
+    assert_eq!(file.catalogue.products[0].unpack().categories, ["Kitchen & Table"]);
     let texts = json!([
         "**Küchenmühle** für große Körner\n\nCafé size\nHand wash",
         "| Size | Length |\n| --- | --- |\n| 1 | 85 |\n| 2 | 95 |"
@@ -237,7 +240,7 @@ fn the_unit_in_a_cell_counts_before_that_of_its_column() {
 fn categories_and_tags_without_room_are_named() {
     let file = sample("eight-categories");
     assert_eq!(
-        (file.catalogue.products[0].categories.len(), file.problems.kept[0].value.as_str()),
+        (file.catalogue.products[0].unpack().categories.len(), file.problems.kept[0].value.as_str()),
         (6, "Christmas, Birthday")
     );
     let tags: Vec<String> = (0..=50).map(|number| format!("t{number}")).collect();
@@ -256,7 +259,7 @@ fn a_status_is_understood_or_reported() {
 #[test]
 fn variants_with_like_codes_get_different_ones() {
     let file = sample("shopify-codes");
-    let found: Vec<&str> = file.catalogue.variants().map(|variant| variant.sku_code.as_str()).collect();
+    let found: Vec<String> = file.catalogue.variants().map(|variant| variant.sku_code).collect();
     assert_eq!(found, ["battery-a", "battery-a-a87e05", "TEE", "TEE-235475"]);
     assert_eq!((file.problems.errors, file.problems.warnings), (0, 3));
 }
@@ -288,6 +291,6 @@ fn long_options_are_not_copied_without_bound() {
         format!("variable,P{at},P,1,,,,Size,\"{sizes}\",,\nvariation,V{at},,1,,5,P{at},Size,,Text,{long}\n")
     }));
     let file = read(table);
-    let sizes = [0, 49].map(|at| file.catalogue.products[at].variants.len());
+    let sizes = [0, 49].map(|at| file.catalogue.products[at].unpack().variants.len());
     assert_eq!(sizes, [50, 1]);
 }

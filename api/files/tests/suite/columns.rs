@@ -150,7 +150,7 @@ fn a_further_location_of_a_sku_has_the_same_name() {
         problems,
         [(3, ProblemCode::DuplicateSku), (4, ProblemCode::DuplicateSku), (6, ProblemCode::InvalidAmount)]
     );
-    assert_eq!(file.catalogue.products[0].variants[0].on_hand, Some(13));
+    assert_eq!(file.catalogue.products[0].unpack().variants[0].on_hand, Some(13));
 }
 
 #[test]

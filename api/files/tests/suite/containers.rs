@@ -132,9 +132,8 @@ fn a_formula_without_a_result_is_a_problem() {
 #[test]
 fn merged_and_hidden_cells_are_imported() {
     let socks = read(&sample("merged-cells.xlsx"));
-    let products: Vec<_> =
-        socks.catalogue.products.iter().map(|one| (one.title.as_str(), one.variants.len())).collect();
-    assert_eq!((products, socks.problems.errors), (vec![("Wool sock", 3)], 0));
+    let products: Vec<_> = socks.catalogue.products().map(|one| (one.title, one.variants.len())).collect();
+    assert_eq!((products, socks.problems.errors), (vec![("Wool sock".to_owned(), 3)], 0));
     let table = rows(&["Prices", HEADER, "A|Cup|5", "B|Jug|99"])
         .replace("<row><c t='inlineStr'><is><t>B", "<row hidden='1'><c t='inlineStr'><is><t>B");
     let merged = "<mergeCell ref='A1:C1'/><mergeCell ref='C3:C4'/><mergeCell ref='F3:F1048576'/>";

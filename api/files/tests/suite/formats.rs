@@ -26,7 +26,7 @@ fn short(file: &ReadFile) -> Vec<String> {
         let stock = variant.on_hand.map_or("?".to_owned(), |units| units.to_string());
         format!("{} [{}] {price} x{stock}", variant.sku_code, variant.options.join("/"))
     };
-    let products = file.catalogue.products.iter();
+    let products = file.catalogue.products();
     products
         .map(|product| {
             let variants: Vec<String> = product.variants.iter().map(variant).collect();
@@ -117,7 +117,7 @@ ID,Type,SKU,Name,Published,Regular price,Stock,Parent,Attribute 1 name,Attribute
 ";
     let file = read_bytes(table.as_bytes(), &answers("EUR")).unwrap();
     check(&file, "woocommerce_products", &["Tee (ACTIVE): wc-103 [M] 12.50 EUR x6"], &[(3, ProblemCode::MissingSku)]);
-    assert_eq!(file.catalogue.products[0].external_id, "102");
+    assert_eq!(file.catalogue.products[0].unpack().external_id, "102");
     // A row with nothing but a note is as good as empty.
     let noted = read("SKU,Name,Price EUR,Remark\nA-1,Tea,9,new\n,,,checked by the shop\n");
     assert_eq!((noted.catalogue.products.len(), codes(&noted)), (1, vec![]));
@@ -139,7 +139,7 @@ CUP,,simple,Default Category/Home,Cup,2,\"Catalog, Search\",5,cup,,0,,
     let file = read_bytes(table.as_bytes(), &answers("USD")).unwrap();
     let products = ["Tee (ACTIVE): TEE-S [S] 10.00 USD x12; TEE-M [M] 12.50 USD x3", "Cup (DRAFT): CUP [] 5.00 USD x0"];
     check(&file, "magento_products", &products, &[(5, ProblemCode::StoreViewPrice)]);
-    let tee = &file.catalogue.products[0];
+    let tee = &file.catalogue.products[0].unpack();
     assert_eq!(
         (tee.options.as_slice(), tee.categories.as_slice()),
         (&["Size".to_owned()][..], &["Wear".to_owned(), "Wear > Tees".to_owned()][..])
@@ -213,8 +213,8 @@ fn a_taobao_data_pack_is_read() {
         "马克杯 (DRAFT): MUG [] 19.50 CNY x3",
     ];
     check(&file, "taobao_products", &products, &[]);
-    assert_eq!(file.catalogue.products[0].options, ["颜色", "尺码"]);
-    assert_eq!(file.catalogue.products[0].pictures, ["https://img.example.com/1.jpg"]);
+    assert_eq!(file.catalogue.products[0].unpack().options, ["颜色", "尺码"]);
+    assert_eq!(file.catalogue.products[0].unpack().pictures, ["https://img.example.com/1.jpg"]);
     assert!(!file.has_open_questions());
 }
 
@@ -260,7 +260,7 @@ fn a_sku_at_several_locations_has_the_first_of_its_prices() {
 fn rows_that_do_not_fit_are_reported() {
     let file = read("SKU,Name,Price\nA-1,Tea,green,9.90\nA-2,Cup,5,,\n\n,,\nSKU,Name,Price\nA-3,\"Pot\nlarge\",7\n");
     assert_eq!(codes(&file), [(2, ProblemCode::TooManyCells)]);
-    let last = &file.catalogue.products[1];
+    let last = &file.catalogue.products[1].unpack();
     assert_eq!((last.title.as_str(), last.row, last.line, file.rows), ("Pot large", 7, 7, 4));
 }
 
@@ -319,7 +319,7 @@ fn exported(file: &ReadFile, layout: ProductLayout) -> Vec<(TableFormat, Vec<u8>
         .map(|format| {
             let mut bytes = Vec::new();
             let mut export = ProductFile::begin(&mut bytes, format, layout).unwrap();
-            file.catalogue.products.iter().for_each(|product| export.write(product).unwrap());
+            file.catalogue.products().for_each(|product| export.write(&product).unwrap());
             export.finish().unwrap();
             (format, bytes)
         })
@@ -355,6 +355,7 @@ fn exported_products_come_back_unchanged() {
         assert_eq!((again.format, codes(&again), again.has_open_questions()), ("agora_products", vec![], false));
         // Rows and lines belong to the file, and only Agora's descriptions have no HTML.
         for (old, new) in file.catalogue.products.iter_mut().zip(&mut again.catalogue.products) {
+            let [old, new] = [old, new].map(agora_files::CompactProduct::open);
             (old.row, old.line, old.is_plain_text) = (new.row, new.line, new.is_plain_text);
             for (old, new) in old.variants.iter_mut().zip(&new.variants) {
                 (old.row, old.line, old.is_tracked) = (new.row, new.line, new.is_tracked);
@@ -367,14 +368,14 @@ fn exported_products_come_back_unchanged() {
 #[test]
 fn products_in_the_form_of_shopify_have_the_same_variants() {
     let mut file = read_bytes(DIFFICULT.as_bytes(), &answers("EUR")).unwrap();
-    let tea = &mut file.catalogue.products[0];
+    let tea = file.catalogue.products[0].open();
     (tea.is_plain_text, tea.description) = (true, "2 < 3 &amp;\nnew".to_owned());
     tea.pictures = ["1", "2", "3"].map(|name| format!("https://shop.example/{name}.jpg")).into();
     let currency = Some("EUR".parse().unwrap());
     for (_, bytes) in exported(&file, ProductLayout::Shopify { currency }) {
         let again = read_bytes(&bytes, &answers("EUR")).unwrap();
         check(&again, "shopify_products", &short(&file).iter().map(String::as_str).collect::<Vec<_>>(), &[]);
-        let (old, new) = (&file.catalogue.products[0], &again.catalogue.products[0]);
+        let (old, new) = (&file.catalogue.products[0].unpack(), &again.catalogue.products[0].unpack());
         assert_eq!((&new.title, &new.pictures, &new.attributes), (&old.title, &old.pictures, &old.attributes));
         assert_eq!(new.request(&[]).body["description"], old.description);
     }
@@ -504,8 +505,9 @@ A-1,All Websites,Wholesale,1,8,Fixed
 #[test]
 fn requests_contain_no_html_and_have_stable_keys() {
     let table = "Handle,Title,Body (HTML),Status,Variant SKU,Variant Price,Variant Inventory Qty\ntea,Tea,<p>A &amp; B</p><p>C</p>,active,T-1,9.50,7\n";
-    let request =
-        |currency: &str| read_bytes(table.as_bytes(), &answers(currency)).unwrap().catalogue.products[0].request(&[]);
+    let request = |currency: &str| {
+        read_bytes(table.as_bytes(), &answers(currency)).unwrap().catalogue.products[0].unpack().request(&[])
+    };
     let body = request("EUR").body;
     assert_eq!(
         (&body["description"], &body["status"], &body["slug"]),

@@ -18,7 +18,7 @@ fn products_and_stock_are_read() {
         "Codice;Nome;Prezzo;Q.tà;Stato;Tag\nA;Tazza;980;4 pz;Attivo;a,b\n;Totale;980;4;;\n",
         "货号,品名,价格,库存,状态,标签\nA,杯,980,4,上架,新品，热卖\n,合计,980,4,,\n",
     ] {
-        let products = read(text, &[ProblemCode::NotSupported]).products;
+        let products: Vec<_> = read(text, &[ProblemCode::NotSupported]).products().collect();
         let (product, variant) = (&products[0], &products[0].variants[0]);
         assert_eq!((products.len(), product.status.name(), product.tags.len()), (1, "ACTIVE", 2));
         assert_eq!((variant.price.0.minor, variant.on_hand), (980, Some(4)));

@@ -243,7 +243,7 @@ fn a_column_of_weights_is_read_if_all_its_cells_have_a_unit() {
 #[test]
 fn the_null_of_a_database_is_an_empty_cell() {
     let file = read("sku,name,price,ean,description\nA,Null,1,NULL,\\N\nB,NULL,1,NULL,\n");
-    let product = &file.catalogue.products[0];
+    let product = &file.catalogue.products[0].unpack();
     assert_eq!((&*product.title, &*product.description, &product.variants[0].barcode), ("Null", "", &None));
     assert_eq!(codes(&file), [(2, Code::NullCell), (3, Code::MissingTitle)]);
 }
@@ -257,7 +257,7 @@ fn a_column_with_a_decomposed_accent_is_recognised() {
 fn a_column_of_yes_and_no_is_a_status() {
     for [column, on, off] in [["Aktiv", "ja", "nein"], ["Visible", "yes", "no"], ["Statut", "En ligne", "Hors ligne"]] {
         let file = read(format!("sku,name,price,{column}\nA,Cup,1,{on}\nB,Pot,1,{off}\n"));
-        let statuses: Vec<_> = file.catalogue.products.iter().map(|product| product.status.name()).collect();
+        let statuses: Vec<_> = file.catalogue.products().map(|product| product.status.name()).collect();
         assert_eq!((statuses, codes(&file)), (vec!["ACTIVE", "DRAFT"], vec![]));
     }
 }
@@ -267,7 +267,7 @@ fn a_gift_card_of_shopify_is_not_put_on_sale() {
     let file = read(
         "Handle,Title,Variant SKU,Variant Price,Gift Card,Status\ng,Gift,G,10,TRUE,active\nc,Cup,C,5,FALSE,active\n",
     );
-    let statuses: Vec<_> = file.catalogue.products.iter().map(|product| product.status.name()).collect();
+    let statuses: Vec<_> = file.catalogue.products().map(|product| product.status.name()).collect();
     assert_eq!((statuses, codes(&file)), (vec!["DRAFT", "ACTIVE"], vec![(2, Code::GiftCard)]));
 }
 
@@ -296,7 +296,10 @@ fn a_plain_table_has_sale_prices() {
     }
     let file = read("sku,name,price,currency,sale price,sale ends\nA,Cup,500,JPY,400,31.12.2030\nB,Pot,5,USD,4,soon\n");
     assert_eq!((sales(&file), codes(&file)), (vec![Some("400 JPY".to_owned()), None], vec![(3, Code::InvalidDate)]));
-    assert_eq!(file.catalogue.products[0].variants[0].sale.as_ref().unwrap().until.as_deref(), Some("2030-12-31"));
+    assert_eq!(
+        file.catalogue.products[0].unpack().variants[0].sale.as_ref().unwrap().until.as_deref(),
+        Some("2030-12-31")
+    );
 }
 
 #[test]
@@ -339,7 +342,8 @@ fn an_ignored_column_that_changes_the_meaning_of_others_is_reported() {
 #[test]
 fn a_word_in_place_of_a_value_is_not_imported() {
     let file = read("sku,name,price,ean\nA,a,5,0\nB,b,5,N/A\nC,c,5,4006381333931.0\nD,〃,5,\n");
-    let barcodes: Vec<_> = file.catalogue.variants().map(|variant| variant.barcode.as_deref()).collect();
+    let variants: Vec<_> = file.catalogue.variants().collect();
+    let barcodes: Vec<_> = variants.iter().map(|variant| variant.barcode.as_deref()).collect();
     assert_eq!((barcodes, codes(&file)), (vec![None, None, Some("4006381333931")], vec![(5, Code::DittoMark)]));
     let file = read("Order number,Carrier,Tracking number\n1001,DHL,Pending\n");
     assert_eq!((file.catalogue.parcels.len(), codes(&file)), (0, vec![(2, Code::MissingValue)]));
@@ -359,7 +363,7 @@ fn an_assignment_for_weights_with_units_makes_no_grams_of_later_numbers() {
     let with = |weight: &str, map: ColumnMap| {
         let answers = ImportAnswers { map: Some(map), currency: "EUR".parse().ok(), ..ImportAnswers::default() };
         let file = read_bytes(format!("sku,name,price,Weight\nA,Cup,5,{weight}\n").as_bytes(), &answers).unwrap();
-        (file.catalogue.products[0].variants[0].weight_g, file.table.unwrap().map())
+        (file.catalogue.products[0].unpack().variants[0].weight_g, file.table.unwrap().map())
     };
     for given in ["1=sku", "4=weight_g"] {
         let (weight, remembered) = with("2 kg", given.parse().unwrap());
@@ -373,7 +377,7 @@ fn an_assignment_for_weights_with_units_makes_no_grams_of_later_numbers() {
 fn a_sale_price_keeps_days_with_short_names_and_needs_the_sign_of_its_currency() {
     for names in ["From,To", "Start,End", "Startdatum,Enddatum", "开始时间,结束时间"] {
         let file = read(format!("sku,name,price,Sale price,{names}\nA,Cup,5,4,2030-01-01,2030-02-01\n"));
-        let sale = file.catalogue.products[0].variants[0].sale.as_ref().unwrap();
+        let sale = file.catalogue.products[0].unpack().variants[0].sale.clone().unwrap();
         assert_eq!((sale.from.as_deref(), sale.until.as_deref()), (Some("2030-01-01"), Some("2030-02-01")));
     }
     let file = read("sku,name,price,Sale price\nA,Cup,5,$4\n");

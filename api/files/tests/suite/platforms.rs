@@ -55,7 +55,7 @@ fn squarespace_variants_follow_their_product() {
         variants(&file),
         ["COAT-S [S] 9500 2", "COAT-M [M] 9500 3 sale 8000", "WAX [] 2000 uncounted unshipped"]
     );
-    let [coat, waxing] = &file.catalogue.products[..] else { panic!() };
+    let [coat, waxing] = &file.catalogue.products().collect::<Vec<_>>()[..] else { panic!() };
     assert_eq!((coat.status, waxing.status, coat.pictures.len()), (Visibility::Active, Visibility::Draft, 2));
     assert_eq!(coat.options, ["Size"]);
     assert_eq!(coat.categories, ["wear > coats", "new"]);
@@ -83,7 +83,7 @@ fn wix_variants_have_surcharges_and_the_discount_of_their_product() {
             "MAT-2-3 [2:3] 900 uncounted sale 750"
         ]
     );
-    let [cap, mat] = &file.catalogue.products[..] else { panic!() };
+    let [cap, mat] = &file.catalogue.products().collect::<Vec<_>>()[..] else { panic!() };
     assert_eq!((cap.status, mat.status), (Visibility::Active, Visibility::Draft));
     assert_eq!(cap.pictures, ["https://static.wixstatic.com/media/1_a~mv2.png"]);
     assert_eq!(cap.categories, ["Hats", "New"]);
@@ -105,7 +105,7 @@ fn the_new_catalogue_of_wix_has_rows_for_pictures() {
         "wix_products",
     );
     assert_eq!(variants(&file), ["BAG-B [black] 2000 uncounted was 2500", "BAG-W [white] 2200 0 backorder"]);
-    assert_eq!(file.catalogue.products[0].pictures, ["https://a.example/bag.png"]);
+    assert_eq!(file.catalogue.products[0].unpack().pictures, ["https://a.example/bag.png"]);
     assert_eq!(codes(&file), []);
 }
 
@@ -121,7 +121,7 @@ fn etsy_does_not_say_which_variation_has_the_stock_and_the_sku() {
                     Bowl,8,USD,3,,,,,,,,ONE\n";
         let file = read(&format!("{header}\n{rows}"), "etsy_listings");
         assert_eq!(variants(&file), ["bowl-s-red [S/Red] 2650 0", "bowl-m-red [M/Red] 2650 0", "ONE [] 800 3"]);
-        let [first, second] = &file.catalogue.products[..] else { panic!() };
+        let [first, second] = &file.catalogue.products().collect::<Vec<_>>()[..] else { panic!() };
         assert_ne!(first.external_id, second.external_id);
         assert_eq!(first.options, ["Diamètre", "Colour"]);
         assert_eq!((&*first.tags[0], first.pictures.len()), ("new year", 1));
@@ -173,7 +173,7 @@ fn bigcommerce_variants_inherit_prices_but_not_units() {
             "C-L [L] 700 0"
         ]
     );
-    assert_eq!(file.catalogue.products[0].pictures, ["https://a.example/1", "https://a.example/2"]);
+    assert_eq!(file.catalogue.products[0].unpack().pictures, ["https://a.example/1", "https://a.example/2"]);
     assert_eq!(codes(&file), [2, 4, 8].map(|row| (row, ProblemCode::NotSupported)));
 }
 
@@ -187,7 +187,7 @@ fn the_status_of_prestashop_activates_nothing() {
         "prestashop_products",
     );
     assert_eq!(variants(&file), ["MUG [] 1428 30", "PRINT [] 3480 0"]);
-    assert!(file.catalogue.products.iter().all(|product| product.status == Visibility::Draft));
+    assert!(file.catalogue.products().all(|product| product.status == Visibility::Draft));
     assert_eq!(codes(&file), [(2, ProblemCode::MissingVariants), (2, ProblemCode::NotSupported)]);
 }
 
@@ -199,7 +199,7 @@ fn the_import_layout_of_prestashop_says_that_combinations_are_missing() {
         "prestashop_products",
     );
     assert_eq!(variants(&file), ["MUG [] 1190 30"]);
-    assert_eq!(file.catalogue.products[0].categories, ["Home", "Gifts"]);
+    assert_eq!(file.catalogue.products[0].unpack().categories, ["Home", "Gifts"]);
     assert_eq!(codes(&file), [(2, ProblemCode::MissingVariants), (2, ProblemCode::NetPrices)]);
 }
 
@@ -210,7 +210,7 @@ fn prestashop_ids_become_no_categories_and_its_prices_are_shown_rounded() {
          1;1;Basin;13,Bath;306.476074;BASIN\n",
         "prestashop_products",
     );
-    assert_eq!(file.catalogue.products[0].categories, ["Bath"]);
+    assert_eq!(file.catalogue.products[0].unpack().categories, ["Bath"]);
     assert!(file.problems.kept.iter().any(|problem| problem.value == "13,Bath"));
     let choices = || file.questions.iter().flat_map(|question| &question.options);
     let preview = |code: &str| choices().find(|choice| choice.value == code).unwrap().preview.clone();
@@ -241,7 +241,7 @@ pub const PRESTASHOP: [(&str, &str); 2] = [
 fn prestashop_combinations_are_read_with_their_products() {
     let file = read(&archive(&PRESTASHOP), "prestashop_products");
     assert_eq!(variants(&file), ["ROPE-R [1,5 m/Red] 827 4", "ROPE-B [3 m/Blue] 726 5", "HOOK [] 250 7"]);
-    let rope = &file.catalogue.products[0];
+    let rope = &file.catalogue.products[0].unpack();
     assert_eq!(rope.options, ["Length", "Colour"]);
     assert_eq!(rope.variants[0].picture.as_deref(), Some("https://a.example/2"));
     assert_eq!(

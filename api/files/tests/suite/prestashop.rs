@@ -42,7 +42,7 @@ fn problems_in(file: &ReadFile, name: &str) -> Vec<(u64, Code)> {
 #[test]
 fn products_are_active_only_with_their_tax_and_their_combinations() {
     let statuses = |file: &ReadFile| -> Vec<bool> {
-        file.catalogue.products.iter().map(|product| product.status == Visibility::Active).collect()
+        file.catalogue.products().map(|product| product.status == Visibility::Active).collect()
     };
     let rows = "1;1;A;A;10;1;both\n2;0;B;B;10;1;both\n3;1;C;C;10;0;both\n4;1;D;D;10;1;none";
     let columns = |price: &str| format!("{price};Available for order (0 = No, 1 = Yes);Visibility");
@@ -69,8 +69,8 @@ fn discounts_become_sale_prices_with_their_days() {
         variants(&file),
         ["A [] 2000 0 sale 1750", "B [] 2000 0 sale 1750", "C [] 2000 0", "D [] 2000 0 sale 1700", "E [] 2000 0"]
     );
-    let sales = file.catalogue.variants().filter_map(|variant| variant.sale.as_ref());
-    let days: Vec<_> = sales.map(|sale| (sale.from.as_deref(), sale.until.as_deref())).collect();
+    let sales: Vec<_> = file.catalogue.variants().filter_map(|variant| variant.sale).collect();
+    let days: Vec<_> = sales.iter().map(|sale| (sale.from.as_deref(), sale.until.as_deref())).collect();
     assert_eq!(days, [(Some("2030-01-01"), Some("2030-01-31")), (None, None), (None, None)]);
     assert_eq!(codes(&file)[2..], [(5, Code::NotSupported), (6, Code::NotSupported)]);
     assert_eq!(file.ignored_columns, ["Active (0/1)"]);
@@ -117,7 +117,7 @@ fn combinations_with_a_shared_or_no_reference_get_stable_codes() {
     assert_eq!((found.len(), &*found[0], &*found[3], file.problems.errors), (4, "X [S] 1000 1", "2-m [M] 2000 5", 0));
     let warnings = file.problems.kept.iter().filter(|problem| problem.code == Code::DuplicateSku);
     let messages: Vec<_> = warnings.map(|problem| problem.message.clone()).collect();
-    let renamed = &file.catalogue.products[1].variants[..2];
+    let renamed = &file.catalogue.products[1].unpack().variants[..2];
     let expected = renamed.iter().map(|variant| format!("row 5 has the same SKU: {} is used", variant.sku_code));
     assert_eq!(messages, expected.collect::<Vec<_>>());
     let later = cap_and_hat(&format!("1;Size:select:0;S:0;X;0;1;\n1;Size:select:0;L:1;X;0;2;\n{hats}"));
@@ -164,5 +164,8 @@ fn columns_of_other_versions_are_found_by_name() {
         "prestashop_products",
     );
     assert_eq!(variants(&file), ["C [] 1200 6 sale 900"]);
-    assert_eq!(file.catalogue.products[0].variants[0].sale.as_ref().unwrap().until.as_deref(), Some("2030-01-31"));
+    assert_eq!(
+        file.catalogue.products[0].unpack().variants[0].sale.as_ref().unwrap().until.as_deref(),
+        Some("2030-01-31")
+    );
 }

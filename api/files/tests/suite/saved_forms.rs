@@ -43,8 +43,8 @@ fn encoded(text: &str, encoding: &str) -> Vec<u8> {
 }
 
 fn contents(file: &ReadFile) -> String {
-    let requests: Vec<_> = file.catalogue.products.iter().map(|product| product.request(&[]).body).collect();
-    let sales: Vec<_> = file.catalogue.variants().map(|variant| &variant.sale).collect();
+    let requests: Vec<_> = file.catalogue.products().map(|product| product.request(&[]).body).collect();
+    let sales: Vec<_> = file.catalogue.variants().map(|variant| variant.sale).collect();
     format!("{} {requests:?} {sales:?}", file.format)
 }
 

@@ -34,13 +34,17 @@ impl Categories {
     /// # Errors
     /// [`StoppedImport`]
     pub async fn make(writer: &ImportWriter, catalogue: &Catalogue) -> Result<Self, StoppedImport> {
-        let Catalogue { products, categories, .. } = catalogue;
-        let paths: BTreeSet<&String> = products.iter().flat_map(|product| &product.categories).collect();
-        let hidden = products.iter().flat_map(|product| &product.hidden_categories);
-        let hidden: BTreeSet<Vec<String>> = hidden.map(|path| category_levels(path)).collect();
+        let mut paths = BTreeSet::new();
+        let mut hidden = BTreeSet::new();
+        for product in catalogue.products() {
+            paths.extend(product.categories);
+            hidden.extend(product.hidden_categories.iter().map(|path| category_levels(path)));
+        }
+
+        let categories = &catalogue.categories;
         let own_rows: HashMap<Vec<String>, &ImportedCategory> =
             categories.iter().map(|category| (category_levels(&category.path), category)).collect();
-        let paths: Vec<&String> = categories.iter().map(|category| &category.path).chain(paths).collect();
+        let paths: Vec<&String> = categories.iter().map(|category| &category.path).chain(&paths).collect();
         let mut found: HashMap<String, CategoryId> = HashMap::new();
         // Subcategories by the id of their parent, which is 0 at the top.
         let mut below: HashMap<u128, HashMap<String, CategoryId>> = HashMap::new();

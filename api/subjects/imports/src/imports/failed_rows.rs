@@ -53,7 +53,7 @@ fn table(packed: &PackedFile, file: &ReadFile, mut errors: RowErrors) -> Result<
     errors.add_unlisted(&file.problems);
     let RowErrors(errors) = errors;
     let mut wanted: BTreeSet<u64> = errors.keys().copied().collect();
-    for product in &file.catalogue.products {
+    for product in file.catalogue.products() {
         // The rows of a product only make sense together.
         let rows = || product.variants.iter().map(|variant| variant.row).chain([product.row]);
         if rows().any(|row| errors.contains_key(&row)) {

@@ -21,10 +21,13 @@ use super::{
 /// # Errors
 /// [`StoppedImport`]
 pub async fn write(writer: &ImportWriter, catalogue: &Catalogue) -> Result<Vec<RowIssue>, StoppedImport> {
-    let variants: Vec<_> = catalogue.variants().collect();
+    let variants: Vec<_> = (0..)
+        .zip(catalogue.variants())
+        .filter(|(_, variant)| variant.policy.is_some() || variant.safety.is_some() || variant.sku_name.is_some())
+        .collect();
     let (import, locations) = (writer.import, ShopLocations::of(&writer.api.shop)?);
     let mut issues = Vec::new();
-    for (number, variant) in (0..).zip(variants) {
+    for (number, variant) in variants {
         let (code, mut found) = (&variant.sku_code, Vec::new());
         if let Some(policy) = &variant.policy {
             found.extend(writer.write("policy", number, |view| plan(view, import, code, policy)).await?.err());

@@ -30,7 +30,7 @@ use super::{
 /// # Errors
 /// The first value that no product can have.
 fn fields(product: &ImportedProduct, categories: &Categories) -> Result<ProductFields, Box<RowIssue>> {
-    let body = product.request(&categories.of(product)).body.to_string();
+    let body = product.request_body(&categories.of(product)).to_string();
     let fields = parse::<ProductBody>(body.as_bytes()).and_then(ProductBody::into_new);
     fields.map_err(|problem| {
         let Some(error) = problem.errors.first() else {

@@ -71,9 +71,7 @@ impl FilePlan {
                 || file.catalogue.variants().any(|one| one.safety.is_some()),
             has_opening_stock: file
                 .catalogue
-                .products
-                .iter()
-                .flat_map(|product| &product.variants)
+                .variants()
                 .any(|variant| variant.on_hand > Some(0) || !variant.located.is_empty()),
             open: open
                 .map(|question| {

@@ -95,7 +95,7 @@ pub fn steps(catalogue: &Catalogue, with_pictures: bool) -> u64 {
 
 /// Returns the positions of the products with pictures.
 fn pictured(catalogue: &Catalogue) -> impl Iterator<Item = usize> {
-    let products = catalogue.products.iter().enumerate();
+    let products = catalogue.products().enumerate();
     products
         .filter(|(_, product)| !product.pictures.is_empty() || !product.described_pictures().is_empty())
         .map(|(at, _)| at)
@@ -316,7 +316,8 @@ impl Contents<'_> {
             (Subject::Record, at) => return self.records.write(writer, self.file, at).await,
             (Subject::Picture, at) => {
                 let at = self.pictured[at];
-                return pictures::add(writer, &self.servers, at as u64, &self.file.catalogue.products[at]).await;
+                return pictures::add(writer, &self.servers, at as u64, &self.file.catalogue.products[at].unpack())
+                    .await;
             }
             (Subject::PriceList, at) => {
                 let (list, is_catalogue) = (&self.price_lists[at], self.file.kind == ImportKind::Products);
@@ -328,7 +329,7 @@ impl Contents<'_> {
                 return Ok((done.map_err(place), issues.into_iter().map(place).collect()));
             }
             (Subject::Product, at) => {
-                let product = &self.file.catalogue.products[at];
+                let product = &self.file.catalogue.products[at].unpack();
                 let known = (&self.categories, &self.locations);
                 return products::write(writer, number, product, known, self.changes_prices).await;
             }
