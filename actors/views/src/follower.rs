@@ -331,10 +331,8 @@ impl<V: FeedView> FollowerShared<V> {
         let state = self.state.read();
         let Some((followed, home)) = state.as_ref().zip(self.home.as_ref()) else { return Ok(()) };
         let (index, mut saving) = (followed.progress.index, followed.saving.lock());
-        let interval = if followed.view.take_save_request() { Duration::ZERO } else { home.interval };
-        if index > rows.index()
-            || saving.is_some_and(|last| last.index == Some(index) || last.ended.elapsed() < interval)
-        {
+        let is_due = saving.is_none_or(|last| last.index != Some(index) && last.ended.elapsed() >= home.interval);
+        if index > rows.index() || !(followed.view.take_save_request() || is_due) {
             return Ok(());
         }
         if !self.shop.cluster().is_disk_full() {

@@ -8,7 +8,6 @@ use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
     ops::RangeInclusive,
     sync::Arc,
-    time::Instant,
 };
 
 use agora_actors::{GuestPricing, ListedVariant, ReadView};
@@ -24,7 +23,7 @@ use serde::{Deserialize, Serialize};
 
 pub use self::properties::{FILTERS_MAX, PropertyCount};
 use self::{
-    file::SavedProducts,
+    file::{ChangeBurst, SavedProducts},
     lists::{KeptLists, ListSource, SortedList},
     properties::{ProductProperty, PropertyTally, properties_of},
 };
@@ -33,7 +32,7 @@ use crate::{
     listings::{ListingCache, ListingCell, ProductListing, StateStamp},
     phrase::{Closeness, SearchPhrase, WORD_SHARE},
     skus::{LOW_STOCK_UNITS, SkuTable},
-    sorting::{SortedPage, row_before_page, sorted_page},
+    sorting::{PageCollector, SortedPage, row_before_page, sorted_page},
     spelling::code_forms,
     text::{compact, folded, pieces, plain_spellings},
     translations::TranslatedNames,
@@ -181,14 +180,14 @@ impl ProductEntry {
         self.listing().price.map_or(if descending { i64::MIN } else { i64::MAX }, |price| price.minor)
     }
 
-    /// The number decides, then the text, then the age.
-    fn sort_key(&self, score: u32, (sorting, descending): (ProductSorting, bool)) -> (i64, &str) {
+    /// The number decides, then the text, then the age. Empty texts would be far slower to compare than none.
+    fn sort_key(&self, score: u32, (sorting, descending): (ProductSorting, bool)) -> (i64, Option<&str>) {
         match sorting {
-            ProductSorting::Relevance => (score.into(), ""),
-            ProductSorting::Price => (self.price_key(descending), ""),
-            ProductSorting::Created => (0, ""),
-            ProductSorting::LastChanged => (i64::try_from(self.index).unwrap_or(i64::MAX), ""),
-            ProductSorting::Title => (0, self.search_text.split('\n').next().unwrap_or_default()),
+            ProductSorting::Relevance => (score.into(), None),
+            ProductSorting::Price => (self.price_key(descending), None),
+            ProductSorting::Created => (0, None),
+            ProductSorting::LastChanged => (i64::try_from(self.index).unwrap_or(i64::MAX), None),
+            ProductSorting::Title => (0, self.search_text.split('\n').next()),
         }
     }
 
@@ -342,7 +341,7 @@ pub struct ProductTable {
     lists: Mutex<KeptLists>,
     /// `None` if the table has no file, or an outdated one.
     pub(crate) saved: Mutex<Option<SavedProducts>>,
-    save_at: Mutex<Option<Instant>>,
+    burst: Mutex<Option<ChangeBurst>>,
     /// Changes with each product, category and translation.
     pub stamp: StateStamp,
 }
@@ -662,8 +661,14 @@ impl ProductTable {
             }
         }
         let rows = || self.products.iter().zip(points.chunks_exact(phrase.piece_count));
-        let shares = rows().filter(|&(product, _)| is_wanted(product)).map(|(_, points)| phrase.share(points));
-        let Some(most) = shares.max().filter(|most| *most >= WORD_SHARE) else { return (Vec::new(), Closeness::Exact) };
+        let most = rows().fold(0, |most, (product, points)| {
+            let share = phrase.share(points);
+            if share > most && is_wanted(product) { share } else { most }
+        });
+        if most < WORD_SHARE {
+            return (Vec::new(), Closeness::Exact);
+        }
+
         let scores =
             rows().map(|(product, points)| if phrase.share(points) == most { product.score(points) } else { 0 });
         (scores.collect(), Closeness::Partial)
@@ -728,7 +733,7 @@ impl ProductTable {
         let rows = self.rows.keys().filter_map(|id| self.get(*id)).filter(|product| matches(product));
         let sorting = (sorting, descending);
         // A product that is not in the table only has a place in the list by age.
-        let key = |id: Uid| self.get(id).map_or((0, ""), |product| product.sort_key(0, sorting));
+        let key = |id: Uid| self.get(id).map_or((0, None), |product| product.sort_key(0, sorting));
         let after = after.map(|id| (key(id), id.0));
         sorted_page(rows.map(|product| (product.sort_key(0, sorting), product.id.0)), descending, after, limit)
     }
@@ -779,10 +784,13 @@ impl ProductTable {
         // The last product of the previous page may have changed, or be deleted.
         let after = after.and_then(|(id, key)| {
             let key = key.or((field == ProductSorting::Created).then_some(0));
-            Some((key.map(|key| (key, "")).or_else(|| present_key(id))?, id.0))
+            Some((key.map(|key| (key, None)).or_else(|| present_key(id))?, id.0))
         });
         let rows = || found.iter().map(|(product, score)| (product.sort_key(*score, sorting), product.id.0));
-        let page = sorted_page(rows(), descending, after, limit);
+        let mut collector = PageCollector::new(descending, after, limit);
+        // Most lists begin with the newest of equal products, so older ones are passed over at once.
+        rows().rev().for_each(|row| collector.offer(&row));
+        let page = collector.finish();
         let has_key = matches!(field, ProductSorting::Price | ProductSorting::Relevance);
         let place = |id: u128| (Uid(id), present_key(Uid(id)).filter(|_| has_key).map(|(key, _)| key));
         let next = page.ids.last().copied().filter(|_| page.more).map(place);

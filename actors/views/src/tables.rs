@@ -318,7 +318,7 @@ impl FeedView for ShopTables {
             && [PRODUCTS, CATEGORIES, TRANSLATIONS].contains(&event.kind())
         {
             self.products.stamp = StateStamp::default();
-            self.products.note_change(event.kind(), *id);
+            self.products.note_change(event.kind(), *id, Instant::now());
         }
         match &item.fact.change {
             Change::Sku(id, event) => self.change_sku(*id, event, item),

@@ -28,9 +28,11 @@ const NAME: &str = "products";
 /// Maximum number of documents that a start reads from the rows. With more, the file is written again.
 pub(super) const CHANGED_MAX: usize = 1_000;
 /// Maximum number of deleted products in a file that a start uses.
-const DELETED_MAX: usize = 10_000;
-/// Time without a change after which an outdated file does not wait for the next regular savepoint.
+pub(super) const DELETED_MAX: usize = 10_000;
+/// Time without a change after which an outdated file is written again.
 pub(super) const CALM: Duration = Duration::from_secs(5);
+/// Maximum time for which an outdated file waits for [`CALM`].
+pub(super) const POSTPONED_MAX: Duration = Duration::from_secs(300);
 /// A property whose hashes are stored, because another compiler may hash differently.
 const SAMPLE_PROPERTY: &str = "size:l";
 
@@ -42,28 +44,35 @@ pub(crate) struct SavedProducts {
     pub changed: BTreeSet<(u16, Uid)>,
 }
 
+/// The changes for whose end an outdated file waits.
+#[derive(Debug)]
+pub(super) struct ChangeBurst {
+    first: Instant,
+    last: Instant,
+}
+
 impl ProductTable {
-    pub(crate) fn note_change(&mut self, kind: u16, id: Uid) {
+    pub(crate) fn note_change(&mut self, kind: u16, id: Uid, now: Instant) {
         match self.saved.get_mut() {
             Some(saved) if saved.changed.len() < CHANGED_MAX => {
                 saved.changed.insert((kind, id));
             }
             outdated => {
                 *outdated = None;
-                *self.save_at.get_mut() = Some(Instant::now() + CALM);
+                self.burst.get_mut().get_or_insert(ChangeBurst { first: now, last: now }).last = now;
             }
         }
     }
 
     /// Returns true once when many changes have ended, as those of an import.
     pub(crate) fn take_save_request(&self, now: Instant) -> bool {
-        self.save_at.lock().take_if(|at| *at <= now).is_some()
+        self.burst.lock().take_if(|burst| now >= (burst.last + CALM).min(burst.first + POSTPONED_MAX)).is_some()
     }
 
-    /// Writes the file, unless the last one still serves.
+    /// Writes the file, unless the last one still serves or the changes continue.
     pub(crate) fn save(&self, dir: &Path) {
         let mut saved = self.saved.lock();
-        if saved.is_some() {
+        if saved.is_some() || self.burst.lock().is_some() {
             return;
         }
 

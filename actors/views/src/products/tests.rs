@@ -1,6 +1,6 @@
 //! Tests of the table of products.
 
-use std::{fs, path::Path, sync::Arc};
+use std::{fs, path::Path, sync::Arc, time::Instant};
 
 use agora_actors::FeedItem;
 use agora_domain::{
@@ -200,7 +200,8 @@ fn the_file_is_written_again_only_after_many_changes() {
     fs::write(dir.path().join("products"), "damaged").unwrap();
 
     for id in 0..=file::CHANGED_MAX {
-        table.note_change(1, Uid(id as u128));
+        table.note_change(1, Uid(id as u128), Instant::now());
+        table.take_save_request(Instant::now() + file::CALM);
         table.save(dir.path());
         assert_eq!(reopened(&table, dir.path()).is_ok(), id == file::CHANGED_MAX);
     }
@@ -210,10 +211,88 @@ fn the_file_is_written_again_only_after_many_changes() {
 fn an_outdated_file_requests_one_savepoint_when_the_changes_have_ended() {
     let began = Instant::now();
     let mut table = table();
-    table.note_change(1, Uid(21));
+    table.note_change(1, Uid(21), began);
 
     let later = Instant::now() + file::CALM;
     assert_eq!([began, later, later].map(|now| table.take_save_request(now)), [false, true, false]);
+}
+
+#[test]
+fn continuing_changes_postpone_the_file_for_a_limited_time() {
+    let dir = tempfile::tempdir().unwrap();
+    let began = Instant::now();
+    let mut table = table();
+
+    for half in 0..=2 {
+        let now = began + file::POSTPONED_MAX / 2 * half;
+        table.note_change(1, Uid(21), now);
+        assert_eq!(table.take_save_request(now), half == 2);
+        table.save(dir.path());
+        assert_eq!(dir.path().join("products").exists(), half == 2);
+    }
+}
+
+#[test]
+fn a_file_with_too_many_deleted_products_is_refused() {
+    let dir = tempfile::tempdir().unwrap();
+    let skus = skus();
+    let body = product("Tea", "ACTIVE", 10, "green", &[]);
+    let mut table = table();
+
+    for (count, is_used) in [(file::DELETED_MAX, true), (1, false)] {
+        for _ in 0..count {
+            table.write(Uid(99), &body, 6, &skus);
+            table.delete(Uid(99));
+        }
+        *table.saved.get_mut() = None;
+        table.save(dir.path());
+        assert_eq!(reopened(&table, dir.path()).is_ok(), is_used);
+    }
+}
+
+/// orientechnologies/orientdb#1086: changes after a restart left old values in the index.
+/// meilisearch/meilisearch#1809: a deleted document was found, also in place of a new one with its id.
+#[test]
+fn former_texts_are_not_found_after_restarts() {
+    let dir = tempfile::tempdir().unwrap();
+    let titles = ["Kettle", "Saucer", "Whisk"];
+    let mut table = table();
+
+    for title in titles {
+        table.delete(Uid(22));
+        for id in [21, 22] {
+            table.write(Uid(id), &product(title, "ACTIVE", 10, "green", &[]), 6, &skus());
+        }
+        *table.saved.get_mut() = None;
+        table.save(dir.path());
+        table = reopened(&table, dir.path()).unwrap();
+
+        for text in titles {
+            assert_eq!(table.matching(text).count(), if text == title { 2 } else { 0 }, "{text} after {title}");
+        }
+    }
+}
+
+/// rmcrackan/Libation#1951, vshulcz/deja-vu#33: a truncated index was never rebuilt.
+/// vshulcz/deja-vu#601: a missing one counted as empty. rohitg00/agentmemory#1179: a stale one was loaded.
+#[test]
+fn a_truncated_stale_or_missing_file_is_refused() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("products");
+    table().save(dir.path());
+    let stale = fs::read(&path).unwrap();
+
+    let mut table = table();
+    table.delete(Uid(22));
+    table.save(dir.path());
+    let whole = fs::read(&path).unwrap();
+
+    for bytes in [&whole[..], &whole[..whole.len() - 1], &[], &stale] {
+        fs::write(&path, bytes).unwrap();
+        assert_eq!(reopened(&table, dir.path()).is_ok(), bytes == whole);
+    }
+    fs::remove_file(path).unwrap();
+    assert!(reopened(&table, dir.path()).is_err());
 }
 
 #[test]
