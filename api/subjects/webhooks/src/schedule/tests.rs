@@ -223,6 +223,33 @@ fn calls_exceed_sixteen_only_while_the_receiver_allows_it() {
     }
 }
 
+/// get-convex/workos-authkit#75: later events moved the cursor past an open one. getsentry/sentry#110215: one
+/// failure stopped the others. surya-koritala/loomfeed#54: calls had no limit.
+#[test]
+fn a_limit_that_falls_below_the_calls_in_flight_loses_and_repeats_nothing() {
+    let mut run = ScheduleRun::new();
+    run.schedule.allow_calls(Some(64));
+    run.add(many(1_000));
+    run.until(0, |_| SendResult::Accepted);
+    run.schedule.take_changes();
+
+    run.add(many(65));
+    let mut started = run.start_all();
+    assert_eq!(started.len(), 64);
+    run.schedule.allow_calls(None);
+    while started.len() >= 16 {
+        assert_eq!(run.start_all(), []);
+        run.schedule.finish_call(started.pop().unwrap().0, SendResult::Accepted, 0);
+    }
+    for (object, event) in started {
+        run.schedule.finish_call(object, rejecting(1_001)(event.id.index), 0);
+    }
+    assert_eq!(run.schedule.take_changes().marks, []);
+
+    assert_eq!(run.until(MINUTE, |_| SendResult::Accepted), [(0, 1_065), (1, 1_001)]);
+    assert_eq!(run.schedule.take_changes().marks[0].1.after, 1_065);
+}
+
 #[test]
 fn a_full_window_behind_a_parked_event_stops_the_reading_and_counts_as_failing() {
     let (mut run, _) = ScheduleRun::with_parked();
