@@ -99,3 +99,120 @@ async fn the_contents_of_a_new_cart_count_for_the_daily_amount() {
     bench.send(filled(json!({"lines": lines}))).await.expect(201);
     bench.send(filled(json!({}))).await.problem(429, "RATE_LIMITED");
 }
+
+async fn guest_with(bench: &Bench, body: Value) -> (Shopper<'_>, Value) {
+    let cart = bench.send(filled(body)).await.expect(201);
+    (Shopper::new(bench, text(&cart["token"]), &cart), cart)
+}
+
+/// Creates a public code that takes 100 off.
+async fn coupon(bench: &Bench, code: &str, min_minor: i64) {
+    let promotion = json!({
+        "code": code, "type": "FIXED", "off_minor": 100, "min_minor": min_minor,
+        "needs_coupon": true, "stack_group": code,
+    });
+    let (_, id) = create(bench, "/api/v2/promotions", promotion).await;
+    create(bench, "/api/v2/coupons/batches", json!({"code": code, "promotion_id": id, "public": true})).await;
+}
+
+/// Checks the total in the response to a change, and that a read has the same prices.
+async fn check_prices(shopper: &Shopper<'_>, shown: &Value, total_minor: i64) {
+    assert_eq!(shown["quote"]["totals"]["grand_total"], money(total_minor));
+
+    let read = shopper.read().await;
+    for part in ["/lines", "/quote/lines", "/quote/totals", "/shipping_methods", "/warnings"] {
+        assert_eq!(shown.pointer(part).unwrap(), read.pointer(part).unwrap(), "{part}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_rejection_lists_the_errors_of_lines_and_choices_together() {
+    let (bench, tea) = open_shop().await;
+    let problem = bench.send(filled(json!({"lines": items(&[(&tea, 0)]), "email": "ada"}))).await.expect(400);
+    assert_eq!(column(&problem["errors"], "pointer"), json!(["/lines/0/quantity", "/email"]));
+}
+
+/// Shopify/hydrogen#2972: the checkout lost both. Shopify/hydrogen-react#36: only the first code counted.
+#[tokio::test(flavor = "multi_thread")]
+async fn the_email_address_and_all_codes_of_a_new_cart_reach_its_order() {
+    let (bench, tea) = open_shop().await;
+    coupon(&bench, "ONE", 1).await;
+    coupon(&bench, "TWO", 1).await;
+    let body = json!({"lines": items(&[(&tea, 1)]), "email": "bo@example.com", "coupon_codes": ["one", "TWO"]});
+    let (guest, cart) = guest_with(&bench, body).await;
+    check_prices(&guest, &cart, 800).await;
+
+    let order = guest.check_out(json!({"payment_provider": "mock", "expected_total": money(800)})).await.expect(201);
+    let customer = bench.send(get(&format!("/api/v2/customers/{}", text(&order["user_id"])))).await.expect(200);
+    assert_eq!(customer["email"], "bo@example.com");
+}
+
+/// Shopify/js-buy-sdk#1039: such a code was removed. singhharsh1708/scrollcraft#216: the full price was
+/// charged. lightspeedretail/webstore#138: a dearer line got the discount a second time.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_code_that_does_not_apply_yet_stays_and_later_counts_once() {
+    let (bench, tea) = open_shop().await;
+    coupon(&bench, "LARGE", 2_000).await;
+    let (guest, _) = guest_with(&bench, json!({"lines": items(&[(&tea, 1)]), "coupon_codes": ["LARGE"]})).await;
+    guest.check_out(as_guest()).await.problem(409, "COUPON_INVALID");
+
+    check_prices(&guest, &guest.put(&tea, 2).await, 1_900).await;
+    let pot = bench.sku("POT", 5_000, 10).await;
+    check_prices(&guest, &guest.put(&pot, 1).await, 6_900).await;
+}
+
+/// craftcms/commerce#3990: each line was checked alone. smartstore/Smartstore#797: units counted twice.
+#[tokio::test(flavor = "multi_thread")]
+async fn repeated_lines_need_exactly_their_sum_in_stock() {
+    let (bench, tea) = open_shop().await;
+    for (second, warnings, status) in [(6, json!(["INVENTORY_SHORTAGE"]), 409), (5, json!([]), 201)] {
+        let (guest, cart) = guest_with(&bench, json!({"lines": items(&[(&tea, 5), (&tea, second)])})).await;
+        assert_eq!(column(&cart["warnings"], "code"), warnings);
+        guest.check_out(as_guest()).await.expect(status);
+    }
+}
+
+/// saleor/saleor#4004: adding an item several times avoided the limit.
+#[tokio::test(flavor = "multi_thread")]
+async fn repeated_lines_share_the_limit_of_a_line() {
+    let (bench, tea) = open_shop().await;
+    bench.write(patch("/api/v2/config/checkout", 2, json!({"line_quantity_max": 1}))).await.expect(200);
+    let (guest, _) = guest_with(&bench, json!({"lines": items(&[(&tea, 1), (&tea, 1)])})).await;
+    guest.check_out(as_guest()).await.problem(409, "LIMIT_EXCEEDED");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_cheapest_method_is_found_after_discounts() {
+    let (bench, tea) = open_shop().await;
+    create(&bench, "/api/v2/promotions", json!({"code": "OFF", "type": "FIXED", "off_minor": 100})).await;
+    method(&bench, "POST", "CN", 300).await;
+    let zone = json!({"regions": ["CN"], "first": 1, "first_fee_minor": 900, "free_over_minor": 950});
+    let template = json!({"code": "AIR", "by": "QUANTITY", "zones": [zone]});
+    let (_, template) = create(&bench, "/api/v2/shipping-templates", template).await;
+    create(&bench, "/api/v2/shipping-methods", json!({"code": "AIR", "name": "Air", "template_id": template})).await;
+
+    for (quantity, total_minor) in [(1, 1_200), (2, 1_900)] {
+        let lines = items(&[(&tea, quantity)]);
+        let body = json!({"lines": lines, "destination": address(), "cheapest_shipping": true});
+        let (guest, cart) = guest_with(&bench, body).await;
+        check_prices(&guest, &cart, total_minor).await;
+
+        let again = change(&guest.cart, json!({"shipping_method_id": null, "cheapest_shipping": true}));
+        let cart = guest.send(again.header("consistency", "bounded")).await.expect(200);
+        check_prices(&guest, &cart, total_minor).await;
+    }
+}
+
+/// Shopify/storefront-api-examples#275: the cost in a response lacked the unit that was just added.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_response_has_the_prices_of_its_own_lines_also_in_a_retry() {
+    let (bench, tea) = open_shop().await;
+    let pot = bench.sku("POT", 500, 10).await;
+    let (_, cart) = guest_with(&bench, json!({"lines": items(&[(&tea, 1)])})).await;
+    let program = Shopper::new(&bench, SHOP_KEY.to_owned(), &cart);
+    let two = program.line(&tea, json!({"quantity": 2})).key("two");
+
+    check_prices(&program, &program.send(two.clone()).await.expect(200), 2_000).await;
+    check_prices(&program, &program.put(&pot, 1).await, 2_500).await;
+    assert_eq!(program.send(two).await.expect(200)["quote"]["totals"]["grand_total"], money(2_000));
+}

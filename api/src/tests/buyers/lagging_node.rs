@@ -11,7 +11,7 @@ use super::*;
 use crate::tests::{media::two_nodes_on, revocation::by_role};
 
 /// The id of the node that applies no entries, or 0.
-type HeldNode = Arc<AtomicU64>;
+pub type HeldNode = Arc<AtomicU64>;
 
 struct HeldRows {
     rows: MemRows,
@@ -56,6 +56,10 @@ impl Rows for HeldRows {
     }
 }
 
+pub fn held_disk(node: u64, held: &HeldNode) -> MemDisk {
+    MemDisk::with_rows(Arc::new(HeldRows { rows: MemRows::new(), node, held: Arc::clone(held) }))
+}
+
 struct LaggingPair {
     leader: Bench,
     follower: Bench,
@@ -65,8 +69,7 @@ struct LaggingPair {
 impl LaggingPair {
     async fn start(dir: &std::path::Path) -> Self {
         let held = HeldNode::default();
-        let disk =
-            |node| MemDisk::with_rows(Arc::new(HeldRows { rows: MemRows::new(), node, held: Arc::clone(&held) }));
+        let disk = |node| held_disk(node, &held);
         let (leader, follower) = by_role(two_nodes_on(dir, disk).await).await;
         Self { leader, follower, held }
     }
@@ -141,4 +144,16 @@ async fn a_written_change_is_neither_rejected_nor_shown_with_old_rows() {
     let is_written = guest.read().await["email"] == "bo@example.com";
     got.expect(if is_written { 504 } else { 503 });
     assert_eq!(pair.send(&guest, email("bo@example.com")).await.expect(200)["lines"][1]["code"], "POT");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_client_that_accepts_old_prices_still_gets_those_of_all_its_lines() {
+    let home = tempfile::tempdir().unwrap();
+    let pair = LaggingPair::start(home.path()).await;
+    let guest = Shopper::guest(&pair.leader).await;
+
+    pair.hold().await;
+    guest.put(&pair.leader.sku("TEA", 500, 10).await, 1).await;
+    let cheapest = change(&guest.cart, json!({"cheapest_shipping": true})).header("consistency", "bounded");
+    assert_eq!(pair.send(&guest, cheapest.key("one")).await.expect(200)["quote"]["totals"]["grand_total"], money(500));
 }

@@ -19,7 +19,7 @@ use agora_domain::{
     agents::Agent,
     document::{DocumentBody, DocumentId, RefusalCode},
     people::Permission,
-    pricing::{RuleStatus, ShippingMethod},
+    pricing::{Bill, RuleStatus, ShippingMethod},
     purchase::Purchase,
 };
 use http::Method;
@@ -67,7 +67,7 @@ async fn quote_shipping(mut call: Call) -> ApiResult<Reply> {
     let purchase = requested_purchase(&mut call).await?;
     let view = call.view(Reading::One).await?;
     let reply = call.price_basket(purchase.items.len(), move |call| {
-        let options = shipping_options(&call.api.shop, &view, &purchase, call.caller.is_buyer())?;
+        let options = shipping_options(&call.api.shop, &view, &purchase, None, call.caller.is_buyer())?;
         let options = options.map_err(|rejection| Box::new(Problem::from(&rejection)))?;
         Ok(Reply::json(Success::Ok, &ShippingOptions { data: options }).read(view.index(), view.staleness()))
     });
@@ -113,7 +113,7 @@ pub struct ShippingOptionView {
 }
 
 /// Returns the methods that deliver a purchase, the cheapest first. Each takes a whole quote,
-/// because discounts decide whether shipping is free.
+/// because discounts decide whether shipping is free. `own_bill` saves that of the purchase's own method.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -121,26 +121,34 @@ pub fn shipping_options(
     shop: &Shop,
     view: &ReadView,
     purchase: &Purchase,
+    own_bill: Option<&Bill>,
     for_visitor: bool,
 ) -> ApiResult<Result<Vec<ShippingOptionView>, Rejection>> {
     let rules = shop.rules()?;
     let methods = rules.pricing.set().shipping_methods.iter().filter(|(_, method)| method.status == RuleStatus::Active);
+    let (own, others): (Vec<_>, Vec<_>) =
+        methods.partition(|(id, _)| own_bill.is_some() && purchase.shipping_method == Some(**id));
     let purchases: Vec<Purchase> =
-        methods.clone().map(|(id, _)| Purchase { shipping_method: Some(*id), ..purchase.clone() }).collect();
+        others.iter().map(|(id, _)| Purchase { shipping_method: Some(**id), ..purchase.clone() }).collect();
     let options = &QuoteOptions { now_ms: shop.wall_ms(), simulation: None, for_visitor };
     let quotes = shop.quote_each(view, &purchases, options)?;
+
+    let mut bills: Vec<_> = own.into_iter().zip(own_bill).collect();
+    for (method, quote) in others.into_iter().zip(&quotes) {
+        match quote {
+            Ok(quote) => bills.push((method, &quote.priced.bill)),
+            Err(Rejection::Coded(refusal)) if refusal.code == RefusalCode::NotDeliverable.as_str() => {}
+            Err(rejection) => return Ok(Err(rejection.clone())),
+        }
+    }
+
     let mut options = BTreeMap::new();
-    for ((id, method), quote) in methods.zip(quotes) {
-        let bill = match quote {
-            Ok(quote) => quote.priced.bill,
-            Err(Rejection::Coded(refusal)) if refusal.code == RefusalCode::NotDeliverable.as_str() => continue,
-            Err(rejection) => return Ok(Err(rejection)),
-        };
-        let Some(shipping) = bill.shipping else { continue };
+    for ((id, method), bill) in bills {
+        let Some(shipping) = &bill.shipping else { continue };
         let option = ShippingOptionView {
             shipping_method_id: (*id).into(),
             code: method.code.clone(),
-            name: shipping.name,
+            name: shipping.name.clone(),
             fee: Money::new(shipping.fee_minor, bill.currency).into(),
             payable: Money::new(shipping.payable_minor, bill.currency).into(),
         };

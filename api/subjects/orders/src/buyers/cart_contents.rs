@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use agora_actors::{CartQuote, Consistency, ReadView};
+use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::identity::read,
     endpoint::Call,
@@ -30,8 +30,7 @@ use serde::Deserialize;
 
 use super::{
     cart_freshness::{accepted_age, recent_view},
-    cart_quote::{find_sku, is_for_sale, quote_cart},
-    cart_view::deliveries,
+    cart_quote::{CartPrices, find_sku, is_for_sale},
 };
 
 /// A guest's cart can begin with lines and choices. An account's takes only `invite_code`.
@@ -78,8 +77,8 @@ pub struct CartPatch {
 }
 
 impl CartPatch {
-    pub fn into_choices(self) -> ApiResult<Vec<CartChoice>> {
-        let mut check = Check::default();
+    /// A rejection also lists the errors that `check` has already.
+    pub fn into_choices(self, mut check: Check) -> ApiResult<Vec<CartChoice>> {
         let mut choices = Vec::new();
         if let Some(typed) = self.coupon_codes.0 {
             let codes = check_coupon_codes(&mut check, "", typed.unwrap_or_default());
@@ -104,10 +103,8 @@ impl CartPatch {
 }
 
 impl NewCart {
-    pub fn into_contents(self) -> ApiResult<CartContents> {
-        let mut check = Check::default();
-        let lines = self.lines.and_then(|lines| check.read("/lines", lines));
-        let lines = check.done(Some(lines.unwrap_or_default()))?;
+    pub fn into_contents(self, mut check: Check) -> ApiResult<CartContents> {
+        let lines = self.lines.and_then(|lines| check.read("/lines", lines)).unwrap_or_default();
 
         let patch = CartPatch {
             coupon_codes: Omittable(self.coupon_codes.map(Some)),
@@ -116,13 +113,13 @@ impl NewCart {
             email: Omittable(self.email.map(Some)),
             ..CartPatch::default()
         };
-        Ok(CartContents { lines, choices: patch.into_choices()?, cheapest_shipping: self.cheapest_shipping })
+        Ok(CartContents { lines, choices: patch.into_choices(check)?, cheapest_shipping: self.cheapest_shipping })
     }
 }
 
 impl CartContents {
-    /// Fills a new cart. Also returns the view from which its prices are.
-    pub async fn fill(self, call: &Call, mut cart: Cart) -> ApiResult<(Cart, ReadView)> {
+    /// Fills and prices a new cart.
+    pub async fn fill(self, call: &Call, mut cart: Cart) -> ApiResult<(Cart, CartPrices)> {
         let view;
         (cart.lines, view) = self.read_lines(call).await?;
         for choice in self.choices {
@@ -131,16 +128,14 @@ impl CartContents {
         check_codes(call, &mut cart.coupon_codes, &[]).await?;
 
         let pricing = call.price_basket(cart.lines.len(), move |call| {
-            let priced = quote_cart(call, &view, &cart)?;
+            let mut prices = CartPrices::new(call, view, &cart)?;
             for line in &mut cart.lines {
-                line.seen_price = priced.unit_price(line.sku_id).map_or(line.seen_price, Into::into);
+                line.seen_price = prices.priced.unit_price(line.sku_id).map_or(line.seen_price, Into::into);
             }
-            if self.cheapest_shipping
-                && let Some(choice) = cheapest_shipping(call, &view, &cart, &priced)?
-            {
-                cart.choose(choice);
+            if self.cheapest_shipping {
+                prices.choose_cheapest(call, &mut cart)?;
             }
-            Ok((cart, view))
+            Ok((cart, prices))
         });
         pricing.await
     }
@@ -175,19 +170,6 @@ impl CartContents {
 
         if withdrawn.is_empty() { Ok(lines) } else { Err(Box::new(Problem::from(&Rejection::NotSellable(withdrawn)))) }
     }
-}
-
-/// Returns the choice of the cheapest method; `None` if the cart's own delivers, or none does.
-pub fn cheapest_shipping(
-    call: &Call,
-    view: &ReadView,
-    cart: &Cart,
-    priced: &CartQuote,
-) -> ApiResult<Option<CartChoice>> {
-    let options = deliveries(call, view, priced)?;
-    let is_available = options.iter().any(|option| Some(option.shipping_method_id) == cart.shipping_method_id);
-    let cheapest = options.first().filter(|_| !is_available);
-    Ok(cheapest.map(|option| CartChoice::ShippingMethod(Some(option.shipping_method_id))))
 }
 
 /// Prepares the coupon codes that replace the `present` ones, and counts the guesses among them.

@@ -2,7 +2,8 @@
 //!
 //! The leader performs each change on the current cart. So an old view suffices before the write, unless
 //! the change depends on it or is rejected. The response is priced at the write's index, which follows
-//! everything that was acknowledged before the request.
+//! everything that was acknowledged before the request. Only a client with an [`accepted_age`] can get
+//! older prices.
 
 use std::time::Duration;
 

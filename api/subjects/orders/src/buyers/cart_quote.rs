@@ -1,11 +1,51 @@
 //! The SKUs and prices of a cart, as the client of a request may see them.
 
-use agora_actors::{CartQuote, ReadView};
+use agora_actors::{CartQuote, ReadView, purchase_of};
 use agora_api_base::{
     endpoint::Call,
     response::problem::{ApiResult, Problem},
 };
-use agora_domain::{Sku, SkuId, buyers::Cart, id::PrefixedId};
+use agora_api_pricing::quotes::{ShippingOptionView, shipping_options};
+use agora_domain::{
+    Sku, SkuId,
+    buyers::{Cart, CartChoice, CartStatus},
+    id::PrefixedId,
+    purchase::Purchase,
+};
+
+/// The prices of a cart in one view. A change that needs them before its write keeps them for its response.
+pub struct CartPrices {
+    pub view: ReadView,
+    pub priced: CartQuote,
+    /// The methods that deliver to the cart's destination, the cheapest first.
+    pub deliveries: Vec<ShippingOptionView>,
+    /// With `email`, all that a quote reads of a cart.
+    contents: Purchase,
+    email: Option<String>,
+}
+
+impl CartPrices {
+    pub fn new(call: &Call, view: ReadView, cart: &Cart) -> ApiResult<Self> {
+        let priced = quote_cart(call, &view, cart)?;
+        let deliveries = deliveries(call, &view, &priced)?;
+        Ok(Self { view, priced, deliveries, contents: purchase_of(cart), email: cart.email.clone() })
+    }
+
+    pub fn apply_to(&self, cart: &Cart) -> bool {
+        cart.status == CartStatus::Open && self.email == cart.email && self.contents == purchase_of(cart)
+    }
+
+    /// Gives the priced cart the cheapest method. Returns `None` if its own delivers, or none does.
+    pub fn choose_cheapest(&mut self, call: &Call, cart: &mut Cart) -> ApiResult<Option<CartChoice>> {
+        let is_available = self.deliveries.iter().any(|one| Some(one.shipping_method_id) == cart.shipping_method_id);
+        let Some(cheapest) = self.deliveries.first().filter(|_| !is_available) else { return Ok(None) };
+
+        cart.shipping_method_id = Some(cheapest.shipping_method_id);
+        self.priced = quote_cart(call, &self.view, cart)?;
+        self.contents = purchase_of(cart);
+        Ok(Some(CartChoice::ShippingMethod(cart.shipping_method_id)))
+    }
+}
 
 pub fn find_sku(view: &ReadView, id: SkuId) -> ApiResult<Sku> {
     view.sku(id)?.ok_or_else(|| Problem::not_found(SkuId::KIND, id.to_string()))
@@ -15,6 +55,14 @@ pub fn is_for_sale(call: &Call, view: &ReadView, sku: &Sku) -> ApiResult<bool> {
     view.is_for_sale(sku, call.caller.is_buyer()).map_err(Problem::storage)
 }
 
-pub fn quote_cart(call: &Call, view: &ReadView, cart: &Cart) -> ApiResult<CartQuote> {
+fn quote_cart(call: &Call, view: &ReadView, cart: &Cart) -> ApiResult<CartQuote> {
     call.api.shop.quote_cart(view, cart, call.caller.is_buyer()).map_err(Problem::storage)
+}
+
+fn deliveries(call: &Call, view: &ReadView, priced: &CartQuote) -> ApiResult<Vec<ShippingOptionView>> {
+    let bill = priced.quote.as_ref().map(|quote| &quote.priced.bill);
+    if bill.is_none() || priced.purchase.destination.is_none() {
+        return Ok(Vec::new());
+    }
+    Ok(shipping_options(&call.api.shop, view, &priced.purchase, bill, call.caller.is_buyer())?.unwrap_or_default())
 }

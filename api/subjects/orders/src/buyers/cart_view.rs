@@ -16,7 +16,7 @@ use agora_api_base::{
         buyers::{cart_access::StoredCart, language::buyer_language},
     },
 };
-use agora_api_pricing::quotes::{ShippingOptionView, shipping_options};
+use agora_api_pricing::quotes::ShippingOptionView;
 use agora_api_providers::registry::is_connected;
 use agora_domain::{
     AccountId, Money, OrderId, SkuId,
@@ -30,7 +30,7 @@ use agora_domain::{
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::cart_quote::quote_cart;
+use super::cart_quote::CartPrices;
 
 /// Number of orderable units at or below which a cart warns.
 const LOW_STOCK_UNITS: u64 = 5;
@@ -158,15 +158,20 @@ fn show_obstacle(obstacle: MethodObstacle, provider: PaymentMethod, priced: &Car
     }
 }
 
+/// Prices a cart, and returns the response with it.
+pub fn show_cart(call: &Call, view: ReadView, mut stored: StoredCart, success: Success) -> ApiResult<Reply> {
+    if stored.cart.status != CartStatus::Open {
+        stored.cart.lines.clear();
+    }
+    show_priced(call, CartPrices::new(call, view, &stored.cart)?, stored, success)
+}
+
 /// Returns the response with a cart. Only that for a new cart of a guest contains its token, so that
 /// a client that may only read cannot obtain it.
-pub fn show_cart(call: &Call, view: &ReadView, stored: StoredCart, success: Success) -> ApiResult<Reply> {
-    let StoredCart { id, version, mut cart } = stored;
-    if cart.status != CartStatus::Open {
-        cart.lines.clear();
-    }
+pub fn show_priced(call: &Call, prices: CartPrices, stored: StoredCart, success: Success) -> ApiResult<Reply> {
+    let StoredCart { id, version, cart } = stored;
+    let CartPrices { ref view, mut priced, deliveries, .. } = prices;
     let rules = call.api.shop.rules()?;
-    let mut priced = quote_cart(call, view, &cart)?;
     let mut lines: Vec<CartLineView> =
         cart.lines.iter().map(|line| show_line(view, &priced, line)).collect::<ApiResult<_>>()?;
     if let Some(language) = buyer_language(call)? {
@@ -203,7 +208,7 @@ pub fn show_cart(call: &Call, view: &ReadView, stored: StoredCart, success: Succ
         needs_country: rules.for_visitors().shipping(shipped).needs_country(),
         needs_address: rules.for_visitors().shipping(shipped).needs_address(),
         needs_shipping: rules.for_visitors().shipping(shipped).needs_shipping(),
-        shipping_methods: deliveries(call, view, &priced)?,
+        shipping_methods: deliveries,
         payment_methods,
         unavailable_payment_methods,
         warnings: warnings(view, &rules, &priced, &cart.lines, quantity_max)?,
@@ -245,14 +250,6 @@ fn show_line(view: &ReadView, priced: &CartQuote, line: &CartLine) -> ApiResult<
         picture: picture.map(str::to_owned),
         product_slug: product.map(|product| product.slug.clone()),
     })
-}
-
-/// Returns the shipping methods that deliver to the cart's destination.
-pub fn deliveries(call: &Call, view: &ReadView, priced: &CartQuote) -> ApiResult<Vec<ShippingOptionView>> {
-    if priced.quote.is_none() || priced.purchase.destination.is_none() {
-        return Ok(Vec::new());
-    }
-    Ok(shipping_options(&call.api.shop, view, &priced.purchase, call.caller.is_buyer())?.unwrap_or_default())
 }
 
 /// A line with more units than `quantity_max` has a warning in the quote, and discloses no stock.

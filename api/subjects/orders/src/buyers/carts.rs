@@ -35,10 +35,10 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{
-    cart_contents::{CartContents, CartPatch, NewCart, cheapest_shipping, check_codes, remove_repeats},
+    cart_contents::{CartContents, CartPatch, NewCart, check_codes, remove_repeats},
     cart_freshness::{RECENT_MAX, accepted_age, recent_cart, view_after},
-    cart_quote::{find_sku, is_for_sale, quote_cart},
-    cart_view::{CartView, show_cart},
+    cart_quote::{CartPrices, find_sku, is_for_sale},
+    cart_view::{CartView, show_cart, show_priced},
 };
 
 const ONE: &str = "/api/v2/carts/{cart_id}";
@@ -107,14 +107,14 @@ async fn open(mut call: Call) -> ApiResult<Reply> {
     let mut check = Check::default();
     let named = check.value("/user_id", given.user_id.take());
     let own = if let Principal::Customer(own) = call.principal() { Some(own) } else { None };
-    let account = check.done(Some(named))?.or(own);
+    let account = named.or(own);
     // An account also needs a cart when a guest signs in during the checkout.
     if account.is_none() {
         call.api.shop.admit_new_cart()?;
     }
 
     let typed_code = given.invite_code.take();
-    let contents = given.into_contents()?;
+    let contents = given.into_contents(check)?;
     if account.is_some() && contents != CartContents::default() {
         let message = "an account may have a cart already: open it without lines and choices, then change it";
         return Err(Problem::invalid(FieldError::body("", "INVALID", message)));
@@ -165,12 +165,13 @@ async fn create(
 ) -> ApiResult<Reply> {
     call.count_write()?;
     let now = Timestamp::clamped(call.api.shop.wall_ms());
-    let (mut cart, view) = contents.fill(call, Cart::new(account, now)).await?;
+    let (mut cart, prices) = contents.fill(call, Cart::new(account, now)).await?;
     cart.invite_code = invite_code.map(str::to_owned);
     count_size(call, &cart)?;
 
     let operation = DocumentOperation::Create(json_text(&cart.changed_at(now.ms())));
-    show_written(call, view, &write_unkeyed::<Cart>(call, None, None, operation).await?, Success::Created).await
+    let written = write_unkeyed::<Cart>(call, None, None, operation).await?;
+    show_predicted(call, prices, None, &written, Success::Created).await
 }
 
 async fn read(call: Call) -> ApiResult<Reply> {
@@ -183,7 +184,7 @@ async fn read(call: Call) -> ApiResult<Reply> {
 async fn patch(mut call: Call) -> ApiResult<Reply> {
     let given = parse::<CartPatch>(&call.body().await?)?;
     let wants_cheapest = given.cheapest_shipping;
-    let mut choices = given.into_choices()?;
+    let mut choices = given.into_choices(Check::default())?;
 
     // Codes are checked against those that the cart has.
     let has_codes =
@@ -194,7 +195,7 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
         _ => None,
     };
     let is_latest = recent.is_none();
-    let (StoredCart { id, mut cart, .. }, mut view) = match recent {
+    let (StoredCart { id, mut cart, .. }, view) = match recent {
         Some(recent) => recent,
         None => StoredCart::latest(&call).await?,
     };
@@ -218,25 +219,28 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     }
     count_size(&call, &cart)?;
 
-    if wants_cheapest {
-        for choice in &choices {
-            cart.choose(choice.clone());
-        }
-        let pricing = call.price_basket(cart.lines.len(), move |call| {
-            choices.extend(cheapest_shipping(call, &view, &cart, &quote_cart(call, &view, &cart)?)?);
-            Ok((choices, view))
-        });
-        (choices, view) = pricing.await?;
+    let write =
+        |key, choices| call.write_under(key, command(id, &CartAction::Choose(choices), call.api.shop.wall_ms()));
+    if !wants_cheapest {
+        let written = write(key_of(&call, id, &CartAction::Choose(requested))?, choices).await?;
+        let view = if is_latest { view } else { view_after(&call, &written).await? };
+        return show_written(&call, view, &written, Success::Ok).await;
     }
 
-    let key = if wants_cheapest {
-        call.key_of_content(json_text(&(id.to_string(), requested, "cheapest_shipping")).as_bytes())?
-    } else {
-        key_of(&call, id, &CartAction::Choose(requested))?
-    };
-    let written = call.write_under(key, command(id, &CartAction::Choose(choices), call.api.shop.wall_ms())).await?;
-    let view = if is_latest { view } else { view_after(&call, &written).await? };
-    show_written(&call, view, &written, Success::Ok).await
+    for choice in &choices {
+        cart.choose(choice.clone());
+    }
+    let pricing = call.price_basket(cart.lines.len(), move |call| {
+        let mut prices = CartPrices::new(call, view, &cart)?;
+        choices.extend(prices.choose_cheapest(call, &mut cart)?);
+        Ok((choices, prices))
+    });
+    let (choices, prices) = pricing.await?;
+
+    let key = call.key_of_content(json_text(&(id.to_string(), requested, "cheapest_shipping")).as_bytes())?;
+    let written = write(key, choices).await?;
+    let later = if is_latest { None } else { Some(view_after(&call, &written).await?) };
+    show_predicted(&call, prices, later, &written, Success::Ok).await
 }
 
 async fn put_line(mut call: Call) -> ApiResult<Reply> {
@@ -264,23 +268,23 @@ async fn set_line(call: &Call, quantity: u32) -> ApiResult<Reply> {
         return show_written(call, view_after(call, &written).await?, &written, Success::Ok).await;
     }
 
-    let (StoredCart { id, mut cart, .. }, mut view) = StoredCart::latest(call).await?;
+    let (StoredCart { id, mut cart, .. }, view) = StoredCart::latest(call).await?;
     let sku = find_sku(&view, sku_id)?;
-    let list_price = sku.terms.price;
-    let mut price = None;
-    if quantity > 0 && is_for_sale(call, &view, &sku)? {
-        cart.set_line(CartLine { sku_id, quantity, seen_price: list_price.into() });
-        let pricing = call.price_basket(cart.lines.len(), move |call| {
-            let quoted = quote_cart(call, &view, &cart)?.unit_price(sku_id);
-            Ok((Some(quoted.unwrap_or(list_price).into()), view, cart))
-        });
-        (price, view, cart) = pricing.await?;
+    let key = key_of(call, id, &action(None))?;
+    let write = |price| call.write_under(key, command(id, &action(price), call.api.shop.wall_ms()));
+    if quantity == 0 || !is_for_sale(call, &view, &sku)? {
+        count_size(call, &cart)?;
+        return show_written(call, view, &write(None).await?, Success::Ok).await;
     }
+
+    cart.set_line(CartLine { sku_id, quantity, seen_price: sku.terms.price.into() });
+    let pricing = call.price_basket(cart.lines.len(), move |call| Ok((CartPrices::new(call, view, &cart)?, cart)));
+    let (prices, cart) = pricing.await?;
     count_size(call, &cart)?;
 
-    let key = key_of(call, id, &action(None))?;
-    let written = call.write_under(key, command(id, &action(price), call.api.shop.wall_ms())).await?;
-    show_written(call, view, &written, Success::Ok).await
+    let price = prices.priced.unit_price(sku_id).unwrap_or(sku.terms.price);
+    let written = write(Some(price.into())).await?;
+    show_predicted(call, prices, None, &written, Success::Ok).await
 }
 
 /// A checkout is not counted, so a buyer who has reached the limit can still order.
@@ -314,13 +318,32 @@ async fn merge(mut call: Call) -> ApiResult<Reply> {
 
 async fn show_read(call: &Call, view: ReadView, stored: StoredCart, success: Success) -> ApiResult<Reply> {
     let lines = stored.cart.lines.len();
-    let show = move |call: &Call| Ok(show_cart(call, &view, stored, success)?.read(view.index(), view.staleness()));
+    let index = view.index();
+    let staleness = view.staleness();
+    let show = move |call: &Call| Ok(show_cart(call, view, stored, success)?.read(index, staleness));
     call.price_basket(lines, show).await
 }
 
 async fn show_written(call: &Call, view: ReadView, written: &Written, success: Success) -> ApiResult<Reply> {
     let stored = StoredCart::new(written_document(written)?)?;
-    let reply =
-        call.price_written(stored.cart.lines.len(), move |call| show_cart(call, &view, stored, success)).await?;
+    let reply = call.price_written(stored.cart.lines.len(), move |call| show_cart(call, view, stored, success)).await?;
     Ok(reply.written(written.index, written.replayed))
+}
+
+/// Shows a written cart with the prices from before the write. After a retry or a simultaneous change,
+/// it can have other contents. It is then priced again, in the `later` view if there is one.
+async fn show_predicted(
+    call: &Call,
+    prices: CartPrices,
+    later: Option<ReadView>,
+    written: &Written,
+    success: Success,
+) -> ApiResult<Reply> {
+    let stored = StoredCart::new(written_document(written)?)?;
+    if !prices.apply_to(&stored.cart) {
+        return show_written(call, later.unwrap_or(prices.view), written, success).await;
+    }
+
+    let reply = call.price_written(stored.cart.lines.len(), move |call| show_priced(call, prices, stored, success));
+    Ok(reply.await?.written(written.index, written.replayed))
 }
