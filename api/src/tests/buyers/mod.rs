@@ -11,6 +11,7 @@ mod identities;
 mod lagging_node;
 mod limits;
 mod mail_links;
+mod mail_rate;
 mod message_outages;
 mod new_guests;
 mod notifications;

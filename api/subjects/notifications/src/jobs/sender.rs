@@ -51,6 +51,9 @@ const LANES: [(Medium, &str); 6] = [
 /// Maximum number of simultaneous calls of a lane. That of robots makes one at a time, because a call
 /// also takes along the other alerts that wait.
 const CALLS_MAX: usize = 8;
+/// See [`Connector::uncommitted_max`]. Only the lane of ordinary e-mails has any: a repeated SMS costs
+/// money, and `WeChat` and robots plan a message from the results of earlier ones.
+const UNCOMMITTED_MAILS_MAX: usize = 56;
 /// Maximum number of simultaneous calls of [`Notification::ACCOUNT_LANE`].
 const ACCOUNT_CALLS_MAX: usize = 2;
 /// Maximum number of alerts in one message of a robot.
@@ -73,7 +76,8 @@ pub(super) fn start(api: &ApiState) {
     let start_lane = |number, name, calls_max, accepted_ms| {
         let config =
             LaneConfig { number, name, calls_max, timeout: TURN_TIMEOUT + SEND_TIMEOUT + Duration::from_secs(5) };
-        let sender = MessageSender { api: api.clone(), unpaid: Arc::clone(&unpaid), accepted_ms };
+        let uncommitted_max = if Medium::Email.lane() == Some(number) { UNCOMMITTED_MAILS_MAX } else { 0 };
+        let sender = MessageSender { api: api.clone(), unpaid: Arc::clone(&unpaid), accepted_ms, uncommitted_max };
         api.shop.start_lane(config, sender);
     };
     start_lane(Notification::ACCOUNT_LANE, "account_email", ACCOUNT_CALLS_MAX, Arc::clone(&mailed_ms));
@@ -89,6 +93,7 @@ struct MessageSender {
     unpaid: Arc<AnnouncedOrders>,
     /// Time of the last message that the service has accepted. Both lanes of e-mail share it.
     accepted_ms: Arc<AtomicI64>,
+    uncommitted_max: usize,
 }
 
 /// A message that is ready, and the requests that record it besides its own result.
@@ -292,6 +297,10 @@ impl MessageSender {
 impl Connector for MessageSender {
     fn run<'a>(&'a self, document: &'a Document, now_ms: i64) -> BoxFuture<'a, Result<CallResult, CallFailure>> {
         Box::pin(self.send(document, now_ms))
+    }
+
+    fn uncommitted_max(&self) -> usize {
+        self.uncommitted_max
     }
 
     fn failed(&self, document: &Document, failed: CallFailure, now_ms: i64) -> Option<Command> {
