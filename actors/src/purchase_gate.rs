@@ -89,6 +89,10 @@ impl PurchaseLoad {
         self.pending >= CROWD && self.slow_since.is_some_and(|since| self.last_end >= since + BURST_MAX)
     }
 
+    fn admits(&self, stage: PurchaseStage, admission_max: u64) -> bool {
+        self.has_room(stage, admission_max) && (stage == PurchaseStage::Begun || !self.is_overloaded())
+    }
+
     /// Half of the room is reserved for purchases that have begun.
     fn has_room(&self, stage: PurchaseStage, admission_max: u64) -> bool {
         self.pending < if stage == PurchaseStage::Begun { 2 * admission_max } else { admission_max }
@@ -111,8 +115,9 @@ impl PurchaseGate {
         self.load.lock().pending
     }
 
-    pub(crate) fn is_overloaded(&self) -> bool {
-        self.load.lock().is_overloaded()
+    /// Whether a node begins to work on a request of its own client.
+    pub(crate) fn admits(&self, stage: PurchaseStage) -> bool {
+        self.load.lock().admits(stage, self.admission_max)
     }
 
     /// Admits a write if there is room. One that may have been sent before counts as begun.
@@ -160,7 +165,7 @@ mod tests {
         for ms in 0..30_000 {
             let now = Duration::from_millis(ms);
             for _ in 0..arrivals_at_ms(ms) {
-                if load.is_overloaded() || !load.has_room(PurchaseStage::NewCart, 4_096) {
+                if !load.admits(PurchaseStage::NewCart, 4_096) {
                     rejected += 1;
                 } else {
                     load.begin(now);
@@ -174,7 +179,7 @@ mod tests {
                 if step == WRITES {
                     completed += 1;
                 } else {
-                    assert!(load.has_room(PurchaseStage::Begun, 4_096));
+                    assert!(load.admits(PurchaseStage::Begun, 4_096));
                     load.begin(now);
                     queue.push_back((now, step + 1));
                 }
@@ -189,6 +194,16 @@ mod tests {
         for per_ms in [1, 10] {
             let (completed, rejected) = serve(|_| per_ms);
             assert!(completed > 11_000 && rejected > 0, "{completed} completed, {rejected} rejected");
+        }
+    }
+
+    #[test]
+    fn writes_that_never_end_stop_new_carts_first_and_then_all_steps() {
+        let mut load = PurchaseLoad::default();
+        for pending in 0..=32 {
+            assert_eq!(load.admits(PurchaseStage::NewCart, 16), pending < 16);
+            assert_eq!(load.admits(PurchaseStage::Begun, 16), pending < 32);
+            load.begin(Duration::ZERO);
         }
     }
 

@@ -30,6 +30,7 @@ use crate::{
     machine::ShopMachine,
     metrics::{ShopCounters, ShopMetrics, WriteStages},
     node::ShopNode,
+    purchase_gate::PurchaseStage,
     quote::{CartQuote, Quote, QuoteOptions, Supply},
     read::ReadView,
     request::{Consistency, ReadError, WriteError, WriteRequest, Written},
@@ -390,13 +391,21 @@ impl Shop {
         self.inner.writes.admit(key_hash)
     }
 
+    /// Replaces [`Self::admit`] for the writes of a purchase that has begun, which have a higher limit.
+    ///
+    /// # Errors
+    /// [`WriteError::Overloaded`].
+    pub fn admit_purchase_step(&self, key_hash: impl FnOnce() -> u128) -> Result<(), WriteError> {
+        self.inner.writes.admit_purchase_step(key_hash)
+    }
+
     /// Rejects a new cart while the purchases that have begun need all the capacity.
     ///
     /// # Errors
     /// [`WriteError::Overloaded`].
     pub fn admit_new_cart(&self) -> Result<(), WriteError> {
         let node = &self.inner.node;
-        if node.gates.asked_purchases.is_overloaded() { Err(node.overloaded()) } else { Ok(()) }
+        if node.gates.asked_purchases.admits(PurchaseStage::NewCart) { Ok(()) } else { Err(node.overloaded()) }
     }
 
     /// Submits a write to the leader, on whichever node it is, and retries with the same key until

@@ -57,6 +57,14 @@ impl Submitter {
         Err(self.node.overloaded())
     }
 
+    /// See [`crate::Shop::admit_purchase_step`].
+    pub(crate) fn admit_purchase_step(&self, key_hash: impl FnOnce() -> u128) -> Result<(), WriteError> {
+        if self.node.gates.asked_purchases.admits(PurchaseStage::Begun) || self.leader.remembers(key_hash()) {
+            return Ok(());
+        }
+        Err(self.node.overloaded())
+    }
+
     /// See [`crate::Shop::submit`].
     pub(crate) async fn submit(&self, request: WriteRequest, deadline: Instant) -> Result<Written, WriteError> {
         let begun = self.node.now();

@@ -198,7 +198,9 @@ async fn run(
     if endpoint.is_keyed && !is_dry_run {
         let key = headers::idempotency_key(&parts.headers)?;
         let hash = || key_hash(caller.principal, endpoint.method.as_str(), endpoint.path, key);
-        if !continues_purchase(endpoint) {
+        if continues_purchase(endpoint) {
+            api.shop.admit_purchase_step(hash)?;
+        } else {
             api.shop.admit(hash)?;
         }
         // A file takes space before its write is submitted.
@@ -250,7 +252,7 @@ async fn run(
     }
 }
 
-/// Under overload, new carts are rejected instead of these writes.
+/// Under overload, new carts are rejected before these writes.
 fn continues_purchase(endpoint: &Endpoint) -> bool {
     endpoint.path.starts_with("/api/v2/carts/")
         || matches!(endpoint.operation, "createPayment" | "createPaymentByAlias")
