@@ -500,12 +500,13 @@ fn product(visit: &Visit, shop: &ShopFrame, rows: &StoreRows, name: &str) -> Api
         None => Vec::new(),
     };
     let related: Vec<_> = related.into_iter().filter(|tile| tile.id != product.id).take(RELATED_MAX).collect();
+    let is_sold_out = product::chosen_variant(visit, &product).is_some_and(|variant| variant.available_units == 0);
     let view = ProductPageContent {
         product: &product,
         categories: &categories,
         related: &related,
         rules: &rows.offers.rules,
-        announces_stock: rows.announces_stock,
+        announces_stock: is_sold_out && rows.announces_stock()?,
     };
     Ok(page(product::product_page(visit, shop, &view)))
 }

@@ -69,7 +69,6 @@ pub struct StoreRows {
     pub offers: ShownOffers,
     /// Without this, the storefront is only a catalogue.
     pub takes_orders: bool,
-    pub announces_stock: bool,
     pub look: Option<Arc<ShownLook>>,
 }
 
@@ -245,14 +244,17 @@ impl StoreRows {
         let offers = ShownOffers::new(&api.shop, &rows, customer)?;
         let takes_orders =
             offers.rules.checkout.public_checkout && api.shop.cluster().journal().feature_level() >= SELLING_LEVEL;
-        let announces_stock = announces_stock(api, &rows)?;
         let look = ShownLook::read(api, &rows)?;
         let version = api.tables.read_in(ViewExtent::Catalogue, |tables, index| {
             let version = PartVersion { stamps: [tables.products.stamp.0, 0], is_of_rows: index == rows.index() };
             (index >= rows.index()).then_some(version)
         });
         let (api, version) = (api.clone(), version.flatten());
-        Ok(Self { api, rows, version, translated: None, settings, offers, takes_orders, announces_stock, look })
+        Ok(Self { api, rows, version, translated: None, settings, offers, takes_orders, look })
+    }
+
+    pub fn announces_stock(&self) -> ApiResult<bool> {
+        announces_stock(&self.api, &self.rows)
     }
 
     /// Whether the index of products is at least as recent as the rows.

@@ -50,6 +50,8 @@ pub struct LiveListeners {
     by_topic: HashMap<LiveTopic, BTreeMap<u64, LiveListener>>,
     /// The topics of several accounts that have listeners, by the topic of each account.
     joint: HashMap<LiveTopic, BTreeSet<LiveTopic>>,
+    /// Number of topics in `by_topic` that are single orders.
+    order_topics: usize,
     /// Number of listeners that were removed because their queue was full.
     pub overflowed: u64,
 }
@@ -64,7 +66,9 @@ impl LiveListeners {
         types: TypeFilter,
     ) -> mpsc::Receiver<EntryNotices> {
         let (queue, receiver) = mpsc::channel(QUEUE_ENTRIES_MAX);
-        self.by_topic.entry(topic).or_default().insert(id, LiveListener { caller, types, queue });
+        let listeners = self.by_topic.entry(topic).or_default();
+        self.order_topics += usize::from(listeners.is_empty() && matches!(topic, LiveTopic::Order(_)));
+        listeners.insert(id, LiveListener { caller, types, queue });
         for part in topic.parts() {
             self.joint.entry(part).or_default().insert(topic);
         }
@@ -78,6 +82,7 @@ impl LiveListeners {
             return;
         }
         self.by_topic.remove(&topic);
+        self.order_topics -= usize::from(matches!(topic, LiveTopic::Order(_)));
         for part in topic.parts() {
             let mut others = self.joint.remove(&part).unwrap_or_default();
             others.remove(&topic);
@@ -95,6 +100,7 @@ impl LiveListeners {
     pub fn clear(&mut self) {
         self.by_topic.clear();
         self.joint.clear();
+        self.order_topics = 0;
     }
 
     pub fn want_hints(&self) -> bool {
@@ -107,7 +113,7 @@ impl LiveListeners {
 
     /// Guests listen only to single orders.
     pub fn want_accounts(&self) -> bool {
-        self.by_topic.keys().any(|topic| matches!(topic, LiveTopic::Account(_) | LiveTopic::Accounts(..)))
+        self.by_topic.len() > self.order_topics + usize::from(self.want_hints())
     }
 
     /// Removes a listener whose queue is full, so that it never receives what follows a lost notice.
@@ -132,6 +138,25 @@ mod tests {
     use tokio::sync::mpsc::error::TryRecvError;
 
     use super::*;
+
+    #[test]
+    fn accounts_are_wanted_only_while_one_has_a_listener() {
+        let order = LiveTopic::Order(OrderId(Uid(1)));
+        let account = LiveTopic::Account(AccountId(Uid(1)));
+        let mut listeners = LiveListeners::default();
+        listeners.add(order, 0, Caller::ANYONE, TypeFilter::default());
+        listeners.clear();
+
+        let sockets = [(order, 1), (order, 2), (LiveTopic::Hints, 3), (account, 4)];
+        for (topic, id) in sockets {
+            listeners.add(topic, id, Caller::ANYONE, TypeFilter::default());
+            assert_eq!(listeners.want_accounts(), topic == account);
+        }
+        for (topic, id) in sockets {
+            listeners.remove(topic, id);
+            assert_eq!(listeners.want_accounts(), topic != account);
+        }
+    }
 
     #[test]
     fn a_queue_that_nobody_reads_ends_without_a_gap_and_delays_no_other() {

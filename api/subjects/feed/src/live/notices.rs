@@ -17,6 +17,7 @@ use agora_domain::{
     document::{DocumentBody, DocumentId},
     fulfilment::Shipment,
     id::PrefixedId,
+    json_reader::from_json,
     messages::Medium,
     payments::{Payment, Refund},
 };
@@ -127,7 +128,7 @@ fn order_of(event: &DocumentEvent) -> Option<(OrderId, (&'static str, &'static s
     let shown = [&Payment::KIND, &Refund::KIND, &Shipment::KIND, &Aftersale::KIND];
     let kind = shown.into_iter().find(|shown| shown.number == *kind)?;
 
-    let OrderReference { order_id } = serde_json::from_str(body).ok()?;
+    let OrderReference { order_id } = from_json(body).ok()?;
     Some((OrderId::parse_prefixed(order_id).ok()?, (kind.name, kind.id_prefix)))
 }
 
