@@ -8,6 +8,8 @@ import { keepGuestOrder, memory } from './memory.js';
 
 /** Time for which a page may begin with the cart that an earlier one has received. */
 const SEEN_CART_MS = 1_800_000;
+/** Time for which the page of an order may begin with the response to its checkout. */
+const PLACED_ORDER_MS = 30_000;
 
 /** `undefined` until it is loaded, `null` if the buyer has none. */
 export const cart = signal(/** @type {any} */ (undefined));
@@ -199,7 +201,7 @@ export const checkOut = details =>
     try {
       const order = await send('POST', `/carts/${id}/checkout`, { ...details, cart_version: version }, token);
       if (order.order_token) keepGuestOrder(order.order_no, order.order_token);
-      if (hasShownNames(order)) memory.placedOrder.set(order);
+      if (hasShownNames(order)) memory.placedOrder.set({ order, until: Date.now() + PLACED_ORDER_MS });
       return finish(order.order_no);
     } catch (/** @type {any} */ problem) {
       if (problem.isTemporary) throw problem;

@@ -85,9 +85,9 @@ export async function load() {
 
 /** Reads the order, unless the checkout has just left it here. */
 function readFirst() {
-  const placed = memory.placedOrder.get();
+  const { order: placed, until } = memory.placedOrder.get() ?? {};
   memory.placedOrder.clear();
-  isFollowed = placed?.order_no === no;
+  isFollowed = placed?.order_no === no && until > Date.now();
   if (!isFollowed) return read();
 
   index = placed.log_index;

@@ -33,11 +33,14 @@ export const memory = {
   openid: slot(sessionStorage, 'openid'),
   /** The cart of a checkout whose outcome is unknown. */
   pendingCheckout: slot(sessionStorage, 'checkout'),
-  /** The response to a checkout, until the page of the order takes it. */
+  /** The response to a checkout, and the time until which the page of the order may take it. */
   placedOrder: slot(sessionStorage, 'placed'),
   /** An agent's withdrawal, delivery or restock whose outcome is unknown, with its key. */
   unsettled: slot(sessionStorage, 'unsettled'),
 };
+
+// It has the buyer's address, and its page may never be opened.
+if (memory.placedOrder.get()?.until <= Date.now()) memory.placedOrder.clear();
 
 const GUEST_ORDERS_MAX = 20;
 
