@@ -23,14 +23,19 @@ use crate::{engine::wait, ground::Ground};
 
 /// Time without a mail after which the remaining ones count as missing.
 const SILENCE_MAX: Duration = Duration::from_secs(30);
+/// Maximum number of guests who have ordered and have no mail. A run with more fails.
+const GUESTS_MAX: usize = 1_000_000;
 
 #[derive(Default)]
 pub struct GuestMail {
     /// Addresses of the guests who have paid, and have no mail yet.
     awaited: RefCell<BTreeSet<String>>,
-    /// Addresses whose mail was faster than the response to their guest.
-    early: RefCell<BTreeSet<String>>,
+    /// Addresses of the guests who have ordered. A mail can be faster than the response to their payment.
+    paying: RefCell<BTreeSet<String>>,
+    has_overflowed: Cell<bool>,
     received: Cell<u64>,
+    /// Number of mails beyond one for each order. A change of the leader may cause some.
+    duplicates: Cell<u64>,
     /// Number of mails that were outstanding after the load, and the time that they took.
     backlog: Cell<(usize, Duration)>,
 }
@@ -81,13 +86,22 @@ impl GuestMail {
 
     fn receive(&self, address: &str) {
         self.received.set(self.received.get() + 1);
-        if !self.awaited.borrow_mut().remove(address) {
-            self.early.borrow_mut().insert(address.to_owned());
+        if !self.awaited.borrow_mut().remove(address) && !self.paying.borrow_mut().remove(address) {
+            self.duplicates.set(self.duplicates.get() + 1);
+        }
+    }
+
+    pub fn note_order_of(&self, address: &str) {
+        let mut paying = self.paying.borrow_mut();
+        if paying.len() + self.outstanding() < GUESTS_MAX {
+            paying.insert(address.to_owned());
+        } else {
+            self.has_overflowed.set(true);
         }
     }
 
     pub fn expect_for(&self, address: &str) {
-        if !self.early.borrow_mut().remove(address) {
+        if self.paying.borrow_mut().remove(address) {
             self.awaited.borrow_mut().insert(address.to_owned());
         }
     }
@@ -113,13 +127,14 @@ impl GuestMail {
 
     /// Returns the line for the report, or an error if a mail is missing.
     pub async fn verify(&self) -> anyhow::Result<(String, String)> {
+        ensure!(!self.has_overflowed.get(), "more than {GUESTS_MAX} guests were without a mail at once");
         self.drain().await;
         ensure!(self.outstanding() == 0, "{} guests have paid and received no mail", self.outstanding());
 
         let (late, took) = self.backlog.get();
         let line =
             format!("{}, of which {late} in the {:.1} s after the load", self.received.get(), took.as_secs_f64());
-        Ok(("mails".to_owned(), line))
+        Ok(("mails".to_owned(), format!("{line}; duplicates: {}", self.duplicates.get())))
     }
 }
 
@@ -133,6 +148,8 @@ mod tests {
     async fn each_guest_needs_a_complete_mail_of_their_own() {
         let mail = GuestMail::default();
         let send = |text: &'static str| mail.serve(join(text.as_bytes(), sink()));
+        mail.note_order_of("a");
+        mail.note_order_of("b");
 
         send("RCPT TO:<a>\r\nDATA\r\n.\r\nRCPT TO:<a>\r\nDATA\r\n.\r\n").await.unwrap();
         mail.expect_for("a");
@@ -141,6 +158,6 @@ mod tests {
         assert_eq!(mail.verify().await.unwrap_err().to_string(), "1 guests have paid and received no mail");
 
         send("RCPT TO:<b>\r\nDATA\r\nPaid\r\n.\r\n").await.unwrap();
-        mail.verify().await.unwrap();
+        assert!(mail.verify().await.unwrap().1.ends_with("duplicates: 1"));
     }
 }

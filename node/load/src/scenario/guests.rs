@@ -211,11 +211,16 @@ impl GuestLine {
                 ("version", number(b"\"version\":")?),
             ]),
             "delivery" => values.extend([("version", number(b"\"version\":")?)]),
-            "order" => values.extend([
-                ("order", text(b"\"order_no\":\"")?),
-                ("token", text(b"\"order_token\":\"")?),
-                ("index", number(b"\"log_index\":")?),
-            ]),
+            "order" => {
+                values.extend([
+                    ("order", text(b"\"order_no\":\"")?),
+                    ("token", text(b"\"order_token\":\"")?),
+                    ("index", number(b"\"log_index\":")?),
+                ]);
+                if let Some(mail) = &self.shop.mail {
+                    mail.note_order_of(&values["email"]);
+                }
+            }
             "ticket" => values.extend([("ticket", text(b"\"ticket\":\"")?)]),
             "payment" => values.extend([("payment", text(b"\"pay_no\":\"")?)]),
             "capture" if text(b"\"status\":\"")? != "CAPTURED" => return None,
