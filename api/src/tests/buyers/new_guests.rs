@@ -76,3 +76,57 @@ async fn an_upgrade_changes_neither_the_events_of_a_purchase_nor_its_retries() {
     assert_eq!(buy(&early, "ada@example.com").await.1, [true, true]);
     assert_eq!(buy(&Shopper::guest(&bench).await, "bo@example.com").await, before);
 }
+
+async fn customer_of(bench: &Bench, order: &Value) -> Value {
+    bench.send(get(&format!("/api/v2/customers/{}", text(&order["user_id"])))).await.expect(200)
+}
+
+/// HotcakesCommerce/hotcakes-commerce-core#239: capitals were rejected. Sylius/Sylius#13201: the second
+/// order failed. coreshop/CoreShop#2217: it overwrote the customer. PrestaShop/PrestaShop#14262: it lost its address.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_second_order_finds_an_account_that_began_with_capitals_and_keeps_its_name() {
+    let (bench, tea) = open_shop().await;
+    for (email, name) in [("Ada@Example.com", "Ada"), ("ada@example.com", "Bo")] {
+        let mut body = json!({"email": email, "payment_provider": "mock", "address": address()});
+        body["address"]["name"] = name.into();
+        let order = guest_with_one(&bench, &tea).await.check_out(body).await.expect(201);
+
+        assert_eq!(order["address"]["name"], name);
+        assert_eq!(customer_of(&bench, &order).await["name"], "Ada");
+    }
+}
+
+/// Sylius/Sylius#8586: the correction changed another customer. litecart/litecart#85: it was impossible.
+#[tokio::test(flavor = "multi_thread")]
+async fn an_address_that_is_corrected_at_the_checkout_gets_its_own_account() {
+    let (bench, tea) = open_shop().await;
+    let first = guest_with_one(&bench, &tea).await.check_out(as_guest()).await.expect(201);
+
+    let guest = guest_with_one(&bench, &tea).await;
+    guest.send(change(&guest.cart, json!({"email": "ada@example.com"}))).await.expect(200);
+    let second = guest.check_out(json!({"email": "bo@example.com", "payment_provider": "mock"})).await.expect(201);
+
+    assert_eq!(customer_of(&bench, &first).await["email"], "ada@example.com");
+    assert_eq!(customer_of(&bench, &second).await["email"], "bo@example.com");
+}
+
+/// PrestaShop/PrestaShop#23007, vendurehq/vendure#762: the customer had to sign in.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_registered_address_orders_as_a_guest_outside_its_account() {
+    let (bench, tea) = open_shop().await;
+    let (_, account) = Shopper::customer(&bench, "ada@example.com").await;
+
+    let order = guest_with_one(&bench, &tea).await.check_out(as_guest()).await.expect(201);
+    assert_ne!(text(&order["user_id"]), account);
+}
+
+/// lightspeedretail/webstore#621: the address was taken. PrestaShop/PrestaShop#15605: the order was lost.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_guest_who_registers_still_opens_the_order() {
+    let (bench, tea) = open_shop().await;
+    let order = guest_with_one(&bench, &tea).await.check_out(as_guest()).await.expect(201);
+    bench.send(registration("ada@example.com")).await.expect(201);
+
+    let read = get(&format!("/api/v2/orders/{}", text(&order["order_no"])));
+    bench.send(with(read, &text(&order["order_token"]))).await.expect(200);
+}
