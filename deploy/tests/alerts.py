@@ -134,7 +134,7 @@ def n8_full_disks(shop: Shop) -> None:
 
 def n10_truncated_log(shop: Shop) -> None:
     kill(shop.last)
-    for file in shop.last.data.glob("log.*"):
+    for file in filter(Path.is_file, shop.last.data.glob("log.*")):
         os.truncate(file, file.stat().st_size // 2)
     shop.last.start()
     shop.expect("NodeLost")
