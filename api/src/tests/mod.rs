@@ -271,7 +271,14 @@ impl Bench {
     }
 
     async fn started_by(start: fn(Shop, ApiConfig) -> ApiState, config: ApiConfig, world: World) -> Self {
-        let raft = RaftConfig { node_id: 1, cluster: "test".to_owned(), ..RaftConfig::default() };
+        // A test may hold back the rows of its only node, which must go on leading.
+        let raft = RaftConfig {
+            node_id: 1,
+            cluster: "test".to_owned(),
+            stall_hand_over_ms: 20_000,
+            stall_exit_ms: 60_000,
+            ..RaftConfig::default()
+        };
         let me = Member { id: 1, peer_addr: "127.0.0.1:0".to_owned(), http_addr: "127.0.0.1:0".to_owned() };
         let boot = Boot::Create { lineage: 7, members: vec![me] };
         let is_inline = matches!(world.exec, agora_raft::Exec::Inline);

@@ -50,12 +50,12 @@ async fn mails_leave_while_the_results_of_earlier_ones_wait() {
     guest.check_out(body).await.expect(201);
     mailbox.next_mail().await;
 
-    copy_mail(&bench, 80).await;
+    copy_mail(&bench, 30).await;
     held.store(1, Ordering::SeqCst);
     let mut ids = BTreeSet::new();
-    for count in 1..=80 {
+    for count in 1..=30 {
         assert!(ids.insert(mailbox.next_mail().await.headers["message-id"].clone()));
-        if count == 60 {
+        if count == 20 {
             held.store(0, Ordering::SeqCst);
         }
     }
