@@ -162,6 +162,7 @@ impl SalesGrouping<'_, '_> {
 
     /// Returns the `limit` groups of each currency in which `figure` has the lowest sum.
     pub fn rank(mut self, range: [i64; 2], figure: &dyn Fn(&FactSums) -> i64, limit: usize) -> ApiResult<KeptGroups> {
+        assert!(!self.filter.selection.is_from_stock, "only drills select from stock, and they do not rank");
         let mut ranking = FactRanking::new(self.excluded(), figure);
         self.scan(&range, ranking.columns(), &mut |this, batch| {
             this.classifying(&mut |_| 0, &mut |classify| ranking.add(batch, classify))?;
