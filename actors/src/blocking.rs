@@ -2,7 +2,10 @@
 
 use std::any::Any;
 
-use tokio::task::{JoinError, JoinHandle};
+use tokio::{
+    runtime::{Handle, RuntimeFlavor},
+    task::{JoinError, JoinHandle},
+};
 
 type AnyResult = Box<dyn Any + Send>;
 
@@ -11,6 +14,12 @@ pub fn spawn_blocking<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> impl Future<Output = Result<T, JoinError>> + Send + 'static {
     result_of(spawn(Box::new(move || Box::new(work()))))
+}
+
+/// Runs work that borrows its data. The other tasks of this thread move to another, if the runtime has several.
+pub fn block_in_place<T>(work: impl FnOnce() -> T) -> T {
+    let has_workers = Handle::try_current().is_ok_and(|own| own.runtime_flavor() == RuntimeFlavor::MultiThread);
+    if has_workers { tokio::task::block_in_place(work) } else { work() }
 }
 
 #[inline(never)]

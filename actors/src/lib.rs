@@ -95,7 +95,7 @@ mod together;
 pub use self::network::network_of;
 pub use agora_domain as domain;
 pub use agora_raft::{BoxFuture, Member, MembershipError, RaftConfig, StartError, World};
-pub use blocking::spawn_blocking;
+pub use blocking::{block_in_place, spawn_blocking};
 pub use config::ShopConfig;
 pub use feed_reader::FeedReader;
 pub use jobs::{Job, JobResult};

@@ -11,10 +11,7 @@ use std::{
 use agora_apply::archive::{FeedSegment, SegmentStore, unavailable};
 use agora_storage::{Result, rows::Row};
 use parking_lot::Mutex;
-use tokio::{
-    runtime::{Handle, RuntimeFlavor},
-    sync::{OwnedSemaphorePermit, Semaphore},
-};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::{error::ArchiveError, repository::Repository};
 
@@ -104,8 +101,7 @@ impl SegmentStore for FeedStore {
         if let Some(rows) = self.cached(segment) {
             return Ok(rows);
         }
-        let has_workers = Handle::try_current().is_ok_and(|own| own.runtime_flavor() == RuntimeFlavor::MultiThread);
-        if has_workers { tokio::task::block_in_place(|| self.load(segment)) } else { self.load(segment) }
+        agora_actors::block_in_place(|| self.load(segment))
     }
 
     fn read_once(&self, segment: &FeedSegment) -> Result<Vec<Row>> {

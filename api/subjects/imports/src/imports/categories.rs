@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use agora_actors::{ReadView, Written};
+use agora_actors::{ReadView, Written, block_in_place};
 use agora_api_base::{documents::json_text, request::fingerprint::fingerprint, response::problem::ApiResult};
 use agora_domain::{
     Answer, Command, KeyRef,
@@ -36,10 +36,12 @@ impl Categories {
     pub async fn make(writer: &ImportWriter, catalogue: &Catalogue) -> Result<Self, StoppedImport> {
         let mut paths = BTreeSet::new();
         let mut hidden = BTreeSet::new();
-        for product in catalogue.products() {
-            paths.extend(product.categories);
-            hidden.extend(product.hidden_categories.iter().map(|path| category_levels(path)));
-        }
+        block_in_place(|| {
+            for product in catalogue.products() {
+                paths.extend(product.categories);
+                hidden.extend(product.hidden_categories.iter().map(|path| category_levels(path)));
+            }
+        });
 
         let categories = &catalogue.categories;
         let own_rows: HashMap<Vec<String>, &ImportedCategory> =

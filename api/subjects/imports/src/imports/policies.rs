@@ -1,7 +1,7 @@
 //! Limits, bundles, safety stock and names of new SKUs. They are written directly after the products, when all
 //! components exist.
 
-use agora_actors::ReadView;
+use agora_actors::{ReadView, block_in_place};
 use agora_api_base::{documents::json_text, response::problem::ApiResult};
 use agora_domain::{
     Command, Uid,
@@ -21,10 +21,10 @@ use super::{
 /// # Errors
 /// [`StoppedImport`]
 pub async fn write(writer: &ImportWriter, catalogue: &Catalogue) -> Result<Vec<RowIssue>, StoppedImport> {
-    let variants: Vec<_> = (0..)
+    let variants = (0..)
         .zip(catalogue.variants())
-        .filter(|(_, variant)| variant.policy.is_some() || variant.safety.is_some() || variant.sku_name.is_some())
-        .collect();
+        .filter(|(_, variant)| variant.policy.is_some() || variant.safety.is_some() || variant.sku_name.is_some());
+    let variants: Vec<_> = block_in_place(|| variants.collect());
     let (import, locations) = (writer.import, ShopLocations::of(&writer.api.shop)?);
     let mut issues = Vec::new();
     for (number, variant) in variants {

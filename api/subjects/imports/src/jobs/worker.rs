@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
-use agora_actors::JobResult;
+use agora_actors::{JobResult, block_in_place};
 use agora_api_base::{
     documents::{
         json_text,
@@ -126,7 +126,7 @@ async fn work(api: &ApiState, id: Uid, import: Import) -> Result<(), StoppedImpo
     let mut progress = ImportProgress::after(&import, IssueLog::resume(&writer, import.done).await?);
     let result = match load(api, &import).await {
         // Steps are known by their numbers, so others would be skipped in place of those that were done.
-        Ok(file) if writer.is_resumed && steps(&file.catalogue, import.pictures) != import.total => {
+        Ok(file) if writer.is_resumed && block_in_place(|| steps(&file.catalogue, import.pictures)) != import.total => {
             let message = "the import was begun by a release that reads the file differently: start it again";
             Err(StoppedImport::Failed(message.to_owned()))
         }
@@ -158,7 +158,7 @@ async fn load(api: &ApiState, import: &Import) -> Result<ReadFile, StoppedImport
     match file.into_contents(api, answers).await {
         Ok(mut file) => {
             let rules = api.shop.rules()?;
-            products::check_tax_classes(&mut file, &rules);
+            block_in_place(|| products::check_tax_classes(&mut file, &rules));
             Ok(file)
         }
         Err(problem) if problem.code == Code::Internal => Err(problem.into()),
@@ -196,18 +196,19 @@ async fn steps_of(
     let is_over = progress.done >= file.catalogue.products.len().max(1) as u64;
     let categories = if is_over { Categories::default() } else { Categories::make(writer, &file.catalogue).await? };
     let records = Records::prepare(&writer.api, file, writer.requester.actor.to_string()).await?;
-    let contents = Contents {
+    let locations = ShopLocations::of(&writer.api.shop)?;
+    let contents = block_in_place(|| Contents {
         file,
         records,
         categories,
         stock: file.catalogue.stock_targets(),
-        locations: ShopLocations::of(&writer.api.shop)?,
+        locations,
         prices: own_prices(&file.catalogue).collect(),
         price_lists: file.catalogue.price_lists().into_iter().map(Arc::new).collect(),
         pictured: if import.pictures { pictured(&file.catalogue).collect() } else { Vec::new() },
         servers: PictureServers::default(),
         changes_prices: import.update_prices,
-    };
+    });
     let total = contents.total();
     let (mut next, mut is_open, mut pending) = (progress.done, true, FuturesOrdered::new());
     let mut reports = interval(REPORT_INTERVAL);
