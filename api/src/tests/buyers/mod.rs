@@ -16,6 +16,7 @@ mod message_outages;
 mod new_guests;
 mod notifications;
 mod notified_scenes;
+mod overload;
 mod pages;
 mod past_orders;
 mod printed_codes;
