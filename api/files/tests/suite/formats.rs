@@ -375,7 +375,8 @@ fn products_in_the_form_of_shopify_have_the_same_variants() {
     for (_, bytes) in exported(&file, ProductLayout::Shopify { currency }) {
         let again = read_bytes(&bytes, &answers("EUR")).unwrap();
         check(&again, "shopify_products", &short(&file).iter().map(String::as_str).collect::<Vec<_>>(), &[]);
-        let (old, new) = (&file.catalogue.products[0].unpack(), &again.catalogue.products[0].unpack());
+        let old = file.catalogue.products[0].unpack();
+        let new = again.catalogue.products[0].unpack();
         assert_eq!((&new.title, &new.pictures, &new.attributes), (&old.title, &old.pictures, &old.attributes));
         assert_eq!(new.request(&[]).body["description"], old.description);
     }
