@@ -94,7 +94,7 @@ mod together;
 
 pub use self::network::network_of;
 pub use agora_domain as domain;
-pub use agora_raft::{BoxFuture, Member, MembershipError, RaftConfig, StartError, World};
+pub use agora_raft::{BoxFuture, JOURNAL_WAIT_MAX, Member, MembershipError, RaftConfig, StartError, World};
 pub use blocking::{block_in_place, spawn_blocking};
 pub use config::ShopConfig;
 pub use feed_reader::FeedReader;

@@ -33,3 +33,4 @@ pub use self::gate::Reign;
 pub(crate) use self::gate::{ReignGate, Settings};
 pub(crate) use self::handle::deliver;
 pub use self::handle::{Journal, Pending};
+pub use self::pace::JOURNAL_WAIT_MAX;

@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 /// Maximum time for which the next entry waits.
-const WAIT_MAX: Duration = Duration::from_millis(6);
+pub const JOURNAL_WAIT_MAX: Duration = Duration::from_millis(6);
 /// Minimum number of answered and queued transactions at which the journal counts as busy.
 const BUSY_COUNT_MIN: usize = 6;
 
@@ -27,7 +27,7 @@ impl Pace {
     pub(super) fn after(count: usize, closed: Duration, now: Duration) -> Self {
         let took = now.saturating_sub(closed);
         let expected_count = if count < BUSY_COUNT_MIN { 0 } else { count };
-        Self { took, expected_count, until: now + (4 * took).min(WAIT_MAX) }
+        Self { took, expected_count, until: now + (4 * took).min(JOURNAL_WAIT_MAX) }
     }
 
     pub(super) fn is_busy(self) -> bool {

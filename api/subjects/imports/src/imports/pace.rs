@@ -6,6 +6,7 @@
 
 use std::time::Duration;
 
+use agora_actors::JOURNAL_WAIT_MAX;
 use parking_lot::Mutex;
 
 /// Number of writes that are always allowed, so that an import ends even in a busy shop.
@@ -15,7 +16,9 @@ const WRITES_MAX: f64 = 64.0;
 const LATENCY_FACTOR: f64 = 2.5;
 /// The latency may be higher by this, in seconds. After the import has reduced its writes, the journal waits
 /// so long for the missing ones. If that counted as load, each reduction would cause the next.
-const JOURNAL_WAIT_S: f64 = 0.008;
+const JOURNAL_WAIT_S: f64 = JOURNAL_WAIT_MAX.as_secs_f64() + TIMER_MARGIN_S;
+/// Time by which the timer of the journal may be late, in seconds.
+const TIMER_MARGIN_S: f64 = 0.002;
 /// Number of writes over which the latency is averaged.
 const AVERAGED: f64 = 32.0;
 /// By this factor, the lowest latency rises with each write, until a lower one is measured again. So
