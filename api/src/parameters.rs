@@ -32,7 +32,7 @@ pub fn of(endpoint: &Endpoint) -> Vec<Value> {
         ("Min-Index", is_read),
     ];
     let headers = headers.into_iter().filter(|(_, applies)| *applies).map(|(name, _)| shared("parameters", name));
-    let of_cart = matches!(endpoint.operation, "openCart" | "changeCart").then(cart_consistency);
+    let of_cart = (endpoint.operation == "openCart").then(cart_consistency);
     in_path.chain(in_query).chain(headers).chain(of_cart).collect()
 }
 

@@ -9,7 +9,7 @@ fn filled(body: Value) -> Ask {
     post("/api/v2/carts", body).without("authorization").from("203.0.113.1")
 }
 
-async fn method(bench: &Bench, code: &str, region: &str, fee_minor: i64) -> Value {
+pub(super) async fn method(bench: &Bench, code: &str, region: &str, fee_minor: i64) -> Value {
     let zone = json!({"regions": [region], "first": 1, "first_fee_minor": fee_minor});
     let template = json!({"code": code, "by": "QUANTITY", "zones": [zone]});
     let (_, template) = create(bench, "/api/v2/shipping-templates", template).await;

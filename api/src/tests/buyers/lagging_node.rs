@@ -7,11 +7,20 @@ use agora_storage::{
     rows::{RowStats, RowView, Rows},
 };
 
-use super::*;
+use super::{filled_carts::method, *};
 use crate::tests::{media::two_nodes_on, revocation::by_role};
 
 /// The id of the node that applies no entries, or 0.
 pub type HeldNode = Arc<AtomicU64>;
+
+/// Releases the held node, also if a test fails. It must be dropped before the node.
+pub struct ReleaseOnDrop(pub HeldNode);
+
+impl Drop for ReleaseOnDrop {
+    fn drop(&mut self) {
+        self.0.store(0, Ordering::SeqCst);
+    }
+}
 
 struct HeldRows {
     rows: MemRows,
@@ -61,6 +70,7 @@ pub fn held_disk(node: u64, held: &HeldNode) -> MemDisk {
 }
 
 struct LaggingPair {
+    _release: ReleaseOnDrop,
     leader: Bench,
     follower: Bench,
     held: HeldNode,
@@ -71,7 +81,7 @@ impl LaggingPair {
         let held = HeldNode::default();
         let disk = |node| held_disk(node, &held);
         let (leader, follower) = by_role(two_nodes_on(dir, disk).await).await;
-        Self { leader, follower, held }
+        Self { _release: ReleaseOnDrop(Arc::clone(&held)), leader, follower, held }
     }
 
     /// Keeps the follower's rows at the present, which it knows to be recent.
@@ -80,13 +90,37 @@ impl LaggingPair {
         self.held.store(self.follower.state.node, Ordering::SeqCst);
     }
 
-    /// Sends a request to the follower, which catches up a moment later.
+    /// Sends a request to the follower, which catches up when the leader has applied a write, or when
+    /// its rows are too old to begin one.
     async fn send(&self, guest: &Shopper<'_>, ask: Ask) -> Got {
+        let applied = || self.leader.state.shop.cluster().applied_index();
+        let staleness = || self.follower.state.shop.read_local().unwrap().staleness();
+        let before = applied();
         let release = async {
-            tokio::time::sleep(Duration::from_millis(100)).await;
+            while applied() == before && staleness().is_some_and(|age| age <= Duration::from_secs(1)) {
+                tokio::time::sleep(Duration::from_millis(10)).await;
+            }
             self.held.store(0, Ordering::SeqCst);
         };
         tokio::join!(self.follower.write_through(with(ask, &guest.token)), release).0
+    }
+
+    /// Checks that the follower commits a change with old rows, but does not answer from them.
+    async fn check_written_while_held(&self, guest: &Shopper<'_>, sku: &str, ask: Ask) {
+        // On a slow machine, the follower's rows can be too old to begin the change.
+        for quantity in 2..12 {
+            self.hold().await;
+            // A read barrier would wait for this write.
+            let before = guest.put(sku, quantity).await;
+            let got = self.follower.write_through(with(ask.clone(), &guest.token)).await;
+            self.held.store(0, Ordering::SeqCst);
+
+            if guest.read().await["version"] != before["version"] {
+                got.expect(504);
+                return;
+            }
+        }
+        panic!("the follower has written nothing");
     }
 
     async fn change_unseen(&self, sku: &str, body: Value) {
@@ -135,25 +169,34 @@ async fn a_written_change_is_neither_rejected_nor_shown_with_old_rows() {
     guest.put(&pair.leader.sku("TEA", 500, 10).await, 1).await;
     assert_eq!(pair.send(&guest, email("ada@example.com")).await.expect(200)["lines"][0]["code"], "TEA");
 
-    pair.hold().await;
-    guest.put(&pair.leader.sku("POT", 500, 10).await, 1).await;
-    let got = pair.follower.write_through(with(email("bo@example.com"), &guest.token)).await;
-    pair.held.store(0, Ordering::SeqCst);
-
-    // On a slow machine, the follower's rows are too old to begin the change.
-    let is_written = guest.read().await["email"] == "bo@example.com";
-    got.expect(if is_written { 504 } else { 503 });
-    assert_eq!(pair.send(&guest, email("bo@example.com")).await.expect(200)["lines"][1]["code"], "POT");
+    let pot = pair.leader.sku("POT", 500, 20).await;
+    for ask in [email("bo@example.com"), guest.line(&pot, json!({"quantity": 1})).key("line")] {
+        pair.check_written_while_held(&guest, &pot, ask.clone()).await;
+        assert_eq!(pair.send(&guest, ask).await.expect(200)["lines"][1]["code"], "POT");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_client_that_accepts_old_prices_still_gets_those_of_all_its_lines() {
+async fn the_cheapest_method_respects_choices_that_its_node_has_not_seen_yet() {
     let home = tempfile::tempdir().unwrap();
     let pair = LaggingPair::start(home.path()).await;
-    let guest = Shopper::guest(&pair.leader).await;
+    let tea = pair.leader.sku("TEA", 500, 10).await;
+    let standard = method(&pair.leader, "POST", "CN", 300).await;
+    let express = method(&pair.leader, "AIR", "CN", 900).await;
+    let destination = json!({"destination": address()});
 
-    pair.hold().await;
-    guest.put(&pair.leader.sku("TEA", 500, 10).await, 1).await;
-    let cheapest = change(&guest.cart, json!({"cheapest_shipping": true})).header("consistency", "bounded");
-    assert_eq!(pair.send(&guest, cheapest.key("one")).await.expect(200)["quote"]["totals"]["grand_total"], money(500));
+    for (seen, unseen, expected) in [
+        (json!({"email": "ada@example.com"}), destination.clone(), &standard),
+        (destination, json!({"shipping_method_id": express}), &express),
+    ] {
+        let guest = Shopper::guest(&pair.leader).await;
+        guest.put(&tea, 1).await;
+        guest.send(change(&guest.cart, seen)).await.expect(200);
+        pair.hold().await;
+        guest.send(change(&guest.cart, unseen)).await.expect(200);
+
+        let cheapest = change(&guest.cart, json!({"cheapest_shipping": true})).header("consistency", "bounded");
+        let cart = pair.send(&guest, cheapest.key(&text(expected))).await.expect(200);
+        assert_eq!(cart["shipping_method_id"], *expected);
+    }
 }

@@ -2,7 +2,7 @@
 //!
 //! The leader performs each change on the current cart. So an old view suffices before the write, unless
 //! the change depends on it or is rejected. The response is priced at the write's index, which follows
-//! everything that was acknowledged before the request. Only a client with an [`accepted_age`] can get
+//! everything that was acknowledged before the request. Only a new cart with an [`accepted_age`] can get
 //! older prices.
 
 use std::time::Duration;
@@ -17,7 +17,7 @@ use agora_api_base::{
 };
 
 /// Maximum age of the view before a write. A node that lags more would hardly reach the write's index.
-pub const RECENT_MAX: Duration = Duration::from_secs(1);
+const RECENT_MAX: Duration = Duration::from_secs(1);
 /// Maximum age of the prices in a write with `Consistency: bounded`.
 const BOUNDED_MAX: Duration = Duration::from_millis(100);
 
@@ -38,8 +38,8 @@ pub async fn recent_view(call: &Call, max_staleness: Duration) -> Option<ReadVie
 }
 
 /// Returns the cart in the path, if a [`recent_view`] has it.
-pub async fn recent_cart(call: &Call, max_staleness: Duration) -> Option<(StoredCart, ReadView)> {
-    let view = recent_view(call, max_staleness).await?;
+pub async fn recent_cart(call: &Call) -> Option<(StoredCart, ReadView)> {
+    let view = recent_view(call, RECENT_MAX).await?;
     Some((StoredCart::in_view(call, &view).ok()?, view))
 }
 

@@ -36,7 +36,7 @@ use serde::Deserialize;
 
 use super::{
     cart_contents::{CartContents, CartPatch, NewCart, check_codes, remove_repeats},
-    cart_freshness::{RECENT_MAX, accepted_age, recent_cart, view_after},
+    cart_freshness::{recent_cart, view_after},
     cart_quote::{CartPrices, find_sku, is_for_sale},
     cart_view::{CartView, show_cart, show_priced},
 };
@@ -171,7 +171,7 @@ async fn create(
 
     let operation = DocumentOperation::Create(json_text(&cart.changed_at(now.ms())));
     let written = write_unkeyed::<Cart>(call, None, None, operation).await?;
-    show_predicted(call, prices, None, &written, Success::Created).await
+    show_predicted(call, prices, &written, Success::Created).await
 }
 
 async fn read(call: Call) -> ApiResult<Reply> {
@@ -186,14 +186,10 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
     let wants_cheapest = given.cheapest_shipping;
     let mut choices = given.into_choices(Check::default())?;
 
-    // Codes are checked against those that the cart has.
+    // The check of codes and the choice of the cheapest method depend on the cart's contents.
     let has_codes =
         choices.iter().any(|choice| matches!(choice, CartChoice::CouponCodes(_) | CartChoice::InviteCode(_)));
-    let age_max = if wants_cheapest { accepted_age(&call) } else { Some(RECENT_MAX) };
-    let recent = match age_max {
-        Some(age) if !has_codes => recent_cart(&call, age).await,
-        _ => None,
-    };
+    let recent = if has_codes || wants_cheapest { None } else { recent_cart(&call).await };
     let is_latest = recent.is_none();
     let (StoredCart { id, mut cart, .. }, view) = match recent {
         Some(recent) => recent,
@@ -239,8 +235,7 @@ async fn patch(mut call: Call) -> ApiResult<Reply> {
 
     let key = call.key_of_content(json_text(&(id.to_string(), requested, "cheapest_shipping")).as_bytes())?;
     let written = write(key, choices).await?;
-    let later = if is_latest { None } else { Some(view_after(&call, &written).await?) };
-    show_predicted(&call, prices, later, &written, Success::Ok).await
+    show_predicted(&call, prices, &written, Success::Ok).await
 }
 
 async fn put_line(mut call: Call) -> ApiResult<Reply> {
@@ -255,7 +250,7 @@ async fn set_line(call: &Call, quantity: u32) -> ApiResult<Reply> {
     let action = |price| CartAction::SetLine { sku_id, quantity, price };
 
     if call.require_level(TERMS_LEVEL).is_ok()
-        && let Some((StoredCart { id, mut cart, .. }, view)) = recent_cart(call, RECENT_MAX).await
+        && let Some((StoredCart { id, mut cart, .. }, view)) = recent_cart(call).await
         && let Some(sku) = view.sku(sku_id)?
         && quantity > 0
         && Call::is_quick_to_price(cart.lines.len() + 1)
@@ -284,7 +279,7 @@ async fn set_line(call: &Call, quantity: u32) -> ApiResult<Reply> {
 
     let price = prices.priced.unit_price(sku_id).unwrap_or(sku.terms.price);
     let written = write(Some(price.into())).await?;
-    show_predicted(call, prices, None, &written, Success::Ok).await
+    show_predicted(call, prices, &written, Success::Ok).await
 }
 
 /// A checkout is not counted, so a buyer who has reached the limit can still order.
@@ -331,17 +326,11 @@ async fn show_written(call: &Call, view: ReadView, written: &Written, success: S
 }
 
 /// Shows a written cart with the prices from before the write. After a retry or a simultaneous change,
-/// it can have other contents. It is then priced again, in the `later` view if there is one.
-async fn show_predicted(
-    call: &Call,
-    prices: CartPrices,
-    later: Option<ReadView>,
-    written: &Written,
-    success: Success,
-) -> ApiResult<Reply> {
+/// it can have other contents. It is then priced again.
+async fn show_predicted(call: &Call, prices: CartPrices, written: &Written, success: Success) -> ApiResult<Reply> {
     let stored = StoredCart::new(written_document(written)?)?;
     if !prices.apply_to(&stored.cart) {
-        return show_written(call, later.unwrap_or(prices.view), written, success).await;
+        return show_written(call, prices.view, written, success).await;
     }
 
     let reply = call.price_written(stored.cart.lines.len(), move |call| show_priced(call, prices, stored, success));
