@@ -10,7 +10,7 @@ use std::{sync::Arc, time::Duration};
 use agora_domain::{
     Command,
     buyers::{BuyerRequest, Cart},
-    document::DocumentBody,
+    document::{DocumentBody, DocumentOperation},
     payments::PaymentCommand,
 };
 use agora_raft::Clock;
@@ -39,7 +39,7 @@ impl PurchaseStage {
         match command {
             Command::Annotated { command, .. } | Command::Billed { command, .. } => Self::of(command),
             Command::Document(request) if request.kind == Cart::KIND.number => {
-                Some(if request.id.is_none() { Self::NewCart } else { Self::Begun })
+                Some(if creates_guest_cart(&request.operation) { Self::NewCart } else { Self::Begun })
             }
             Command::Buyer(
                 BuyerRequest::SetCartLine { .. }
@@ -54,6 +54,12 @@ impl PurchaseStage {
             _ => None,
         }
     }
+}
+
+/// An account's cart may continue a purchase: a guest who signs in during the checkout needs one.
+fn creates_guest_cart(operation: &DocumentOperation) -> bool {
+    let DocumentOperation::Create(content) = operation else { return false };
+    serde_json::from_str::<Cart>(content).is_ok_and(|cart| cart.account().is_none())
 }
 
 #[derive(Default)]
@@ -151,6 +157,8 @@ impl Drop for PurchasePlace<'_> {
 mod tests {
     use std::collections::VecDeque;
 
+    use agora_domain::{AccountId, Uid, document::DocumentRequest, time::Timestamp};
+
     use super::*;
 
     const WRITES: u32 = 5;
@@ -187,6 +195,16 @@ mod tests {
         }
         assert!(load.pending < 4 * CROWD, "{} writes remain", load.pending);
         (completed, rejected)
+    }
+
+    #[test]
+    fn only_the_cart_of_a_guest_begins_a_purchase() {
+        for (account, stage) in [(None, PurchaseStage::NewCart), (Some(AccountId(Uid(1))), PurchaseStage::Begun)] {
+            let cart = Cart::new(account, Timestamp::clamped(0));
+            let operation = DocumentOperation::Create(serde_json::to_string(&cart).unwrap());
+            let request = DocumentRequest { kind: Cart::KIND.number, id: None, if_version: None, operation };
+            assert_eq!(PurchaseStage::of(&Command::Document(request)), Some(stage));
+        }
     }
 
     #[test]
