@@ -202,6 +202,19 @@ test('a region gets its fee if it is also a country, or if its rule is newer tha
   expectFailures(/409/);
 });
 
+test('an order shows its short number even if the response to its checkout lacks it', async () => {
+  await beginToBuy(await product());
+  let order;
+  await page.route('**/api/v2/carts/*/checkout', async route => {
+    const response = await route.fetch();
+    order = await response.json();
+    await route.fulfill({ status: response.status(), json: { ...order, short_no: undefined } });
+  });
+  await press('Place order for');
+  await see('Pay within');
+  await see(`Order ${order.short_no}`);
+});
+
 for (const hasSockets of [true, false]) {
   test(`an order that changes before its page opens is shown as it is, ${hasSockets ? 'with' : 'without'} sockets`, async () => {
     await beginToBuy(await product());

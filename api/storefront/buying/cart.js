@@ -118,7 +118,7 @@ async function write(method, path, body) {
   // The response may be lost.
   memory.seenCart.clear();
   try {
-    show(await send(method, `/carts/${cart.value.id}${path}`, body, token, 'bounded'));
+    show(await send(method, `/carts/${cart.value.id}${path}`, body, token));
   } catch (/** @type {any} */ problem) {
     if (problem.code === 'QUOTE_STALE' || [401, 404].includes(problem.status)) await load();
     throw problem;
@@ -201,7 +201,8 @@ export const checkOut = details =>
     try {
       const order = await send('POST', `/carts/${id}/checkout`, { ...details, cart_version: version }, token);
       if (order.order_token) keepGuestOrder(order.order_no, order.order_token);
-      if (hasShownNames(order)) memory.placedOrder.set({ order, until: Date.now() + PLACED_ORDER_MS });
+      // A node that has not applied a new prefix yet omits the short number.
+      if (order.short_no && hasShownNames(order)) memory.placedOrder.set({ order, until: Date.now() + PLACED_ORDER_MS });
       return finish(order.order_no);
     } catch (/** @type {any} */ problem) {
       if (problem.isTemporary) throw problem;
