@@ -9,13 +9,13 @@ use agora_api_base::{
 use agora_domain::{Command, document::ListKey, messages::Medium};
 
 use super::{
-    lagging_node::{HeldNode, held_disk},
+    lagging_node::{HeldNode, ReleaseOnDrop, held_disk},
     *,
 };
 use crate::tests::mailbox::Mailbox;
 
-/// Stores copies of the shop's only e-mail, which are due in a moment.
-async fn copy_mail(bench: &Bench, count: usize) {
+/// Stores copies of the shop's first e-mail.
+async fn copy_mail(bench: &Bench, count: usize, due_ms: i64) {
     let shop = &bench.state.shop;
     let view = shop.read_local().unwrap();
     let ids = view.document_ids::<Notification>(ListKey::ALL, None, false);
@@ -23,7 +23,7 @@ async fn copy_mail(bench: &Bench, count: usize) {
     let mail = all.find(|message| message.medium == Medium::Email).unwrap();
 
     let lineage = bench.state.lineage().unwrap();
-    let mut copy = Notification::new(Scene::OrderConfirmed, Medium::Email, lineage, shop.wall_ms() + 500);
+    let mut copy = Notification::new(Scene::OrderConfirmed, Medium::Email, lineage, due_ms);
     copy.customer_id = mail.customer_id;
     copy.order_id = mail.order_id;
 
@@ -50,13 +50,24 @@ async fn mails_leave_while_the_results_of_earlier_ones_wait() {
     guest.check_out(body).await.expect(201);
     mailbox.next_mail().await;
 
-    copy_mail(&bench, 30).await;
-    held.store(1, Ordering::SeqCst);
+    let _release = ReleaseOnDrop(Arc::clone(&held));
     let mut ids = BTreeSet::new();
-    for count in 1..=30 {
-        assert!(ids.insert(mailbox.next_mail().await.headers["message-id"].clone()));
-        if count == 20 {
-            held.store(0, Ordering::SeqCst);
+    // A round proves nothing if its mails are due before the rows are held.
+    for delay_ms in [500, 4_000, 20_000] {
+        let due_ms = bench.state.shop.wall_ms() + delay_ms;
+        copy_mail(&bench, 30, due_ms).await;
+        held.store(1, Ordering::SeqCst);
+        let is_held_in_time = bench.state.shop.wall_ms() < due_ms;
+
+        for count in 1..=30 {
+            assert!(ids.insert(mailbox.next_mail().await.headers["message-id"].clone()));
+            if count == 20 {
+                held.store(0, Ordering::SeqCst);
+            }
+        }
+        if is_held_in_time {
+            return;
         }
     }
+    panic!("the rows were never held in time");
 }
