@@ -191,7 +191,8 @@ fn log_cases() -> Vec<Case> {
         }));
     }
     cases.extend(segment_cases());
-    for at in [120_000, 350_000, 550_000, 800_000, 990_000] {
+    // Odd positions hit the largest segment, and even ones `log.redb`.
+    for at in [120_001, 350_000, 550_001, 800_000, 990_001] {
         cases.push(case("log", format!("a bit, at {at} of a million"), Scope::One, move |site| {
             spoil(&site.data, Part::Log, agora_scenario::cluster::Damage::FlipBit { at, bit: 5 })
         }));
@@ -222,7 +223,7 @@ fn log_cases() -> Vec<Case> {
     cases
 }
 
-fn segment_cases() -> [Case; 6] {
+fn segment_cases() -> [Case; 7] {
     let changed = |name: &str, change_of: fn(u64) -> Change| {
         case("log", format!("newest segment, {name}"), Scope::One, move |site| {
             let (path, used) = newest_segment(&site.data)?;
@@ -239,16 +240,24 @@ fn segment_cases() -> [Case; 6] {
         changed("cut in half", |used| Change::Truncate { at: used / 2 }),
         changed("cut to nothing", |_| Change::Truncate { at: 0 }),
         case("log", "newest segment, removed", Scope::One, |site| removed(&newest_segment(&site.data)?.0)),
+        case("log", "closed segment, a bit of the last entry", Scope::One, |site| {
+            let closed = used_segments(&site.data).nth(1).ok_or("the log has no closed segment")?;
+            done(&closed.0, Change::Flip { at: closed.1 - 1, bit: 4 })
+        }),
     ]
 }
 
 /// Returns the last segment of the log that has entries, and their size.
 fn newest_segment(data: &Path) -> Result<(PathBuf, u64), String> {
-    let newest = segment_numbers(data).into_iter().rev().find_map(|number| {
+    used_segments(data).next().ok_or_else(|| format!("no segment of the log in {}", data.display()))
+}
+
+/// Returns the segments that have entries, newest first, each with the size of its entries.
+fn used_segments(data: &Path) -> impl Iterator<Item = (PathBuf, u64)> {
+    segment_numbers(data).into_iter().rev().filter_map(move |number| {
         let path = segment_path(data, number);
         used_bytes(&path).ok().filter(|used| *used > 0).map(|used| (path, used))
-    });
-    newest.ok_or_else(|| format!("no segment of the log in {}", data.display()))
+    })
 }
 
 fn spoil(data: &Path, part: Part, damage: agora_scenario::cluster::Damage) -> Result<String, String> {
