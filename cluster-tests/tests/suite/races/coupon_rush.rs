@@ -4,7 +4,7 @@
 //! No order is cancelled, so a limit that is reached stays reached. A rejection is therefore correct
 //! if the orders up to its log index have reached the limit that it names.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::collections::BTreeSet;
 
 use agora_cluster_tests::{
     check::wait_equal_digests,
@@ -16,10 +16,7 @@ use agora_cluster_tests::{
 use http::Method;
 use serde_json::json;
 
-use super::{
-    BINARY, PRICE, coupon_reason, create_buyers, create_promotion, index, kill_after, order_with_coupon, settle_all,
-    total,
-};
+use super::{BINARY, PRICE, coupon_reason, create_buyers, create_promotion, index, order_with_coupon, total, wave};
 
 const BUYERS: usize = 5_000;
 const USES: usize = 500;
@@ -66,16 +63,6 @@ async fn create_rules(client: &Client, sku: &str) -> (String, String) {
     let policy = Call::keyed(Method::PUT, &format!("/skus/{sku}/policy")).header("if-match", "\"v0\"");
     client.must(0, &policy.json(&json!({"purchase_cap_per_user": CAP})), 200).await;
     (coupon, sale)
-}
-
-/// Sends the orders, and kills the leader after some responses.
-async fn wave(cluster: &Cluster, calls: &[Call], responses: usize) -> Vec<Answer> {
-    let (leader, client) = (cluster.wait_ready().await, cluster.client());
-    let answered = Arc::default();
-    let kill = kill_after(cluster, leader, &answered, responses);
-    let (answers, ()) = tokio::join!(settle_all(&client, calls.to_vec(), &answered), kill);
-    cluster.start_node(leader);
-    answers
 }
 
 /// Checks that the first orders have both discounts, and all later ones only the coupon.

@@ -6,6 +6,7 @@
 mod callbacks;
 mod checkout;
 mod coupon_rush;
+mod new_guests;
 
 use std::{
     collections::BTreeMap,
@@ -66,6 +67,17 @@ async fn kill_after(cluster: &Cluster, node: u64, answered: &AtomicUsize, count:
     }
     cluster.kill(node);
     println!("node {node} killed after {} responses", answered.load(Ordering::Relaxed));
+}
+
+/// Sends the orders, and kills the leader after some responses.
+async fn wave(cluster: &Cluster, calls: &[Call], responses: usize) -> Vec<Answer> {
+    let leader = cluster.wait_ready().await;
+    let client = cluster.client();
+    let answered = Arc::default();
+    let kill = kill_after(cluster, leader, &answered, responses);
+    let answers = tokio::join!(settle_all(&client, calls.to_vec(), &answered), kill).0;
+    cluster.start_node(leader);
+    answers
 }
 
 async fn create_buyers(client: &Client, count: usize) -> Vec<String> {
