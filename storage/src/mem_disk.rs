@@ -149,7 +149,7 @@ impl MemDisk {
         let mut inner = self.inner.lock();
         let Some((_, bytes)) = inner.snapshots.iter_mut().next_back() else { return false };
         let mut copy = bytes.to_vec();
-        let changed = spoil.apply(&mut copy);
+        let changed = spoil.apply(&mut copy, bytes.len());
         *bytes = copy.into();
         changed
     }

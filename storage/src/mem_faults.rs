@@ -32,7 +32,8 @@ pub enum MemCall {
     Rename,
 }
 
-/// Ways to damage stored data. Positions are in millionths of its length.
+/// Ways to damage stored data. Positions are in millionths of its length, without the padding
+/// of a log segment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Spoil {
     /// Flips one bit.
@@ -78,9 +79,9 @@ const ZEROED_BYTES: usize = 4_096;
 const MILLION: u64 = 1_000_000;
 
 impl Spoil {
-    /// Applies the damage. Returns whether the data has changed.
-    pub(crate) fn apply(self, data: &mut Vec<u8>) -> bool {
-        let place = |at: u32| (data.len() as u64 * u64::from(at) / MILLION) as usize;
+    /// Applies the damage at a position within `used_bytes`. Returns whether the data has changed.
+    pub(crate) fn apply(self, data: &mut Vec<u8>, used_bytes: usize) -> bool {
+        let place = |at: u32| (used_bytes as u64 * u64::from(at) / MILLION) as usize;
         match self {
             Spoil::FlipBit { at, bit } => {
                 let at = place(at);

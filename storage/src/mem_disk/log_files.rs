@@ -139,9 +139,13 @@ impl MemLog {
         let (Spoil::FlipBit { at, .. } | Spoil::ZeroSector { at } | Spoil::Truncate { at }) = spoil;
         let files = &mut self.state.lock().files;
         let nth = at as usize % files.len().max(1);
-        files.values_mut().nth(nth).is_some_and(|file| {
+        files.iter_mut().nth(nth).is_some_and(|(number, file)| {
             file.unsynced.clear();
-            spoil.apply(&mut file.data)
+            let used_bytes = match *number {
+                REDB => file.data.len(),
+                _ => file.data.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1),
+            };
+            spoil.apply(&mut file.data, used_bytes)
         })
     }
 
