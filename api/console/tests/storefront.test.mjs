@@ -279,3 +279,26 @@ for (const [name, options] of Object.entries({
     await assertAccessible('account');
   });
 }
+
+test('the checkout names and marks an item that has sold out, and the buyer orders the rest', async () => {
+  const cup = await product(1);
+  await beginToBuy(await product(), { ...PHONE, bypassCSP: true });
+  await add(cup);
+  await checkOut();
+  await page.waitForLoadState('networkidle');
+  const { id, lines } = await api('POST', '/carts', { lines: [{ sku_id: cup.sku, quantity: 1 }] });
+  const [{ name }] = lines;
+  await api('POST', `/carts/${id}/checkout`, { email: newEmail(), payment_provider: 'mock' });
+
+  await press('Place order for');
+  await see(`${name}: Sold out.`);
+  assert.deepEqual(await page.locator('.little li', { hasText: 'Sold out' }).locator('b').allInnerTexts(), [name]);
+  await assertAccessible('sold-out item');
+
+  await follow('View cart');
+  await press(`Remove ${name}`);
+  await follow('Go to checkout');
+  await press('Place order for ¥112.00');
+  await see('Pay within');
+  expectFailures(/409/);
+});

@@ -9,8 +9,8 @@ import { useLineNames } from './line-name.js';
 /** @param {import('../../console/types').Money} amount */
 export const feeText = amount => (amount.amount ? money(amount) : t('Free'));
 
-/** @param {{ bill: any }} props */
-export function Items({ bill }) {
+/** @param {{ bill: any, faultOf?: (line: any) => unknown }} props */
+export function Items({ bill, faultOf }) {
   const named = useLineNames(bill.lines);
   return html`
     <ul class="little">
@@ -23,6 +23,7 @@ export function Items({ bill }) {
             </b>
             ${named(line).options}
             <small class="faint">${`${line.quantity} × ${line.gift ? t('Gift') : money(line.unit_price)}`}</small>
+            ${faultOf?.(line)}
             ${line.removed_quantity && html`<small class="strong warn">${t('{n} removed', { n: line.removed_quantity })}</small>`}
             ${line.refunded_quantity && html`<small class="strong warn">${t('{n} refunded', { n: line.refunded_quantity })}</small>`}
           </span>

@@ -3,7 +3,7 @@
 
 import { Check, Text } from '../../console/components/fields.js';
 import { clock, money, number } from '../../console/lib/format.js';
-import { language, t } from '../../console/lib/i18n.js';
+import { colon, language, t } from '../../console/lib/i18n.js';
 import { addressText, listedCode } from '../../console/lib/regions.js';
 import { html, useEffect, useLayoutEffect, useRef, useState } from '../../console/lib/ui.js';
 import { AddressFields, PlaceFields, addressIn, reopen } from './address.js';
@@ -74,6 +74,19 @@ const affectsPrice = (region, regions, territories) =>
 /** Without fields for a place, the buyer could not correct an earlier destination. */
 async function deliverNowhere() {
   if (cart.value.destination) await changeCart({ destination: null });
+}
+
+/** Explains an obstacle, after the name of its item if it has one. @param {any} obstacle */
+function obstacleText(obstacle) {
+  const line = cart.value.lines.find((/** @type {any} */ one) => one.sku_id === obstacle.sku_id);
+  const text = warningText(obstacle) ?? obstacle.detail;
+  return line ? line.name + colon() + text : text;
+}
+
+/** Marks a line that cannot be ordered. @param {{ sku_id: string, gift?: unknown }} line */
+function lineFault({ sku_id, gift }) {
+  const obstacle = !gift && warnings().find(one => one.sku_id === sku_id && isObstacle(one));
+  return obstacle && html`<small class="strong bad">${warningText(obstacle) ?? obstacle.detail}</small>`;
 }
 
 const SignInLink = () => html`<a href=${link('/account', { next: 'checkout' })}>${t('Sign in')}</a>`;
@@ -258,10 +271,10 @@ function Checkout({ saved, country: home, regions, countries, destinations, queu
         <${Text} label=${t('Note for the shop (optional)')} lines="2" maxlength="200" ...${form.field('note')} />
       </form>
       <aside aria-label=${t('Order summary')} aria-busy=${pricing.isBusy}>
-        ${quote && html`<${Items} bill=${quote} />`}
+        ${quote && html`<${Items} bill=${quote} faultOf=${lineFault} />`}
         <${Summary} />
         ${obstacle ? html`
-          <${Notice} tone="bad" text=${warningText(obstacle) ?? obstacle.detail}>
+          <${Notice} tone="bad" text=${obstacleText(obstacle)}>
             ${isObstacle(obstacle) && html`<a href=${link('/cart')}>${t('View cart')}</a>`}
           <//>
         ` : html`
