@@ -20,6 +20,7 @@ import {
   newEmail,
   press,
   product,
+  register,
   see,
   unique,
 } from './buyer.mjs';
@@ -227,3 +228,61 @@ for (const hasSockets of [true, false]) {
     await see('Nothing was charged');
   });
 }
+
+test('a cart that an order has emptied links to it for an hour, in a second tab and after "back"', async () => {
+  await beginToBuy(await product());
+  await page.goto(`${home}/cart`);
+  await follow('Go to checkout');
+  const other = await context.newPage();
+  await other.goto(`${home}/checkout`, { waitUntil: 'networkidle' });
+  await press('Place order for');
+  await see('Pay within');
+  const { pathname } = new URL(page.url());
+
+  await other.getByLabel('E-mail').fill(newEmail());
+  await other.keyboard.press('Tab');
+  await other.getByRole('link', { name: 'View order' }).click();
+  await other.getByText('Pay within').waitFor();
+  assert.equal(new URL(other.url()).pathname, pathname);
+
+  await page.goBack();
+  await see('You recently placed an order.');
+
+  await page.clock.setFixedTime(Date.now() + 3_600_000);
+  await page.reload();
+  await see('Your cart is empty');
+  assert.equal(await page.getByText('View order').count(), 0);
+  expectFailures(/409/);
+});
+
+test('an empty cart shows a customer’s order to nobody else', async () => {
+  const orderLinks = async () => {
+    await page.goto(`${home}/cart`);
+    await see('Your cart is empty');
+    return page.getByText('View order').count();
+  };
+  const signUp = async () => {
+    await page.goto(`${home}/account`);
+    await register();
+    await button('Sign out').waitFor();
+  };
+  await visit({}, '');
+  await signUp();
+  await add(await product());
+  await page.goto(`${home}/checkout`);
+  await fillAddress();
+  await press('Place order for');
+  await see('Pay within');
+  assert.equal(await orderLinks(), 1);
+
+  await context.clearCookies();
+  assert.equal(await orderLinks(), 0);
+  await signUp();
+  assert.equal(await orderLinks(), 0);
+
+  await page.goto(`${home}/account`);
+  await press('Sign out');
+  await button('New here?').waitFor();
+  assert.equal(await page.evaluate(() => localStorage.getItem('agora.shop.latest-order')), null);
+  expectFailures(/401/);
+});

@@ -10,6 +10,8 @@ import { keepGuestOrder, memory } from './memory.js';
 const SEEN_CART_MS = 1_800_000;
 /** Time for which the page of an order may begin with the response to its checkout. */
 const PLACED_ORDER_MS = 30_000;
+/** Time for which an empty cart links to the latest order. */
+const LATEST_ORDER_MS = 3_600_000;
 
 /** `undefined` until it is loaded, `null` if the buyer has none. */
 export const cart = signal(/** @type {any} */ (undefined));
@@ -178,6 +180,7 @@ export const couponRejection = code => cart.value?.quote?.rejected.find((/** @ty
 /** @param {string} no */
 function finish(no) {
   for (const slot of [memory.pendingCheckout, memory.draft, memory.units]) slot.clear();
+  memory.latestOrder.set({ no, customerId: customer.value?.id, until: Date.now() + LATEST_ORDER_MS });
   return no;
 }
 

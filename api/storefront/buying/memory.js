@@ -19,6 +19,8 @@ export const memory = {
   /** The guest's cart as any tab last received it, and until when it is used. It has no address of any kind. */
   seenCart: slot(localStorage, 'seen-cart'),
   guestOrders: slot(localStorage, 'orders'),
+  /** The number of the latest order, its customer's id, and the time until which an empty cart links to it. */
+  latestOrder: slot(localStorage, 'latest-order'),
   /** `shop.js` shows this number in the header. */
   units: slot(localStorage, 'units'),
   /** The invite code of the latest agent's link, which `shop.js` stores. */

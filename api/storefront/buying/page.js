@@ -5,7 +5,8 @@ import { clock, home, zone } from '../../console/lib/format.js';
 import { selectArea, t } from '../../console/lib/i18n.js';
 import { orderPrefixes } from '../../console/lib/orders.js';
 import { html, render, useEffect, useRef, useState } from '../../console/lib/ui.js';
-import { Problem } from './api.js';
+import { Problem, customer } from './api.js';
+import { guestOrders, memory } from './memory.js';
 import { explain } from './reasons.js';
 
 home.value = document.body.dataset.currency ?? '';
@@ -103,7 +104,23 @@ export const Notice = ({ tone, text, children }) => html`
 /** @param {{ of: Problem | null }} props */
 export const Failure = ({ of }) => of && html`<${Notice} tone="bad" text=${explain(of)} />`;
 
+/** Links to the order that was recently placed in this browser, if the visitor may still open it. */
+function LatestOrder() {
+  const latest = memory.latestOrder.get();
+  if (!latest || latest.until <= Date.now()) return null;
+
+  const mayOpen = latest.customerId ? latest.customerId === customer.value?.id : guestOrders().some(one => one.no === latest.no);
+  return (
+    mayOpen && html`
+      <${Notice} text=${t('You recently placed an order.')}>
+        <a href=${link(`/o/${latest.no}`)}>${t('View order')}</a>
+      <//>
+    `
+  );
+}
+
 export const EmptyCart = () => html`
+  <${LatestOrder} />
   <div class="empty">
     <${Icon} name="shopping-cart" />
     <h1>${t('Your cart is empty')}</h1>
