@@ -29,6 +29,11 @@ const groupNames = () => ({
   buyers: t('Customers'),
   wallet: t('Wallet'),
   marketing: t('Marketing'),
+  agent: t('Agents'),
+  billing: t('Invoices'),
+  content: t('Online shop'),
+  media: t('Files'),
+  notifications: t('Messages'),
   people: t('Staff'),
   shop: t('Shop'),
 });

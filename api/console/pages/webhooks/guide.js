@@ -26,6 +26,10 @@ export const Guide = () => html`
         )}
       </p>
       ${code(VERIFY)}
+      <p class="dim">
+        ${t('Up to 16 calls run at once. To receive more, add this header, with a number from 17 to 64, to every 2xx response:')}
+      </p>
+      ${code('Webhook-Concurrency: 64')}
       <p class="dim">${t('To receive events on your own computer, set AGORA_SHOP_KEY to an API key and run:')}</p>
       ${code(['agora webhooks listen', `--endpoints ${location.origin}`, '--forward localhost:3000/webhooks'].join(' \\\n  '))}
     </div>
