@@ -87,6 +87,29 @@ async fn the_cheapest_method_replaces_only_one_that_does_not_deliver() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_cart_warns_once_if_no_method_delivers() {
+    let (bench, tea) = open_shop().await;
+    bench.write(patch("/api/v2/config/checkout", 2, json!({"countries": ["CN"]}))).await.expect(200);
+    let warnings = async |destination: Value| {
+        let body = json!({"lines": items(&[(&tea, 1)]), "destination": destination, "cheapest_shipping": true});
+        let cart = bench.send(filled(body)).await.expect(201);
+        json!([column(&cart["warnings"], "code"), column(&cart["quote"]["warnings"], "code")])
+    };
+    assert_eq!(warnings(json!({"country": "CN"})).await, json!([[], []]), "the shop has no methods");
+
+    method(&bench, "COURIER", "CN-33", 900).await;
+    for (destination, expected) in [
+        (Value::Null, json!([[], []])),
+        (json!({"country": "CN", "region": "CN-33"}), json!([[], []])),
+        (json!({"country": "CN", "region": "CN-11"}), json!([["NOT_DELIVERABLE"], []])),
+        (json!({"country": "CN"}), json!([["NOT_DELIVERABLE"], []])),
+        (json!({"country": "US"}), json!([[], ["NOT_DELIVERABLE"]])),
+    ] {
+        assert_eq!(warnings(destination).await, expected);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_contents_of_a_new_cart_count_for_the_daily_amount() {
     let limits = LimitsConfig { cart_kib_per_day: 2, ..LimitsConfig::default() };
     let bench = Bench::with(ApiConfig { limits, ..ApiConfig::default() }).await;
@@ -177,7 +200,8 @@ async fn repeated_lines_need_exactly_their_sum_in_stock() {
 async fn repeated_lines_share_the_limit_of_a_line() {
     let (bench, tea) = open_shop().await;
     bench.write(patch("/api/v2/config/checkout", 2, json!({"line_quantity_max": 1}))).await.expect(200);
-    let (guest, _) = guest_with(&bench, json!({"lines": items(&[(&tea, 1), (&tea, 1)])})).await;
+    let (guest, cart) = guest_with(&bench, json!({"lines": items(&[(&tea, 1), (&tea, 1)])})).await;
+    assert_eq!(column(&cart["quote"]["warnings"], "code"), json!(["LIMIT_EXCEEDED"]));
     guest.check_out(as_guest()).await.problem(409, "LIMIT_EXCEEDED");
 }
 

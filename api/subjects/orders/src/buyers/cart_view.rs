@@ -84,7 +84,7 @@ pub struct CartView<'a> {
     payment_methods: Vec<PaymentMethod>,
     /// Those that the shop offers, but not for this cart.
     unavailable_payment_methods: Vec<UnavailablePaymentMethod>,
-    /// What the buyer should know before the checkout.
+    /// What the buyer should know before the checkout. Exceeded limits are in `quote.warnings`.
     warnings: Vec<CartWarning>,
 }
 
@@ -196,6 +196,13 @@ pub fn show_priced(call: &Call, prices: CartPrices, stored: StoredCart, success:
     }
     let quantity_max = rules.checkout.line_quantity_max.filter(|_| call.caller.is_buyer()).unwrap_or(u32::MAX);
     let shipped = priced.quote.as_ref().map_or(ShippedGoods::Purchased, |quote| quote.shipped);
+    let needs_shipping = rules.for_visitors().shipping(shipped).needs_shipping();
+
+    let mut warnings = warnings(view, &rules, &priced, &cart.lines, quantity_max)?;
+    if needs_shipping && deliveries.is_empty() {
+        warnings.extend(cart.destination.as_ref().and_then(|area| delivery_warning(&priced, area)));
+    }
+
     let body = CartView {
         id: id.into(),
         token: (is_guest && success == Success::Created && gets_guest_tokens(call, view)?)
@@ -207,11 +214,11 @@ pub fn show_priced(call: &Call, prices: CartPrices, stored: StoredCart, success:
         has_goods_to_ship: shipped != ShippedGoods::Nothing,
         needs_country: rules.for_visitors().shipping(shipped).needs_country(),
         needs_address: rules.for_visitors().shipping(shipped).needs_address(),
-        needs_shipping: rules.for_visitors().shipping(shipped).needs_shipping(),
+        needs_shipping,
         shipping_methods: deliveries,
         payment_methods,
         unavailable_payment_methods,
-        warnings: warnings(view, &rules, &priced, &cart.lines, quantity_max)?,
+        warnings,
         status: cart.status,
         email: cart.email.and_then(|email| call.caller.shown_cart_email(email)),
         invite_code: cart.invite_code,
@@ -250,6 +257,21 @@ fn show_line(view: &ReadView, priced: &CartQuote, line: &CartLine) -> ApiResult<
         picture: picture.map(str::to_owned),
         product_slug: product.map(|product| product.slug.clone()),
     })
+}
+
+/// Returns the warning that no method delivers to an area, unless another warning has the reason.
+fn delivery_warning(priced: &CartQuote, area: &CartArea) -> Option<CartWarning> {
+    let code = Code::NotDeliverable.as_str();
+    let quote = priced.quote.as_ref()?;
+    if priced.obstacle.is_some() || quote.exceeded.iter().any(|refusal| refusal.code == code) {
+        return None;
+    }
+
+    let detail = match &area.region {
+        Some(region) => format!("no shipping method delivers to {region}: give another destination"),
+        None => format!("no shipping method delivers to {}: give a region or another country", area.country),
+    };
+    Some(CartWarning { code, detail, ..CartWarning::default() })
 }
 
 /// A line with more units than `quantity_max` has a warning in the quote, and discloses no stock.
