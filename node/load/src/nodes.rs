@@ -43,7 +43,6 @@ impl Distribution {
         self.sum_us
     }
 
-    #[cfg(test)]
     pub fn count(&self) -> f64 {
         self.count
     }
@@ -93,8 +92,11 @@ impl Page {
             [("http_request_duration_seconds_count", false), ("http_request_duration_seconds_sum", true)]
         {
             for (labels, value) in telemetry::samples(text, name) {
-                let is_shop = telemetry::label(labels, "route").is_some_and(|route| route.starts_with("/api/v2/"));
-                let writes = telemetry::label(labels, "method").is_some_and(|method| method != "GET");
+                let route = telemetry::label(labels, "route").unwrap_or_default();
+                let is_shop = route.starts_with("/api/v2/");
+                let stores_nothing = matches!(route, "/api/v2/visits" | "/api/v2/ws/ticket");
+                let writes =
+                    !stores_nothing && telemetry::label(labels, "method").is_some_and(|method| method != "GET");
                 let (count, sum_us) = requests.entry(writes).or_default();
                 match (is_shop, is_sum) {
                     (false, _) => {}
@@ -323,6 +325,13 @@ pub mod tests {
         assert_eq!(decide.count(), 3_000.0);
         assert!((decide.sum_us() - 300_000.0).abs() < 1.0);
         assert_eq!((decide.quantile_us(0.5), decide.quantile_us(0.99)), (Some(100.0), Some(200.0)));
+    }
+
+    #[test]
+    fn a_visit_is_not_a_write() {
+        let text = "agora_raft_is_leader 1\nagora_log_fsyncs 1\nagora_log_bytes_written 1\nagora_raft_entries 1\n\
+                    http_request_duration_seconds_count{method=\"POST\",route=\"/api/v2/visits\"} 5\n";
+        assert_eq!(Page::read(text).unwrap().requests, BTreeMap::from([(false, (5.0, 0.0))]));
     }
 
     #[test]

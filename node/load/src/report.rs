@@ -339,7 +339,8 @@ impl Report {
                 ]
             });
             out.push('\n');
-            let titles = ["WHERE THE TIME GOES", "MEAN µS", "SHARE", "P50 µS", "P99 µS"];
+            let title = format!("WHERE THE TIME OF ONE {} GOES", if self.writes { "WRITE" } else { "READ" });
+            let titles = [title.as_str(), "MEAN µS", "SHARE", "P50 µS", "P99 µS"];
             out.push_str(&titled(&titles, 1, &rows.collect::<Vec<_>>()));
         }
         if !self.periods.is_empty() {
@@ -416,7 +417,9 @@ fn stages(recorder: &Recorder, writes: &[usize], used: &Used) -> Vec<Stage> {
     let Some(submit) = used.stages.get("submit").filter(|_| of_writes) else {
         return vec![outside, Stage { name: "in the node", mean_us: node_us, p50_us: None, p99_us: None }];
     };
-    let sum = |name: &str| used.stages.get(name).map_or(0.0, |stage| stage.sum_us());
+    // The stages include the writes of jobs, such as mails, for which no client waits.
+    let client_share = count / submit.count().max(count);
+    let sum = |name: &str| used.stages.get(name).map_or(0.0, |stage| stage.sum_us() * client_share);
     let one = |name: &'static str, of: &str, us: f64| {
         let stage = used.stages.get(of);
         let quantile = |share| stage.and_then(|stage| stage.quantile_us(share));
@@ -424,7 +427,7 @@ fn stages(recorder: &Recorder, writes: &[usize], used: &Used) -> Vec<Stage> {
     };
     // The time of HTTP is everything except the write. Its percentiles are those of receiving the
     // request, because sending the response does not wait.
-    let http = one("http", "receive", node_us * count - submit.sum_us());
+    let http = one("http", "receive", node_us * count - sum("submit"));
     // A forwarded write is decided by the leader, which measures that time itself. The rest is the
     // way there and back.
     let forward_us = (sum("forward") - sum("serve")) / count;
@@ -554,11 +557,22 @@ pub mod tests {
     }
 
     #[test]
+    fn writes_of_jobs_do_not_reduce_the_time_of_http() {
+        let mut recorder = Recorder::new(&["order"], 1);
+        recorder.answer(0, Count::DONE, 3_000, Some(1), true);
+        let mut used = Used::between(&reading(0, 0), &reading(1_000, 1));
+        // Of 3,000 writes that take 100 µs, 1,000 belong to requests that take 150 µs.
+        used.stages.insert("submit".to_owned(), used.stages["decide"].clone());
+        used.writes = (1_000.0, 150_000.0);
+
+        let stages = stages(&recorder, &[0], &used);
+        assert!((stages[1].mean_us - 50.0).abs() < 1.0, "{stages:?}");
+    }
+
+    #[test]
     fn tables_contain_every_figure() {
         let text = report().text();
-        for words in
-            ["orders per second", "p99.9", "REQUEST", "payment", "ORDERS/FSYNC", "leader", "WHERE THE TIME GOES"]
-        {
+        for words in ["orders per second", "p99.9", "REQUEST", "payment", "ORDERS/FSYNC", "leader", "ONE WRITE"] {
             assert!(text.contains(words), "{words} is missing in\n{text}");
         }
         assert!(text.lines().all(|line| line == line.trim_end()));
