@@ -5,6 +5,9 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
 
+const EMPTY_SHOP_HELP: &str =
+    "This scenario starts its own nodes with an empty shop, so it refuses --endpoints, --config and --data.";
+
 /// A scenario with its options.
 #[derive(Clone, Debug)]
 pub enum Scenario {
@@ -209,6 +212,7 @@ pub struct Goods {
 
 /// `agora bench shop`, and a part of `checkout` and `storefront`.
 #[derive(Clone, Debug, Args)]
+#[command(after_help = EMPTY_SHOP_HELP)]
 pub struct GuestArgs {
     /// Number of products, each with one SKU
     #[arg(long, value_name = "N", default_value_t = 1_000)]
@@ -262,6 +266,7 @@ pub struct StorefrontArgs {
 /// `agora bench callbacks`.
 #[derive(Clone, Debug, Args)]
 #[command(mut_arg("seconds", |seconds| seconds.default_value("120")))]
+#[command(after_help = EMPTY_SHOP_HELP)]
 pub struct CallbacksArgs {
     /// Number of payments to open before the run, which ends with their last callback
     #[arg(long, value_name = "N", default_value_t = 20_000)]
@@ -304,6 +309,7 @@ pub struct PayArgs {
 
 /// `agora bench agents`.
 #[derive(Clone, Debug, Args)]
+#[command(after_help = EMPTY_SHOP_HELP)]
 pub struct AgentsArgs {
     /// Also ship and complete each order, so that its commissions are released at once. Measures the
     /// delay of the releases, and of unpaid orders that expire meanwhile
@@ -455,4 +461,15 @@ pub struct MarketplaceArgs {
     /// The load; `--rate` counts transactions of the mix, of which some are several requests.
     #[command(flatten)]
     pub load: Load,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_help_of_a_checkout_names_the_refused_options() {
+        let command = CheckoutArgs::augment_args(clap::Command::new("checkout"));
+        assert_eq!(command.get_after_help().unwrap().to_string(), EMPTY_SHOP_HELP);
+    }
 }

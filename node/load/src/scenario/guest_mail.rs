@@ -132,8 +132,11 @@ impl GuestMail {
         ensure!(self.outstanding() == 0, "{} guests have paid and received no mail", self.outstanding());
 
         let (late, took) = self.backlog.get();
-        let line =
-            format!("{}, of which {late} in the {:.1} s after the load", self.received.get(), took.as_secs_f64());
+        let received = self.received.get();
+        let line = match late {
+            0 => format!("{received} received"),
+            _ => format!("{received} received, the last {late} within {:.1} s after the load", took.as_secs_f64()),
+        };
         Ok(("mails".to_owned(), format!("{line}; duplicates: {}", self.duplicates.get())))
     }
 }
