@@ -61,16 +61,12 @@ unsafe impl GlobalAlloc for NodeAllocator {
     }
 }
 
-// Options of mimalloc. The bindings have no names for them, so a test below checks the numbers.
+/// `mi_option_purge_delay`. The bindings have no name for it, so a test below checks the number.
 const PURGE_DELAY: c_int = 15;
-const ARENA_PURGE_MULT: c_int = 24;
-const PURGE_EXTEND_DELAY: c_int = 25;
-const GENERIC_COLLECT: c_int = 36;
 
-/// Time for which freed memory is kept, in milliseconds: a little longer than rows stay in memory.
-const KEPT_MS: c_long = 3_000;
-/// Number of slow allocations after which a thread takes back the pages that others have freed.
-const COLLECT_INTERVAL: c_long = 1_000;
+/// Time for which freed memory is kept, in milliseconds: several times as long as rows stay in
+/// memory. For a whole free region of 32 MiB, mimalloc waits ten times as long.
+const KEPT_MS: c_long = 10_000;
 
 /// Interval between two checks of the load.
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
@@ -82,12 +78,6 @@ const SAMPLED_EVENTS: usize = 16;
 /// Starts the job that sets how long freed memory is kept, unless `MIMALLOC_PURGE_DELAY` is set.
 pub fn start(api: &ApiState) {
     if std::env::var_os("MIMALLOC_PURGE_DELAY").is_none() {
-        // By default, a free region of 32 MiB is kept ten times as long, and each freed page extends
-        // the delay. A busy node would then stay at the size of its highest peak.
-        set_option(ARENA_PURGE_MULT, 1);
-        set_option(PURGE_EXTEND_DELAY, 0);
-        set_option(GENERIC_COLLECT, COLLECT_INTERVAL);
-
         let own = api.clone();
         let may_use_huge_pages = may_use_huge_pages();
         api.shop.start_node_job("allocator", move || follow_load(own.clone(), may_use_huge_pages));
@@ -104,7 +94,7 @@ async fn follow_load(api: ApiState, may_use_huge_pages: bool) -> JobResult {
                 && !is_backing_up(&api)
                 && (is_busy || !writes_file(&view, before))
         });
-        set_option(PURGE_DELAY, if is_busy { KEPT_MS } else { 0 });
+        keep_freed_memory(if is_busy { KEPT_MS } else { 0 });
         if may_use_huge_pages {
             // A huge page takes 2 MiB also if one small block of it is used.
             #[cfg(target_os = "linux")]
@@ -129,9 +119,9 @@ pub fn may_use_huge_pages() -> bool {
     false
 }
 
-fn set_option(option: c_int, value: c_long) {
+fn keep_freed_memory(delay_ms: c_long) {
     // SAFETY: stores one aligned number in a static table. Other threads work with either value.
-    unsafe { libmimalloc_sys::mi_option_set(option, value) }
+    unsafe { libmimalloc_sys::mi_option_set(PURGE_DELAY, delay_ms) }
 }
 
 #[cfg(test)]
@@ -153,12 +143,11 @@ mod tests {
     }
 
     #[test]
-    fn the_options_have_the_numbers_of_version_2() {
+    fn the_option_is_the_delay() {
         // SAFETY: reads a number from a static table, which is allowed at any time.
-        let value = |option| unsafe { libmimalloc_sys::mi_option_get(option) };
-        let defaults = [PURGE_DELAY, ARENA_PURGE_MULT, PURGE_EXTEND_DELAY, GENERIC_COLLECT].map(value);
-        assert_eq!(defaults, [10, 10, 1, 10_000], "has the table of options changed?");
-        set_option(PURGE_DELAY, KEPT_MS);
-        assert_eq!(value(PURGE_DELAY), KEPT_MS);
+        let delay = || unsafe { libmimalloc_sys::mi_option_get(PURGE_DELAY) };
+        assert_eq!(delay(), 10, "the default of version 2, in milliseconds: has the table of options changed?");
+        keep_freed_memory(KEPT_MS);
+        assert_eq!(delay(), KEPT_MS);
     }
 }
