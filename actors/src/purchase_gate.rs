@@ -11,6 +11,7 @@ use agora_domain::{
     Command,
     buyers::{BuyerRequest, Cart},
     document::{DocumentBody, DocumentOperation},
+    json_reader::from_json,
     payments::PaymentCommand,
 };
 use agora_raft::Clock;
@@ -59,7 +60,7 @@ impl PurchaseStage {
 /// An account's cart may continue a purchase: a guest who signs in during the checkout needs one.
 fn creates_guest_cart(operation: &DocumentOperation) -> bool {
     let DocumentOperation::Create(content) = operation else { return false };
-    serde_json::from_str::<Cart>(content).is_ok_and(|cart| cart.account().is_none())
+    from_json::<Cart>(content).is_ok_and(|cart| cart.account().is_none())
 }
 
 #[derive(Default)]
