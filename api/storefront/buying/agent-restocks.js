@@ -17,7 +17,7 @@ import { useForm } from './form.js';
 import { statusOf } from './order-status.js';
 import { Failure, Loaded, Notice, link } from './page.js';
 import { paymentMethod } from './payment.js';
-import { warningText } from './reasons.js';
+import { obstacleText } from './reasons.js';
 import { Records } from './records.js';
 import { hasWayToPay } from './scenes.js';
 import { sendOnce } from './send-once.js';
@@ -171,7 +171,7 @@ function Order({ path, lines, saved, country, regions, destinations, methods, tr
           <${Totals} bill=${quote} />
         `}
         ${obstacle ? html`
-          <${Notice} tone="bad" text=${warningText(obstacle) ?? obstacle.detail} />
+          <${Notice} tone="bad" text=${obstacleText(obstacle, quote.lines)} />
         ` : html`
           <${Failure} of=${problem ?? form.problem} />
         `}

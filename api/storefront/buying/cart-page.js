@@ -50,7 +50,7 @@ function Cart() {
         ${obstacles
           .filter(one => !isOfLine(one))
           .map(one => html`
-            <${Notice} tone="bad" text=${warningText(one) ?? one.detail} />
+            <${Notice} tone="bad" text=${warningText(one)} />
           `)}
         ${obstacles.some(isOfLine) && html`<${Notice} tone="bad" text=${t('Please change or remove the marked items.')} />`}
         ${!obstacles.length && html`<${PaymentLimits} />`}
@@ -118,7 +118,7 @@ function Line({ line, quote, title, options }) {
         ${warnings()
           .filter(one => one.sku_id === sku)
           .map(one => html`
-            <span class=${`small strong ${isObstacle(one) ? 'bad' : 'warn'}`}>${warningText(one) ?? one.detail}</span>
+            <span class=${`small strong ${isObstacle(one) ? 'bad' : 'warn'}`}>${warningText(one)}</span>
           `)}
         <span class="line" data-wrap>
           ${line.sellable && html`

@@ -3,7 +3,7 @@
 
 import { Check, Text } from '../../console/components/fields.js';
 import { clock, money, number } from '../../console/lib/format.js';
-import { colon, language, t } from '../../console/lib/i18n.js';
+import { language, t } from '../../console/lib/i18n.js';
 import { addressText, listedCode } from '../../console/lib/regions.js';
 import { html, useEffect, useLayoutEffect, useRef, useState } from '../../console/lib/ui.js';
 import { AddressFields, PlaceFields, addressIn, reopen } from './address.js';
@@ -19,7 +19,7 @@ import { useConsent } from './legal.js';
 import { memory } from './memory.js';
 import { Countdown, EmptyCart, Failure, Loaded, Notice, link, starter, useAction } from './page.js';
 import { flashSalesIn, paymentChoice, paymentMethod, slowTransferText } from './payment.js';
-import { methodReason, warningText } from './reasons.js';
+import { methodReason, obstacleText, warningText } from './reasons.js';
 import { Summary, isObstacle, isRejected, warnings } from './summary.js';
 
 /** Maximum number of queue tokens that the API accepts with an order. */
@@ -76,17 +76,10 @@ async function deliverNowhere() {
   if (cart.value.destination) await changeCart({ destination: null });
 }
 
-/** Explains an obstacle, after the name of its item if it has one. @param {any} obstacle */
-function obstacleText(obstacle) {
-  const line = cart.value.lines.find((/** @type {any} */ one) => one.sku_id === obstacle.sku_id);
-  const text = warningText(obstacle) ?? obstacle.detail;
-  return line ? line.name + colon() + text : text;
-}
-
 /** Marks a line that cannot be ordered. @param {{ sku_id: string, gift?: unknown }} line */
 function lineFault({ sku_id, gift }) {
   const obstacle = !gift && warnings().find(one => one.sku_id === sku_id && isObstacle(one));
-  return obstacle && html`<small class="strong bad">${warningText(obstacle) ?? obstacle.detail}</small>`;
+  return obstacle && html`<small class="strong bad">${warningText(obstacle)}</small>`;
 }
 
 const SignInLink = () => html`<a href=${link('/account', { next: 'checkout' })}>${t('Sign in')}</a>`;
@@ -274,7 +267,7 @@ function Checkout({ saved, country: home, regions, countries, destinations, queu
         ${quote && html`<${Items} bill=${quote} faultOf=${lineFault} />`}
         <${Summary} />
         ${obstacle ? html`
-          <${Notice} tone="bad" text=${obstacleText(obstacle)}>
+          <${Notice} tone="bad" text=${obstacleText(obstacle, cart.value.lines)}>
             ${isObstacle(obstacle) && html`<a href=${link('/cart')}>${t('View cart')}</a>`}
           <//>
         ` : html`

@@ -1,7 +1,7 @@
 // Rejections and warnings of the API in the words of a buyer.
 
 import { clock, deadline, money } from '../../console/lib/format.js';
-import { lang, language, t } from '../../console/lib/i18n.js';
+import { colon, lang, language, t } from '../../console/lib/i18n.js';
 import { customer } from './api.js';
 
 /** Explains a failed request. @param {import('./api.js').Problem} problem */
@@ -90,7 +90,7 @@ export function explain({ code, status, details, message, isTemporary }) {
   if (isTemporary) return t('We can’t reach the shop. Please try again: nothing will be ordered or paid twice.');
   const isReadable = !code || language().areas?.includes('errors');
   const other = isReadable ? message : t('This is not possible online at the moment. Please contact the shop.');
-  return warningText({ ...details, code }) ?? other;
+  return warningText({ ...details, code, detail: other });
 }
 
 /** Explains why a payment method is not accepted for an order, if its reason is known. @param {any} obstacle @param {any[]} lines */
@@ -130,8 +130,8 @@ export function failureText(code) {
   }
 }
 
-/** Explains a warning of a cart or a quote, if its code is known. @param {any} warning */
-export function warningText({ code, reason, available, limit, previous, current }) {
+/** Explains a warning of a cart or a quote. An unknown code gets the server's text. @param {any} warning */
+export function warningText({ code, reason, available, limit, previous, current, detail }) {
   switch (reason) {
     case 'LINE_QUANTITY':
       return t('Limit {limit} per order. Please reduce the quantity, or contact the shop for more.', { limit });
@@ -172,7 +172,15 @@ export function warningText({ code, reason, available, limit, previous, current 
       return t('Presale items must be ordered on their own. Please remove the other items.');
     case 'CURRENCY_MISMATCH':
       return t('Items in different currencies must be ordered separately.');
+    default:
+      return detail;
   }
+}
+
+/** Explains an obstacle, after the name of its item if it has one. @param {any} obstacle @param {any[]} lines */
+export function obstacleText(obstacle, lines) {
+  const line = lines.find(one => one.sku_id === obstacle.sku_id);
+  return (line ? line.name + colon() : '') + warningText(obstacle);
 }
 
 /** Explains why a coupon does not apply. @param {any} rejection @param {any} [quote] */
