@@ -572,7 +572,15 @@ pub mod tests {
     #[test]
     fn tables_contain_every_figure() {
         let text = report().text();
-        for words in ["orders per second", "p99.9", "REQUEST", "payment", "ORDERS/FSYNC", "leader", "ONE WRITE"] {
+        for words in [
+            "orders per second",
+            "p99.9",
+            "REQUEST",
+            "payment",
+            "ORDERS/FSYNC",
+            "leader",
+            "WHERE THE TIME OF ONE WRITE GOES",
+        ] {
             assert!(text.contains(words), "{words} is missing in\n{text}");
         }
         assert!(text.lines().all(|line| line == line.trim_end()));
