@@ -11,7 +11,7 @@
 # Then:
 #
 #   docker compose up -d
-#   docker compose exec n1 agora cluster status --config /etc/agora/node.toml
+#   docker compose exec n1 agora cluster status
 #
 # This shows what happens when a node dies; three containers on one machine do not survive the loss of that machine.
 

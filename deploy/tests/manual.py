@@ -16,7 +16,6 @@ from pathlib import Path
 from hosts import ADDRESSES, AS_AGORA, NETWORK, SHOP, Client, Host, wait
 
 MANUAL = Path("unpacked/share/agora/deploy")
-CONFIG = "--config /etc/agora/node.toml"
 RUNNING = "/proc/$(cat /run/agora.pid)/exe"
 SYSTEMCTL = """
 case "$*" in
@@ -64,14 +63,14 @@ def start_nodes_and_balancer(starts: dict[Host, str]) -> Host:
 
 
 def a_killed_node_is_reported_and_started(first: Host, killed: Host) -> None:
-    first.sh(f"{AS_AGORA} agora alerts test {CONFIG}")
+    first.sh(f"{AS_AGORA} agora alerts test")
     killed.sh("systemctl kill -s KILL agora")
     since = time.monotonic()
     message = wait("the alert", lambda: [text for text in GroupChat.messages if "NodeLost" in text])[0]
     print(f"  the alert came after {time.monotonic() - since:.0f} s")
     killed.sh(re.findall("systemctl start agora", message)[0])
     wait("the end of the alert", lambda: sum("NodeLost" in text for text in GroupChat.messages) > 1)
-    assert "3 of 3" in first.sh(f"{AS_AGORA} agora cluster status {CONFIG}")
+    assert "3 of 3" in first.sh(f"{AS_AGORA} agora cluster status")
 
 
 def an_upgrade_and_its_way_back_raise_no_alert(hosts: list[Host], balancer: Host) -> None:

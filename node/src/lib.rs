@@ -28,8 +28,7 @@ mod webhooks;
 use std::{ffi::OsString, future::Future, process::ExitCode};
 
 use anyhow::Context;
-use clap::Parser;
-use cli::{BackupCommand, BenchCommand, Cli, CliCommand, StandbyCommand};
+use cli::{BackupCommand, BenchCommand, CliCommand, StandbyCommand};
 use tokio::task::LocalSet;
 
 /// Exit code for a configuration that is not valid, `EX_CONFIG` of sysexits.
@@ -46,7 +45,20 @@ pub fn main() -> ExitCode {
 /// of the program.
 pub fn main_of(words: impl IntoIterator<Item = OsString>) -> ExitCode {
     agora_api::set_kinds();
-    let done = match Cli::parse_from(words).command {
+    match cli::parse(Vec::from_iter(words)).and_then(run) {
+        Ok(()) => {
+            terminal::stderr::flush();
+            ExitCode::SUCCESS
+        }
+        Err(error) => {
+            terminal::stderr::say(&format!("agora: {}", explain(&error)));
+            if error.is::<config::ConfigError>() { ExitCode::from(EXIT_CONFIG) } else { ExitCode::FAILURE }
+        }
+    }
+}
+
+fn run(command: CliCommand) -> anyhow::Result<()> {
+    match command {
         CliCommand::Run(args) => {
             setup::new_shop::configure(&args).and_then(|node| start::run(&node, recovery::standby::finish_promotion))
         }
@@ -89,16 +101,6 @@ pub fn main_of(words: impl IntoIterator<Item = OsString>) -> ExitCode {
         CliCommand::Bench(BenchCommand::Rehearsal(args)) => on_one_thread(bench::rehearsal::run(&args)),
         CliCommand::Bench(BenchCommand::Fill(args)) => bench::fill::run(&args),
         CliCommand::Bench(BenchCommand::Measure(command)) => on_one_thread(bench::run(*command)),
-    };
-    match done {
-        Ok(()) => {
-            terminal::stderr::flush();
-            ExitCode::SUCCESS
-        }
-        Err(error) => {
-            terminal::stderr::say(&format!("agora: {}", explain(&error)));
-            if error.is::<config::ConfigError>() { ExitCode::from(EXIT_CONFIG) } else { ExitCode::FAILURE }
-        }
     }
 }
 

@@ -11,6 +11,8 @@ const VARIABLES: [&str; 4] = ["AGORA_ENDPOINTS", "AGORA_SHOP_KEY", "AGORA_ADMIN_
 /// addresses.
 pub fn command(program: impl AsRef<OsStr>) -> Command {
     let mut command = Command::new(program);
+    // A shop that is installed on this machine must not be found.
+    command.env("AGORA_CONFIG", "");
     for name in VARIABLES {
         command.env_remove(name);
     }

@@ -68,7 +68,8 @@ pub enum ClusterCommand {
         #[command(flatten)]
         access: ClusterAccess,
     },
-    /// Show the release of each member, and finish an upgrade
+    /// Older name of `agora upgrade`
+    #[command(hide = true)]
     Upgrade(UpgradeArgs),
     /// Transfer leadership to another voter
     Transfer {

@@ -9,8 +9,10 @@ mod backup;
 mod bench;
 mod cluster;
 mod config;
+mod default_config;
 mod demo;
 mod export;
+mod groups;
 mod import;
 mod keys;
 mod operation;
@@ -20,9 +22,9 @@ mod standby;
 mod upgrade;
 mod webhooks;
 
-use std::path::PathBuf;
+use std::{ffi::OsString, path::PathBuf};
 
-use clap::{Args, Parser, Subcommand};
+use clap::{Args, FromArgMatches, Parser, Subcommand};
 
 pub use self::actors::ActorsCommand;
 pub use self::alerts::AlertsCommand;
@@ -42,9 +44,21 @@ pub use self::standby::{PromoteArgs, StandbyCommand};
 pub use self::upgrade::UpgradeArgs;
 pub use self::webhooks::{ListenArgs, TestEventArgs, WebhooksCommand};
 
+const AFTER_HELP: &str = "\
+`agora help COMMAND` explains a command.
+Without --config or --endpoints, a command uses the file in AGORA_CONFIG, or else the only shop that it finds:
+that of `agora run` or `agora dev` in this folder, or /etc/agora/node.toml.
+Commands that replace or invent data have no such default.";
+
+/// Parses a command line. Exits the process after printing help, or if the line is invalid.
+pub fn parse(words: Vec<OsString>) -> anyhow::Result<CliCommand> {
+    let matches = groups::command().get_matches_from(default_config::add_to(words)?);
+    Ok(Cli::from_arg_matches(&matches)?.command)
+}
+
 /// A replicated shop back end in one binary.
 #[derive(Debug, Parser)]
-#[command(name = "agora", version, about, propagate_version = true, max_term_width = 110)]
+#[command(name = "agora", version, about, propagate_version = true, max_term_width = 110, after_help = AFTER_HELP)]
 pub struct Cli {
     /// What to do.
     #[command(subcommand)]
@@ -57,6 +71,7 @@ pub enum CliCommand {
     /// Run your own shop on this machine: the first start makes an empty one
     Run(RunArgs),
     /// Run one node
+    #[command(override_usage = "agora start [OPTIONS]")]
     Start(StartArgs),
     /// Write configuration files with fresh secrets for a new cluster
     Init(InitArgs),
@@ -81,7 +96,7 @@ pub enum CliCommand {
     /// Stop new orders for a while, with a reason that buyers see
     #[command(subcommand)]
     Maintenance(MaintenanceCommand),
-    /// Check a running cluster, and say what to do
+    /// Check the shop and its configuration, and say what to do
     Doctor(ClusterAccess),
     /// Sign in, order, pay and read a report on each node, without changing the shop
     Smoke(SmokeArgs),
@@ -113,9 +128,10 @@ pub enum CliCommand {
     /// Last resort: turn one surviving node into a new cluster after a majority is lost permanently
     Recover(RecoverArgs),
     /// Older name of `agora backup create` and `agora backup list`
-    #[command(subcommand)]
+    #[command(subcommand, hide = true)]
     Snapshot(SnapshotCommand),
     /// Read all rows of a stopped node and compare them with their digest
+    #[command(override_usage = "agora verify [OPTIONS]")]
     Verify(VerifyArgs),
     /// Check the audit chain or the books of a node or a backup
     #[command(subcommand)]
@@ -140,7 +156,7 @@ pub enum CliCommand {
 /// `agora verify`.
 #[derive(Debug, Args)]
 pub struct VerifyArgs {
-    /// Configuration file of the node, which must not be running
+    /// Configuration file of the node, which must not be running [default: see `agora --help`]
     #[arg(long, value_name = "FILE")]
     pub config: PathBuf,
     /// Print JSON
@@ -151,7 +167,7 @@ pub struct VerifyArgs {
 /// `agora start`.
 #[derive(Debug, Args)]
 pub struct StartArgs {
-    /// Configuration file of the node
+    /// Configuration file of the node [default: see `agora --help`]
     #[arg(long, value_name = "FILE")]
     pub config: PathBuf,
     /// Shut down when standard input closes: how a supervisor makes sure that no node outlives it
@@ -272,7 +288,7 @@ pub struct ClusterAccess {
     /// Admin key, keys.admin in the configuration [environment: AGORA_ADMIN_KEY]
     #[arg(long, value_name = "KEY")]
     pub admin_key: Option<String>,
-    /// Configuration file of a node, which contains the addresses and keys
+    /// Configuration file of a node, which contains the addresses and keys [default: see `agora --help`]
     #[arg(long, value_name = "FILE")]
     pub config: Option<PathBuf>,
     /// Print JSON
@@ -292,11 +308,7 @@ mod tests {
     }
 
     #[test]
-    fn help_names_every_command() {
-        let help = Cli::command().render_help().to_string();
-        for word in ["start", "init", "dev", "cluster", "import", "export", "demo-data", "snapshot", "bench"] {
-            assert!(help.contains(word), "{word} is missing in:\n{help}");
-        }
+    fn help_omits_the_option_of_supervisors() {
         assert!(
             !Cli::command().find_subcommand_mut("start").unwrap().render_help().to_string().contains("exit-with-stdin")
         );

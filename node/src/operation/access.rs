@@ -108,7 +108,7 @@ pub fn resolve(
             from_config(config).into_iter().map(|address| make.of(address)).collect::<Result<_, _>>()?
         }
         (None, None) => {
-            bail!("no node addresses: give --endpoints host:port, --config /etc/agora/node.toml or AGORA_ENDPOINTS")
+            bail!("no node addresses: give --endpoints host:port, --config FILE or AGORA_ENDPOINTS")
         }
     };
     let (option, variable) = match key_of {

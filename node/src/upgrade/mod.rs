@@ -106,7 +106,7 @@ fn upgrade_text(upgrade: &UpgradeView) -> String {
         out.push_str(&format!("cannot be finished yet: {obstacle}\n"));
     }
     if obstacles.is_empty() {
-        out.push_str("every member is ready; to finish, which cannot be undone: agora cluster upgrade --finish\n");
+        out.push_str("every member is ready; to finish, which cannot be undone: agora upgrade --finish\n");
     }
     out
 }
@@ -133,7 +133,7 @@ cannot be finished yet: node 2 runs release 0.1.0, which supports feature level 
 ";
         assert_eq!(upgrade_text(&typed(&upgrade).unwrap()), expected);
         upgrade["obstacles"] = json!([]);
-        assert!(upgrade_text(&typed(&upgrade).unwrap()).ends_with("agora cluster upgrade --finish\n"));
+        assert!(upgrade_text(&typed(&upgrade).unwrap()).ends_with("agora upgrade --finish\n"));
         upgrade["finished"] = json!(true);
         assert!(upgrade_text(&typed(&upgrade).unwrap()).ends_with("there is no unfinished upgrade\n"));
     }

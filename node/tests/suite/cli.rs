@@ -130,6 +130,30 @@ fn a_cluster_that_nobody_named_or_that_does_not_answer_is_said_so() {
 }
 
 #[test]
+fn the_keys_of_a_default_file_go_to_no_other_cluster() {
+    let node = machine::Machine::new();
+    let with_default = |words: &[&str], endpoints: &str| {
+        let mut command = machine::agora(&[], words);
+        let output = command.env("AGORA_CONFIG", &node.config).env("AGORA_ENDPOINTS", endpoints).output().unwrap();
+        String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
+    };
+
+    assert!(with_default(&["config", "check"], "").contains("is valid"));
+    assert!(with_default(&["doctor"], &node.http).contains("no key"));
+    assert!(with_default(&["doctor", "--endpoints", &node.http], "").contains("no key"));
+}
+
+/// diesel-rs/diesel#1593, clap-rs/clap#2541: completions offered hidden commands.
+#[test]
+fn completions_have_only_the_commands_of_the_help() {
+    let script = String::from_utf8(agora(&["completions", "bash"]).stdout).unwrap();
+    assert!(script.contains("agora,upgrade)") && script.contains("--restore-id"));
+    for hidden in ["agora,snapshot)", "cluster,upgrade)", "decode-picture"] {
+        assert!(!script.contains(hidden), "{hidden}");
+    }
+}
+
+#[test]
 fn a_data_directory_that_is_none_is_one_line() {
     let dir = tempfile::tempdir().unwrap();
     let target = dir.path().to_string_lossy();

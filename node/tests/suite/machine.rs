@@ -37,6 +37,8 @@ pub fn agora(by: &[&str], words: &[&str]) -> Command {
 pub fn command(program: &str) -> Command {
     let mut command = Command::new(program);
     command.stdin(Stdio::null());
+    // A shop that is installed on this machine must not be found.
+    command.env("AGORA_CONFIG", "");
     for name in ["AGORA_ENDPOINTS", "AGORA_SHOP_KEY", "AGORA_ADMIN_KEY", "AGORA_PEER_SECRET"] {
         command.env_remove(name);
     }

@@ -63,8 +63,7 @@ fn the_rule_file_equals_the_table() {
 fn the_runbooks_equal_the_table() {
     let mut text = format!(
         "<!-- {SOURCE} -->\n# Runbooks\n\nOne for each [alert](alerts.md), the most urgent first. \
-         [`alerts.yml`](../monitoring/alerts.yml) has the exact conditions.\n\
-         Add `--config /etc/agora/node.toml` to each `agora` command.\n"
+         [`alerts.yml`](../monitoring/alerts.yml) has the exact conditions.\n"
     );
     for rule in RULES.iter() {
         let runbook = rule.runbook(install().get(ShopLanguage::ENGLISH));
