@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
 # Checks all scripts that git does not ignore: shell with shellcheck, Python with ruff and, except for tests, with mypy. A script is
-# recognised by its extension or its first line.
+# recognised by its extension or its first line. It also checks the workflows of GitHub, with actionlint.
 #
 #   .ci/scripts.sh
 #
-# It installs ruff and mypy into target/tools, and shellcheck where it is root on Debian. Needs git and python3 (3.11 or later).
+# It installs ruff and mypy into target/tools, and shellcheck where it is root on Debian. Needs git and python3 (3.11 or later),
+# and actionlint or micromamba, which installs it.
 set -euo pipefail
 
 cd "$(dirname "$0")/.."
@@ -43,6 +44,11 @@ if ! cmp -s .ci/requirements.txt "$tools/requirements.txt"; then
     "$tools/bin/pip" install --quiet --disable-pip-version-check --no-compile --requirement .ci/requirements.txt
     cp .ci/requirements.txt "$tools"
 fi
+actionlint=$(command -v actionlint || echo "$PWD/target/tools/actionlint/bin/actionlint")
+if [[ ! -x "$actionlint" ]]; then
+    micromamba create -q -y -p "$PWD/target/tools/actionlint" -c conda-forge actionlint=1.7.12 ||
+        echo "error: the workflows cannot be checked: install actionlint or micromamba" >&2
+fi
 
 shell=()
 python=()
@@ -62,6 +68,7 @@ done <"$tools/files"
 
 failed=()
 shellcheck "${shell[@]}" || failed+=(shellcheck)
+"$actionlint" .github/workflows/*.yml || failed+=(actionlint)
 export RUFF_NO_CACHE=true
 "$tools/bin/ruff" check "${python[@]}" || failed+=("ruff check")
 "$tools/bin/ruff" format --check "${python[@]}" || failed+=("ruff format")

@@ -24,8 +24,8 @@ HERE = ROOT / "deploy/package"
 WORKSPACE = tomllib.loads((ROOT / "Cargo.toml").read_text())["workspace"]["package"]
 VERSION = WORKSPACE["version"]
 TOOLS = {
-    "tarball": ["cargo", "strip", "tar", "gzip"],
-    "deb": ["cargo", "strip", "dpkg-deb", "dpkg-shlibdeps"],
+    "tarball": ["strip", "tar", "gzip"],
+    "deb": ["strip", "dpkg-deb", "dpkg-shlibdeps"],
     "sbom": ["cargo", "strip"],
     "chart": ["helm"],
 }
@@ -56,6 +56,7 @@ Description: replicated online shop in one program
 COPYRIGHT = """Agora is under the Apache License 2.0: /usr/share/common-licenses/Apache-2.0.
 The notices of the code that it includes are in third-party.txt.gz.
 """
+WITHOUT_CARGO = "Made without cargo, so without the SBOM and the licences of included code: only for your own hosts.\n"
 
 
 def git(*words: str) -> str:
@@ -75,7 +76,7 @@ def checksums(folder: Path, files: list[Path], algorithm: str) -> str:
     return "".join(f"{hashlib.new(algorithm, f.read_bytes()).hexdigest()}  {f.relative_to(folder)}\n" for f in files)
 
 
-def stage(binary: Path, prefix: Path, epoch: int) -> None:
+def stage(binary: Path, prefix: Path) -> None:
     """Writes what both packages install."""
     agora = prefix / "bin/agora"
     agora.parent.mkdir(parents=True)
@@ -89,10 +90,20 @@ def stage(binary: Path, prefix: Path, epoch: int) -> None:
     # Only tracked files: the folder may also hold the keys of a cluster.
     for path in git("ls-files", *SHIPPED).splitlines():
         put(prefix / "share/agora" / path, ROOT / path)
-    digest = hashlib.sha256(agora.read_bytes()).hexdigest()
+
+
+def list_included_code(prefix: Path, epoch: int) -> None:
+    """Writes the licences and the SBOM. Only cargo knows the crates."""
+    notices = prefix / "share/doc/agora/third-party.txt.gz"
+    if not shutil.which("cargo"):
+        put(notices, WITHOUT_CARGO)
+        sys.stderr.write(f"warning: {WITHOUT_CARGO}")
+        return
+
+    digest = hashlib.sha256((prefix / "bin/agora").read_bytes()).hexdigest()
     program = sbom.Component("generic", "agora", VERSION, WORKSPACE["license"], digest)
     parts = sbom.crates(program) + sbom.browser_code(program)
-    put(prefix / "share/doc/agora/third-party.txt.gz", sbom.licence_texts(parts))
+    put(notices, sbom.licence_texts(parts))
     created = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(epoch))
     for kind, write in [("cdx", sbom.cyclonedx), ("spdx", sbom.spdx)]:
         put(prefix / f"share/agora/agora-{VERSION}.{kind}.json", json.dumps(write(program, parts, created), indent=1))
@@ -134,8 +145,9 @@ def deb(prefix: Path, out: Path, epoch: int, level: int, maintainer: str) -> Non
 
 
 def arguments() -> argparse.Namespace:
+    kinds = [kind for kind in TOOLS if kind != "sbom" or shutil.which("cargo")]
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("kinds", nargs="*", default=list(TOOLS), help=f"{', '.join(TOOLS)} (default: all)")
+    parser.add_argument("kinds", nargs="*", default=kinds, help=f"{', '.join(TOOLS)} (default: all)")
     parser.add_argument("--binary", type=Path, help="built from this commit (default: run deploy/build.sh)")
     parser.add_argument("--out", type=Path, default=ROOT / "target/packages", help="default: target/packages")
     parser.add_argument("--maintainer", help="'NAME <ADDRESS>' in the Debian package (default: your identity in git)")
@@ -146,6 +158,8 @@ def arguments() -> argparse.Namespace:
             parser.error(f"cannot make {kind}: choose from {', '.join(TOOLS)}")
         if missing := [tool for tool in TOOLS[kind] if not shutil.which(tool)]:
             parser.error(f"{kind} needs {', '.join(missing)}: install that, or name only the other kinds")
+    if set(args.kinds) != {"chart"} and not args.binary and not shutil.which("cargo"):
+        parser.error("building the binary needs cargo: install Rust, or give --binary")
     if "deb" in args.kinds:
         name, address = (git("config", "--default=", f"user.{key}") for key in ["name", "email"])
         args.maintainer = args.maintainer or f"{name} <{address}>"
@@ -168,7 +182,8 @@ def main() -> None:
         if set(args.kinds) != {"chart"}:
             if not args.binary:
                 subprocess.run([ROOT / "deploy/build.sh"], check=True)
-            stage((args.binary or ROOT / "target/dist/agora").resolve(), prefix, epoch)
+            stage((args.binary or ROOT / "target/dist/agora").resolve(), prefix)
+            list_included_code(prefix, epoch)
         if "tarball" in args.kinds:
             tarball(prefix, made, epoch, args.level)
         if "deb" in args.kinds:

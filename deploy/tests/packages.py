@@ -3,8 +3,9 @@
 
     AGORA_NODE=target/debug/agora deploy/tests/packages.py
 
-Needs root, helm (on PATH or in AGORA_HELM), and Debian's lintian, dpkg-dev, iproute2, man-db and systemd. It installs
-validators into target/tools. Neither systemd nor Kubernetes runs: the test executes the commands that they are given.
+Needs root, helm (on PATH or in AGORA_HELM), and Debian's lintian, dpkg-dev, gnupg, iproute2, man-db and systemd.
+It installs validators into target/tools.
+Neither systemd nor Kubernetes runs: the test executes the commands that they are given.
 AGORA_LONG=1 also compares the packages with a second build, and follows the manual through an alert and an upgrade,
 which needs haproxy and socat.
 """
@@ -20,6 +21,7 @@ from typing import Any
 
 from hosts import AS_AGORA, BINARY, NODES, PODS, ROOT, Client, Host, isolated, run, wait
 from manual import an_operator_repairs_upgrades_and_goes_back
+from release import a_ready_binary_is_packed_without_cargo, only_a_whole_and_signed_release_is_published
 
 MAKE = [ROOT / "deploy/package/make.py", "--binary", BINARY, "--level=1", "--maintainer=Test <test@example.com>"]
 CHART = ROOT / "deploy/helm/agora"
@@ -84,6 +86,18 @@ def unit(host: Host, key: str) -> str:
     return f"{AS_AGORA} " + re.findall(f"(?m)^{key}=(.*)", file.read_text())[0]
 
 
+def commands_find_the_installed_shop(host: Host) -> None:
+    host.sh(f"mkdir -m 0700 /run/home; cd /run/home; {AS_AGORA} agora cluster members")
+    host.sh(f"{AS_POD} agora doctor", refusal="sudo -u agora")
+    host.sh("agora verify", refusal="root would leave files")
+
+    host.sh(f"install -d -o 10001 /run/trial; cd /run/trial; {AS_POD} agora init --dir agora-data")
+    assert "agora-data/n1.toml is valid" in host.sh(f"cd /run/trial; {AS_POD} agora config check")
+    host.sh("cd /run/trial; agora config check", refusal="several shops")
+    without_installed = "mount -t tmpfs empty /etc/agora; cd /run/trial; agora config check"
+    host.sh(f"unshare --mount sh -ec '{without_installed}'", refusal="belongs to another user")
+
+
 def both_packages_run_the_shop() -> None:
     init = run("unpacked/bin/agora", "init", "--tls", "--profile=production", "--hosts", ",".join(NODES), "--dir=conf")
     assert "systemctl enable --now agora" in init
@@ -98,6 +112,7 @@ def both_packages_run_the_shop() -> None:
         """)
         host.start(unit(host, "ExecStart"))
     order = clients[0].stock_up()
+    commands_find_the_installed_shop(hosts[0])
     for host, client, install, prefix in zip(hosts, clients, installs, ["/usr", "/usr/local"], strict=False):
         assert "agora" not in host.sh("systemd-analyze verify agora.service 2>&1")
         assert "--config" in host.sh("man agora-backup-restore")
@@ -200,6 +215,8 @@ def main() -> None:
     for step in [
         make,
         the_sbom_describes_the_binary,
+        a_ready_binary_is_packed_without_cargo,
+        only_a_whole_and_signed_release_is_published,
         both_packages_run_the_shop,
         the_chart_is_valid,
         the_files_of_the_chart_run_the_shop,
@@ -217,4 +234,4 @@ if __name__ == "__main__":
             run(sys.executable, "-m", "venv", TOOLS)
         run(TOOLS / "bin/pip", "install", "--no-compile", "--disable-pip-version-check", *VALIDATORS)
         run("cargo", "fetch", "--locked", "--manifest-path", ROOT / "Cargo.toml")
-    isolated(main, "helm", "lintian", "man", "systemd-analyze", python=str(TOOLS / "bin/python"))
+    isolated(main, "cc", "gpg", "gpgv", "helm", "lintian", "man", "systemd-analyze", python=str(TOOLS / "bin/python"))
