@@ -153,9 +153,16 @@ def the_chart_is_valid() -> None:
     values = {"lineage": secrets.token_hex(16), "image": {"repository": "agora"}, "config": config}
     Path("values.json").write_text(json.dumps(values))
     run("helm", "lint", "--strict", CHART, "--values=values.json")
-    for wrong in ["lineage=", "lineage=x", "replicas=5", "nodeIds={1,1,2}", "image.repository="]:
+    for wrong in ["lineage=", "lineage=x", "replicas=5", "nodeIds={1,1,2}", "image.repository=", "service=x", "env=x"]:
         run("helm", "template", CHART, "--values=values.json", "--set", wrong, refusal=wrong.split("=")[0])
-    for options in [["--set=stopped=true,storage.className=fast,topologyKey="], []]:
+    extras = [
+        "--set=env[0].name=TZ,env[0].value=UTC,envFrom[0].secretRef.name=more,serviceAccountName=backups",
+        "--set=podAnnotations.scrape=true,service.type=LoadBalancer,service.annotations.pool=public",
+    ]
+    rendered = json.dumps(render(*extras))
+    for part in ['"UTC"', '"more"', '"backups"', '"scrape": "true"', '"LoadBalancer"', '"Local"', '"pool": "public"']:
+        assert part in rendered, part
+    for options in [["--set=stopped=true,storage.className=fast,topologyKey=", *extras], []]:
         objects = render(*options)
         run(TOOLS / "bin/kubernetes-validate", "--strict", "chart.yaml")
     assert objects == render(chart=made("*.tgz")), "Chart.yaml has another version than the program"
@@ -163,6 +170,9 @@ def the_chart_is_valid() -> None:
     pods = objects["StatefulSet"]["spec"]
     # cockroachdb/cockroach-operator#470, bitnami/charts#1299: the first pod waited for the others, and they for it.
     assert pods["podManagementPolicy"] == "Parallel" and objects["Service-nodes"]["spec"]["publishNotReadyAddresses"]
+    # The manual's way back relies on it. apache/dolphinscheduler#16388: a value could not be changed to OnDelete.
+    assert "updateStrategy" not in pods
+    assert render("--set=service=null,env=null,envFrom=null,podAnnotations=null") == objects
     # helm/charts#7803: a version in a field that cannot be changed prevented all upgrades.
     run("helm", "package", CHART, "--version=99.0.0", "--app-version=99.0.0")
     later = render(chart=Path("agora-99.0.0.tgz"))["StatefulSet"]["spec"]
@@ -195,7 +205,8 @@ def the_files_of_the_chart_run_the_shop() -> None:
         client.ready(container["readinessProbe"]["httpGet"]["path"])
 
     def agora(words: str, otherwise: str = "false") -> str:
-        return hosts[0].sh(f"{AS_POD} unpacked/bin/agora {words} --config /etc/agora/shop-0.toml || {otherwise}")
+        variable = "{name}={value}".format(**container["env"][1]).replace("$(POD_NAME)", "shop-0")
+        return hosts[0].sh(f"{variable} {AS_POD} unpacked/bin/agora {words} || {otherwise}")
 
     owner = json.loads(agora("owner reset-password owner@shop.example --json"))
     assert clients[1].send("/api/v2/auth/login", {key: owner[key] for key in ["email", "password"]})[0].status == 200

@@ -50,6 +50,19 @@ resources:
 topologyKey: kubernetes.io/hostname
 nodeSelector: {}
 tolerations: []
+podAnnotations: {}
+# An existing service account, such as one with a role for the bucket. Default: that of the namespace.
+serviceAccountName: ""
+# More variables for the nodes, written as in a container of Kubernetes.
+env: []
+envFrom: []
+
+service:
+  # With NodePort or LoadBalancer, also admit the buyers in networkPolicy.clients: `- ipBlock: { cidr: 0.0.0.0/0 }`.
+  type: ClusterIP
+  # For those two types. Cluster hides the addresses of buyers, who then share their limits.
+  externalTrafficPolicy: Local
+  annotations: {}
 
 networkPolicy:
   # Peers that may reach the HTTP port: the ingress controller and Prometheus. Default: the pods of this namespace.

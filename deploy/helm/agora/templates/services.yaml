@@ -1,9 +1,18 @@
+{{- /* The values that --reuse-values takes from 0.8 have no service. */}}
+{{- $service := .Values.service | default dict }}
 apiVersion: v1
 kind: Service
 metadata:
   name: {{ .Release.Name }}
   labels: {{ include "agora.labels" . }}
+  {{- with $service.annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 spec:
+  {{- if has $service.type (list "NodePort" "LoadBalancer") }}
+  type: {{ $service.type }}
+  externalTrafficPolicy: {{ $service.externalTrafficPolicy | default "Local" }}
+  {{- end }}
   selector: {{ include "agora.labels" . }}
   ports:
     - { name: https, port: 443, targetPort: https, appProtocol: https }

@@ -8,6 +8,7 @@ spec:
   replicas: {{ len .Values.nodeIds }}
   # No pod is ready without a majority. Updates still replace one pod at a time.
   podManagementPolicy: Parallel
+  # No updateStrategy: `helm rollback` would undo the OnDelete that docs/kubernetes.md sets before it.
   minReadySeconds: 10
   selector:
     matchLabels: {{ include "agora.labels" . }}
@@ -17,7 +18,13 @@ spec:
       annotations:
         # Without nodeIds: the other pods must keep running while one is replaced.
         checksum/config: {{ toJson .Values.config | sha256sum | quote }}
+        {{- range $name, $value := .Values.podAnnotations }}
+        {{ quote $name }}: {{ quote $value }}
+        {{- end }}
     spec:
+      {{- with .Values.serviceAccountName }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
       terminationGracePeriodSeconds: {{ add 30 (div (int .Values.config.http.stop_delay_ms) 1000) }}
@@ -50,6 +57,13 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - { name: AGORA_CONFIG, value: "/etc/agora/$(POD_NAME).toml" }
+            {{- range .Values.env }}
+            - {{ toJson . }}
+            {{- end }}
+          {{- with .Values.envFrom }}
+          envFrom: {{ toJson . }}
+          {{- end }}
           ports:
             - { name: https, containerPort: 8081 }
             - { name: peer, containerPort: 7401 }
