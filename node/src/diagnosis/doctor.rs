@@ -19,12 +19,22 @@ use serde_json::{Value, json};
 use super::survey::{ALERTS, CONFIG, Survey};
 use crate::{
     cli::ClusterAccess,
-    terminal::output::{counted, print, typed},
+    config::ConfigError,
+    operation::configure::findings_of_file,
+    terminal::{
+        output::{counted, print, typed},
+        stderr,
+    },
 };
 
 const ERROR: &str = "error";
 const WARNING: &str = "warning";
 const MANUAL: &str = "deploy/docs";
+const DEEPER_CHECKS: &str = "deeper checks, which this command does not run:
+  agora smoke          can a customer buy?
+  agora backup drill   can the latest backup be restored?
+  agora audit books    do orders, stock and money agree?
+  agora verify         are the rows of a stopped node intact?";
 
 /// Errors sort first.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -66,8 +76,16 @@ const OF_EACH_NODE: [(&str, Examine); 4] = [
 ];
 
 pub async fn run(access: &ClusterAccess) -> anyhow::Result<()> {
-    let survey = Survey::take(access).await?;
-    let findings = examine(&survey).await;
+    let in_file = access.config.as_deref().map(findings_of_file).unwrap_or_default();
+    let survey = Survey::take(access).await.inspect_err(|error| {
+        // They may be the reason why no node runs.
+        for problem in in_file.iter().filter(|_| !error.is::<ConfigError>()) {
+            stderr::say(&format!("warning: {problem}"));
+        }
+    })?;
+
+    let mut findings = examine(&survey).await;
+    findings.extend(of_file(&in_file, &findings));
     let errors = findings.iter().filter(|one| one.finding.level == ERROR).count() as u64;
     let mut out = String::new();
     if access.json {
@@ -81,6 +99,7 @@ pub async fn run(access: &ClusterAccess) -> anyhow::Result<()> {
             writeln!(out, "{level:<8}{}: {}{source}", one.check, one.problem)?;
             one.advice.replace(MANUAL, &manual).lines().try_for_each(|line| writeln!(out, "        {line}"))?;
         }
+        writeln!(out, "{DEEPER_CHECKS}")?;
         let (nodes, warnings) = (survey.nodes.len() as u64, findings.len() as u64 - errors);
         let [nodes, errors, warnings] = [counted(nodes, "node"), counted(errors, ERROR), counted(warnings, WARNING)];
         writeln!(out, "checked members, alerts and configuration on {nodes}: {errors}, {warnings}")?;
@@ -88,6 +107,15 @@ pub async fn run(access: &ClusterAccess) -> anyhow::Result<()> {
     print(&out)?;
     ensure!(errors == 0, "the cluster needs attention: {}", counted(errors, ERROR));
     Ok(())
+}
+
+/// These are only warnings, because the node may have another user, environment or host than this command.
+fn of_file(problems: &[String], known: &[ReportedFinding]) -> Vec<ReportedFinding> {
+    let advice = "Correct the configuration file before the next restart: deploy/docs/configuration.md";
+    let unreported = problems.iter().filter(|problem| !known.iter().any(|one| one.finding.problem.contains(*problem)));
+    unreported
+        .map(|problem| ReportedFinding { finding: finding(WARNING, "file", problem, advice), nodes: BTreeSet::new() })
+        .collect()
 }
 
 /// Returns the folder in which a package has put the manual of this program.

@@ -1,6 +1,6 @@
 //! `agora config`: checks, shows and reloads the configuration of a node.
 
-use std::{env, fs, sync::mpsc, thread, time::Duration};
+use std::{env, fs, path::Path, sync::mpsc, thread, time::Duration};
 
 use agora_api::{
     BackupPlace, ConfigFinding, open_library,
@@ -20,7 +20,7 @@ use crate::{
         Config, ConfigError,
         operation::{PRODUCTION, PROFILES},
         previous,
-        values::is_default,
+        values::{is_default, masked},
     },
     operation::access::{TIMEOUT, connect, resolve_admin},
     recovery::backup::why_not_writable,
@@ -101,6 +101,19 @@ async fn check(args: &ConfigCheckArgs) -> anyhow::Result<()> {
     }
     let problems = Vec::from_iter(errors.into_iter().map(|error| error.message));
     if problems.is_empty() { Ok(()) } else { Err(ConfigError::new(path, problems).into()) }
+}
+
+/// Returns the findings about a file that its running node cannot report, without secrets.
+pub fn findings_of_file(path: &Path) -> Vec<String> {
+    let file = InspectedFile::read(path);
+    let mut found = match &file.loaded {
+        Ok((config, _)) => config.warnings.clone(),
+        Err(problems) => Vec::from_iter(problems.iter().map(|problem| masked(problem))),
+    };
+    if file.is_production() {
+        found.extend(weak_settings(&file.values).into_iter().map(|weak| weak.message));
+    }
+    found
 }
 
 fn advice(config: &Config, is_production: bool) -> Vec<String> {

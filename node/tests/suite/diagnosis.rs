@@ -127,6 +127,8 @@ fn a_support_bundle_has_no_secret_and_no_personal_data() {
 
     let valid = fs::read_to_string(&machine.config).unwrap();
     machine.edit(|table| table["log"]["slow_ms"] = machine.shop_key.as_str().into());
+    let (_, advice) = run(&machine, "doctor");
+    assert!(advice.contains("file: log.slow_ms is \"(hidden)\"") && advice.contains("agora backup drill"), "{advice}");
     check(&machine, "config reload", false, "keeps its configuration: log.slow_ms is \"(hidden)\"");
     check(&machine, "doctor", false, "reload_problems");
     assert_eq!(bundle("invalid.json")["nodes"]["invalid_file"]["keys"], json!(["log.slow_ms"]));
