@@ -1,11 +1,11 @@
 //! A store in a bucket. It needs only the four plain requests that every S3 server has.
 
-use std::{error::Error as _, iter::successors, sync::LazyLock, time::Duration};
+use std::{sync::LazyLock, time::Duration};
 
-use agora_media::s3::{PATH_REFUSALS, S3Settings};
+use agora_media::s3::{PATH_REFUSALS, S3Client, S3Settings, root_cause};
 use bytes::Bytes;
-use futures_util::TryStreamExt;
-use object_store::{Error, ObjectStore, ObjectStoreExt, PutPayload, aws::AmazonS3, path::Path};
+use futures_util::{FutureExt, TryStreamExt};
+use object_store::{Error, ObjectStore, ObjectStoreExt, path::Path};
 use tokio::runtime::{Builder, Runtime};
 
 use crate::{
@@ -25,7 +25,7 @@ static RUNTIME: LazyLock<std::io::Result<Runtime>> =
     LazyLock::new(|| Builder::new_multi_thread().worker_threads(1).thread_name("agora-bucket").enable_all().build());
 
 pub struct BucketStore {
-    client: std::result::Result<AmazonS3, String>,
+    client: std::result::Result<S3Client, String>,
     /// Empty, or with a final slash.
     prefix: String,
 }
@@ -37,9 +37,20 @@ impl BucketStore {
         Self { client: settings.client(), prefix: folders.flat_map(|folder| [folder, "/"]).collect() }
     }
 
-    fn locate(&self, name: &str) -> Result<(&AmazonS3, Path)> {
+    fn locate(&self, name: &str) -> Result<(&S3Client, Path)> {
         let path = Path::parse(format!("{}{name}", self.prefix)).map_err(ArchiveError::failed)?;
-        Ok((self.client.as_ref().map_err(ArchiveError::failed)?, path))
+        let client = self.client.as_ref().map_err(ArchiveError::failed)?;
+
+        // The request would fetch them too, but its error would blame the store.
+        let credentials = call(0, client.plain.credentials().get_credential().map(Ok));
+        let cause = match credentials {
+            Ok(Some(Ok(_))) => return Ok((client, path)),
+            Ok(Some(Err(error))) => root_cause(&error),
+            _ => "no response".to_owned(),
+        };
+        Err(ArchiveError::Failed(format!(
+            "there are no credentials for the backup store: check backup.credentials_url and the role ({cause:.300})"
+        )))
     }
 }
 
@@ -59,14 +70,17 @@ fn call<T>(bytes: u64, request: impl Future<Output = object_store::Result<T>>) -
 }
 
 fn explain(error: &Error) -> ArchiveError {
-    let cause = successors(error.source(), |&cause| cause.source()).last();
-    let cause = cause.map_or_else(|| error.to_string(), ToString::to_string);
+    let cause = root_cause(error);
     let advice = if PATH_REFUSALS.iter().any(|code| cause.contains(code)) {
         "wants the bucket in the host name: set backup.addressing to host"
     } else if cause.contains("NoSuchBucket") {
         "has no such bucket: create it, or correct backup.bucket"
+    } else if cause.contains("UnknownIssuer") {
+        "has a certificate of an unknown authority: add that to outbound.ca_file"
+    } else if cause.contains("Content-MD5") {
+        "accepts no SHA-256 checksum for locked objects: use a bucket with versions, but without a default retention"
     } else if cause.contains("403 Forbidden") || cause.contains("401 Unauthorized") {
-        "denies access: check backup.key_id and backup.secret, and that they may get, put, list and delete"
+        "denies access: check backup.key_id and backup.secret or the role, and that they may get, put, list and delete"
     } else {
         "fails: check that it runs, and backup.endpoint and backup.region"
     };
@@ -80,7 +94,7 @@ fn no_bucket() -> ArchiveError {
 impl BackupStore for BucketStore {
     fn get(&self, name: &str) -> Result<Option<Vec<u8>>> {
         let (client, path) = self.locate(name)?;
-        let Some(found) = call(0, client.get(&path))? else { return Ok(None) };
+        let Some(found) = call(0, client.plain.get(&path))? else { return Ok(None) };
         if found.meta.size > OBJECT_BYTES_MAX {
             return Err(ArchiveError::damaged(format_args!("{name} is larger than any part of a backup")));
         }
@@ -91,16 +105,16 @@ impl BackupStore for BucketStore {
         let ((client, path), bytes) = (self.locate(name)?, Bytes::from(bytes));
         let mut pauses = PART_PAUSES_S.into_iter().filter(|_| name.starts_with("rows/"));
         loop {
-            match (call(bytes.len() as u64, client.put(&path, PutPayload::from_bytes(bytes.clone()))), pauses.next()) {
+            match (call(bytes.len() as u64, client.put(&path, bytes.clone())), pauses.next()) {
                 (Err(_), Some(seconds)) => std::thread::sleep(Duration::from_secs(seconds)),
-                (result, _) => return result?.map(drop).ok_or_else(no_bucket),
+                (result, _) => return result?.ok_or_else(no_bucket),
             }
         }
     }
 
     fn list(&self, folder: &str) -> Result<Vec<StoredObject>> {
         let (client, path) = self.locate(folder)?;
-        let (mut objects, mut found) = (client.list(Some(&path)), Vec::new());
+        let (mut objects, mut found) = (client.plain.list(Some(&path)), Vec::new());
         while let Some(object) = call(0, objects.try_next())?.ok_or_else(no_bucket)? {
             let (bytes, written_ms) = (object.size, object.last_modified.timestamp_millis());
             let name = object.location.as_ref().strip_prefix(&self.prefix);
@@ -111,6 +125,6 @@ impl BackupStore for BucketStore {
 
     fn delete(&self, name: &str) -> Result<()> {
         let (client, path) = self.locate(name)?;
-        call(0, client.delete(&path)).map(drop)
+        call(0, client.plain.delete(&path)).map(drop)
     }
 }

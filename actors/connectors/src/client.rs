@@ -43,7 +43,7 @@ pub fn http_client() -> ClientBuilder {
 #[derive(Clone, Default)]
 pub struct OutboundClient {
     client: Option<Client>,
-    has_proxy: bool,
+    proxy: Option<Proxy>,
     authorities: Vec<CertificateDer<'static>>,
 }
 
@@ -54,11 +54,12 @@ impl OutboundClient {
         let mut roots = RootCertStore::empty();
         authorities.retain(|authority| roots.add(authority.clone()).is_ok());
         let mut builder = http_client().tls_backend_preconfigured(tls(roots));
+        let mut parsed = None;
         if !proxy.is_empty() {
             let url = Url::parse(proxy).ok().filter(|url| matches!(url.scheme(), "http" | "https"))?;
-            builder = builder.proxy(Proxy::all(url).ok()?);
+            builder = builder.proxy(parsed.insert(Proxy::all(url).ok()?).clone());
         }
-        Some(Self { client: Some(builder.build().ok()?), has_proxy: !proxy.is_empty(), authorities })
+        Some(Self { client: Some(builder.build().ok()?), proxy: parsed, authorities })
     }
 
     /// Returns those that are trusted besides the public ones.
@@ -67,8 +68,13 @@ impl OutboundClient {
     }
 
     /// Begins a client that trusts the same authorities, and takes no proxy.
-    pub(crate) fn direct(&self) -> ClientBuilder {
+    pub fn direct(&self) -> ClientBuilder {
         http_client().tls_backend_preconfigured(self.tls())
+    }
+
+    /// Begins a client with connections of its own that takes the proxy, if there is one.
+    pub fn through_proxy(&self) -> Option<ClientBuilder> {
+        self.proxy.clone().map(|proxy| self.direct().proxy(proxy))
     }
 
     /// Returns a configuration that trusts the same authorities, for other protocols than HTTP.
@@ -80,7 +86,7 @@ impl OutboundClient {
 
     /// Returns the client if it takes a proxy.
     pub(crate) fn proxied(&self) -> Option<Client> {
-        self.client.clone().filter(|_| self.has_proxy)
+        self.client.clone().filter(|_| self.proxy.is_some())
     }
 
     pub fn get(&self) -> Client {

@@ -3,19 +3,19 @@
 
 use std::{error::Error as _, iter::successors, time::Duration};
 
-use agora_connectors::{OutletError, OutletFault, TargetClient};
+use agora_connectors::{OutboundClient, OutletError, OutletFault, TargetClient};
 use agora_domain::bucket::{BucketAddressing, BucketTarget};
 use futures_util::future::{BoxFuture, FutureExt};
-use object_store::{Error, ObjectStoreExt, PutPayload, aws::AmazonS3, client::HttpClient, path::Path};
+use object_store::{Error, path::Path};
 use tokio::time::timeout;
 
-use crate::s3::{PATH_REFUSALS, S3Addressing, S3Settings, WRITE_TIMEOUT};
+use crate::s3::{PATH_REFUSALS, S3Addressing, S3Client, S3Settings, StoreRoutes, WRITE_TIMEOUT};
 
 /// The slowest upload that still finishes in time, in bytes per second.
 const UPLOAD_RATE_MIN: u64 = 250_000;
 
 pub struct BucketWriter {
-    store: AmazonS3,
+    store: S3Client,
     prefix: String,
 }
 
@@ -32,9 +32,12 @@ impl BucketWriter {
             BucketAddressing::Host => S3Addressing::Host,
         };
         let endpoint = Some(client.rules().check_url(&endpoint)?.as_str().trim_end_matches('/').to_owned());
-        let settings = S3Settings { bucket, endpoint, addressing, region, prefix, key_id, secret: secret.to_owned() };
+        let secret = secret.to_owned();
+        let outbound = OutboundClient::default();
+        let settings =
+            S3Settings { bucket, endpoint, addressing, region, prefix, key_id, secret, role: None, outbound };
         let http = client.direct_to(&settings.request_endpoint().unwrap_or_default())?;
-        Ok(Self { store: settings.store(HttpClient::new(http))?, prefix: settings.prefix })
+        Ok(Self { store: settings.store(StoreRoutes::direct(http))?, prefix: settings.prefix })
     }
 
     /// Stores an object under the prefix, whole or not at all. It replaces one of the same name.
@@ -47,10 +50,10 @@ impl BucketWriter {
         let late =
             format!("the store has not answered within {} s: check the endpoint and the firewall", time.as_secs());
         async move {
-            let stored = timeout(time, self.store.put(&path, PutPayload::from(bytes)))
+            let stored = timeout(time, self.store.put(&path, bytes.into()))
                 .await
                 .map_err(|_| OutletFault::Unreachable.error(late))?;
-            stored.map(drop).map_err(|error| explain(&error))
+            stored.map_err(|error| explain(&error))
         }
         .boxed()
     }

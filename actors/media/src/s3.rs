@@ -3,23 +3,32 @@
 //! Every call has a deadline, and the number of calls in progress is limited. So a store that does
 //! not respond fails requests for pictures, and delays nothing else.
 
+mod client;
+mod role;
+mod route;
+
 use std::{
     fmt, io,
     sync::atomic::{AtomicBool, Ordering},
     time::Duration,
 };
 
-use agora_connectors::http_client;
+use agora_connectors::OutboundClient;
 use bytes::Bytes;
 use futures_util::future::{BoxFuture, FutureExt};
 use object_store::{
-    BackoffConfig, ClientOptions, Error, GetOptions, GetRange, ObjectStore, ObjectStoreExt, PutPayload, RetryConfig,
-    aws::{AmazonS3, AmazonS3Builder},
-    client::{HttpClient, HttpConnector},
-    path::Path,
+    BackoffConfig, Error, GetOptions, GetRange, ObjectStore, ObjectStoreExt, RetryConfig, aws::AmazonS3Builder,
+    client::HttpClient, path::Path,
 };
+use reqwest::ClientBuilder;
 use tokio::{sync::Semaphore, time::timeout};
 
+pub(crate) use self::route::StoreRoutes;
+pub use self::{
+    client::S3Client,
+    role::{RoleSource, S3Role},
+    route::root_cause,
+};
 use crate::{
     picture::PICTURE_BYTES_MAX,
     store::{MediaStore, path_of},
@@ -32,6 +41,8 @@ const READ_TIMEOUT: Duration = Duration::from_secs(10);
 /// Maximum time for storing a picture, with all retries. It is enough for the largest one at 4
 /// Mbit/s.
 pub(crate) const WRITE_TIMEOUT: Duration = Duration::from_secs(25);
+/// Maximum time for connecting directly, if a proxy is tried next.
+const DIRECT_TIMEOUT: Duration = Duration::from_secs(3);
 const RETRIES_MAX: usize = 2;
 /// The codes with which Aliyun OSS and Tencent COS reject a bucket in the path.
 pub const PATH_REFUSALS: [&str; 2] = ["SecondLevelDomainForbidden", "PathStyleDomainForbidden"];
@@ -69,6 +80,9 @@ pub struct S3Settings {
     pub prefix: String,
     pub key_id: String,
     pub secret: String,
+    /// Replaces the key.
+    pub role: Option<S3Role>,
+    pub outbound: OutboundClient,
 }
 
 impl S3Settings {
@@ -84,44 +98,56 @@ impl S3Settings {
     ///
     /// # Errors
     /// A message if the settings contradict each other.
-    pub fn client(&self) -> Result<AmazonS3, String> {
+    pub fn client(&self) -> Result<S3Client, String> {
+        let build = |client: ClientBuilder| client.build().map(HttpClient::new).map_err(|error| error.to_string());
+        let proxied = self.outbound.through_proxy().map(build).transpose()?;
+
         // Names below `localhost` mean this host (RFC 6761), which not every resolver knows.
-        let client = http_client().resolve(&format!("{}.localhost", self.bucket), ([127, 0, 0, 1], 0).into());
-        self.store(HttpClient::new(client.build().map_err(|error| error.to_string())?))
+        let mut direct =
+            self.outbound.direct().resolve(&format!("{}.localhost", self.bucket), ([127, 0, 0, 1], 0).into());
+        if proxied.is_some() {
+            direct = direct.connect_timeout(DIRECT_TIMEOUT);
+        }
+        self.store(StoreRoutes { direct: build(direct)?, proxied })
     }
 
-    pub(crate) fn store(&self, client: HttpClient) -> Result<AmazonS3, String> {
+    pub(crate) fn store(&self, routes: StoreRoutes) -> Result<S3Client, String> {
         let Self { bucket, endpoint, addressing, region, key_id, secret, .. } = self;
-        // Without a key, the library would ask services of the cloud for one.
-        if key_id.is_empty() || secret.is_empty() {
-            return Err("the object store needs a key id and a secret".to_owned());
-        }
+        let builder = match &self.role {
+            Some(role) => role.configure(AmazonS3Builder::new()),
+            // Without a key, the library would ask services of the cloud for one.
+            None if key_id.is_empty() || secret.is_empty() => {
+                return Err("the object store needs a key id and a secret".to_owned());
+            }
+            None => AmazonS3Builder::new().with_access_key_id(key_id).with_secret_access_key(secret),
+        };
+
         let backoff = BackoffConfig {
             init_backoff: Duration::from_millis(100),
             max_backoff: Duration::from_secs(1),
             ..BackoffConfig::default()
         };
         let is_in_host = addressing.is_in_host(endpoint.as_deref());
-        let mut builder = AmazonS3Builder::new()
+        let mut builder = builder
             .with_virtual_hosted_style_request(is_in_host)
             // Not every store has the request for several objects.
             .with_disable_bulk_delete(true)
             .with_bucket_name(bucket)
             .with_region(region)
-            .with_access_key_id(key_id)
-            .with_secret_access_key(secret)
             .with_retry(RetryConfig { backoff, max_retries: RETRIES_MAX, retry_timeout: WRITE_TIMEOUT })
-            .with_http_connector(OwnClient(client));
+            .with_http_connector(routes);
         if let Some(endpoint) = self.request_endpoint() {
             builder = builder.with_allow_http(endpoint.starts_with("http://")).with_endpoint(endpoint);
         }
-        builder.build().map_err(|error| error.to_string())
+
+        let is_amazon = endpoint.is_none();
+        S3Client::new(builder, is_amazon).map_err(|error| error.to_string())
     }
 }
 
 impl fmt::Debug for S3Settings {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { bucket, endpoint, addressing, region, prefix, key_id, secret: _ } = self;
+        let Self { bucket, endpoint, addressing, region, prefix, key_id, .. } = self;
         let mut shown = f.debug_struct("S3Settings");
         shown
             .field("bucket", bucket)
@@ -133,7 +159,7 @@ impl fmt::Debug for S3Settings {
 }
 
 pub struct S3Store {
-    store: AmazonS3,
+    store: S3Client,
     prefix: String,
     calls: Semaphore,
     /// Whether the last call failed, so that a failure is logged once.
@@ -146,13 +172,11 @@ impl S3Store {
     /// # Errors
     /// A message if the settings contradict each other.
     pub fn new(settings: S3Settings) -> Result<Self, String> {
-        let client = http_client().build().map_err(|error| error.to_string())?;
-        Self::with_client(settings, HttpClient::new(client))
+        Ok(Self::with_client(settings.client()?, settings.prefix))
     }
 
-    fn with_client(settings: S3Settings, client: HttpClient) -> Result<Self, String> {
-        let (store, prefix) = (settings.store(client)?, settings.prefix);
-        Ok(Self { store, prefix, calls: Semaphore::new(CALLS_MAX), is_down: AtomicBool::new(false) })
+    fn with_client(store: S3Client, prefix: String) -> Self {
+        Self { store, prefix, calls: Semaphore::new(CALLS_MAX), is_down: AtomicBool::new(false) }
     }
 
     fn path(&self, name: &str) -> Path {
@@ -188,7 +212,7 @@ impl S3Store {
                 };
                 error
             }
-            Ok(Err(error)) => error.to_string(),
+            Ok(Err(error)) => format!("{error} ({:.300})", root_cause(&error)),
             Err(_) => format!("no response within {} seconds", time.as_secs()),
         };
         if !self.is_down.swap(true, Ordering::Relaxed) {
@@ -206,16 +230,16 @@ impl S3Store {
     async fn read_object(&self, name: &str, offset: u64, bytes_max: usize) -> io::Result<Option<Bytes>> {
         let path = self.path(name);
         if bytes_max == 0 {
-            return Ok(self.call(READ_TIMEOUT, self.store.head(&path)).await?.map(|_| Bytes::new()));
+            return Ok(self.call(READ_TIMEOUT, self.store.plain.head(&path)).await?.map(|_| Bytes::new()));
         }
         let is_whole = offset == 0 && bytes_max >= PICTURE_BYTES_MAX;
         let range = (!is_whole).then(|| GetRange::Bounded(offset..offset.saturating_add(bytes_max as u64)));
         let options = GetOptions { range, ..GetOptions::default() };
         let get = async {
-            match self.store.get_opts(&path, options).await {
+            match self.store.plain.get_opts(&path, options).await {
                 Ok(found) => found.bytes().await,
                 // A range that begins at the end is an error, too.
-                Err(_) if offset > 0 && self.store.head(&path).await?.size <= offset => Ok(Bytes::new()),
+                Err(_) if offset > 0 && self.store.plain.head(&path).await?.size <= offset => Ok(Bytes::new()),
                 Err(error) => Err(error),
             }
         };
@@ -232,19 +256,17 @@ impl MediaStore for S3Store {
     fn write(&self, name: &str, bytes: Bytes) -> BoxFuture<'_, io::Result<()>> {
         let path = self.path(name);
         async move {
-            let put = self.store.put(&path, PutPayload::from_bytes(bytes));
+            let put = self.store.put(&path, bytes);
             let stored = self.call(WRITE_TIMEOUT, put).await?;
             // Only the bucket can be missing.
-            stored
-                .map(|_| ())
-                .ok_or_else(|| io::Error::new(io::ErrorKind::HostUnreachable, "the bucket does not exist"))
+            stored.ok_or_else(|| io::Error::new(io::ErrorKind::HostUnreachable, "the bucket does not exist"))
         }
         .boxed()
     }
 
     fn remove(&self, name: &str) -> BoxFuture<'_, io::Result<()>> {
         let path = self.path(name);
-        async move { self.call(READ_TIMEOUT, self.store.delete(&path)).await.map(|_| ()) }.boxed()
+        async move { self.call(READ_TIMEOUT, self.store.plain.delete(&path)).await.map(|_| ()) }.boxed()
     }
 
     fn is_shared(&self) -> bool {
@@ -257,19 +279,10 @@ impl MediaStore for S3Store {
     }
 }
 
-/// Makes the library use the client of `agora_connectors`.
-#[derive(Debug)]
-struct OwnClient(HttpClient);
-
-impl HttpConnector for OwnClient {
-    fn connect(&self, _options: &ClientOptions) -> object_store::Result<HttpClient> {
-        Ok(self.0.clone())
-    }
-}
-
 #[cfg(test)]
 mod tests {
-    use agora_fake_providers::FakeBucket;
+    use agora_connectors::http_client;
+    use agora_fake_providers::{FakeBucket, FakeRoles};
 
     use super::*;
 
@@ -280,10 +293,62 @@ mod tests {
         const HOST: &str = "oss-cn-test.aliyuncs.com";
         let address: std::net::SocketAddr = fake.url().trim_start_matches("http://").parse().unwrap();
         let client = http_client().resolve(HOST, address).resolve(&format!("shop.{HOST}"), address).build().unwrap();
+        let settings = S3Settings { addressing, ..settings(&format!("http://{HOST}:{}/", address.port())) };
+        S3Store::with_client(settings.store(StoreRoutes::direct(client)).unwrap(), settings.prefix)
+    }
+
+    fn settings(endpoint: &str) -> S3Settings {
         let [bucket, region, prefix, key_id, secret] = ["shop", "cn-test", "", "id", "secret"].map(str::to_owned);
-        let endpoint = Some(format!("http://{HOST}:{}/", address.port()));
-        let settings = S3Settings { bucket, endpoint, addressing, region, prefix, key_id, secret };
-        S3Store::with_client(settings, HttpClient::new(client)).unwrap()
+        let endpoint = Some(endpoint.to_owned());
+        let outbound = OutboundClient::default();
+        S3Settings {
+            bucket,
+            endpoint,
+            addressing: S3Addressing::Auto,
+            region,
+            prefix,
+            key_id,
+            secret,
+            role: None,
+            outbound,
+        }
+    }
+
+    /// apache/arrow-rs-object-store #190 and zmanda/amanda #275: locked buckets refused every object.
+    #[tokio::test]
+    async fn only_a_locked_bucket_gets_checksums() {
+        let fake = FakeBucket::start("shop", true);
+        let store = S3Store::new(settings(fake.url())).unwrap();
+        store.write(NAME, "tea".into()).await.unwrap();
+        assert_eq!(fake.last_header("x-amz-checksum-sha256"), None);
+
+        fake.lock();
+        store.write(NAME, "cup".into()).await.unwrap();
+        assert!(fake.last_header("authorization").unwrap().contains("x-amz-checksum-sha256"), "it is signed");
+    }
+
+    /// oxyno-zeta/s3-proxy #266: temporary credentials expire.
+    #[tokio::test]
+    async fn temporary_credentials_are_renewed_and_their_failure_is_no_missing_object() {
+        let fake = FakeBucket::start("shop", true);
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let token_file = file.path().display().to_string();
+        let web = RoleSource::WebIdentity { token_file: token_file.clone(), role_arn: "shop".to_owned() };
+
+        for source in [RoleSource::Instance, web, RoleSource::PodIdentity { token_file }] {
+            std::fs::write(&file, "proof").unwrap();
+            let needs_file = !matches!(source, RoleSource::Instance);
+            let roles = FakeRoles::start("proof");
+            let role = Some(S3Role { url: roles.url().to_owned(), source });
+            let store = S3Store::new(S3Settings { role, ..settings(fake.url()) }).unwrap();
+            for token in ["session-1", "session-2"] {
+                store.write(NAME, "tea".into()).await.unwrap();
+                assert_eq!(fake.last_header("x-amz-security-token").unwrap(), token);
+            }
+
+            std::fs::write(&file, "revoked").unwrap();
+            assert_eq!(store.read(NAME, 0, PICTURE_BYTES_MAX).await.is_err(), needs_file);
+        }
     }
 
     #[tokio::test]

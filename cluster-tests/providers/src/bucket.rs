@@ -13,7 +13,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use http::Method;
+use http::{HeaderMap, Method};
 use parking_lot::Mutex;
 
 use crate::{
@@ -21,11 +21,16 @@ use crate::{
     server::Server,
 };
 
+const CHECKSUM_DEMAND: &str = "<Error><Code>InvalidRequest</Code><Message>Content-MD5 OR x-amz-checksum- HTTP header \
+                               is required for Put Object requests with Object Lock parameters</Message></Error>";
+
 pub struct FakeBucket {
     server: Server,
     objects: Arc<Mutex<BTreeMap<String, Bytes>>>,
     is_down: Arc<AtomicBool>,
     denied_folder: Arc<Mutex<Option<&'static str>>>,
+    is_locked: Arc<AtomicBool>,
+    last_headers: Arc<Mutex<HeaderMap>>,
 }
 
 impl FakeBucket {
@@ -33,7 +38,14 @@ impl FakeBucket {
         let (objects, is_down) = (Arc::new(Mutex::new(BTreeMap::new())), Arc::new(AtomicBool::new(false)));
         let denied_folder = Arc::new(Mutex::new(None::<&'static str>));
         let shared = (Arc::clone(&objects), Arc::clone(&is_down), Arc::clone(&denied_folder));
+        let is_locked = Arc::new(AtomicBool::new(false));
+        let needs_checksum = Arc::clone(&is_locked);
+        let last_headers = Arc::new(Mutex::new(HeaderMap::new()));
+        let headers = Arc::clone(&last_headers);
         let server = Server::start(move |request: Request| {
+            headers.lock().clone_from(request.headers());
+            let lacks_checksum =
+                needs_checksum.load(Ordering::SeqCst) && header(&request, "x-amz-checksum-sha256").is_empty();
             let (mut objects, path) = (objects.lock(), request.uri().path().to_owned());
             let host = header(&request, "host").split('.').next().unwrap_or_default().to_owned();
             let is_denied = denied_folder.lock().is_some_and(|folder| path.split('/').any(|part| part == folder));
@@ -45,6 +57,8 @@ impl FakeBucket {
                 error(403, "SecondLevelDomainForbidden")
             } else if is_denied {
                 error(403, "AccessDenied")
+            } else if request.method() == Method::PUT && lacks_checksum {
+                response(400, "application/xml", CHECKSUM_DEMAND)
             } else if request.method() == Method::PUT {
                 objects.insert(path, request.extensions().get::<Bytes>().cloned().unwrap_or_default());
                 object(&[])
@@ -59,7 +73,7 @@ impl FakeBucket {
                 }
             })
         });
-        Self { server, objects: shared.0, is_down: shared.1, denied_folder: shared.2 }
+        Self { server, objects: shared.0, is_down: shared.1, denied_folder: shared.2, is_locked, last_headers }
     }
 
     /// Returns the contents by the paths of their requests.
@@ -79,6 +93,15 @@ impl FakeBucket {
     /// Denies access to all folders with this name.
     pub fn deny(&self, folder: Option<&'static str>) {
         *self.denied_folder.lock() = folder;
+    }
+
+    /// Demands checksums, like a bucket of Amazon with a default retention.
+    pub fn lock(&self) {
+        self.is_locked.store(true, Ordering::SeqCst);
+    }
+
+    pub fn last_header(&self, name: &str) -> Option<String> {
+        Some(self.last_headers.lock().get(name)?.to_str().ok()?.to_owned())
     }
 
     pub fn url(&self) -> &str {

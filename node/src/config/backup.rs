@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, path::Path};
 
-use agora_api::{BackupConfig, BackupPlace};
+use agora_api::{BackupConfig, BackupPlace, OutboundClient};
 
 use super::{KEY_DISTINCT_MIN, RaftSettings, StorageSettings, from_hex, media::s3, reader::ConfigReader};
 
@@ -14,13 +14,14 @@ const ARCHIVE_BYTES_MAX: u64 = 4 << 20;
 pub fn backup(
     reader: &mut ConfigReader<'_>,
     env: &dyn Fn(&str) -> Option<String>,
+    outbound: &OutboundClient,
     folder: &Path,
     data_dir: Option<&str>,
     raft: Option<&RaftSettings>,
     storage: Option<&StorageSettings>,
 ) -> Option<BackupConfig> {
     let (store, dir) = (reader.text("backup", "store"), reader.text("backup", "dir"));
-    let bucket = s3(reader, "backup", env(SECRET_VARIABLE), store.as_deref() == Some("s3"));
+    let bucket = s3(reader, "backup", env, SECRET_VARIABLE, outbound, store.as_deref() == Some("s3"));
     let keys = keys(reader, env, store.as_deref().is_some_and(|store| store != "node"));
     let (keep, is_copy) = (reader.size("backup", "keep"), reader.flag("backup", "copy"));
     let archive_interval_ms = reader.number("backup", "archive_interval_ms")?;

@@ -103,7 +103,7 @@ pub const SECTIONS: &[(&str, &str)] = &[
     ("payments", "Calls to the payment providers, the same in all files. Their keys are entered in the console."),
     ("carriers", "Addresses of the tracking services, the same in all files. Their keys are entered in the console."),
     ("notifications", "E-mail, SMS and chat messages, the same in all files. The channels are entered in the console."),
-    ("outbound", "How this node reaches payment providers, tracking services, message services and webhooks."),
+    ("outbound", "How this node reaches payment providers, tracking and message services, webhooks and buckets."),
     ("log", "What the process writes to standard error, or to files."),
     ("traces", "Traces of sampled requests, for OpenTelemetry. The same in all files."),
     ("errors", "Reports of errors and panics, for Sentry or a compatible tracker."),
@@ -125,6 +125,8 @@ pub const fn key(section: &'static str, name: &'static str, rule: Rule, about: &
     Key { section, name, rule, unit: "", about }
 }
 
+const CREDENTIALS: Rule =
+    Rule::Choice { default: "key", allowed: &["key", "instance", "web_identity", "pod_identity"] };
 /// Whether a port with a certificate accepts connections without TLS.
 const PLAIN: Rule = Rule::Choice { default: "refuse", allowed: &["refuse", "accept"] };
 
@@ -602,6 +604,8 @@ const KEYS: &[Key] = &[
     key("backup", "prefix", Rule::Text { default: "" }, "Folder in the bucket. Each cluster needs its own."),
     key("backup", "key_id", Rule::Text { default: "" }, "Id of the key that may get, put, list and delete there."),
     key("backup", "secret", Rule::OptionalSecret, "Secret of that key. Environment: AGORA_BACKUP_S3_SECRET."),
+    key("backup", "credentials", CREDENTIALS, "The key above, or temporary credentials of a role."),
+    key("backup", "credentials_url", Rule::Text { default: "" }, "Address of the service that issues those of a role."),
     number("backup", "archive_interval_ms", 60_000, 500, HOUR_MS, "ms", "Time within which a write is archived."),
     key("backup", "copy", Rule::Flag, "Set by `agora backup restore --into`: the node is only read and calls nobody."),
     key(
@@ -627,6 +631,8 @@ const KEYS: &[Key] = &[
     key("media", "prefix", Rule::Text { default: "" }, "Beginning of the names of all objects, such as agora/."),
     key("media", "key_id", Rule::Text { default: "" }, "Id of the key that may read and write the bucket."),
     key("media", "secret", Rule::OptionalSecret, "Secret of that key. Environment: AGORA_S3_SECRET."),
+    key("media", "credentials", CREDENTIALS, "The key above, or temporary credentials of a role."),
+    key("media", "credentials_url", Rule::Text { default: "" }, "Address of the service that issues those of a role."),
     key(
         "media",
         "ports",

@@ -1,6 +1,7 @@
 //! The section `[media]`.
 
-use agora_api::{DownloadRules, S3Addressing, S3Settings};
+use agora_api::{DownloadRules, OutboundClient, RoleSource, S3Addressing, S3Role, S3Settings, is_secure_origin};
+use reqwest::Url;
 
 use super::reader::ConfigReader;
 
@@ -16,9 +17,13 @@ pub struct MediaSettings {
     pub downloads: DownloadRules,
 }
 
-pub fn media(reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Option<String>) -> Option<MediaSettings> {
+pub fn media(
+    reader: &mut ConfigReader<'_>,
+    env: &dyn Fn(&str) -> Option<String>,
+    outbound: &OutboundClient,
+) -> Option<MediaSettings> {
     let is_s3 = reader.text("media", "store").map(|store| store == "s3");
-    let s3 = s3(reader, "media", env(SECRET_VARIABLE), is_s3 == Some(true));
+    let s3 = s3(reader, "media", env, SECRET_VARIABLE, outbound, is_s3 == Some(true));
     let ports = ports(reader);
     let private_networks = reader.text("media", "private_networks").map(|choice| choice == "allow");
     let downloads = DownloadRules { ports: ports?, private_networks: private_networks? };
@@ -29,17 +34,24 @@ pub fn media(reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Option<String>
 pub fn s3(
     reader: &mut ConfigReader<'_>,
     section: &str,
-    secret_of_environment: Option<String>,
+    env: &dyn Fn(&str) -> Option<String>,
+    secret_variable: &str,
+    outbound: &OutboundClient,
     is_needed: bool,
 ) -> Option<Option<S3Settings>> {
     let [bucket, endpoint, region, prefix, key_id, addressing] =
         ["bucket", "endpoint", "region", "prefix", "key_id", "addressing"].map(|name| reader.text(section, name));
-    let secret = match secret_of_environment {
+    let [credentials, credentials_url] = ["credentials", "credentials_url"].map(|name| reader.text(section, name));
+    let secret = match env(secret_variable) {
         Some(secret) => {
             reader.skip(section, "secret");
             Some(secret)
         }
         None => reader.text(section, "secret"),
+    };
+    let role = match credentials?.as_str() {
+        source if is_needed && source != "key" => Some(role(reader, section, source, &credentials_url?, env)?),
+        _ => None,
     };
     let settings = S3Settings {
         bucket: bucket?,
@@ -53,16 +65,16 @@ pub fn s3(
         prefix: prefix?,
         key_id: key_id?,
         secret: secret?,
+        role,
+        outbound: outbound.clone(),
     };
     if !is_needed {
         return Some(None);
     }
-    let needed = [
-        ("bucket", &settings.bucket),
-        ("region", &settings.region),
-        ("key_id", &settings.key_id),
-        ("secret", &settings.secret),
-    ];
+    let mut needed = vec![("bucket", &settings.bucket), ("region", &settings.region)];
+    if settings.role.is_none() {
+        needed.extend([("key_id", &settings.key_id), ("secret", &settings.secret)]);
+    }
     let mut is_complete = true;
     for (name, _) in needed.iter().filter(|(_, value)| value.trim().is_empty()) {
         reader.problem(format!("{section}.{name} is empty: the store s3 needs it"));
@@ -74,6 +86,40 @@ pub fn s3(
         is_complete = false;
     }
     is_complete.then_some(Some(settings))
+}
+
+fn role(
+    reader: &mut ConfigReader<'_>,
+    section: &str,
+    source: &str,
+    url: &str,
+    env: &dyn Fn(&str) -> Option<String>,
+) -> Option<S3Role> {
+    let Some(url) = Url::parse(url).ok().filter(|url| matches!(url.scheme(), "http" | "https")) else {
+        reader.problem(format!("{section}.credentials_url is no address: give that of the service for {source}"));
+        return None;
+    };
+    if source == "web_identity" && !is_secure_origin(&url.origin().ascii_serialization()) {
+        reader.problem(format!("{section}.credentials_url would send the token unencrypted: give https://"));
+        return None;
+    }
+
+    let mut variable = |name: &str| {
+        let value = env(name).filter(|value| !value.is_empty());
+        if value.is_none() {
+            reader.problem(format!("{section}.credentials is {source}: set {name} in the environment"));
+        }
+        value
+    };
+    let source = match source {
+        "web_identity" => {
+            let [token_file, role_arn] = ["AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_ROLE_ARN"].map(variable);
+            RoleSource::WebIdentity { token_file: token_file?, role_arn: role_arn? }
+        }
+        "pod_identity" => RoleSource::PodIdentity { token_file: variable("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE")? },
+        _ => RoleSource::Instance,
+    };
+    Some(S3Role { url: url.into(), source })
 }
 
 fn ports(reader: &mut ConfigReader<'_>) -> Option<Vec<u16>> {

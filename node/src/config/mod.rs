@@ -400,11 +400,12 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
     let limits = limits::limits(reader);
     let raft = raft(reader);
     let storage = storage(reader);
-    let backup = backup::backup(reader, env, folder, data_dir.as_deref(), raft.as_ref(), storage.as_ref());
-    let media = media::media(reader, env);
+    let services = services::urls(reader, folder);
+    let outbound = services.as_ref().map(|services| services.client.clone()).unwrap_or_default();
+    let backup = backup::backup(reader, env, &outbound, folder, data_dir.as_deref(), raft.as_ref(), storage.as_ref());
+    let media = media::media(reader, env, &outbound);
     let private_webhooks = reader.text("webhooks", "private_networks").map(|choice| choice == "allow");
     let font_dirs = font_dirs(reader, folder);
-    let services = services::urls(reader, folder);
     let payment_calls_max = reader.size("payments", "calls_max");
     let notifications = services::notifications(reader);
     let telemetry = telemetry::telemetry(reader, folder);

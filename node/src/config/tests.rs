@@ -427,6 +427,24 @@ fn placeholders_are_refused_with_what_to_do() {
     );
 }
 
+/// rancher/rancher #44802 and Altinity/clickhouse-backup #796: a forgotten key led to the metadata service.
+#[test]
+fn a_role_needs_its_source_and_its_address() {
+    let with = |lines: &str| format!("{}[media]\nstore = 's3'\nbucket = 'shop'\n{lines}\n", good());
+    let local = |source: &str| with(&format!("credentials = '{source}'\ncredentials_url = 'http://127.0.0.1:1'"));
+
+    assert!(parse(&local("instance")).unwrap().media.s3.unwrap().role.is_some());
+    refused(&with("key_id = 'id'"), &["media.secret is empty: the store s3 needs it"]);
+    refused(
+        &with("credentials = 'instance'"),
+        &["media.credentials_url is no address: give that of the service for instance"],
+    );
+    refused(
+        &local("pod_identity"),
+        &["media.credentials is pod_identity: set AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE in the environment"],
+    );
+}
+
 #[test]
 fn the_outbound_proxy_and_authorities_are_checked() {
     let with = |line: &str| format!("{}[outbound]\n{line}\n", good());
@@ -541,7 +559,9 @@ fn a_rollback_to_0_8_allows_its_keys_and_fetched_secrets() {
     let problems = |release: &str, text: &str| previous::problems(release, &text.parse().unwrap(), &values);
 
     assert_eq!(problems("0.7", &fetching), ["release 0.7 cannot fetch keys.shop: give the secret itself"]);
-    assert_eq!(problems("0.8", &deploy_file().1), [""; 0], "the keys that are newer than 0.8");
+    let newer = ["backup.credentials", "backup.credentials_url", "media.credentials", "media.credentials_url"];
+    let refused = newer.map(|key| format!("release 0.8 does not know {key}: remove it"));
+    assert_eq!(problems("0.8", &deploy_file().1), refused, "the keys that are newer than 0.8");
     assert_eq!(
         problems("0.8", "[later]\n[limits]\nproxies = ''\nendpoints = ''\nlater = 1\n"),
         [
