@@ -98,7 +98,8 @@ impl Repository {
         if manifest.feed_segments == 0 {
             return Ok(Vec::new());
         }
-        let (list, mut segments) = (self.require(&feed_list_name(&manifest.name))?, Vec::new());
+        let list = self.require_list(&feed_list_name(&manifest.name), manifest.further_feed_lists)?;
+        let mut segments = Vec::new();
         let mut rest = list.as_slice();
         while !rest.is_empty() {
             let (segment, after) = codec::take(rest)?;
@@ -111,7 +112,7 @@ impl Repository {
     /// Returns the segments that are not here under a known key. It downloads none.
     pub(crate) fn absent_feed(&self, mut segments: Vec<FeedSegment>) -> Result<Vec<FeedSegment>> {
         if !segments.is_empty() {
-            let names: BTreeSet<String> = self.store.list("feed")?.into_iter().map(|object| object.name).collect();
+            let names = self.names("feed")?;
             segments.retain(|one| !self.keys.iter().any(|key| names.contains(&object_name(key, &stem(one)))));
         }
         Ok(segments)

@@ -5,6 +5,7 @@ use std::{
     io::{self, Cursor, Read, Write},
 };
 
+use agora_domain::document::TERMS_LEVEL;
 use agora_storage::{
     Keyspace, LogPosition, RowView, StateHeader, codec, meta,
     snapshot::{SNAPSHOT_FORMAT, SnapshotHeader, write_snapshot},
@@ -15,11 +16,11 @@ use crate::{
     error::{ArchiveError, Result},
     feed_objects::{feed_list_name, segments_in},
     live::{LiveShop, Pace, founded_ms, pictures},
-    repository::{BackupCause, Manifest, Repository, file_list_name, manifest_name, part_name},
+    repository::{BackupCause, Manifest, Repository, file_list_name, list_part_name, manifest_name, part_name},
     seal::BackupKey,
 };
 
-/// Size from which a part of the rows is stored, in bytes.
+/// Size from which a part of the rows or of a list is stored, in bytes.
 const PART_BYTES: usize = if cfg!(test) { 256 } else { 4 << 20 };
 /// Number of pictures in a row that cannot be read, after which a backup completes without the others.
 const PICTURE_FAILURES_MAX: u32 = 20;
@@ -65,6 +66,19 @@ impl NewBackup<'_> {
         (self.put)(name, object).map(|()| bytes)
     }
 
+    /// Returns the number of parts after the first, which even an empty list has.
+    fn store_list(&mut self, name: &str, list: &[u8], part_bytes: usize) -> Result<u64> {
+        let mut parts = list.chunks(part_bytes);
+        self.store(name, parts.next().unwrap_or_default())?;
+
+        let further_parts = parts.len() as u64;
+        for (number, part) in (1..).zip(parts) {
+            (self.pace)()?;
+            self.store(&list_part_name(name, number), part)?;
+        }
+        Ok(further_parts)
+    }
+
     pub fn write(mut self, shop: &dyn LiveShop, view: &dyn RowView, header: SnapshotHeader) -> Result<Manifest> {
         // Pictures are first, because a view does not keep them from being deleted.
         let hashes = pictures(&*shop.rows())?;
@@ -85,11 +99,17 @@ impl NewBackup<'_> {
             };
             list.push(*hash.as_bytes());
         }
-        self.store(&file_list_name(self.name), list.as_flattened())?;
+
+        // Release 0.8 reads only the first object of a list.
+        let part_bytes = if header.state.feature_level >= TERMS_LEVEL { PART_BYTES } else { usize::MAX };
+        let further_file_lists = self.store_list(&file_list_name(self.name), list.as_flattened(), part_bytes)?;
         let segments = segments_in(view)?;
+        let mut further_feed_lists = 0;
         if !segments.is_empty() {
-            self.store(&feed_list_name(self.name), &segments.iter().flat_map(codec::encode).collect::<Vec<u8>>())?;
+            let list: Vec<u8> = segments.iter().flat_map(codec::encode).collect();
+            further_feed_lists = self.store_list(&feed_list_name(self.name), &list, part_bytes)?;
         }
+
         let mut parts = PartWriter { backup: self, part: Vec::new(), count: 0 };
         let stats = write_snapshot(view, &header, &mut parts, &mut |_| Ok(()))?;
         parts.flush()?;
@@ -105,6 +125,8 @@ impl NewBackup<'_> {
             has_unread_pictures,
             parts: count,
             feed_segments: segments.len() as u64,
+            further_file_lists,
+            further_feed_lists,
             missing_segments: backup.missing_segments,
             raw_bytes: stats.raw_bytes,
             founded_ms: founded_ms(&*shop.rows())?,

@@ -8,6 +8,7 @@
 //! rows/{name}/{part}                    the snapshot stream, in parts
 //! rows/{name}/files                     the hashes of its pictures
 //! rows/{name}/feed                      the segments of the feed that its rows name
+//! rows/{name}/{files, feed}.{part}      the rest of a long list, from feature level 9
 //! feed/{key id}/{first}-{hash}          old entries of the feed, which the nodes no longer have
 //! files/{xx}/{keyed hash}               one picture, shared by all backups with that key
 //! log/{lineage}/{first}-{last}-{time}   applied entries, each with the digest after it
@@ -17,7 +18,7 @@
 //!
 //! Reading order: `store`, `seal` and `repository` (objects), `full` (a backup), `segment`, `head` and
 //! `archiver` (the log), `origin` and `promotion` (a new lineage), `plan` and `replay` (a point in time),
-//! `retention`, `drill`, `library`.
+//! `retention`, `inventory`, `drill`, `library`.
 
 mod archiver;
 mod bucket;
@@ -29,6 +30,7 @@ mod feed_objects;
 mod feed_store;
 mod full;
 mod head;
+mod inventory;
 mod library;
 mod live;
 mod origin;
@@ -52,6 +54,7 @@ pub use self::{
     drill::{DrillRecord, DrillReport, ScratchRows},
     error::{ArchiveError, Result},
     head::ArchiveHead,
+    inventory::{BackupLoss, StoreInventory},
     library::BackupLibrary,
     live::{LiveShop, Pace},
     origin::{InheritedTail, LineageOrigin},

@@ -22,16 +22,13 @@ use crate::{
     directory::{DirectoryStore, require_space},
     drill::{DRILLS, DrillRecord, DrillReport},
     error::{ArchiveError, Result},
-    feed_objects::{feed_list_name, segments_in},
+    feed_objects::segments_in,
     feed_store::FeedStore,
     full::{NewBackup, header_of},
     live::{LiveShop, Pace},
     plan::{RestorePoint, RestoreTarget},
     replay::BackupSource,
-    repository::{
-        BackupCause, ListedBackup, Repository, file_list_name, first_key, manifest_name, new_name, part_name,
-        time_in_name,
-    },
+    repository::{BackupCause, ListedBackup, Repository, first_key, manifest_name, new_name, time_in_name},
     seal::BackupKey,
     store::BackupStore,
 };
@@ -248,15 +245,13 @@ impl RestorePoint {
     /// Writes the backup with its pictures and archived events as one file. It stays encrypted.
     pub fn export(&self, out: &mut dyn Write, needs_feed: bool) -> io::Result<()> {
         let (name, files) = (&self.backup.name, self.repository.files_of(&self.backup).map_err(io::Error::other)?);
-        let parts = (0..self.backup.parts).map(|part| part_name(name, part));
-        let names = files.into_iter().map(|(_, name)| name).chain(parts);
+        let names = files.into_iter().map(|(_, name)| name).chain(self.backup.objects());
         out.write_all(bundle::MAGIC)?;
         let missing = self.export_feed(out).map_err(io::Error::other)?;
         if needs_feed {
             require_none_missing(missing).map_err(io::Error::other)?;
         }
-        let names = names.chain((self.backup.feed_segments > 0).then(|| feed_list_name(name)));
-        for name in names.chain([file_list_name(name), manifest_name(name)]) {
+        for name in names.chain([manifest_name(name)]) {
             match self.repository.store.get(&name).map_err(io::Error::other)? {
                 Some(object) => bundle::append(out, &name, &object)?,
                 // The rows are still worth having. Verifying or restoring the file reports the picture.

@@ -235,8 +235,10 @@ impl Repository {
             return refused(problem.unwrap_or_else(|| empty.to_owned()));
         };
         backups.retain(|backup| target.includes(backup.header.index, backup.header.created_ms));
+        // The archive also leads there from the backup before an incomplete one.
+        let parts = self.names("rows")?;
         // A region that is cut off can begin a backup after its successor has begun.
-        backups.sort_by_key(|backup| rank(ends, backup.header.lineage));
+        backups.sort_by_cached_key(|backup| (backup.is_whole(&parts), rank(ends, backup.header.lineage)));
         backups.pop().ok_or_else(|| {
             let (index, time) = (oldest.index, time_text(oldest.created_ms));
             let which = if from.is_some() { "this" } else { "the oldest" };

@@ -1,7 +1,10 @@
 //! A store with its keys, and the manifests of its backups. Small objects are JSON, so that a later
 //! release can add fields.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use agora_storage::{backup::Backup, snapshot::SnapshotHeader};
 use blake3::Hash;
@@ -11,6 +14,7 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use crate::{
     error::{ArchiveError, Result},
+    feed_objects::feed_list_name,
     seal::{BackupKey, unseal},
     store::{BackupStore, StoredObject},
 };
@@ -43,12 +47,34 @@ pub struct Manifest {
     pub(crate) parts: u64,
     #[serde(default)]
     pub(crate) feed_segments: u64,
+    /// The number of objects after the first one of each list.
+    #[serde(default)]
+    pub(crate) further_file_lists: u64,
+    #[serde(default)]
+    pub(crate) further_feed_lists: u64,
     /// Segments that a file names and does not contain.
     #[serde(default)]
     pub missing_segments: u64,
     pub(crate) raw_bytes: u64,
     pub(crate) founded_ms: Option<i64>,
     pub(crate) keyring: Vec<u8>,
+}
+
+impl Manifest {
+    /// Returns the names of all its objects in `rows/`.
+    pub(crate) fn objects(&self) -> impl Iterator<Item = String> {
+        (0..self.parts).map(|part| part_name(&self.name, part)).chain(self.lists())
+    }
+
+    pub(crate) fn lists(&self) -> impl Iterator<Item = String> {
+        let feed = (0..=self.further_feed_lists).map(|part| list_part_name(&feed_list_name(&self.name), part));
+        let files = (0..=self.further_file_lists).map(|part| list_part_name(&file_list_name(&self.name), part));
+        feed.filter(|_| self.feed_segments > 0).chain(files)
+    }
+
+    pub(crate) fn is_whole(&self, stored: &BTreeSet<String>) -> bool {
+        self.objects().all(|name| stored.contains(&name))
+    }
 }
 
 #[derive(Clone)]
@@ -88,6 +114,10 @@ pub fn file_list_name(backup: &str) -> String {
     format!("rows/{backup}/files")
 }
 
+pub fn list_part_name(list: &str, part: u64) -> String {
+    if part == 0 { list.to_owned() } else { format!("{list}.{part}") }
+}
+
 pub fn manifest_name(backup: &str) -> String {
     format!("backups/{backup}")
 }
@@ -120,6 +150,14 @@ impl Repository {
 
     pub(crate) fn require(&self, name: &str) -> Result<Vec<u8>> {
         self.get(name)?.ok_or_else(|| ArchiveError::damaged(format_args!("{name} is missing")))
+    }
+
+    pub(crate) fn require_list(&self, name: &str, further_parts: u64) -> Result<Vec<u8>> {
+        let mut list = Vec::new();
+        for part in 0..=further_parts {
+            list.append(&mut self.require(&list_part_name(name, part))?);
+        }
+        Ok(list)
     }
 
     pub(crate) fn put_json(&self, name: &str, value: &impl Serialize) -> Result<()> {
@@ -170,7 +208,7 @@ impl Repository {
     pub(crate) fn files_of(&self, manifest: &Manifest) -> Result<Vec<(Hash, String)>> {
         let key = self.keys.iter().find(|key| key.id() == manifest.key_id);
         let key = key.ok_or_else(|| ArchiveError::damaged("the manifest names another key than its own"))?;
-        let list = self.require(&file_list_name(&manifest.name))?;
+        let list = self.require_list(&file_list_name(&manifest.name), manifest.further_file_lists)?;
         let hashes = list.as_chunks().0.iter().copied().map(Hash::from_bytes);
         Ok(hashes.map(|hash| (hash, key.file_name(&hash))).collect())
     }

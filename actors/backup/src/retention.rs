@@ -1,6 +1,6 @@
 //! Deletes what no point within the retention needs.
 //!
-//! The newest readable backup before the retention stays, because its first hours are replayed from
+//! The newest complete backup before the retention stays, because its first hours are replayed from
 //! that one. So the last good backup is never deleted, however old it is. Any error ends the work: an
 //! object that cannot be read must not look as if it needed nothing.
 
@@ -34,7 +34,9 @@ impl Repository {
         self.reseal_state()?;
         let (now_ms, drills, backups) = (shop.now_ms(), self.drills()?, self.backups()?);
         let from_ms = now_ms - self.schedule()?.keep_days * DAY_MS;
-        let base = backups.iter().rfind(|one| one.backup.header.as_ref().is_ok_and(|one| one.created_ms <= from_ms));
+        let parts = self.names("rows")?;
+        let mut whole = backups.iter().filter(|one| one.manifest.as_ref().is_some_and(|one| one.is_whole(&parts)));
+        let base = whole.rfind(|one| one.backup.header.as_ref().is_ok_and(|one| one.created_ms <= from_ms));
         let mut from_ms = base.map_or(from_ms - GRACE_MS, begun_ms);
         // While newer backups are known to be damaged, the last proven one stays.
         if drills.last.is_some_and(|drill| drill.is_damaged) {
@@ -75,6 +77,10 @@ impl Repository {
             let own = manifests.iter().filter(|one| one.header.lineage == segment.lineage);
             own.map(|one| one.header.index).min().map_or(object.written_ms < unused_before_ms, |at| segment.last <= at)
         })?;
+        // A lost list may be put back. The inventory reports it.
+        if manifests.iter().flat_map(|one| one.lists()).any(|name| !parts.contains(&name)) {
+            return Ok(());
+        }
         let mut needed = BTreeSet::new();
         for manifest in &manifests {
             pace()?;

@@ -3,7 +3,7 @@
 use crate::error::Result;
 
 /// Maximum size of an object that is read, in bytes. The largest ones hold one picture, one entry,
-/// or the hashes of all pictures.
+/// or a whole list of a backup below feature level 9.
 pub const OBJECT_BYTES_MAX: u64 = 256 << 20;
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,6 +2,7 @@
 
 mod feed;
 mod lineages;
+mod losses;
 
 use std::{
     collections::BTreeMap,

@@ -236,3 +236,37 @@ fn a_drill_that_is_abandoned_at_any_step_leaves_no_report_and_no_files() {
     }
     assert_eq!((shop.library().drills().unwrap().last, shop.urgent()), (Some(passed), None));
 }
+
+#[test]
+fn long_lists_of_segments_and_pictures_are_stored_in_parts_unless_release_0_8_must_read_them() {
+    let mut shop = trimmed();
+    for _ in 0..6 {
+        shop.upload(1).archive().unwrap();
+        trim(&mut shop);
+    }
+    let rows = shop.rows.view().unwrap();
+    let repository = shop.repository();
+
+    for (level, further_parts) in [(8, 0), (9, 1)] {
+        let mut header = full::header_of(&shop, &*rows).unwrap();
+        header.state.feature_level = level;
+        let backup = full::NewBackup {
+            name: &repository::new_name(shop.now_ms() + i64::from(level)).unwrap(),
+            cause: BackupCause::Request,
+            missing_segments: 0,
+            key: &repository.keys[0],
+            stored: BTreeMap::new(),
+            put: &mut |name, object| shop.store.put(name, object),
+            pace: &|| Ok(()),
+        };
+        let manifest = backup.write(&shop, &*rows, header).unwrap();
+        assert_eq!([manifest.further_feed_lists, manifest.further_file_lists], [further_parts; 2]);
+        assert_eq!(repository.feed_of(&manifest), feed_objects::segments_in(&*rows));
+        assert_eq!(repository.files_of(&manifest).unwrap().len(), 10);
+    }
+
+    let path = shop.dir.path().join("download");
+    let source = shop.library().open("latest").unwrap();
+    source.point().unwrap().export(&mut std::fs::File::create(&path).unwrap(), true).unwrap();
+    shop.library().open_file(&path).unwrap().verify(&|| Ok(())).unwrap();
+}
