@@ -13,6 +13,7 @@ import { FormDialog } from '../components/dialog-form.js';
 import { Confirm, Item, Menu } from '../components/overlay.js';
 import { Card, Figure, Page, Pairs, UnloadedCard } from '../components/page.js';
 import { Banner, Fault, Loading, Reason } from '../components/state.js';
+import { Findings } from './configuration.js';
 import { FeedRetentionCard } from './feed-retention.js';
 
 /** @typedef {import('../types').BackupStatus} Status */
@@ -133,6 +134,7 @@ function Warnings({ status }) {
         detail=${t('Set {key} in the configuration of each node.', { key: 'backup.store' })}
       />
     `}
+    <${Findings} findings=${status.findings ?? []} />
     ${status.failures.map(({ work, problem }) => html`
       <${Banner} key=${work} tone="bad" text=${failing[work]} detail=${problem} />
     `)}

@@ -32,7 +32,19 @@ const checkTitle = check =>
     public_url: t('The shop has no address with HTTPS.'),
     first_password: t('The owner still has the first password.'),
     clock: t('The clock differs from the other nodes.'),
+    backup_stores: t('The nodes do not share one store for backups.'),
+    backup_lost: t('The newest backup is incomplete.'),
+    backup_history: t('An older backup is incomplete.'),
+    backup_disk: t('The backups are on the same disk as the data.'),
   })[check] ?? t('A check could not be made.');
+
+/** @param {{ findings: import('../types').ConfigFinding[] }} props */
+export const Findings = ({ findings }) =>
+  [...new Set(findings.map(one => one.check))].map(check => {
+    const own = findings.filter(one => one.check === check);
+    const tone = own.some(one => one.level === 'error') ? 'bad' : 'warn';
+    return html`<${Banner} tone=${tone} text=${checkTitle(check)} detail=${own.map(one => one.message).join('\n')} />`;
+  });
 
 /** @param {import('../types').ConfigValue} one */
 function valueRow({ key, value, source, reloadable }) {
@@ -70,11 +82,7 @@ function NodeValues({ node: { values, findings, needs_restart: waiting, reload_p
     ${waiting.length > 0 && html`<${Banner} tone="warn" text=${t('These changes need a restart.')} detail=${waiting.join(', ')} />`}
     <${Card} title=${t('Checks for production')}>
       <div class="stack" data-gap="s">
-        ${[...new Set(findings.map(one => one.check))].map(check => {
-          const own = findings.filter(one => one.check === check);
-          const tone = own.some(one => one.level === 'error') ? 'bad' : 'warn';
-          return html`<${Banner} tone=${tone} text=${checkTitle(check)} detail=${own.map(one => one.message).join('\n')} />`;
-        })}
+        <${Findings} findings=${findings} />
         ${!findings.length && html`<${Banner} tone="good" text=${t('This node passes all checks.')} />`}
       </div>
     <//>

@@ -19,6 +19,7 @@ async function signInAsAdministrator(name) {
 test('an administrator schedules, makes and downloads a backup, and plans a restore', async () => {
   await signInAsAdministrator('backups');
   await open('/backups');
+  await see('The backups are on the same disk as the data.');
   await press('Edit');
   await fill('Days to keep', '45');
   await press('Save');

@@ -81,3 +81,27 @@ async fn a_directory_with_1500_old_snapshots_takes_another_backup() {
         bench.send(get(&format!("{BACKUPS}/snapshot-0/download"))).await.problem(409, "BACKUP_REFUSED");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_backup_whose_rows_are_deleted_is_not_restorable_and_is_followed_by_a_new_one() {
+    let dir = tempfile::tempdir().unwrap();
+    let bench = shop(dir.path(), BackupPlace::Directory, vec![[1; 32]]).await;
+    let status_with = async |check: &str| {
+        feed_retention::until(&bench, "cluster/backup-status", |status| status["findings"][0]["check"] == check).await
+    };
+    archived(&bench).await;
+    assert_eq!(status_with("backup_disk").await["findings"][0]["level"], "warning");
+
+    // A link that leads nowhere also keeps the next backup from being written.
+    let rows = dir.path().join("rows");
+    fs::remove_dir_all(&rows).unwrap();
+    std::os::unix::fs::symlink("nowhere", &rows).unwrap();
+    let lost = status_with("backup_lost").await;
+    assert_eq!(lost["findings"][0]["level"], "error");
+    assert!(["archived_at", "restorable_from", "last_backup_at"].iter().all(|name| lost[name].is_null()), "{lost}");
+
+    fs::remove_file(&rows).unwrap();
+    assert!(status_with("backup_history").await["archived_at"].is_string());
+    let listed = bench.send(get(BACKUPS)).await.expect(200);
+    assert!(listed["data"][0]["problem"].is_string() && listed["data"][1]["problem"].is_null(), "{listed}");
+}

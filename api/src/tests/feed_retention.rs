@@ -112,7 +112,7 @@ async fn keep(bench: &Bench, keep: Value) -> Got {
     bench.send(ask(Method::PUT, RETENTION).json(&json!({"keep": keep}))).await
 }
 
-async fn until(bench: &Bench, path: &str, is_reached: impl Fn(&Value) -> bool) -> Value {
+pub(super) async fn until(bench: &Bench, path: &str, is_reached: impl Fn(&Value) -> bool) -> Value {
     for _ in 0..1_200 {
         let state = bench.send(get(&format!("/api/v2/{path}"))).await.expect(200);
         if is_reached(&state) {

@@ -90,7 +90,8 @@ async fn request(command: &OnlineCommand) -> anyhow::Result<()> {
             let answer = connect(access, TIMEOUT)?.patient().get("/api/v2/cluster/backup-status").await?;
             show(access, &answer, status_text)?;
             let status: BackupStatus = typed(&answer.body)?;
-            let is_good = status.failures.is_empty() && status.last_drill.is_none_or(|drill| drill.ok);
+            let passes_checks = status.findings.iter().all(|finding| finding.level != "error");
+            let is_good = passes_checks && status.failures.is_empty() && status.last_drill.is_none_or(|drill| drill.ok);
             ensure!(is_good, "the backups need attention");
             Ok(())
         }

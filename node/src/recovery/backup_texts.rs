@@ -1,10 +1,16 @@
 //! The schedule, the status, a drill and the plan of a restore, as the commands print them.
 
-use agora_api::responses::{BackupDrill, BackupStatus, RestorePlan};
+use agora_api::{
+    BackupConfig, BackupPlace,
+    responses::{BackupDrill, BackupStatus, RestorePlan},
+};
 use agora_backup::BackupSchedule;
 use agora_client::table::grouped;
 
-use crate::terminal::output::{counted, or_dash};
+use crate::{
+    config::backup::KEY_VARIABLE,
+    terminal::output::{counted, or_dash},
+};
 
 pub fn schedule_text(schedule: &BackupSchedule) -> String {
     let BackupSchedule { every_hours: hours, hour, keep_days: keep, drill_every_days: drill } = *schedule;
@@ -39,7 +45,8 @@ pub fn status_text(status: &BackupStatus) -> String {
     };
     let mut out = format!(
         "store         {store}\nkey           {key}\nschedule      {schedule}\nlast backup   {last}\n\
-         next backup   {next}\nrestorable    {from} to {until}\ngood drill    {}\n",
+         next backup   {next}\nrestorable    {from} to {until}\nchecked       {}\ngood drill    {}\n",
+        or_dash(status.checked_at),
         or_dash(status.last_good_drill.as_ref().map(|drill| drill.finished_at))
     );
     if let Some(drill) = status.last_drill.as_ref().filter(|drill| !drill.ok) {
@@ -48,7 +55,20 @@ pub fn status_text(status: &BackupStatus) -> String {
     for failure in &status.failures {
         out += &format!("{} fails: {}\n", failure.work, failure.problem);
     }
+    out.extend(status.findings.iter().map(|finding| format!("{}: {}\n", finding.level, finding.message)));
     out
+}
+
+/// Returns the lines with which `agora run` says where its backups and their key are.
+pub fn place_text(config: &BackupConfig) -> String {
+    let dir = config.dir.clone().unwrap_or_default();
+    let place = match &config.place {
+        BackupPlace::Node => return "  backups   none: set backup.store in shop.toml\n".to_owned(),
+        BackupPlace::Bucket(settings) => format!("in the bucket {}", settings.bucket),
+        BackupPlace::Directory => dir.display().to_string(),
+    };
+    let key = if std::env::var_os(KEY_VARIABLE).is_some() { KEY_VARIABLE } else { "backup.key in shop.toml" };
+    format!("  backups   {place}\n            only {key} opens them: keep both on another machine\n")
 }
 
 pub fn plan_text(plan: &RestorePlan) -> String {

@@ -11,6 +11,7 @@ use tokio::time::{Instant, sleep};
 use crate::{
     cli::{RunArgs, StartArgs},
     config::Config,
+    recovery::backup_texts::place_text,
     setup::init::{Plan, Secrets, local_backups, write_new},
     terminal::output,
 };
@@ -61,6 +62,7 @@ pub async fn greet(config: &Config, api: &ApiState) -> anyhow::Result<()> {
          shop      {home}/\n  console   {home}/console/\n  data      {}\n",
         config.data_dir.display()
     );
+    text.push_str(&place_text(&config.backup));
     if let Some(token) = token {
         text.push_str("\nopen this link to choose your e-mail address and password; it works once:\n\n  ");
         text.push_str(&[home.as_str(), "/console/#/password?owner=", token.as_str(), "\n"].concat());

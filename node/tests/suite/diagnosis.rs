@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use crate::machine::{Machine, Process, agora, wait_for};
 
 /// Returns whether a command has succeeded, and all that it has printed.
-fn run(machine: &Machine, line: &str) -> (bool, String) {
+pub fn run(machine: &Machine, line: &str) -> (bool, String) {
     let words: Vec<&str> = line.split(' ').collect();
     let mut command = agora(&[], &words);
     command.current_dir(machine.config.parent().unwrap()).arg("--config").arg(&machine.config);
@@ -17,7 +17,7 @@ fn run(machine: &Machine, line: &str) -> (bool, String) {
 }
 
 #[track_caller]
-fn check(machine: &Machine, line: &str, succeeds: bool, expected: &str) {
+pub fn check(machine: &Machine, line: &str, succeeds: bool, expected: &str) {
     let (has_succeeded, printed) = run(machine, line);
     assert!(has_succeeded == succeeds && printed.contains(expected), "{line}: {printed}");
 }

@@ -19,6 +19,7 @@ fn one_command_starts_a_closed_shop_that_keeps_its_owner() {
     };
     let (node, text, client) = run();
     assert_eq!(client.request("GET", "/api/v2/storefront/products", None, "").unwrap().0, 403);
+    assert!(text.contains("/backups\n") && text.contains("backup.key in shop.toml"), "{text}");
     let token = text.split_once("?owner=").unwrap().1.trim();
     let credentials = r#""email":"ada@example.com","password":"correct horse""#;
     let claim = format!(r#"{{"token":"{token}",{credentials}}}"#);

@@ -13,6 +13,7 @@ mod regions;
 mod rush;
 mod state;
 mod status;
+mod store_checks;
 
 use std::sync::Arc;
 
@@ -27,7 +28,7 @@ use agora_api_base::{
         schema::{about, boolean, string},
     },
 };
-use agora_backup::{ArchiveError, BackupCause, BackupSource, ListedBackup};
+use agora_backup::{ArchiveError, BackupCause, BackupLoss, BackupSource, ListedBackup};
 use agora_domain::{people::Permission, time::Timestamp};
 use agora_raft::BackupError;
 use agora_storage::backup::{BACKUPS_MAX, Backup, BackupDirectory, BackupTarget};
@@ -36,13 +37,13 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-pub(crate) use self::regions::is_cut_off;
 use self::state::{BackupTask, blocking, problem};
 pub use self::{
     jobs::{archive_before_stop, start},
     state::{attach_feed_archive, is_backing_up, open_library},
     status::{BackupDrill, BackupStatus, RestorePlan, write_metrics},
 };
+pub(crate) use self::{regions::is_cut_off, store_checks::store_findings};
 use crate::wire::{HexText, variant_name};
 
 pub fn endpoints() -> Vec<Endpoint> {
@@ -277,7 +278,12 @@ async fn made(call: &Call, keep: Option<usize>) -> ApiResult<(ListedBackup, Vec<
 }
 
 async fn backups(call: Call) -> ApiResult<Reply> {
-    Ok(Reply::sorted_json(&BackupList::of(&listed(&call).await?)))
+    let mut backups = listed(&call).await?;
+    let inventory = store_checks::last_inventory(&call.api).found;
+    for incomplete in backups.iter_mut().filter(|one| !inventory.is_whole(one)) {
+        incomplete.backup.header = Err(BackupLoss::Rows.to_string());
+    }
+    Ok(Reply::sorted_json(&BackupList::of(&backups)))
 }
 
 async fn create(mut call: Call) -> ApiResult<Reply> {

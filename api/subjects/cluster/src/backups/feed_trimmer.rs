@@ -147,14 +147,19 @@ async fn round(
     Ok(TrimProgress { is_moving, waiting_for, problem: None, is_stuck: !is_moving && held > HELD_ENTRIES_MAX })
 }
 
+/// Returns the time of the head that a member has last seen in its store.
+pub async fn head_seen_by(api: &ApiState, member: u64) -> Option<i64> {
+    let reply = api.shop.ask_member(member, HEAD_SERVICE, &[], Instant::now() + ASK_TIMEOUT).await?;
+    reply.try_into().ok().map(i64::from_be_bytes)
+}
+
 /// Checks that the store has the newest segment, and that another node sees what this leader has
 /// written there since a time. Returns false while it is too early to know.
 async fn is_right_store(api: &ApiState, since_ms: i64, now_ms: i64) -> ApiResult<bool> {
     run(api, (), |(), view| Ok(view.feed_item(view.archived_through()?, 1).map(|_| (None, true))?)).await?;
     let others: Vec<u64> = api.status().members.iter().map(|member| member.id).filter(|id| *id != api.node).collect();
     for member in &others {
-        let seen = api.shop.ask_member(*member, HEAD_SERVICE, &[], Instant::now() + ASK_TIMEOUT).await;
-        if seen.and_then(|seen| seen.try_into().ok()).is_some_and(|seen| i64::from_be_bytes(seen) > since_ms) {
+        if head_seen_by(api, *member).await.is_some_and(|seen_ms| seen_ms > since_ms) {
             return Ok(true);
         }
     }

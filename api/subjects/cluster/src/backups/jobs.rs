@@ -17,6 +17,7 @@ use super::{
     regions::watch_promotions,
     rush::RushWatch,
     state::{BackupOverview, BackupTask, BackupWorker, NodeBackups, blocking, is_busy, refresh},
+    store_checks::{self, newest_loss},
 };
 
 /// Interval at which the growth of the log is checked.
@@ -25,6 +26,8 @@ const TICK: Duration = Duration::from_millis(250);
 const ARCHIVE_PAUSE_MAX: Duration = Duration::from_secs(2);
 /// Maximum pause after other work has failed. It doubles up to this.
 const PAUSE_MAX: Duration = Duration::from_secs(30 * 60);
+/// Maximum pause between two backups that replace lost ones. It doubles up to this.
+const REPLACEMENT_PAUSE_MAX: Duration = Duration::from_secs(4 * 3_600);
 /// Maximum time by which the last round delays the stop of a node.
 const STOP_TIMEOUT: Duration = Duration::from_secs(3);
 /// The name under which the leader reports its failures.
@@ -35,6 +38,7 @@ pub fn start(api: &ApiState) {
         return;
     }
     feed_trimmer::start(api);
+    store_checks::start(api);
     let state = api.clone();
     api.shop.start_job("restore record", move |_| record_restore(state.clone()));
     let state = api.clone();
@@ -51,7 +55,7 @@ pub fn start(api: &ApiState) {
     }
 }
 
-fn interval(api: &ApiState) -> Duration {
+pub fn interval(api: &ApiState) -> Duration {
     Duration::from_millis(api.config.backups.archive_interval_ms)
 }
 
@@ -142,6 +146,8 @@ struct BackupScheduler {
     backup: RetryPause,
     retention: RetryPause,
     drill: RetryPause,
+    /// The end and the length of the pause that keeps a store which loses objects from being flooded.
+    replaced: Option<(Instant, Duration)>,
     rush: Arc<Mutex<RushWatch>>,
     /// The schedule, the last backup and the day for which the retention has run.
     pruned: Option<(BackupSchedule, Option<i64>, i64)>,
@@ -178,12 +184,23 @@ impl BackupScheduler {
         };
         let (now_ms, last_ms) = (api.shop.wall_ms(), overview.last_backup_ms(api));
         let scheduled = overview.next_backup_ms(api).filter(|due_ms| now_ms >= *due_ms).map(|_| BackupCause::Schedule);
-        let cause = store.urgent_backup(head, &overview.backups, &overview.drills).or(scheduled);
+        let loss = newest_loss(api, overview);
+        if loss.is_some() && self.replaced.is_some_and(|(end, _)| Instant::now() < end) {
+            return;
+        }
+        let replacement = loss.map(|_| BackupCause::Schedule);
+        let cause = store.urgent_backup(head, &overview.backups, &overview.drills).or(replacement).or(scheduled);
         if cause.is_some() && is_under_way(api, overview).await {
             return;
         }
         let back_up = cause.map(|cause| move |node: &BackupWorker| node.back_up(cause).map(drop));
         if self.backup.run(api, ("backup", BackupTask::Writing), back_up).await {
+            if let Some((backup, loss)) = loss {
+                tracing::warn!(backup, %loss, "the store has lost objects of a backup; a new one is written");
+                let recent = self.replaced.filter(|(end, _)| end.elapsed() < REPLACEMENT_PAUSE_MAX);
+                let pause = recent.map_or(interval(api) * 10, |(_, pause)| pause * 2).min(REPLACEMENT_PAUSE_MAX);
+                self.replaced = Some((Instant::now() + pause, pause));
+            }
             return;
         }
         let state = Some((schedule, last_ms, now_ms / DAY_MS));

@@ -31,6 +31,8 @@ use tokio::{
     time::timeout,
 };
 
+use super::store_checks::last_inventory;
+
 /// Time for which long work runs between two rests.
 const SLICE: Duration = Duration::from_millis(2);
 /// Length of a rest as a multiple of the work before it, and its maximum.
@@ -41,7 +43,7 @@ const IDLE: Duration = Duration::from_millis(200);
 /// Maximum time that work waits for other work of its kind.
 const TURN_TIMEOUT: Duration = Duration::from_secs(30);
 /// Maximum number of threads for each [`BackupTask`].
-const THREADS_MAX: [usize; 4] = [8, 1, 1, 1];
+const THREADS_MAX: [usize; 5] = [8, 1, 1, 1, 1];
 
 #[derive(Clone, Copy)]
 pub enum BackupTask {
@@ -49,6 +51,7 @@ pub enum BackupTask {
     Writing,
     Checking,
     Archiving,
+    Listing,
 }
 
 /// The contents of the store, as this node has last read them.
@@ -61,9 +64,11 @@ pub struct BackupOverview {
 }
 
 impl BackupOverview {
-    /// Returns the time of this lineage's newest backup.
+    /// Returns the time of this lineage's newest complete backup.
     pub fn last_backup_ms(&self, api: &ApiState) -> Option<i64> {
-        let headers = self.backups.iter().filter_map(|one| one.backup.header.as_ref().ok());
+        let inventory = last_inventory(api).found;
+        let whole = self.backups.iter().filter(|one| inventory.is_whole(one));
+        let headers = whole.filter_map(|one| one.backup.header.as_ref().ok());
         headers.filter(|header| Some(header.lineage) == api.lineage()).map(|header| header.created_ms).max()
     }
 
@@ -86,7 +91,7 @@ pub struct NodeBackups {
     pub overview: Arc<Mutex<BackupOverview>>,
     /// The problem of each kind of work whose last attempt has failed.
     pub failures: Arc<Mutex<BTreeMap<String, String>>>,
-    turns: [Arc<Semaphore>; 4],
+    turns: [Arc<Semaphore>; 5],
 }
 
 impl Part for NodeBackups {
@@ -213,7 +218,7 @@ impl BackupWorker {
         Ok(())
     }
 
-    fn read_overview(&self) -> Result<BackupOverview> {
+    pub fn read_overview(&self) -> Result<BackupOverview> {
         let mut overview = BackupOverview { drills: self.library().drills()?, ..BackupOverview::default() };
         if let Ok(store) = self.library().store() {
             (overview.head, overview.schedule) = (store.head()?, Some(store.schedule()?));

@@ -22,6 +22,7 @@ use agora_api_base::{
 };
 use agora_backup::{BackupSchedule, DrillReport, LostWrites, RestorePoint, RestoreTarget};
 use agora_domain::{AUDIT_LEVEL, people::Permission, time::Timestamp};
+use futures_util::future::join;
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -31,8 +32,9 @@ use super::{
     audit,
     jobs::SERVICE,
     state::{BackupOverview, BackupTask, NodeBackups, blocking, refresh},
+    store_checks::{has_error, last_inventory, store_findings},
 };
-use crate::wire::HexText;
+use crate::{configuration::ConfigFindingView, wire::HexText};
 
 /// Maximum time that the status waits for the store, and for the leader.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(3);
@@ -89,7 +91,7 @@ pub struct BackupStatus {
     pub last_backup_at: Option<Timestamp>,
     /// The next scheduled one.
     pub next_backup_at: Option<Timestamp>,
-    /// The time of the oldest backup in the store.
+    /// The time of the oldest backup of which the store has lost neither rows nor the log.
     pub restorable_from: Option<Timestamp>,
     /// Everything up to this time can be restored; null while no backup leads to the end of the
     /// archive.
@@ -102,6 +104,10 @@ pub struct BackupStatus {
     pub last_good_drill: Option<BackupDrill>,
     /// The work whose last attempt has failed.
     pub failures: Vec<FailingWork>,
+    /// When this node last compared the objects in the store with what the backups need.
+    pub checked_at: Option<Timestamp>,
+    /// The checks of the store that fail. `backup_stores` and `backup_lost` are errors.
+    pub findings: Vec<ConfigFindingView>,
 }
 
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
@@ -155,7 +161,8 @@ pub struct RestorePlan {
 
 /// Returns the index and the time up to which the shop can be restored.
 fn archived(api: &ApiState, overview: &BackupOverview) -> Option<(u64, i64)> {
-    let head = overview.own_head(api).filter(|head| head.is_restorable(&overview.backups))?;
+    let inventory = last_inventory(api).found;
+    let head = overview.own_head(api).filter(|head| inventory.is_restorable(head, &overview.backups))?;
     Some((head.end.index, head.end.time_ms.max(overview.last_backup_ms(api).unwrap_or(0))))
 }
 
@@ -191,7 +198,7 @@ impl RestorePlan {
 async fn status(call: Call) -> ApiResult<Reply> {
     let (api, backups) = (&call.api, call.api.part::<NodeBackups>());
     // A store that hangs leaves the last overview, and the jobs report it.
-    let _ = timeout(STATUS_TIMEOUT, refresh(api)).await;
+    let (_, findings) = join(timeout(STATUS_TIMEOUT, refresh(api)), store_findings(api)).await;
     let (has_store, mut failures) = (backups.library.store().is_ok(), BTreeMap::<String, String>::new());
     if has_store && call.require_level(AUDIT_LEVEL).is_ok() {
         let reply = api.shop.ask_leader(SERVICE, &[], Instant::now() + STATUS_TIMEOUT).await;
@@ -199,7 +206,9 @@ async fn status(call: Call) -> ApiResult<Reply> {
     }
     failures.extend(backups.failures.lock().clone());
     let overview = backups.overview.lock().clone();
-    let oldest = overview.backups.iter().find_map(|one| one.backup.header.as_ref().ok()).filter(|_| has_store);
+    let inventory = last_inventory(api);
+    let mut usable = overview.backups.iter().filter(|one| inventory.found.is_usable(overview.head.as_ref(), one));
+    let oldest = usable.find_map(|one| one.backup.header.as_ref().ok()).filter(|_| has_store);
     let (archived_index, archived_ms) = archived(api, &overview).unzip();
     let store = match api.config.backups.place {
         BackupPlace::Node => "node",
@@ -220,6 +229,8 @@ async fn status(call: Call) -> ApiResult<Reply> {
         last_drill: overview.drills.last.as_ref().map(drill_view),
         last_good_drill: overview.drills.last_good.as_ref().map(drill_view),
         failures: failures.into_iter().map(|(work, problem)| FailingWork { work, problem }).collect(),
+        checked_at: inventory.taken_ms.map(Timestamp::clamped),
+        findings: findings.iter().map(|finding| finding.view(api.config.is_production)).collect(),
     };
     Ok(Reply::sorted_json(&view))
 }
@@ -312,7 +323,8 @@ pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     page.gauge("agora_backup_missing_pictures", "Pictures that no node could supply for the newest backup.", missing);
     page.head("agora_backup_failing", "gauge", "Whether this node's last attempt at some work has failed.");
     for work in WORK {
-        let is_failing = backups.failures.lock().contains_key(work);
+        let fails_checks = work == "store" && has_error(api, &overview);
+        let is_failing = fails_checks || backups.failures.lock().contains_key(work);
         page.sample("agora_backup_failing", &format!("work=\"{work}\""), u8::from(is_failing));
     }
 }

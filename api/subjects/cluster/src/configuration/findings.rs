@@ -42,13 +42,21 @@ impl ConfigFinding {
     pub const FILE: &str = "file";
     /// The check that no profile requires.
     pub const ADVICE: &str = "advice";
+    pub(crate) const BACKUP_STORES: &str = "backup_stores";
+    pub(crate) const BACKUP_LOST: &str = "backup_lost";
+    pub(crate) const BACKUP_DISK: &str = "backup_disk";
+    pub(crate) const BACKUP_HISTORY: &str = "backup_history";
 
     pub fn new(check: &str, message: impl Into<String>) -> Self {
         Self { check: check.to_owned(), message: message.into() }
     }
 
     pub fn is_error(&self, is_production: bool) -> bool {
-        self.check == Self::FILE || is_production && self.check != Self::ADVICE
+        match self.check.as_str() {
+            Self::FILE | Self::BACKUP_STORES | Self::BACKUP_LOST => true,
+            Self::ADVICE | Self::BACKUP_DISK | Self::BACKUP_HISTORY => false,
+            _ => is_production,
+        }
     }
 
     pub fn view(&self, is_production: bool) -> ConfigFindingView {

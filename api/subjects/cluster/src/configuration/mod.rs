@@ -29,7 +29,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub use self::findings::ConfigFinding;
-use self::findings::ConfigFindingView;
+pub(crate) use self::findings::ConfigFindingView;
+use crate::backups::store_findings;
 
 pub const SUBJECT: Subject =
     Subject { chapter: Chapter { title: "Operation", tags: &[] }, start, write_metrics, ..Subject::of(endpoints) };
@@ -140,9 +141,10 @@ pub struct ConfigReload {
 
 async fn show(call: Call) -> ApiResult<Reply> {
     let api = call.api.clone();
+    let of_store = store_findings(&api).await;
     let body = call.api.shop.run_blocking(move || {
         let (last, is_production) = (from_file(&api, |file| file.last_reload()), api.config.is_production);
-        let findings = [from_file(&api, |file| file.findings()), findings::of_shop(&api)].concat();
+        let findings = [from_file(&api, |file| file.findings()), findings::of_shop(&api), of_store].concat();
         NodeConfiguration {
             node: api.node,
             profile: if is_production { "production" } else { "standard" }.to_owned(),
