@@ -296,6 +296,7 @@ pub struct JournalBatch {
     pub at: u64,
     /// Offset after the last byte.
     pub end: u64,
+    pub sequence: u64,
     /// The fields of the header, of each item, and of the end.
     pub fields: Vec<Field>,
     /// The applied index after the batch, according to the marker among its rows. `None` for the
@@ -341,6 +342,34 @@ pub fn written(data_dir: &Path) -> Result<Vec<Written>, String> {
 /// If a journal cannot be read.
 pub fn written_to(data_dir: &Path) -> Result<u64, String> {
     Ok(written(data_dir)?.last().and_then(|last| last.batch.index).unwrap_or(0))
+}
+
+/// Returns the index from which a log can continue the rows. That is 0 if a table has batches that
+/// the journals have lost: its keyspace is then ahead of the others.
+///
+/// # Errors
+/// If a file cannot be read.
+pub fn consistent_to(data_dir: &Path) -> Result<u64, String> {
+    let Some(last) = written(data_dir)?.pop() else { return Ok(0) };
+    let keyspaces = last.path.with_file_name("keyspaces");
+    let mut tables = files_of(data_dir, Part::RowsTable)?;
+    // Keyspace 0 is the store's own, which bypasses the journal.
+    tables.retain(|path| path.starts_with(&keyspaces) && !path.starts_with(keyspaces.join("0")));
+
+    for path in tables {
+        let bytes = fs::read(&path).map_err(|error| format!("{}: {error}", path.display()))?;
+        if newest_sequence(&bytes) > Some(last.batch.sequence) {
+            return Ok(0);
+        }
+    }
+    Ok(last.batch.index.unwrap_or(0))
+}
+
+/// Reads the highest sequence number from the metadata at the end of a table.
+fn newest_sequence(table: &[u8]) -> Option<u64> {
+    let key_and_length = b"seqno#max\x08";
+    let at = table.windows(key_and_length.len()).rposition(|window| window == key_and_length)?;
+    table[at + key_and_length.len()..].first_chunk().copied().map(u64::from_le_bytes)
 }
 
 /// Returns the complete batches of a journal file.
@@ -408,7 +437,7 @@ fn journal_batch(bytes: &[u8], at: u64) -> Option<JournalBatch> {
         return None;
     }
     fields.extend([field("end tag", here, 1), field("checksum", here + 1, 8), field("trailer", here + 9, 4)]);
-    Some(JournalBatch { at, end: here + 13, fields, index })
+    Some(JournalBatch { at, end: here + 13, sequence: number(at + 5, 8)?, fields, index })
 }
 
 #[cfg(test)]
@@ -526,6 +555,19 @@ mod tests {
         bytes.extend((index + 1).to_be_bytes());
         bytes.extend([3, 8, 8, 8, 8, 8, 8, 8, 8, b'F', b'J', b'L', 3]);
         bytes
+    }
+
+    #[test]
+    fn no_log_continues_rows_whose_table_is_ahead_of_the_journal() {
+        let dir = tempfile::tempdir().unwrap();
+        let tables = dir.path().join("rows-1/keyspaces/3/tables");
+        fs::create_dir_all(&tables).unwrap();
+        fs::write(dir.path().join("rows-1/0.jnl"), batch_to(40)).unwrap();
+
+        for (sequence, expected) in [(9_u64, 40), (10, 0)] {
+            fs::write(tables.join("0"), [&b"rows seqno#max\x08"[..], &sequence.to_le_bytes()].concat()).unwrap();
+            assert_eq!(consistent_to(dir.path()), Ok(expected));
+        }
     }
 
     #[test]

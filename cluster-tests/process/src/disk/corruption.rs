@@ -30,7 +30,7 @@ use serde_json::{Value, json};
 
 use super::{
     LOG_BYTES_SHORT, LOG_BYTES_WHOLE,
-    corrupt::{copy_tree, written_to},
+    corrupt::{consistent_to, copy_tree},
     corruption_cases::{Case, Scope, Site, cases},
     crash_points::Finding,
     faults::watched,
@@ -657,7 +657,7 @@ impl Bench {
         let made = done.len() == nodes.len();
         let mut ends = Vec::new();
         for (node, purged) in nodes.iter().zip(purged) {
-            ends.push((purged, written_to(&self.lab.data_dir(*node))?));
+            ends.push((purged, consistent_to(&self.lab.data_dir(*node))?));
         }
         for node in &nodes {
             self.lab.start(*node)?;
