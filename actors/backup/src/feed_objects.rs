@@ -9,7 +9,7 @@ use agora_storage::{RowView, codec, rows::Row};
 use crate::{
     error::{ArchiveError, Result},
     live::{LiveShop, Pace},
-    repository::{Manifest, Repository, first_key},
+    repository::{Manifest, Repository, feed_list_name, first_key},
     seal::BackupKey,
 };
 
@@ -31,10 +31,6 @@ fn stem_in(name: &str) -> Option<&str> {
     let is_hex = |text: &str, length| text.len() == length && text.bytes().all(|byte| byte.is_ascii_hexdigit());
     let (first, hash) = stem.split_once('-')?;
     (is_hex(key, 16) && is_hex(first, 20) && is_hex(hash, 32)).then_some(stem)
-}
-
-pub fn feed_list_name(backup: &str) -> String {
-    format!("rows/{backup}/feed")
 }
 
 /// Includes the pages of lists, and omits the segments whose loss was accepted.

@@ -14,9 +14,11 @@ use serde::de::DeserializeOwned;
 
 use crate::{
     error::{ArchiveError, Result},
-    feed_objects::{feed_list_name, segments_in},
+    feed_objects::segments_in,
     live::{LiveShop, Pace, founded_ms, pictures},
-    repository::{BackupCause, Manifest, Repository, file_list_name, list_part_name, manifest_name, part_name},
+    repository::{
+        BackupCause, Manifest, Repository, feed_list_name, file_list_name, list_part_name, manifest_name, part_name,
+    },
     seal::BackupKey,
 };
 

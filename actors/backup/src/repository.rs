@@ -14,7 +14,6 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use crate::{
     error::{ArchiveError, Result},
-    feed_objects::feed_list_name,
     seal::{BackupKey, unseal},
     store::{BackupStore, StoredObject},
 };
@@ -112,6 +111,10 @@ pub fn part_name(backup: &str, part: u64) -> String {
 
 pub fn file_list_name(backup: &str) -> String {
     format!("rows/{backup}/files")
+}
+
+pub fn feed_list_name(backup: &str) -> String {
+    format!("rows/{backup}/feed")
 }
 
 pub fn list_part_name(list: &str, part: u64) -> String {

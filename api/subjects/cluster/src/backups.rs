@@ -279,7 +279,7 @@ async fn made(call: &Call, keep: Option<usize>) -> ApiResult<(ListedBackup, Vec<
 
 async fn backups(call: Call) -> ApiResult<Reply> {
     let mut backups = listed(&call).await?;
-    let inventory = store_checks::last_inventory(&call.api).found;
+    let inventory = state::last_inventory(&call.api).found;
     for incomplete in backups.iter_mut().filter(|one| !inventory.is_whole(one)) {
         incomplete.backup.header = Err(BackupLoss::Rows.to_string());
     }

@@ -16,7 +16,7 @@ use super::{
     feed_trimmer,
     regions::watch_promotions,
     rush::RushWatch,
-    state::{BackupOverview, BackupTask, BackupWorker, NodeBackups, blocking, is_busy, refresh},
+    state::{BackupOverview, BackupTask, BackupWorker, NodeBackups, blocking, interval, is_busy, refresh},
     store_checks::{self, newest_loss},
 };
 
@@ -53,10 +53,6 @@ pub fn start(api: &ApiState) {
         let state = api.clone();
         api.shop.start_job("backups", move |_| follow_schedule(state.clone()));
     }
-}
-
-pub fn interval(api: &ApiState) -> Duration {
-    Duration::from_millis(api.config.backups.archive_interval_ms)
 }
 
 /// Keeps the metrics of every node current.

@@ -19,7 +19,7 @@ use agora_api_base::{
 };
 use agora_backup::{
     ArchiveError, ArchiveHead, Archiver, BackupCause, BackupLibrary, BackupSchedule, BackupStore, BucketStore,
-    DirectoryStore, DrillRecord, DrillReport, ListedBackup, LiveShop, Result,
+    DirectoryStore, DrillRecord, DrillReport, ListedBackup, LiveShop, Result, StoreInventory,
 };
 use agora_raft::AppliedEntry;
 use agora_storage::Rows;
@@ -30,8 +30,6 @@ use tokio::{
     sync::{Notify, Semaphore},
     time::timeout,
 };
-
-use super::store_checks::last_inventory;
 
 /// Time for which long work runs between two rests.
 const SLICE: Duration = Duration::from_millis(2);
@@ -83,12 +81,22 @@ impl BackupOverview {
     }
 }
 
+#[derive(Clone, Default)]
+pub struct LastInventory {
+    pub found: StoreInventory,
+    pub taken_ms: Option<i64>,
+    /// The end of the last attempt, also of one that has failed.
+    pub ended: Option<tokio::time::Instant>,
+    pub failure: Option<String>,
+}
+
 pub struct NodeBackups {
     pub library: BackupLibrary,
     pub archiver: Mutex<Archiver>,
     /// Notified after each round of the archive.
     pub archived: Notify,
     pub overview: Arc<Mutex<BackupOverview>>,
+    pub inventory: Mutex<LastInventory>,
     /// The problem of each kind of work whose last attempt has failed.
     pub failures: Arc<Mutex<BTreeMap<String, String>>>,
     turns: [Arc<Semaphore>; 5],
@@ -101,6 +109,7 @@ impl Part for NodeBackups {
             archiver: Mutex::new(Archiver::new(config.backups.archive_interval_ms, config.backups.data_dir.clone())),
             archived: Notify::new(),
             overview: Arc::default(),
+            inventory: Mutex::default(),
             failures: Arc::default(),
             turns: THREADS_MAX.map(|threads| Arc::new(Semaphore::new(threads))),
         }
@@ -120,6 +129,14 @@ impl NodeBackups {
         }
         result.ok()
     }
+}
+
+pub fn interval(api: &ApiState) -> Duration {
+    Duration::from_millis(api.config.backups.archive_interval_ms)
+}
+
+pub fn last_inventory(api: &ApiState) -> LastInventory {
+    api.part::<NodeBackups>().inventory.lock().clone()
 }
 
 /// Whether this node writes or checks a backup.

@@ -31,10 +31,10 @@ use tokio::time::{Instant, timeout};
 use super::{
     audit,
     jobs::SERVICE,
-    state::{BackupOverview, BackupTask, NodeBackups, blocking, refresh},
-    store_checks::{has_error, last_inventory, store_findings},
+    state::{BackupOverview, BackupTask, NodeBackups, blocking, last_inventory, refresh},
+    store_checks::{has_error, store_findings},
 };
-use crate::{configuration::ConfigFindingView, wire::HexText};
+use crate::{configuration::findings::ConfigFindingView, wire::HexText};
 
 /// Maximum time that the status waits for the store, and for the leader.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(3);

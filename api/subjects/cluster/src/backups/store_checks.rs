@@ -14,7 +14,7 @@ use agora_api_base::{
     parts::Part,
     state::ApiState,
 };
-use agora_backup::{Archiver, BackupLoss, StoreInventory};
+use agora_backup::{Archiver, BackupLoss};
 use agora_domain::{AUDIT_LEVEL, document::TERMS_LEVEL};
 use futures_util::future::{join, join_all};
 use parking_lot::Mutex;
@@ -23,10 +23,9 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::{
     feed_trimmer::head_seen_by,
-    jobs::interval,
-    state::{BackupOverview, BackupTask, BackupWorker, NodeBackups, blocking},
+    state::{BackupOverview, BackupTask, BackupWorker, LastInventory, NodeBackups, blocking, interval, last_inventory},
 };
-use crate::configuration::ConfigFinding;
+use crate::configuration::findings::ConfigFinding;
 
 /// The name under which each node returns its [`StoreReport`].
 const SERVICE: &str = "backup store";
@@ -48,33 +47,20 @@ struct StoreReport {
     differs_from_leader: bool,
 }
 
-#[derive(Clone, Default)]
-pub struct LastInventory {
-    pub found: StoreInventory,
-    pub taken_ms: Option<i64>,
-    ended: Option<Instant>,
-    failure: Option<String>,
-}
-
 struct StoreChecks {
     report: Arc<Mutex<StoreReport>>,
-    inventory: Mutex<LastInventory>,
 }
 
 impl Part for StoreChecks {
     fn new(config: &ApiConfig) -> Self {
         let has_store = !matches!(config.backups.place, BackupPlace::Node);
         let report = StoreReport { has_store, ..StoreReport::default() };
-        Self { report: Arc::new(Mutex::new(report)), inventory: Mutex::default() }
+        Self { report: Arc::new(Mutex::new(report)) }
     }
 }
 
 fn own_report(api: &ApiState) -> StoreReport {
     *api.part::<StoreChecks>().report.lock()
-}
-
-pub fn last_inventory(api: &ApiState) -> LastInventory {
-    api.part::<StoreChecks>().inventory.lock().clone()
 }
 
 pub fn start(api: &ApiState) {
@@ -147,7 +133,7 @@ fn take_inventory(node: &BackupWorker, age_max: Duration) {
     });
 
     let ended = Some(Instant::now());
-    *api.part::<StoreChecks>().inventory.lock() = match found {
+    *api.part::<NodeBackups>().inventory.lock() = match found {
         Ok(found) => LastInventory { found, taken_ms, ended, failure: None },
         Err(error) => LastInventory { ended, failure: Some(error.to_string()), ..last },
     };

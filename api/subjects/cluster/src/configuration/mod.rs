@@ -1,7 +1,7 @@
 //! `/cluster/config`: the configuration of the node that responds, and its reload. Both work without
 //! a majority.
 
-mod findings;
+pub(crate) mod findings;
 
 use std::{
     sync::{Arc, OnceLock},
@@ -29,7 +29,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub use self::findings::ConfigFinding;
-pub(crate) use self::findings::ConfigFindingView;
+use self::findings::ConfigFindingView;
 use crate::backups::store_findings;
 
 pub const SUBJECT: Subject =
