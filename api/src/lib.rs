@@ -11,10 +11,12 @@
 //! work without a key. Every buffer, every wait and the number of connections are bounded. Deliberately
 //! absent: any state that a node would have to share with another.
 
+mod http2;
 mod lanes;
 mod metrics;
 mod openapi;
 mod parameters;
+mod proxy;
 mod resources;
 pub mod responses;
 mod scheme;
@@ -37,7 +39,7 @@ pub use agora_api_base::{
         MediaConfig, NotificationsConfig, ReadKeys, ServiceUrls,
     },
     cors::{is_origin, is_secure_origin},
-    https::{Expiry, HANDSHAKE, Https, PublicPort},
+    https::{EncryptedStream, Expiry, HANDSHAKE, Https, PublicAddress, PublicPort, TlsServer},
     keyring::{KeyUse, Keyring},
     prometheus,
     response::time::time_zone_name,
@@ -65,5 +67,5 @@ pub use agora_media::{
 };
 pub use metrics::process::free_memory_bytes;
 pub use resources::{invented_event, limitable_endpoints, router, set_kinds, start};
-pub use serve::serve;
+pub use serve::{HttpListeners, serve};
 pub use smoke::invented_deliveries;

@@ -1,9 +1,11 @@
 //! What depends on whether a client speaks HTTP or HTTPS.
 //!
 //! Requests with TLS are marked as a proxy would mark them. On a port that requires HTTPS, browsers
-//! that speak plain HTTP are redirected, and other clients receive an explanation.
+//! that speak plain HTTP are redirected, and other clients receive an explanation. The public
+//! addresses redirect all reads without a key.
 
 use agora_api_base::{
+    https::PublicAddress,
     request::language::request_language,
     response::{
         problem::{Code, Problem},
@@ -19,9 +21,10 @@ use axum::{
 };
 use http::{
     HeaderMap, HeaderName, HeaderValue, Method,
-    header::{ACCEPT, HOST, STRICT_TRANSPORT_SECURITY},
+    header::{ACCEPT, AUTHORIZATION, HOST, STRICT_TRANSPORT_SECURITY},
     uri::Authority,
 };
+use tower::ServiceExt;
 
 /// A proxy that receives HTTPS says so in this header. So does [`mark`], so that handlers need only
 /// one rule.
@@ -74,9 +77,55 @@ fn explain(api: &ApiState, request: &Request) -> Response {
         let path = request.uri().path_and_query().map_or("/", |path| path.as_str());
         return Redirect::temporary(&format!("https://{host}{path}")).into_response();
     }
+    https_only(api, request)
+}
+
+/// Returns the router for plain HTTP at the public addresses. `all` has every route.
+pub fn redirection(api: &ApiState, all: Router) -> Router {
+    let api = api.clone();
+    agora_api_cluster::challenge_router(&api).fallback(move |request: Request| async move {
+        // A balancer must find the nodes ready before it passes on the challenge for their first certificate.
+        if matches!(request.uri().path(), "/readyz" | "/livez") {
+            return all.oneshot(request).await.into_response();
+        }
+        redirect(&api, &request)
+    })
+}
+
+fn redirect(api: &ApiState, request: &Request) -> Response {
+    let is_read = [Method::GET, Method::HEAD].contains(request.method());
+    // A program that follows redirections would keep sending its key without encryption.
+    let has_key = request.headers().contains_key(AUTHORIZATION);
+    let Some(host) = host(request.headers()).filter(|_| is_read && !has_key) else { return https_only(api, request) };
+
+    let path = request.uri().path_and_query().map_or("/", |path| path.as_str());
+    let target = match https_port(&api.config.public_addresses, host.port_u16().unwrap_or(80)) {
+        443 => format!("https://{}{path}", host.host()),
+        port => format!("https://{}:{port}{path}", host.host()),
+    };
+    Redirect::permanent(&target).into_response()
+}
+
+/// Returns the port for a client that has spoken plain HTTP to the port `used`. Behind a balancer or
+/// in a container, that need not be a port of this node.
+fn https_port(addresses: &[PublicAddress], used: u16) -> u16 {
+    let is_own_plain_port = addresses.iter().any(|one| !one.is_https && one.socket.port() == used);
+    match addresses.iter().find(|one| one.is_https) {
+        Some(https) if is_own_plain_port => https.socket.port(),
+        _ if used == 80 => 443,
+        _ => used,
+    }
+}
+
+fn https_only(api: &ApiState, request: &Request) -> Response {
     let problem = Problem::new(Code::ValidationFailed, "this port speaks HTTPS only: use https:// in the address");
+    refusal(api, request, &problem)
+}
+
+/// Returns the response to a request that reaches no endpoint.
+pub fn refusal<B>(api: &ApiState, request: &Request<B>, problem: &Problem) -> Response {
     let marks = Marks { trace: api.new_trace(), node: api.node, leader: api.leader() };
-    refuse(&problem, request.uri().path(), &request_language(api, headers), &marks)
+    refuse(problem, request.uri().path(), &request_language(api, request.headers()), &marks)
 }
 
 #[cfg(test)]

@@ -10,16 +10,27 @@
 //! the limit and the drain include it.
 //!
 //! With HTTPS, all of this holds as well. The handshake and the first request share one timeout.
+//! All ports share the limit and the drain.
 
 use std::{
+    io,
     sync::{Arc, atomic::Ordering},
     time::Duration,
 };
 
-use agora_api_base::{access::limits::PeerAddress, config::ApiConfig, https::HANDSHAKE, state::ApiState};
+use agora_api_base::{
+    access::limits::AddressRange,
+    https::{EncryptedStream, HANDSHAKE, TlsServer},
+    state::ApiState,
+};
+use agora_api_cluster::configuration::ProxyFault;
 use agora_raft::NetStream;
 use axum::middleware::from_fn;
-use futures_util::future::BoxFuture;
+use futures_util::{
+    StreamExt,
+    future::BoxFuture,
+    stream::{BoxStream, poll_fn, select_all},
+};
 use http::Request;
 use hyper::{body::Incoming, server::conn::http1, service::service_fn};
 use hyper_util::{rt::TokioIo, service::TowerToHyperService};
@@ -29,16 +40,14 @@ use tokio::{
 };
 
 use crate::{
+    http2::Http2Server,
+    proxy::{self, RemoteEnd},
     resources::router,
     scheme,
-    stream::{ClientStream, Progress, Timeouts},
+    stream::{Broken, ClientStream, HEAD_BYTES_MAX, HEADERS_MAX, Progress, Timeouts},
     unread,
 };
 
-/// Maximum number of headers of one request.
-const HEADERS_MAX: usize = 100;
-/// Maximum size of one request's head and of a connection's read buffer, in bytes.
-const HEAD_BYTES_MAX: usize = 64 * 1_024;
 /// Pause after a failed accept, for example because the process has no file descriptors left.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
@@ -52,48 +61,91 @@ enum Phase {
     Over,
 }
 
-/// What clients are served, depending on how they connect.
+/// The sockets of `http.listen` and of `http.public`.
+pub struct HttpListeners {
+    pub own: TcpListener,
+    pub public: Vec<TcpListener>,
+}
+
+impl From<TcpListener> for HttpListeners {
+    fn from(own: TcpListener) -> Self {
+        Self { own, public: Vec::new() }
+    }
+}
+
+/// What the clients of a port are served, depending on how they connect.
+#[derive(Clone)]
 struct Services {
     plain: TowerToHyperService<axum::Router>,
     encrypted: TowerToHyperService<axum::Router>,
+    http2: Arc<Http2Server>,
+    tls: Option<Arc<dyn TlsServer>>,
+    /// Whether `limits.proxy_protocol` applies. Beside public ports, it does not apply to the node's
+    /// own, so that commands and nodes can share a host with the balancer.
+    is_for_balancers: bool,
 }
 
 impl Services {
-    fn new(state: &ApiState) -> Self {
+    /// Returns those of the node's own port, and those of the public ones.
+    fn new(state: &ApiState) -> [Arc<Self>; 2] {
+        let config = &state.config;
         let api = router(state.clone());
-        let plain = match &state.config.https {
+        let plain = match &config.https {
             Some(https) if !https.accepts_plain() => scheme::explanation(state),
             _ => api.clone(),
         };
-        Self {
+        let encrypted = TowerToHyperService::new(api.clone().layer(from_fn(scheme::mark)));
+
+        let own = Self {
             plain: TowerToHyperService::new(plain),
-            encrypted: TowerToHyperService::new(api.layer(from_fn(scheme::mark))),
-        }
+            http2: Http2Server::new(state, encrypted.clone()),
+            encrypted,
+            tls: config.https.clone().map(|https| https as Arc<dyn TlsServer>),
+            is_for_balancers: config.public_addresses.is_empty(),
+        };
+        let public = Self {
+            plain: TowerToHyperService::new(scheme::redirection(state, api)),
+            tls: config.public_tls.clone(),
+            is_for_balancers: true,
+            ..own.clone()
+        };
+        [own, public].map(Arc::new)
     }
+}
+
+/// Returns the new connections of all ports, each with the services of its port.
+fn arrivals(listeners: HttpListeners, state: &ApiState) -> BoxStream<'static, (io::Result<TcpStream>, Arc<Services>)> {
+    let of_port = |listener: TcpListener, services: Arc<Services>| {
+        let accepted = poll_fn(move |cx| listener.poll_accept(cx).map_ok(|(stream, _)| stream).map(Some));
+        accepted.map(move |stream| (stream, Arc::clone(&services)))
+    };
+    let [own, public] = Services::new(state);
+    let public = listeners.public.into_iter().map(|listener| of_port(listener, Arc::clone(&public)));
+    select_all(public.chain([of_port(listeners.own, own)])).boxed()
 }
 
 /// Serves the API until `shutdown` resolves, then drains the connections.
 ///
 /// # Panics
 /// When `connections_max` is 0 or more than a semaphore can hold.
-pub fn serve(listener: TcpListener, state: ApiState, shutdown: BoxFuture<'static, ()>) -> BoxFuture<'static, ()> {
+pub fn serve(listeners: HttpListeners, state: ApiState, shutdown: BoxFuture<'static, ()>) -> BoxFuture<'static, ()> {
     // An `async fn` would be compiled in the caller's crate, which is less optimised.
-    Box::pin(accept(listener, state, shutdown))
+    Box::pin(accept(listeners, state, shutdown))
 }
 
-async fn accept(listener: TcpListener, state: ApiState, mut shutdown: BoxFuture<'static, ()>) {
+async fn accept(listeners: HttpListeners, state: ApiState, mut shutdown: BoxFuture<'static, ()>) {
     let connections_max = state.config.connections_max;
     assert!(connections_max > 0, "connections_max is 0: nobody could connect");
     let room = Arc::new(Semaphore::new(connections_max));
     let phase = watch::Sender::new(Phase::Open);
-    let services = Arc::new(Services::new(&state));
+    let mut arrivals = arrivals(listeners, &state);
     loop {
-        let accepted = tokio::select! {
-            accepted = listener.accept() => accepted,
+        let (accepted, services) = tokio::select! {
+            Some(arrival) = arrivals.next() => arrival,
             () = &mut shutdown => break,
         };
         let stream = match accepted {
-            Ok((stream, _)) => stream,
+            Ok(stream) => stream,
             Err(error) => {
                 tracing::warn!(%error, "cannot accept a connection");
                 tokio::time::sleep(ACCEPT_PAUSE).await;
@@ -104,7 +156,8 @@ async fn accept(listener: TcpListener, state: ApiState, mut shutdown: BoxFuture<
             state.metrics.connections_refused.fetch_add(1, Ordering::Relaxed);
             continue;
         };
-        let (state, services, phase) = (state.clone(), Arc::clone(&services), phase.subscribe());
+        let state = state.clone();
+        let phase = phase.subscribe();
         tokio::spawn(async move {
             state.metrics.connections.fetch_add(1, Ordering::Relaxed);
             if connection(stream, state.clone(), services, phase).await.is_err() {
@@ -114,7 +167,7 @@ async fn accept(listener: TcpListener, state: ApiState, mut shutdown: BoxFuture<
             drop(slot);
         });
     }
-    drop(listener);
+    drop(arrivals);
     state.stop.send_replace(true);
     phase.send_replace(Phase::Draining);
     let all = u32::try_from(connections_max).unwrap_or(u32::MAX);
@@ -128,37 +181,50 @@ async fn accept(listener: TcpListener, state: ApiState, mut shutdown: BoxFuture<
     }
 }
 
-/// A connection that was closed by an error, a timeout or the end of the drain.
-struct Broken;
-
 /// Handles one connection. A connection that has not sent anything yet only takes the memory of
 /// this future, so it is kept small: everything that requests need is boxed, and allocated when the
 /// first byte arrives.
 async fn connection(
-    stream: TcpStream,
+    mut stream: TcpStream,
     state: ApiState,
     services: Arc<Services>,
     mut phase: watch::Receiver<Phase>,
 ) -> Result<(), Broken> {
     // Responses are written whole, so waiting for more data would only delay them.
-    stream.set_nodelay(true).map_err(|_| Broken)?;
+    stream.set_nodelay(true)?;
     let head_timeout = Duration::from_millis(state.config.header_timeout_ms);
-    let mut first = [0; 1];
-    tokio::select! {
-        // Tokio assumes that a new stream is readable until a read fails, so only `peek` shows
-        // whether data has arrived.
-        peeked = tokio::time::timeout(head_timeout, stream.peek(&mut first)) => {
-            peeked.map_err(|_| Broken)?.map_err(|_| Broken)?;
-        }
+    let (remote, first) = tokio::select! {
+        begun = tokio::time::timeout(head_timeout, begin(&mut stream, &state, &services)) => begun.map_err(|_| Broken)??,
         _ = phase.wait_for(|phase| *phase != Phase::Open) => return Ok(()),
-    }
-    let peer = PeerAddress(stream.peer_addr().map_err(|_| Broken)?.ip());
+    };
     let progress = Progress::new();
-    if first[0] == HANDSHAKE && state.config.https.is_some() {
-        return Box::pin(encrypted(stream, state, progress, peer, services, phase)).await;
+    if first == HANDSHAKE && services.tls.is_some() {
+        return Box::pin(encrypted(stream, state, progress, remote, services, phase)).await;
     }
-    let stream = ClientStream::new(stream, progress.clone(), timeouts(&state.config));
-    Box::pin(talk(stream, progress, peer, state.config.body_bytes_max, services.plain.clone(), phase)).await
+    let stream = ClientStream::new(stream, progress.clone(), Timeouts::of(&state.config));
+    Box::pin(talk(stream, progress, remote, state, services.plain.clone(), phase)).await
+}
+
+/// Waits for the client's first byte, and returns it unread. A balancer's header precedes it.
+async fn begin(stream: &mut TcpStream, state: &ApiState, services: &Services) -> Result<(RemoteEnd, u8), Broken> {
+    let mut first = [0; 6];
+    // Tokio assumes that a new stream is readable until a read fails, so only `peek` shows whether
+    // data has arrived.
+    let has_data = stream.peek(&mut first).await? > 0;
+    let address = stream.peer_addr()?.ip().to_canonical();
+
+    let is_balancer = AddressRange::any_contains(&state.limits.config().proxy_protocol, address);
+    if has_data && is_balancer && services.is_for_balancers {
+        let remote = Box::pin(RemoteEnd::behind(state, address, stream)).await?;
+        stream.peek(&mut first).await?;
+        return Ok((remote, first[0]));
+    }
+
+    if proxy::begins_header(first) {
+        ProxyFault::UnexpectedHeader.notice(state, address);
+        return Err(Broken);
+    }
+    Ok((RemoteEnd::at(state, address), first[0]))
 }
 
 /// Handles a connection whose client has begun a TLS handshake.
@@ -166,45 +232,37 @@ async fn encrypted(
     stream: TcpStream,
     state: ApiState,
     progress: Progress,
-    peer: PeerAddress,
+    remote: RemoteEnd,
     services: Arc<Services>,
     mut phase: watch::Receiver<Phase>,
 ) -> Result<(), Broken> {
-    let config = &state.config;
-    let https = config.https.as_ref().ok_or(Broken)?;
-    let stream = tokio::select! {
+    let timeouts = Timeouts::of(&state.config);
+    let tls = services.tls.as_ref().ok_or(Broken)?;
+    let EncryptedStream { stream, is_http2 } = tokio::select! {
         // The time for the first head is running since the first byte.
-        stream = tokio::time::timeout(Duration::from_millis(config.header_timeout_ms), https.accept(stream)) => {
-            stream.map_err(|_| Broken)?.map_err(|_| Broken)?
-        }
+        stream = tokio::time::timeout(timeouts.head, tls.accept(stream)) => stream.map_err(|_| Broken)??,
         _ = phase.wait_for(|phase| *phase != Phase::Open) => return Ok(()),
     };
-    let stream = ClientStream::new(stream, progress.clone(), timeouts(config));
-    talk(stream, progress, peer, config.body_bytes_max, services.encrypted.clone(), phase).await
-}
-
-fn timeouts(config: &ApiConfig) -> Timeouts {
-    Timeouts {
-        head: Duration::from_millis(config.header_timeout_ms),
-        idle: Duration::from_millis(config.idle_timeout_ms),
-        write: Duration::from_millis(config.write_timeout_ms),
-        // A rejected body has as much time to arrive as an accepted one.
-        discard: Duration::from_millis(config.body_timeout_ms),
+    if is_http2 {
+        let stop = async move { drop(phase.wait_for(|phase| *phase != Phase::Open).await) };
+        return Box::pin(Arc::clone(&services.http2).talk(stream, progress, remote, stop)).await;
     }
+    let stream = ClientStream::new(stream, progress.clone(), timeouts);
+    talk(stream, progress, remote, state, services.encrypted.clone(), phase).await
 }
 
 /// Serves a connection until it is closed, also if a WebSocket takes it over.
 async fn talk(
     mut stream: ClientStream<impl NetStream>,
     progress: Progress,
-    peer: PeerAddress,
-    body_bytes_max: usize,
+    remote: RemoteEnd,
+    state: ApiState,
     service: TowerToHyperService<axum::Router>,
     mut phase: watch::Receiver<Phase>,
 ) -> Result<(), Broken> {
     let dropped = stream.dropped();
     // Boxed, so that a WebSocket does not keep the memory that requests need.
-    Box::pin(answer_requests(stream, progress, peer, body_bytes_max, service, &mut phase)).await?;
+    Box::pin(answer_requests(stream, progress, remote, state, service, &mut phase)).await?;
     tokio::select! {
         biased;
         _ = dropped => Ok(()),
@@ -216,20 +274,20 @@ async fn talk(
 async fn answer_requests(
     stream: ClientStream<impl NetStream>,
     progress: Progress,
-    peer: PeerAddress,
-    body_bytes_max: usize,
+    remote: RemoteEnd,
+    state: ApiState,
     service: TowerToHyperService<axum::Router>,
     phase: &mut watch::Receiver<Phase>,
 ) -> Result<(), Broken> {
     let answer = service_fn(move |mut request: Request<Incoming>| {
-        request.extensions_mut().insert(peer);
-        unread::answer(service.clone(), request, progress.clone(), body_bytes_max)
+        remote.mark(&state, &mut request);
+        unread::answer(service.clone(), request, progress.clone(), state.config.body_bytes_max)
     });
     let serving = http1::Builder::new()
         // `ClientStream` enforces the timeouts instead.
         .header_read_timeout(None::<Duration>)
         .max_headers(HEADERS_MAX)
-        .max_buf_size(HEAD_BYTES_MAX)
+        .max_buf_size(HEAD_BYTES_MAX as usize)
         .serve_connection(TokioIo::new(stream), answer)
         .with_upgrades();
     let mut serving = std::pin::pin!(serving);
@@ -252,7 +310,7 @@ mod tests {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let stream = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
         let bench = crate::tests::Bench::start().await;
-        let services = Arc::new(Services::new(&bench.state));
+        let [services, _] = Services::new(&bench.state);
         let (_phase, seen) = watch::channel(Phase::Open);
         let bytes = size_of_val(&connection(stream, bench.state.clone(), services, seen));
         assert!(bytes < 2_048, "{bytes} bytes");

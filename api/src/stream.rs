@@ -18,6 +18,7 @@ use std::{
     time::Duration,
 };
 
+use agora_api_base::config::ApiConfig;
 use parking_lot::Mutex;
 use tokio::{
     io::{AsyncRead, AsyncWrite, ReadBuf},
@@ -25,10 +26,23 @@ use tokio::{
     time::{Instant, Sleep},
 };
 
+/// Maximum number of headers of one request.
+pub const HEADERS_MAX: usize = 100;
+/// Maximum size of one request's head and of a connection's read buffer, in bytes.
+pub const HEAD_BYTES_MAX: u32 = 64 * 1_024;
 /// Maximum number of bytes that a closing connection discards.
 const DISCARDED_BYTES_MAX: usize = 64 * 1_024 * 1_024;
 /// Number of bytes that are discarded at a time.
 const CHUNK_BYTES: usize = 16 * 1_024;
+
+/// A connection that was closed by an error, a timeout or the end of the drain.
+pub struct Broken;
+
+impl From<io::Error> for Broken {
+    fn from(_: io::Error) -> Self {
+        Self
+    }
+}
 
 /// The stage of a connection, which determines its timeout.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -81,6 +95,18 @@ pub struct Timeouts {
     pub write: Duration,
     /// Maximum time for the rest of a request that was answered before it was received.
     pub discard: Duration,
+}
+
+impl Timeouts {
+    pub fn of(config: &ApiConfig) -> Self {
+        Self {
+            head: Duration::from_millis(config.header_timeout_ms),
+            idle: Duration::from_millis(config.idle_timeout_ms),
+            write: Duration::from_millis(config.write_timeout_ms),
+            // A rejected body has as much time to arrive as an accepted one.
+            discard: Duration::from_millis(config.body_timeout_ms),
+        }
+    }
 }
 
 /// A stream that fails or ends when its client takes too long.

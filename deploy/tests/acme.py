@@ -143,9 +143,8 @@ def start_node(node: int) -> None:
     start(f"n{node}", AGORA, "start", "--config", f"n{node}.toml")
 
 
-def configure(section: str, settings: dict[str, str]) -> None:
-    for node in NODES:
-        file = Path(f"n{node}.toml")
+def configure(section: str, settings: dict[str, str], files: str = "n?.toml") -> None:
+    for file in Path().glob(files):
         before, title, rest = file.read_text().partition(f"\n[{section}]\n")
         for key, value in settings.items():
             rest = re.sub(f"(?m)^{key} = .*", f'{key} = "{value}"', rest, count=1)
@@ -278,6 +277,32 @@ def a_node_restarts_alone_with_the_certificate() -> None:
             assert not re.search(b"PRIVATE KEY|key_pkcs8", file.read_bytes()), file
 
 
+def a_shop_of_run_needs_no_certificate_file() -> None:
+    kill("n1")
+    kill("pebble")
+    file = "one/shop.toml"
+    plain, encrypted = PEERS, PEERS + 1
+    start("one", AGORA, "run", "--dir=one", f"--http-port={FIRST}")
+    until("the shop", lambda: get(http.client.HTTPConnection(HOST, FIRST), "/readyz")[0] == 200)
+    kill("one")
+
+    assert Path(file).exists()
+    configure("http", {"public": f"http://{HOST}:{plain} https://{HOST}:{encrypted}"}, file)
+    configure("acme", {"domains": NAMES[0], "directory": f"https://{HOST}:{DIRECTORY}/dir"} | BINDING, file)
+    configure("outbound", {"ca_file": "../ca.crt"}, file)
+    start_authority(plain, 86_400)
+    start("one", AGORA, "run", "--dir=one")
+    until("HTTPS", lambda: get(connect(encrypted, NAMES[0]), "/console/")[0] == 200)
+
+    context = ssl.create_default_context(cafile="public.crt")
+    for protocol in ["h2", "http/1.1", "http/1.0"]:
+        context.set_alpn_protocols([protocol])
+        with context.wrap_socket(socket.create_connection((HOST, encrypted)), server_hostname=NAMES[0]) as stream:
+            assert stream.selected_alpn_protocol() == protocol
+    assert get(http.client.HTTPConnection(HOST, plain), "/robots.txt")[0] == 308
+    subprocess.run([AGORA, "cluster", "status", "--config", file], check=True)
+
+
 def main() -> None:
     ports = ["--http-port", str(FIRST), "--peer-port", str(PEERS)]
     subprocess.run([AGORA, "init", "--tls", "--dir", ".", *ports], check=True, stdout=subprocess.DEVNULL)
@@ -294,6 +319,7 @@ def main() -> None:
     the_certificate_outlives_a_key(first)
     renewals_fail_no_request(first, balancer.server_port)
     a_node_restarts_alone_with_the_certificate()
+    a_shop_of_run_needs_no_certificate_file()
     print("ACME works with pebble")
 
 

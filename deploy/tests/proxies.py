@@ -147,6 +147,35 @@ def the_last_node_serves_the_status_page(client: Client, nodes: list[Host]) -> N
     start(*nodes[1:])
 
 
+def buyers_are_told_apart_through_tcp(client: Client, nodes: list[Host], balancer: Host) -> None:
+    """The balancer stays in limits.proxies, as an operator would leave it."""
+    keys = {"public": '"http://*:80 https://*:443"', "proxy_protocol": f'"{ADDRESSES[SHOP]}"', "address_per_minute": 1}
+    keys |= {"http_certificate": '"../all.crt"', "http_key": '"../all.key"'}
+    run(BINARY, "certificate", "--ca-key=conf/ca.key", "--hosts", ",".join([SHOP, *NODES]), "--out=all")
+    for node in nodes:
+        node.stop()
+        file = Path(f"conf/n{node.name[-1]}.toml")
+        for key, value in keys.items():
+            file.write_text(re.sub(f"(?m)^{key} = .*", f"{key} = {value}", file.read_text()))
+    start(*nodes)
+
+    def status(buyer: int, claimed: int) -> str:
+        address = ["--interface", f"{NETWORK}.{buyer}", "-H", f"X-Forwarded-For: {NETWORK}.{claimed}"]
+        return run(*CURL, "--http2", *address, f"https://{SHOP}/")[:10]
+
+    for buyer in range(100, 115):
+        run("ip", "address", "add", f"{NETWORK}.{buyer}/24", "dev", "lan")
+    shutil.copy(ROOT / "deploy/proxies/haproxy-tcp.cfg", balancer.root / "etc/haproxy/haproxy.cfg")
+    with proxy(balancer, "haproxy", client):
+        events_arrive(client)
+        assert f"location: https://{SHOP}/robots.txt" in run(*CURL, f"http://{SHOP}/robots.txt")
+        assert {status(buyer, 200) for buyer in range(100, 115)} == {"HTTP/2 200"}
+        assert "HTTP/2 429" in {status(100, claimed) for claimed in range(201, 205)}
+        assert "proxy_misconfigured" not in "".join(node.log.read_text() for node in nodes)
+    shutil.copy(ROOT / "deploy/proxies/haproxy.cfg", balancer.root / "etc/haproxy")
+    print("ok: the shop behind a balancer of TCP")
+
+
 class FailingNode(BaseHTTPRequestHandler):
     """Answers writes with the statuses of `script`. With 0, it closes the connection after the request."""
 
@@ -224,6 +253,7 @@ def main() -> None:
         log = balancer.sh("cat /var/log/nginx/*.log") if name == "nginx" else balancer.log.read_text()
         assert "/api/v2/ws" in log and "ticket=" not in log
         print(f"ok: the shop behind {name}")
+    buyers_are_told_apart_through_tcp(client, nodes, balancer)
 
     server, tls = ThreadingHTTPServer((f"{NETWORK}.1", 8081), FailingNode), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain("conf/n1.crt", "conf/n1.key")

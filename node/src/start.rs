@@ -11,30 +11,28 @@
 //!   is of this kind: it is a bug, and the other nodes continue.
 
 use std::{
-    future::Future, io::Read, net::SocketAddr, os::unix::fs::PermissionsExt, path::Path, pin::pin, process, sync::Arc,
-    thread, time::Duration,
+    future::Future, io::Read, os::unix::fs::PermissionsExt, path::Path, pin::pin, process, sync::Arc, thread,
+    time::Duration,
 };
 
 use agora_actors::{Shop, ShopConfig};
-use agora_api::{ApiConfig, ApiState, ConfigFinding, Https};
+use agora_api::{ApiConfig, ApiState, ConfigFinding, HttpListeners, Https};
 use agora_raft::{Boot, FENCED, Member, RaftConfig, World};
 use agora_storage::{disk::FileDisk, rows::RowOptions};
 use anyhow::{Context, anyhow};
-use tokio::{
-    net::{TcpListener, TcpSocket},
-    sync::oneshot,
-    time::timeout,
-};
+use tokio::{sync::oneshot, time::timeout};
 
 use crate::{
     allocator,
     cli::StartArgs,
-    config::{Address, Config},
+    config::Config,
     logs,
     operation::keys,
     recovery::backup,
     rehearsal,
-    running::{fence, guard::InspectedFile, limits::OpenFiles, media, reload::RunningConfig},
+    running::{
+        fence, guard::InspectedFile, limits::OpenFiles, media, ports::BoundPorts, reload::RunningConfig,
+    },
     setup::new_shop,
     terminal::{
         signals::{Signal, Signals},
@@ -43,8 +41,6 @@ use crate::{
     tls::NodeTls,
 };
 
-/// Maximum number of connections that the kernel queues until the node accepts them.
-const BACKLOG_MAX: u32 = 4_096;
 /// Time that requests in flight have to finish before leadership is transferred. Long polls may
 /// take longer and continue during the transfer.
 const QUIET_TIMEOUT: Duration = Duration::from_secs(1);
@@ -95,14 +91,14 @@ pub fn run_embedded(config: &Config) -> anyhow::Result<()> {
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(config.worker_threads).enable_all().build()?;
     runtime.block_on(async {
-        let socket = bind(&config.http.listen).await?;
+        let ports = BoundPorts::bind(&config.http).await?;
         let world = World::real(Arc::new(FileDisk::new(&config.data_dir, row_options(config))?));
         let shop = Shop::start(world, raft_config(config), boot(config), shop_config(config)).await?;
         let state = agora_api::start(shop.clone(), api_config(config)?);
         state.tables.prepare();
         allocator::start(&state);
         agora_api::start_alerts(&state, config.data_dir.join("alerts.json"));
-        tokio::spawn(agora_api::serve(socket.listen(BACKLOG_MAX)?, state, Box::pin(std::future::pending())));
+        tokio::spawn(agora_api::serve(ports.listen()?, state, Box::pin(std::future::pending())));
         Err(anyhow!("node {} must stop: {}", config.node_id, shop.cluster().fatal().await))
     })
 }
@@ -117,7 +113,7 @@ async fn node(
     stop: impl Future<Output = &'static str>,
 ) -> anyhow::Result<()> {
     let mut stop = pin!(stop);
-    let socket = bind(&config.http.listen).await?;
+    let ports = BoundPorts::bind(&config.http).await?;
     let options = RowOptions { open_files: files.rows, ..row_options(config) };
     let disk = FileDisk::new(&config.data_dir, options).with_context(|| cannot_start(config))?;
     let mut world = World::real(Arc::new(disk));
@@ -132,13 +128,12 @@ async fn node(
         }
     };
     let shop = started.with_context(|| cannot_start(config))?;
-    // Listening starts only now: a client whose connection is refused tries another node, one that
-    // is kept waiting does not.
-    let listener = socket.listen(BACKLOG_MAX).with_context(|| format!("cannot listen on {}", config.http.listen))?;
+    let listeners = ports.listen()?;
     tracing::info!(
         node = config.node_id,
         cluster = %config.cluster,
         http = %config.http.listen,
+        public = config.values.revealed("http.public"),
         peers = %config.peer_listen,
         https = config.tls.http.is_some(),
         encrypts_peers = config.tls.peer.is_some(),
@@ -154,7 +149,7 @@ async fn node(
             tracing::warn!(dir = %backup_dir.display(), reason, "backups cannot be written: correct backup.dir or its permissions");
         }
     });
-    serve(config, tls, shop, listener, args, running, stop).await
+    serve(config, tls, shop, listeners, args, running, stop).await
 }
 
 /// Serves requests until `stop` resolves or a fatal error occurs.
@@ -162,7 +157,7 @@ async fn serve(
     config: &Config,
     tls: Arc<NodeTls>,
     shop: Shop,
-    listener: TcpListener,
+    listeners: HttpListeners,
     args: &StartArgs,
     running: Arc<RunningConfig>,
     stop: impl Future<Output = &'static str>,
@@ -171,6 +166,8 @@ async fn serve(
     let https = tls.https.clone().map(|port| port as Arc<dyn Https>);
     let settings = ApiConfig {
         https,
+        public_addresses: config.http.public.clone(),
+        public_tls: Some(tls.for_public()),
         read_keys: Some(running.clone().key_reader()),
         acme: tls.acme(&config.acme),
         certificates: Some(tls),
@@ -191,7 +188,7 @@ async fn serve(
         // A dropped sender means the same as a message.
         let _ = closed.await;
     };
-    let mut api = tokio::spawn(agora_api::serve(listener, state.clone(), Box::pin(closing)));
+    let mut api = tokio::spawn(agora_api::serve(listeners, state.clone(), Box::pin(closing)));
     let stop = async {
         let why = stop.await;
         // Neither a terminal nor the supervisor of `agora dev` has a load balancer to wait for.
@@ -249,23 +246,6 @@ fn fatal(config: &Config, reason: &str) -> anyhow::Error {
 
 fn cannot_start(config: &Config) -> String {
     format!("node {} cannot start on {}", config.node_id, config.data_dir.display())
-}
-
-/// Binds the port without listening on it yet.
-async fn bind(address: &Address) -> anyhow::Result<TcpSocket> {
-    let resolved: Vec<SocketAddr> = tokio::net::lookup_host(address.to_string())
-        .await
-        .with_context(|| format!("http.listen: cannot resolve {address}"))?
-        .collect();
-    let at = resolved.first().with_context(|| format!("http.listen: {address} has no address"))?;
-    let socket = if at.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() };
-    let socket = socket.context("cannot open a socket")?;
-    // A node that is restarted at once must not wait until the kernel forgets the old connections.
-    socket.set_reuseaddr(true)?;
-    socket.bind(*at).with_context(|| {
-        format!("cannot listen on {address}: choose another http.listen, or stop what listens there")
-    })?;
-    Ok(socket)
 }
 
 /// Returns a future that resolves with the reason when the process is asked to stop.

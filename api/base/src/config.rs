@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     access::limits::LimitsConfig,
-    https::{Expiry, Https, PublicPort},
+    https::{Expiry, Https, PublicAddress, PublicPort, TlsServer},
     keyring::Keyring,
 };
 
@@ -80,6 +80,9 @@ pub struct ApiConfig {
     pub drain_timeout_ms: u64,
     /// `None` means plain HTTP, and that other nodes speak it too.
     pub https: Option<Arc<dyn Https>>,
+    /// The addresses for buyers, which require HTTPS whatever `https` is.
+    pub public_addresses: Vec<PublicAddress>,
+    pub public_tls: Option<Arc<dyn TlsServer>>,
     /// `None` orders no public certificate.
     pub acme: Option<AcmeConfig>,
     /// Connects to the HTTP ports of other nodes if `https` is `None`. The shop's own network may be
@@ -134,6 +137,8 @@ impl Default for ApiConfig {
             polls_max: 4_096,
             drain_timeout_ms: 10_000,
             https: None,
+            public_addresses: Vec::new(),
+            public_tls: None,
             acme: None,
             net: Arc::new(TcpNet),
             certificates: None,

@@ -1,6 +1,6 @@
 //! What the program provides for HTTPS: TLS itself, and its certificates.
 
-use std::{io, ops::Range};
+use std::{io, net::SocketAddr, ops::Range};
 
 use agora_raft::{BoxFuture, NetStream};
 use tokio::net::TcpStream;
@@ -8,10 +8,27 @@ use tokio::net::TcpStream;
 /// First byte of every connection with TLS: the type of a handshake record.
 pub const HANDSHAKE: u8 = 0x16;
 
-/// Encrypts the connections of the HTTP port, and those to the HTTP ports of other nodes.
-pub trait Https: Send + Sync + 'static {
+/// A connection of a client after the handshake.
+pub struct EncryptedStream {
+    pub stream: Box<dyn NetStream>,
+    pub is_http2: bool,
+}
+
+/// Encrypts the connections of clients.
+pub trait TlsServer: Send + Sync + 'static {
     /// Performs the handshake on an accepted connection. The caller sets the timeout.
-    fn accept(&self, stream: TcpStream) -> BoxFuture<'static, io::Result<Box<dyn NetStream>>>;
+    fn accept(&self, stream: TcpStream) -> BoxFuture<'static, io::Result<EncryptedStream>>;
+}
+
+/// An entry of `http.public`. Each speaks both protocols: the scheme only guides the redirections.
+#[derive(Clone, Copy, Debug)]
+pub struct PublicAddress {
+    pub socket: SocketAddr,
+    pub is_https: bool,
+}
+
+/// Encrypts the connections of the HTTP port, and those to the HTTP ports of other nodes.
+pub trait Https: TlsServer {
     /// Connects to the HTTP port of another node, `host:port`. The caller sets the timeout.
     fn connect(&self, address: &str) -> BoxFuture<'static, io::Result<Box<dyn NetStream>>>;
     /// Whether clients may also speak plain HTTP.

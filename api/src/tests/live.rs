@@ -520,7 +520,7 @@ async fn a_follower_takes_the_leaders_ticket_and_closes_its_sockets_when_it_is_c
     let (leader, follower) = leader_and_follower(dir.path()).await;
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
-    tokio::spawn(crate::serve(listener, follower.state.clone(), Box::pin(std::future::pending())));
+    tokio::spawn(crate::serve(listener.into(), follower.state.clone(), Box::pin(std::future::pending())));
     let ticket = text(&leader.write_through(ticket_request()).await.expect(200)["ticket"]);
     let path = format!("/api/v2/ws?ticket={ticket}&types=customer.account.created");
     let mut socket = Client::connect(address, &path, None).await.unwrap();

@@ -212,7 +212,7 @@ pub(super) async fn two_nodes_on(dir: &std::path::Path, disk_of: impl Fn(u64) ->
         let keys = (SHOP_KEY.to_owned(), ADMIN_KEY.to_owned());
         let state =
             crate::start(shop, ApiConfig { shop_key: keys.0, admin_key: keys.1, media, ..ApiConfig::default() });
-        tokio::spawn(crate::serve(listener, state.clone(), Box::pin(std::future::pending())));
+        tokio::spawn(crate::serve(listener.into(), state.clone(), Box::pin(std::future::pending())));
         benches.push(Bench {
             router: router(state.clone()),
             document: &OPENAPI,

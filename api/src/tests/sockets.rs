@@ -2,7 +2,7 @@
 
 use std::{io, net::SocketAddr, sync::Arc, time::Duration};
 
-use agora_api_base::https::{HANDSHAKE, Https};
+use agora_api_base::https::{EncryptedStream, HANDSHAKE, Https, TlsServer};
 use agora_raft::{BoxFuture, NetStream};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
@@ -16,6 +16,7 @@ use super::*;
 
 pub struct Served {
     pub address: SocketAddr,
+    pub public: SocketAddr,
     pub stop: oneshot::Sender<()>,
     pub done: JoinHandle<()>,
     pub bench: Bench,
@@ -25,11 +26,13 @@ pub async fn serve(config: ApiConfig) -> Served {
     let bench = Bench::with(config).await;
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
+    let second = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let public = second.local_addr().unwrap();
     let (stop, stopped) = oneshot::channel::<()>();
     let state = bench.state.clone();
     let done = tokio::spawn(async move {
         crate::serve(
-            listener,
+            crate::HttpListeners { own: listener, public: vec![second] },
             state,
             Box::pin(async {
                 let _ = stopped.await;
@@ -37,7 +40,7 @@ pub async fn serve(config: ApiConfig) -> Served {
         )
         .await;
     });
-    Served { address, stop, done, bench }
+    Served { address, public, stop, done, bench }
 }
 
 fn quick() -> ApiConfig {
@@ -45,7 +48,7 @@ fn quick() -> ApiConfig {
 }
 
 /// Sends bytes and reads until the other side closes.
-async fn exchange(stream: &mut TcpStream, bytes: &[u8]) -> String {
+pub async fn exchange(stream: &mut TcpStream, bytes: &[u8]) -> String {
     // The other side may close before all is written.
     let _ = stream.write_all(bytes).await;
     let mut answer = Vec::new();
@@ -244,20 +247,23 @@ async fn a_stop_finishes_what_is_on_its_way_and_closes_the_rest() {
     assert!(TcpStream::connect(served.address).await.is_err(), "the port is still open");
 }
 
-/// TLS without encryption: a handshake is two bytes from the client and one from the node.
-struct Mimed {
-    accepts_plain: bool,
+/// TLS without encryption: a handshake is two bytes from the client and one from the node. The second
+/// byte is 2 for HTTP/2.
+pub struct Mimed {
+    pub accepts_plain: bool,
+}
+
+impl TlsServer for Mimed {
+    fn accept(&self, mut stream: TcpStream) -> BoxFuture<'static, io::Result<EncryptedStream>> {
+        Box::pin(async move {
+            let [_, version] = stream.read_u16().await?.to_be_bytes();
+            stream.write_all(b"!").await?;
+            Ok(EncryptedStream { stream: Box::new(stream), is_http2: version == 2 })
+        })
+    }
 }
 
 impl Https for Mimed {
-    fn accept(&self, mut stream: TcpStream) -> BoxFuture<'static, io::Result<Box<dyn NetStream>>> {
-        Box::pin(async move {
-            stream.read_exact(&mut [0; 2]).await?;
-            stream.write_all(b"!").await?;
-            Ok(Box::new(stream) as Box<dyn NetStream>)
-        })
-    }
-
     fn connect(&self, _address: &str) -> BoxFuture<'static, io::Result<Box<dyn NetStream>>> {
         Box::pin(async { Err(io::ErrorKind::Unsupported.into()) })
     }

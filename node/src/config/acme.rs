@@ -3,7 +3,7 @@
 use agora_api::{AccountBinding, CertificateTerms};
 use rustls::pki_types::DnsName;
 
-use super::{reader::ConfigReader, tls::TlsSettings};
+use super::{public::EXAMPLE, reader::ConfigReader, tls::TlsSettings};
 
 /// Maximum number of names in the certificate.
 const DOMAINS_MAX: usize = 25;
@@ -16,7 +16,11 @@ pub struct AcmeSettings {
     pub binding: Option<AccountBinding>,
 }
 
-pub fn acme(reader: &mut ConfigReader<'_>, tls: Option<&TlsSettings>) -> Option<AcmeSettings> {
+pub fn acme(
+    reader: &mut ConfigReader<'_>,
+    tls: Option<&TlsSettings>,
+    has_public: Option<bool>,
+) -> Option<AcmeSettings> {
     let before = reader.problem_count();
     let binding = binding(reader);
     let [domains, email, directory] = ["domains", "email", "directory"].map(|name| reader.text("acme", name));
@@ -40,11 +44,15 @@ pub fn acme(reader: &mut ConfigReader<'_>, tls: Option<&TlsSettings>) -> Option<
     if domains.len() > DOMAINS_MAX {
         reader.problem(format!("acme.domains has {} names: give at most {DOMAINS_MAX}", domains.len()));
     }
-    if !domains.is_empty() && tls.is_some_and(|tls| tls.http.is_none()) {
-        reader.problem(
-            "tls.http_certificate is empty, but acme.domains is given: nodes and commands need a certificate of \
-             their own; make one with `agora certificate`",
-        );
+    let lacks_file = tls.is_some_and(|tls| tls.http.is_none());
+    if lacks_file && !domains.is_empty() && has_public == Some(false) {
+        reader.problem(format!(
+            "acme.domains is given, but no port speaks HTTPS: set http.public = {EXAMPLE}, or give http.listen a \
+             tls.http_certificate; make one with `agora certificate`"
+        ));
+    }
+    if lacks_file && domains.is_empty() && has_public == Some(true) {
+        reader.problem("http.public is given, but no certificate: set acme.domains, or tls.http_certificate");
     }
     if !email.is_empty()
         && (email.split('@').filter(|part| !part.is_empty()).count() != 2 || email.contains([' ', ':']))

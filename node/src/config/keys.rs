@@ -173,6 +173,13 @@ const KEYS: &[Key] = &[
     key("http", "listen", Rule::TextGiven, "host:port to listen on."),
     key(
         "http",
+        "public",
+        Rule::Text { default: "" },
+        "Further addresses to listen on, for buyers, such as http://*:80 https://*:443. They redirect plain HTTP, and \
+         need acme.domains or tls.http_certificate.",
+    ),
+    key(
+        "http",
         "advertise",
         Rule::Text { default: "" },
         "host:port told to others. Empty: as in cluster.members, else as listen.",
@@ -261,8 +268,8 @@ const KEYS: &[Key] = &[
         "acme",
         "domains",
         Rule::Text { default: "" },
-        "Host names of the shop, separated by commas. Their ports 80 and 443 must both lead to http.listen. By \
-         giving any, you accept the terms of the authority.",
+        "Host names of the shop, separated by commas. Their ports 80 and 443 must lead to http.public or \
+         http.listen. By giving any, you accept the terms of the authority.",
     ),
     key("acme", "email", Rule::Text { default: "" }, "Contact address for a new account at the authority."),
     key(
@@ -465,6 +472,13 @@ const KEYS: &[Key] = &[
         Rule::Text { default: "" },
         "Proxies in front of this node, separated by spaces, such as 10.0.0.5 or 10.0.0.0/8. Only their X-Forwarded-For is \
          trusted.",
+    ),
+    key(
+        "limits",
+        "proxy_protocol",
+        Rule::Text { default: "" },
+        "Balancers that pass TCP through, written like proxies. They must send the PROXY protocol to http.public or, \
+         without that, to http.listen.",
     ),
     number("raft", "heartbeat_ms", 100, 10, 60_000, "ms", "Interval of heartbeats."),
     number(

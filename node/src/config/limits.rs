@@ -20,7 +20,8 @@ pub fn limits(reader: &mut ConfigReader<'_>) -> Option<LimitsConfig> {
     let sockets_per_client = reader.size("limits", "sockets_per_client");
     let sockets_per_address = reader.size("limits", "sockets_per_address");
     let clients_max = reader.size("limits", "clients_max");
-    let proxies = proxies(reader);
+    let proxy_protocol = proxies(reader, "proxy_protocol");
+    let proxies = proxies(reader, "proxies");
     let (endpoints, sku_orders_per_minute) = (endpoints(reader), reader.number("limits", "sku_orders_per_minute"));
     Some(LimitsConfig {
         endpoints: endpoints?,
@@ -38,12 +39,13 @@ pub fn limits(reader: &mut ConfigReader<'_>) -> Option<LimitsConfig> {
         sockets_per_address: sockets_per_address?,
         clients_max: clients_max?,
         proxies: proxies?,
+        proxy_protocol: proxy_protocol?,
     })
 }
 
-fn proxies(reader: &mut ConfigReader<'_>) -> Option<Vec<AddressRange>> {
-    let text = reader.text("limits", "proxies")?;
-    let read = |word: &str| word.parse().map_err(|error| format!("limits.proxies contains {word:?}: {error}"));
+fn proxies(reader: &mut ConfigReader<'_>, name: &str) -> Option<Vec<AddressRange>> {
+    let text = reader.text("limits", name)?;
+    let read = |word: &str| word.parse().map_err(|error| format!("limits.{name} contains {word:?}: {error}"));
     let proxies: Result<Vec<AddressRange>, String> = text.split_whitespace().map(read).collect();
     proxies.map_err(|problem| reader.problem(problem)).ok()
 }

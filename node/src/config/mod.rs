@@ -13,6 +13,7 @@ mod limits;
 mod media;
 pub mod operation;
 pub mod previous;
+mod public;
 mod reader;
 mod services;
 mod shop;
@@ -29,7 +30,7 @@ use std::{
 };
 
 pub use acme::AcmeSettings;
-use agora_api::{BackupConfig, FirstOwner, LimitsConfig, NotificationsConfig, ServiceUrls};
+use agora_api::{BackupConfig, FirstOwner, LimitsConfig, NotificationsConfig, PublicAddress, ServiceUrls};
 pub use agora_client::address::{Address, BadAddress};
 use agora_domain::shop::GeneralSettings;
 pub use media::MediaSettings;
@@ -152,6 +153,8 @@ pub struct NextKeys {
 pub struct Http {
     /// Address to listen on.
     pub listen: Address,
+    /// Further addresses to listen on, for buyers.
+    pub public: Vec<PublicAddress>,
     /// Address that other nodes and clients receive.
     pub advertise: Address,
     /// Maximum size of a request body.
@@ -271,7 +274,7 @@ impl Config {
             if !["cluster", "peer", "keys", "tls", "acme"].contains(section)
                 && let Some(toml::Value::Table(values)) = table.get_mut(*section)
             {
-                let needed = ["id", "data_dir", "listen", "advertise"];
+                let needed = ["id", "data_dir", "listen", "advertise", "public"];
                 *values =
                     std::mem::take(values).into_iter().filter(|(name, _)| needed.contains(&name.as_str())).collect();
             }
@@ -360,6 +363,8 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
     {
         reader.problem(format!("http.listen is {http} and peer.listen is {peer}: give each its own port"));
     }
+    let public = public::addresses(reader, [http_listen.as_ref(), peer_listen.as_ref()]);
+    let has_public = public.as_ref().map(|addresses| !addresses.is_empty());
     let shop_key = bearer_key(reader, "shop", "AGORA_SHOP_KEY", env);
     let admin_key = bearer_key(reader, "admin", "AGORA_ADMIN_KEY", env);
     let [peer_secret, next_peer] = [("peer", "AGORA_PEER_SECRET"), ("next_peer", "AGORA_NEXT_PEER_SECRET")]
@@ -383,6 +388,7 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
     let http = (|| {
         Some(Http {
             listen: http_listen?,
+            public: public?,
             advertise: http_advertise?,
             body_bytes_max: reader.size("http", "body_bytes_max")?,
             request_timeout_ms: reader.number("http", "request_timeout_ms")?,
@@ -394,7 +400,7 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
     })();
     let folder = path.parent().unwrap_or(Path::new(""));
     let tls = tls::tls(reader, folder);
-    let acme = acme::acme(reader, tls.as_ref());
+    let acme = acme::acme(reader, tls.as_ref(), has_public);
     let first_owner = first_owner(reader);
     let shop = shop::shop(reader);
     let limits = limits::limits(reader);

@@ -265,6 +265,13 @@ fn names_for_acme_are_normalised_or_refused_with_advice() {
     }
 }
 
+#[test]
+fn public_addresses_need_a_certificate_but_no_file() {
+    let public = good().replace("[http]\n", "[http]\npublic = 'https://*:443'\n");
+    assert!(parse(&format!("{public}[acme]\ndomains = 'shop.test'\n")).unwrap().tls.http.is_none());
+    assert!(format!("{:?}", parse(&public).unwrap_err()).contains("set acme.domains, or tls.http_certificate"));
+}
+
 /// cert-manager/cert-manager#2897, acmesh-official/acme.sh#4082: a valid key could not be decoded.
 #[test]
 fn the_key_of_an_external_account_is_read_in_every_form_of_base64() {
@@ -559,7 +566,14 @@ fn a_rollback_to_0_8_allows_its_keys_and_fetched_secrets() {
     let problems = |release: &str, text: &str| previous::problems(release, &text.parse().unwrap(), &values);
 
     assert_eq!(problems("0.7", &fetching), ["release 0.7 cannot fetch keys.shop: give the secret itself"]);
-    let newer = ["backup.credentials", "backup.credentials_url", "media.credentials", "media.credentials_url"];
+    let newer = [
+        "backup.credentials",
+        "backup.credentials_url",
+        "http.public",
+        "limits.proxy_protocol",
+        "media.credentials",
+        "media.credentials_url",
+    ];
     let refused = newer.map(|key| format!("release 0.8 does not know {key}: remove it"));
     assert_eq!(problems("0.8", &deploy_file().1), refused, "the keys that are newer than 0.8");
     assert_eq!(

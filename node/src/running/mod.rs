@@ -4,4 +4,5 @@ pub mod fence;
 pub mod guard;
 pub mod limits;
 pub mod media;
+pub mod ports;
 pub mod reload;

@@ -101,7 +101,13 @@ impl ConfigFile for RunningConfig {
     fn findings(&self) -> Vec<ConfigFinding> {
         let values = self.state().values.clone();
         let host = HostFacts::read(&self.path, &values, Some(&*self.tls));
-        weak_settings(&values).into_iter().chain(host.iter().flat_map(HostFacts::findings)).collect()
+        let of_host = host.iter().flat_map(HostFacts::findings);
+
+        let lacks_certificate = !values.revealed("http.public").trim().is_empty() && !self.tls.can_serve_https();
+        let message = "buyers cannot connect, because no certificate has been issued yet: see Cluster → Certificate \
+                       in the console, or GET /api/v2/cluster/certificate";
+        let of_acme = lacks_certificate.then(|| ConfigFinding::new("acme", message));
+        weak_settings(&values).into_iter().chain(of_host).chain(of_acme).collect()
     }
 
     fn last_reload(&self) -> ReloadOutcome {

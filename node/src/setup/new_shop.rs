@@ -62,6 +62,10 @@ pub async fn greet(config: &Config, api: &ApiState) -> anyhow::Result<()> {
          shop      {home}/\n  console   {home}/console/\n  data      {}\n",
         config.data_dir.display()
     );
+    let https = config.http.public.iter().find(|address| address.is_https);
+    if let Some((domain, https)) = config.acme.terms.domains.first().zip(https) {
+        text.push_str(&format!("  public    https://{domain}:{}/\n", https.socket.port()).replace(":443/", "/"));
+    }
     text.push_str(&place_text(&config.backup));
     if let Some(token) = token {
         text.push_str("\nopen this link to choose your e-mail address and password; it works once:\n\n  ");

@@ -2,12 +2,11 @@
 
 use std::{io, sync::Arc};
 
-use agora_api::Https;
+use agora_api::{EncryptedStream, Https, TlsServer};
 use agora_client::http_port::TlsClient;
 use agora_raft::{BoxFuture, NetStream};
-use rustls::{ServerConfig, server::Acceptor};
+use rustls::ServerConfig;
 use tokio::net::TcpStream;
-use tokio_rustls::LazyConfigAcceptor;
 
 use super::{
     client::client_of,
@@ -63,18 +62,13 @@ impl HttpTls {
     }
 }
 
-impl Https for HttpTls {
-    fn accept(&self, stream: TcpStream) -> BoxFuture<'static, io::Result<Box<dyn NetStream>>> {
-        let (own, public) = (self.certificate.get().config.clone(), self.public.get());
-        Box::pin(async move {
-            let handshake = LazyConfigAcceptor::new(Acceptor::default(), stream).await?;
-            let public = public
-                .filter(|public| handshake.client_hello().server_name().is_some_and(|name| public.has_name(name)));
-            let config = public.map_or(own, |public| public.config.clone());
-            Ok(Box::new(handshake.into_stream(config).await?) as Box<dyn NetStream>)
-        })
+impl TlsServer for HttpTls {
+    fn accept(&self, stream: TcpStream) -> BoxFuture<'static, io::Result<EncryptedStream>> {
+        self.public.handshake(stream, Some(self.certificate.get().config.clone()))
     }
+}
 
+impl Https for HttpTls {
     fn connect(&self, address: &str) -> BoxFuture<'static, io::Result<Box<dyn NetStream>>> {
         let client = match &self.peers {
             Some(peers) => Some(peers.get().https.clone()),

@@ -15,16 +15,17 @@ mod trust;
 
 use std::sync::Arc;
 
-use agora_api::{AcmeConfig, Expiry};
+use agora_api::{AcmeConfig, Expiry, TlsServer};
 
 pub use self::{authority::Authority, client::client};
-use self::{http::HttpTls, peers::PeerNet};
+use self::{http::HttpTls, peers::PeerNet, public::PublicTls};
 use crate::config::{AcmeSettings, TlsSettings};
 
 /// The encrypted ports of a node. `None` is a port without TLS.
 pub struct NodeTls {
     pub https: Option<Arc<HttpTls>>,
     pub peers: Option<Arc<PeerNet>>,
+    public: Arc<PublicTls>,
 }
 
 impl NodeTls {
@@ -38,20 +39,34 @@ impl NodeTls {
         let known = peers.as_ref().ok().and_then(Option::as_ref);
         let https = settings.http.as_ref().map(|port| HttpTls::new(port, settings, known)).transpose();
         match (https, peers) {
-            (Ok(https), Ok(peers)) => Ok(NodeTls { https: https.map(Arc::new), peers: peers.map(Arc::new) }),
+            (Ok(https), Ok(peers)) => {
+                let public = https.as_ref().map(|port| port.public.clone()).unwrap_or_default();
+                Ok(NodeTls { https: https.map(Arc::new), peers: peers.map(Arc::new), public })
+            }
             (https, peers) => Err(https.err().into_iter().chain(peers.err()).collect()),
         }
     }
 
     /// Returns `None` if the node orders no public certificate.
     pub fn acme(&self, settings: &AcmeSettings) -> Option<AcmeConfig> {
-        let port = self.https.as_ref().filter(|_| !settings.terms.domains.is_empty())?.public.clone();
-        Some(AcmeConfig {
+        (!settings.terms.domains.is_empty()).then(|| AcmeConfig {
             terms: settings.terms.clone(),
             email: settings.email.clone(),
             binding: settings.binding.clone(),
-            port,
+            port: self.public.clone(),
         })
+    }
+
+    /// Returns the encryption of `http.public`.
+    pub fn for_public(&self) -> Arc<dyn TlsServer> {
+        match &self.https {
+            Some(port) => port.clone(),
+            None => self.public.clone(),
+        }
+    }
+
+    pub fn can_serve_https(&self) -> bool {
+        self.https.is_some() || self.public.get().is_some()
     }
 
     /// Keeps reading files that change. Must be called within a runtime.
@@ -66,8 +81,8 @@ impl Expiry for NodeTls {
         let mut expiries = Vec::new();
         if let Some(port) = &self.https {
             expiries.push(("http", port.certificate.get().validity.time.until_s));
-            expiries.extend(port.public.get().map(|public| ("acme", public.validity.until_s)));
         }
+        expiries.extend(self.public.get().map(|public| ("acme", public.validity.until_s)));
         if let Some(net) = &self.peers {
             let certificate = net.certificate.get();
             expiries.extend([("peer", certificate.validity.time.until_s), ("ca", certificate.ca_expires_s)]);

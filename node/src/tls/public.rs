@@ -1,16 +1,22 @@
-//! The certificate that the cluster has ordered by ACME. Only clients that request one of its names get it.
+//! The certificate that the cluster has ordered by ACME. If the node also has one in a file, only
+//! clients that request one of its names get it.
 
 use std::{
+    io,
     ops::Range,
     sync::{Arc, PoisonError, RwLock},
 };
 
-use agora_api::PublicPort;
+use agora_api::{EncryptedStream, PublicPort, TlsServer};
 use agora_connectors::Validity;
+use agora_raft::BoxFuture;
 use rustls::{
     ServerConfig,
     pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject},
+    server::Acceptor,
 };
+use tokio::net::TcpStream;
+use tokio_rustls::LazyConfigAcceptor;
 
 use super::trust;
 
@@ -20,12 +26,12 @@ pub struct PublicTls(RwLock<Option<Arc<PresentedCertificate>>>);
 pub struct PresentedCertificate {
     domains: Vec<String>,
     chain: String,
-    pub config: Arc<ServerConfig>,
+    config: Arc<ServerConfig>,
     pub validity: Validity,
 }
 
 impl PresentedCertificate {
-    pub fn has_name(&self, name: &str) -> bool {
+    fn has_name(&self, name: &str) -> bool {
         self.domains.iter().any(|domain| domain.eq_ignore_ascii_case(name.trim_end_matches('.')))
     }
 }
@@ -33,6 +39,32 @@ impl PresentedCertificate {
 impl PublicTls {
     pub fn get(&self) -> Option<Arc<PresentedCertificate>> {
         self.0.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Performs a handshake. `own` has the certificate in the node's files.
+    pub fn handshake(
+        &self,
+        stream: TcpStream,
+        own: Option<Arc<ServerConfig>>,
+    ) -> BoxFuture<'static, io::Result<EncryptedStream>> {
+        let public = self.get();
+        Box::pin(async move {
+            let handshake = LazyConfigAcceptor::new(Acceptor::default(), stream).await?;
+            let public = public.filter(|public| {
+                own.is_none() || handshake.client_hello().server_name().is_some_and(|name| public.has_name(name))
+            });
+            let config = public.map(|public| public.config.clone()).or(own).ok_or(io::ErrorKind::NotFound)?;
+
+            let stream = handshake.into_stream(config).await?;
+            let is_http2 = stream.get_ref().1.alpn_protocol() == Some(trust::HTTP2);
+            Ok(EncryptedStream { stream: Box::new(stream), is_http2 })
+        })
+    }
+}
+
+impl TlsServer for PublicTls {
+    fn accept(&self, stream: TcpStream) -> BoxFuture<'static, io::Result<EncryptedStream>> {
+        self.handshake(stream, None)
     }
 }
 

@@ -30,6 +30,9 @@ const SYSTEM_CAS: [&str; 4] = [
     "/etc/ssl/cert.pem",
 ];
 
+/// The name of HTTP/2 in a handshake (ALPN).
+pub const HTTP2: &[u8] = b"h2";
+
 /// Returns the configuration of a port that accepts all clients.
 pub fn server(chain: Vec<CertificateDer<'static>>, key: PrivateKeyDer<'static>) -> Result<ServerConfig, Error> {
     let builder = ServerConfig::builder_with_provider(PROVIDER.clone())
@@ -38,6 +41,8 @@ pub fn server(chain: Vec<CertificateDer<'static>>, key: PrivateKeyDer<'static>) 
     let mut config = builder.with_single_cert(chain, key)?;
     // Resumed sessions save most of a handshake, and these tickets need no memory for each client.
     config.ticketer = ring::Ticketer::new()?;
+    // A client that offers only other protocols is refused.
+    config.alpn_protocols = vec![HTTP2.to_vec(), b"http/1.1".to_vec(), b"http/1.0".to_vec()];
     Ok(config)
 }
 

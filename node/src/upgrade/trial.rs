@@ -144,6 +144,16 @@ impl<'a> TrialNode<'a> {
         let mut table: toml::Table = fs::read_to_string(&self.config.path)?.parse()?;
         // Its log goes to trial.log, also where the node writes files.
         table.remove("log");
+        // The node of this host keeps the public ports, and ACME may depend on them.
+        if !self.config.http.public.is_empty()
+            && let Some(toml::Value::Table(http)) = table.get_mut("http")
+        {
+            http.remove("public");
+            table.remove("acme");
+        }
+        if let Some(toml::Value::Table(limits)) = table.get_mut("limits") {
+            limits.remove("proxy_protocol");
+        }
         let changes: [(&str, &str, toml::Value); 5] = [
             ("node", "id", id.cast_signed().into()),
             ("node", "data_dir", data.display().to_string().into()),

@@ -71,6 +71,8 @@ pub struct LimitsConfig {
     pub clients_max: usize,
     /// Proxies whose `X-Forwarded-For` is trusted.
     pub proxies: Vec<AddressRange>,
+    /// Balancers that must begin each connection with a header of the PROXY protocol.
+    pub proxy_protocol: Vec<AddressRange>,
 }
 
 impl Default for LimitsConfig {
@@ -91,6 +93,7 @@ impl Default for LimitsConfig {
             sockets_per_address: 1_000,
             clients_max: 100_000,
             proxies: Vec::new(),
+            proxy_protocol: Vec::new(),
         }
     }
 }
@@ -110,6 +113,10 @@ pub struct AddressRange {
 }
 
 impl AddressRange {
+    pub fn any_contains(ranges: &[Self], address: IpAddr) -> bool {
+        ranges.iter().any(|range| range.contains(address))
+    }
+
     pub fn contains(self, address: IpAddr) -> bool {
         let (different, length) = match (self.first, address) {
             (IpAddr::V4(a), IpAddr::V4(b)) => (u128::from(a.to_bits() ^ b.to_bits()), 32),
@@ -506,7 +513,7 @@ impl RequestLimits {
             return Some(client);
         }
         let config = self.config();
-        let is_proxy = |address: IpAddr| config.proxies.iter().any(|range| range.contains(address));
+        let is_proxy = |address: IpAddr| AddressRange::any_contains(&config.proxies, address);
         let lists = headers.get_all(X_FORWARDED_FOR).iter().rev().map(|list| list.to_str().unwrap_or_default());
         let mut passed = lists.flat_map(|list| list.rsplit(',')).map(str::trim).take(PROXIES_PASSED_MAX);
         while is_proxy(client) {

@@ -215,12 +215,15 @@ impl Call {
         if let Some(compression) = headers::compression(&self.headers) {
             return Err(body::compressed(compression));
         }
-        if !headers::is_json(&self.headers, &self.endpoint.method) {
-            return Err(Problem::new(Code::UnsupportedMedia, "send the body as content-type: application/json"));
-        }
         let length = body.size_hint().exact();
         let timeout = Duration::from_millis(self.api.config.body_timeout_ms);
         let budget = if self.network.is_some() { &self.api.buyers_bodies } else { &self.api.bodies };
+        if !headers::is_json(&self.headers, &self.endpoint.method) {
+            // With HTTP/2, an empty body may end only after the head.
+            let empty = body::receive(body, length, 0, timeout, budget).await;
+            let detail = "send the body as content-type: application/json";
+            return empty.map_err(|_| Problem::new(Code::UnsupportedMedia, detail));
+        }
         let bytes_max = self.api.config.body_bytes_max.max(self.endpoint.body_bytes_max);
         let bytes = body::receive(body, length, bytes_max, timeout, budget).await?;
         self.pace_parsing(&bytes, budget).await?;

@@ -42,6 +42,8 @@ impl ConfigFinding {
     pub const FILE: &str = "file";
     /// The check that no profile requires.
     pub const ADVICE: &str = "advice";
+    /// No profile requires it, because any host of the private network can make it fail.
+    pub const PROXY: &str = "proxy";
     pub(crate) const BACKUP_STORES: &str = "backup_stores";
     pub(crate) const BACKUP_LOST: &str = "backup_lost";
     pub(crate) const BACKUP_DISK: &str = "backup_disk";
@@ -54,7 +56,7 @@ impl ConfigFinding {
     pub fn is_error(&self, is_production: bool) -> bool {
         match self.check.as_str() {
             Self::FILE | Self::BACKUP_STORES | Self::BACKUP_LOST => true,
-            Self::ADVICE | Self::BACKUP_DISK | Self::BACKUP_HISTORY => false,
+            Self::ADVICE | Self::PROXY | Self::BACKUP_DISK | Self::BACKUP_HISTORY => false,
             _ => is_production,
         }
     }

@@ -2,6 +2,7 @@
 //! a majority.
 
 pub(crate) mod findings;
+mod proxies;
 
 use std::{
     sync::{Arc, OnceLock},
@@ -30,6 +31,7 @@ use serde::{Deserialize, Serialize};
 
 pub use self::findings::ConfigFinding;
 use self::findings::ConfigFindingView;
+pub use self::proxies::ProxyFault;
 use crate::backups::store_findings;
 
 pub const SUBJECT: Subject =
@@ -144,7 +146,9 @@ async fn show(call: Call) -> ApiResult<Reply> {
     let of_store = store_findings(&api).await;
     let body = call.api.shop.run_blocking(move || {
         let (last, is_production) = (from_file(&api, |file| file.last_reload()), api.config.is_production);
-        let findings = [from_file(&api, |file| file.findings()), findings::of_shop(&api), of_store].concat();
+        let findings =
+            [from_file(&api, |file| file.findings()), proxies::findings(&api), findings::of_shop(&api), of_store]
+                .concat();
         NodeConfiguration {
             node: api.node,
             profile: if is_production { "production" } else { "standard" }.to_owned(),

@@ -1,0 +1,87 @@
+//! The HTTP ports of a node. They are bound before the shop starts, and listen only afterwards: a
+//! client whose connection is refused tries another node, one that is kept waiting does not.
+
+use std::{
+    io::{self, ErrorKind},
+    net::{Ipv4Addr, Ipv6Addr, SocketAddr},
+};
+
+use agora_api::HttpListeners;
+use anyhow::Context;
+use tokio::net::TcpSocket;
+
+use crate::config::Http;
+
+/// Maximum number of connections that the kernel queues until the node accepts them.
+const BACKLOG_MAX: u32 = 4_096;
+
+pub struct BoundPorts {
+    own: (SocketAddr, TcpSocket),
+    /// Those of IPv6 come first.
+    public: Vec<(SocketAddr, TcpSocket)>,
+}
+
+impl BoundPorts {
+    pub async fn bind(http: &Http) -> anyhow::Result<Self> {
+        let address = &http.listen;
+        let resolved = tokio::net::lookup_host(address.to_string()).await;
+        let first = resolved.with_context(|| format!("http.listen: cannot resolve {address}"))?.next();
+        let at = first.with_context(|| format!("http.listen: {address} has no address"))?;
+        let own = (at, bind(at).map_err(|error| explained(error, "http.listen", at))?);
+
+        let wanted: Vec<SocketAddr> = http.public.iter().map(|address| address.socket).collect();
+        let mut public = Vec::new();
+        for &at in &wanted {
+            let is_optional = at.ip() == Ipv6Addr::UNSPECIFIED && wanted.contains(&all_of_ipv4(at));
+            if is_optional && TcpSocket::new_v6().is_err() {
+                continue;
+            }
+            public.push((at, bind(at).map_err(|error| explained(error, "http.public", at))?));
+        }
+        public.sort_by_key(|(at, _)| at.is_ipv4());
+        Ok(Self { own, public })
+    }
+
+    pub fn listen(self) -> anyhow::Result<HttpListeners> {
+        let (at, socket) = self.own;
+        let own = socket.listen(BACKLOG_MAX).map_err(|error| explained(error, "http.listen", at))?;
+
+        let mut public = Vec::new();
+        // On most systems, but not on all, `[::]` takes the connections of IPv4 too.
+        let mut covered = Vec::new();
+        for (at, socket) in self.public {
+            match socket.listen(BACKLOG_MAX) {
+                Ok(listener) => public.push(listener),
+                Err(error) if error.kind() == ErrorKind::AddrInUse && covered.contains(&at) => {}
+                Err(error) => return Err(explained(error, "http.public", at)),
+            }
+            if at.ip() == Ipv6Addr::UNSPECIFIED {
+                covered.push(all_of_ipv4(at));
+            }
+        }
+        Ok(HttpListeners { own, public })
+    }
+}
+
+fn all_of_ipv4(at: SocketAddr) -> SocketAddr {
+    (Ipv4Addr::UNSPECIFIED, at.port()).into()
+}
+
+fn bind(at: SocketAddr) -> io::Result<TcpSocket> {
+    let socket = if at.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
+    // A node that is restarted at once must not wait until the kernel forgets the old connections.
+    socket.set_reuseaddr(true)?;
+    socket.bind(at)?;
+    Ok(socket)
+}
+
+fn explained(error: io::Error, key: &str, at: SocketAddr) -> anyhow::Error {
+    let advice = match error.kind() {
+        ErrorKind::PermissionDenied => {
+            "allow ports below 1024: agora.service does, and so does `sudo setcap cap_net_bind_service=+ep PROGRAM`"
+        }
+        ErrorKind::AddrNotAvailable => "give this host that address",
+        _ => "stop what listens there",
+    };
+    anyhow::Error::new(error).context(format!("cannot listen on {at}: choose another {key}, or {advice}"))
+}
