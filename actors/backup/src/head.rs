@@ -124,7 +124,7 @@ impl Repository {
         let names = backups.iter().map(|one| one.backup.name.clone());
         let mut names = names.chain(head.joins.iter().map(LineageJoin::name));
         if let Some(from) = names.find(|name| Some(name) == origin.source.as_ref()) {
-            return Ok(Some(LineageJoin { lineage, from, until: origin.last, origin }));
+            return Ok(Some(LineageJoin { lineage, from, until: origin.committed, origin }));
         }
         let usable = backups.iter().filter(|one| head.continues(one)).filter_map(|one| one.manifest.as_ref());
         let joined = head.own_join().map(|join| (join.name(), join.origin.at.index));

@@ -18,7 +18,7 @@
 //!
 //! Reading order: `store`, `seal` and `repository` (objects), `full` (a backup), `segment`, `head` and
 //! `archiver` (the log), `origin` and `promotion` (a new lineage), `plan` and `replay` (a point in time),
-//! `retention`, `inventory`, `drill`, `library`.
+//! `revocations`, `retention`, `inventory`, `drill`, `library`.
 
 mod archiver;
 mod bucket;
@@ -40,6 +40,7 @@ mod renumbered;
 mod replay;
 mod repository;
 mod retention;
+mod revocations;
 mod schedule;
 mod seal;
 mod segment;
@@ -62,6 +63,7 @@ pub use self::{
     renumbered::RenumberedRows,
     replay::{BackupSource, FileCounts},
     repository::{BackupCause, ListedBackup, Repository},
+    revocations::{RepeatedRevocations, Revocation, RevocationKind, Revocations},
     schedule::BackupSchedule,
     store::BackupStore,
 };

@@ -61,7 +61,8 @@ fn write(path: &Path, content: &[u8]) -> Result<()> {
     Ok(file.sync_all()?)
 }
 
-/// The last entries of a survivor's old log, which may not be archived: index, term and bytes.
+/// The last entries of a survivor's old log, which may not be archived, or the revocations that a restore
+/// has repeated: index, term and bytes.
 #[derive(Default, Serialize, Deserialize)]
 pub struct InheritedTail(pub(crate) VecDeque<(u64, u64, Vec<u8>)>);
 
@@ -93,7 +94,7 @@ impl InheritedTail {
     }
 
     /// The entries have personal data, so they do not stay.
-    pub(crate) fn remove(dir: &Path) {
+    pub fn remove(dir: &Path) {
         // Mostly there is no such file.
         let _ = fs::remove_file(dir.join(TAIL_FILE));
     }

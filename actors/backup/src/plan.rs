@@ -17,7 +17,8 @@ use crate::{
     head::ArchiveEnd,
     origin::LineageJoin,
     repository::{Manifest, Repository},
-    segment::{SegmentName, time_of, transactions},
+    revocations::{Revocation, Revocations},
+    segment::{ArchivedWrite, SegmentName, time_of, transactions},
 };
 
 /// Maximum time for counting lost writes. A month of the log can be many gigabytes.
@@ -79,7 +80,7 @@ pub struct RestorePoint {
 }
 
 /// The archived writes after a point.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
+#[derive(Clone, Default, Serialize, JsonSchema)]
 #[schemars(inline)]
 pub struct LostWrites {
     /// All of them.
@@ -88,8 +89,12 @@ pub struct LostWrites {
     pub orders: u64,
     /// The payments of orders that they record.
     pub payments: u64,
-    /// The ids of the customers who must be erased again after the restore.
+    /// The ids of the customers whom they erase.
     pub erased_customers: Vec<String>,
+    /// The number of revocations and erasures that a restore repeats.
+    pub revocation_count: usize,
+    /// The oldest 1,000 of them, without sign-outs. Empty without `audit:read` or `cluster:write`.
+    pub revocations: Vec<Revocation>,
     /// False if there may be more, because the archive has a gap or is too long to be read.
     pub is_complete: bool,
     #[serde(skip)]
@@ -280,31 +285,59 @@ impl RestorePoint {
 
     /// Counts the writes after this point, also those of later lineages.
     pub fn lost(&self) -> Result<LostWrites> {
-        let (ends, joins) = self.repository.head()?.map(|head| (head.ends(), head.joins)).unwrap_or_default();
-        let archived_ms = ends.last().map(|end| end.time_ms);
-        let later = ends.iter().skip_while(|end| end.lineage != self.header.lineage).skip(1);
-        let mut lost = LostWrites { is_complete: true, archived_ms, ..LostWrites::default() };
-        let (own, begun) = ((self.header.lineage, self.header.index), Instant::now());
-        let first_index = |lineage: u128| {
-            let without_tail = joins.iter().find(|join| join.lineage == lineage && join.until == join.origin.last);
-            without_tail.map_or(0, |join| join.origin.at.index)
-        };
-        for (lineage, mut counted) in [own].into_iter().chain(later.map(|end| (end.lineage, first_index(end.lineage))))
-        {
-            for name in self.repository.segments(lineage, counted)? {
-                // Damage after the point is a reason to restore, and must not prevent it.
-                let segment = (begun.elapsed() < COUNT_TIME_MAX).then(|| self.repository.segment(&name).ok()).flatten();
-                lost.is_complete &= segment.is_some() && name.first <= counted + 1;
+        // A backup can be newer than the last round of the archive.
+        let archived_ms = self.repository.head()?.map(|head| head.end.time_ms.max(self.header.created_ms));
+        let mut lost = LostWrites { archived_ms, ..LostWrites::default() };
+        let mut revocations = Revocations::default();
+
+        let is_read = self.repository.visit_after(&self.header, COUNT_TIME_MAX, &mut |write| {
+            lost.count(&write.changes);
+            revocations.add(write);
+        });
+        let is_complete = is_read == Ok(true) && !revocations.is_partial;
+        Ok(LostWrites { is_complete, revocation_count: revocations.list.len(), revocations: revocations.list, ..lost })
+    }
+}
+
+impl Repository {
+    /// Visits the writes after a point, also those of later lineages. Returns whether these were all.
+    pub(crate) fn visit_after(
+        &self,
+        point: &SnapshotHeader,
+        time_max: Duration,
+        visit: &mut dyn FnMut(&ArchivedWrite),
+    ) -> Result<bool> {
+        let (ends, joins) = self.head()?.map(|head| (head.ends(), head.joins)).unwrap_or_default();
+        let join_of = |lineage: u128| joins.iter().find(|join| join.lineage == lineage);
+        // The tail of a restore only repeats earlier writes.
+        let first_index = |join: &LineageJoin| if join.origin.source.is_some() { join.origin.last } else { join.until };
+        let later = ends.iter().skip_while(|end| end.lineage != point.lineage).skip(1);
+        let later = later.map(|end| (end.lineage, join_of(end.lineage).map_or(0, first_index)));
+
+        let begun = Instant::now();
+        let mut is_complete = true;
+        for (lineage, after) in [(point.lineage, point.index)].into_iter().chain(later) {
+            let origin = join_of(lineage).map(|join| &join.origin);
+            let leap =
+                |index: u64| origin.filter(|origin| origin.last == index).map_or(index, |origin| origin.at.index);
+            let mut counted = leap(after);
+            for name in self.segments(lineage, counted)? {
+                let segment = match (begun.elapsed() < time_max).then(|| self.segment(&name)) {
+                    Some(Err(error @ ArchiveError::Failed(_))) => return Err(error),
+                    // Damage after the point is a reason to restore, and must not prevent it.
+                    read => read.and_then(Result::ok),
+                };
+                is_complete &= segment.is_some() && name.first <= counted + 1;
                 for entry in segment.iter().flat_map(|segment| &segment.entries).filter(|entry| entry.index > counted) {
                     let found = transactions(entry);
-                    lost.is_complete &= found.is_ok();
-                    found.iter().flatten().for_each(|transaction| lost.count(&transaction.changes));
+                    is_complete &= found.is_ok();
+                    found.iter().flatten().for_each(&mut *visit);
                 }
-                counted = counted.max(name.last);
+                counted = leap(counted.max(name.last));
             }
-            lost.is_complete &= ends.iter().any(|end| end.lineage == lineage && end.index <= counted);
+            is_complete &= ends.iter().any(|end| end.lineage == lineage && end.index <= counted);
         }
-        Ok(lost)
+        Ok(is_complete)
     }
 }
 

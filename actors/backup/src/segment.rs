@@ -3,7 +3,10 @@
 //! Segments may overlap, because a new leader repeats what the last one had not recorded. Applied
 //! entries are equal on all nodes, so it does not matter from which segment one is taken.
 
-use agora_domain::Transaction;
+use agora_domain::{
+    Change, Transaction,
+    people::{Actor, Origin},
+};
 use agora_raft::AppliedEntry;
 use agora_storage::{
     codec,
@@ -61,9 +64,24 @@ pub fn time_of(entry: &AppliedEntry) -> Option<i64> {
     EntryReader::parse(&entry.bytes).ok().map(|entry| entry.header().log_time_ms)
 }
 
-pub fn transactions(entry: &AppliedEntry) -> Result<Vec<Transaction>> {
+/// A transaction in the archive.
+pub struct ArchivedWrite {
+    pub changes: Vec<Change>,
+    /// The shop, below the feature level that records actors.
+    pub actor: Actor,
+    pub time_ms: i64,
+}
+
+pub fn transactions(entry: &AppliedEntry) -> Result<Vec<ArchivedWrite>> {
     let entry = EntryReader::parse(&entry.bytes).ok().filter(|entry| entry.header().kind == EntryKind::Transactions);
-    entry.iter().flat_map(|entry| entry.transactions()).map(|bytes| Ok(codec::take(bytes)?.0)).collect()
+    let Some(entry) = entry else { return Ok(Vec::new()) };
+
+    let read = |bytes| {
+        let (Transaction { changes, .. }, rest) = codec::take(bytes)?;
+        let actor = if rest.is_empty() { Actor::Shop } else { codec::decode::<Origin>(rest)?.actor };
+        Ok(ArchivedWrite { changes, actor, time_ms: entry.header().log_time_ms })
+    };
+    entry.transactions().map(read).collect()
 }
 
 impl Repository {

@@ -3,6 +3,7 @@
 mod feed;
 mod lineages;
 mod losses;
+mod revocations;
 
 use std::{
     collections::BTreeMap,

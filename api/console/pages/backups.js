@@ -184,6 +184,28 @@ function ScheduleCard({ schedule }) {
   `;
 }
 
+/** @param {{ all: import('../types').RestorePlan['lost']['revocations'] }} props */
+function Revocations({ all }) {
+  const labels = {
+    KEY_DELETED: t('Deleted'),
+    IDENTITY_REMOVED: t('Deleted'),
+    DISABLED: t('Disabled'),
+    PASSWORD_CHANGED: t('Password changed'),
+    ACCESS_CHANGED: t('Changed'),
+    SIGNED_OUT: t('Signed out'),
+    ERASED: t('Personal data erased'),
+  };
+  const shown = all.slice(0, SHOWN);
+  if (shown.length === 0) return null;
+
+  return html`
+    ${shown.map(one => html`
+      <p class="small">${labels[one.kind]} · <span class="mono">${one.object_id}</span> · <${Time} at=${one.at} /></p>
+    `)}
+    ${all.length > shown.length && html`<p class="small dim">${t('and {n} more', { n: all.length - shown.length })}</p>`}
+  `;
+}
+
 function Plan() {
   const [wanted, setWanted] = useState('');
   const [plan, setPlan] = useState(/** @type {import('../types').RestorePlan | null} */ (null));
@@ -193,6 +215,8 @@ function Plan() {
     setPlan((await get('/cluster/restore-plan', { to: wanted ? new Date(fromShopTime(wanted)).toISOString() : 'latest' })).body);
   };
   const lost = (/** @type {number} */ count) => `${number(count)}${plan?.lost.is_complete ? '' : '+'}`;
+  // A node of release 0.8 lists none.
+  const revocations = plan?.lost.revocations ?? [];
   const command = `agora backup restore ${plan?.backup} --to ${plan?.index} --config /etc/agora/node.toml`;
   return html`
     <${Card} title=${t('Return to an earlier time')}>
@@ -218,9 +242,10 @@ function Plan() {
               [t('Orders lost'), lost(plan.lost.orders)],
               [t('Payments lost'), lost(plan.lost.payments)],
               [t('All changes lost'), lost(plan.lost.writes)],
-              [t('Customers to erase again'), lost(plan.lost.erased_customers.length)],
+              [t('Revocations and erasures that are repeated'), lost(plan.lost.revocation_count ?? 0)],
             ]}
           />
+          <${Revocations} all=${revocations} />
           <p class="small dim">
             ${t('Changes that are not archived yet are lost too. The operator restores with this command:')}
           </p>

@@ -134,6 +134,10 @@ pub struct RestoreArgs {
     /// Restore even if archived events are lost, or cannot be copied to the configured store
     #[arg(long)]
     pub ignore_feed_archive: bool,
+    /// Do not repeat the later revocations and erasures by these actors; `of:ID` names a key or
+    /// person that they concern, and `all` repeats none
+    #[arg(long, value_name = "ACTOR,...", value_delimiter = ',', conflicts_with = "into")]
+    pub skip_revocations: Vec<String>,
     /// Configuration file of the node on this host
     #[arg(long, value_name = "FILE")]
     pub config: PathBuf,

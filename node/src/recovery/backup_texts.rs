@@ -73,21 +73,17 @@ pub fn place_text(config: &BackupConfig) -> String {
 
 pub fn plan_text(plan: &RestorePlan) -> String {
     let RestorePlan { backup, time, lost, .. } = plan;
-    let archived = or_dash(plan.archived_at);
+    let later_end = plan.archived_at.filter(|end| end > time);
+    let archived = later_end.map(|end| format!("; the archive continues until {end}")).unwrap_or_default();
     let writes = counted(lost.writes, "write");
     let orders = counted(lost.orders, "order");
     let payments = counted(lost.payments, "payment");
 
-    let erased = if lost.erased_customers.is_empty() {
-        String::new()
-    } else {
-        format!("erase these customers again afterwards: {}\n", lost.erased_customers.join(" "))
-    };
     let bound = if lost.is_complete { "" } else { "at least " };
     format!(
-        "restores   index {}, of {time}, from {backup}\n\
+        "restores   the shop as of {time}: index {}, from {backup}\n\
          loses      {bound}{writes} of the archive, with {orders} and {payments},\n           \
-         and anything after the end of the archive, {archived}\n{erased}",
+         and anything that was not archived{archived}\n",
         plan.index
     )
 }

@@ -7,5 +7,6 @@ pub mod neighbours;
 pub mod opened_backup;
 pub mod recover;
 pub mod restore;
+pub mod revocations;
 pub mod standby;
 pub mod verify;

@@ -10,6 +10,7 @@
 
 use std::{
     cell::Cell,
+    collections::BTreeMap,
     fs,
     io::{self, Write},
     os::unix::fs::MetadataExt,
@@ -21,9 +22,10 @@ use std::{
 use agora_api::{open_library, responses::RestorePlan};
 use agora_apply::FEATURE_LEVEL;
 use agora_backup::{
-    ArchiveError, BackupSource, FileCounts, LineageOrigin, RenumberedRows, RestorePoint, RestoreTarget,
+    ArchiveError, BackupSource, FileCounts, LineageOrigin, RenumberedRows, RestorePoint, RestoreTarget, Revocations,
 };
 use agora_client::table::grouped;
+use agora_domain::{document::TERMS_LEVEL, time::Timestamp};
 use agora_raft::{FOUNDED_GENERATION, Member, Restore, found_node, voters_of};
 use agora_storage::{Disk, FileDisk, LogPosition, OpenedRows, Rows, backup::Successor};
 use anyhow::{Context, bail, ensure};
@@ -34,7 +36,7 @@ use crate::{
     config::Config,
     on_one_thread,
     operation::keys,
-    recovery::{backup_texts::plan_text, local_copy, neighbours, opened_backup},
+    recovery::{backup_texts::plan_text, local_copy, neighbours, opened_backup, revocations},
     running::media,
     setup::init,
     start,
@@ -49,19 +51,26 @@ pub fn run(args: &RestoreArgs) -> anyhow::Result<()> {
     let config = Config::load(&args.config)?;
     let source = source(args, &config)?;
     if let Some(dir) = &args.into {
-        let restore = |copy: &Config| restore_node(args, copy, &source);
+        let restore = |copy: &Config| restore_node(args, copy, &source, Revocations::default());
         return local_copy::create(dir, args.http_port, &source.header().cluster, &config, restore);
     }
+
+    let revocations = revocations::chosen(args, &config, source.header())?;
     if let Some(point) = source.point().filter(|_| args.to.is_some() && args.restore_id.is_none()) {
-        let plan = RestorePlan::of(point)?;
+        let mut plan = RestorePlan::of(point)?;
+        plan.lost.revocations = revocations.repeated().cloned().collect();
+        plan.lost.revocation_count = plan.lost.revocations.len();
         if !args.json {
             say(&plan_text(&plan));
+            say(&revocations::preview_text(&revocations));
         } else if !args.yes {
             say(&format!("{}\n", json!(plan)));
         }
         ensure!(args.yes, "nothing was changed: stop all nodes, then run\n  {} --yes", command(args, &source));
+    } else if args.restore_id.is_none() && !args.json {
+        say(&revocations::preview_text(&revocations));
     }
-    restore_node(args, &config, &source)
+    restore_node(args, &config, &source, revocations)
 }
 
 fn source(args: &RestoreArgs, config: &Config) -> anyhow::Result<BackupSource> {
@@ -87,10 +96,17 @@ fn command(args: &RestoreArgs, source: &BackupSource) -> String {
     };
     let pictures = if args.ignore_damaged_pictures { " --ignore-damaged-pictures" } else { "" };
     let feed = if args.ignore_feed_archive { " --ignore-feed-archive" } else { "" };
-    format!("agora backup restore {state} --config {}{pictures}{feed}", args.config.display())
+    let skipped = args.skip_revocations.join(",");
+    let skip = if skipped.is_empty() { "" } else { " --skip-revocations " };
+    format!("agora backup restore {state} --config {}{pictures}{feed}{skip}{skipped}", args.config.display())
 }
 
-fn restore_node(args: &RestoreArgs, config: &Config, source: &BackupSource) -> anyhow::Result<()> {
+fn restore_node(
+    args: &RestoreArgs,
+    config: &Config,
+    source: &BackupSource,
+    mut revocations: Revocations,
+) -> anyhow::Result<()> {
     ensure!(
         config.own_member().is_some(),
         "node {} is not in cluster.members of {}: a restored cluster begins with these nodes, so write the same list, with this node in \
@@ -111,10 +127,7 @@ fn restore_node(args: &RestoreArgs, config: &Config, source: &BackupSource) -> a
         "the backup has feature level {level}, this release knows {FEATURE_LEVEL}: use the release that wrote it, or a later one"
     );
     let members = neighbours::members(config);
-    let restore = match args.restore_id {
-        Some(id) => Restore::another(id, header, &members).map_err(anyhow::Error::msg)?,
-        None => Restore::first(now_ms()?, u64::from_str_radix(&init::random_hex(8)?, 16)?, header, &members),
-    };
+    let restore = revocations::agree(args, header, &members, now_ms()?, &mut revocations)?;
     let home = open_home(config)?;
     if lineage_of(&home) == Some(restore.lineage) {
         bail!("node {} was restored already: start it", config.node_id);
@@ -122,14 +135,15 @@ fn restore_node(args: &RestoreArgs, config: &Config, source: &BackupSource) -> a
     if !args.ignore_running {
         refuse_old_nodes(config, &stored_members(&home), restore.lineage)?;
     }
-    let build = |disk: &FileDisk| fill(args, config, source, &restore, disk);
-    let ((rows, digest, pictures), aside) = succeed(&home, config, restore.lineage, restore.beginning.at, build)?;
+    let build = |disk: &FileDisk| fill(args, config, source, &restore, &revocations, disk);
+    let (Filled { rows, digest, pictures, repeated }, aside) =
+        succeed(&home, config, restore.lineage, restore.beginning.at, build)?;
     let (digest, missing) = (format!("{digest:032x}"), pictures.damaged + pictures.never_stored);
     if args.json {
         let done = json!({
             "node": config.node_id, "lineage": format!("{:032x}", restore.lineage), "restore_id": restore.id.to_string(),
             "rows": rows, "replaced": aside, "index": header.index, "digest": digest, "pictures": pictures.intact,
-            "missing_pictures": missing,
+            "missing_pictures": missing, "repeated": repeated, "may_lack_revocations": revocations.is_partial,
         });
         say(&format!("{done}\n"));
         return Ok(());
@@ -137,7 +151,7 @@ fn restore_node(args: &RestoreArgs, config: &Config, source: &BackupSource) -> a
     let mut text = format!(
         "node {} has the shop as of {}: index {}, digest {digest}, {}\n{}",
         config.node_id,
-        time_text(header.created_ms),
+        Timestamp::clamped(header.created_ms),
         header.index,
         counted(pictures.intact, "picture"),
         aside_text(aside.as_deref())
@@ -146,7 +160,13 @@ fn restore_node(args: &RestoreArgs, config: &Config, source: &BackupSource) -> a
         let missing = counted(missing, "picture");
         text += &format!("the backup lacks {missing}: keep the old nodes' pictures, or upload them again\n");
     }
+    text += &revocations::result_text(&revocations, &repeated);
+    // Release 0.8 would not archive the repeated entries.
+    if level < TERMS_LEVEL && !revocations.list.is_empty() {
+        text += "start the nodes with this release; to return to an earlier one, restore with that one\n";
+    }
     if let Some(dir) = &args.into {
+        text += "the copy has the keys, staff and customers of that time, also those revoked or erased since\n";
         let (file, port) = (dir.join(local_copy::FILE), args.http_port);
         text += &format!(
             "start the copy, and open http://127.0.0.1:{port}/console/\n  agora start --config {}\n",
@@ -164,17 +184,28 @@ fn restore_node(args: &RestoreArgs, config: &Config, source: &BackupSource) -> a
     Ok(())
 }
 
-/// Creates the rows of the new node, and adds its pictures to those that the node has. Returns the
-/// number of rows in the backup, the digest and the numbers of pictures.
+struct Filled {
+    /// Number of rows in the backup.
+    rows: u64,
+    /// The digest at the restored point, before any revocation.
+    digest: u128,
+    pictures: FileCounts,
+    /// The results of the revocations, by the id of their object.
+    repeated: BTreeMap<String, String>,
+}
+
+/// Creates the rows of the new node, and adds its pictures to those that the node has.
 fn fill(
     args: &RestoreArgs,
     config: &Config,
     source: &BackupSource,
     restore: &Restore,
+    revocations: &Revocations,
     disk: &FileDisk,
-) -> anyhow::Result<(u64, u128, FileCounts)> {
+) -> anyhow::Result<Filled> {
     let mut beginning = restore.beginning.clone();
-    let offset = beginning.at.index - 1 - source.header().index;
+    let last = source.header().index + revocations.list.len() as u64;
+    let offset = beginning.at.index - 1 - last;
     let rows = Arc::new(RenumberedRows { rows: disk.create_rows(FOUNDED_GENERATION)?, offset });
     let reported = Cell::new(Instant::now());
     let progress = || {
@@ -207,8 +238,15 @@ fn fill(
             "{fault}: keep this backup; reports and erasures wait until feed/ is complete or its loss is accepted"
         );
     }
+
+    let repeated = revocations.repeat(&*rows, source.header().term);
+    let repeated = repeated.context("cannot repeat a revocation: omit it with --skip-revocations")?;
+    if !revocations.list.is_empty() {
+        repeated.tail.save(disk.dir())?;
+    }
+
     let skipped_reigns = beginning.state.reign - source.header().state.reign;
-    beginning.state = replayed.state;
+    beginning.state = repeated.state;
     beginning.state.reign += skipped_reigns;
     beginning.commit(&*rows.rows)?;
     rows.sync()?;
@@ -217,7 +255,7 @@ fn fill(
         source: source.point().map(RestorePoint::name),
         standby: None,
         committed: source.header().index,
-        last: source.header().index,
+        last,
         last_ms: source.header().created_ms,
         digest: beginning.state.digest,
         at: beginning.at,
@@ -228,7 +266,7 @@ fn fill(
     if let Some(keyring) = source.keyring() {
         keys::inherit(config, keyring)?;
     }
-    Ok((replayed.rows, beginning.state.digest, pictures))
+    Ok(Filled { rows: replayed.rows, digest: replayed.state.digest, pictures, repeated: repeated.results })
 }
 
 /// Prints a message. Errors are ignored, so that a closed output does not stop the command.

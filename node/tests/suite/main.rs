@@ -8,6 +8,7 @@ mod machine;
 mod new_shop;
 mod process;
 mod rehearsal;
+mod revocations;
 mod telemetry;
 mod tls;
 mod webhooks;

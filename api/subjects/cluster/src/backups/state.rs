@@ -19,7 +19,7 @@ use agora_api_base::{
 };
 use agora_backup::{
     ArchiveError, ArchiveHead, Archiver, BackupCause, BackupLibrary, BackupSchedule, BackupStore, BucketStore,
-    DirectoryStore, DrillRecord, DrillReport, ListedBackup, LiveShop, Result, StoreInventory,
+    DirectoryStore, DrillRecord, DrillReport, InheritedTail, ListedBackup, LiveShop, Result, StoreInventory,
 };
 use agora_raft::AppliedEntry;
 use agora_storage::Rows;
@@ -242,6 +242,10 @@ impl BackupWorker {
             overview.backups = store.backups()?;
         } else {
             overview.backups = self.library().list()?;
+        }
+        // Each restored node has a tail, and only the leader's is archived.
+        if overview.own_head(&self.api).is_some() {
+            InheritedTail::remove(&self.api.config.backups.data_dir);
         }
         self.api.part::<NodeBackups>().overview.lock().clone_from(&overview);
         Ok(overview)

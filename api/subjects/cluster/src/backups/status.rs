@@ -20,7 +20,7 @@ use agora_api_base::{
     },
     state::ApiState,
 };
-use agora_backup::{BackupSchedule, DrillReport, LostWrites, RestorePoint, RestoreTarget};
+use agora_backup::{BackupSchedule, DrillReport, LostWrites, RestorePoint, RestoreTarget, RevocationKind};
 use agora_domain::{AUDIT_LEVEL, people::Permission, time::Timestamp};
 use futures_util::future::join;
 use http::Method;
@@ -38,6 +38,8 @@ use crate::{configuration::findings::ConfigFindingView, wire::HexText};
 
 /// Maximum time that the status waits for the store, and for the leader.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(3);
+/// Maximum number of revocations that a plan lists.
+const REVOCATIONS_MAX: usize = 1_000;
 const WORK: [&str; 5] = ["store", "archive", "backup", "retention", "drill"];
 
 pub fn endpoints() -> Vec<Endpoint> {
@@ -292,7 +294,12 @@ async fn plan(call: Call) -> ApiResult<Reply> {
     let view = blocking(&call.api, BackupTask::Checking, move |node| {
         RestorePlan::of(&node.library().store()?.plan(None, target)?)
     });
-    Ok(Reply::json(Success::Ok, &view.await?))
+    let mut view = view.await?;
+
+    let may_see_people = call.may(Permission::AuditRead) || call.may(Permission::ClusterWrite);
+    view.lost.revocations.retain(|one| may_see_people && one.kind != RevocationKind::SignedOut);
+    view.lost.revocations.truncate(REVOCATIONS_MAX);
+    Ok(Reply::json(Success::Ok, &view))
 }
 
 pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {

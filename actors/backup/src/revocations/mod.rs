@@ -1,0 +1,226 @@
+//! Revocations and erasures that the archive has after a restored point.
+//!
+//! A restore repeats them as log entries of its own, before any node starts. These entries are the
+//! [`crate::InheritedTail`] of the new lineage, so a later restore replays them too.
+//!
+//! This file finds them, `rules` decides what each means for the restored rows, and `entries` writes it.
+
+mod entries;
+mod rules;
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::Duration,
+};
+
+use agora_domain::{
+    AccountEvent, AccountId, Change, DocumentEvent, Uid,
+    buyers::{Customer, CustomerIdentity, CustomerSession, CustomerStatus},
+    document::{DocumentBody, DocumentKind},
+    people::{Actor, ApiKey, Session, Staff, StaffStatus},
+    privacy::Erasure,
+    time::Timestamp,
+};
+use agora_storage::{codec, snapshot::SnapshotHeader};
+use schemars::JsonSchema;
+use serde::Serialize;
+
+pub use self::entries::RepeatedRevocations;
+use crate::{error::Result, repository::Repository, segment::ArchivedWrite};
+
+/// Maximum number of revocations for each kind of documents, so that sessions cannot displace keys.
+const PER_KIND_MAX: usize = 50_000;
+/// Maximum number of remembered new objects. Revocations of further ones are listed, and have no effect.
+const NEW_OBJECTS_MAX: usize = 2_000_000;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schemars(inline)]
+pub enum RevocationKind {
+    KeyDeleted,
+    Disabled,
+    PasswordChanged,
+    AccessChanged,
+    SignedOut,
+    IdentityRemoved,
+    Erased,
+}
+
+/// A change that may have taken access or personal data away.
+#[derive(Clone, Serialize, JsonSchema)]
+#[schemars(inline)]
+pub struct Revocation {
+    /// `ACCESS_CHANGED` is any other change of a person. It is repeated only as far as it takes access away.
+    pub kind: RevocationKind,
+    /// The id of the key, member of staff, account, session or identity.
+    pub object_id: String,
+    /// The actor, as in the audit trail.
+    pub by: String,
+    /// The time of the change.
+    pub at: Timestamp,
+    /// Set by the operator. It stays in the list, because later contents include its change.
+    #[serde(skip)]
+    pub is_skipped: bool,
+    #[serde(skip)]
+    actor: Actor,
+    #[serde(skip)]
+    document_kind: u16,
+    #[serde(skip)]
+    document: Uid,
+    /// The content after the change. Empty if the document was removed.
+    #[serde(skip)]
+    body: Arc<str>,
+}
+
+impl Revocation {
+    /// Returns the member of staff after the change, if it concerns one.
+    pub fn staff(&self) -> Option<Staff> {
+        Staff::parse(&self.body).ok()
+    }
+}
+
+/// The revocations after a point, oldest first.
+#[derive(Default)]
+pub struct Revocations {
+    pub list: Vec<Revocation>,
+    /// Whether there may be more.
+    pub is_partial: bool,
+    counts: BTreeMap<u16, usize>,
+    /// Objects that the restored shop does not have.
+    new_objects: BTreeSet<Uid>,
+    disabled_customers: BTreeSet<Uid>,
+}
+
+impl Revocations {
+    /// Reads the whole archive after a point. `progress` receives the time that it has reached.
+    pub fn after(repository: &Repository, point: &SnapshotHeader, progress: &mut dyn FnMut(i64)) -> Result<Self> {
+        // A store that is lost must not prevent the restore of a file.
+        let mut found = Self { is_partial: repository.head().is_err(), ..Self::default() };
+        if found.is_partial {
+            return Ok(found);
+        }
+
+        let is_complete = repository.visit_after(point, Duration::MAX, &mut |write| {
+            progress(write.time_ms);
+            found.add(write);
+        })?;
+        found.is_partial |= !is_complete;
+        Ok(found)
+    }
+
+    pub fn repeated(&self) -> impl Iterator<Item = &Revocation> {
+        self.list.iter().filter(|one| !one.is_skipped)
+    }
+
+    /// Returns a hash of each beginning of the list, from the empty one, which has 0, to the whole.
+    pub fn marks(&self) -> impl Iterator<Item = u128> + '_ {
+        let marks = self.list.iter().scan(0_u128, |mark, one| {
+            *mark = Uid::hash_of(&codec::encode(&(*mark, one.is_skipped, one.document, one.at.ms(), &*one.body))).0;
+            Some(*mark)
+        });
+        std::iter::once(0).chain(marks)
+    }
+
+    pub(crate) fn add(&mut self, write: &ArchivedWrite) {
+        // The restored shop ends old sessions and erases old guests itself, by its restored settings.
+        if write.actor == Actor::Timer {
+            return;
+        }
+
+        for change in &write.changes {
+            match change {
+                Change::Account(id, AccountEvent::Created { .. }) => self.note_new(id.0),
+                Change::Document(id, event) => self.add_event(write, *id, event),
+                _ => {}
+            }
+        }
+    }
+
+    fn note_new(&mut self, id: Uid) {
+        if self.new_objects.len() < NEW_OBJECTS_MAX {
+            self.new_objects.insert(id);
+        }
+    }
+
+    fn add_event(&mut self, write: &ArchivedWrite, document: Uid, event: &DocumentEvent) {
+        let (event_type, body) = match event {
+            DocumentEvent::Written { event_type, body, .. } => (event_type, Arc::clone(body)),
+            DocumentEvent::Removed { event_type, .. } => (event_type, Arc::default()),
+        };
+        let document_kind = event.kind();
+        let verb = event_type.rsplit('.').next().unwrap_or_default();
+        let Some((kind, object_id)) = self.classify(document_kind, document, verb, &body) else { return };
+        if self.new_objects.contains(&document) {
+            return;
+        }
+
+        let count = self.counts.entry(document_kind).or_default();
+        *count += 1;
+        if *count > PER_KIND_MAX {
+            self.is_partial = true;
+            return;
+        }
+
+        let actor = write.actor;
+        let at = Timestamp::clamped(write.time_ms);
+        self.list.push(Revocation {
+            kind,
+            object_id,
+            by: actor.to_string(),
+            at,
+            is_skipped: false,
+            actor,
+            document_kind,
+            document,
+            body,
+        });
+    }
+
+    /// Returns the meaning of an event and the id of its object, if it may be a revocation.
+    fn classify(&mut self, kind: u16, id: Uid, verb: &str, body: &str) -> Option<(RevocationKind, String)> {
+        const CREDENTIALS: [(&DocumentKind, RevocationKind); 5] = [
+            (&ApiKey::KIND, RevocationKind::KeyDeleted),
+            (&Session::KIND, RevocationKind::SignedOut),
+            (&CustomerSession::KIND, RevocationKind::SignedOut),
+            (&CustomerIdentity::KIND, RevocationKind::IdentityRemoved),
+            (&Staff::KIND, RevocationKind::AccessChanged),
+        ];
+        if kind == Erasure::KIND.number && verb == "created" {
+            return Some((RevocationKind::Erased, Erasure::parse(body).ok()?.customer_id.to_string()));
+        }
+        if kind == Customer::KIND.number {
+            return Some((self.classify_customer(id, verb, body)?, AccountId(id).to_string()));
+        }
+
+        let (credential, usual) = CREDENTIALS.into_iter().find(|(credential, _)| credential.number == kind)?;
+        let meaning = match verb {
+            "created" => {
+                self.note_new(id);
+                return None;
+            }
+            "deleted" | "revoked" => usual,
+            _ if kind != Staff::KIND.number => return None,
+            "password_changed" => RevocationKind::PasswordChanged,
+            "signed_out" => RevocationKind::SignedOut,
+            "changed" if Staff::parse(body).ok()?.status == StaffStatus::Disabled => RevocationKind::Disabled,
+            _ => usual,
+        };
+        Some((meaning, format!("{}{id}", credential.id_prefix)))
+    }
+
+    fn classify_customer(&mut self, id: Uid, verb: &str, body: &str) -> Option<RevocationKind> {
+        let customer = Customer::parse(body).ok().filter(|customer| customer.erased_at.is_none())?;
+        match (verb, customer.status) {
+            ("password_changed", _) => Some(RevocationKind::PasswordChanged),
+            ("signed_out", _) => Some(RevocationKind::SignedOut),
+            (_, CustomerStatus::Active) => self.disabled_customers.remove(&id).then_some(RevocationKind::AccessChanged),
+            (_, CustomerStatus::Disabled) => {
+                if self.disabled_customers.len() < PER_KIND_MAX {
+                    self.disabled_customers.insert(id);
+                }
+                Some(RevocationKind::Disabled)
+            }
+        }
+    }
+}

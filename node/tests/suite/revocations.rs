@@ -1,0 +1,130 @@
+//! Revocations and erasures after a restore to an earlier point.
+
+use rustix::process::Signal;
+use serde_json::{Value, json};
+
+use crate::machine::{Client, Machine, Process, agora, wait_for};
+
+struct Shop(Machine);
+
+impl Shop {
+    fn new() -> Self {
+        let machine = Machine::new();
+        machine.edit(|table| {
+            let backup = table["backup"].as_table_mut().unwrap();
+            backup.insert("store".into(), "directory".into());
+            backup.insert("dir".into(), "backups".into());
+            backup.insert("archive_interval_ms".into(), 500.into());
+        });
+        Self(machine)
+    }
+
+    fn start(&self) -> Process {
+        let mut node = Process::start(&mut self.0.start(&[]));
+        self.0.wait_ready(&mut node);
+        node
+    }
+
+    fn send(&self, key: &str, method: &str, path: &str, body: &str) -> (u16, String) {
+        let version = if matches!(method, "PATCH" | "DELETE") { "if-match: *\r\n" } else { "" };
+        let headers = format!("authorization: Bearer {key}\r\n{version}");
+        Client::connect(&self.0.http).unwrap().request_with(method, &format!("/api/v2{path}"), &headers, body).unwrap()
+    }
+
+    #[track_caller]
+    fn call(&self, method: &str, path: &str, body: &Value) -> Value {
+        let body = if body.is_null() { String::new() } else { body.to_string() };
+        let (status, text) = self.send(&self.0.shop_key, method, path, &body);
+        assert!(status < 300, "{path}: {text}");
+        text.parse().unwrap_or_default()
+    }
+
+    fn get(&self, path: &str) -> Value {
+        self.call("GET", path, &Value::Null)
+    }
+
+    /// Returns all that `agora backup` prints.
+    fn backup(&self, words: &str) -> String {
+        let output = agora(&[], &["backup"]).args(words.split(' ')).arg("--config").arg(&self.0.config).output();
+        let output = output.unwrap();
+        String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
+    }
+
+    #[track_caller]
+    fn restore(&self, words: &str) -> Value {
+        let printed = self.backup(&format!("restore {words} --yes --json"));
+        printed.lines().next().unwrap().parse().expect(&printed)
+    }
+
+    fn wait_archived(&self, written: &Value) {
+        let words = format!("restore --to {}", written["log_index"]);
+        wait_for("the archive", || self.backup(&words).contains("nothing was changed"));
+    }
+
+    fn digest(&self) -> Value {
+        let output = agora(&[], &["verify", "--json", "--config"]).arg(&self.0.config).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        serde_json::from_slice::<Value>(&output.stdout).unwrap()["digest"].take()
+    }
+}
+
+fn text<'a>(object: &'a Value, field: &str) -> &'a str {
+    object[field].as_str().unwrap()
+}
+
+/// cuevaio/normal#93: revoked keys must not work when traffic returns. attevon-llc/OpenTranscribe#442: a
+/// restore brought erased people back, and an erasure that had to wait was forgotten.
+#[test]
+fn revocations_and_erasures_outlast_restores() {
+    let shop = Shop::new();
+    let node = shop.start();
+    let key = shop.call("POST", "/api-keys", &json!({"name": "ERP", "permissions": ["customers:read"]}));
+    let member = json!({"email": "bob@example.com", "name": "Bob", "role": "FINANCE"});
+    let member = format!("/staff/{}", text(&shop.call("POST", "/staff", &member), "id"));
+    let customer = shop.call("POST", "/customers", &json!({"name": "Ada", "email": "ada@example.com"}));
+    let customer = text(&customer, "id");
+    let sku = json!({"sku_code": "A", "name": "A", "price": {"amount": 1, "currency": "CNY"}});
+    let sku = shop.call("POST", "/skus", &sku);
+    let items = json!([{"sku_id": sku["id"], "quantity": 1}]);
+    shop.call("POST", "/stock/receive", &json!({"lines": items}));
+    shop.backup("create");
+    let order = shop.call("POST", "/orders", &json!({"user_id": customer, "items": items}));
+    let point = format!("--to {}", order["log_index"]);
+
+    let cancel = format!("/orders/{}/cancel", text(&order, "order_no"));
+    shop.call("POST", &cancel, &json!({}));
+    shop.call("DELETE", &format!("/api-keys/{}", text(&key, "id")), &Value::Null);
+    shop.call("PATCH", &member, &json!({"status": "DISABLED"}));
+    let erasure = shop.call("POST", &format!("/customers/{customer}/erase"), &json!({}));
+    shop.wait_archived(&erasure);
+    let erasure = format!("/erasures/{}", text(&erasure, "id"));
+    node.stop(Signal::KILL);
+
+    let preview = shop.backup(&format!("restore {point}"));
+    assert!([text(&key, "id"), "bob@example.com", customer].iter().all(|name| preview.contains(name)), "{preview}");
+    assert!(shop.backup(&format!("restore {point} --skip-revocations bob")).contains("no revocation names"));
+    let skipping = shop.restore(&format!("{point} --skip-revocations of:{customer}"));
+    assert_eq!(skipping["repeated"].as_object().unwrap().len(), 2);
+    let other_host = |first: &Value| format!("{point} --restore-id {}", text(first, "restore_id"));
+    let first = shop.restore(&point);
+    let digest = shop.digest();
+    assert!(
+        shop.backup(&format!("restore {} --skip-revocations all", other_host(&first))).contains("other revocations")
+    );
+
+    let node = shop.start();
+    assert_eq!(shop.send(text(&key, "secret"), "GET", "/customers", "").0, 401);
+    assert_eq!(shop.get(&member)["status"], "DISABLED");
+    assert!(shop.get("/audit?topic_in=access").to_string().contains("people.api_key.deleted"));
+    wait_for("a waiting erasure", || shop.get(&erasure)["waits_for"] == "OPEN_ORDER");
+    shop.wait_archived(&shop.call("PATCH", &member, &json!({"status": "ACTIVE"})));
+    node.stop(Signal::KILL);
+
+    // This replays the repeated entries, and compares the recorded digests.
+    let second = shop.restore(&format!("lineage-{} --to latest", text(&first, "lineage")));
+    assert_eq!(second["repeated"], json!({}));
+
+    // A host that is restored late ignores what the new cluster has archived since.
+    shop.restore(&other_host(&first));
+    assert_eq!(shop.digest(), digest);
+}
