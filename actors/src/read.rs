@@ -44,6 +44,7 @@ mod documents;
 mod entities;
 mod events;
 mod identities;
+mod inherited;
 mod latest_movements;
 mod ledger;
 mod order_movements;

@@ -16,6 +16,7 @@ mod lanes;
 mod metrics;
 mod openapi;
 mod parameters;
+mod paused_work;
 mod proxy;
 mod resources;
 pub mod responses;

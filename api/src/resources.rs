@@ -16,7 +16,7 @@ use agora_api_storefront::Storefront;
 use agora_domain::document::kinds::{has_further_kinds, set_further_kinds};
 use serde_json::Value;
 
-use crate::{lanes, metrics, openapi, smoke};
+use crate::{lanes, metrics, openapi, paused_work, smoke};
 
 /// In the order of the API reference.
 const SUBJECTS: &[Subject] = &[
@@ -45,12 +45,14 @@ const SUBJECTS: &[Subject] = &[
     agora_api_cluster::configuration::SUBJECT,
     agora_api_objectives::SUBJECT,
     Subject { chapter: CHAPTER, write_metrics: lanes::write_metrics, ..Subject::of(lanes::endpoints) },
+    Subject { chapter: Chapter { title: CHAPTER.title, tags: &[] }, ..Subject::of(paused_work::endpoints) },
 ];
 
 const CHAPTER: Chapter = Chapter {
     title: "Operation",
     tags: &[
         ("lanes", "Lanes", "The calls to providers and carriers, and their dead letters."),
+        ("paused-work", "Paused work", "The work that waits after a restore until an owner resumes it."),
         ("openapi", "OpenAPI", "The description of this API, for generators of clients."),
     ],
 };
@@ -140,7 +142,8 @@ pub fn start(shop: Shop, config: ApiConfig) -> ApiState {
 pub fn without_jobs(shop: Shop, config: ApiConfig) -> ApiState {
     assert!(has_further_kinds(), "call `set_kinds` before the shop starts");
     let endpoints = endpoints().into_iter().map(|one| (one.method, one.path, one.rules));
-    ApiState::with_endpoints(shop, config, endpoints.collect(), |api, page| metrics::page(api, SUBJECTS, page))
+    let paused = SUBJECTS.iter().map(|subject| subject.paused).collect();
+    ApiState::with_endpoints(shop, config, paused, endpoints.collect(), |api, page| metrics::page(api, SUBJECTS, page))
 }
 
 #[cfg(test)]

@@ -21,4 +21,5 @@ pub use agora_api_cluster::{
 pub use agora_api_feed::event_schemas::EventTypesView;
 pub use agora_api_pricing::rehearsals::report::{RehearsalLatency, RehearsalReport};
 
+pub use crate::paused_work::{PausedWorkList, PausedWorkView};
 pub use crate::smoke::{SmokeStep, SmokeTest};

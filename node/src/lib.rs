@@ -86,6 +86,7 @@ fn run(command: CliCommand) -> anyhow::Result<()> {
         CliCommand::Backup(BackupCommand::Online(command)) => recovery::backup::run(&command),
         CliCommand::Standby(StandbyCommand::Promote(args)) => on_one_thread(recovery::standby::promote(&args)),
         CliCommand::Alerts(command) => on_one_thread(operation::alerts::run(&command)),
+        CliCommand::Resume(args) => on_one_thread(operation::resume::run(&args)),
         CliCommand::Recover(args) => recovery::recover::run(&args),
         CliCommand::Snapshot(command) => on_one_thread(recovery::backup::snapshot(&command)),
         CliCommand::Verify(args) => recovery::verify::run(&args),

@@ -20,6 +20,7 @@ pub mod kinds;
 pub mod languages;
 pub mod long_work;
 pub mod parts;
+pub mod paused;
 pub mod prometheus;
 pub mod request;
 pub mod response;

@@ -9,7 +9,7 @@ use std::{
     time::{SystemTime, UNIX_EPOCH},
 };
 
-use agora_actors::Shop;
+use agora_actors::{ReadView, Shop};
 use agora_domain::{AUDIT_LEVEL, document::TERMS_LEVEL, shop::ShopLanguage};
 use agora_language::Languages;
 use agora_raft::{Role, Status};
@@ -23,8 +23,10 @@ use crate::{
     http_metrics::HttpMetrics,
     languages::LanguageCache,
     parts::{Part, Parts},
+    paused::{FindPaused, PausedWork},
     prometheus::{MetricsPage, SeriesFilter},
     request::{body::BodyBudget, cursor::CursorKey},
+    response::problem::ApiResult,
 };
 
 /// State shared by all handlers. Cheap to clone.
@@ -48,6 +50,7 @@ pub struct ApiParts {
     pub metrics: HttpMetrics,
     pub limits: RequestLimits,
     pub node: u64,
+    find_paused: Vec<FindPaused>,
     routes: Vec<RouteAccess>,
     write_metrics: fn(&ApiState, MetricsPage) -> String,
     parts: Parts,
@@ -75,6 +78,7 @@ impl ApiState {
     pub fn with_endpoints(
         shop: Shop,
         config: ApiConfig,
+        find_paused: Vec<FindPaused>,
         routes: Vec<RouteAccess>,
         write_metrics: fn(&ApiState, MetricsPage) -> String,
     ) -> Self {
@@ -102,6 +106,7 @@ impl ApiState {
             metrics: HttpMetrics::new(config.polls_max),
             limits: RequestLimits::new(config.limits.clone()),
             node,
+            find_paused,
             routes,
             write_metrics,
             parts: Parts::default(),
@@ -133,6 +138,20 @@ impl ApiState {
             return ShopLanguage::RELEASED.to_vec();
         }
         self.languages().ids().collect()
+    }
+
+    /// Returns the paused work of all subjects. A copy that is only read has none that could continue.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn paused_work(&self, view: &ReadView) -> ApiResult<Vec<PausedWork>> {
+        let mut all = Vec::new();
+        let Some(lineage) = self.lineage().filter(|_| !self.config.backups.is_copy) else { return Ok(all) };
+
+        for find in &self.find_paused {
+            all.extend(find(view, lineage)?);
+        }
+        Ok(all)
     }
 
     /// Returns the state of a subject.

@@ -2,7 +2,7 @@
 
 use agora_domain::document::DocumentRules;
 
-use crate::{endpoint::Endpoint, prometheus::MetricsPage, state::ApiState};
+use crate::{endpoint::Endpoint, paused::FindPaused, prometheus::MetricsPage, state::ApiState};
 
 /// Each crate in `subjects/` exports one, and `resources.rs` of `agora-api` lists them.
 pub struct Subject {
@@ -14,6 +14,7 @@ pub struct Subject {
     pub write_metrics: fn(&ApiState, &mut MetricsPage),
     /// Names its consumers of the feed on this node, each with the log index that it has reached.
     pub feed_positions: fn(&ApiState) -> Vec<(String, u64)>,
+    pub paused: FindPaused,
     pub chapter: Chapter,
 }
 
@@ -35,6 +36,7 @@ impl Subject {
             start: |_| {},
             write_metrics: |_, _| {},
             feed_positions: |_| Vec::new(),
+            paused: |_, _| Ok(Vec::new()),
             chapter: Chapter { title: "", tags: &[] },
         }
     }

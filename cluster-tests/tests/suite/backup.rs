@@ -146,33 +146,55 @@ async fn a_restored_copy_contacts_nobody_until_it_is_resumed() {
     let sku = stocked_sku(&client, "COPY", 100, UNITS).await.id;
     let account = create_account(&client, "buyer").await;
     fund(&client, &account, 1_000).await;
-    let backup = back_up(&cluster);
-    cluster.kill(1);
-    fs::remove_dir_all(cluster.data_dir(1)).expect("a lost disk");
-    agora_json(&cluster, 1, &["backup", "restore", path_text(&backup)]);
-    cluster.start_node(1);
-    cluster.wait_ready().await;
     let buy = async || {
         let order_no = text(&place(&client, 0, &account, &[(&sku, 1)]).await, "order_no");
         client.must(0, &act(&order_no, "pay", json!({"provider": "balance"})), 200).await;
-        order_no
+        text(&read(&client, 1, &Call::get(&format!("/orders/{order_no}"))).await, "short_no")
+    };
+    let wait_sent = async |count: usize| {
+        let all_sent = |page: &Value| {
+            page["data"]
+                .as_array()
+                .is_some_and(|all| all.len() == count && all.iter().all(|one| one["status"] == "SENT"))
+        };
+        cluster.wait_answer(1, &Call::get("/notifications?medium=EMAIL"), |page| all_sent(&page.json())).await;
     };
 
+    // Madek/Madek#897: a restored copy sent the e-mails of its backup again. Each order causes two.
     buy().await;
+    wait_sent(2).await;
+    let backup = back_up(&cluster);
+    cluster.kill(1);
+    fs::remove_dir_all(cluster.data_dir(1)).expect("a lost disk");
+    let (succeeded, printed) = agora(&cluster, 1, &["backup", "restore", path_text(&backup)]);
+    assert!(succeeded && printed.contains("agora resume"), "{printed}");
+    receivers.collect();
+    receivers.bodies.clear();
+    let sign_ins = receivers.mail.sign_ins();
+    cluster.start_node(1);
+    cluster.wait_ready().await;
+
+    let second = buy().await;
     wait_status(&client, 1, &paths[0], "DISABLED").await;
     assert_eq!(read(&client, 1, &Call::get(&paths[0])).await["disabled_reason"], "RESTORED");
     assert_eq!(read(&client, 1, &Call::get(&paths[1])).await["paused"], true);
-    assert!(!receivers.collect() && receivers.mail.sign_ins() == 0, "the copy has contacted somebody");
+    assert!(!receivers.collect() && receivers.mail.sign_ins() == sign_ins, "the copy has contacted somebody");
 
-    for path in &paths {
-        client.must(0, &Call::post(&format!("{path}/resume"), json!({})), 200).await;
-    }
-    let second = text(&read(&client, 1, &Call::get(&format!("/orders/{}", buy().await))).await, "short_no");
+    let (is_well, printed) = agora(&cluster, 1, &["doctor"]);
+    assert!(!is_well && printed.contains("agora resume") && !printed.contains("Add a receiver"), "{printed}");
+
+    agora_json(&cluster, 1, &["maintenance", "start", "--reason", "Restore", "--for", "1h"]);
+    let listed = agora_json(&cluster, 1, &["resume", "--list"]);
+    assert_eq!(agora_json(&cluster, 1, &["resume"]), json!({"paused": [], "resumed": listed["paused"]}));
+    agora_json(&cluster, 1, &["maintenance", "end"]);
+
     let count: u64 = second.parse().expect("a number without a prefix");
     assert!((865_001..1_000_000).contains(&count), "a restore skips the numbers of a day, not {count}");
     let mail = tokio::time::timeout(SETTLE_TIMEOUT, receivers.mail.mails.recv()).await;
     let subject = mail.expect("a mail in time").expect("a running server").subject;
-    assert!(subject.contains(&second), "an order from before the resumption was announced: {subject}");
+    assert!(subject.contains(&second), "an order from before the restore was announced: {subject}");
+    buy().await;
+    wait_sent(6).await;
     let deadline = Instant::now() + SETTLE_TIMEOUT;
     while receivers.bodies.is_empty() {
         assert!(Instant::now() < deadline, "the resumed webhook sends nothing");

@@ -18,6 +18,7 @@ mod keys;
 mod operation;
 mod owner;
 mod rehearse;
+mod resume;
 mod standby;
 mod upgrade;
 mod webhooks;
@@ -40,6 +41,7 @@ pub use self::keys::KeysCommand;
 pub use self::operation::{BundleArgs, MaintenanceCommand, SmokeArgs, WindowArgs};
 pub use self::owner::{OwnerCommand, ResetPasswordArgs};
 pub use self::rehearse::{RehearsalBenchArgs, RehearseArgs};
+pub use self::resume::ResumeArgs;
 pub use self::standby::{PromoteArgs, StandbyCommand};
 pub use self::upgrade::UpgradeArgs;
 pub use self::webhooks::{ListenArgs, TestEventArgs, WebhooksCommand};
@@ -127,6 +129,8 @@ pub enum CliCommand {
     Standby(StandbyCommand),
     /// Last resort: turn one surviving node into a new cluster after a majority is lost permanently
     Recover(RecoverArgs),
+    /// After a restore, let the shop send messages, alerts and webhooks again
+    Resume(ResumeArgs),
     /// Older name of `agora backup create` and `agora backup list`
     #[command(subcommand, hide = true)]
     Snapshot(SnapshotCommand),

@@ -21,6 +21,7 @@ use crate::{
     cli::ClusterAccess,
     config::ConfigError,
     operation::configure::findings_of_file,
+    operation::resume::pause_text,
     terminal::{
         output::{counted, print, typed},
         stderr,
@@ -258,7 +259,12 @@ fn of_alerts(alerts: &AlertOverview) -> Vec<Finding> {
         let level = if runbook.level == "P1" || runbook.level == "P2" { ERROR } else { WARNING };
         found.push(finding(level, &runbook.rule, problem.trim(), &advice));
     }
-    if alerts.receivers.is_empty() {
+    if let Some(problem) = pause_text(&alerts.paused) {
+        let level = if alerts.has_paused_channel() { ERROR } else { WARNING };
+        let advice = "If this is the real shop, run `agora resume`: deploy/docs/restore.md#resume";
+        found.push(finding(level, "paused", &problem, advice));
+    }
+    if alerts.receivers.is_empty() && !alerts.has_paused_channel() {
         found.push(finding(
             WARNING,
             "receivers",

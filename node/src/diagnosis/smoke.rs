@@ -2,15 +2,16 @@
 
 use std::time::Duration;
 
-use agora_api::responses::{SmokeStep, SmokeTest};
+use agora_api::responses::{AlertOverview, SmokeStep, SmokeTest};
 use agora_client::table::{self, figures, grouped, words};
 use anyhow::ensure;
 use http::Method;
 use serde_json::{Value, json};
 
-use super::survey::Survey;
+use super::survey::{ALERTS, Survey};
 use crate::{
     cli::SmokeArgs,
+    operation::resume::pause_text,
     terminal::output::{counted, or_dash, print, typed},
 };
 
@@ -39,13 +40,21 @@ pub async fn run(args: &SmokeArgs) -> anyhow::Result<()> {
     ensure!(!results.is_empty(), "--node names no member: see `agora cluster members`");
     let tests = results.iter().map(typed::<SmokeTest>).collect::<Result<Vec<_>, _>>()?;
     let failed = tests.iter().filter(|test| !test.passed).count();
+    let paused = paused_kinds(&survey).await.unwrap_or_default();
     if args.access.json {
-        print(&format!("{}\n", json!({"passed": failed == 0, "nodes": results})))?;
+        print(&format!("{}\n", json!({"passed": failed == 0, "nodes": results, "paused": paused})))?;
     } else {
-        print(&(steps_text(tests) + SCOPE))?;
+        let warning = pause_text(&paused).map(|text| format!("WARNING {text}: see `agora resume --list`\n"));
+        print(&(steps_text(tests) + SCOPE + &warning.unwrap_or_default()))?;
     }
     ensure!(failed == 0, "the smoke test has failed on {}: run `agora doctor`", counted(failed as u64, "node"));
     Ok(())
+}
+
+/// Returns `None` if the newest node does not respond, which its own test reports.
+async fn paused_kinds(survey: &Survey) -> Option<Vec<String>> {
+    let body = survey.nodes.get(&survey.status.node)?.get(ALERTS).await.ok()?;
+    Some(typed::<AlertOverview>(&body).ok()?.paused)
 }
 
 fn not_run(node: u64, reason: &str) -> Value {

@@ -24,7 +24,8 @@ pub async fn run(command: &AlertsCommand) -> anyhow::Result<()> {
         AlertsCommand::Test(access) => {
             let client = connect(access, TIMEOUT)?.patient();
             let answer = client.post(&format!("{ALERTS}/test"), "alerts", &json!({})).await?;
-            show(access, &answer, |test: &AlertTest| receivers(&test.receivers, "sent"))?;
+            let is_paused = typed::<AlertOverview>(&client.get(ALERTS).await?.body)?.has_paused_channel();
+            show(access, &answer, |test: &AlertTest| receivers(&test.receivers, "sent", is_paused))?;
             let all = typed::<AlertTest>(&answer.body)?.receivers;
             ensure!(!all.is_empty() && all.iter().all(|one| one.last_error.is_none()), "the test has failed");
             Ok(())
@@ -54,13 +55,15 @@ fn overview(answer: &AlertOverview) -> String {
     if out.is_empty() {
         out += "no alert is active\n";
     }
-    format!("{out}{}", receivers(&answer.receivers, "no error"))
+    format!("{out}{}", receivers(&answer.receivers, "no error", answer.has_paused_channel()))
 }
 
-fn receivers(all: &[ReceiverView], success: &str) -> String {
+fn receivers(all: &[ReceiverView], success: &str, is_paused: bool) -> String {
     let line =
         |one: &ReceiverView| format!("receiver {}: {}\n", one.name, one.last_error.as_deref().unwrap_or(success));
+    let pause = "a channel is paused after a restore: see `agora resume --list`\n";
     match all {
+        all if is_paused => all.iter().map(line).collect::<String>() + pause,
         [] => "nobody receives alerts: add a notification channel or PagerDuty in the console\n".to_owned(),
         all => all.iter().map(line).collect(),
     }

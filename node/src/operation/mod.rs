@@ -10,3 +10,4 @@ pub mod export;
 pub mod keys;
 pub mod maintenance;
 pub mod owner;
+pub mod resume;

@@ -83,6 +83,7 @@ pub fn run(args: &RecoverArgs) -> anyhow::Result<()> {
         own.id,
         aside_text(aside.as_deref())
     ));
+    say(crate::operation::resume::HINT);
     Ok(())
 }
 

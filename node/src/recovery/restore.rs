@@ -180,6 +180,9 @@ fn restore_node(
             restore.id
         );
     }
+    if args.into.is_none() {
+        text += crate::operation::resume::HINT;
+    }
     say(&text);
     Ok(())
 }

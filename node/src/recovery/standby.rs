@@ -62,9 +62,9 @@ pub async fn promote(args: &PromoteArgs) -> anyhow::Result<()> {
     }
     if !args.access.json {
         say(&format!(
-            "node {node} is the shop: send all clients to it, check `agora backup status`, and add nodes with new ids\n\
-             as after a restore, an owner must resume messages, webhooks, invoices and payouts\n"
+            "node {node} is the shop: send all clients to it, check `agora backup status`, and add nodes with new ids\n"
         ));
+        say(crate::operation::resume::HINT);
     }
     Ok(())
 }

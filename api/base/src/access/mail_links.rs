@@ -250,6 +250,15 @@ pub fn sends_mail(api: &ApiState, view: &ReadView) -> ApiResult<bool> {
     mails_scene(api, view, Scene::PasswordReset)
 }
 
+/// Whether e-mails with links are sent now, or when their channel is resumed after a restore.
+///
+/// # Errors
+/// Storage errors.
+pub fn accepts_mail(api: &ApiState, view: &ReadView) -> ApiResult<bool> {
+    let has_channel = view.document_by_code::<NotificationChannel>(Medium::Email.as_str())?.is_some();
+    Ok(has_channel && settings_in(view, &api.shop)?.public_url.is_some())
+}
+
 /// Whether the shop can tell buyers that a product is back.
 ///
 /// # Errors

@@ -29,6 +29,7 @@ pub(super) fn applies(api: &ApiState, endpoint: &Endpoint, caller: &Caller) -> b
         !endpoint.needs_disk_space()
             || matches!(caller.principal, Principal::Staff(_))
             || is_below("/api/v2/stock/reservations/{")
+            || is_below("/api/v2/paused-work/")
             || caller.is_buyer() && (is_below("/api/v2/orders/{") || is_below("/api/v2/aftersales"))
     };
     api.shop.is_in_maintenance() && !continues()

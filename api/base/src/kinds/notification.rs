@@ -35,6 +35,7 @@ const BY_INBOX: u8 = 5;
 const BY_WAITING_CHANNEL: u8 = 6;
 const BY_ALERT: u8 = 7;
 const BY_BALANCE: u8 = 8;
+const BY_HOLD: u8 = 9;
 
 /// The numbers are stored in list keys: append only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -157,7 +158,7 @@ pub struct Notification {
     pub event_id: Option<String>,
     /// The message of which it is a copy.
     pub resend_of: Option<DocumentId<Notification>>,
-    /// The history of the cluster in which it was created. No other one sends it.
+    /// The history of the cluster in which it was created. A later one sends it only if it was not due before.
     pub lineage: String,
     /// The time of its first attempt.
     pub send_at: Timestamp,
@@ -181,6 +182,8 @@ pub enum NotificationAction {
 impl Notification {
     /// The lane of the e-mails that somebody waits for, so that no other e-mail delays them.
     pub const ACCOUNT_LANE: u16 = 28;
+    /// The pending messages that have no call yet, because a restore has paused their channel.
+    pub const HELD: ListKey = ListKey { list: BY_HOLD, value: 0 };
 
     /// Returns a message without recipient and subject. An inbox has it at once.
     pub fn new(scene: Scene, medium: Medium, lineage: u128, send_ms: i64) -> Self {
@@ -379,7 +382,9 @@ impl DocumentBody for Notification {
         if self.scene == Scene::CommissionCredited && self.resend_of.is_none() {
             keys.extend(self.about_id.as_deref().map(Self::credits_to));
         }
-        if self.medium == Medium::Inbox {
+        if self.status == NotificationStatus::Pending && self.calls.next_at.is_none() {
+            keys.push(Self::HELD);
+        } else if self.medium == Medium::Inbox {
             keys.extend(self.customer_id.map(Self::customer_inbox));
             keys.extend(self.staff_permission().map(Self::staff_inbox));
         } else if self.status == NotificationStatus::Pending && self.staff_permission().is_some() {

@@ -19,6 +19,7 @@ mod notified_scenes;
 mod overload;
 mod pages;
 mod past_orders;
+mod paused_work;
 mod printed_codes;
 mod privacy;
 mod promotion_limits;

@@ -263,6 +263,13 @@ async fn nothing_is_uploaded_while_paused_after_a_restore_or_for_a_revoked_key()
     assert!(read.get("secret").is_none());
     bench.write(with(put(&read), &owner)).await.expect(200);
     awaited(&bench, |progress| progress["uploaded_files"] == 2).await;
+
+    store(&bench, json!({"lineage": "f".repeat(32)})).await;
+    assert_eq!(
+        bench.send(post("/api/v2/paused-work/resume", json!({}))).await.expect(200)["resumed"][0]["name"],
+        "lake"
+    );
+    awaited(&bench, |progress| progress["state"] == "RUNNING").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

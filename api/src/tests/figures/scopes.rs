@@ -114,7 +114,7 @@ const WITHOUT_SALES: &str = "\
     getShippingTemplate listSkus getSkuByCode getSku getSkuAnnotation getSkuPolicy listStorefrontCategories \
     listStorefrontPages getStorefrontPage listStorefrontProducts getStorefrontProduct getStorefrontShop \
     listStorefrontVariants listTranslations getTranslation listWarnings getShopWords listStorefrontTexts \
-    listLanguages getLanguageTemplate getRootFiles createSocketTicket";
+    listLanguages getLanguageTemplate getRootFiles createSocketTicket getPausedWork";
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_endpoint_that_admits_a_scope_applies_it_has_no_sales_or_refuses() {

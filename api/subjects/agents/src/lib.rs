@@ -13,7 +13,7 @@ use agora_api_base::{
     subject::{Chapter, Subject},
 };
 
-pub const SUBJECT: Subject = Subject { chapter: CHAPTER, ..Subject::of(endpoints) };
+pub const SUBJECT: Subject = Subject { chapter: CHAPTER, paused: money::paused, ..Subject::of(endpoints) };
 
 const CHAPTER: Chapter = Chapter {
     title: "Agents",

@@ -36,6 +36,7 @@ pub use self::{
 pub const SUBJECT: Subject = Subject {
     kinds: KINDS,
     write_metrics: signals::write_metrics,
+    paused: policy::paused,
     chapter: Chapter { title: "Operation", tags: &[] },
     ..Subject::of(endpoints)
 };

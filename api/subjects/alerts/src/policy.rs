@@ -5,6 +5,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use agora_actors::ReadView;
 use agora_api_base::{
     kinds::{AlertLevel, AlertRouting, NotificationChannel, Scene},
+    paused::PausedWork,
     response::problem::ApiResult,
     shared::settings::settings_in,
     state::ApiState,
@@ -12,11 +13,12 @@ use agora_api_base::{
 };
 use agora_api_notifications::channels;
 use agora_domain::{
-    document::{DocumentBody, DocumentId},
+    document::{DocumentBody, DocumentId, DocumentOperation},
     messages::Medium,
     shop::ShopLanguage,
 };
 use agora_language::{Language, Languages};
+use serde_json::json;
 
 use crate::silence::AlertSilence;
 
@@ -57,6 +59,19 @@ pub fn silences(view: &ReadView) -> ApiResult<Vec<AlertSilence>> {
 
 pub fn lineage_text(api: &ApiState) -> String {
     NotificationChannel::lineage_text(api.lineage().unwrap_or(0))
+}
+
+/// All other receivers are paused with their channels.
+pub fn paused(view: &ReadView, lineage: u128) -> ApiResult<Vec<PausedWork>> {
+    let id = AlertRouting::KIND.only_id();
+    let routing: AlertRouting = view.content(id)?.unwrap_or_default();
+    let lineage = NotificationChannel::lineage_text(lineage);
+    if routing.pagerduty.is_none() || routing.lineage == lineage {
+        return Ok(Vec::new());
+    }
+
+    let patch = DocumentOperation::Patch(json!({"lineage": lineage}).to_string());
+    Ok(vec![PausedWork::resumed_by::<AlertRouting>(id, "PagerDuty".to_owned(), patch)])
 }
 
 impl AlertPolicy {
@@ -108,7 +123,7 @@ impl AlertPolicy {
             let key = if routing.lineage == lineage_text(api) {
                 key.ok_or("cannot read the routing key: enter it again")
             } else {
-                Err("paused after a restore or a promotion: save the routing of alerts again")
+                Err("paused after a restore or a promotion: run `agora resume`")
             };
             let (name, routes) = ("PagerDuty".to_owned(), vec![(route.level, route.after_minutes)]);
             let target = AlertTarget::PagerDuty { url: route.url, key };

@@ -77,6 +77,15 @@ pub struct AlertOverview {
     pub ended: Vec<EndedAlert>,
     /// Each address, group chat and PagerDuty. Without any, alerts reach nobody.
     pub receivers: Vec<ReceiverView>,
+    /// The kinds in `/paused-work`. The receivers of a paused `notification_channel` are not listed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub paused: Vec<String>,
+}
+
+impl AlertOverview {
+    pub fn has_paused_channel(&self) -> bool {
+        self.paused.iter().any(|kind| kind == "notification_channel")
+    }
 }
 
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
@@ -180,6 +189,8 @@ async fn show(call: Call) -> ApiResult<Reply> {
 }
 
 fn overview(call: &Call) -> AlertOverview {
+    // Alerts are also shown while the rows cannot be read.
+    let paused = paused_kinds(call).unwrap_or_default();
     let (policy, now_ms) = (refresh_policy(&call.api), call.api.shop.wall_ms());
     let (board, mut data) = (board_of(&call.api), Vec::new());
     for rule in RULES.iter() {
@@ -199,7 +210,14 @@ fn overview(call: &Call) -> AlertOverview {
         ended_at: Timestamp::clamped(ended_ms),
     });
     let receivers = policy.receivers.keys().map(|id| receiver_view(&policy, id, board.last_error(id, now_ms)));
-    AlertOverview { node: call.api.node, data, ended: ended.collect(), receivers: receivers.collect() }
+    AlertOverview { node: call.api.node, data, ended: ended.collect(), receivers: receivers.collect(), paused }
+}
+
+fn paused_kinds(call: &Call) -> ApiResult<Vec<String>> {
+    let all = call.api.paused_work(&call.api.shop.read_local()?)?;
+    let mut kinds: Vec<_> = all.iter().map(|work| work.kind.to_owned()).collect();
+    kinds.dedup();
+    Ok(kinds)
 }
 
 async fn rules(call: Call) -> ApiResult<Reply> {

@@ -13,7 +13,8 @@ use agora_api_base::{
     subject::{Chapter, Subject},
 };
 
-pub const SUBJECT: Subject = Subject { chapter: CHAPTER, start: job::start, ..Subject::of(endpoints) };
+pub const SUBJECT: Subject =
+    Subject { chapter: CHAPTER, start: job::start, paused: settings::paused, ..Subject::of(endpoints) };
 
 const CHAPTER: Chapter = Chapter {
     title: "Invoices",

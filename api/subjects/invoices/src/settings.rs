@@ -1,11 +1,12 @@
 //! `/config/invoices`, and `/invoices/counter`, which an owner resumes after a restore.
 
-use agora_actors::Consistency;
+use agora_actors::{Consistency, ReadView};
 use agora_api_base::{
     access::{auth::Access, identity},
     documents::json_text,
     endpoint::{Call, Endpoint, written_document},
     forms::{Form, replace, without_faults},
+    paused::PausedWork,
     request::{body::parse, check::Check, headers::Reading, inputs::List},
     response::{
         problem::{ApiResult, Code, Problem, Success},
@@ -48,6 +49,12 @@ pub fn endpoints() -> Vec<Endpoint> {
             .may_fail_with(&[Code::InvalidTransition, Code::VersionMismatch])
             .returns::<InvoiceCounterView>(),
     ]
+}
+
+pub fn paused(view: &ReadView, lineage: u128) -> ApiResult<Vec<PausedWork>> {
+    let advice = "an owner must enter the last invoice numbers that were issued, at /console/#/settings/invoices";
+    let is_held = counter_in(view)?.0.is_held(lineage);
+    Ok(Vec::from_iter(is_held.then(|| PausedWork::to_review::<InvoiceCounter>("Invoices", advice))))
 }
 
 #[derive(Serialize, JsonSchema)]

@@ -30,6 +30,7 @@ pub const SUBJECT: Subject = Subject {
     start: jobs::start,
     feed_positions: jobs::feed_positions,
     write_metrics: jobs::write_metrics,
+    paused: channels::paused,
     chapter: CHAPTER,
     ..Subject::of(endpoints)
 };

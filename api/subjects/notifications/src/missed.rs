@@ -12,6 +12,8 @@ use crate::demands::is_needless;
 
 /// The result of a message that has waited in vain.
 pub const LATE: &str = "it could not be sent within 24 hours";
+pub const OUTDATED: &str = "what it is about no longer applies";
+pub const INHERITED: &str = "it was created before the shop was restored from a backup";
 pub const OVER_SMS_LIMIT: &str = "the shop has sent as many SMS about unpaid orders in a day as sms_per_day allows";
 /// Maximum number of messages that are read of one list.
 pub const READ_MAX: usize = 200;
@@ -51,7 +53,7 @@ pub fn is_missed(api: &ApiState, view: &ReadView, id: Uid, message: &Notificatio
 }
 
 /// Whether it confirms an order that is cancelled, or a later message replaces it.
-fn is_outdated(view: &ReadView, id: Uid, message: &Notification) -> ApiResult<bool> {
+pub fn is_outdated(view: &ReadView, id: Uid, message: &Notification) -> ApiResult<bool> {
     let Some(order) = message.order_id else { return Ok(false) };
     let is_confirmation = matches!(message.scene, Scene::OrderConfirmed | Scene::OrderPaid | Scene::OrderNew);
     if is_confirmation && view.order(order)?.is_none_or(|order| order.status().is_cancelled()) {

@@ -2,7 +2,9 @@
 
 use agora_actors::Consistency;
 use agora_api_base::{
-    access::{auth::Principal, contact_data::masked_email, guest_accounts::GuestMove, identity::read},
+    access::{
+        auth::Principal, contact_data::masked_email, guest_accounts::GuestMove, identity::read, mail_links::sends_mail,
+    },
     documents::json_text,
     endpoint::{Call, Endpoint},
     kinds::{Addressee, Notification, Scene},
@@ -79,7 +81,8 @@ async fn change(mut call: Call) -> ApiResult<Reply> {
     let guests = GuestMove::of(&view, &customer, &email)?;
     let mails = Mails::available(&call.api, &view)?;
     // Without e-mail, a guest could get no other token.
-    let revoked_index = guests.revoked_index.filter(|_| mails.is_some() || !customer.is_guest());
+    let can_mail = sends_mail(&call.api, &view)?;
+    let revoked_index = guests.revoked_index.filter(|_| can_mail || !customer.is_guest());
     let action = CustomerAction::SetEmail { email: email.clone(), kept: guests.kept, by_staff, revoked_index };
     let mut requests = vec![action_on::<Customer>(&document, &action)];
     requests.extend(guests.requests);

@@ -8,7 +8,7 @@ use std::{collections::HashSet, time::Duration};
 
 use agora_actors::ReadView;
 use agora_api_base::{
-    access::mail_links::{RESET_MS, sends_mail},
+    access::mail_links::{RESET_MS, accepts_mail, sends_mail},
     config::ApiConfig,
     documents::{json_text, own_writes::write_once},
     kinds::{Addressee, Notification, Scene},
@@ -51,8 +51,9 @@ pub struct Mails {
 }
 
 impl Mails {
+    /// For the e-mails that accompany a change. They wait while a restore has paused the channel.
     pub fn available(api: &ApiState, view: &ReadView) -> ApiResult<Option<Self>> {
-        let lineage = if sends_mail(api, view)? { api.lineage() } else { None };
+        let lineage = if accepts_mail(api, view)? { api.lineage() } else { None };
         Ok(lineage.map(|lineage| Self { api: api.clone(), lineage, now_ms: api.shop.wall_ms() }))
     }
 
@@ -60,7 +61,10 @@ impl Mails {
     /// 409 if the shop cannot send e-mail.
     pub fn new(api: &ApiState, view: &ReadView) -> ApiResult<Self> {
         let detail = "this shop cannot send e-mail: it needs an active e-mail channel and the setting public_url";
-        Self::available(api, view)?.ok_or_else(|| Problem::new(Code::MailUnavailable, detail))
+        let mails = Self::available(api, view)?.ok_or_else(|| Problem::new(Code::MailUnavailable, detail))?;
+
+        let detail = "e-mail is paused after a restore: an owner must resume it";
+        sends_mail(api, view)?.then_some(mails).ok_or_else(|| Problem::new(Code::MailUnavailable, detail))
     }
 
     /// Like [`Self::new`], but a retry gets its stored response even if the shop no longer sends e-mail.

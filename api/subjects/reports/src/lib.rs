@@ -37,7 +37,8 @@ pub use self::{
     },
 };
 
-pub const SUBJECT: Subject = Subject { kinds: KINDS, start, write_metrics, chapter: CHAPTER, ..Subject::of(endpoints) };
+pub const SUBJECT: Subject =
+    Subject { kinds: KINDS, start, write_metrics, paused: parquet::paused, chapter: CHAPTER, ..Subject::of(endpoints) };
 
 static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<visits::settings::VisitSettings>(),

@@ -112,6 +112,9 @@ struct TasksView {
     /// For a day after a restore or a promotion, the time after which changes are missing.
     #[serde(skip_serializing_if = "Option::is_none")]
     restored_state_at: Option<Timestamp>,
+    /// The number of items in `/paused-work`, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    paused_work: Option<usize>,
     /// Orders that are `CREATED` or `PAYING`.
     #[serde(skip_serializing_if = "Option::is_none")]
     unpaid: Option<u64>,
@@ -306,6 +309,7 @@ async fn tasks(call: Call) -> ApiResult<Reply> {
         in_maintenance: call.api.shop.is_in_maintenance().then_some(true),
         is_copy: call.api.config.backups.is_copy.then_some(true),
         restored_state_at: restore.and_then(|(_, restore)| restore.restored_state_at),
+        paused_work: Some(call.api.paused_work(&rows)?.len()).filter(|count| *count > 0),
         unpaid,
         uncollected,
         on_hold,

@@ -10,6 +10,7 @@ mod board;
 mod deliveries;
 mod jobs;
 mod message;
+mod paused;
 mod schedule;
 mod sender;
 mod sinks;
@@ -33,6 +34,7 @@ pub const SUBJECT: Subject = Subject {
         sinks::write_metrics(api, page);
     },
     feed_positions: |api| [board::feed_positions(api), sinks::feed_positions(api)].concat(),
+    paused: paused::paused,
     chapter: CHAPTER,
     ..Subject::of(endpoints)
 };

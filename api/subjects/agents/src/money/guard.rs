@@ -5,6 +5,7 @@ use agora_api_base::{
     access::auth::Access,
     documents::{self, json_text},
     endpoint::{Call, Endpoint, written_document},
+    paused::PausedWork,
     request::{body::parse, check::Check, headers::Reading},
     response::{
         problem::{ApiResult, Code, Problem, Success},
@@ -34,6 +35,13 @@ pub(super) fn endpoints() -> Vec<Endpoint> {
             .body::<PayoutResumption>()
             .returns::<PayoutGuardView<'_>>(),
     ]
+}
+
+pub(crate) fn paused(view: &ReadView, lineage: u128) -> ApiResult<Vec<PausedWork>> {
+    let advice =
+        "an owner must compare the payouts since the backup with the bank, and confirm it at /console/#/withdrawals";
+    let is_held = view.are_payouts_held(lineage)?;
+    Ok(Vec::from_iter(is_held.then(|| PausedWork::to_review::<PayoutGuard>("Payouts to agents", advice))))
 }
 
 fn lineage(call: &Call) -> ApiResult<u128> {

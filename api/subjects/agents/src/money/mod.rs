@@ -11,6 +11,8 @@ mod withdrawals;
 
 use agora_api_base::endpoint::Endpoint;
 
+pub(crate) use self::guard::paused;
+
 pub(crate) fn endpoints() -> Vec<Endpoint> {
     let of_balances = [balances::endpoints(), adjustments::endpoints(), statements::endpoints()];
     let of_withdrawals = [requests::endpoints(), withdrawals::endpoints(), steps::endpoints(), guard::endpoints()];

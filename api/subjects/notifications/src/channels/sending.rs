@@ -4,11 +4,21 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use agora_actors::ReadView;
 use agora_api_base::{
-    config::ApiConfig, kinds::NotificationChannel, parts::Part, response::problem::ApiResult, state::ApiState,
+    config::ApiConfig,
+    documents::json_text,
+    kinds::{ChannelAction, ChannelStatus, NotificationChannel},
+    parts::Part,
+    paused::PausedWork,
+    response::problem::ApiResult,
+    state::ApiState,
     vault::KeyVault,
 };
 use agora_connectors::{MessageClient, MessageNetwork, OutgoingMessage, SendFailure};
-use agora_domain::{Uid, document::ListKey, messages::ChannelService};
+use agora_domain::{
+    Uid,
+    document::{DocumentOperation, ListKey},
+    messages::ChannelService,
+};
 use parking_lot::Mutex;
 use tokio::time::{Instant, timeout, timeout_at};
 
@@ -80,15 +90,29 @@ impl ChannelClients {
 /// # Errors
 /// Storage errors.
 pub fn active(api: &ApiState, view: &ReadView) -> ApiResult<Vec<(Uid, NotificationChannel)>> {
+    let mut channels = enabled(view)?;
+    channels.retain(|(_, channel)| !is_paused(api, channel));
+    Ok(channels)
+}
+
+pub(crate) fn paused(view: &ReadView, lineage: u128) -> ApiResult<Vec<PausedWork>> {
+    let action = json_text(&ChannelAction::Resume { lineage: NotificationChannel::lineage_text(lineage) });
+    let resume = || DocumentOperation::Perform(action.clone());
+
+    let paused = enabled(view)?.into_iter().filter(|(_, channel)| !channel.may_send(lineage));
+    Ok(paused.map(|(id, channel)| PausedWork::resumed_by::<NotificationChannel>(id, channel.name, resume())).collect())
+}
+
+/// Returns the channels that are active or that a restore has paused, oldest first.
+pub(crate) fn enabled(view: &ReadView) -> ApiResult<Vec<(Uid, NotificationChannel)>> {
     let mut channels = Vec::new();
-    let Some(lineage) = api.lineage() else { return Ok(channels) };
     // Simultaneous requests can exceed the limit by a few.
     for id in
         view.document_ids::<NotificationChannel>(ListKey::ALL, None, false).take(2 * NotificationChannel::CHANNELS_MAX)
     {
         let Some(document) = view.document(id?)? else { continue };
         let channel: NotificationChannel = document.read()?;
-        if channel.may_send(lineage) {
+        if channel.status == ChannelStatus::Active {
             channels.push((document.id, channel));
         }
     }

@@ -27,6 +27,7 @@ const ONLY_IN_INBOX: [OpsProblem; 6] = [
 ];
 
 /// With `holds_mail`, a buyer's e-mail is also created without a channel, and waits for the next one.
+/// The messages of a paused channel are [`Notification::HELD`].
 pub(super) fn deliveries(
     api: &ApiState,
     view: &ReadView,
@@ -61,7 +62,12 @@ pub(super) fn deliveries(
         if !channel.carries(message.scene) || yields_to.is_some_and(|scene| channel.carries(scene)) {
             continue;
         }
-        let pending = pending_in(channel.medium, Some(DocumentId::<NotificationChannel>::from(*id).to_string()));
+        let mut pending = pending_in(channel.medium, Some(DocumentId::<NotificationChannel>::from(*id).to_string()));
+        let is_paused = channel.lineage != message.lineage;
+        if is_paused {
+            pending.calls = CallAttempts::default();
+        }
+
         if is_robot(channel.medium) {
             all.push(pending);
         } else if message.customer_id.is_none() {

@@ -1,7 +1,8 @@
 //! The leader's work: `notifier` follows the feed, `occasions` says what an event announces,
-//! `delivery` to whom, and the lanes of `sender` send the result.
+//! `delivery` to whom, and the lanes of `sender` send the result. `held` releases it after a restore.
 
 mod delivery;
+mod held;
 mod notifier;
 mod occasions;
 mod sender;

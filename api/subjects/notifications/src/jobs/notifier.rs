@@ -1,5 +1,5 @@
-//! Follows the feed while a channel is active or e-mail has just been stopped, and stores the
-//! notifications that its events cause.
+//! Follows the feed while a channel is active or paused, or e-mail has just been stopped, and
+//! stores the notifications that its events cause.
 //!
 //! Invariant: notifications are stored in one transaction with the position after their events, and
 //! that needs the version of the previous position. So each exists once, whichever node leads.
@@ -20,11 +20,12 @@ use agora_api_base::{
 };
 use agora_api_feed::events::event_id;
 use agora_domain::{
-    AUDIT_LEVEL, Change, Command, Uid, document::DocumentBody, feed_cursor::FeedCursor, messages::Medium,
+    AUDIT_LEVEL, Change, Command, Document, DocumentEvent, Uid, document::DocumentBody, feed_cursor::FeedCursor,
+    messages::Medium, time::DAY_MS,
 };
 use tokio::time::Instant;
 
-use super::{delivery::deliveries, occasions::occasions};
+use super::{delivery::deliveries, held, occasions::occasions};
 use crate::{agents::credits::CreditPeriods, channels};
 
 /// Maximum number of notifications in one transaction, unless a single event has more.
@@ -71,6 +72,41 @@ impl NotifierPosition {
         }
         position.stored_mail_until_ms = position.mail_until_ms;
         Ok(position)
+    }
+
+    /// Returns the log index after which a resting notifier begins, if it has a channel.
+    fn beginning(
+        &self,
+        view: &ReadView,
+        enabled: &[(Uid, NotificationChannel)],
+        lineage: u128,
+        now_ms: i64,
+    ) -> ApiResult<Option<u64>> {
+        if self.after != RESTING {
+            return Ok(None);
+        }
+
+        let mut beginnings = Vec::new();
+        for (id, channel) in enabled {
+            let Some(Document { index, .. }) = view.document::<NotificationChannel>((*id).into())? else { continue };
+            beginnings.push(if !channel.may_send(lineage) {
+                index.max(self.pause_index(view, now_ms)?)
+            } else if view.feed_between(index - 1, index)?.iter().any(is_resumption) {
+                // `agora resume` waits for the first leader, so it can be faster than this job.
+                index.min(self.pause_index(view, now_ms)?)
+            } else {
+                index
+            });
+        }
+        Ok(beginnings.into_iter().min())
+    }
+
+    /// Returns the log index after which events belong to the pause of a restore. Release 0.8 rests
+    /// beside a paused channel, so the restore itself can be too long ago.
+    fn pause_index(&self, view: &ReadView, now_ms: i64) -> ApiResult<u64> {
+        let cursor = view.document::<FeedCursor>(FeedCursor::id_of(&self.consumer).into())?;
+        let rests_since = cursor.map_or(RESTING + 1, |cursor| cursor.index);
+        Ok(view.inherited_index()?.max(rests_since).max(view.index_at(now_ms - DAY_MS)?))
     }
 
     fn has_passed(&self, item: &FeedItem) -> bool {
@@ -133,13 +169,12 @@ pub(super) async fn run(api: &ApiState) -> ApiResult<()> {
 async fn follow(api: &ApiState, lineage: u128) -> ApiResult<()> {
     let view = api.shop.read_local()?;
     let mut position = NotifierPosition::read(&view, lineage)?;
-    let mut active = channels::active(api, &view)?;
-    let mut enabled = Vec::new();
-    for (id, _) in &active {
-        enabled.extend(view.document::<NotificationChannel>((*id).into())?.map(|document| document.index));
-    }
+    let mut active = channels::enabled(&view)?;
+    let first = position.beginning(&view, &active, lineage, api.shop.wall_ms())?;
     drop(view);
-    if let Some(first) = enabled.into_iter().min().filter(|_| position.after == RESTING) {
+
+    held::release(api, &active, lineage).await?;
+    if let Some(first) = first {
         position.mail_until_ms = if has_mail(&active, i64::MAX) { MAIL_OPEN_MS } else { 0 };
         position.store(api, first, 0, &[]).await?;
     }
@@ -151,7 +186,8 @@ async fn follow(api: &ApiState, lineage: u128) -> ApiResult<()> {
         let (view, items) = reader.next(&api.shop, EVENTS_PER_READ).await.map_err(Problem::storage)?;
         let has_other_channels = items.iter().any(is_about::<NotificationChannel>);
         if has_other_channels {
-            active = channels::active(api, &view)?;
+            active = channels::enabled(&view)?;
+            held::release(api, &active, lineage).await?;
         }
         let level = api.shop.cluster().journal().feature_level();
         let (mut batch, mut alerts) = (Vec::new(), Vec::new());
@@ -214,6 +250,11 @@ fn or_skipped(index: u64, sub: u32, caused: ApiResult<Vec<Vec<Notification>>>) -
             Vec::new()
         }
     }
+}
+
+fn is_resumption(item: &FeedItem) -> bool {
+    let Change::Document(_, event) = &item.fact.change else { return false };
+    matches!(event.as_ref(), DocumentEvent::Written { event_type, .. } if event_type == "notifications.channel.resumed")
 }
 
 fn is_about<T: DocumentBody>(item: &FeedItem) -> bool {

@@ -2,7 +2,7 @@
 
 use agora_actors::{FeedItem, ReadView};
 use agora_api_base::{
-    kinds::{Notification, NotificationStatus, OpsProblem, Scene},
+    kinds::{Notification, NotificationStatus, OpsProblem, Scene, Sink, Webhook, WebhookFault},
     response::problem::ApiResult,
 };
 use agora_api_feed::events::event_id;
@@ -234,6 +234,11 @@ fn of_document(
         "shop.certificate.failing" => alert(OpsProblem::CertificateFailing, rules.id_text(id)),
         "buyers.sms_count.low" => alert(OpsProblem::SmsCodesLow, rules.id_text(id)),
         "buyers.sms_count.exhausted" => alert(OpsProblem::SmsCodesExhausted, rules.id_text(id)),
+        // The list of paused work shows these. Their alerts would arrive only after the resumption.
+        "shop.sink.disabled" if parse_body::<Sink>(id, body)?.disabled_reason == Some(WebhookFault::Restored) => None,
+        "shop.webhook.disabled" if parse_body::<Webhook>(id, body)?.disabled_reason == Some(WebhookFault::Restored) => {
+            None
+        }
         "shop.sink.failing" => alert(OpsProblem::SinkFailing, rules.id_text(id)),
         "shop.sink.disabled" => alert(OpsProblem::SinkDisabled, rules.id_text(id)),
         "shop.report_export.failing" => alert(OpsProblem::ReportExportFailing, rules.id_text(id)),

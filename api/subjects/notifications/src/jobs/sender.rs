@@ -33,9 +33,9 @@ use super::{
 };
 use crate::{
     channels::{self, SEND_TIMEOUT, TURN_TIMEOUT},
-    demands::{NOT_DUE, is_needless},
+    demands::{NOT_DUE, can_demand, is_needless},
     facts::facts,
-    missed::{LATE, OVER_SMS_LIMIT},
+    missed::{INHERITED, LATE, OUTDATED, OVER_SMS_LIMIT},
     recipients::{address_of, channel_of, is_robot, language_of},
     restock, templates,
 };
@@ -128,8 +128,10 @@ impl MessageSender {
             let (kind, operation) = (Notification::KIND.number, DocumentOperation::Remove);
             return Ok(SendPlan::Skip(DocumentRequest { kind, id: Some(id), if_version: None, operation }));
         }
-        if self.api.lineage().is_none_or(|lineage| !message.is_of_lineage(lineage)) {
-            return dropped("it was created before the shop was restored from a backup");
+        let is_inherited = self.api.lineage().is_none_or(|lineage| !message.is_of_lineage(lineage));
+        // The buyer may have paid in the lost history.
+        if is_inherited && (can_demand(message.scene) || !is_planned_after_restore(view, message)?) {
+            return dropped(INHERITED);
         }
         let is_restock = message.scene == Scene::StockBack;
         let dropped = |reason: &str| -> ApiResult<SendPlan> {
@@ -166,7 +168,7 @@ impl MessageSender {
             return dropped("its scene has no template for this medium");
         }
         let Some(mut variables) = facts(&self.api, view, message, language)? else {
-            return dropped("what it is about no longer applies");
+            return dropped(OUTDATED);
         };
         if !UnprovenSms::admit(&self.api, view, id, message, &recipient, now_ms)? {
             return dropped(OVER_SMS_LIMIT);
@@ -312,6 +314,12 @@ impl Connector for MessageSender {
         };
         counts.then(|| failure(document.id, failed.message, now_ms))
     }
+}
+
+/// Whether the lost history cannot have sent a message, because it was not due yet.
+fn is_planned_after_restore(view: &ReadView, message: &Notification) -> ApiResult<bool> {
+    let inherited @ 1.. = view.inherited_index()? else { return Ok(false) };
+    Ok(view.feed(inherited, 1)?.first().is_some_and(|first| first.time_ms < message.send_at.ms()))
 }
 
 /// A service's rejection is stored and logged, and may quote the message or its recipient.

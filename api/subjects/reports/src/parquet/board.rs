@@ -82,6 +82,8 @@ pub fn lineage(api: &ApiState) -> Option<String> {
     api.lineage().map(|lineage| Trace(lineage).to_string())
 }
 
+pub const MANAGER_NEEDS: [Permission; 3] = [Permission::WebhooksWrite, Permission::OrdersRead, Permission::CatalogRead];
+
 /// Returns the bucket, or the state in which nothing may be uploaded.
 pub fn clearance(
     api: &ApiState,
@@ -95,8 +97,7 @@ pub fn clearance(
     if export.paused {
         return Ok(Err("PAUSED"));
     }
-    let needed = [Permission::WebhooksWrite, Permission::OrdersRead, Permission::CatalogRead];
-    if !has_manager(rows, &export.managed_by.unwrap_or_default(), &needed, api.shop.wall_ms())? {
+    if !has_manager(rows, &export.managed_by.unwrap_or_default(), &MANAGER_NEEDS, api.shop.wall_ms())? {
         return Ok(Err("ACCESS_LOST"));
     }
     let secret = export.secret.and_then(|sealed| api.part::<UploadBoard>().vault.decrypt(&sealed)?.0.remove(SECRET));

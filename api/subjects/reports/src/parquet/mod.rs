@@ -10,6 +10,7 @@ use agora_api_base::endpoint::Endpoint;
 
 pub use self::{
     board::write_metrics,
+    settings::paused,
     upload::{start, upload_facts},
 };
 

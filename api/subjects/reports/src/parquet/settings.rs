@@ -1,5 +1,6 @@
 //! `/config/report-export`: the bucket for the hourly files, and the state of their uploads.
 
+use agora_actors::ReadView;
 use agora_api_base::{
     access::auth::Access,
     documents::json_text,
@@ -9,10 +10,12 @@ use agora_api_base::{
         replace::{self, ReplacedView},
         without_faults,
     },
+    paused::PausedWork,
     request::{check::Check, headers::Reading},
     response::{
         problem::{ApiResult, Code, Problem},
         reply::Reply,
+        text::Trace,
     },
 };
 use agora_connectors::OutletFault;
@@ -26,10 +29,10 @@ use agora_media::bucket::BucketWriter;
 use http::Method;
 use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::{
-    board::{STATES, UploadBoard, ask_leader, clearance, lineage},
+    board::{MANAGER_NEEDS, STATES, UploadBoard, ask_leader, clearance, lineage},
     report_export::ReportExport,
 };
 
@@ -53,6 +56,17 @@ pub fn endpoints() -> Vec<Endpoint> {
             .body::<NewBody<ReportExport>>()
             .returns::<ReportExportView>(),
     ]
+}
+
+pub fn paused(view: &ReadView, lineage: u128) -> ApiResult<Vec<PausedWork>> {
+    let id = ReportExport::KIND.only_id();
+    let export: ReportExport = view.content(id)?.unwrap_or_default();
+    let lineage = Some(Trace(lineage).to_string());
+    let Some(target) = export.s3.filter(|_| !export.paused && export.lineage != lineage) else { return Ok(Vec::new()) };
+
+    let patch = DocumentOperation::Patch(json!({"lineage": lineage}).to_string());
+    let work = PausedWork::resumed_by::<ReportExport>(id, target.bucket, patch);
+    Ok(vec![work.managed_by(view, &export.managed_by.unwrap_or_default(), &MANAGER_NEEDS)?])
 }
 
 type ReportExportView = ReplacedView<ReportExport, Option<ReportExportReading>>;

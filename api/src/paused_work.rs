@@ -1,0 +1,136 @@
+//! `/paused-work`: lists what a restore has paused in all subjects, and resumes it.
+
+use agora_actors::Consistency;
+use agora_api_base::{
+    access::auth::Access,
+    endpoint::{Call, Endpoint},
+    paused::{PausedWork, Resumption},
+    request::{body::parse, check::Check, headers::Reading, inputs::List},
+    response::{
+        problem::{ApiResult, Code, Problem, Success},
+        reply::Reply,
+    },
+};
+use agora_domain::{
+    Command,
+    people::{Permission, Role},
+};
+use http::Method;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// Maximum number of ids in a request. It exceeds all channels, webhooks and sinks of a shop.
+const IDS_MAX: usize = 200;
+
+pub fn endpoints() -> Vec<Endpoint> {
+    vec![
+        Endpoint::get("/api/v2/paused-work", Access::Shop, "getPausedWork", read)
+            .needs(Permission::SettingsRead)
+            .about("Returns the work that a restore, a recovery or a promotion has paused.")
+            .returns::<PausedWorkList>(),
+        Endpoint::act(Method::POST, "/api/v2/paused-work/resume", "resumePausedWork", resume)
+            .needs(Permission::StaffWrite)
+            .requires(Access::Shop)
+            .about("Resumes the paused work that needs no review, in one transaction. Only for owners.")
+            .body::<WorkResumption>()
+            .may_fail_with(&[Code::InvalidTransition])
+            .returns::<PausedWorkList>(),
+    ]
+}
+
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct PausedWorkList {
+    /// The work that is still paused.
+    pub paused: Vec<PausedWorkView>,
+    /// The work that this request has resumed.
+    pub resumed: Vec<PausedWorkView>,
+}
+
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(rename = "PausedWork")]
+pub struct PausedWorkView {
+    /// The id of its document.
+    pub id: String,
+    /// `notification_channel`, `webhook`, `sink`, `report_export`, `alert_routing`, `invoice_counter`
+    /// or `payout_guard`. Later releases may add others.
+    pub kind: String,
+    /// Null unless the client is an owner.
+    pub name: Option<String>,
+    /// The steps that an owner must take to resume it. Null if `/paused-work/resume` resumes it.
+    pub review: Option<String>,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct WorkResumption {
+    /// The work to resume. Default: all that needs no review.
+    ids: Option<List<String, IDS_MAX>>,
+}
+
+fn is_owner(call: &Call) -> bool {
+    call.caller.permissions.include(Role::Owner.permissions())
+}
+
+fn show(call: &Call, work: &PausedWork) -> PausedWorkView {
+    let review = match work.resumption {
+        Resumption::Write(_) => None,
+        Resumption::Review(advice) => Some(advice.to_owned()),
+    };
+    let name = is_owner(call).then(|| work.name.clone());
+    PausedWorkView { id: work.id.clone(), kind: work.kind.to_owned(), name, review }
+}
+
+async fn read(call: Call) -> ApiResult<Reply> {
+    let view = call.view(Reading::One).await?;
+    let paused = call.api.paused_work(&view)?.iter().map(|work| show(&call, work)).collect();
+
+    let list = PausedWorkList { paused, resumed: Vec::new() };
+    Ok(Reply::json(Success::Ok, &list).read(view.index(), view.staleness()))
+}
+
+fn check_resumable(all: &[PausedWork], id: &str) -> ApiResult<()> {
+    let detail = match all.iter().find(|work| work.id == id).map(|work| &work.resumption) {
+        Some(Resumption::Write(_)) => return Ok(()),
+        Some(Resumption::Review(advice)) => format!("{id} needs a review: {advice}"),
+        None => format!("{id:.64} is not paused: read the list again"),
+    };
+    Err(Problem::new(Code::InvalidTransition, detail))
+}
+
+async fn resume(mut call: Call) -> ApiResult<Reply> {
+    let given = parse::<WorkResumption>(&call.body().await?)?;
+    let mut check = Check::default();
+    let ids = given.ids.map(|ids| ids.limited(&mut check, "/ids"));
+    let ids = check.done(Some(ids))?;
+    if !is_owner(&call) {
+        return Err(Problem::new(Code::Forbidden, "only an owner can resume work after a restore"));
+    }
+
+    let all = call.api.paused_work(&call.api.shop.read(Consistency::Linearizable, None, call.deadline).await?)?;
+    for id in ids.iter().flatten() {
+        check_resumable(&all, id)?;
+    }
+
+    let mut list = PausedWorkList::default();
+    let mut requests = Vec::new();
+    for work in all {
+        let shown = show(&call, &work);
+        let is_chosen = ids.as_ref().is_none_or(|ids| ids.contains(&work.id));
+        match work.resumption {
+            Resumption::Write(request) if is_chosen => {
+                requests.push(request);
+                list.resumed.push(shown);
+            }
+            Resumption::Write(_) | Resumption::Review(_) => list.paused.push(shown),
+        }
+    }
+
+    let reply = Reply::json(Success::Ok, &list);
+    if requests.is_empty() {
+        return Ok(reply);
+    }
+    let written = call.write_once(Command::Documents(requests)).await?;
+    Ok(reply.written(written.index, written.replayed))
+}
