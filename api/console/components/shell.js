@@ -40,7 +40,8 @@ export const Mark = () => html`
 /** @param {{ children: any }} props */
 export function Shell({ children }) {
   const { data: tasks } = useResource(may('settings:read') && '/reports/tasks');
-  const hasWarning = tasks?.disk_space || tasks?.in_maintenance || tasks?.is_copy || tasks?.restored_state_at;
+  const hasWarning =
+    tasks?.disk_space || tasks?.in_maintenance || tasks?.is_copy || tasks?.restored_state_at || tasks?.paused_work;
   const unread = useResource('/me/inbox/unread').data?.unread;
   const unreadText = unread > 99 ? '99+' : unread;
   const open = places();

@@ -2,12 +2,15 @@
 
 import { time } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
-import { href } from '../lib/router.js';
+import { href, route } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html } from '../lib/ui.js';
 import { Banner } from './state.js';
 
-/** @param {{ tasks: { disk_space?: string, in_maintenance?: boolean, is_copy?: boolean, restored_state_at?: string } }} props */
+/**
+ * @param {{ tasks: { disk_space?: string, in_maintenance?: boolean, is_copy?: boolean, restored_state_at?: string,
+ *   paused_work?: number } }} props
+ */
 export default function ShopWarnings({ tasks }) {
   return html`
     <div class="page shop-warnings">
@@ -18,10 +21,15 @@ export default function ShopWarnings({ tasks }) {
           text=${t('The shop was restored to {time}. Orders and changes between then and the restore are missing.', {
             time: time(tasks.restored_state_at),
           })}
-          detail=${t(
-            'Reconcile the payments, repeat erasures and revoked access, and resume messages, webhooks, invoices and payouts.',
-          )}
+          detail=${t('Reconcile the payments, and check erasures and revoked access.')}
         />
+      `}
+      ${tasks.paused_work && route.value.path !== '/paused' && html`
+        <${Banner} tone="warn" text=${t('Some of the shop’s work is paused after a restore.')}>
+          <a class="nowrap" href=${href('/paused')}>
+            ${t('Show paused work')}
+          </a>
+        <//>
       `}
       ${tasks.in_maintenance && html`
         <${Banner} tone="warn" text=${t('The shop takes no new orders during its maintenance.')}>

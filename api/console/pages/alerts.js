@@ -170,7 +170,7 @@ export default function Alerts({ rule: name }) {
         ${overview.data.map(one => html`
           <${Runbook} key=${one.rule} rule=${one} alert=${one} />
         `)}
-        <${Receivers} key="receivers" receivers=${overview.receivers} routing=${routing} rules=${rules} />
+        <${Receivers} key="receivers" receivers=${overview.receivers} paused=${overview.paused} routing=${routing} rules=${rules} />
         ${listCard(
           t('Silences'),
           silences?.map(one => silenceRow(one, named => find(named)?.title ?? named)),

@@ -99,8 +99,9 @@ function RoutingDialog({ routing, rules, onClose }) {
   `;
 }
 
-/** @param {{ receivers: AlertReceiver[], routing?: AlertRouting, rules: AlertRule[] }} props */
-export function Receivers({ receivers, routing, rules }) {
+/** @param {{ receivers: AlertReceiver[], paused?: string[], routing?: AlertRouting, rules: AlertRule[] }} props */
+export function Receivers({ receivers, paused, routing, rules }) {
+  const isPaused = paused?.includes('notification_channel');
   const [isEditing, edit] = useState(false);
   const { busy, problem, run } = useWrite(() => {});
   const test = async () => {
@@ -112,7 +113,8 @@ export function Receivers({ receivers, routing, rules }) {
   return html`
     <${Card} title=${t('Receivers')} end=${may('notifications:read') && html`<a href=${href('/notifications/channels')}>${t('Channels')}</a>`}>
       <div class="stack">
-        ${!receivers.length && html`<${Banner} tone="warn" text=${t('Nobody receives alerts. Add a channel or PagerDuty.')} />`}
+        ${isPaused && html`<${Banner} tone="warn" text=${t('The channel is paused, because the shop was restored from a backup.')} />`}
+        ${!receivers.length && !isPaused && html`<${Banner} tone="warn" text=${t('Nobody receives alerts. Add a channel or PagerDuty.')} />`}
         ${receivers.map(one =>
           one.last_error ? html`<${Banner} tone="bad" text=${one.name} detail=${one.last_error} />` : html`<p>${one.name}</p>`,
         )}
