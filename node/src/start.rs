@@ -17,7 +17,7 @@ use std::{
 
 use agora_actors::{Shop, ShopConfig};
 use agora_api::{ApiConfig, ApiState, ConfigFinding, HttpListeners, Https};
-use agora_raft::{Boot, FENCED, Member, RaftConfig, World};
+use agora_raft::{Boot, FENCED, Member, RaftConfig, SECOND_SHOP, World};
 use agora_storage::{disk::FileDisk, rows::RowOptions};
 use anyhow::{Context, anyhow};
 use tokio::{sync::oneshot, time::timeout};
@@ -31,7 +31,7 @@ use crate::{
     recovery::backup,
     rehearsal,
     running::{
-        fence, guard::InspectedFile, limits::OpenFiles, media, ports::BoundPorts, reload::RunningConfig,
+        fence, guard::InspectedFile, limits::OpenFiles, media, peer_mark, ports::BoundPorts, reload::RunningConfig,
     },
     setup::new_shop,
     terminal::{
@@ -53,6 +53,7 @@ const REPORT_TIMEOUT: Duration = Duration::from_secs(3);
 pub fn run(args: &StartArgs, prepare: fn(&Config) -> anyhow::Result<()>) -> anyhow::Result<()> {
     let (mut config, tls, findings) = InspectedFile::read(&args.config).admit()?;
     fence::check(&config)?;
+    peer_mark::check(&config)?;
     prepare(&config)?;
     logs::start(&config);
     abort_on_panic();
@@ -128,6 +129,7 @@ async fn node(
         }
     };
     let shop = started.with_context(|| cannot_start(config))?;
+    peer_mark::watch(config, &shop);
     let listeners = ports.listen()?;
     tracing::info!(
         node = config.node_id,
@@ -181,7 +183,10 @@ async fn serve(
     agora_api::set_cdn(&state, config.operation.cdn.as_deref());
     running.clone().attach(state.clone());
     if args.greets {
-        new_shop::greet(config, &state).await?;
+        tokio::select! {
+            greeted = new_shop::greet(config, &state) => greeted?,
+            reason = shop.cluster().fatal() => return Err(fatal(config, &reason)),
+        }
     }
     let mut promotion = agora_api::watch_promotion(&state);
     let closing = async move {
@@ -237,6 +242,9 @@ async fn leave_balancer(api: &ApiState, delay: Duration) {
 fn fatal(config: &Config, reason: &str) -> anyhow::Error {
     if reason == FENCED {
         return fence::set(config);
+    }
+    if reason.starts_with(SECOND_SHOP) {
+        return fence::set_second_shop(config, reason);
     }
     anyhow!(
         "node {} must stop: {reason} (if starting it again does not help, remove it from the cluster and add a new one)",
@@ -356,6 +364,7 @@ fn raft_config(config: &Config) -> RaftConfig {
         snapshot_log_bytes: config.raft.snapshot_log_bytes,
         free_bytes_min: config.storage.free_bytes_min,
         free_bytes_warning: config.storage.free_bytes_warning,
+        founder_listen_ms: peer_mark::listen_ms(config),
         ..RaftConfig::default()
     }
 }

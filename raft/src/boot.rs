@@ -70,6 +70,10 @@ impl PeerFacts for SeenSoFar {
             self.apply.get().map(|apply| apply.with_progress(|progress| progress.members.clone())).unwrap_or_default();
         (members, self.pulse.observed.read().committed)
     }
+
+    fn is_only_voter(&self, node: u64) -> bool {
+        self.pulse.observed.read().members.configs.iter().flatten().eq([&node])
+    }
 }
 
 /// An opened and validated data directory.
@@ -158,6 +162,7 @@ pub(crate) async fn boot<A: Apply>(
         log: log.clone(),
         seen: seen.clone(),
         is_first_member,
+        lone_lineage: first_start::lone_lineage(&boot),
         fatal: fatal.clone(),
     });
     let keys = PeerKeys::default();

@@ -132,6 +132,9 @@ pub struct RaftConfig {
     pub transfer_timeout_ms: u64,
     /// Time for which a start waits for a peer's snapshot when the rows are lost, in milliseconds.
     pub rebuild_timeout_ms: u64,
+    /// Time for which the only founding member listens for former peers before it creates the
+    /// cluster, in milliseconds.
+    pub founder_listen_ms: u64,
 }
 
 impl Default for RaftConfig {
@@ -167,6 +170,7 @@ impl Default for RaftConfig {
             clock_skew_max_ms: 1_000,
             transfer_timeout_ms: 3_000,
             rebuild_timeout_ms: 30_000,
+            founder_listen_ms: 0,
         }
     }
 }

@@ -12,6 +12,7 @@ use agora_storage::meta::LogPosition;
 
 use crate::applier::ApplyHandle;
 use crate::barrier::Barriers;
+use crate::broken_link::BrokenLink;
 use crate::committed::CommittedIndex;
 use crate::config::RaftConfig;
 use crate::counters::Counters;
@@ -23,7 +24,7 @@ use crate::machine::{EngineMachine, Syncer};
 use crate::pulse::{Observed, Pulse};
 use crate::reach::{Reach, SHOWN_MS};
 use crate::snapshot::{Sender, Template};
-use crate::status::{CheckpointReport, Health, MemberStatus, NodeReport, Role, Status};
+use crate::status::{CheckpointReport, Health, LAG_MAX, MemberStatus, NodeReport, Role, Status};
 use crate::transport::link::Links;
 use crate::types::TypeConfig;
 use crate::world::{BoxFuture, World};
@@ -176,7 +177,7 @@ impl Core {
         let heard = self.heard.lock().clone();
         let (health, health_detail) = self.pulse.health();
         let voters: std::collections::BTreeSet<u64> = observed.members.configs.iter().flatten().copied().collect();
-        let members = {
+        let members: Vec<MemberStatus> = {
             let reach = self.reach.lock();
             let seen = MemberFacts { own: &own, heard: &heard, reach: &reach, observed: &observed, now_ms: now };
             let nodes = observed.members.nodes.iter();
@@ -206,8 +207,21 @@ impl Core {
             disk_free_bytes: disks.reports.get(&own.node).map(|report| report.free_bytes),
             disks,
             changing_members: observed.members.configs.len() > 1 || !observed.members_committed,
+            broken_links: self.broken_links(&members, now),
             members,
         }
+    }
+
+    fn broken_links(&self, members: &[MemberStatus], now_ms: u64) -> Vec<BrokenLink> {
+        // A new node does not know the members before it has copied them.
+        let is_copying =
+            |member: &MemberStatus| member.role == Role::Learner && (member.applied == 0 || member.lag > LAG_MAX);
+        let reach = self.reach.lock();
+        members
+            .iter()
+            .filter(|member| !is_copying(member))
+            .flat_map(|member| reach.broken_from(member.id, now_ms))
+            .collect()
     }
 
     /// Sends the current status to all watchers.
@@ -258,6 +272,9 @@ impl MemberFacts<'_> {
             (false, true, _) => Role::Follower,
         };
         let applied = report.map_or(0, |report| report.applied);
+        // A leader that cannot reach this node sends it no entries, but responds to its pings.
+        let of_leader = self.observed.leader.and_then(|leader| self.heard.get(&leader));
+        let committed = self.observed.committed.index.max(of_leader.map_or(0, |report| report.committed));
         MemberStatus {
             id,
             role,
@@ -269,7 +286,7 @@ impl MemberFacts<'_> {
             applied,
             // The other members are compared with the leader. Its own last report is older than the
             // newest committed entries.
-            lag: if leads { 0 } else { self.observed.committed.index.saturating_sub(applied) },
+            lag: if leads { 0 } else { committed.saturating_sub(applied) },
             version: report.map_or_else(String::new, |report| report.version.clone()),
             feature_level: report.map_or(0, |report| report.feature_level),
             health: report.filter(|_| fresh).map_or(Health::Unreachable, |report| report.health),

@@ -9,6 +9,8 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
+use crate::broken_link::BrokenLink;
+
 /// The reason why [`crate::Journal::propose`] rejected a transaction. The transaction will
 /// definitely not be applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -138,6 +140,9 @@ pub enum MembershipError {
     /// The node that should become the leader has no vote.
     #[error("node {0} is a learner, so it cannot lead: promote it first")]
     Learner(u64),
+    /// One of the future voters does not reach another; nothing was changed.
+    #[error("{}", link.describe(peer_addr))]
+    NotConnected { link: BrokenLink, peer_addr: String },
 }
 
 fn would_lose_quorum(live: usize, voters: usize, needed: usize) -> String {
@@ -150,7 +155,7 @@ fn would_lose_quorum(live: usize, voters: usize, needed: usize) -> String {
 fn not_caught_up(node: u64, lag: u64, lag_max: u64) -> String {
     match lag {
         LAG_UNKNOWN => format!(
-            "the leader has not seen node {node} yet: start it, and check its address with `agora cluster members`; `agora cluster address {node} --peer HOST:PORT` corrects it"
+            "the leader has not seen node {node} yet: start it with a peer.listen that other hosts reach, and check its address with `agora cluster members`; `agora cluster address {node} --peer HOST:PORT` corrects it"
         ),
         _ => format!(
             "node {node} is {lag} entries behind, at most {lag_max} to become a voter: repeat the request in a moment"

@@ -6,6 +6,9 @@
 //! members first. It creates the cluster when all of them admit it, or when those that never
 //! responded have had time to start. A member that once rejected it must admit it later: no
 //! response is not enough then.
+//!
+//! The only founder of a cluster knows no member to ask. But members that were added later keep
+//! connecting to it, so it listens first, and stops whenever one of them appears.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -42,9 +45,22 @@ pub(crate) fn to_create(core: &Core, boot: &Boot) -> Result<Option<Vec<Member>>,
     Ok((core.log.durable_end().index == 0).then(|| members.clone()))
 }
 
+/// Returns the configured lineage if this node is the only founding member.
+pub(crate) fn lone_lineage(boot: &Boot) -> Option<u128> {
+    let Boot::Create { lineage, members } = boot else { return None };
+    (members.len() == 1).then_some(*lineage)
+}
+
 /// Creates the cluster as soon as no other member objects.
 pub(crate) async fn create_cluster(core: Arc<Core>, members: Vec<Member>) {
+    if members.len() == 1 && core.config.founder_listen_ms > 0 {
+        tokio::time::sleep(Duration::from_millis(core.config.founder_listen_ms)).await;
+    }
     wait_for_consent(&core, &members).await;
+    if core.fatal.get().is_some() {
+        return;
+    }
+
     let nodes: BTreeMap<u64, MemberAddr> = members.iter().map(|member| (member.id, addr_of(member))).collect();
     match core.raft.initialize(nodes).await {
         // Another member was faster: this node has voted for it or received its entries.
@@ -84,7 +100,8 @@ async fn wait_for_consent(core: &Core, members: &[Member]) {
         if missing.is_empty() || core.log.durable_end().index > 0 {
             return;
         }
-        if refused_by.is_empty() && Instant::now() >= deadline {
+        // A member that was added later is not in the list, and objects on its own connections.
+        if refused_by.is_empty() && core.who.refused().is_none() && Instant::now() >= deadline {
             return;
         }
         tokio::time::sleep(if refused_by.is_empty() { PAUSE } else { REFUSED_PAUSE }).await;

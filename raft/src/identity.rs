@@ -15,6 +15,9 @@ use crate::transport::Lane;
 use crate::transport::hello::{Hello, PeerGate};
 use crate::types::MembershipRecord;
 
+/// The beginning of the reason with which a lone founder stops if its cluster exists elsewhere.
+pub const SECOND_SHOP: &str = "it would be a second shop";
+
 /// Time after which a rejection by a peer is no longer shown. A node and the peers that reject it
 /// try to connect many times within it.
 const REFUSED_AGE_MAX: Duration = Duration::from_secs(5);
@@ -75,6 +78,8 @@ impl Who {
 pub(crate) trait PeerFacts: Send + Sync + 'static {
     /// Returns the members as applied here, and the last committed position.
     fn members(&self) -> (MembershipRecord, LogPosition);
+    /// Whether no other node votes in the latest membership, so that no other can add members.
+    fn is_only_voter(&self, node: u64) -> bool;
 }
 
 /// Returns the end of the log that a node reports in its `Hello`. Other nodes reject a voter
@@ -91,6 +96,8 @@ pub(crate) struct NodeGate {
     pub(crate) seen: Arc<dyn PeerFacts>,
     /// Whether this node is a founding member of its cluster.
     pub(crate) is_first_member: bool,
+    /// The lineage in its configuration, if that names no other founding member.
+    pub(crate) lone_lineage: Option<u128>,
     pub(crate) fatal: Fatal,
 }
 
@@ -159,6 +166,18 @@ impl PeerGate for NodeGate {
         Ok(())
     }
 
+    fn admit_dialler(&self, hello: &Hello) -> Result<(), String> {
+        let own = self.who.node();
+        let is_meant = hello.cluster == self.who.cluster() && hello.to == own && hello.node != own;
+        // The lineage of an emptied node is that of its file, even if the shop was restored since.
+        // That of a restored node is not, so old nodes cannot stop it.
+        let may_be_same_shop = |of_file| [of_file, hello.lineage].contains(&self.who.lineage());
+        if is_meant && self.lone_lineage.is_some_and(may_be_same_shop) {
+            self.check_as_lone_founder(hello)?;
+        }
+        self.admit(hello)
+    }
+
     fn refused_by(&self, node: u64, reason: &str) {
         if reason == FENCED {
             self.fatal.report(FENCED);
@@ -168,6 +187,32 @@ impl PeerGate for NodeGate {
 }
 
 impl NodeGate {
+    /// Rejects a peer that this node cannot have added. Stops this node if that peer has the shop.
+    fn check_as_lone_founder(&self, hello: &Hello) -> Result<(), String> {
+        let own = self.who.node();
+        let peer = hello.node;
+        let own_end = self.log.durable_end().index;
+        let peer_end = hello.last_log.index;
+        let has_followed_a_leader = hello.last_log.term > 0;
+        let was_always_alone = !self.log.has_met_any();
+
+        // New nodes with wrong files can found a shop too. Its log is the shorter one.
+        if was_always_alone && has_followed_a_leader && peer_end > own_end {
+            self.fatal.report(format!(
+                "{SECOND_SHOP}: its log has {own_end} entries, and that of node {peer} has {peer_end}"
+            ));
+            return Err(format!("node {own} has lost its data: replace it under a new id"));
+        }
+
+        let is_stranger = was_always_alone || !self.log.has_met(peer) && self.seen.is_only_voter(own);
+        if is_stranger || !has_followed_a_leader {
+            return Err(format!(
+                "node {own} has founded its shop without node {peer}: a new node needs an empty directory, no place in cluster.members, and `agora cluster add`"
+            ));
+        }
+        Ok(())
+    }
+
     /// Permanently adopts the lineage of the first peer that a joining node admits.
     fn adopt(&self, lineage: u128) {
         self.who.set_lineage(lineage);
@@ -193,6 +238,10 @@ mod tests {
         fn members(&self) -> (MembershipRecord, LogPosition) {
             (MembershipRecord::default(), LogPosition::default())
         }
+
+        fn is_only_voter(&self, _: u64) -> bool {
+            true
+        }
     }
 
     fn gate(lineage: u128) -> NodeGate {
@@ -208,6 +257,7 @@ mod tests {
             log,
             seen: Arc::new(Alone),
             is_first_member: false,
+            lone_lineage: None,
             fatal: Fatal::new(),
         }
     }

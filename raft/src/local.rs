@@ -6,7 +6,7 @@ use openraft::storage::{Snapshot, SnapshotMeta};
 
 use crate::core::Core;
 use crate::disk_space::DiskReport;
-use crate::error::MembershipError;
+use crate::error::{LAG_UNKNOWN, MembershipError};
 use crate::membership;
 use crate::snapshot::{Prepared, SnapshotHandle, serve};
 use crate::status::NodeReport;
@@ -32,6 +32,7 @@ impl Local for LocalNode {
     }
 
     fn heard(&self, report: NodeReport) {
+        self.core.reach.lock().pinged_by(report.node, self.core.pulse.now_ms());
         self.core.hear(report);
     }
 
@@ -70,12 +71,19 @@ impl Local for LocalNode {
         Box::pin(async move {
             // Release 0.1.0 cannot decode the newer errors and would repeat the request.
             let is_mixed = core.heard.lock().values().any(|report| report.feature_level < 2);
+            let has_release_0_8 = core.heard.lock().values().any(|report| report.feature_level < 9);
+            let own = core.who.node();
             match membership::as_leader(core, change).await {
                 Managed::Refused(MembershipError::Learner(node)) if is_mixed => {
                     Managed::Refused(MembershipError::NotFound(node))
                 }
                 Managed::Refused(MembershipError::OnlyVoter(_)) if is_mixed => {
                     Managed::Refused(MembershipError::NoQuorum)
+                }
+                Managed::Refused(MembershipError::NotConnected { link, peer_addr }) if has_release_0_8 => {
+                    tracing::warn!(reason = link.describe(&peer_addr), "promotion refused");
+                    let node = if link.to == own { link.from } else { link.to };
+                    Managed::Refused(MembershipError::NotCaughtUp { node, lag: LAG_UNKNOWN, lag_max: 0 })
                 }
                 managed => managed,
             }

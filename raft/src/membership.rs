@@ -15,20 +15,21 @@ use openraft::errors::{ChangeMembershipError, ClientWriteError, RaftError};
 use tokio::time::Instant;
 
 use crate::address_sync;
+use crate::broken_link::BrokenLink;
 use crate::config::Member;
+use crate::connections;
 use crate::core::{Core, metrics};
 use crate::error::{LAG_UNKNOWN, MembershipError};
 use crate::hand_over::{hand_over_to_the_end, may_lead};
 use crate::levels::{CHECK_INTERVAL, asked_now, finish_upgrade};
 use crate::machine::voters;
 use crate::ping::ping;
+use crate::status::LAG_MAX;
 use crate::transport::Lane;
 use crate::transport::link::LinkError;
 use crate::transport::wire::{self, Manage, Managed, kind};
 use crate::types::{MemberAddr, TypeConfig};
 
-/// Maximum number of entries that a learner may lack to become a voter.
-const LAG_MAX: u64 = 1_000;
 /// Timeout of a change, on whichever node it is requested.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(15);
 /// Timeout of one attempt.
@@ -213,8 +214,15 @@ async fn promote(core: &Core, node: u64) -> Result<(), Refusal> {
     // One more voter may increase the majority. If a joint configuration cannot be committed, it
     // can never be undone. And without writes, the lag of a learner that has stopped stays small.
     let after: BTreeSet<u64> = voters(membership).into_iter().chain([node]).collect();
+    let broken = connections::find_broken(core, &after, node).await;
     let alive = answering(core, &after).await;
     check_quorum(&after, |voter| alive.contains(&voter))?;
+
+    let to_learner = (!alive.contains(&node)).then(|| BrokenLink { from: core.who.node(), to: node });
+    if let Some(link) = to_learner.or(broken) {
+        return Err(connections::refusal(core, link).into());
+    }
+
     let change = ChangeMembers::AddVoterIds(BTreeSet::from([node]));
     let result = core.raft.change_membership(change, true).await;
     tracing::info!(node, ok = result.is_ok(), "request to promote a learner processed");

@@ -8,6 +8,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::broken_link::BrokenLink;
+
 /// Age of a member's last response above which the status shows it as unreachable, in milliseconds.
 /// A stopped node is shown within a second, and a short stall of some hundred milliseconds is not.
 pub(crate) const SHOWN_MS: u64 = 900;
@@ -37,6 +39,10 @@ struct Contact {
     /// The members that it reaches, and when it reported them. `None` for a release that does not
     /// report them.
     reaches: Option<(u64, BTreeSet<u64>)>,
+    /// The members that this node reaches and it does not, each with the time of the first such report.
+    misses: BTreeMap<u64, u64>,
+    /// Time of its last ping to this node.
+    pinged_ms: Option<u64>,
 }
 
 /// A change that an operator should see in the log.
@@ -61,7 +67,14 @@ fn has_majority(voters: &VoterSets, counts: impl Fn(u64) -> bool) -> bool {
 
 impl Contact {
     fn new(now_ms: u64) -> Contact {
-        Contact { known_since_ms: now_ms, answered_ms: None, failure: String::new(), reaches: None }
+        Contact {
+            known_since_ms: now_ms,
+            answered_ms: None,
+            failure: String::new(),
+            reaches: None,
+            misses: BTreeMap::new(),
+            pinged_ms: None,
+        }
     }
 
     fn is_lost(&self, now_ms: u64) -> bool {
@@ -104,8 +117,32 @@ impl Reach {
     /// Records which members a peer reaches.
     pub(crate) fn reported(&mut self, node: u64, now_ms: u64, reaches: impl IntoIterator<Item = u64>) {
         let known: BTreeSet<u64> = self.peers.keys().copied().chain([self.own]).collect();
-        let reaches = reaches.into_iter().filter(|peer| known.contains(peer)).collect();
-        self.contact(node, now_ms).reaches = Some((now_ms, reaches));
+        let reaches: BTreeSet<u64> = reaches.into_iter().filter(|peer| known.contains(peer)).collect();
+        let missed = self.reached(now_ms).into_iter().filter(|peer| !reaches.contains(peer));
+
+        let contact = self.contact(node, now_ms);
+        contact.misses = missed.map(|peer| (peer, contact.misses.get(&peer).copied().unwrap_or(now_ms))).collect();
+        contact.reaches = Some((now_ms, reaches));
+    }
+
+    pub(crate) fn pinged_by(&mut self, node: u64, now_ms: u64) {
+        if let Some(contact) = self.peers.get_mut(&node) {
+            contact.pinged_ms = Some(now_ms);
+        }
+    }
+
+    /// Whether a ping has just arrived in either direction, so that the member is running.
+    pub(crate) fn has_contact(&self, node: u64, now_ms: u64) -> bool {
+        let last_ms = self.peers.get(&node).and_then(|contact| contact.answered_ms.max(contact.pinged_ms));
+        node == self.own || last_ms.is_some_and(|at_ms| now_ms.saturating_sub(at_ms) <= SHOWN_MS)
+    }
+
+    /// Returns the connections that a member has lacked for longer than it takes to find a started node.
+    pub(crate) fn broken_from(&self, from: u64, now_ms: u64) -> Vec<BrokenLink> {
+        let Some(Contact { reaches: Some((at_ms, _)), misses, .. }) = self.peers.get(&from) else { return Vec::new() };
+        let is_recent = now_ms.saturating_sub(*at_ms) <= LOST_MS;
+        let lasting = misses.iter().filter(|(_, since_ms)| is_recent && at_ms.saturating_sub(**since_ms) > SHOWN_MS);
+        lasting.map(|(to, _)| BrokenLink { from, to: *to }).collect()
     }
 
     /// Returns the milliseconds since a member last responded; `None` if it never did.
@@ -215,6 +252,16 @@ mod tests {
         check_misplaced(3, &[], false);
         check_misplaced(3, &[(2, &[2, 3])], false);
         check_misplaced(1, &[], false);
+    }
+
+    #[test]
+    fn a_link_is_broken_only_while_reports_keep_lacking_it() {
+        let mut reach = as_reported(3, &[(2, &[2, 3])]);
+        assert_eq!(reach.broken_from(2, 11_000), []);
+
+        reach.reported(2, 11_000, [2, 3]);
+        assert_eq!(reach.broken_from(2, 11_000), [BrokenLink { from: 2, to: 1 }]);
+        assert_eq!(reach.broken_from(2, 11_001 + LOST_MS), []);
     }
 
     #[test]

@@ -3,8 +3,12 @@
 use agora_storage::meta::LogPosition;
 use serde::{Deserialize, Serialize};
 
+use crate::broken_link::BrokenLink;
 use crate::disk_space::Disks;
 use crate::reach::LOST_MS;
+
+/// Maximum number of entries that a learner may lack to become a voter.
+pub(crate) const LAG_MAX: u64 = 1_000;
 
 /// A node's role in the cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -91,7 +95,7 @@ pub struct MemberStatus {
     /// Index of the last entry that the node has applied.
     pub applied: u64,
     /// Number of entries that the member still has to apply, compared with those that this node
-    /// knows to be committed.
+    /// or the leader knows to be committed.
     pub lag: u64,
     /// Version of the member's program; empty if it never reported.
     pub version: String,
@@ -153,6 +157,8 @@ pub struct Status {
     pub disks: Disks,
     /// Whether a membership change is in progress.
     pub changing_members: bool,
+    /// Connections that other members lack, to members that this node reaches.
+    pub broken_links: Vec<BrokenLink>,
     /// All members, by id.
     pub members: Vec<MemberStatus>,
 }

@@ -46,7 +46,7 @@ export default function Cluster() {
         status.disk_guard
           ? t('Too few nodes have disk space. Data can be read, and orders can be paid.')
           : spare > 0
-            ? t('Everything is working. If one node fails, the shop stays online.')
+            ? !status.broken_links && !status.not_ready && t('Everything is working. If one node fails, the shop stays online.')
             : spare === 0
               ? t('The shop is online, but one more failure would stop new orders and changes.')
               : t('Too few nodes are reachable. Data can be read, but nothing can be changed.')
@@ -68,6 +68,13 @@ export default function Cluster() {
           detail=${t('Add its address to limits.proxies in the configuration of each node, and restart them one by one.')}
         />
       `}
+      ${status.broken_links?.map(link => html`
+        <${Banner}
+          tone="bad"
+          text=${t('{from} cannot reach {to}.', { from: name(link.from), to: name(link.to) })}
+          detail=${t('Check its address, its peer.listen and the firewall.')}
+        />
+      `)}
       <section class="card lanes" aria-label=${t('The log on each node')}>
         <header class="line" data-wrap data-gap="l">
           <h2>${status.members.length > 1 ? t('One log, {n} copies', { n: status.members.length }) : t('The log')}</h2>
@@ -196,10 +203,10 @@ function Node({ member, status }) {
         of=${[
           [
             t('Health'),
-            member.health === 'ok' ? html`
+            member.health === 'ok' && !member.cut_off ? html`
               <span class="good">${t('working')}</span>
             ` : html`
-              <span class="bad strong">${member.failure || member.health}</span>
+              <span class="bad strong">${member.failure || (member.cut_off ? t('cut off from the leader') : member.health)}</span>
             `,
           ],
           [t('Applied'), html`<${Index} of=${member.applied_index} />`],

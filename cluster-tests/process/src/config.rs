@@ -117,6 +117,16 @@ pub fn render_machine(
     render(&founding, &place, data, &overrides)
 }
 
+/// Removes the marks with which the node of this file would refuse an empty directory by itself. As on a
+/// new host, only its peers can then keep it out.
+///
+/// # Errors
+/// The error of the system.
+pub fn remove_peer_marks(config: &Path) -> std::io::Result<()> {
+    let paths = std::fs::read_dir(config.with_file_name("."))?.flatten().map(|entry| entry.path());
+    paths.filter(|path| path.extension().is_some_and(|end| end == "had-peers")).try_for_each(std::fs::remove_file)
+}
+
 /// Converts a number to a TOML value.
 ///
 /// # Panics

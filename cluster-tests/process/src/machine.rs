@@ -418,6 +418,7 @@ impl Machine {
     fn empty_data(&self) -> Result<(), String> {
         let data = self.data();
         remove(&data)?;
+        config::remove_peer_marks(&self.dir.join("node.toml")).map_err(|error| error.to_string())?;
         fs::create_dir(&data).map_err(|error| format!("{}: {error}", data.display()))
     }
 

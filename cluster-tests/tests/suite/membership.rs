@@ -13,7 +13,7 @@ use agora_cluster_tests::{
     check::{equal_feeds, wait_equal_digests},
     client::{Answer, Call, Client, Reply, Verdict},
     cluster::{Cluster, SETTLE_TIMEOUT},
-    config::{ADMIN_KEY, Overrides},
+    config::{ADMIN_KEY, Overrides, remove_peer_marks},
     environment,
     load::{Crowd, rush},
     ports,
@@ -175,6 +175,7 @@ async fn a_wiped_node_is_not_admitted_under_its_old_id() {
     let witness = (1..=3).find(|id| *id != leader && *id != wiped).expect("another follower");
     cluster.kill(wiped);
     std::fs::remove_dir_all(cluster.data_dir(wiped)).expect("the wiped data directory");
+    remove_peer_marks(&cluster.config_path(wiped)).expect("a new host");
     cluster.start_node(wiped);
     // The node may exit with a message, or stay running and be rejected, but it must not count.
     let left = cluster.wait_exit(wiped, Duration::from_secs(8));
@@ -220,6 +221,7 @@ async fn two_wiped_nodes_do_not_overwrite_the_third() {
     cluster.kill_all(&[1, 2, 3]);
     for id in &wiped {
         std::fs::remove_dir_all(cluster.data_dir(*id)).expect("the wiped data directory");
+        remove_peer_marks(&cluster.config_path(*id)).expect("a new host");
         cluster.start_node(*id);
     }
     // The two wiped nodes are a majority without data, and may act among themselves. But the third

@@ -16,7 +16,11 @@ use anyhow::ensure;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::survey::{ALERTS, CONFIG, Survey};
+use super::{
+    connections,
+    finding::{ERROR, Finding, WARNING, finding},
+    survey::{ALERTS, CONFIG, Survey},
+};
 use crate::{
     cli::ClusterAccess,
     config::ConfigError,
@@ -28,23 +32,12 @@ use crate::{
     },
 };
 
-const ERROR: &str = "error";
-const WARNING: &str = "warning";
 const MANUAL: &str = "deploy/docs";
 const DEEPER_CHECKS: &str = "deeper checks, which this command does not run:
   agora smoke          can a customer buy?
   agora backup drill   can the latest backup be restored?
   agora audit books    do orders, stock and money agree?
   agora verify         are the rows of a stopped node intact?";
-
-/// Errors sort first.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-struct Finding {
-    level: &'static str,
-    check: String,
-    problem: String,
-    advice: String,
-}
 
 #[derive(Serialize)]
 pub(super) struct ReportedFinding {
@@ -60,10 +53,6 @@ impl Finding {
             [self, other].map(|one| Vec::from_iter(one.problem.split(' ').filter(|word| word.contains('='))));
         self.check == other.check && own == others
     }
-}
-
-fn finding(level: &'static str, check: &str, problem: &str, advice: &str) -> Finding {
-    Finding { level, check: check.to_owned(), problem: problem.to_owned(), advice: advice.to_owned() }
 }
 
 /// Turns one response of a node into findings.
@@ -141,6 +130,9 @@ pub(super) async fn examine(survey: &Survey) -> Vec<ReportedFinding> {
             found.entry(reason).or_default().insert(*id);
             continue;
         }
+        for one in connections::of_node(&node.status) {
+            found.entry(one).or_default().insert(*id);
+        }
         for (path, examine) in OF_EACH_NODE {
             let body = node.get(path).await;
             if path == CONFIG
@@ -169,10 +161,7 @@ pub(super) async fn examine(survey: &Survey) -> Vec<ReportedFinding> {
 fn why_unchecked(own: &ClusterStatus, newest: &ClusterStatus) -> Option<Finding> {
     let member = newest.member(own.node)?;
     if own.applied_index == 0 && newest.applied_index != 0 {
-        let level = if member.is_unreachable() { ERROR } else { WARNING };
-        let advice = "A new node is still copying. One that has lost its data is refused, as its log says: \
-                      stop it, and replace it under a new id: deploy/docs/nodes.md#replace-a-node";
-        return Some(finding(level, "no_data", &format!("node {} runs, but has no data", own.node), advice));
+        return Some(connections::of_empty_member(member, newest.node));
     }
     let is_older = (1..AUDIT_LEVEL).contains(&member.feature_level);
     let problem = "a release before 0.8 reports neither alerts nor its configuration";

@@ -2,6 +2,8 @@
 //! which one is at fault, and change nothing.
 
 pub mod bundle;
+mod connections;
 pub mod doctor;
+mod finding;
 pub mod smoke;
 mod survey;

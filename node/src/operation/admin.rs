@@ -20,6 +20,7 @@ use tokio::task::JoinSet;
 use crate::{
     cli::{ClusterAccess, ClusterCommand},
     operation::access::{TIMEOUT, address, connect, resolve_admin},
+    running::peer_mark,
     setup::init,
     terminal::output::{or_dash, show, typed},
     upgrade,
@@ -45,6 +46,9 @@ pub async fn cluster(command: &ClusterCommand) -> anyhow::Result<()> {
         ClusterCommand::Add { id, peer, http, access } => {
             let body = json!({"id": id, "peer": address(peer)?.to_string(), "http": address(http)?.to_string()});
             let answer = change(access, Method::POST, "/api/v2/cluster/members", Some(body)).await?;
+            if let Some(file) = access.config.as_ref().filter(|_| access.endpoints.is_empty()) {
+                peer_mark::set_by_command(file);
+            }
             show(access, &answer, |answer| added_text(*id, answer))
         }
         ClusterCommand::Address { id, peer, http, access } => {
@@ -198,7 +202,7 @@ fn status_text(status: &ClusterStatus) -> String {
                 grouped(member.applied_index),
                 if member.role == "leader" { "-".to_owned() } else { grouped(member.lag) },
                 member.version.clone(),
-                member.health.clone(),
+                shown_health(member),
                 or_dash(member.heard_ms.map(grouped)),
                 digest(member),
             ]
@@ -212,7 +216,19 @@ fn status_text(status: &ClusterStatus) -> String {
         None => "no leader".to_owned(),
     };
     let disks = disks_text(status);
-    format!("{}{disks}{leader} · {ok} of {all} voters ok, {needed} needed\n", table::render(&COLUMNS, &rows))
+    let problems = problems_text(status);
+    format!("{}{disks}{problems}{leader} · {ok} of {all} voters ok, {needed} needed\n", table::render(&COLUMNS, &rows))
+}
+
+fn shown_health(member: &MemberView) -> String {
+    if member.cut_off && member.is_healthy() { "cut_off".to_owned() } else { member.health.clone() }
+}
+
+/// Returns a line for each missing connection, and for each reason why the responding node is not ready.
+fn problems_text(status: &ClusterStatus) -> String {
+    let links = status.broken_links.iter().map(|link| format!("{}\n", link.detail));
+    let reasons = status.not_ready.iter().map(|reason| format!("n{} is not ready: {reason}\n", status.node));
+    links.chain(reasons).collect()
 }
 
 /// Returns a line for each member that is short of disk space.
@@ -239,8 +255,7 @@ struct Voters {
 
 impl Voters {
     fn of(status: &ClusterStatus) -> Voters {
-        let healths: Vec<String> =
-            status.members.iter().filter(|member| member.is_voter()).map(|member| member.health.clone()).collect();
+        let healths: Vec<String> = status.members.iter().filter(|member| member.is_voter()).map(shown_health).collect();
         let count = |is_counted: fn(&str) -> bool| healths.iter().filter(|health| is_counted(health)).count();
         Voters {
             leader: status.leader,
@@ -335,6 +350,14 @@ leader n1 · 2 of 3 voters ok, 2 needed
             status_text(&typed(&lonely).unwrap())
                 .ends_with("\nNO QUORUM, last leader n1 · 1 of 3 voters ok, 2 needed\n")
         );
+    }
+
+    #[test]
+    fn a_voter_that_the_leader_cannot_reach_is_not_ok() {
+        let members = json!([{"id": 1, "health": "ok", "cut_off": true}, {"id": 2, "health": "ok"}]);
+        let status = json!({"leader": 2, "members": members, "broken_links": [{"detail": "the pair"}]});
+        let shown = status_text(&typed(&status).unwrap());
+        assert!(shown.contains("cut_off") && shown.contains("the pair\nleader n2 · 1 of 2 voters ok"), "{shown}");
     }
 
     #[test]

@@ -1,5 +1,5 @@
 //! The two ends of a promotion in a running process: the standby restarts, and an old node stops
-//! permanently.
+//! permanently. So does a node that would be a second shop.
 //!
 //! Each is a file in the data directory. Their names begin like the log's, so they are moved aside
 //! with it when another node takes the directory over.
@@ -18,6 +18,8 @@ use anyhow::{Context, anyhow};
 use crate::{config::Config, logs, terminal::stderr};
 
 const FENCED_FILE: &str = "log.fenced";
+/// Contains the reason why the node has stopped.
+const SECOND_SHOP_FILE: &str = "log.second-shop";
 /// Contains the standby as a member, in JSON.
 const PROMOTED_FILE: &str = "log.promoted";
 
@@ -29,7 +31,28 @@ pub fn set(config: &Config) -> anyhow::Error {
     fenced(config)
 }
 
+/// Keeps the node from serving between its next start and the next connection of a member.
+pub fn set_second_shop(config: &Config, reason: &str) -> anyhow::Error {
+    if let Err(error) = write(config, SECOND_SHOP_FILE, reason.as_bytes()) {
+        tracing::error!(%error, "the fence cannot be stored: disable this node");
+    }
+    second_shop(config, reason)
+}
+
+fn second_shop(config: &Config, reason: &str) -> anyhow::Error {
+    anyhow!(
+        "node {} must not run: {reason}; mount its disk, or move {} aside, as it may have orders, and add this host \
+         under a new id (deploy/docs/nodes.md); to make this directory the shop instead, stop all other nodes and \
+         delete its file {SECOND_SHOP_FILE}",
+        config.node_id,
+        config.data_dir.display()
+    )
+}
+
 pub fn check(config: &Config) -> anyhow::Result<()> {
+    if let Ok(reason) = fs::read_to_string(config.data_dir.join(SECOND_SHOP_FILE)) {
+        return Err(second_shop(config, &reason));
+    }
     if config.data_dir.join(FENCED_FILE).exists() { Err(fenced(config)) } else { Ok(()) }
 }
 

@@ -93,7 +93,7 @@ pub fn weak_settings(values: &EffectiveValues) -> Vec<ConfigFinding> {
             "keys.shop" | "keys.admin" if text.eq_ignore_ascii_case(values.revealed("keys.peer")) => {
                 ("keys", "equals keys.peer: make another one with `agora keys generate`")
             }
-            "peer.listen" if !is_loopback(text) && values.revealed("tls.peer_certificate").is_empty() => {
+            "peer.listen" if !agora_raft::is_loopback(text) && values.revealed("tls.peer_certificate").is_empty() => {
                 ("peer_tls", "is open to other hosts without TLS: set tls.peer_certificate, see `agora certificate`")
             }
             "tls.peer_plain" if text == "accept" => ("peer_tls", "accepts nodes without TLS: set it to refuse"),
@@ -112,10 +112,6 @@ fn is_guessable(key: &str) -> bool {
     let is_run = |triple: &[u8]| triple.windows(2).all(|pair| pair[0].wrapping_add(1) == pair[1]);
     let triples: BTreeSet<&[u8]> = key.as_bytes().windows(3).filter(|triple| !is_run(triple)).collect();
     triples.len() < KEY_TRIPLES_MIN || SAMPLES.iter().any(|sample| letters.contains(sample))
-}
-
-fn is_loopback(address: &str) -> bool {
-    address.starts_with("localhost:") || address.parse().is_ok_and(|at: std::net::SocketAddr| at.ip().is_loopback())
 }
 
 fn is_sandbox(url: &str) -> bool {
@@ -146,11 +142,8 @@ impl HostFacts {
         let connections: u64 = values.revealed("http.connections_max").parse().unwrap_or(0);
         let now_s = jiff::Timestamp::now().as_second();
         let expiries = certificates.into_iter().flat_map(|certificates| certificates.expiries());
-        // Any of the log's files counts, so that an interrupted restore or promotion can finish.
-        let is_data = |name: &str| ["log.", "rows-", "successor."].iter().any(|start| name.starts_with(start));
-        let mut entries = fs::read_dir(&dir).into_iter().flatten().flatten();
         Some(Self {
-            has_data: entries.any(|entry| is_data(&entry.file_name().to_string_lossy())),
+            has_data: super::peer_mark::has_data(&dir).unwrap_or(false),
             is_root: geteuid().is_root(),
             why_not_writable: why_not_writable(&dir),
             has_other_owner: fs::metadata(&dir).is_ok_and(|dir| dir.uid() != geteuid().as_raw()),

@@ -4,5 +4,6 @@ pub mod fence;
 pub mod guard;
 pub mod limits;
 pub mod media;
+pub mod peer_mark;
 pub mod ports;
 pub mod reload;

@@ -203,7 +203,11 @@ fn is_ours(name: &str) -> bool {
         let digits = rest.trim_start_matches(|c: char| c.is_ascii_digit());
         digits.len() < rest.len() && matches!(digits, "" | ".toml" | ".log" | ".log.old")
     });
-    of_node || name == MARK || name == "demo.json" || name == "backups"
+    of_node
+        || name.ends_with(crate::running::peer_mark::SUFFIX)
+        || name == MARK
+        || name == "demo.json"
+        || name == "backups"
 }
 
 /// The line that `--json` prints.

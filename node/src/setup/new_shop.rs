@@ -18,6 +18,8 @@ use crate::{
 
 /// Time within which a single node must be able to write.
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
+/// Time for which a node of a grown shop waits for a majority before it serves requests.
+const MAJORITY_TIMEOUT: Duration = Duration::from_secs(1);
 /// Interval between two attempts to prepare the shop.
 const RETRY_INTERVAL: Duration = Duration::from_millis(50);
 
@@ -44,18 +46,38 @@ pub fn configure(args: &RunArgs) -> anyhow::Result<StartArgs> {
     Ok(StartArgs { config, exit_with_stdin: false, greets: true })
 }
 
-/// Closes a new shop before its first request, and prints where to continue.
-pub async fn greet(config: &Config, api: &ApiState) -> anyhow::Result<()> {
+/// Returns the token of the first owner, unless the shop has one.
+async fn prepare(api: &ApiState) -> anyhow::Result<Option<String>> {
     let deadline = Instant::now() + READY_TIMEOUT;
-    let token = loop {
+    loop {
         match agora_api::prepare_new_shop(api).await {
-            Ok(token) => break token,
+            Ok(token) => return Ok(token),
             Err(problem) if Instant::now() > deadline => {
                 return Err(anyhow!("cannot start the shop: {}", problem.detail));
             }
             Err(_) => sleep(RETRY_INTERVAL).await,
         }
+    }
+}
+
+/// Never returns on the only voter. Any other node must serve its status while the others are down.
+async fn wait_as_one_of_several(api: &ApiState) {
+    let mut status = api.shop.cluster().status_watch();
+    // The channel is open as long as the shop exists.
+    let _ = status.wait_for(|status| status.voters().any(|voter| voter.id != status.node)).await;
+    sleep(MAJORITY_TIMEOUT).await;
+}
+
+/// Closes a new shop before its first request, and prints where to continue.
+pub async fn greet(config: &Config, api: &ApiState) -> anyhow::Result<()> {
+    let token = tokio::select! {
+        token = prepare(api) => token?,
+        () = wait_as_one_of_several(api) => {
+            output::print("this node is running, and sells when it reaches a majority: see `agora cluster status`\n")?;
+            return Ok(());
+        }
     };
+
     let home = format!("{}://{}", if config.tls.http.is_some() { "https" } else { "http" }, config.http.advertise);
     let mut text = format!(
         "your shop is running; Ctrl-C stops it, and the same command continues it\n\n  \

@@ -4,6 +4,7 @@ mod backup_stores;
 mod cli;
 mod config;
 mod diagnosis;
+mod growth;
 mod machine;
 mod new_shop;
 mod process;

@@ -321,6 +321,10 @@ impl LogHandle {
         self.shared.hard.lock().state.peers.get(node).is_some()
     }
 
+    pub(crate) fn has_met_any(&self) -> bool {
+        !self.shared.hard.lock().state.peers.is_empty()
+    }
+
     /// Remembers a term that a peer voted in.
     pub(crate) fn saw_term(&self, node: u64, term: u64) {
         let mut hard = self.shared.hard.lock();

@@ -77,6 +77,10 @@ pub(crate) trait PeerGate: Send + Sync + 'static {
     fn hello(&self, to: u64, lane: Lane) -> Hello;
     /// Rejects a peer with a reason, or admits it and remembers its state.
     fn admit(&self, hello: &Hello) -> Result<(), String>;
+    /// Decides on a peer that has opened the connection, and so takes this node for a member.
+    fn admit_dialler(&self, hello: &Hello) -> Result<(), String> {
+        self.admit(hello)
+    }
     /// Records that a peer rejects this node.
     fn refused_by(&self, node: u64, reason: &str);
 }
@@ -198,7 +202,7 @@ pub(crate) async fn answer(
         };
         let hello: Hello =
             codec::decode(&message).map_err(|_| HandshakeError::Stranger("the other side's hello cannot be read"))?;
-        let admitted = gate.admit(&hello);
+        let admitted = gate.admit_dialler(&hello);
         let answer = match &admitted {
             Ok(()) => HelloResponse::Welcome(gate.hello(hello.node, hello.lane)),
             Err(reason) => HelloResponse::Refused(reason.clone()),

@@ -116,6 +116,10 @@ impl Peers {
         self.by_id.get(&node).copied()
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        self.by_id.is_empty()
+    }
+
     fn entry(&mut self, node: u64) -> &mut PeerMemory {
         if !self.by_id.contains_key(&node) && self.by_id.len() >= PEERS_MAX {
             self.by_id.pop_first();

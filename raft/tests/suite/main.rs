@@ -6,6 +6,7 @@ mod common;
 mod addresses;
 mod cluster;
 mod damage;
+mod growth;
 mod pace;
 mod reach;
 mod reads;

@@ -58,6 +58,12 @@ async fn an_unreachable_leader_is_replaced_and_not_elected_again() {
     }
     assert_eq!(cluster.node(leader).counters().elections_won.get(), elected);
     assert_eq!(cluster.node(next).journal().reign().map(|reign| reign.term), Some(reign.term));
+    eventually("its own report of the lag and the cause", || {
+        let link = agora_raft::BrokenLink { from: next, to: leader };
+        let is_named = cluster.node(leader).status().broken_links.contains(&link);
+        (is_named && seen(&cluster, leader, leader).lag > 0).then_some(())
+    })
+    .await;
     cluster.wires.heal();
     cluster.settled().await;
     assert!(cluster.nodes.values().all(|node| node.fatal_now().is_none()));

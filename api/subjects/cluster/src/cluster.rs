@@ -22,14 +22,14 @@ use agora_api_base::{
     },
 };
 use agora_domain::people::Permission;
-use agora_raft::{CheckpointReport, Health, MemberStatus, Role, Status};
+use agora_raft::{BrokenLink, CheckpointReport, Health, MemberStatus, Role, Status};
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, de};
 use serde_json::{Value, json};
 
 use crate::{
-    health::{health_word, role_word},
+    health::{health_word, readiness, role_word},
     wire::{HexText, variant_name},
 };
 
@@ -64,7 +64,7 @@ pub fn endpoints() -> Vec<Endpoint> {
             .returns::<ClusterStatus>(),
         Endpoint::act(Method::POST, "/api/v2/cluster/members/{id}/promote", "promoteMember", promote)
             .needs(Permission::ClusterWrite)
-            .about("Promotes a learner that has caught up to a voter.")
+            .about("Promotes a learner that has caught up to a voter, if it and the live voters reach each other.")
             .describes(member_parameter)
             .optional_body::<Nothing>()
             .returns::<ClusterStatus>(),
@@ -171,6 +171,12 @@ pub struct ClusterStatus {
     /// The reason for a `health` other than `ok`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub health_detail: String,
+    /// Why this node cannot serve requests, as in `/readyz`. Missing if it can.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub not_ready: Vec<String>,
+    /// The connections that other members lack, to members that this node reaches. Missing if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub broken_links: Vec<BrokenLinkView>,
     /// A proxy in front of this node that is missing in `limits.proxies`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unlisted_proxy: Option<String>,
@@ -225,6 +231,9 @@ pub struct MemberView {
     pub feature_level: u32,
     /// `ok`, `stalled`, `clock_off`, `diverged`, `handing_over`, `unreachable` or `damaged`.
     pub health: String,
+    /// True if it serves no requests, because it and the leader lack a connection. Otherwise missing.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub cut_off: bool,
     /// Why this node cannot reach it.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub failure: String,
@@ -237,6 +246,26 @@ pub struct MemberView {
     pub checkpoint: Option<CheckpointView>,
     /// Milliseconds since the member last responded to this node; null if it never did.
     pub heard_ms: Option<u64>,
+}
+
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(inline)]
+pub struct BrokenLinkView {
+    /// The id of the node that cannot connect.
+    pub from: u64,
+    /// The id of the node that it does not reach.
+    pub to: u64,
+    /// The problem and what to do, in English.
+    pub detail: String,
+}
+
+impl BrokenLinkView {
+    fn new(link: BrokenLink, status: &Status) -> Self {
+        let target = status.members.iter().find(|member| member.id == link.to);
+        let detail = link.describe(target.map_or("", |member| &member.peer_addr));
+        Self { from: link.from, to: link.to, detail }
+    }
 }
 
 #[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
@@ -302,6 +331,7 @@ impl MemberView {
             version: member.version.clone(),
             feature_level: member.feature_level,
             health: health_word(member.health).to_owned(),
+            cut_off: is_cut_off(member.id, status),
             failure: member.failure.clone(),
             disk: disk.map(|disk| DiskView { free_bytes: disk.free_bytes, state: variant_name(disk.state) }),
             digest: checkpoint.as_ref().map(|checkpoint| checkpoint.digest.0.clone()),
@@ -309,6 +339,12 @@ impl MemberView {
             heard_ms: member.heard_ms,
         }
     }
+}
+
+fn is_cut_off(node: u64, status: &Status) -> bool {
+    let Some(leader) = status.leader else { return false };
+    let both = [BrokenLink { from: leader, to: node }, BrokenLink { from: node, to: leader }];
+    both.iter().any(|link| status.broken_links.contains(link))
 }
 
 impl ClusterStatus {
@@ -334,6 +370,8 @@ impl From<&Status> for ClusterStatus {
             quorum_age_ms: status.quorum_age_ms,
             health: health_word(status.health).to_owned(),
             health_detail: status.health_detail.clone(),
+            not_ready: Vec::new(),
+            broken_links: status.broken_links.iter().map(|link| BrokenLinkView::new(*link, status)).collect(),
             unlisted_proxy: None,
             disk_guard: status.disks.is_guarded,
             clock_trusted: status.clock_trusted,
@@ -349,7 +387,8 @@ impl From<&Status> for ClusterStatus {
 fn show(call: &Call) -> Reply {
     let status = call.api.status();
     let unlisted_proxy = call.api.limits.unlisted_proxy.address().map(|address| address.to_string());
-    let view = ClusterStatus { unlisted_proxy, ..ClusterStatus::from(&status) };
+    let (_, not_ready) = readiness(&call.api, &status);
+    let view = ClusterStatus { not_ready, unlisted_proxy, ..ClusterStatus::from(&status) };
     Reply::json(Success::Ok, &view).read(status.applied, None)
 }
 
@@ -420,7 +459,9 @@ pub(crate) fn refused(error: MembershipError) -> Box<Problem> {
         MembershipError::Learner(_) => Problem::new(Code::NotFound, detail),
         MembershipError::OnlyVoter(_) => Problem::new(Code::InvalidTransition, detail),
         MembershipError::InProgress => Problem::new(Code::ConfigChangeInProgress, detail).after(SOON),
-        MembershipError::NotCaughtUp { .. } => Problem::new(Code::Syncing, detail).after(SOON),
+        MembershipError::NotCaughtUp { .. } | MembershipError::NotConnected { .. } => {
+            Problem::new(Code::Syncing, detail).after(SOON)
+        }
         MembershipError::UpgradeBlocked(reasons) => {
             Problem::new(Code::UpgradeBlocked, detail).with(Details::Reasons { reasons })
         }
