@@ -472,7 +472,8 @@ impl Batch<'_> {
 
     fn settings(&self, loads: &Loads) -> Settings {
         let mut settings = Settings::new(&self.dir, self.args.program.clone());
-        settings.nodes = self.nodes;
+        let grows = self.args.nemeses.iter().any(|name| nemesis::begins_alone(name));
+        settings.nodes = if grows { 1 } else { self.nodes };
         settings.seed = self.seed;
         settings.other = self.other().cloned();
         settings.new_keys = reports::overrides();

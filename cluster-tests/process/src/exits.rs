@@ -60,6 +60,8 @@ const DIVERGED: &str = "this node is the odd one out";
 const NEVER: [&str; 4] = [DIVERGED, "the HTTP server ended by itself", "cannot listen", "is in use by another process"];
 /// Message of a leader that found no successor.
 const NO_SUCCESSOR_SEEN: &str = "no successor was seen";
+/// Message of an emptied first node to which a member has connected.
+const SECOND_SHOP: &str = "it would be a second shop";
 /// Message about a thread that waited for the disk, or was paused with its process.
 const STUCK: &str = "has not moved for";
 /// Words in reasons that damaged rows explain.
@@ -126,6 +128,9 @@ fn is_explained(exit: &Exit, faults: &[Fault], voters: usize) -> bool {
     }
     if reason.contains(NO_SUCCESSOR_SEEN) {
         return is_cut_from_majority(exit, faults, voters);
+    }
+    if reason.contains(SECOND_SHOP) {
+        return faults.iter().any(|fault| fault.kind.contains("emptied") && is_meanwhile(fault, exit, "N19"));
     }
     let had_paused = |fault: &Fault| reason.contains(STUCK) && is_meanwhile(fault, exit, "N4");
     faults

@@ -252,6 +252,7 @@ impl Machine {
             http_advertise: http_addr(self.node),
             peer_secret: [7; 32],
             seeds: self.plan.first.iter().filter(|node| **node != self.node).map(|node| member(*node)).collect(),
+            founder_listen_ms: 3_000,
             ..self.plan.raft.clone()
         }
     }

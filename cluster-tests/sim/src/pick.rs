@@ -38,7 +38,10 @@ pub fn request_timeout_ms(seed: u64) -> u64 {
 }
 
 /// Returns the number of nodes of a seed, usually three.
-pub fn nodes(seed: u64) -> u64 {
+pub fn nodes(seed: u64, scenario: Option<&str>) -> u64 {
+    if scenario.is_some_and(|name| name.split(['@', '+']).any(nemesis::begins_alone)) {
+        return 1;
+    }
     if Rng::new(seed).fork("nodes").per_mille(800) { 3 } else { 5 }
 }
 
@@ -225,7 +228,7 @@ mod tests {
         for name in ["never_oversell", "never_oversell@N6", "never_oversell@calm", "N1+n6", "calm"] {
             assert_eq!(check_name(name), Ok(()), "{name}");
         }
-        for name in ["", "nonsense", "N19", "W1+W7", "never_oversell@", "never_oversell@N19", "nonsense@N6"] {
+        for name in ["", "nonsense", "N20", "W1+W7", "never_oversell@", "never_oversell@N20", "nonsense@N6"] {
             assert!(check_name(name).is_err_and(|error| error.contains("unknown_is_not_no")), "{name}");
         }
     }

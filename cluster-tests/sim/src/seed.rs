@@ -104,7 +104,7 @@ fn run(args: &SeedArgs) -> SeedReport {
     let begun = entropy::real_now();
     let seed = args.seed;
     let trace = Trace::new(args.lines);
-    let nodes: Vec<NodeId> = (1..=pick::nodes(seed)).collect();
+    let nodes: Vec<NodeId> = (1..=pick::nodes(seed, args.scenario.as_deref())).collect();
     let plan = machine::Plan {
         seed,
         first: nodes.clone(),

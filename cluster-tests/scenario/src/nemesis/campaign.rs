@@ -28,7 +28,7 @@ impl Campaign {
     /// # Errors
     /// An unknown name.
     pub fn of(names: &[&str]) -> Result<Campaign, String> {
-        let find = |name: &&str| named(name).ok_or_else(|| format!("no attack is named {name:?}: give N1 to N18"));
+        let find = |name: &&str| named(name).ok_or_else(|| format!("no attack is named {name:?}: give N1 to N19"));
         let attacks = names.iter().map(find).collect::<Result<Vec<_>, _>>()?;
         if attacks.is_empty() {
             return Err("a campaign of no attack".to_owned());

@@ -1,4 +1,4 @@
-//! The attacks N1 to N18 on a cluster that clients are using.
+//! The attacks N1 to N19 on a cluster that clients are using.
 //!
 //! Each attack has a file and generates rounds: from a random stream and the state of the cluster
 //! it plans a fault, causes it, waits, and heals it. A [`Campaign`] runs one or several attacks
@@ -30,6 +30,7 @@ mod n15_clock;
 mod n16_old_copy;
 mod n17_strangers;
 mod n18_overlap;
+mod n19_growth;
 mod probe;
 mod purges;
 mod recover;
@@ -65,7 +66,7 @@ pub type Done<'a> = BoxFuture<'a, Result<(), String>>;
 
 /// A kind of attack.
 pub trait Attack: Send + Sync + 'static {
-    /// `N1` … `N18`.
+    /// `N1` … `N19`.
     fn name(&self) -> &'static str;
 
     /// Returns an example of each action that the attack needs.
@@ -106,6 +107,7 @@ pub trait Attack: Send + Sync + 'static {
     }
 }
 
+/// Returns the attacks that seeds draw from. N19 needs its own cluster, and runs only by name.
 pub fn all() -> Vec<Arc<dyn Attack>> {
     vec![
         Arc::new(n01_partition::Partition),
@@ -131,7 +133,13 @@ pub fn all() -> Vec<Arc<dyn Attack>> {
 
 /// Returns the attack with this name, such as `N6`, in upper or lower case.
 pub fn named(name: &str) -> Option<Arc<dyn Attack>> {
-    all().into_iter().find(|attack| attack.name().eq_ignore_ascii_case(name.trim()))
+    let growth: Arc<dyn Attack> = Arc::new(n19_growth::Growth);
+    all().into_iter().chain([growth]).find(|attack| attack.name().eq_ignore_ascii_case(name.trim()))
+}
+
+/// Returns whether the cluster for this attack is founded by one node.
+pub fn begins_alone(name: &str) -> bool {
+    name.trim().eq_ignore_ascii_case(n19_growth::NAME)
 }
 
 /// Returns the actions that this cluster does not support: those that the attack needs, and those

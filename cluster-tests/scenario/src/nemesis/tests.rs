@@ -52,7 +52,7 @@ fn names() -> Vec<&'static str> {
 fn the_eighteen_attacks_are_numbered() {
     let expected: Vec<String> = (1..=18).map(|number| format!("N{number}")).collect();
     assert_eq!(names(), expected);
-    assert!(Campaign::of(&["N19"]).is_err());
+    assert!(Campaign::of(&["N20"]).is_err());
     assert!(Campaign::of(&[]).is_err());
 }
 
