@@ -201,6 +201,12 @@ pub fn read_log<E: From<agora_storage::Error>>(
     }
 }
 
+/// Returns the ids of the voters at the time of a backup, or none if it has no readable membership.
+pub fn voters_in(backup: &SnapshotHeader) -> Vec<u64> {
+    let record: MembershipRecord = codec::decode(&backup.membership.bytes).unwrap_or_default();
+    record.configs.into_iter().flatten().collect()
+}
+
 fn members_of(rows: &dyn Rows) -> agora_storage::Result<MembershipRecord> {
     let meta = RowsMeta::read(&*rows.view()?)?;
     if meta.membership.bytes.is_empty() {

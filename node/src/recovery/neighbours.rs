@@ -1,7 +1,7 @@
 //! The other nodes of a cluster, as seen by a command on the host of a stopped node: which of them
 //! run, and with which data.
 
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 
 use agora_api::responses::ClusterStatus;
 use agora_client::Client;
@@ -45,6 +45,22 @@ pub fn members(config: &Config) -> Vec<Member> {
         http_addr: member.http.to_string(),
     };
     config.members.iter().map(member).collect()
+}
+
+/// Warns of former voters that a restore omits. Started with their old data, they could sell too.
+pub fn warn_of_omitted(config: &Config, voters: impl IntoIterator<Item = u64>) {
+    let is_omitted = |id: &u64| config.members.iter().all(|member| member.id != *id);
+    let omitted: BTreeSet<u64> = voters.into_iter().filter(is_omitted).collect();
+    if omitted.is_empty() {
+        return;
+    }
+
+    let names: Vec<String> = omitted.iter().map(|id| format!("node {id}")).collect();
+    eprintln!(
+        "warning: cluster.members lacks {}. Never start such a node with its old data: it could sell as a second \
+         shop. To keep it, write all present nodes into cluster.members on every host, and then restore on each",
+        names.join(" and ")
+    );
 }
 
 /// Returns the other nodes that run. Those in `members` count as running if they accept connections.

@@ -26,7 +26,7 @@ use agora_backup::{
 };
 use agora_client::table::grouped;
 use agora_domain::{document::TERMS_LEVEL, time::Timestamp};
-use agora_raft::{FOUNDED_GENERATION, Member, Restore, found_node, voters_of};
+use agora_raft::{FOUNDED_GENERATION, Member, Restore, found_node, voters_in, voters_of};
 use agora_storage::{Disk, FileDisk, LogPosition, OpenedRows, Rows, backup::Successor};
 use anyhow::{Context, bail, ensure};
 use serde_json::json;
@@ -65,6 +65,9 @@ pub fn run(args: &RestoreArgs) -> anyhow::Result<()> {
             say(&revocations::preview_text(&revocations));
         } else if !args.yes {
             say(&format!("{}\n", json!(plan)));
+        }
+        if !args.yes {
+            neighbours::warn_of_omitted(&config, voters_in(source.header()));
         }
         ensure!(args.yes, "nothing was changed: stop all nodes, then run\n  {} --yes", command(args, &source));
     } else if args.restore_id.is_none() && !args.json {
@@ -132,8 +135,12 @@ fn restore_node(
     if lineage_of(&home) == Some(restore.lineage) {
         bail!("node {} was restored already: start it", config.node_id);
     }
+    let stored = stored_members(&home);
     if !args.ignore_running {
-        refuse_old_nodes(config, &stored_members(&home), restore.lineage)?;
+        refuse_old_nodes(config, &stored, restore.lineage)?;
+    }
+    if args.into.is_none() {
+        neighbours::warn_of_omitted(config, stored.iter().map(|voter| voter.id).chain(voters_in(header)));
     }
     let build = |disk: &FileDisk| fill(args, config, source, &restore, &revocations, disk);
     let (Filled { rows, digest, pictures, repeated }, aside) =

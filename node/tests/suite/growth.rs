@@ -37,6 +37,7 @@ fn the_first_node_starts_without_a_majority_but_not_without_its_data() {
     wait_for("the diagnosis", || run(first, "doctor").contains("node 1 cannot reach node 2"));
     run(first, &format!("cluster add 2 --peer {peer} --http {}", machines[1].http));
     wait_for("the promotion", || run(first, "cluster promote 2").contains("is a voter"));
+    run(first, "backup create");
     drop(nodes);
 
     fs::copy(&first.config, dir.join("shop.toml")).unwrap();
@@ -44,6 +45,9 @@ fn the_first_node_starts_without_a_majority_but_not_without_its_data() {
     wait_for("the status", || run(first, "cluster status").contains("n1 is not ready"));
     assert!(run(first, "doctor").contains("not_ready"));
     drop(alone);
+
+    let restored = run(first, "backup restore latest");
+    assert!(restored.contains("cluster.members lacks node 2"), "{restored}");
 
     let data = dir.join("data/n1");
     fs::remove_dir_all(&data).unwrap();
