@@ -68,7 +68,7 @@ impl Survey {
         let Some(newest) = given.values().max_by_key(|node| node.status.applied_index) else {
             anyhow::bail!(
                 "no node returns its status: {}; check the addresses and the admin key, then `systemctl status agora` \
-                 and `agora config check` on each host",
+                 and `agora config check` on each host; to ask a node that was added later, give it in --endpoints",
                 failures.join("; ")
             );
         };

@@ -96,7 +96,7 @@ pub fn preview_text(revocations: &Revocations) -> String {
         lines.push(format!("  and {unlisted} more, which --json lists: sign-outs, and customers' own passwords\n"));
     }
     format!(
-        "repeats    {} as far as access or personal data was removed; the last owner keeps access\n{}\
+        "repeats    {} of access or personal data; nobody gains rights, and the last owner keeps access\n{}\
          if any of this is the damage, add --skip-revocations ACTOR, of:OBJECT or all\n",
         counted(count as u64, "later change"),
         lines.concat(),
