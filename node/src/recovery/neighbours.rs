@@ -47,20 +47,22 @@ pub fn members(config: &Config) -> Vec<Member> {
     config.members.iter().map(member).collect()
 }
 
-/// Warns of former voters that a restore omits. Started with their old data, they could sell too.
-pub fn warn_of_omitted(config: &Config, voters: impl IntoIterator<Item = u64>) {
-    let is_omitted = |id: &u64| config.members.iter().all(|member| member.id != *id);
-    let omitted: BTreeSet<u64> = voters.into_iter().filter(is_omitted).collect();
+/// Returns the former voters that a restore omits.
+pub fn omitted(config: &Config, voters: impl IntoIterator<Item = u64>) -> BTreeSet<u64> {
+    voters.into_iter().filter(|id| config.members.iter().all(|member| member.id != *id)).collect()
+}
+
+pub fn omitted_text(omitted: &BTreeSet<u64>) -> String {
     if omitted.is_empty() {
-        return;
+        return String::new();
     }
 
     let names: Vec<String> = omitted.iter().map(|id| format!("node {id}")).collect();
-    eprintln!(
+    format!(
         "warning: cluster.members lacks {}. Never start such a node with its old data: it could sell as a second \
-         shop. To keep it, write all present nodes into cluster.members on every host, and then restore on each",
+         shop. To keep it, write all present nodes into cluster.members on every host, and then restore on each\n",
         names.join(" and ")
-    );
+    )
 }
 
 /// Returns the other nodes that run. Those in `members` count as running if they accept connections.

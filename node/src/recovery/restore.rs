@@ -66,8 +66,8 @@ pub fn run(args: &RestoreArgs) -> anyhow::Result<()> {
         } else if !args.yes {
             say(&format!("{}\n", json!(plan)));
         }
-        if !args.yes {
-            neighbours::warn_of_omitted(&config, voters_in(source.header()));
+        if !args.yes && !args.json {
+            say(&neighbours::omitted_text(&neighbours::omitted(&config, voters_in(source.header()))));
         }
         ensure!(args.yes, "nothing was changed: stop all nodes, then run\n  {} --yes", command(args, &source));
     } else if args.restore_id.is_none() && !args.json {
@@ -139,9 +139,7 @@ fn restore_node(
     if !args.ignore_running {
         refuse_old_nodes(config, &stored, restore.lineage)?;
     }
-    if args.into.is_none() {
-        neighbours::warn_of_omitted(config, stored.iter().map(|voter| voter.id).chain(voters_in(header)));
-    }
+    let omitted = neighbours::omitted(config, stored.iter().map(|voter| voter.id).chain(voters_in(header)));
     let build = |disk: &FileDisk| fill(args, config, source, &restore, &revocations, disk);
     let (Filled { rows, digest, pictures, repeated }, aside) =
         succeed(&home, config, restore.lineage, restore.beginning.at, build)?;
@@ -151,6 +149,7 @@ fn restore_node(
             "node": config.node_id, "lineage": format!("{:032x}", restore.lineage), "restore_id": restore.id.to_string(),
             "rows": rows, "replaced": aside, "index": header.index, "digest": digest, "pictures": pictures.intact,
             "missing_pictures": missing, "repeated": repeated, "may_lack_revocations": revocations.is_partial,
+            "omitted_voters": omitted,
         });
         say(&format!("{done}\n"));
         return Ok(());
@@ -189,6 +188,7 @@ fn restore_node(
     }
     if args.into.is_none() {
         text += crate::operation::resume::HINT;
+        text += &neighbours::omitted_text(&omitted);
     }
     say(&text);
     Ok(())
