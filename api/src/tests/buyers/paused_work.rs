@@ -138,8 +138,8 @@ async fn a_cancelled_order_gets_only_its_cancellation_and_an_erased_buyer_nothin
 async fn many_messages_survive_a_pause_of_days_and_a_reset_is_refused_with_the_reason() {
     let shop = RestoredShop::start().await;
     let state = &shop.bench.state;
-    let order_no = shop.buy("ada", "bank_transfer").await;
     let mail = shop.paused_mail().await;
+    let order_no = shop.buy("ada", "bank_transfer").await;
     let old_ms = state.shop.wall_ms() - 3 * DAY_MS;
     let held = Notification {
         channel_id: Some(mail.clone()),
@@ -148,7 +148,7 @@ async fn many_messages_survive_a_pause_of_days_and_a_reset_is_refused_with_the_r
         calls: CallAttempts::default(),
         ..Notification::new(Scene::OrderBankDetails, Medium::Email, state.lineage().unwrap(), old_ms)
     };
-    shop.store(vec![held.create(); 51]).await;
+    shop.store(vec![held.create(); 50]).await;
 
     let reset =
         post("/api/v2/auth/customer/password-reset", json!({"email": "ada@example.com"})).without("authorization");
@@ -157,7 +157,7 @@ async fn many_messages_survive_a_pause_of_days_and_a_reset_is_refused_with_the_r
     shop.messages(PENDING_MAILS, 52).await;
 
     shop.bench.write(post(&format!("{CHANNELS}/{mail}/resume"), json!({}))).await.expect(200);
-    shop.messages("scene=order.bank_details&status=SENT", 51).await;
+    shop.messages("medium=EMAIL&scene=order.bank_details&status=SENT", 51).await;
 }
 
 /// buttondown/roadmap#2941: nothing reminded authors of a paused e-mail.
