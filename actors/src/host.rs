@@ -12,7 +12,7 @@
 //! all, and messages of an earlier reign have no effect.
 
 use std::{
-    collections::{BTreeSet, HashMap, VecDeque},
+    collections::{BTreeMap, BTreeSet, HashMap, VecDeque},
     marker::PhantomData,
     sync::{
         Arc,
@@ -319,7 +319,8 @@ impl<E: Hosted> HostState<E> {
         if !self.enter(feed.reign) {
             return;
         }
-        let mut events: HashMap<u128, Vec<&E::Event>, ahash::RandomState> = HashMap::default();
+        // This order decides which waiting request continues first, so a simulated seed must repeat it.
+        let mut events: BTreeMap<u128, Vec<&E::Event>> = BTreeMap::new();
         for (id, event) in feed.changes.iter().filter_map(E::of) {
             if self.residents.contains_key(&id) {
                 events.entry(id).or_default().push(event);
