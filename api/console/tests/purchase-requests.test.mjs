@@ -229,10 +229,24 @@ for (const hasSockets of [true, false]) {
   });
 }
 
+test('the checkout keeps what was typed just before the buyer left it', async () => {
+  await beginToBuy(await product());
+  // A busy device paints no frame and runs no timer in between.
+  await page.clock.install();
+  await page.clock.pauseAt(Date.now() + 60_000);
+  await fill('Street address', '20 Example Road');
+  await page.goto(`${home}/cart`);
+
+  await page.clock.resume();
+  await follow('Go to checkout');
+  assert.equal(await page.getByLabel('Street address', { exact: true }).inputValue(), '20 Example Road');
+});
+
 test('a cart that an order has emptied links to it for an hour, in a second tab and after "back"', async () => {
   await beginToBuy(await product());
   await page.goto(`${home}/cart`);
   await follow('Go to checkout');
+  await button('Place order for').click({ trial: true });
   const other = await context.newPage();
   await other.goto(`${home}/checkout`, { waitUntil: 'networkidle' });
   await press('Place order for');

@@ -5,7 +5,7 @@ import { Check, Text } from '../../console/components/fields.js';
 import { clock, money, number } from '../../console/lib/format.js';
 import { language, t } from '../../console/lib/i18n.js';
 import { addressText, listedCode } from '../../console/lib/regions.js';
-import { html, useEffect, useLayoutEffect, useRef, useState } from '../../console/lib/ui.js';
+import { html, useLayoutEffect, useRef, useState } from '../../console/lib/ui.js';
 import { AddressFields, PlaceFields, addressIn, reopen } from './address.js';
 import { customer, get, ownContact, send, sleep } from './api.js';
 import { Items, feeText } from './bill.js';
@@ -173,7 +173,7 @@ function Checkout({ saved, country: home, regions, countries, destinations, queu
   wasRejected.current ||= ['PRICE_CHANGED', 'NOT_DELIVERABLE'].includes(form.problem?.code ?? '');
   const pricedRegion = region && (wasRejected.current || affectsPrice(region, regions, territories)) ? region : null;
   const price = () => pricing.run(() => (hasPlace ? deliverTo(address.country, pricedRegion) : deliverNowhere()));
-  useEffect(() => memory.draft.set(values), [values]);
+  useLayoutEffect(() => memory.draft.set(values), [values]);
   useLayoutEffect(() => void price(), [address.country, pricedRegion, cart.value.id, hasAddress, hasPlace]);
 
   const place = async () => {
