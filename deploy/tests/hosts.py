@@ -21,12 +21,14 @@ from nodes import AGORA, PROCESSES, spawn, wait  # noqa: E402
 BINARY = Path(AGORA).resolve()
 NETWORK = "10.99.0"
 NODES = ["shop1", "shop2", "shop3"]
+MORE_NODES = [f"shop{number}" for number in range(4, 9)]
 PODS = [f"shop-{pod}.shop-nodes" for pod in range(3)]
 SHOP = "shop.example"
-ADDRESSES = {name: f"{NETWORK}.{at}" for at, name in enumerate([*NODES, *PODS, SHOP], 11)}
+ADDRESSES = {name: f"{NETWORK}.{at}" for at, name in enumerate([*NODES, *PODS, SHOP, *MORE_NODES], 11)}
 HOSTS = "127.0.0.1 localhost\n" + "".join(f"{address} {name}\n" for name, address in ADDRESSES.items())
 AS_AGORA = "setpriv --reuid agora --regid agora --clear-groups --no-new-privs"
 ENVIRONMENT = ["env", "-i", "LANG=C.UTF-8", "PATH=/usr/local/bin:/usr/sbin:/usr/bin"]
+MAKE = [ROOT / "deploy/package/make.py", "--binary", BINARY, "--level=1", "--maintainer=Test <test@example.com>"]
 
 
 def run(*command: object, refusal: str = "") -> str:
@@ -44,7 +46,7 @@ def isolated(main: Callable[[], None], *programs: str, python: str = sys.executa
     if "--inside" not in sys.argv:
         with tempfile.TemporaryDirectory(prefix="agora-hosts-") as folder:
             private = ["unshare", "--mount", "--net", "--pid", "--kill-child", "--mount-proc"]
-            sys.exit(subprocess.call([*private, python, "-u", sys.argv[0], "--inside", folder]))
+            sys.exit(subprocess.call([*private, python, "-u", *sys.argv, "--inside", folder]))
     assert os.getpid() == 1, "--inside is for the test itself"
     os.chdir(sys.argv[-1])
     Path().chmod(0o755)
@@ -102,21 +104,23 @@ class Client:
     def connect(self) -> http.client.HTTPSConnection:
         return http.client.HTTPSConnection(self.host, self.port, context=self.tls, timeout=60)
 
-    def send(self, path: str, body: object = None, **headers: str) -> tuple[http.client.HTTPResponse, bytes]:
+    def send(
+        self, path: str, body: object = None, method: str = "POST", **headers: str
+    ) -> tuple[http.client.HTTPResponse, bytes]:
         named = {name.replace("_", "-"): value for name, value in headers.items()}
         if isinstance(body, dict):
             body, named["Content-Type"] = json.dumps(body).encode(), "application/json"
         with closing(self.connect()) as connection:
-            connection.request("GET" if body is None else "POST", path, body, named)
+            connection.request("GET" if body is None else method, path, body, named)
             response = connection.getresponse()
             return response, response.read()
 
-    def api(self, path: str, body: object = None) -> Any:
+    def api(self, path: str, body: object = None, method: str = "POST", **headers: str) -> Any:
         """Repeats a request under its key while a node reports that it is not available."""
-        headers = {"Authorization": f"Bearer {self.key}", "Idempotency_Key": uuid.uuid4().hex}
+        headers = {"Authorization": f"Bearer {self.key}", "Idempotency_Key": uuid.uuid4().hex} | headers
 
         def attempt() -> bytes | None:
-            response, reply = self.send(f"/api/v2{path}", body, **headers)
+            response, reply = self.send(f"/api/v2{path}", body, method, **headers)
             assert response.status < 300 or (response.status in (503, 504) and b"trace_id" in reply), (path, reply)
             return reply if response.status < 300 else None
 
