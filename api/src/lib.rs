@@ -49,6 +49,7 @@ pub use agora_api_base::{
 pub use agora_api_cluster::backups::{archive_before_stop, is_backing_up, open_library};
 pub use agora_api_cluster::configuration::{ConfigFile, ConfigFinding, ReloadOutcome, attach_config};
 pub use agora_api_cluster::health::withdraw_readiness;
+pub use agora_api_cluster::shared_settings::{self, SharedChanges, SharedValues};
 pub use agora_api_cluster::standby::watch_promotion;
 pub use agora_api_cluster::telemetry;
 pub use agora_api_people::{

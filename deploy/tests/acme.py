@@ -232,7 +232,7 @@ def the_certificate_outlives_a_key(first: str) -> None:
     old, new = ({"key_id": one["key_id"]} for one in api(1, "/cluster/keys/install", {})["keys"])
     api(1, "/cluster/keys/use", new)
     configure("keys", {"peer": key, "next_peer": ""})
-    done = {"stored": 1, "pending": 0, "unreadable": 0, "unreadable_in": []}
+    done = {"stored": 2, "pending": 0, "unreadable": 0, "unreadable_in": []}
     until("the secrets", lambda: api(1, "/cluster/keys")["secrets"] == done)
     api(1, "/cluster/keys/retire", old)
     until("the history", lambda: not api(1, "/cluster/keys")["history_pending"])

@@ -56,8 +56,8 @@ fn every_kind_has_a_resource_and_every_resource_a_kind() {
     // Identities and agents' stock are only listed, and codes are never read. Visits are only summed.
     let unread = ["identity", "agent_stock", "agent_movement", "sms_challenge", "sms_count", "visit_count"];
     let kinds = kinds.filter(|kind| !unread.contains(&kind.name));
-    // A second factor has only secrets.
-    let kinds = kinds.filter(|kind| kind.name != "second_factor");
+    // These have only secrets.
+    let kinds = kinds.filter(|kind| !["second_factor", "shared_settings"].contains(&kind.name));
     // Only the audit trail and the verifier of its chain read these.
     let kinds = kinds.filter(|kind| !["backup_change", "redaction"].contains(&kind.name));
     // Staff only count the requests of buyers, and see reports to WeChat as dead letters. Links follow pages.

@@ -369,6 +369,7 @@ export const names = () =>
     'shop.refunds.changed': t('Refund settings changed'),
     'shop.aftersales.changed': t('After-sales settings changed'),
     'media.file.created': t('File uploaded'),
+    'shop.shared_settings.changed': t('Shared configuration saved'),
     'shop.feed_retention.changed': t('Retention of events changed'),
     'shop.maintenance.changed': t('Maintenance changed'),
     'shop.order_numbering.changed': t('Order numbers changed'),

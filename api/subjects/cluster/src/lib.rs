@@ -11,6 +11,7 @@ pub mod health;
 mod keys;
 mod maintenance;
 mod member_metrics;
+pub mod shared_settings;
 pub mod standby;
 pub mod telemetry;
 mod upgrade;
@@ -40,6 +41,7 @@ pub const SUBJECT: Subject = Subject { kinds: KINDS, chapter: CHAPTER, start, wr
 static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<backups::feed_retention::kind::FeedRetention>(),
     DocumentRules::of::<acme::certificate::PublicCertificate>(),
+    DocumentRules::of::<shared_settings::SharedSettings>(),
 ];
 
 const CHAPTER: Chapter = Chapter {

@@ -20,6 +20,11 @@ pub fn start(api: &ApiState) {
     });
 }
 
+/// Makes the leader count the secrets again, because an unreadable one was replaced.
+pub fn recount_secrets(api: &ApiState) {
+    api.part::<members::KeyBoard>().changed.notify_one();
+}
+
 pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     let (keyring, keys) = (&api.config.keyring, api.config.keyring.keys());
     page.head("agora_key_in_use", "gauge", "The key with which this node encrypts and signs.");
