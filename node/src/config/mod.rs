@@ -13,6 +13,7 @@ mod limits;
 mod media;
 pub mod operation;
 pub mod previous;
+pub mod private_file;
 mod public;
 mod reader;
 mod services;

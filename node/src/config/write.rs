@@ -1,8 +1,11 @@
 //! Writes a configuration file: every key with its comment, unit and default from the table of
 //! keys.
 
+mod edit;
+
 use std::fmt::Write as _;
 
+pub use self::edit::with_keys;
 use super::{
     Address, MemberConfig,
     keys::{self, Key, Rule, SECTIONS},
@@ -51,6 +54,28 @@ impl Draft {
             for key in keys::all().filter(|key| key.section == *section) {
                 comment(&mut out, &explained(key));
                 let _ = writeln!(out, "{} = {}", key.name, self.value(key));
+            }
+        }
+        out
+    }
+
+    /// Returns a file with only the required and the changed keys, so that shared values apply.
+    pub fn render_short(&self) -> String {
+        let is_given = |key: &&Key| {
+            let is_required = matches!(key.rule, Rule::NumberGiven { .. } | Rule::TextGiven | Rule::Secret);
+            is_required || self.changed.iter().any(|(section, name, _)| (*section, *name) == (key.section, key.name))
+        };
+
+        let mut out = String::new();
+        self.header.lines().for_each(|line| comment(&mut out, line));
+        for (section, _) in SECTIONS {
+            let given = keys::all().filter(|key| key.section == *section).filter(is_given);
+            if *section == "cluster.members" {
+                out.push('\n');
+                self.members(&mut out);
+            } else if given.clone().next().is_some() {
+                let _ = writeln!(out, "\n[{section}]");
+                out.extend(given.map(|key| format!("{} = {}\n", key.name, self.value(key))));
             }
         }
         out
