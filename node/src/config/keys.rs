@@ -5,6 +5,7 @@
 //! key has a comment, and the default in a comment is always the one in force.
 
 pub mod operation;
+mod scope;
 mod telemetry;
 
 use agora_actors::hosts::HOSTS_MAX;
@@ -12,6 +13,8 @@ use agora_domain::shop::{ORDER_OVERTIME_MAX, ORDER_OVERTIME_MIN};
 use agora_storage::backup::BACKUPS_MAX;
 
 use agora_api::{ALIPAY_URL, ALIYUN_SMS_URL, KUAIDI100_URL, SF_URL, STRIPE_URL, WECHAT_MESSAGES_URL, WECHAT_URL};
+
+pub use self::scope::{is_portable, is_shared, named};
 
 /// The type and the bounds of a key's value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -715,6 +718,7 @@ const KEYS: &[Key] = &[
         Rule::Text { default: "" },
         "PEM file with CAs that are trusted besides the built-in public ones, relative to this file.",
     ),
+    key("outbound", "ca", Rule::Text { default: "" }, "Further such CAs as PEM text, which all nodes can share."),
     key(
         "log",
         "format",

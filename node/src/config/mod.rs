@@ -11,12 +11,15 @@ pub mod keys;
 mod level;
 mod limits;
 mod media;
+pub mod moved;
 pub mod operation;
 pub mod previous;
 pub mod private_file;
 mod public;
 mod reader;
+pub mod recovery;
 mod services;
+pub mod shared;
 mod shop;
 mod sources;
 mod telemetry;
@@ -37,7 +40,7 @@ use agora_domain::shop::GeneralSettings;
 pub use media::MediaSettings;
 use reader::ConfigReader;
 pub use telemetry::{IngestAddress, LogFileSettings, TelemetrySettings};
-pub use tls::{PortTls, TlsSettings};
+pub use tls::{IssuerSettings, PortTls, TlsSettings};
 use values::EffectiveValues;
 
 /// Minimum length of a bearer key, in characters.
@@ -139,6 +142,8 @@ pub struct Config {
     pub has_secrets: bool,
     /// Warnings about valid values that are probably mistakes, for the log.
     pub warnings: Vec<String>,
+    /// The warnings about shared values that this node ignores or has lost.
+    pub shared_faults: Vec<String>,
 }
 
 /// The keys that are valid beside the others during a change.
@@ -260,16 +265,19 @@ impl fmt::Display for ConfigError {
 impl std::error::Error for ConfigError {}
 
 impl Config {
-    /// Reads and validates a file. Secrets in the environment take precedence over those in the
-    /// file.
+    /// Reads and validates a file, with the shared values in its node's cache.
     pub fn load(path: &Path) -> Result<Config, ConfigError> {
-        let text = read(path).map_err(|problem| ConfigError::new(path, vec![problem]))?;
-        Config::parse(path, &text, &variable)
+        shared::load(path, &read_table(path)?, "")
+    }
+
+    /// Validates the text of a file with these shared values, all of which must be valid.
+    pub fn parse_with(path: &Path, text: &str, values: &shared::SharedValues) -> Result<Config, ConfigError> {
+        shared::strict(path, &parse_table(path, text)?, values)
     }
 
     /// Reads only what a command needs to reach the nodes. All other values are the defaults.
     pub fn load_access(path: &Path) -> Option<Config> {
-        let mut table: toml::Table = read(path).ok()?.parse().ok()?;
+        let mut table = read_table(path).ok()?;
         // An unknown section remains a problem: a misspelt [tls] must not send the key as plain text.
         for (section, _) in keys::SECTIONS {
             if !["cluster", "peer", "keys", "tls", "acme"].contains(section)
@@ -280,16 +288,18 @@ impl Config {
                     std::mem::take(values).into_iter().filter(|(name, _)| needed.contains(&name.as_str())).collect();
             }
         }
-        Config::parse(path, &table.to_string(), &variable).ok()
+        shared::load(path, &table, "acme.").ok()
     }
 
     /// Validates the text of a file. `env` returns the value of an environment variable, if it is
     /// set.
     pub fn parse(path: &Path, text: &str, env: &dyn Fn(&str) -> Option<String>) -> Result<Config, ConfigError> {
+        Config::of_table(path, &parse_table(path, text)?, env)
+    }
+
+    fn of_table(path: &Path, table: &toml::Table, env: &dyn Fn(&str) -> Option<String>) -> Result<Config, ConfigError> {
         let refused = |problems| ConfigError::new(path, problems);
-        let table: toml::Table =
-            text.parse().map_err(|error: toml::de::Error| refused(vec![not_toml(text, &error)]))?;
-        let mut reader = ConfigReader::new(&table, path.parent().unwrap_or(Path::new("")));
+        let mut reader = ConfigReader::new(table, path.parent().unwrap_or(Path::new("")));
         let config = validate(path, &mut reader, env);
         reader.refuse_unknown();
         let mut values = EffectiveValues::of(&reader, env);
@@ -298,7 +308,7 @@ impl Config {
             Some(config) if problems.is_empty() => {
                 values.show_derived("http.advertise", &config.http.advertise);
                 values.show_derived("http.idle_timeout_ms", &config.http.idle_timeout_ms);
-                Ok(Config { values, ..config })
+                Ok(Config { values, has_secrets: has_secrets(table), ..config })
             }
             _ => {
                 let problems = problems.into_iter().map(|problem| values.without_keys(problem)).collect::<Vec<_>>();
@@ -316,6 +326,21 @@ impl Config {
 /// Returns an environment variable. Service managers and shells often pass an unset one as an empty one.
 fn variable(name: &str) -> Option<String> {
     std::env::var_os(name).filter(|value| !value.is_empty()).map(|value| value.to_string_lossy().into_owned())
+}
+
+fn read_table(path: &Path) -> Result<toml::Table, ConfigError> {
+    parse_table(path, &read(path).map_err(|problem| ConfigError::new(path, vec![problem]))?)
+}
+
+fn parse_table(path: &Path, text: &str) -> Result<toml::Table, ConfigError> {
+    text.parse().map_err(|error| ConfigError::new(path, vec![not_toml(text, &error)]))
+}
+
+fn has_secrets(file: &toml::Table) -> bool {
+    let reader = ConfigReader::new(file, Path::new(""));
+    let is_secret =
+        |key: &&keys::Key| key.section == "keys" || key.rule == keys::Rule::OptionalSecret && key.section != "owner";
+    keys::all().filter(is_secret).any(|key| reader.holds_secret(key.section, key.name))
 }
 
 /// Returns the text of a file. An error says why it cannot be read and what to do.
@@ -400,7 +425,7 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
         })
     })();
     let folder = path.parent().unwrap_or(Path::new(""));
-    let tls = tls::tls(reader, folder);
+    let tls = tls::tls(reader, folder, http.as_ref().map(|http| http.advertise.host()));
     let acme = acme::acme(reader, tls.as_ref(), has_public);
     let first_owner = first_owner(reader);
     let shop = shop::shop(reader);
@@ -409,7 +434,7 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
     let storage = storage(reader);
     let services = services::urls(reader, folder);
     let outbound = services.as_ref().map(|services| services.client.clone()).unwrap_or_default();
-    let backup = backup::backup(reader, env, &outbound, folder, data_dir.as_deref(), raft.as_ref(), storage.as_ref());
+    let backup = backup::backup(reader, env, &outbound, path, data_dir.as_deref(), raft.as_ref(), storage.as_ref());
     let media = media::media(reader, env, &outbound);
     let private_webhooks = reader.text("webhooks", "private_networks").map(|choice| choice == "allow");
     let font_dirs = font_dirs(reader, folder);
@@ -419,9 +444,6 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
     let log_format =
         reader.text("log", "format").map(|word| if word == "text" { LogFormat::Text } else { LogFormat::Json });
     let log_level = log_level(reader);
-    let is_secret =
-        |key: &&keys::Key| key.section == "keys" || key.rule == keys::Rule::OptionalSecret && key.section != "owner";
-    let has_secrets = keys::all().filter(is_secret).any(|key| reader.holds_secret(key.section, key.name));
     let operation = operation::operation(reader, env);
     let data_dir = folder.join(data_dir?);
     Some(Config {
@@ -457,7 +479,8 @@ fn validate(path: &Path, reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Op
         log_level: log_level?,
         operation: operation?,
         values: EffectiveValues::default(),
-        has_secrets,
+        has_secrets: false,
+        shared_faults: Vec::new(),
         warnings: reader.take_warnings(),
     })
 }

@@ -82,6 +82,9 @@ pub fn problems(release: &str, table: &toml::Table, values: &EffectiveValues) ->
         if !fetches_secrets && matches!(source, ValueSource::SecretFile | ValueSource::Command) {
             problems.push(format!("release {release} cannot fetch {key}: give the secret itself"));
         }
+        if source.is_cache() {
+            problems.push(format!("release {release} has no shared settings: write {key} in the file"));
+        }
     }
     problems
 }

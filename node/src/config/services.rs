@@ -43,6 +43,15 @@ fn outbound(reader: &mut ConfigReader<'_>, folder: &Path) -> Option<OutboundClie
             return None;
         }
     }
+
+    let pem = reader.text("outbound", "ca")?;
+    let given = CertificateDer::pem_slice_iter(pem.as_bytes()).collect::<Result<Vec<_>, _>>().unwrap_or_default();
+    if given.is_empty() && !pem.is_empty() {
+        reader.problem("outbound.ca has no certificate: give the content of a PEM file");
+        return None;
+    }
+    authorities.extend(given);
+
     let client = OutboundClient::new(&proxy, authorities);
     if client.is_none() {
         reader.problem("outbound.proxy is not the address of a proxy: give http:// or https://, a host and a port");

@@ -3,7 +3,10 @@
 
 use std::fmt;
 
-use agora_api::responses::{ConfigValue, variant_name};
+use agora_api::{
+    SharedChanges,
+    responses::{ConfigValue, variant_name},
+};
 use serde::Serialize;
 
 use super::{
@@ -14,8 +17,10 @@ use super::{
 
 const HIDDEN: &str = "(hidden)";
 
-/// The beginnings of the keys that a reload applies, except `log.format`.
-const RELOADABLE: &[&str] = &["limits.", "http.cdn_url", "http.stop_delay_ms", "log.", "traces.", "errors."];
+/// The beginnings of the keys that a reload applies.
+const RELOADABLE: &[&str] = &["limits.", "http.cdn_url", "http.stop_delay_ms", "log.", "traces.", "errors.", "backup."];
+/// The keys among them that need a restart.
+const FIXED: [&str; 2] = ["log.format", "backup.copy"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
@@ -25,6 +30,14 @@ pub enum ValueSource {
     Environment,
     SecretFile,
     Command,
+    Shared,
+    Inherited,
+}
+
+impl ValueSource {
+    pub fn is_cache(self) -> bool {
+        matches!(self, Self::Shared | Self::Inherited)
+    }
 }
 
 #[derive(Clone)]
@@ -35,7 +48,16 @@ pub struct EffectiveValue {
     pub source: ValueSource,
     pub secret: bool,
     pub reloadable: bool,
+    pub overrides_shared: bool,
     pub revealed: String,
+}
+
+impl EffectiveValue {
+    /// Whether the file or the environment gives another value than this one, or than the default.
+    pub fn overrides(&self, shared: Option<&str>) -> bool {
+        let is_equal = shared.map_or_else(|| is_default(&self.key, &self.revealed), |text| text == self.revealed);
+        self.source != ValueSource::Default && !self.source.is_cache() && !is_equal
+    }
 }
 
 impl fmt::Debug for EffectiveValue {
@@ -64,7 +86,9 @@ impl EffectiveValues {
 
     /// Returns the values without secrets.
     pub fn shown(&self) -> Vec<ConfigValue> {
-        let shown = |EffectiveValue { key, value, source, secret, reloadable, .. }| ConfigValue {
+        let shown = |EffectiveValue { key, value, source, secret, reloadable, overrides_shared, .. }| ConfigValue {
+            shareable: keys::is_shared(&key),
+            overrides_shared,
             key,
             value,
             source: variant_name(source),
@@ -76,6 +100,16 @@ impl EffectiveValues {
 
     pub fn revealed(&self, key: &str) -> &str {
         self.0.iter().find(|value| value.key == key).map_or("", |value| value.revealed.as_str())
+    }
+
+    pub fn source(&self, key: &str) -> ValueSource {
+        self.0.iter().find(|value| value.key == key).map_or(ValueSource::Default, |value| value.source)
+    }
+
+    /// Returns the keys whose change would have no effect on this node.
+    pub fn overriding(&self, changes: &SharedChanges) -> Vec<String> {
+        let wins = |value: &&EffectiveValue| changes.get(&value.key).is_some_and(|new| value.overrides(new.as_deref()));
+        self.0.iter().filter(wins).map(|value| value.key.clone()).collect()
     }
 
     /// Hides the keys in a problem, which quotes one that was pasted into a wrong line.
@@ -114,11 +148,14 @@ fn value_of(key: &Key, reader: &ConfigReader<'_>, env: &dyn Fn(&str) -> Option<S
     // Some collectors have a token in their path.
     let has_token = name == "traces.url"
         && revealed.trim_end_matches("v1/traces").split('/').nth(3).is_some_and(|part| !part.is_empty());
+    // PEM text is long, and may come with a private key.
+    let is_hidden = secret || name == "outbound.ca";
     EffectiveValue {
-        value: if has_token || secret && !revealed.is_empty() { HIDDEN.to_owned() } else { masked(&revealed) },
+        value: if has_token || is_hidden && !revealed.is_empty() { HIDDEN.to_owned() } else { masked(&revealed) },
         source,
         secret,
-        reloadable: RELOADABLE.iter().any(|beginning| name.starts_with(beginning)) && name != "log.format",
+        reloadable: RELOADABLE.iter().any(|beginning| name.starts_with(beginning)) && !FIXED.contains(&name.as_str()),
+        overrides_shared: false,
         revealed,
         key: name,
     }
@@ -135,8 +172,7 @@ fn default_of(rule: Rule) -> String {
 
 /// Whether a key has a default, and this is it.
 pub fn is_default(key: &str, value: &str) -> bool {
-    let key = key.split_once('.').and_then(|(section, name)| keys::find(section, name));
-    key.is_some_and(|key| default_of(key.rule) == value)
+    keys::named(key).is_some_and(|key| default_of(key.rule) == value)
 }
 
 /// Hides e-mail addresses, and web addresses with a password or a query.

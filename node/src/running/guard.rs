@@ -1,6 +1,6 @@
 //! The checks of the production profile that need no running shop.
 //!
-//! A weak setting always refuses a start, because only an operator's change can cause it. The state
+//! A weak setting in the file refuses a start, because only an operator's change can cause it. The state
 //! of the host changes by itself, and on all nodes alike, so it refuses only a node without data: a
 //! full disk must not turn a restart into an outage. For the same reason, a check that a later
 //! release adds must only warn a node with data.
@@ -78,7 +78,12 @@ fn judge(values: &EffectiveValues, host: Option<&HostFacts>) -> (Vec<ConfigFindi
     // Root would leave files that the service cannot open afterwards.
     let (refused, tolerated): (Vec<_>, Vec<_>) =
         host.into_iter().flat_map(HostFacts::findings).partition(|finding| !has_data || finding.check == "root");
-    ([weak_settings(values), refused].concat(), tolerated)
+
+    // A node with another profile may have shared a weak value.
+    let is_shared =
+        |weak: &ConfigFinding| weak.message.split(' ').next().is_some_and(|key| values.source(key).is_cache());
+    let (shared, own): (Vec<_>, Vec<_>) = weak_settings(values).into_iter().partition(is_shared);
+    ([own, refused].concat(), [shared, tolerated].concat())
 }
 
 pub fn weak_settings(values: &EffectiveValues) -> Vec<ConfigFinding> {

@@ -205,6 +205,8 @@ fn is_ours(name: &str) -> bool {
     });
     of_node
         || name.ends_with(crate::running::peer_mark::SUFFIX)
+        || name.ends_with(crate::config::shared::SPARE_SUFFIX)
+        || name.ends_with(crate::config::shared::FORMER_SUFFIX)
         || name == MARK
         || name == "demo.json"
         || name == "backups"

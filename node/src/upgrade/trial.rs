@@ -28,7 +28,7 @@ use tokio::{
 use super::nodes::{NodeClients, POLL, STATUS};
 use crate::{
     cli::UpgradeArgs,
-    config::{Address, Config},
+    config::{Address, Config, shared},
     operation::access,
     setup::{fleet, init},
     terminal::output::typed,
@@ -142,6 +142,8 @@ impl<'a> TrialNode<'a> {
     /// Returns the configuration of this host's node with another identity.
     fn configuration(&self, id: u64, data: &Path) -> anyhow::Result<String> {
         let mut table: toml::Table = fs::read_to_string(&self.config.path)?.parse()?;
+        let is_cached = |(key, _): &(String, String)| self.config.values.source(key).is_cache();
+        shared::underlay(&mut table, &shared::portable(self.config).into_iter().filter(is_cached).collect());
         // Its log goes to trial.log, also where the node writes files.
         table.remove("log");
         // The node of this host keeps the public ports, and ACME may depend on them.
@@ -150,9 +152,11 @@ impl<'a> TrialNode<'a> {
         {
             http.remove("public");
             table.remove("acme");
+            shared::underlay(&mut table, &[("acme.domains".to_owned(), String::new())].into());
         }
-        if let Some(toml::Value::Table(limits)) = table.get_mut("limits") {
-            limits.remove("proxy_protocol");
+        // An empty value also overrides a shared one.
+        if let Some(balancers) = table.get_mut("limits").and_then(|limits| limits.get_mut("proxy_protocol")) {
+            *balancers = "".into();
         }
         let changes: [(&str, &str, toml::Value); 5] = [
             ("node", "id", id.cast_signed().into()),

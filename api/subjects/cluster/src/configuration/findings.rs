@@ -44,6 +44,8 @@ impl ConfigFinding {
     pub const ADVICE: &str = "advice";
     /// No profile requires it, because any host of the private network can make it fail.
     pub const PROXY: &str = "proxy";
+    pub const SHARED_IGNORED: &str = "shared_ignored";
+    pub(crate) const SHARED_DIFFERS: &str = "shared_differs";
     pub(crate) const BACKUP_STORES: &str = "backup_stores";
     pub(crate) const BACKUP_LOST: &str = "backup_lost";
     pub(crate) const BACKUP_DISK: &str = "backup_disk";

@@ -32,7 +32,7 @@ use serde::{Deserialize, Serialize};
 pub use self::findings::ConfigFinding;
 use self::findings::ConfigFindingView;
 pub use self::proxies::ProxyFault;
-use crate::backups::store_findings;
+use crate::{backups::store_findings, shared_settings};
 
 pub const SUBJECT: Subject =
     Subject { chapter: Chapter { title: "Operation", tags: &[] }, start, write_metrics, ..Subject::of(endpoints) };
@@ -117,13 +117,18 @@ pub struct ConfigValue {
     pub key: String,
     /// As text. Secrets, e-mail addresses and addresses with credentials are `(hidden)`.
     pub value: String,
-    /// `secret_file` and `command` are secrets that the file only names.
-    #[schemars(extend("enum" = ["default", "file", "environment", "secret_file", "command"]))]
+    /// `secret_file` and `command` are secrets that the file only names. `shared` is a setting of the
+    /// whole shop, and `inherited` one of the node that has invited this one.
+    #[schemars(extend("enum" = ["default", "file", "environment", "secret_file", "command", "shared", "inherited"]))]
     pub source: String,
     /// Whether the value is never shown.
     pub secret: bool,
     /// Whether a reload applies a change.
     pub reloadable: bool,
+    /// Whether the key belongs to the whole shop, so that `agora config set` can change it.
+    pub shareable: bool,
+    /// Whether this node's file or environment replaces a different shared value.
+    pub overrides_shared: bool,
 }
 
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
@@ -144,6 +149,7 @@ pub struct ConfigReload {
 async fn show(call: Call) -> ApiResult<Reply> {
     let api = call.api.clone();
     let of_store = store_findings(&api).await;
+    let notice = shared_settings::notice(&api).map(|text| ConfigFinding::new(ConfigFinding::SHARED_DIFFERS, text));
     let body = call.api.shop.run_blocking(move || {
         let (last, is_production) = (from_file(&api, |file| file.last_reload()), api.config.is_production);
         let findings =
@@ -155,7 +161,7 @@ async fn show(call: Call) -> ApiResult<Reply> {
             values: from_file(&api, |file| file.values()),
             needs_restart: last.needs_restart,
             reload_problems: last.problems,
-            findings: Vec::from_iter(findings.iter().map(|finding| finding.view(is_production))),
+            findings: Vec::from_iter(findings.iter().chain(&notice).map(|finding| finding.view(is_production))),
         }
     });
     let body = body.await.map_err(Problem::storage)?;
@@ -164,13 +170,17 @@ async fn show(call: Call) -> ApiResult<Reply> {
 
 async fn reload(mut call: Call) -> ApiResult<Reply> {
     let Nothing {} = parse_or_empty(&call.body().await?)?;
+    let proposed = shared_settings::proposals(&call.api).await;
+
     let api = call.api.clone();
     let outcome = call.api.shop.run_blocking(move || from_file(&api, |file| file.reload(&api))).await;
-    let ReloadOutcome { applied, needs_restart, warnings, problems } = outcome.map_err(Problem::storage)?;
+    let ReloadOutcome { applied, needs_restart, mut warnings, problems } = outcome.map_err(Problem::storage)?;
     if !problems.is_empty() {
         let detail = format!("node {} keeps its configuration: {}", call.api.node, problems.join("; "));
         return Err(Problem::invalid(FieldError::body("", "INVALID", detail)));
     }
+
+    warnings.extend(shared_settings::commit_proposals(&call.api, &proposed).await);
     let body = ConfigReload { node: call.api.node, applied, needs_restart, warnings };
     Ok(Reply::json(Success::Ok, &body))
 }
