@@ -1,5 +1,8 @@
 //! The options of `agora config`.
 
+use std::path::{Path, PathBuf};
+
+use anyhow::Context;
 use clap::{Args, Subcommand};
 
 use super::ClusterAccess;
@@ -22,6 +25,37 @@ pub enum ConfigCommand {
     },
     /// Make the node of --config, or each of --endpoints, read its file again
     Reload(ClusterAccess),
+    /// Change settings of the whole shop, on all its nodes
+    Set {
+        /// Such as log.level=debug; KEY=- reads a secret from standard input
+        #[arg(value_name = "KEY=VALUE", required = true)]
+        settings: Vec<String>,
+        #[command(flatten)]
+        node: OwnNodeArgs,
+    },
+    /// Return settings of the whole shop to their defaults
+    Unset {
+        /// Such as log.level
+        #[arg(value_name = "KEY", required = true)]
+        keys: Vec<String>,
+        #[command(flatten)]
+        node: OwnNodeArgs,
+    },
+    /// Move the shop's settings out of this node's file, so that `set` and the console can change them
+    Share(OwnNodeArgs),
+}
+
+#[derive(Debug, Args)]
+pub struct OwnNodeArgs {
+    /// Configuration file of the node on this host [default: see `agora --help`]
+    #[arg(long, value_name = "FILE")]
+    config: Option<PathBuf>,
+}
+
+impl OwnNodeArgs {
+    pub fn file(&self) -> anyhow::Result<&Path> {
+        self.config.as_deref().context("no node was found: run this on a host of the shop, or give --config FILE")
+    }
 }
 
 #[derive(Debug, Args)]

@@ -63,7 +63,7 @@ fn unknown_keys_are_refused_with_the_nearest_known_one() {
     refused(&format!("{}[raf]\n", good()), &["unknown section [raf]: did you mean [raft]"]);
     refused(
         &format!("{}[outbound]\ncolour_of_the_sky = 1\n", good()),
-        &["unknown key outbound.colour_of_the_sky: known are proxy, ca_file"],
+        &["unknown key outbound.colour_of_the_sky: known are proxy, ca_file, ca"],
     );
     refused(
         &good().replace("id = 1\npeer", "id = 1\npear = 2\npeer"),
@@ -569,10 +569,15 @@ fn a_rollback_to_0_8_allows_its_keys_and_fetched_secrets() {
     let newer = [
         "backup.credentials",
         "backup.credentials_url",
+        "backup.private_networks",
+        "cluster.reader_absence_ms",
+        "cluster.replace_after_ms",
         "http.public",
         "limits.proxy_protocol",
         "media.credentials",
         "media.credentials_url",
+        "outbound.ca",
+        "tls.ca_key",
     ];
     let refused = newer.map(|key| format!("release 0.8 does not know {key}: remove it"));
     assert_eq!(problems("0.8", &deploy_file().1), refused, "the keys that are newer than 0.8");

@@ -1,17 +1,13 @@
 //! `agora config`: checks, shows and reloads the configuration of a node.
 
-use std::{env, fs, path::Path, sync::mpsc, thread, time::Duration};
+use std::{env, fs};
 
 use agora_api::{
-    BackupPlace, ConfigFinding, open_library,
+    BackupPlace, ConfigFinding,
     responses::{ConfigReload, ConfigValue, NodeConfiguration},
 };
-use agora_client::{
-    Client,
-    table::{self, words},
-};
+use agora_client::table::{self, words};
 use anyhow::{Context, ensure};
-use http::Method;
 use serde_json::{Value, json};
 
 use crate::{
@@ -22,17 +18,19 @@ use crate::{
         previous,
         values::{is_default, masked},
     },
-    operation::access::{TIMEOUT, connect, resolve_admin},
-    recovery::backup::why_not_writable,
+    operation::{
+        access::{TIMEOUT, connect, resolve_admin},
+        reloading::{self, remarks},
+        shared_settings::{self, store_fault},
+    },
     running::guard::{HostFacts, InspectedFile, weak_settings},
-    terminal::output::{print, typed},
+    terminal::{
+        output::{print, typed},
+        stderr,
+    },
 };
 
 const PATH: &str = "/api/v2/cluster/config";
-/// Longer than the commands of several secrets may take.
-const RELOAD_TIMEOUT: Duration = Duration::from_secs(60);
-/// Time within which the store of backups must respond.
-const STORE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Variables of the systems that Agora replaces, each with the reason why it is ignored.
 const FORMER_VARIABLES: [(&str, &str); 7] = [
     ("DB_PASSWORD", "there is no separate database"),
@@ -49,6 +47,9 @@ pub async fn run(command: &ConfigCommand) -> anyhow::Result<()> {
         ConfigCommand::Check(args) => check(args).await,
         ConfigCommand::Show { running, changed, access } => show(access, *running, *changed).await,
         ConfigCommand::Reload(access) => reload(access).await,
+        ConfigCommand::Set { settings, node } => shared_settings::set(node.file()?, settings).await,
+        ConfigCommand::Unset { keys, node } => shared_settings::unset(node.file()?, keys).await,
+        ConfigCommand::Share(node) => shared_settings::share(node.file()?).await,
     }
 }
 
@@ -104,8 +105,7 @@ async fn check(args: &ConfigCheckArgs) -> anyhow::Result<()> {
 }
 
 /// Returns the findings about a file that its running node cannot report, without secrets.
-pub fn findings_of_file(path: &Path) -> Vec<String> {
-    let file = InspectedFile::read(path);
+pub fn findings_of_file(file: &InspectedFile) -> Vec<String> {
     let mut found = match &file.loaded {
         Ok((config, _)) => config.warnings.clone(),
         Err(problems) => Vec::from_iter(problems.iter().map(|problem| masked(problem))),
@@ -123,30 +123,23 @@ fn advice(config: &Config, is_production: bool) -> Vec<String> {
     if is_production && matches!(config.backup.place, BackupPlace::Node) {
         advice.push("backup.store is node, so no backup is made by itself: choose directory or s3".to_owned());
     }
-    let (backup, (sender, receiver)) = (config.backup.clone(), mpsc::channel());
-    // A file server that does not respond blocks its thread permanently.
-    thread::spawn(move || {
-        sender.send(match &backup.place {
-            BackupPlace::Bucket(_) => open_library(&backup).list().err().map(|error| error.to_string()),
-            BackupPlace::Node | BackupPlace::Directory => backup.dir.as_deref().and_then(why_not_writable),
-        })
-    });
-    let failure =
-        receiver.recv_timeout(STORE_TIMEOUT).unwrap_or_else(|_| Some(format!("no response within {STORE_TIMEOUT:?}")));
-    advice.extend(failure.map(|reason| format!("the store of backups cannot be used ({reason}): check [backup]")));
+    advice.extend(store_fault(config));
     advice
 }
 
 async fn show(access: &ClusterAccess, is_running: bool, only_changed: bool) -> anyhow::Result<()> {
     let mut shown = match &access.config {
         Some(path) if !is_running && access.endpoints.is_empty() => {
-            json!({"values": Config::load(path)?.values.shown()})
+            let config = Config::load(path)?;
+            config.shared_faults.iter().for_each(|fault| stderr::say(&format!("warning: {fault}")));
+            json!({"values": config.values.shown()})
         }
         _ => of_running_node(access).await?,
     };
     // The JSON itself is filtered, so that `--json` keeps the fields of a later release.
     if only_changed && let Some(values) = shown["values"].as_array_mut() {
-        values.retain(|value| !typed(value).is_ok_and(|one: ConfigValue| is_default(&one.key, &one.value)));
+        let is_plain = |one: ConfigValue| is_default(&one.key, &one.value) && !one.overrides_shared;
+        values.retain(|value| !typed(value).is_ok_and(is_plain));
     }
     if access.json {
         return print(&format!("{shown}\n")).map(drop);
@@ -158,22 +151,17 @@ async fn show(access: &ClusterAccess, is_running: bool, only_changed: bool) -> a
         let change = if one.reloadable { "reload" } else { otherwise };
         vec![one.key, one.source, change.to_owned(), one.value.replace('\n', " ")]
     };
+    let overriding = Vec::from_iter(node.values.iter().filter(|one| one.overrides_shared).map(|one| one.key.clone()));
     let rows = Vec::from_iter(node.values.into_iter().map(row));
     let text = table::render(&["KEY", "SOURCE", "CHANGED BY", "VALUE"].map(words), &rows)
+        + &remarks("overrides the shared value", &overriding)
         + &remarks("needs a restart", &node.needs_restart)
         + &remarks("the last reload was refused", &node.reload_problems);
     print(&text).map(drop)
 }
 
 fn reload_text(reload: &ConfigReload) -> String {
-    format!("node {} has read its file\n", reload.node)
-        + &remarks("applied", &reload.applied)
-        + &remarks("needs a restart", &reload.needs_restart)
-        + &remarks("warning", &reload.warnings)
-}
-
-fn remarks(label: &str, items: &[String]) -> String {
-    items.iter().map(|item| format!("  {label}: {item}\n")).collect()
+    format!("node {} has read its file\n", reload.node) + &reloading::outcome_text(reload)
 }
 
 async fn reload(access: &ClusterAccess) -> anyhow::Result<()> {
@@ -183,8 +171,7 @@ async fn reload(access: &ClusterAccess) -> anyhow::Result<()> {
     }
     let mut failures = Vec::new();
     for endpoint in endpoints {
-        let client = Client::new(vec![endpoint], Some(&key), RELOAD_TIMEOUT)?.patient();
-        let answer = client.send(Method::POST, &format!("{PATH}/reload"), None, Some(&json!({}))).await;
+        let answer = reloading::request(endpoint, &key).await;
         let shown = match answer.and_then(|answer| answer.success()) {
             Ok(answer) if access.json => format!("{}\n", answer.body),
             Ok(answer) => reload_text(&typed(&answer.body)?),

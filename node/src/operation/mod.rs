@@ -10,4 +10,6 @@ pub mod export;
 pub mod keys;
 pub mod maintenance;
 pub mod owner;
+mod reloading;
 pub mod resume;
+pub mod shared_settings;

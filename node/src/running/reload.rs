@@ -1,7 +1,8 @@
 //! The configuration of a running node, and its reload.
 //!
 //! A file with which the node could not start changes nothing. Of any other, the reloadable keys are
-//! applied, and the remaining changes are named until a restart or until they are undone.
+//! applied, and the remaining changes are named until a restart or until they are undone. A change of
+//! the shared settings causes a reload too.
 
 use std::{
     path::PathBuf,
@@ -9,13 +10,18 @@ use std::{
     time::Duration,
 };
 
-use agora_api::{ApiState, ConfigFile, ConfigFinding, ReadKeys, ReloadOutcome, responses::ConfigValue};
+use agora_api::{
+    ApiState, BackupConfig, ConfigFile, ConfigFinding, ReadKeys, ReloadOutcome,
+    responses::ConfigValue,
+    shared_settings::{self, CachedSettings, SettingsHost},
+};
 use tokio::sync::Notify;
 
 use crate::{
     config::{
-        Config,
-        values::{EffectiveValues, masked},
+        Config, ConfigError,
+        shared::{self, NodeFiles, SharedChanges, SharedValues},
+        values::{EffectiveValues, ValueSource, masked},
     },
     logs,
     operation::keys,
@@ -28,6 +34,7 @@ pub struct RunningConfig {
     tls: Arc<NodeTls>,
     /// Remembers one SIGHUP that arrives during the start or another reload.
     pub hangup: Notify,
+    keys_read: Notify,
     /// Held during a whole reload, which may wait for a secret's command.
     turn: Mutex<()>,
     state: Mutex<ValuesInForce>,
@@ -37,18 +44,37 @@ struct ValuesInForce {
     values: EffectiveValues,
     stop_delay_ms: u64,
     last: ReloadOutcome,
+    latest: LatestValues,
+}
+
+/// The last valid configuration, including the values that wait for a restart.
+struct LatestValues {
+    values: EffectiveValues,
+    portable: SharedValues,
+    faults: Vec<String>,
+}
+
+impl LatestValues {
+    fn of(config: &Config) -> Self {
+        Self { values: config.values.clone(), portable: shared::portable(config), faults: config.shared_faults.clone() }
+    }
 }
 
 impl RunningConfig {
     pub fn new(config: &Config, tls: Arc<NodeTls>) -> Arc<Self> {
         let mut values = config.values.clone();
         values.show_derived("http.connections_max", &config.http.connections_max);
-        let state =
-            ValuesInForce { values, stop_delay_ms: config.operation.stop_delay_ms, last: ReloadOutcome::default() };
+        let state = ValuesInForce {
+            values,
+            stop_delay_ms: config.operation.stop_delay_ms,
+            last: ReloadOutcome::default(),
+            latest: LatestValues::of(config),
+        };
         Arc::new(Self {
             path: config.path.clone(),
             tls,
             hangup: Notify::new(),
+            keys_read: Notify::new(),
             turn: Mutex::new(()),
             state: Mutex::new(state),
         })
@@ -57,9 +83,17 @@ impl RunningConfig {
     /// Begins to follow SIGHUP and the requests of the API.
     pub fn attach(self: Arc<Self>, api: ApiState) {
         agora_api::attach_config(&api, self.clone());
+        shared_settings::attach(&api, self.clone());
+        agora_api::invitations::attach(&api, self.clone());
         tokio::spawn(async move {
             loop {
-                self.hangup.notified().await;
+                tokio::select! {
+                    () = self.hangup.notified() => {}
+                    () = self.keys_read.notified() => {
+                        shared_settings::announce_reload(&api);
+                        continue;
+                    }
+                }
                 let (running, api) = (self.clone(), api.clone());
                 // The outcome is in the log.
                 let _ = tokio::task::spawn_blocking(move || running.reload(&api)).await;
@@ -80,12 +114,31 @@ impl RunningConfig {
                     old.clone_from(new);
                 }
             }
+
+            let bearer_keys = shared::portable(&config).into_iter().filter(|(key, _)| key.starts_with("keys."));
+            let portable = &mut self.state().latest.portable;
+            portable.retain(|key, _| !key.starts_with("keys."));
+            portable.extend(bearer_keys);
+            self.keys_read.notify_one();
             Ok(keys::configured(&config))
         })
     }
 
     pub fn stop_delay(&self) -> Duration {
         Duration::from_millis(self.state().stop_delay_ms)
+    }
+
+    /// Unlike a start, a reload can keep the store of backups instead of ignoring its shared values.
+    fn read_again(&self) -> Result<Config, ConfigError> {
+        let (config, ..) = InspectedFile::read(&self.path).admit()?;
+        let shares_store = |values: &EffectiveValues| {
+            values.0.iter().any(|one| one.key.starts_with("backup.") && one.source.is_cache())
+        };
+        let loses_store = shares_store(&self.state().values) && !shares_store(&config.values);
+        if loses_store && !config.shared_faults.is_empty() {
+            return Err(ConfigError::new(&self.path, config.shared_faults));
+        }
+        Ok(config)
     }
 
     fn state(&self) -> MutexGuard<'_, ValuesInForce> {
@@ -107,7 +160,10 @@ impl ConfigFile for RunningConfig {
         let message = "buyers cannot connect, because no certificate has been issued yet: see Cluster → Certificate \
                        in the console, or GET /api/v2/cluster/certificate";
         let of_acme = lacks_certificate.then(|| ConfigFinding::new("acme", message));
-        weak_settings(&values).into_iter().chain(of_host).chain(of_acme).collect()
+
+        let faults = self.state().latest.faults.clone();
+        let of_cache = faults.into_iter().map(|fault| ConfigFinding::new(ConfigFinding::SHARED_IGNORED, fault));
+        weak_settings(&values).into_iter().chain(of_cache).chain(of_host).chain(of_acme).collect()
     }
 
     fn last_reload(&self) -> ReloadOutcome {
@@ -116,13 +172,16 @@ impl ConfigFile for RunningConfig {
 
     fn reload(&self, api: &ApiState) -> ReloadOutcome {
         let _turn = self.turn.lock().unwrap_or_else(PoisonError::into_inner);
-        match InspectedFile::read(&self.path).admit() {
-            Ok((config, ..)) => {
+        match self.read_again() {
+            Ok(config) => {
                 api.limits.reconfigure(config.limits.clone());
                 agora_api::set_cdn(api, config.operation.cdn.as_deref());
+                agora_api::set_backups(api, config.backup.clone());
+                crate::recovery::former_store::publish(api, &config);
                 // Logs the outcome before a new level can hide it.
                 self.state().adopt(&config);
                 logs::reload(&config);
+                shared_settings::announce_reload(api);
             }
             Err(error) => {
                 let problems = Vec::from_iter(error.problems().iter().map(|problem| masked(problem)));
@@ -139,10 +198,62 @@ impl ConfigFile for RunningConfig {
     }
 }
 
+impl agora_api::invitations::InvitingHost for RunningConfig {
+    fn value(&self, key: &str) -> String {
+        self.state().values.revealed(key).to_owned()
+    }
+
+    fn ca_key(&self) -> Option<String> {
+        self.tls.ca_key()
+    }
+}
+
+impl SettingsHost for RunningConfig {
+    fn portable(&self) -> SharedValues {
+        self.state().latest.portable.clone()
+    }
+
+    fn unshared(&self) -> SharedValues {
+        let latest = &self.state().latest;
+        let mut values = latest.portable.clone();
+        values.retain(|key, _| latest.values.source(key) != ValueSource::Shared);
+        values
+    }
+
+    fn overriding(&self, changes: &SharedChanges) -> Vec<String> {
+        self.state().latest.values.overriding(changes)
+    }
+
+    fn cached(&self) -> Result<CachedSettings, String> {
+        shared::cached(&self.path).map_err(|error| public_text(&error))
+    }
+
+    fn check(&self, changes: &SharedChanges) -> Result<BackupConfig, String> {
+        let config = NodeFiles::read(&self.path).and_then(|files| files.preview(changes));
+        config.map(|config| config.backup).map_err(|error| public_text(&error))
+    }
+
+    fn update(&self, api: &ApiState, change: &dyn Fn(&mut CachedSettings)) -> Result<(), String> {
+        let before = self.cached()?;
+        NodeFiles::read(&self.path).and_then(|files| files.update(change)).map_err(|error| public_text(&error))?;
+
+        if self.cached()? != before {
+            self.reload(api);
+        }
+        Ok(())
+    }
+}
+
+fn public_text(error: &anyhow::Error) -> String {
+    let problems = error.downcast_ref::<ConfigError>().map(|error| error.problems().join("; "));
+    masked(&problems.unwrap_or_else(|| format!("{error:#}")))
+}
+
 impl ValuesInForce {
     fn adopt(&mut self, config: &Config) {
         let mut outcome = ReloadOutcome { warnings: config.warnings.clone(), ..ReloadOutcome::default() };
         for (old, new) in self.values.0.iter_mut().zip(&config.values.0) {
+            old.overrides_shared = new.overrides_shared;
             if old.revealed == new.revealed {
                 old.source = new.source;
             } else if new.reloadable {
@@ -163,6 +274,7 @@ impl ValuesInForce {
         for warning in &outcome.warnings {
             tracing::warn!("{warning}");
         }
+        self.latest = LatestValues::of(config);
         (self.stop_delay_ms, self.last) = (config.operation.stop_delay_ms, outcome);
     }
 }

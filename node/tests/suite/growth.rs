@@ -5,7 +5,7 @@ use std::{fs, process::Stdio};
 use crate::machine::{Machine, Process, agora, free_ports, wait_for};
 
 /// Returns all that a command has printed.
-fn run(machine: &Machine, line: &str) -> String {
+pub fn run(machine: &Machine, line: &str) -> String {
     let words: Vec<&str> = line.split(' ').collect();
     let done = agora(&[], &words).arg("--config").arg(&machine.config).output().unwrap();
     String::from_utf8([done.stdout, done.stderr].concat()).unwrap()

@@ -10,6 +10,7 @@ mod new_shop;
 mod process;
 mod rehearsal;
 mod revocations;
+mod shared_settings;
 mod telemetry;
 mod tls;
 mod webhooks;

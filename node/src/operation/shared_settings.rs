@@ -1,0 +1,162 @@
+//! `agora config set`, `unset` and `share`.
+//!
+//! They write the node's cache, and then reload the node. So they need the same access as editing its
+//! file, and also work while it is stopped.
+
+use std::{
+    io::{self, Read},
+    path::Path,
+    sync::mpsc,
+    thread,
+    time::Duration,
+};
+
+use agora_api::{
+    BackupPlace, open_library,
+    shared_settings::{VALUES_BYTES_MAX, keep_former_keys},
+};
+use anyhow::{Context, bail, ensure};
+
+use crate::{
+    config::{
+        Config, keys,
+        shared::{self, NodeFiles, SharedChanges},
+    },
+    operation::{access, reloading},
+    recovery::backup::why_not_writable,
+    running::guard::weak_settings,
+    terminal::output::{counted, print, typed},
+};
+
+/// Time within which the store of backups must respond.
+const STORE_TIMEOUT: Duration = Duration::from_secs(5);
+
+pub async fn set(file: &Path, settings: &[String]) -> anyhow::Result<()> {
+    let mut changes = SharedChanges::new();
+    for setting in settings {
+        // The word is not quoted, because it may be a secret.
+        let (key, value) = setting.split_once('=').context("give KEY=VALUE, as in log.level=debug")?;
+        require_shared(key, file)?;
+
+        let value = if value == "-" { read_input()? } else { value.trim().to_owned() };
+        let is_table = value.parse().is_ok_and(|value: toml::Value| value.is_table());
+        ensure!(!is_table, "a shared {key} cannot name a file or a command: give its value, or write it in each file");
+        changes.insert(key.to_owned(), Some(value));
+    }
+    apply(file, changes).await
+}
+
+pub async fn unset(file: &Path, keys: &[String]) -> anyhow::Result<()> {
+    // Another release may have stored a key that this one does not know.
+    let stored = shared::cached(file)?.values();
+    keys.iter().filter(|key| !stored.contains_key(*key)).try_for_each(|key| require_shared(key, file))?;
+    apply(file, keys.iter().map(|key| (key.clone(), None)).collect()).await
+}
+
+pub async fn share(file: &Path) -> anyhow::Result<()> {
+    let moved = shared::slim(file)?;
+    if !moved.is_empty() {
+        let count = counted(moved.len() as u64, "value");
+        print(&format!(
+            "shared {count}: {}\nthe old file is {}\n",
+            moved.join(", "),
+            shared::former_file(file).display()
+        ))?;
+    }
+    if moved.iter().any(|key| key == "backup.key") {
+        print("backup.key is now kept with the data: keep the old file until you have saved a recovery file\n")?;
+    }
+
+    let config = Config::load(file)?;
+    for value in config.values.0.iter().filter(|value| value.overrides_shared) {
+        print(&format!("{} differs from the shared value: remove it here to use that\n", value.key))?;
+    }
+    reload(&config, || Ok(())).await
+}
+
+fn require_shared(key: &str, file: &Path) -> anyhow::Result<()> {
+    ensure!(keys::named(key).is_some(), "unknown key {key}: `agora config show` lists all");
+    ensure!(keys::is_shared(key), "{key} belongs to one host: write it in {}", file.display());
+    Ok(())
+}
+
+pub fn read_input() -> anyhow::Result<String> {
+    let text = io::read_to_string(io::stdin().take(VALUES_BYTES_MAX as u64 + 1))?;
+    let text = text.trim_start_matches('\u{feff}').trim();
+    ensure!(!text.is_empty(), "standard input is empty: it gives the value of one KEY=-");
+    Ok(text.to_owned())
+}
+
+async fn apply(file: &Path, mut changes: SharedChanges) -> anyhow::Result<()> {
+    let before = shared::cached(file)?;
+    let drops_key = changes.get("backup.key").is_some_and(|key| key.as_ref().is_none_or(String::is_empty));
+    ensure!(!drops_key, "the backups need backup.key: it can only be replaced");
+    keep_former_keys(&before.values(), &mut changes);
+
+    let files = NodeFiles::read(file)?;
+    let config = files.preview(&changes)?;
+    refuse_useless(&config, &changes)?;
+    files.update(&|settings| settings.proposed.extend(changes.clone()))?;
+
+    let withdraw = || files.update(&|settings| settings.proposed.clone_from(&before.proposed));
+    reload(&config, withdraw).await
+}
+
+fn refuse_useless(config: &Config, changes: &SharedChanges) -> anyhow::Result<()> {
+    ensure!(!config.backup.is_copy, "a copy shares no settings: edit {}", config.path.display());
+
+    let overridden = config.values.overriding(changes).join(", ");
+    ensure!(
+        overridden.is_empty(),
+        "{} or the environment overrides {overridden}: run `agora config share`, and remove those that remain",
+        config.path.display()
+    );
+
+    for weak in weak_settings(&config.values) {
+        let is_changed = changes.keys().any(|key| weak.message.starts_with(key));
+        ensure!(!(is_changed && config.operation.is_production), "in production, {}", weak.message);
+    }
+
+    let has_bucket = matches!(config.backup.place, BackupPlace::Bucket(_));
+    let affects_bucket = has_bucket && changes.keys().any(|key| key.starts_with("backup."));
+    if affects_bucket && let Some(fault) = store_fault(config) {
+        bail!("nothing was changed: {fault}");
+    }
+    Ok(())
+}
+
+pub fn store_fault(config: &Config) -> Option<String> {
+    let backup = config.backup.clone();
+    let (sender, receiver) = mpsc::channel();
+    // A file server that does not respond blocks its thread permanently.
+    thread::spawn(move || {
+        sender.send(match &backup.place {
+            BackupPlace::Bucket(_) => open_library(&backup).list().err().map(|error| error.to_string()),
+            BackupPlace::Node | BackupPlace::Directory => backup.dir.as_deref().and_then(why_not_writable),
+        })
+    });
+
+    let failure =
+        receiver.recv_timeout(STORE_TIMEOUT).unwrap_or_else(|_| Some(format!("no response within {STORE_TIMEOUT:?}")));
+    failure.map(|reason| format!("the store of backups cannot be used ({reason}): check [backup]"))
+}
+
+/// Calls `withdraw` if the node refuses the change.
+async fn reload(config: &Config, withdraw: impl FnOnce() -> anyhow::Result<()>) -> anyhow::Result<()> {
+    let port = access::own_port(config)?;
+    let text = match reloading::request(port, config.admin_key.reveal()).await {
+        Ok(answer) if answer.status == 200 => {
+            let reload = typed(&answer.body)?;
+            format!("saved\n{}", reloading::outcome_text(&reload))
+        }
+        Ok(answer) => {
+            withdraw()?;
+            bail!("node {} has refused the change: {}", config.node_id, answer.complaint());
+        }
+        Err(error) => format!(
+            "saved on this host; node {} applies and shares it at its next start or reload\n  {error:#}\n",
+            config.node_id
+        ),
+    };
+    print(&text).map(drop)
+}
