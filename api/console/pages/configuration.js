@@ -34,6 +34,8 @@ const checkTitle = check =>
     proxy: t('A proxy does not match the configuration.'),
     proxy_protocol: t('A load balancer sends no PROXY protocol.'),
     first_password: t('The owner still has the first password.'),
+    shared_ignored: t('This node cannot use some shared settings.'),
+    shared_differs: t('This node and the shop have different settings.'),
     clock: t('The clock differs from the other nodes.'),
     backup_stores: t('The nodes do not share one store for backups.'),
     backup_lost: t('The newest backup is incomplete.'),
@@ -50,13 +52,15 @@ export const Findings = ({ findings }) =>
   });
 
 /** @param {import('../types').ConfigValue} one */
-function valueRow({ key, value, source, reloadable }) {
+function valueRow({ key, value, source, reloadable, overrides_shared: overrides }) {
   const from = {
     default: t('Default'),
     file: t('File'),
     environment: t('Environment variable'),
     secret_file: t('File of the secret'),
     command: t('Output of a command'),
+    shared: t('Shared by all nodes'),
+    inherited: t('Copied when the node joined'),
   }[source];
   return html`
     <tr key=${key}>
@@ -64,6 +68,7 @@ function valueRow({ key, value, source, reloadable }) {
         <div class="pre">${key}</div>
         <div class="tiny dim">
           ${from}
+          ${overrides && ` · ${t('Overrides the shared value')}`}
           ${reloadable && ` · ${t('Changes without a restart')}`}
         </div>
       </td>
@@ -78,11 +83,15 @@ function valueRow({ key, value, source, reloadable }) {
 function NodeValues({ node: { values, findings, needs_restart: waiting, reload_problems: problems } }) {
   const wanted = (route.value.query.q ?? '').trim().toLowerCase();
   const shown = values.filter(({ key }) => key.includes(wanted));
+  const overriding = values.filter(one => one.overrides_shared).map(one => one.key);
   return html`
     ${problems.length > 0 && html`
       <${Banner} tone="bad" text=${t('The file has problems, so nothing was changed.')} detail=${problems.join('\n')} />
     `}
     ${waiting.length > 0 && html`<${Banner} tone="warn" text=${t('These changes need a restart.')} detail=${waiting.join(', ')} />`}
+    ${overriding.length > 0 && html`
+      <${Banner} tone="warn" text=${t('This node overrides these shared settings.')} detail=${overriding.join(', ')} />
+    `}
     <${Card} title=${t('Checks for production')}>
       <div class="stack" data-gap="s">
         <${Findings} findings=${findings} />
