@@ -44,6 +44,7 @@ pub fn http_client() -> ClientBuilder {
 pub struct OutboundClient {
     client: Option<Client>,
     proxy: Option<Proxy>,
+    proxy_url: String,
     authorities: Vec<CertificateDer<'static>>,
 }
 
@@ -59,7 +60,7 @@ impl OutboundClient {
             let url = Url::parse(proxy).ok().filter(|url| matches!(url.scheme(), "http" | "https"))?;
             builder = builder.proxy(parsed.insert(Proxy::all(url).ok()?).clone());
         }
-        Some(Self { client: Some(builder.build().ok()?), proxy: parsed, authorities })
+        Some(Self { client: Some(builder.build().ok()?), proxy: parsed, proxy_url: proxy.to_owned(), authorities })
     }
 
     /// Returns those that are trusted besides the public ones.
@@ -93,6 +94,12 @@ impl OutboundClient {
         self.client
             .clone()
             .unwrap_or_else(|| http_client().build().expect("the configuration of the client is constant"))
+    }
+}
+
+impl PartialEq for OutboundClient {
+    fn eq(&self, other: &Self) -> bool {
+        self.proxy_url == other.proxy_url && self.authorities == other.authorities
     }
 }
 

@@ -1,7 +1,5 @@
 //! One request to a provider and its response, with outages told apart from refusals.
 
-use std::{error::Error, iter::successors};
-
 use agora_domain::payments::{PaymentReport, RefundReport};
 use http::{HeaderMap, StatusCode, header::CONTENT_TYPE};
 use reqwest::{Client, RequestBuilder};
@@ -9,6 +7,7 @@ use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::Value;
 
 use crate::{
+    cause::root_cause,
     formats::{FORM_TYPE, encode_form},
     provider::ProviderError,
 };
@@ -132,6 +131,5 @@ pub fn unexpected_response() -> ProviderError {
 
 /// Describes the root cause. The URL is left out, because it may carry a signature.
 fn network_error(error: reqwest::Error) -> ProviderError {
-    let error: &dyn Error = &error.without_url();
-    ProviderError::Unavailable(successors(Some(error), |&error| error.source()).last().unwrap_or(error).to_string())
+    ProviderError::Unavailable(root_cause(&error.without_url()))
 }

@@ -10,6 +10,7 @@ mod address_scope;
 mod alipay;
 mod callback;
 mod carriers;
+mod cause;
 mod client;
 mod exchange;
 mod failure;
@@ -35,6 +36,7 @@ pub use carriers::{
     CARRIER_LABELS_MAX, CarrierClient, CarrierNotice, KUAIDI100_URL, SF_URL, TrackedParcel, WaybillRequest,
     carrier_key_fields, connect_carrier, kuaidi100_reply,
 };
+pub use cause::root_cause;
 pub use client::{OutboundClient, http_client};
 pub use failure::PaymentFailure;
 pub use keys::{KeyFault, KeyField, ProviderKeys};

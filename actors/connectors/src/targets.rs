@@ -21,11 +21,12 @@ use tokio::net::lookup_host;
 
 use crate::{
     address_scope::AddressScope,
+    cause::root_cause,
     client::{OutboundClient, http_client},
 };
 
 /// The servers to which requests may go. All errors are messages for the person who gave the address.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq)]
 pub struct TargetRules {
     /// Whether this computer and private networks are allowed.
     pub private_networks: bool,
@@ -176,7 +177,7 @@ impl TargetClient {
 
     /// Returns why a request has failed, without its address, which may contain a token.
     pub fn cause(error: &reqwest::Error) -> String {
-        let innermost = || successors(error.source(), |&cause| cause.source()).last().map(ToString::to_string);
+        let innermost = || error.source().map(root_cause);
         Self::refusal(error).or_else(innermost).unwrap_or_else(|| "the request has failed".to_owned())
     }
 }

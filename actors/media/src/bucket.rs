@@ -3,7 +3,7 @@
 
 use std::{error::Error as _, iter::successors, time::Duration};
 
-use agora_connectors::{OutboundClient, OutletError, OutletFault, TargetClient};
+use agora_connectors::{OutboundClient, OutletError, OutletFault, TargetClient, root_cause};
 use agora_domain::bucket::{BucketAddressing, BucketTarget};
 use futures_util::future::{BoxFuture, FutureExt};
 use object_store::{Error, path::Path};
@@ -34,8 +34,18 @@ impl BucketWriter {
         let endpoint = Some(client.rules().check_url(&endpoint)?.as_str().trim_end_matches('/').to_owned());
         let secret = secret.to_owned();
         let outbound = OutboundClient::default();
-        let settings =
-            S3Settings { bucket, endpoint, addressing, region, prefix, key_id, secret, role: None, outbound };
+        let settings = S3Settings {
+            bucket,
+            endpoint,
+            addressing,
+            region,
+            prefix,
+            key_id,
+            secret,
+            role: None,
+            outbound,
+            guard: None,
+        };
         let http = client.direct_to(&settings.request_endpoint().unwrap_or_default())?;
         Ok(Self { store: settings.store(StoreRoutes::direct(http))?, prefix: settings.prefix })
     }
@@ -60,11 +70,11 @@ impl BucketWriter {
 }
 
 fn explain(error: &Error) -> OutletError {
-    let causes = || successors(error.source(), |&cause| cause.source());
-    if let Some(refusal) = causes().find_map(|cause| TargetClient::refusal(cause.downcast_ref::<reqwest::Error>()?)) {
+    let mut causes = successors(error.source(), |&cause| cause.source());
+    if let Some(refusal) = causes.find_map(|cause| TargetClient::refusal(cause.downcast_ref::<reqwest::Error>()?)) {
         return OutletFault::BadAddress.error(refusal);
     }
-    let cause = causes().last().map_or_else(|| error.to_string(), ToString::to_string);
+    let cause = root_cause(error);
     let (code, advice) = match error {
         _ if PATH_REFUSALS.iter().any(|code| cause.contains(code)) => {
             (OutletFault::Rejected, "the store wants the bucket in the host name: set addressing to HOST")

@@ -13,7 +13,8 @@ use std::{
     time::Duration,
 };
 
-use agora_connectors::OutboundClient;
+pub use agora_connectors::root_cause;
+use agora_connectors::{OutboundClient, TargetRules};
 use bytes::Bytes;
 use futures_util::future::{BoxFuture, FutureExt};
 use object_store::{
@@ -27,7 +28,6 @@ pub(crate) use self::route::StoreRoutes;
 pub use self::{
     client::S3Client,
     role::{RoleSource, S3Role},
-    route::root_cause,
 };
 use crate::{
     picture::PICTURE_BYTES_MAX,
@@ -69,7 +69,7 @@ impl S3Addressing {
 }
 
 /// Where the object store is, and the key for it.
-#[derive(Clone)]
+#[derive(Clone, PartialEq)]
 pub struct S3Settings {
     pub bucket: String,
     /// Address of the service, such as `https://s3.example.com`. `None` means Amazon.
@@ -83,12 +83,14 @@ pub struct S3Settings {
     /// Replaces the key.
     pub role: Option<S3Role>,
     pub outbound: OutboundClient,
+    /// Limits the addresses of an endpoint that a user has given.
+    pub guard: Option<TargetRules>,
 }
 
 impl S3Settings {
     /// Returns the endpoint with the bucket in its host, if it belongs there. The library adds it only to
     /// the hosts of Amazon.
-    pub(crate) fn request_endpoint(&self) -> Option<String> {
+    pub fn request_endpoint(&self) -> Option<String> {
         let url = self.endpoint.as_deref()?;
         let with_bucket = || url.trim_end_matches('/').replacen("://", &format!("://{}.", self.bucket), 1);
         Some(if self.addressing.is_in_host(Some(url)) { with_bucket() } else { url.to_owned() })
@@ -102,9 +104,15 @@ impl S3Settings {
         let build = |client: ClientBuilder| client.build().map(HttpClient::new).map_err(|error| error.to_string());
         let proxied = self.outbound.through_proxy().map(build).transpose()?;
 
-        // Names below `localhost` mean this host (RFC 6761), which not every resolver knows.
-        let mut direct =
-            self.outbound.direct().resolve(&format!("{}.localhost", self.bucket), ([127, 0, 0, 1], 0).into());
+        let mut direct = self.outbound.direct();
+        if let Some(guard) = self.guard {
+            self.request_endpoint().map(|url| guard.check_url(&url)).transpose()?;
+            direct = direct.dns_resolver(guard);
+        }
+        if self.guard.is_none_or(|guard| guard.private_networks) {
+            // Names below `localhost` mean this host (RFC 6761), which not every resolver knows.
+            direct = direct.resolve(&format!("{}.localhost", self.bucket), ([127, 0, 0, 1], 0).into());
+        }
         if proxied.is_some() {
             direct = direct.connect_timeout(DIRECT_TIMEOUT);
         }
@@ -311,6 +319,7 @@ mod tests {
             secret,
             role: None,
             outbound,
+            guard: None,
         }
     }
 

@@ -62,6 +62,9 @@ impl FakeBucket {
             } else if request.method() == Method::PUT {
                 objects.insert(path, request.extensions().get::<Bytes>().cloned().unwrap_or_default());
                 object(&[])
+            } else if request.method() == Method::DELETE {
+                objects.remove(&path);
+                response(204, "application/xml", "")
             } else if let Some(query) = request.uri().query().filter(|query| may_list && query.contains("list-type=2"))
             {
                 list(&objects, &path, query)

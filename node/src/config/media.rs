@@ -67,6 +67,7 @@ pub fn s3(
         secret: secret?,
         role,
         outbound: outbound.clone(),
+        guard: None,
     };
     if !is_needed {
         return Some(None);

@@ -3,13 +3,13 @@
 
 use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey};
 
-#[derive(Clone)]
+#[derive(Clone, PartialEq)]
 pub struct S3Role {
     pub url: String,
     pub source: RoleSource,
 }
 
-#[derive(Clone)]
+#[derive(Clone, PartialEq)]
 pub enum RoleSource {
     /// The metadata service of an EC2 instance, in version 2.
     Instance,

@@ -3,12 +3,9 @@
 //! A store in the shop's own network is often unreachable for the proxy, and its address does not show
 //! that. Only HTTPS takes the proxy, so that an error page of the proxy is not taken for the store's.
 
-use std::{
-    error::Error,
-    iter::successors,
-    sync::atomic::{AtomicBool, Ordering},
-};
+use std::sync::atomic::{AtomicBool, Ordering};
 
+use agora_connectors::root_cause;
 use futures_util::future::{BoxFuture, FutureExt};
 use http::StatusCode;
 use object_store::{
@@ -79,10 +76,6 @@ impl HttpService for RouteChoice {
     {
         self.send(request).boxed()
     }
-}
-
-pub fn root_cause(error: &dyn Error) -> String {
-    successors(error.source(), |&cause| cause.source()).last().map_or_else(|| error.to_string(), ToString::to_string)
 }
 
 #[cfg(test)]
