@@ -17,8 +17,8 @@ use std::{
 use agora_domain::{
     AccountEvent, AccountId, Change, DocumentEvent, Uid,
     buyers::{Customer, CustomerIdentity, CustomerSession, CustomerStatus},
-    document::{DocumentBody, DocumentKind},
-    people::{Actor, ApiKey, Session, Staff, StaffStatus},
+    document::{DocumentBody, DocumentKind, DocumentRules},
+    people::{Actor, ApiKey, AuditTopic, Session, Staff, StaffStatus},
     privacy::Erasure,
     time::Timestamp,
 };
@@ -45,6 +45,7 @@ pub enum RevocationKind {
     SignedOut,
     IdentityRemoved,
     Erased,
+    ConnectionDeleted,
 }
 
 /// A change that may have taken access or personal data away.
@@ -53,10 +54,16 @@ pub enum RevocationKind {
 pub struct Revocation {
     /// `ACCESS_CHANGED` is any other change of a person. It is repeated only as far as it takes access away.
     pub kind: RevocationKind,
-    /// The id of the key, member of staff, account, session or identity.
+    /// The id of the key, member of staff, account, session, identity, webhook, sink or identity provider.
     pub object_id: String,
     /// The actor, as in the audit trail.
     pub by: String,
+    /// The name of the key or the person, if the caller may know it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub object_name: Option<String>,
+    /// The name of the actor, if the caller may know it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub by_name: Option<String>,
     /// The time of the change.
     pub at: Timestamp,
     /// Set by the operator. It stays in the list, because later contents include its change.
@@ -168,6 +175,8 @@ impl Revocations {
             kind,
             object_id,
             by: actor.to_string(),
+            object_name: None,
+            by_name: None,
             at,
             is_skipped: false,
             actor,
@@ -193,7 +202,12 @@ impl Revocations {
             return Some((self.classify_customer(id, verb, body)?, AccountId(id).to_string()));
         }
 
-        let (credential, usual) = CREDENTIALS.into_iter().find(|(credential, _)| credential.number == kind)?;
+        let connection = || {
+            let rules = DocumentRules::find(kind).filter(|rules| rules.kind.audit_topic == AuditTopic::Access)?;
+            Some((&rules.kind, RevocationKind::ConnectionDeleted))
+        };
+        let listed = CREDENTIALS.into_iter().find(|(credential, _)| credential.number == kind);
+        let (credential, usual) = listed.or_else(connection)?;
         let meaning = match verb {
             "created" => {
                 self.note_new(id);

@@ -65,6 +65,9 @@ impl RevocationRules {
         if let Ok(key) = document.read::<ApiKey>() {
             self.report(lost, &key.name, &[(true, "deleted")]);
         }
+        if lost.kind == RevocationKind::ConnectionDeleted {
+            self.report(lost, "connection", &[(true, "deleted; add its successor again, if it had one")]);
+        }
         if let Ok(CustomerIdentity { customer_id, .. }) = document.read()
             && open_customer(view, customer_id)?.is_some()
         {
@@ -174,6 +177,8 @@ impl RevocationRules {
             (has_other_password && next.needs_password, "needs a new password"),
             (has_other_password && !next.needs_password, "has the password that this account chose last"),
             (later.has_second_factor && !next.has_second_factor, "must add the second factor again"),
+            (!later.has_second_factor && next.has_second_factor, "has the removed second factor again"),
+            (later.email != next.email, "signs in with this earlier address"),
             (next.sign_in_epoch != original.sign_in_epoch, "signed out"),
         ];
         self.report(lost, &original.email, &facts);
