@@ -95,6 +95,19 @@ impl Archiver {
         }
     }
 
+    /// Refuses a store that belongs to another shop, or to a cluster that this one cannot succeed.
+    pub fn require_usable(&self, repository: &Repository, shop: &dyn LiveShop) -> Result<()> {
+        repository.schedule()?;
+        match repository.require_owner(shop) {
+            Err(ArchiveError::Predecessor) => {}
+            result => return result,
+        }
+
+        let origin = LineageOrigin::load(&self.data_dir).ok_or_else(superseded)?;
+        let has_run_since = repository.head()?.is_some_and(|old| old.end.time_ms > origin.time_ms + CLOCK_SLACK_MS);
+        if has_run_since { Err(superseded()) } else { Ok(()) }
+    }
+
     /// Returns the head from which this cluster continues.
     fn claim(&self, repository: &Repository, shop: &dyn LiveShop) -> Result<ArchiveHead> {
         let stored = repository.head_of_shop(shop)?;

@@ -2,10 +2,11 @@
 
 use std::{sync::LazyLock, time::Duration};
 
-use agora_media::s3::{PATH_REFUSALS, S3Client, S3Settings, root_cause};
+use agora_media::s3::{PATH_REFUSALS, S3Addressing, S3Client, S3Settings, root_cause};
 use bytes::Bytes;
 use futures_util::{FutureExt, TryStreamExt};
 use object_store::{Error, ObjectStore, ObjectStoreExt, path::Path};
+use serde::{Deserialize, Serialize};
 use tokio::runtime::{Builder, Runtime};
 
 use crate::{
@@ -24,7 +25,58 @@ const PART_PAUSES_S: [u64; 3] = [1, 4, 15];
 static RUNTIME: LazyLock<std::io::Result<Runtime>> =
     LazyLock::new(|| Builder::new_multi_thread().worker_threads(1).thread_name("agora-bucket").enable_all().build());
 
+/// A bucket that the shop has left, as the note of a move stores it.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct FormerBucket {
+    pub address: String,
+    endpoint: Option<String>,
+    is_in_host: bool,
+    region: String,
+    bucket: String,
+    prefix: String,
+    /// The id and the secret. `None` if a role had access.
+    key: Option<(String, String)>,
+    is_guarded: bool,
+}
+
+impl From<&S3Settings> for FormerBucket {
+    fn from(settings: &S3Settings) -> Self {
+        let S3Settings { endpoint, region, bucket, prefix, key_id, secret, .. } = settings.clone();
+        Self {
+            address: BucketStore::address(settings),
+            is_in_host: settings.request_endpoint() != endpoint,
+            key: settings.role.is_none().then_some((key_id, secret)),
+            is_guarded: settings.guard.is_some(),
+            endpoint,
+            region,
+            bucket,
+            prefix,
+        }
+    }
+}
+
+impl FormerBucket {
+    /// Takes the route from the present bucket, and also the credentials if it has no key.
+    pub fn settings(&self, present: &S3Settings) -> S3Settings {
+        let Self { endpoint, region, bucket, prefix, key, .. } = self.clone();
+        let addressing = if self.is_in_host { S3Addressing::Host } else { S3Addressing::Path };
+        let guard = present.guard.filter(|_| self.is_guarded);
+
+        let settings = S3Settings { bucket, endpoint, addressing, region, prefix, guard, ..present.clone() };
+        match key {
+            Some((key_id, secret)) => S3Settings { key_id, secret, role: None, ..settings },
+            None => settings,
+        }
+    }
+}
+
+fn folder_of(settings: &S3Settings) -> String {
+    let folders = settings.prefix.split('/').filter(|folder| !folder.is_empty());
+    folders.flat_map(|folder| [folder, "/"]).collect()
+}
+
 pub struct BucketStore {
+    settings: S3Settings,
     client: std::result::Result<S3Client, String>,
     /// Empty, or with a final slash.
     prefix: String,
@@ -33,8 +85,18 @@ pub struct BucketStore {
 impl BucketStore {
     /// Connects to nothing yet. Settings that cannot work fail each call.
     pub fn new(settings: &S3Settings) -> Self {
-        let folders = settings.prefix.split('/').filter(|folder| !folder.is_empty());
-        Self { client: settings.client(), prefix: folders.flat_map(|folder| [folder, "/"]).collect() }
+        Self { settings: settings.clone(), client: settings.client(), prefix: folder_of(settings) }
+    }
+
+    /// Returns the address of the service, also for Amazon.
+    pub fn endpoint(settings: &S3Settings) -> String {
+        let amazon = || format!("https://s3.{}.amazonaws.com", settings.region);
+        settings.endpoint.as_ref().map_or_else(amazon, |url| url.trim_end_matches('/').to_owned())
+    }
+
+    /// Identifies the place of the objects, whatever the credentials.
+    pub fn address(settings: &S3Settings) -> String {
+        format!("{}/{}/{}", Self::endpoint(settings), settings.bucket, folder_of(settings))
     }
 
     fn locate(&self, name: &str) -> Result<(&S3Client, Path)> {
@@ -102,7 +164,8 @@ impl BackupStore for BucketStore {
     }
 
     fn put(&self, name: &str, bytes: Vec<u8>) -> Result<()> {
-        let ((client, path), bytes) = (self.locate(name)?, Bytes::from(bytes));
+        let (client, path) = self.locate(name)?;
+        let bytes = Bytes::from(bytes);
         let mut pauses = PART_PAUSES_S.into_iter().filter(|_| name.starts_with("rows/"));
         loop {
             match (call(bytes.len() as u64, client.put(&path, bytes.clone())), pauses.next()) {
@@ -114,9 +177,11 @@ impl BackupStore for BucketStore {
 
     fn list(&self, folder: &str) -> Result<Vec<StoredObject>> {
         let (client, path) = self.locate(folder)?;
-        let (mut objects, mut found) = (client.plain.list(Some(&path)), Vec::new());
+        let mut objects = client.plain.list(Some(&path));
+        let mut found = Vec::new();
         while let Some(object) = call(0, objects.try_next())?.ok_or_else(no_bucket)? {
-            let (bytes, written_ms) = (object.size, object.last_modified.timestamp_millis());
+            let bytes = object.size;
+            let written_ms = object.last_modified.timestamp_millis();
             let name = object.location.as_ref().strip_prefix(&self.prefix);
             found.extend(name.map(|name| StoredObject { name: name.to_owned(), bytes, written_ms }));
         }
@@ -126,5 +191,9 @@ impl BackupStore for BucketStore {
     fn delete(&self, name: &str) -> Result<()> {
         let (client, path) = self.locate(name)?;
         call(0, client.plain.delete(&path)).map(drop)
+    }
+
+    fn bucket(&self) -> Option<&S3Settings> {
+        Some(&self.settings)
     }
 }

@@ -54,6 +54,23 @@ impl Repository {
     }
 
     fn compressed_feed(&self, segment: &FeedSegment) -> Result<Vec<u8>> {
+        let is_missing = |found: &Result<Vec<u8>>| matches!(found, Err(ArchiveError::Damaged(_)));
+        let own = self.own_feed(segment);
+        if !is_missing(&own) {
+            return own;
+        }
+
+        // A move may have ended since the first attempt.
+        let formers = self.former_stores()?;
+        formers
+            .iter()
+            .chain([self])
+            .map(|store| store.own_feed(segment))
+            .find(|found| !is_missing(found))
+            .unwrap_or(own)
+    }
+
+    fn own_feed(&self, segment: &FeedSegment) -> Result<Vec<u8>> {
         // The first key is tried again, because the object may have been moved to it meanwhile.
         for key in self.keys.iter().chain(self.keys.first().filter(|_| self.keys.len() > 1)) {
             match self.get(&object_name(key, &stem(segment))) {
@@ -135,6 +152,10 @@ impl Repository {
         if self.head()?.is_none() {
             let advice = "the leader has not written to this node's backup store: give all nodes the same one";
             return Err(ArchiveError::Refused(advice.to_owned()));
+        }
+        if let Some(pending) = self.moves()?.first() {
+            let advice = "the former store is still being copied: wait, or if it is lost, delete";
+            return Err(ArchiveError::Refused(format!("{advice} {} in the bucket", pending.name())));
         }
 
         // A client accepts the loss of the range from the first to the last, which must touch them all.

@@ -124,3 +124,38 @@ impl SegmentStore for FeedStore {
         })
     }
 }
+
+/// The archive in whichever store is in force.
+pub struct CurrentFeed(Mutex<Arc<dyn SegmentStore>>);
+
+impl CurrentFeed {
+    pub fn new(store: Arc<dyn SegmentStore>) -> Self {
+        Self(Mutex::new(store))
+    }
+
+    pub fn replace(&self, store: Arc<dyn SegmentStore>) {
+        *self.0.lock() = store;
+    }
+
+    fn store(&self) -> Arc<dyn SegmentStore> {
+        Arc::clone(&self.0.lock())
+    }
+}
+
+impl SegmentStore for CurrentFeed {
+    fn read(&self, segment: &FeedSegment) -> Result<Arc<Vec<Row>>> {
+        self.store().read(segment)
+    }
+
+    fn read_once(&self, segment: &FeedSegment) -> Result<Vec<Row>> {
+        self.store().read_once(segment)
+    }
+
+    fn write(&self, segments: &[(FeedSegment, Vec<u8>)]) -> Result<()> {
+        let store = self.store();
+        store.write(segments)?;
+
+        // The former store may have been copied without these segments.
+        if Arc::ptr_eq(&store, &self.store()) { Ok(()) } else { Err(unavailable("its store has changed: try again")) }
+    }
+}

@@ -13,16 +13,19 @@
 //! files/{xx}/{keyed hash}               one picture, shared by all backups with that key
 //! log/{lineage}/{first}-{last}-{time}   applied entries, each with the digest after it
 //! promotions/{lineage}/{successor}      a standby has become the shop
+//! moves/{former store}                  objects are still to be copied from there
 //! state/{head, schedule, drills}        who writes here and how far; when; the last drills
+//! state/left                            the shop has moved to another store
 //! ```
 //!
 //! Reading order: `store`, `seal` and `repository` (objects), `full` (a backup), `segment`, `head` and
 //! `archiver` (the log), `origin` and `promotion` (a new lineage), `plan` and `replay` (a point in time),
-//! `revocations`, `retention`, `inventory`, `drill`, `library`.
+//! `revocations`, `retention`, `inventory`, `drill`, `library`, `trial` and `moving` (another store).
 
 mod archiver;
 mod bucket;
 mod bundle;
+mod departure;
 mod directory;
 mod drill;
 mod error;
@@ -33,6 +36,7 @@ mod head;
 mod inventory;
 mod library;
 mod live;
+mod moving;
 mod origin;
 mod plan;
 mod promotion;
@@ -47,17 +51,23 @@ mod segment;
 mod store;
 #[cfg(test)]
 mod tests;
+mod trial;
+
+pub use agora_media::s3::{S3Addressing, S3Settings};
 
 pub use self::{
     archiver::Archiver,
     bucket::BucketStore,
+    departure::StoreDeparture,
     directory::DirectoryStore,
     drill::{DrillRecord, DrillReport, ScratchRows},
     error::{ArchiveError, Result},
+    feed_store::CurrentFeed,
     head::ArchiveHead,
     inventory::{BackupLoss, StoreInventory},
     library::BackupLibrary,
     live::{LiveShop, Pace},
+    moving::StoreMove,
     origin::{InheritedTail, LineageOrigin},
     plan::{LostWrites, RestorePoint, RestoreTarget},
     renumbered::RenumberedRows,
@@ -65,5 +75,7 @@ pub use self::{
     repository::{BackupCause, ListedBackup, Repository},
     revocations::{RepeatedRevocations, Revocation, RevocationKind, Revocations},
     schedule::BackupSchedule,
+    seal::new_backup_key,
     store::BackupStore,
+    trial::TrialStep,
 };

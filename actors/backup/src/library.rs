@@ -46,7 +46,10 @@ impl BackupLibrary {
     /// The first key encrypts. Files and drills leave `reserve_bytes` of their disk free.
     pub fn new(dir: PathBuf, store: Option<Arc<dyn BackupStore>>, keys: &[[u8; 32]], reserve_bytes: u64) -> Self {
         let keys: Vec<_> = keys.iter().copied().map(BackupKey).collect();
-        let store = store.map(|store| Repository::new(store, keys.clone()));
+        let mut store = store.map(|store| Repository::new(store, keys.clone()));
+        if let Some(store) = &mut store {
+            store.node_dir = Some(dir.clone());
+        }
         Self { dir, keys, store, reserve_bytes, drills: Mutex::default() }
     }
 

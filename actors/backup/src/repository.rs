@@ -3,6 +3,7 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
+    path::PathBuf,
     sync::Arc,
 };
 
@@ -134,13 +135,15 @@ pub fn first_key(keys: &[BackupKey]) -> Result<&BackupKey> {
 pub struct Repository {
     pub(crate) store: Arc<dyn BackupStore>,
     pub(crate) keys: Vec<BackupKey>,
+    /// The node's `backup.dir`, which may be a former store. Only the store in force has it.
+    pub(crate) node_dir: Option<PathBuf>,
     /// The manifests of the last listing, which are read again only if their object has changed.
     listed: Arc<Mutex<BTreeMap<String, (StoredObject, ListedBackup)>>>,
 }
 
 impl Repository {
     pub(crate) fn new(store: Arc<dyn BackupStore>, keys: Vec<BackupKey>) -> Self {
-        Self { store, keys, listed: Arc::default() }
+        Self { store, keys, node_dir: None, listed: Arc::default() }
     }
 
     pub(crate) fn put(&self, name: &str, content: &[u8]) -> Result<()> {

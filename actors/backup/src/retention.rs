@@ -32,6 +32,10 @@ impl Repository {
     pub fn prune(&self, shop: &dyn LiveShop, pace: Pace<'_>) -> Result<()> {
         self.require_owner(shop)?;
         self.reseal_state()?;
+        if self.moves()?.iter().any(|one| one.delays_upkeep(shop.now_ms())) {
+            return Ok(());
+        }
+
         let (now_ms, drills, backups) = (shop.now_ms(), self.drills()?, self.backups()?);
         let from_ms = now_ms - self.schedule()?.keep_days * DAY_MS;
         let parts = self.names("rows")?;

@@ -53,6 +53,13 @@ impl BackupKey {
     }
 }
 
+/// Returns 64 random hex digits.
+pub fn new_backup_key() -> Result<String> {
+    let mut key = [0; 32];
+    getrandom::fill(&mut key).map_err(ArchiveError::failed)?;
+    Ok(Hash::from_bytes(key).to_string())
+}
+
 pub fn unseal(keys: &[BackupKey], name: &str, mut object: Vec<u8>) -> Result<Vec<u8>> {
     let altered = || ArchiveError::damaged(format_args!("{name} is truncated or altered"));
     let head = object.get(..HEAD_BYTES).filter(|head| head.starts_with(MAGIC)).ok_or_else(altered)?;

@@ -1,5 +1,7 @@
 //! A place for named objects: a directory, a bucket, or the single file of one backup.
 
+use agora_media::s3::S3Settings;
+
 use crate::error::Result;
 
 /// Maximum size of an object that is read, in bytes. The largest ones hold one picture, one entry,
@@ -25,4 +27,8 @@ pub trait BackupStore: Send + Sync {
 
     /// Deletes an object, if it exists.
     fn delete(&self, name: &str) -> Result<()>;
+
+    fn bucket(&self) -> Option<&S3Settings> {
+        None
+    }
 }

@@ -3,6 +3,7 @@
 mod feed;
 mod lineages;
 mod losses;
+mod moves;
 mod revocations;
 
 use std::{

@@ -25,7 +25,7 @@ fn trim(shop: &mut TestShop) {
 }
 
 /// Returns a shop with six entries, all but the last of them in two segments.
-fn trimmed() -> TestShop {
+pub fn trimmed() -> TestShop {
     let mut shop = TestShop::new();
     for uploads in [2, 1] {
         shop.upload(uploads).archive().unwrap();
@@ -35,7 +35,7 @@ fn trimmed() -> TestShop {
     shop
 }
 
-fn events(shop: &TestShop, library: &BackupLibrary) -> Option<usize> {
+pub fn events(shop: &TestShop, library: &BackupLibrary) -> Option<usize> {
     view(shop, library).feed(0, 100).ok().map(|events| events.len())
 }
 

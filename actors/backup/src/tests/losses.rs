@@ -9,6 +9,14 @@ fn losses(shop: &TestShop, inventory: &StoreInventory) -> (Vec<Option<BackupLoss
     (backups.iter().map(|one| inventory.loss(Some(&head), one)).collect(), inventory.is_restorable(&head, &backups))
 }
 
+fn shop_and_promoted_standby() -> (TestShop, TestShop) {
+    let mut shop = TestShop::new();
+    shop.upload(1).archive().unwrap();
+    let mut promoted = shop.upload(2).successor(2, 4, Some(4));
+    promoted.upload(2).take_over();
+    (shop, promoted)
+}
+
 /// cloudnative-pg/plugin-barman-cloud #618 and wal-g/wal-g #121: only the restore showed that the log of a
 /// finished backup was missing.
 #[test]
@@ -52,10 +60,7 @@ fn the_backup_before_an_incomplete_one_is_kept_and_restored_instead() {
 
 #[test]
 fn neither_a_promotion_nor_the_retention_nor_an_outage_is_a_loss() {
-    let mut shop = TestShop::new();
-    shop.upload(1).archive().unwrap();
-    let mut promoted = shop.upload(2).successor(2, 4, Some(4));
-    promoted.upload(2).take_over();
+    let (shop, promoted) = shop_and_promoted_standby();
     assert_eq!(losses(&shop, &shop.repository().inventory().unwrap()), (vec![None], true));
 
     promoted.back_up().unwrap();
@@ -69,10 +74,7 @@ fn neither_a_promotion_nor_the_retention_nor_an_outage_is_a_loss() {
 
 #[test]
 fn a_successor_that_has_lost_its_backup_needs_every_segment_since_that_of_its_predecessor() {
-    let mut shop = TestShop::new();
-    shop.upload(1).archive().unwrap();
-    let mut promoted = shop.upload(2).successor(2, 4, Some(4));
-    promoted.upload(2).take_over();
+    let (shop, promoted) = shop_and_promoted_standby();
     shop.store.delete(&repository::part_name(&promoted.back_up().unwrap(), 0)).unwrap();
     let is_restorable = || losses(&shop, &shop.repository().inventory().unwrap()).1;
     assert!(is_restorable());
