@@ -90,6 +90,7 @@ pub struct ApiConfig {
     pub net: Arc<dyn Net>,
     /// The certificates whose expiry is a metric.
     pub certificates: Option<Arc<dyn Expiry>>,
+    /// The values at the start. The cluster subject has the store and the keys in force.
     pub backups: BackupConfig,
     pub media: MediaConfig,
     /// The files of lists and search. `None`, the default, keeps them in memory.
@@ -98,6 +99,7 @@ pub struct ApiConfig {
     pub reports_dir: Option<PathBuf>,
     /// Number of facts in memory at which they become files. Default: 100,000.
     pub report_file_rows: usize,
+    pub absence: AbsenceLimits,
     /// Whether the receivers of webhooks may be on this computer or in a private network.
     pub webhooks_reach_private_networks: bool,
     /// Directories with fonts for labels and packing slips, the preferred one first. Default: none.
@@ -110,6 +112,21 @@ pub struct ApiConfig {
     /// Maximum number of concurrent calls to one payment provider. Default: 32.
     pub payment_calls_max: usize,
     pub notifications: NotificationsConfig,
+}
+
+/// The times for which members may be silent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct AbsenceLimits {
+    /// Time after which a node that has joined meanwhile takes a voter's place.
+    pub voter_ms: u64,
+    /// Time after which a reader is removed.
+    pub reader_ms: u64,
+}
+
+impl Default for AbsenceLimits {
+    fn default() -> Self {
+        Self { voter_ms: 300_000, reader_ms: 3_600_000 }
+    }
 }
 
 impl Default for ApiConfig {
@@ -147,6 +164,7 @@ impl Default for ApiConfig {
             views: None,
             reports_dir: None,
             report_file_rows: 100_000,
+            absence: AbsenceLimits::default(),
             webhooks_reach_private_networks: false,
             font_dirs: Vec::new(),
             is_production: false,
@@ -248,7 +266,7 @@ pub struct FirstOwner {
 }
 
 /// The destination of backups, and their keys.
-#[derive(Clone)]
+#[derive(Clone, PartialEq)]
 pub struct BackupConfig {
     /// `None` means the disk of a simulated node.
     pub dir: Option<PathBuf>,
@@ -263,13 +281,15 @@ pub struct BackupConfig {
     pub archive_bytes: u64,
     /// The node's own directory, which has the origin of its lineage and the rows of a drill.
     pub data_dir: PathBuf,
+    /// The node's configuration, which the command for a restore names.
+    pub config_file: Option<PathBuf>,
     /// Free space that backups and drills leave on a disk, in bytes.
     pub reserve_bytes: u64,
     /// Whether this node is a restored copy that is only read, and runs no job.
     pub is_copy: bool,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq)]
 pub enum BackupPlace {
     /// Single files in the directory of the node that was asked, without a schedule or an archive.
     Node,
@@ -288,6 +308,7 @@ impl Default for BackupConfig {
             archive_interval_ms: 60_000,
             archive_bytes: u64::MAX,
             data_dir: PathBuf::new(),
+            config_file: None,
             reserve_bytes: 0,
             is_copy: false,
         }

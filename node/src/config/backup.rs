@@ -2,12 +2,12 @@
 
 use std::{collections::BTreeSet, path::Path};
 
-use agora_api::{BackupConfig, BackupPlace, OutboundClient};
+use agora_api::{BackupConfig, BackupPlace, OutboundClient, S3Settings, TargetRules};
 
 use super::{KEY_DISTINCT_MIN, RaftSettings, StorageSettings, from_hex, media::s3, reader::ConfigReader};
 
 pub const KEY_VARIABLE: &str = "AGORA_BACKUP_KEY";
-const SECRET_VARIABLE: &str = "AGORA_BACKUP_S3_SECRET";
+pub const SECRET_VARIABLE: &str = "AGORA_BACKUP_S3_SECRET";
 /// Maximum growth of the log between two rounds of the archive, in bytes.
 const ARCHIVE_BYTES_MAX: u64 = 4 << 20;
 
@@ -15,19 +15,25 @@ pub fn backup(
     reader: &mut ConfigReader<'_>,
     env: &dyn Fn(&str) -> Option<String>,
     outbound: &OutboundClient,
-    folder: &Path,
+    file: &Path,
     data_dir: Option<&str>,
     raft: Option<&RaftSettings>,
     storage: Option<&StorageSettings>,
 ) -> Option<BackupConfig> {
     let (store, dir) = (reader.text("backup", "store"), reader.text("backup", "dir"));
     let bucket = s3(reader, "backup", env, SECRET_VARIABLE, outbound, store.as_deref() == Some("s3"));
+    let private_networks = reader.text("backup", "private_networks");
     let keys = keys(reader, env, store.as_deref().is_some_and(|store| store != "node"));
     let (keep, is_copy) = (reader.size("backup", "keep"), reader.flag("backup", "copy"));
     let archive_interval_ms = reader.number("backup", "archive_interval_ms")?;
+    let folder = file.parent().unwrap_or(Path::new(""));
     let (dir, data_dir) = (dir?, folder.join(data_dir?));
     let place = match bucket? {
-        Some(bucket) => BackupPlace::Bucket(Box::new(bucket)),
+        Some(bucket) => {
+            let choice = private_networks.filter(|choice| choice != "auto");
+            let guard = choice.map(|choice| TargetRules { private_networks: choice == "allow", section: "backup" });
+            BackupPlace::Bucket(Box::new(S3Settings { guard, ..bucket }))
+        }
         None if store.as_deref()? == "node" => BackupPlace::Node,
         None if dir.is_empty() => {
             reader.problem("backup.dir is empty: the store directory needs one that all nodes share");
@@ -46,6 +52,7 @@ pub fn backup(
         archive_interval_ms,
         archive_bytes: ARCHIVE_BYTES_MAX.min(raft?.log_bytes_max / 8),
         data_dir,
+        config_file: std::path::absolute(file).ok(),
         // Backups and drills stop well before the disk guard stops the shop.
         reserve_bytes: 2 * storage?.free_bytes_min,
         is_copy: is_copy?,

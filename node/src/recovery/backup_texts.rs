@@ -7,10 +7,7 @@ use agora_api::{
 use agora_backup::BackupSchedule;
 use agora_client::table::grouped;
 
-use crate::{
-    config::backup::KEY_VARIABLE,
-    terminal::output::{counted, or_dash},
-};
+use crate::terminal::output::{counted, or_dash};
 
 pub fn schedule_text(schedule: &BackupSchedule) -> String {
     let BackupSchedule { every_hours: hours, hour, keep_days: keep, drill_every_days: drill } = *schedule;
@@ -52,6 +49,9 @@ pub fn status_text(status: &BackupStatus) -> String {
     if let Some(drill) = status.last_drill.as_ref().filter(|drill| !drill.ok) {
         out += &drill_text(drill);
     }
+    if status.is_moving {
+        out += "the former store is not copied completely yet: keep it\n";
+    }
     for failure in &status.failures {
         out += &format!("{} fails: {}\n", failure.work, failure.problem);
     }
@@ -59,16 +59,16 @@ pub fn status_text(status: &BackupStatus) -> String {
     out
 }
 
-/// Returns the lines with which `agora run` says where its backups and their key are.
+/// Returns the lines with which `agora run` says where its backups are.
 pub fn place_text(config: &BackupConfig) -> String {
     let dir = config.dir.clone().unwrap_or_default();
     let place = match &config.place {
-        BackupPlace::Node => return "  backups   none: set backup.store in shop.toml\n".to_owned(),
+        BackupPlace::Node => return "  backups   none: connect a bucket under Backups in the console\n".to_owned(),
         BackupPlace::Bucket(settings) => format!("in the bucket {}", settings.bucket),
         BackupPlace::Directory => dir.display().to_string(),
     };
-    let key = if std::env::var_os(KEY_VARIABLE).is_some() { KEY_VARIABLE } else { "backup.key in shop.toml" };
-    format!("  backups   {place}\n            only {key} opens them: keep both on another machine\n")
+    let advice = if config.place == BackupPlace::Directory { "connect a bucket and save" } else { "save" };
+    format!("  backups   {place}\n            {advice} the recovery file under Backups in the console\n")
 }
 
 pub fn plan_text(plan: &RestorePlan) -> String {

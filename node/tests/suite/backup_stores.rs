@@ -36,7 +36,7 @@ fn different_stores_are_an_error_on_every_node_and_the_disk_of_the_data_a_warnin
     }
 
     let _second = start(&machines[1], "directory", &shared);
-    let warning = "same disk as the data of node 1, node 2";
+    let warning = "same disk as the data, and would be lost with it: connect a bucket";
     wait_for(warning, || matches!(run(&machines[1], COMMANDS[0]), (true, printed) if printed.contains(warning)));
     check(&machines[1], "config check --running --profile production", false, "warning: the backups are on");
 }

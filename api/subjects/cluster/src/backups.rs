@@ -5,10 +5,13 @@
 //! responses.
 
 mod audit;
+mod bucket_trial;
 pub(crate) mod feed_retention;
 mod feed_trimmer;
 mod jobs;
 mod list_sweeper;
+mod mover;
+mod opened;
 mod regions;
 mod rush;
 mod state;
@@ -39,8 +42,10 @@ use serde_json::Value;
 
 use self::state::{BackupTask, blocking, problem};
 pub use self::{
+    bucket_trial::try_bucket,
     jobs::{archive_before_stop, start},
-    state::{attach_feed_archive, is_backing_up, open_library},
+    opened::open_library,
+    state::{attach_feed_archive, backups_in_force, is_backing_up, set_backups},
     status::{BackupDrill, BackupStatus, RestorePlan, write_metrics},
 };
 pub(crate) use self::{regions::is_cut_off, store_checks::store_findings};
@@ -243,8 +248,9 @@ struct NewBackup {
 
 /// Returns the target of a node without a key, whose backups are plain snapshots.
 fn plain_target(call: &Call) -> Option<Arc<dyn BackupTarget>> {
-    match &call.api.config.backups.dir {
-        _ if !call.api.config.backups.keys.is_empty() => None,
+    let store = state::opened(&call.api);
+    match &store.config.dir {
+        _ if store.has_key() => None,
         Some(dir) => Some(Arc::new(BackupDirectory::new(dir))),
         None => Some(call.api.shop.cluster().own_backups()),
     }
@@ -263,7 +269,7 @@ async fn listed(call: &Call) -> ApiResult<Vec<ListedBackup>> {
 }
 
 async fn made(call: &Call, keep: Option<usize>) -> ApiResult<(ListedBackup, Vec<String>)> {
-    let configured = call.api.config.backups.keep;
+    let configured = state::opened(&call.api).config.keep;
     if let Some(target) = plain_target(call) {
         let made = call.api.shop.cluster().create_backup(target, keep.unwrap_or(configured)).await;
         return made.map(|(backup, deleted)| (plain(backup), deleted)).map_err(|error| refused(call, error));

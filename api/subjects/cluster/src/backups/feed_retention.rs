@@ -36,7 +36,7 @@ use tokio::time::Instant;
 use self::kind::FeedRetention;
 use super::{
     feed_trimmer::{FeedTrimmer, SERVICE, TrimProgress, settings},
-    state::{BackupTask, NodeBackups, blocking, problem},
+    state::{BackupTask, blocking, opened, problem},
 };
 
 const PATH: &str = "/api/v2/cluster/feed-retention";
@@ -183,7 +183,7 @@ async fn set(mut call: Call) -> ApiResult<Reply> {
         let mut check = Check::default();
         let span = check.read("/keep", text);
         keep = Some(check.done(span)?);
-        call.api.part::<NodeBackups>().library.store().map_err(problem)?;
+        opened(&call.api).library.store().map_err(problem)?;
     }
     let operation = DocumentOperation::Put(json_text(&FeedRetention { keep }));
     let written = write_unkeyed::<FeedRetention>(&call, Some(FeedRetention::KIND.only_id()), None, operation).await?;

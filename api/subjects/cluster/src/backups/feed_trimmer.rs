@@ -27,7 +27,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::{
     list_sweeper::ListSweeper,
-    state::{NodeBackups, problem},
+    state::{NodeBackups, opened, problem, with_each_store},
 };
 use crate::backups::feed_retention::kind::FeedRetention;
 
@@ -71,18 +71,22 @@ impl Drop for TrimLease<'_> {
 pub fn start(api: &ApiState) {
     let progress = Arc::clone(&api.part::<FeedTrimmer>().0);
     api.shop.serve_as_leader(SERVICE, Arc::new(move |_: &[u8], _: i64| serde_json::to_vec(&*progress.lock()).ok()));
-    let overview = Arc::clone(&api.part::<NodeBackups>().overview);
-    let seen = move |_: &[u8], _: i64| Some(overview.lock().head.as_ref()?.end.time_ms.to_be_bytes().to_vec());
+    let store = api.part::<NodeBackups>().store.subscribe();
+    let seen =
+        move |_: &[u8], _: i64| Some(store.borrow().overview.lock().head.as_ref()?.end.time_ms.to_be_bytes().to_vec());
     api.shop.serve_as_leader(HEAD_SERVICE, Arc::new(seen));
     let state = api.clone();
-    api.shop.start_job(SERVICE, move |job| follow(state.clone(), job));
+    api.shop.start_job(SERVICE, move |job| {
+        let job = Arc::new(job);
+        with_each_store(state.clone(), move |api| follow(api, Arc::clone(&job)))
+    });
 }
 
 pub fn settings(view: &ReadView) -> ApiResult<FeedRetention> {
     Ok(view.content(FeedRetention::KIND.only_id())?.unwrap_or_default())
 }
 
-async fn follow(api: ApiState, job: Job) -> JobResult {
+async fn follow(api: ApiState, job: Arc<Job>) -> JobResult {
     let lease = TrimLease(&api.part::<FeedTrimmer>().0);
     let mut watch = api.shop.watch_document(FeedRetention::KIND.only_id());
     let mut unproven_since_ms = Some(job.log_time_ms());
@@ -163,7 +167,7 @@ async fn is_right_store(api: &ApiState, since_ms: i64, now_ms: i64) -> ApiResult
             return Ok(true);
         }
     }
-    if others.is_empty() || now_ms.abs_diff(since_ms) < 4 * api.config.backups.archive_interval_ms {
+    if others.is_empty() || now_ms.abs_diff(since_ms) < 4 * opened(api).config.archive_interval_ms {
         return Ok(others.is_empty());
     }
     let advice = "no other node sees the leader's backup store: give all the same bucket, or mount the same backup.dir";
@@ -174,11 +178,12 @@ async fn is_right_store(api: &ApiState, since_ms: i64, now_ms: i64) -> ApiResult
 /// shop archives nothing there.
 fn logged_index(api: &ApiState) -> ApiResult<u64> {
     let backups = api.part::<NodeBackups>();
-    backups.library.store().map_err(problem)?;
+    let store = opened(api);
+    store.library.store().map_err(problem)?;
     if let Some(failure) = backups.failures.lock().get("archive") {
         return Err(Problem::new(Code::BackupRefused, failure.clone()));
     }
-    Ok(backups.overview.lock().own_head(api).map_or(0, |head| head.end.index))
+    Ok(store.overview.lock().own_head(api).map_or(0, |head| head.end.index))
 }
 
 /// Returns the log index after which a new leader would continue each active consumer, with its name.

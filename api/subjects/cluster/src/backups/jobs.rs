@@ -14,9 +14,14 @@ use tokio::time::{Instant, sleep, sleep_until, timeout};
 use super::{
     audit::record_restore,
     feed_trimmer,
+    mover::{follow_moves, leave},
+    opened::BackupOverview,
     regions::watch_promotions,
     rush::RushWatch,
-    state::{BackupOverview, BackupTask, BackupWorker, NodeBackups, blocking, interval, is_busy, refresh},
+    state::{
+        BackupTask, BackupWorker, NodeBackups, blocking, idle_without_store, interval, is_busy, opened, refresh,
+        start_store_job, with_each_store,
+    },
     store_checks::{self, newest_loss},
 };
 
@@ -41,18 +46,16 @@ pub fn start(api: &ApiState) {
     store_checks::start(api);
     let state = api.clone();
     api.shop.start_job("restore record", move |_| record_restore(state.clone()));
+    start_store_job(api, "backup status", watch);
+
+    let failures = Arc::clone(&api.part::<NodeBackups>().failures);
+    api.shop.serve_as_leader(SERVICE, Arc::new(move |_: &[u8], _: i64| serde_json::to_vec(&*failures.lock()).ok()));
+    start_store_job(api, "promotions", watch_promotions);
+    start_store_job(api, "backup moves", follow_moves);
     let state = api.clone();
-    api.shop.start_node_job("backup status", move || watch(state.clone()));
-    if api.part::<NodeBackups>().library.store().is_ok() {
-        let failures = Arc::clone(&api.part::<NodeBackups>().failures);
-        api.shop.serve_as_leader(SERVICE, Arc::new(move |_: &[u8], _: i64| serde_json::to_vec(&*failures.lock()).ok()));
-        let state = api.clone();
-        api.shop.start_node_job("promotions", move || watch_promotions(state.clone()));
-        let state = api.clone();
-        api.shop.start_job("log archive", move |_| archive(state.clone()));
-        let state = api.clone();
-        api.shop.start_job("backups", move |_| follow_schedule(state.clone()));
-    }
+    api.shop.start_job("log archive", move |_| with_each_store(state.clone(), archive));
+    let state = api.clone();
+    api.shop.start_job("backups", move |_| with_each_store(state.clone(), follow_schedule));
 }
 
 /// Keeps the metrics of every node current.
@@ -75,17 +78,21 @@ impl Drop for Leading<'_> {
 /// Returns whether pictures are left, or `None` while a new lineage waits for its turn, which is no failure.
 fn round(node: &BackupWorker) -> agora_backup::Result<Option<bool>> {
     let backups = node.api.part::<NodeBackups>();
-    let mut archiver = backups.archiver.lock();
+    leave(node)?;
+
+    let mut archiver = node.store.archiver.lock();
     let head = match archiver.round(node.library().store()?, node) {
         Err(ArchiveError::Predecessor) => return Ok(None),
         head => head?,
     };
-    backups.overview.lock().head = Some(head);
+    node.store.overview.lock().head = Some(head);
     backups.archived.notify_one();
     Ok(Some(archiver.has_more))
 }
 
 async fn archive(api: ApiState) -> JobResult {
+    idle_without_store(&api).await;
+
     let (leading, raft) = (Leading(api.part()), api.shop.cluster());
     loop {
         let due = Instant::now() + Archiver::period(interval(&api));
@@ -109,7 +116,7 @@ async fn archive(api: ApiState) -> JobResult {
 /// Archives the last writes of a leader, so that a cluster that was stopped in order loses none.
 pub fn archive_before_stop(api: &ApiState) -> BoxFuture<'_, ()> {
     Box::pin(async move {
-        if api.part::<NodeBackups>().library.store().is_ok() && api.leader() == Some(api.node) {
+        if opened(api).library.store().is_ok() && api.leader() == Some(api.node) {
             // After a failure, the next leader continues.
             let _ = timeout(STOP_TIMEOUT, blocking(api, BackupTask::Archiving, round)).await;
         }
@@ -117,6 +124,8 @@ pub fn archive_before_stop(api: &ApiState) -> BoxFuture<'_, ()> {
 }
 
 async fn follow_schedule(api: ApiState) -> JobResult {
+    idle_without_store(&api).await;
+
     let (backups, mut scheduler) = (api.part::<NodeBackups>(), BackupScheduler::default());
     loop {
         // A round may have claimed the store or found a gap. Without one, the retention must still run.
@@ -131,7 +140,8 @@ async fn follow_schedule(api: ApiState) -> JobResult {
 /// A former leader completes its backup, so that frequent elections cannot prevent all of them. Its
 /// successor waits for that.
 async fn is_under_way(api: &ApiState, overview: &BackupOverview) -> bool {
-    let (known, quiet_ms) = (overview.backups.clone(), api.config.backups.archive_interval_ms);
+    let known = overview.backups.clone();
+    let quiet_ms = opened(api).config.archive_interval_ms;
     let grows = move |node: &BackupWorker| node.library().store()?.has_growing_backup(&known, node.now_ms(), quiet_ms);
     // If the store fails, the backup reports it.
     is_busy(api, BackupTask::Writing) || blocking(api, BackupTask::Reading, grows).await.unwrap_or(false)
@@ -174,7 +184,8 @@ impl RetryPause {
 
 impl BackupScheduler {
     async fn step(&mut self, api: &ApiState, overview: &BackupOverview) {
-        let store = api.part::<NodeBackups>().library.store();
+        let opened = opened(api);
+        let store = opened.library.store();
         let (Ok(store), Some(head), Some(schedule)) = (store, overview.own_head(api), overview.schedule) else {
             return;
         };
@@ -199,6 +210,10 @@ impl BackupScheduler {
             }
             return;
         }
+        if overview.moves.iter().any(|one| one.delays_upkeep(now_ms)) {
+            return;
+        }
+
         let state = Some((schedule, last_ms, now_ms / DAY_MS));
         let prune = |node: &BackupWorker| node.library().store()?.prune(node, &|| node.pace());
         if self.retention.run(api, ("retention", BackupTask::Writing), (self.pruned != state).then_some(prune)).await {

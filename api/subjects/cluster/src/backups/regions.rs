@@ -8,7 +8,7 @@ use agora_backup::LiveShop;
 use agora_raft::{MemberStatus, Role};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::state::{BackupTask, blocking};
+use super::state::{BackupTask, blocking, idle_without_store, interval};
 
 /// Maximum interval between two searches for a promotion while a standby is silent.
 const SEARCH_INTERVAL: Duration = Duration::from_secs(3);
@@ -22,7 +22,10 @@ const SLACK_MS: u64 = 3_000;
 
 /// Fences this node when the store shows that its standby is the shop.
 pub async fn watch_promotions(api: ApiState) -> JobResult {
-    let (interval, mut due) = (Duration::from_millis(api.config.backups.archive_interval_ms), Instant::now());
+    idle_without_store(&api).await;
+
+    let interval = interval(&api);
+    let mut due = Instant::now();
     loop {
         let is_due = |member: &MemberStatus| !member.is_reached() || Instant::now() >= due;
         if api.status().members.iter().any(|member| member.role == Role::Learner && is_due(member)) {

@@ -7,8 +7,9 @@ use std::{
     time::{Duration, Instant},
 };
 
+use agora_actors::JobResult;
 use agora_api_base::{
-    config::{ApiConfig, BackupConfig, BackupPlace},
+    config::{ApiConfig, BackupConfig},
     parts::Part,
     response::{
         problem::{ApiResult, Code, Problem},
@@ -18,8 +19,8 @@ use agora_api_base::{
     state::ApiState,
 };
 use agora_backup::{
-    ArchiveError, ArchiveHead, Archiver, BackupCause, BackupLibrary, BackupSchedule, BackupStore, BucketStore,
-    DirectoryStore, DrillRecord, DrillReport, InheritedTail, ListedBackup, LiveShop, Result, StoreInventory,
+    ArchiveError, ArchiveHead, BackupCause, BackupLibrary, CurrentFeed, DrillReport, InheritedTail, ListedBackup,
+    LiveShop, Result,
 };
 use agora_raft::AppliedEntry;
 use agora_storage::Rows;
@@ -27,9 +28,11 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use tokio::{
     runtime::Handle,
-    sync::{Notify, Semaphore},
+    sync::{Notify, Semaphore, watch},
     time::timeout,
 };
+
+use super::opened::{BackupOverview, LastInventory, OpenedStore};
 
 /// Time for which long work runs between two rests.
 const SLICE: Duration = Duration::from_millis(2);
@@ -41,7 +44,7 @@ const IDLE: Duration = Duration::from_millis(200);
 /// Maximum time that work waits for other work of its kind.
 const TURN_TIMEOUT: Duration = Duration::from_secs(30);
 /// Maximum number of threads for each [`BackupTask`].
-const THREADS_MAX: [usize; 5] = [8, 1, 1, 1, 1];
+const THREADS_MAX: [usize; 6] = [8, 1, 1, 1, 1, 1];
 
 #[derive(Clone, Copy)]
 pub enum BackupTask {
@@ -50,15 +53,7 @@ pub enum BackupTask {
     Checking,
     Archiving,
     Listing,
-}
-
-/// The contents of the store, as this node has last read them.
-#[derive(Clone, Default)]
-pub struct BackupOverview {
-    pub backups: Vec<ListedBackup>,
-    pub head: Option<ArchiveHead>,
-    pub schedule: Option<BackupSchedule>,
-    pub drills: DrillRecord,
+    Moving,
 }
 
 impl BackupOverview {
@@ -81,35 +76,23 @@ impl BackupOverview {
     }
 }
 
-#[derive(Clone, Default)]
-pub struct LastInventory {
-    pub found: StoreInventory,
-    pub taken_ms: Option<i64>,
-    /// The end of the last attempt, also of one that has failed.
-    pub ended: Option<tokio::time::Instant>,
-    pub failure: Option<String>,
-}
-
 pub struct NodeBackups {
-    pub library: BackupLibrary,
-    pub archiver: Mutex<Archiver>,
+    pub store: watch::Sender<Arc<OpenedStore>>,
+    feed: Arc<CurrentFeed>,
     /// Notified after each round of the archive.
     pub archived: Notify,
-    pub overview: Arc<Mutex<BackupOverview>>,
-    pub inventory: Mutex<LastInventory>,
     /// The problem of each kind of work whose last attempt has failed.
     pub failures: Arc<Mutex<BTreeMap<String, String>>>,
-    turns: [Arc<Semaphore>; 5],
+    turns: [Arc<Semaphore>; 6],
 }
 
 impl Part for NodeBackups {
     fn new(config: &ApiConfig) -> Self {
+        let store = OpenedStore::new(config.backups.clone());
         Self {
-            library: open_library(&config.backups),
-            archiver: Mutex::new(Archiver::new(config.backups.archive_interval_ms, config.backups.data_dir.clone())),
+            feed: Arc::new(CurrentFeed::new(store.library.feed_store())),
+            store: watch::Sender::new(Arc::new(store)),
             archived: Notify::new(),
-            overview: Arc::default(),
-            inventory: Mutex::default(),
             failures: Arc::default(),
             turns: THREADS_MAX.map(|threads| Arc::new(Semaphore::new(threads))),
         }
@@ -131,12 +114,64 @@ impl NodeBackups {
     }
 }
 
+pub fn opened(api: &ApiState) -> Arc<OpenedStore> {
+    Arc::clone(&api.part::<NodeBackups>().store.borrow())
+}
+
+pub fn backups_in_force(api: &ApiState) -> BackupConfig {
+    opened(api).config.clone()
+}
+
+/// Applies the section `[backup]` to a running node. It waits for no store.
+pub fn set_backups(api: &ApiState, config: BackupConfig) {
+    let backups = api.part::<NodeBackups>();
+    let at_start = &api.config.backups;
+    let config = BackupConfig { data_dir: at_start.data_dir.clone(), is_copy: at_start.is_copy, ..config };
+    let present = opened(api);
+    if present.config == config {
+        return;
+    }
+
+    let next = present.successor(config);
+    backups.feed.replace(next.library.feed_store());
+    backups.store.send_replace(Arc::new(next));
+}
+
+/// Runs a job, and begins it again whenever the settings of the backups change.
+pub async fn with_each_store<F: Future<Output = JobResult>>(api: ApiState, job: impl Fn(ApiState) -> F) -> JobResult {
+    let mut changes = api.part::<NodeBackups>().store.subscribe();
+    loop {
+        let running = job(api.clone());
+        tokio::select! {
+            biased;
+            _ = changes.changed() => {}
+            result = running => return result,
+        }
+    }
+}
+
+/// Starts a job of every node, under [`with_each_store`].
+pub fn start_store_job<F>(api: &ApiState, name: &'static str, job: fn(ApiState) -> F)
+where
+    F: Future<Output = JobResult> + Send + 'static,
+{
+    let state = api.clone();
+    api.shop.start_node_job(name, move || with_each_store(state.clone(), job));
+}
+
+/// Never returns on a node without a store.
+pub async fn idle_without_store(api: &ApiState) {
+    if opened(api).library.store().is_err() {
+        std::future::pending::<()>().await;
+    }
+}
+
 pub fn interval(api: &ApiState) -> Duration {
-    Duration::from_millis(api.config.backups.archive_interval_ms)
+    Duration::from_millis(opened(api).config.archive_interval_ms)
 }
 
 pub fn last_inventory(api: &ApiState) -> LastInventory {
-    api.part::<NodeBackups>().inventory.lock().clone()
+    opened(api).inventory.lock().clone()
 }
 
 /// Whether this node writes or checks a backup.
@@ -151,19 +186,8 @@ pub fn is_busy(api: &ApiState, task: BackupTask) -> bool {
 /// Lets the node read archived events. A copy needs that too, although it starts no job.
 pub fn attach_feed_archive(api: &ApiState) {
     if api.config.backups.dir.is_some() {
-        api.shop.set_feed_archive(api.part::<NodeBackups>().library.feed_store());
+        api.shop.set_feed_archive(api.part::<NodeBackups>().feed.clone());
     }
-}
-
-/// Connects to nothing yet.
-pub fn open_library(config: &BackupConfig) -> BackupLibrary {
-    let (dir, reserve_bytes) = (config.dir.clone().unwrap_or_default(), config.reserve_bytes);
-    let store: Option<Arc<dyn BackupStore>> = match &config.place {
-        BackupPlace::Node => None,
-        BackupPlace::Directory => Some(Arc::new(DirectoryStore { dir: dir.clone(), reserve_bytes })),
-        BackupPlace::Bucket(settings) => Some(Arc::new(BucketStore::new(settings))),
-    };
-    BackupLibrary::new(dir, store, &config.keys, reserve_bytes)
 }
 
 pub fn problem(error: ArchiveError) -> Box<Problem> {
@@ -190,7 +214,7 @@ pub async fn blocking<T: Send + 'static>(
         return Err(Problem::new(Code::LimitExceeded, "this node is busy with a backup: try again when that is done"));
     };
     let written = Cell::new((api.shop.cluster().applied_index(), None));
-    let worker = BackupWorker { api: api.clone(), rested: Cell::new(Instant::now()), written };
+    let worker = BackupWorker { api: api.clone(), store: opened(api), rested: Cell::new(Instant::now()), written };
     let done = api.shop.run_blocking(move || {
         let _turn = turn;
         work(&worker)
@@ -205,6 +229,8 @@ pub async fn refresh(api: &ApiState) -> Option<BackupOverview> {
 /// The node, as a thread that may block uses it.
 pub struct BackupWorker {
     pub api: ApiState,
+    /// The store that was in force when the work began.
+    pub store: Arc<OpenedStore>,
     rested: Cell<Instant>,
     /// The applied index, and when it was last seen to change.
     written: Cell<(u64, Option<Instant>)>,
@@ -212,7 +238,7 @@ pub struct BackupWorker {
 
 impl BackupWorker {
     pub fn library(&self) -> &BackupLibrary {
-        &self.api.part::<NodeBackups>().library
+        &self.store.library
     }
 
     /// Leaves most of the time to the orders, while there are any.
@@ -223,6 +249,9 @@ impl BackupWorker {
         }
         if *self.api.stop.borrow() {
             return Err(ArchiveError::failed("the node is stopping: repeat the request on another one"));
+        }
+        if !opened(&self.api).is_same_place(&self.store) {
+            return Err(ArchiveError::failed("the backup store has changed: repeat the request"));
         }
         let applied = self.api.shop.cluster().applied_index();
         if applied != self.written.get().0 {
@@ -239,6 +268,7 @@ impl BackupWorker {
         let mut overview = BackupOverview { drills: self.library().drills()?, ..BackupOverview::default() };
         if let Ok(store) = self.library().store() {
             (overview.head, overview.schedule) = (store.head()?, Some(store.schedule()?));
+            overview.moves = store.moves()?;
             overview.backups = store.backups()?;
         } else {
             overview.backups = self.library().list()?;
@@ -247,7 +277,7 @@ impl BackupWorker {
         if overview.own_head(&self.api).is_some() {
             InheritedTail::remove(&self.api.config.backups.data_dir);
         }
-        self.api.part::<NodeBackups>().overview.lock().clone_from(&overview);
+        self.store.overview.lock().clone_from(&overview);
         Ok(overview)
     }
 
@@ -255,7 +285,7 @@ impl BackupWorker {
         self.api.shop.read_local().map_err(ArchiveError::failed)?;
         let made = self.library().create(self, cause, &|| self.pace())?;
         self.api.shop.cluster().counters().snapshots_built.one();
-        self.api.part::<NodeBackups>().overview.lock().backups.push(made.clone());
+        self.store.overview.lock().backups.push(made.clone());
         tracing::info!(backup = made.backup.name, bytes = made.backup.bytes, "backup written");
         Ok(made)
     }

@@ -18,10 +18,19 @@ use agora_api_base::{
         reply::Reply,
         schema::{about, string},
     },
+    shared::actor_view::ActorNames,
     state::ApiState,
 };
-use agora_backup::{BackupSchedule, DrillReport, LostWrites, RestorePoint, RestoreTarget, RevocationKind};
-use agora_domain::{AUDIT_LEVEL, people::Permission, time::Timestamp};
+use agora_backup::{
+    BackupSchedule, BucketStore, DrillReport, LostWrites, RestorePoint, RestoreTarget, RevocationKind, S3Addressing,
+    S3Settings,
+};
+use agora_domain::{
+    AUDIT_LEVEL,
+    bucket::{BucketAddressing, BucketTarget},
+    people::Permission,
+    time::Timestamp,
+};
 use futures_util::future::join;
 use http::Method;
 use schemars::JsonSchema;
@@ -31,7 +40,8 @@ use tokio::time::{Instant, timeout};
 use super::{
     audit,
     jobs::SERVICE,
-    state::{BackupOverview, BackupTask, NodeBackups, blocking, last_inventory, refresh},
+    opened::BackupOverview,
+    state::{BackupTask, NodeBackups, blocking, last_inventory, opened, refresh},
     store_checks::{has_error, store_findings},
 };
 use crate::{configuration::findings::ConfigFindingView, wire::HexText};
@@ -83,6 +93,10 @@ pub struct BackupStatus {
     /// `node` means files on each node, without a schedule and an archive.
     #[schemars(extend("enum" = ["node", "directory", "s3"]))]
     pub store: String,
+    /// Null unless the store is `s3`.
+    pub bucket: Option<BucketTarget>,
+    /// Whether a former store is still being copied into the bucket.
+    pub is_moving: bool,
     /// Identifies `backup.key`; null if there is none.
     pub key_id: Option<HexText<16>>,
     /// Whether this node is a copy from a backup, which is only read.
@@ -108,7 +122,7 @@ pub struct BackupStatus {
     pub failures: Vec<FailingWork>,
     /// When this node last compared the objects in the store with what the backups need.
     pub checked_at: Option<Timestamp>,
-    /// The checks of the store that fail. `backup_stores` and `backup_lost` are errors.
+    /// The checks of the store that fail. `backup_stores`, `backup_lost` and `backup_move` are errors.
     pub findings: Vec<ConfigFindingView>,
 }
 
@@ -159,6 +173,9 @@ pub struct RestorePlan {
     pub archived_at: Option<Timestamp>,
     /// The archived writes after the point.
     pub lost: LostWrites,
+    /// The configuration of the node that has responded, for `--config`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub config_file: Option<String>,
 }
 
 /// Returns the index and the time up to which the shop can be restored.
@@ -166,6 +183,18 @@ fn archived(api: &ApiState, overview: &BackupOverview) -> Option<(u64, i64)> {
     let inventory = last_inventory(api).found;
     let head = overview.own_head(api).filter(|head| inventory.is_restorable(head, &overview.backups))?;
     Some((head.end.index, head.end.time_ms.max(overview.last_backup_ms(api).unwrap_or(0))))
+}
+
+fn bucket_view(settings: &S3Settings) -> BucketTarget {
+    let S3Settings { region, bucket, prefix, key_id, .. } = settings.clone();
+    let addressing = match settings.addressing {
+        S3Addressing::Auto => BucketAddressing::Auto,
+        S3Addressing::Path => BucketAddressing::Path,
+        S3Addressing::Host => BucketAddressing::Host,
+    };
+    // An address in a file can contain a password.
+    let endpoint = Some(BucketStore::endpoint(settings)).filter(|url| !url.contains('@')).unwrap_or_default();
+    BucketTarget { endpoint, region, bucket, prefix, addressing, key_id }
 }
 
 fn drill_view(report: &DrillReport) -> BackupDrill {
@@ -193,6 +222,7 @@ impl RestorePlan {
             digest: point.digest.map(HexText::of),
             archived_at: lost.archived_ms.map(Timestamp::clamped),
             lost,
+            config_file: None,
         })
     }
 }
@@ -201,18 +231,20 @@ async fn status(call: Call) -> ApiResult<Reply> {
     let (api, backups) = (&call.api, call.api.part::<NodeBackups>());
     // A store that hangs leaves the last overview, and the jobs report it.
     let (_, findings) = join(timeout(STATUS_TIMEOUT, refresh(api)), store_findings(api)).await;
-    let (has_store, mut failures) = (backups.library.store().is_ok(), BTreeMap::<String, String>::new());
+    let opened = opened(api);
+    let has_store = opened.library.store().is_ok();
+    let mut failures = BTreeMap::<String, String>::new();
     if has_store && call.require_level(AUDIT_LEVEL).is_ok() {
         let reply = api.shop.ask_leader(SERVICE, &[], Instant::now() + STATUS_TIMEOUT).await;
         failures = serde_json::from_slice(&reply.unwrap_or_default()).unwrap_or_default();
     }
     failures.extend(backups.failures.lock().clone());
-    let overview = backups.overview.lock().clone();
+    let overview = opened.overview.lock().clone();
     let inventory = last_inventory(api);
     let mut usable = overview.backups.iter().filter(|one| inventory.found.is_usable(overview.head.as_ref(), one));
     let oldest = usable.find_map(|one| one.backup.header.as_ref().ok()).filter(|_| has_store);
     let (archived_index, archived_ms) = archived(api, &overview).unzip();
-    let store = match api.config.backups.place {
+    let store = match opened.config.place {
         BackupPlace::Node => "node",
         BackupPlace::Directory => "directory",
         BackupPlace::Bucket(_) => "s3",
@@ -220,7 +252,9 @@ async fn status(call: Call) -> ApiResult<Reply> {
 
     let view = BackupStatus {
         store: store.to_owned(),
-        key_id: backups.library.key_id().map(HexText::of),
+        bucket: opened.bucket().map(bucket_view),
+        is_moving: !overview.moves.is_empty() || opened.left.lock().is_some(),
+        key_id: opened.library.key_id().map(HexText::of),
         is_copy: api.config.backups.is_copy,
         schedule: overview.schedule,
         last_backup_at: overview.last_backup_ms(api).map(Timestamp::clamped),
@@ -299,12 +333,25 @@ async fn plan(call: Call) -> ApiResult<Reply> {
     let may_see_people = call.may(Permission::AuditRead) || call.may(Permission::ClusterWrite);
     view.lost.revocations.retain(|one| may_see_people && one.kind != RevocationKind::SignedOut);
     view.lost.revocations.truncate(REVOCATIONS_MAX);
+    // A restore is also planned when the rows cannot be read.
+    if let Ok(rows) = call.api.shop.read_local() {
+        let mut names = ActorNames::new(&rows, call.caller);
+        let mut name_of =
+            |id: &str| names.view(id.parse().ok()).ok().and_then(|one| one.actor_name.or(one.actor_label));
+        for one in &mut view.lost.revocations {
+            one.object_name = name_of(&one.object_id);
+            one.by_name = name_of(&one.by);
+        }
+    }
+
+    view.config_file = call.api.config.backups.config_file.as_ref().map(|file| file.display().to_string());
     Ok(Reply::json(Success::Ok, &view))
 }
 
 pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     let backups = api.part::<NodeBackups>();
-    let overview = backups.overview.lock();
+    let store = opened(api);
+    let overview = store.overview.lock().clone();
     let drill = overview.drills.last_good.as_ref();
     for (name, what, time_ms) in [
         ("backup", "the newest backup", overview.last_backup_ms(api)),
@@ -317,7 +364,7 @@ pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     let schedule = overview.schedule.unwrap_or_default();
     for (name, what, seconds) in [
         ("backup", "backups", schedule.every_hours.unsigned_abs() * 3_600),
-        ("backup_archive", "rounds of the archive", api.config.backups.archive_interval_ms / 1_000),
+        ("backup_archive", "rounds of the archive", store.config.archive_interval_ms / 1_000),
         ("backup_drill", "drills, or 0", schedule.drill_every_days.unsigned_abs() * 86_400),
     ] {
         page.gauge(&format!("agora_{name}_interval_seconds"), &format!("Planned time between {what}."), seconds);

@@ -4,26 +4,28 @@
 use std::{
     os::unix::fs::MetadataExt,
     path::{Path, absolute},
-    sync::Arc,
+    sync::{Arc, atomic::Ordering},
     time::Duration,
 };
 
 use agora_actors::JobResult;
 use agora_api_base::{
-    config::{ApiConfig, BackupConfig, BackupPlace},
-    parts::Part,
+    config::{BackupConfig, BackupPlace},
+    recovery::NodeRecovery,
     state::ApiState,
 };
-use agora_backup::{Archiver, BackupLoss};
+use agora_backup::{Archiver, BackupLoss, StoreMove};
 use agora_domain::{AUDIT_LEVEL, document::TERMS_LEVEL};
 use futures_util::future::{join, join_all};
-use parking_lot::Mutex;
-use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{
     feed_trimmer::head_seen_by,
-    state::{BackupOverview, BackupTask, BackupWorker, LastInventory, NodeBackups, blocking, interval, last_inventory},
+    opened::{BackupOverview, LastInventory, StoreReport},
+    state::{
+        BackupTask, BackupWorker, NodeBackups, blocking, idle_without_store, interval, last_inventory, opened,
+        start_store_job,
+    },
 };
 use crate::configuration::findings::ConfigFinding;
 
@@ -39,41 +41,21 @@ const INVENTORY_INTERVALS: u32 = 5;
 /// size gets about three requests a minute.
 const PAUSE_PER_OBJECT: Duration = Duration::from_millis(20);
 
-#[derive(Clone, Copy, Default, Serialize, Deserialize)]
-#[serde(default)]
-struct StoreReport {
-    has_store: bool,
-    is_on_data_disk: bool,
-    differs_from_leader: bool,
-}
-
-struct StoreChecks {
-    report: Arc<Mutex<StoreReport>>,
-}
-
-impl Part for StoreChecks {
-    fn new(config: &ApiConfig) -> Self {
-        let has_store = !matches!(config.backups.place, BackupPlace::Node);
-        let report = StoreReport { has_store, ..StoreReport::default() };
-        Self { report: Arc::new(Mutex::new(report)) }
-    }
-}
-
 fn own_report(api: &ApiState) -> StoreReport {
-    *api.part::<StoreChecks>().report.lock()
+    opened(api).report.lock().clone()
 }
 
 pub fn start(api: &ApiState) {
-    let report = Arc::clone(&api.part::<StoreChecks>().report);
-    api.shop.serve_as_leader(SERVICE, Arc::new(move |_: &[u8], _: i64| serde_json::to_vec(&*report.lock()).ok()));
+    let store = api.part::<NodeBackups>().store.subscribe();
+    let report = move |_: &[u8], _: i64| serde_json::to_vec(&*store.borrow().report.lock()).ok();
+    api.shop.serve_as_leader(SERVICE, Arc::new(report));
 
-    if own_report(api).has_store {
-        let state = api.clone();
-        api.shop.start_node_job("backup checks", move || watch(state.clone()));
-    }
+    start_store_job(api, "backup checks", watch);
 }
 
 async fn watch(api: ApiState) -> JobResult {
+    idle_without_store(&api).await;
+
     let period = Archiver::period(interval(&api));
     loop {
         let is_compared = check(&api, interval(&api) * INVENTORY_INTERVALS).await;
@@ -106,11 +88,11 @@ async fn check(api: &ApiState, inventory_age_max: Duration) -> bool {
 fn compare_heads(node: &BackupWorker, leaders_ms: i64) -> agora_backup::Result<()> {
     let api = &node.api;
     // Allows for the cache of a file server, and for a late write of a former leader.
-    let oldest_ms = leaders_ms - api.config.backups.archive_interval_ms.cast_signed();
+    let oldest_ms = leaders_ms - node.store.config.archive_interval_ms.cast_signed();
     let is_leader = api.leader() == Some(api.node);
 
     let differs = !is_leader && node.library().store()?.head()?.is_none_or(|head| head.end.time_ms < oldest_ms);
-    api.part::<StoreChecks>().report.lock().differs_from_leader = differs;
+    node.store.report.lock().differs_from_leader = differs;
     Ok(())
 }
 
@@ -122,8 +104,9 @@ fn take_inventory(node: &BackupWorker, age_max: Duration) {
         return;
     }
 
-    let is_on_data_disk = is_on_data_disk(&api.config.backups);
-    api.part::<StoreChecks>().report.lock().is_on_data_disk = is_on_data_disk;
+    let is_on_data_disk = is_on_data_disk(&node.store.config);
+    node.store.report.lock().is_on_data_disk = is_on_data_disk;
+    api.part::<NodeRecovery>().is_on_data_disk.store(is_on_data_disk, Ordering::Relaxed);
 
     let taken_ms = Some(api.shop.wall_ms());
     let found = node.library().store().and_then(|store| {
@@ -133,7 +116,7 @@ fn take_inventory(node: &BackupWorker, age_max: Duration) {
     });
 
     let ended = Some(Instant::now());
-    *api.part::<NodeBackups>().inventory.lock() = match found {
+    *node.store.inventory.lock() = match found {
         Ok(found) => LastInventory { found, taken_ms, ended, failure: None },
         Err(error) => LastInventory { ended, failure: Some(error.to_string()), ..last },
     };
@@ -155,7 +138,8 @@ pub fn newest_loss<'a>(api: &ApiState, overview: &'a BackupOverview) -> Option<(
 
 /// Whether this node's own checks have found an error.
 pub fn has_error(api: &ApiState, overview: &BackupOverview) -> bool {
-    own_report(api).differs_from_leader || newest_loss(api, overview).is_some()
+    let report = own_report(api);
+    report.differs_from_leader || report.move_failure.is_some() || newest_loss(api, overview).is_some()
 }
 
 /// Repeats this node's checks as far as their cost allows, and adds the results of the other members.
@@ -169,7 +153,8 @@ pub async fn store_findings(api: &ApiState) -> Vec<ConfigFinding> {
     reports.push((api.node, own_report(api)));
     reports.sort_by_key(|(node, _)| *node);
 
-    let mut findings = [of_losses(api), of_places(&reports)].concat();
+    let mut findings = [of_losses(api), of_places(&reports), of_moves(api, &reports)].concat();
+    findings.extend(crate::recovery_file::finding(api));
     let is_recent = last_inventory(api).ended.is_some_and(|ended| ended.elapsed() < interval(api));
     if checked.is_err() && !is_recent {
         let text = "the backup store is still being checked, so a recent loss is not shown: ask again";
@@ -201,24 +186,34 @@ fn of_places(reports: &[(u64, StoreReport)]) -> Vec<ConfigFinding> {
     });
     let different = nodes(|report| report.differs_from_leader).map(|nodes| {
         format!(
-            "the backup store of {nodes} is not the leader's, so a restore from it would lack orders: give all nodes \
-             the same bucket and prefix, or mount the same backup.dir"
+            "the backup store of {nodes} is not the leader's, so a restore from it would lack orders: connect a \
+             bucket under Backups in the console, or give all nodes the same [backup] and mount the same backup.dir"
         )
     });
-    let beside_data = nodes(|report| report.is_on_data_disk).map(|nodes| {
-        format!(
-            "the backups are on the same disk as the data of {nodes}, and would be lost with it: set backup.store to \
-             s3, or mount another disk at backup.dir, and keep a copy of backup.key elsewhere"
-        )
-    });
+    // It names no node, because `doctor` merges only equal texts, and nodes may reach different members.
+    let beside_data = reports.iter().any(|(_, report)| report.is_on_data_disk).then_some(
+        "the backups are on the same disk as the data, and would be lost with it: connect a bucket under Backups in \
+         the console, or mount another disk at backup.dir on every host",
+    );
 
     let errors =
         lacking.into_iter().chain(different).map(|text| ConfigFinding::new(ConfigFinding::BACKUP_STORES, text));
     errors.chain(beside_data.map(|text| ConfigFinding::new(ConfigFinding::BACKUP_DISK, text))).collect()
 }
 
+fn of_moves(api: &ApiState, reports: &[(u64, StoreReport)]) -> Vec<ConfigFinding> {
+    let failures = reports.iter().filter_map(|(node, report)| {
+        Some(format!("node {node} cannot copy the former store into the bucket: {}", report.move_failure.as_ref()?))
+    });
+
+    let moves = opened(api).overview.lock().moves.clone();
+    let absent = moves.iter().filter_map(StoreMove::node).filter(|id| reports.iter().all(|(node, _)| node != id));
+    let absent = absent.map(|node| format!("node {node} has yet to copy its backups into the bucket: start it"));
+    failures.chain(absent).map(|text| ConfigFinding::new(ConfigFinding::BACKUP_MOVE, text)).collect()
+}
+
 fn of_losses(api: &ApiState) -> Vec<ConfigFinding> {
-    let overview = api.part::<NodeBackups>().overview.lock().clone();
+    let overview = opened(api).overview.lock().clone();
     let inventory = last_inventory(api);
     let mut findings = Vec::new();
 

@@ -48,8 +48,11 @@ impl ConfigFinding {
     pub(crate) const SHARED_DIFFERS: &str = "shared_differs";
     pub(crate) const BACKUP_STORES: &str = "backup_stores";
     pub(crate) const BACKUP_LOST: &str = "backup_lost";
+    pub(crate) const BACKUP_MOVE: &str = "backup_move";
     pub(crate) const BACKUP_DISK: &str = "backup_disk";
     pub(crate) const BACKUP_HISTORY: &str = "backup_history";
+    pub(crate) const RECOVERY_FILE: &str = "recovery_file";
+    pub(crate) const RECOVERY_FILE_OUTDATED: &str = "recovery_file_outdated";
 
     pub fn new(check: &str, message: impl Into<String>) -> Self {
         Self { check: check.to_owned(), message: message.into() }
@@ -57,8 +60,18 @@ impl ConfigFinding {
 
     pub fn is_error(&self, is_production: bool) -> bool {
         match self.check.as_str() {
-            Self::FILE | Self::BACKUP_STORES | Self::BACKUP_LOST => true,
-            Self::ADVICE | Self::PROXY | Self::BACKUP_DISK | Self::BACKUP_HISTORY => false,
+            Self::FILE
+            | Self::SHARED_IGNORED
+            | Self::BACKUP_STORES
+            | Self::BACKUP_LOST
+            | Self::RECOVERY_FILE_OUTDATED
+            | Self::BACKUP_MOVE => true,
+            Self::ADVICE
+            | Self::SHARED_DIFFERS
+            | Self::PROXY
+            | Self::BACKUP_DISK
+            | Self::BACKUP_HISTORY
+            | Self::RECOVERY_FILE => false,
             _ => is_production,
         }
     }
@@ -96,7 +109,7 @@ fn of_rows(api: &ApiState, view: &ReadView) -> ApiResult<Vec<ConfigFinding>> {
         (
             !settings_in(view, &api.shop)?.public_url.is_some_and(|url| url.starts_with("https://")),
             "public_url",
-            "the shop has no address with https://: set public_url in its settings",
+            "the shop has no address with https://: start it with --domain, or set public_url in its settings",
         ),
         (
             has_first_password(api, view)?,
