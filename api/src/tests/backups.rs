@@ -9,7 +9,7 @@ use super::*;
 
 const BACKUPS: &str = "/api/v2/cluster/backups";
 
-async fn shop(dir: &Path, place: BackupPlace, keys: Vec<[u8; 32]>) -> Bench {
+pub(super) async fn shop(dir: &Path, place: BackupPlace, keys: Vec<[u8; 32]>) -> Bench {
     Bench::with(config(dir, place, keys)).await
 }
 
@@ -20,7 +20,7 @@ pub(super) fn config(dir: &Path, place: BackupPlace, keys: Vec<[u8; 32]>) -> Api
 }
 
 /// Waits until everything that is applied can be restored, and returns its index.
-async fn archived(bench: &Bench) -> u64 {
+pub(super) async fn archived(bench: &Bench) -> u64 {
     let status = bench.send(get("/api/v2/cluster/status")).await.expect(200);
     let index = status["applied_index"].as_u64().unwrap();
     for _ in 0..1_200 {

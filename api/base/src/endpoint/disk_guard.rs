@@ -50,6 +50,7 @@ impl Endpoint {
         let continues = self.method == Method::GET
             || matches!(self.access, Access::Admin | Access::SignIn)
             || self.path.starts_with("/api/v2/auth/")
+            || self.path.starts_with("/api/v2/cluster/")
             || CONTINUING.contains(&self.path);
         !continues || self.path == "/api/v2/auth/register"
     }
