@@ -6,6 +6,7 @@ import { ago, fromShopTime, number, time, zone } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { may } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
+import { actorKind } from '../components/actor.js';
 import { Copy, Icon, Time } from '../components/basic.js';
 import { useWrite } from '../components/edit.js';
 import { Text } from '../components/fields.js';
@@ -13,6 +14,8 @@ import { FormDialog } from '../components/dialog-form.js';
 import { Confirm, Item, Menu } from '../components/overlay.js';
 import { Card, Figure, Page, Pairs, UnloadedCard } from '../components/page.js';
 import { Banner, Fault, Loading, Reason } from '../components/state.js';
+import { BucketCard } from './backups/bucket.js';
+import RecoveryFile from './backups/recovery.js';
 import { Findings } from './configuration.js';
 import { FeedRetentionCard } from './feed-retention.js';
 
@@ -49,7 +52,8 @@ export default function Backups() {
       title=${t('Backups')}
       call=${{ path: '/cluster/backup-status' }}
       note=${
-        !may('cluster:write') && t('Changes here need the role Cluster administrator. An owner adds such a member under Staff.')
+        !may('cluster:write') &&
+        t('Schedule, drills and downloads need the role Cluster administrator. An owner adds such a member under Staff.')
       }
       actions=${
         may('cluster:write') && html`
@@ -87,6 +91,8 @@ export default function Backups() {
           note=${drill && t('Restored and checked in {n} s', { n: Math.ceil(drill.duration_ms / 1000) })}
         />
       </div>
+      <${BucketCard} status=${status} />
+      ${!status.is_copy && html`<${RecoveryFile} />`}
       ${status.schedule && html`
         <div class="beside">
           <${Plan} />
@@ -124,15 +130,11 @@ function Warnings({ status }) {
       <${Banner}
         tone="warn"
         text=${t('Backups are not encrypted and have no pictures.')}
-        detail=${t('Set {key} in the configuration of each node.', { key: 'backup.key' })}
+        detail=${t('Connect a bucket under Backups.')}
       />
     `}
     ${status.store === 'node' && html`
-      <${Banner}
-        tone="warn"
-        text=${t('The shop does not back itself up.')}
-        detail=${t('Set {key} in the configuration of each node.', { key: 'backup.store' })}
-      />
+      <${Banner} tone="warn" text=${t('The shop does not back itself up.')} detail=${t('Connect a bucket under Backups.')} />
     `}
     <${Findings} findings=${status.findings ?? []} />
     ${status.failures.map(({ work, problem }) => html`
@@ -188,6 +190,7 @@ function ScheduleCard({ schedule }) {
 function Revocations({ all }) {
   const labels = {
     KEY_DELETED: t('Deleted'),
+    CONNECTION_DELETED: t('Deleted'),
     IDENTITY_REMOVED: t('Deleted'),
     DISABLED: t('Disabled'),
     PASSWORD_CHANGED: t('Password changed'),
@@ -200,11 +203,22 @@ function Revocations({ all }) {
 
   return html`
     ${shown.map(one => html`
-      <p class="small">${labels[one.kind]} · <span class="mono">${one.object_id}</span> · <${Time} at=${one.at} /></p>
+      <div class="small">
+        <p>
+          ${[labels[one.kind], one.object_name].filter(Boolean).join(' · ')} <span class="pre dim">${one.object_id}</span>
+        </p>
+        <p class="dim">
+          <${Time} at=${one.at} /> · ${t('by {name}', { name: one.by_name ?? actorKind(one.by)[0] })}${' '}
+          <span class="pre">${one.by}</span>
+        </p>
+      </div>
     `)}
     ${all.length > shown.length && html`<p class="small dim">${t('and {n} more', { n: all.length - shown.length })}</p>`}
   `;
 }
+
+/** @param {string} text */
+const shellWord = text => (/^[\w./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
 function Plan() {
   const [wanted, setWanted] = useState('');
@@ -217,7 +231,12 @@ function Plan() {
   const lost = (/** @type {number} */ count) => `${number(count)}${plan?.lost.is_complete ? '' : '+'}`;
   // A node of release 0.8 lists none.
   const revocations = plan?.lost.revocations ?? [];
-  const command = `agora backup restore ${plan?.backup} --to ${plan?.index} --config /etc/agora/node.toml`;
+  const file = shellWord(plan?.config_file ?? '/etc/agora/node.toml');
+  const isService = plan?.config_file === '/etc/agora/node.toml';
+  const hasRecoveryFile = useResource(isService && '/cluster/recovery-file').data?.status === 'SAVED';
+  const command = hasRecoveryFile
+    ? `sudo agora restore agora-recovery*.txt --replace --to ${plan?.index}`
+    : `agora backup restore ${plan?.backup} --to ${plan?.index} --config ${file}`;
   return html`
     <${Card} title=${t('Return to an earlier time')}>
       <div class="stack">
@@ -235,10 +254,10 @@ function Plan() {
         </div>
         <${Failure} of=${problem} />
         ${plan && html`
+          <${Pairs} end of=${[[t('Restored state'), time(plan.time, { dateStyle: 'medium', timeStyle: 'medium' })]]} />
           <${Pairs}
             end
             of=${[
-              [t('Restored state'), time(plan.time, { dateStyle: 'medium', timeStyle: 'medium' })],
               [t('Orders lost'), lost(plan.lost.orders)],
               [t('Payments lost'), lost(plan.lost.payments)],
               [t('All changes lost'), lost(plan.lost.writes)],

@@ -1,7 +1,7 @@
 // From `agora run` to a paid order. Each test has an empty shop of its own.
 
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -11,6 +11,8 @@ import { createInterface } from 'node:readline';
 import { test } from 'node:test';
 import { readTexts } from '../tools/sources.mjs';
 import { PHONE, assertAccessible, context, dialog, newProfile, open, page, said, visit } from './browser.mjs';
+import { fillBucket, startBucket } from './bucket.mjs';
+import { expectFailures, fill, see } from './buyer.mjs';
 
 const INPUTS_MAX = 25;
 const options = { skip: !process.env.AGORA_NODE && 'set AGORA_NODE to the program', timeout: 120_000 };
@@ -22,12 +24,13 @@ const isFree = port =>
     server.listen(port, '127.0.0.1', () => server.close(() => done(true)));
   });
 
+const newFolder = () => mkdtempSync(join(tmpdir(), 'agora-first-sale-'));
+
 /** Runs the command until the end of a test, and returns the link that it prints. */
-async function runShop(running) {
+async function runShop(running, dir = newFolder()) {
   // Below the ports of outgoing connections. The node also takes the next one.
   let port = 32_000;
   while (!(await isFree(port)) || !(await isFree(port + 1))) assert.ok((port += 2) < 32_766, 'no free port');
-  const dir = mkdtempSync(join(tmpdir(), 'agora-first-sale-'));
   const node = spawn(process.env.AGORA_NODE, ['run', '--dir', dir, '--http-port', port], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
@@ -215,7 +218,7 @@ test(
     await page.getByLabel('Buyers pay by').selectOption('');
     await assertAccessible('/welcome');
     await press('Set up shop');
-    await page.getByText('0 of 15 done').waitFor();
+    await page.getByText('0 of 16 done').waitFor();
     assert.ok(await page.getByRole('button', { name: 'Open the shop' }).isDisabled());
     await assertAccessible('the checklist');
 
@@ -263,3 +266,36 @@ test(
     assert.equal(await preview.locator('.gate').count(), 0);
   },
 );
+
+test('the owner connects a bucket on a phone, and replaces its key', options, async running => {
+  const dir = newFolder();
+  const link = await runShop(running, dir);
+  let status = 403;
+  const endpoint = await startBucket(running, () => status);
+  const press = name => page.getByRole('button', { name, exact: true }).click();
+  await visit({ ...PHONE, bypassCSP: true }, '', link.origin);
+  await becomeOwner(link);
+  await page.getByRole('button', { name: 'Set up shop' }).waitFor();
+
+  await open('/backups');
+  await press('Connect a bucket');
+  await fillBucket(endpoint);
+  await press('Test and save');
+  await dialog().getByText('agora config set backup.private_networks=allow').first().waitFor();
+  await assertAccessible('the refused bucket');
+
+  const config = join(dir, 'shop.toml');
+  execFileSync(process.env.AGORA_NODE, ['config', 'set', 'backup.private_networks=allow', '--config', config]);
+  await press('Test and save');
+  await dialog().getByText('Give the key s3:PutObject').first().waitFor();
+  expectFailures(/400/);
+
+  status = 200;
+  await press('Test and save');
+  await press('Change bucket or key');
+  await fill('Access key ID', 'second-key');
+  await fill('Secret access key', 'another one');
+  await press('Test and save');
+  await see('second-key');
+  assert.equal(await page.getByText('same disk as the data').count(), 0);
+});

@@ -1,31 +1,13 @@
 // Data leaves the shop: a sink that first fails, a Parquet file, and a key that sees a part of the sales.
 
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import { createServer } from 'node:http';
 import { test } from 'node:test';
 import { assertAccessible, dialog, open, page, signIn, trouble, visit } from './browser.mjs';
+import { fillBucket, startBucket } from './bucket.mjs';
 import { expectFailures, fill, press, see } from './buyer.mjs';
 import { api, run, signInApi } from './shop.mjs';
 
 const confirm = name => dialog().getByRole('button', { name, exact: true }).click();
-
-/** Returns the endpoint of a bucket that answers with `status()`. */
-async function startBucket(context, status) {
-  const bucket = createServer((request, response) => {
-    request.resume().on('end', () => response.writeHead(status(), { etag: '"1"', connection: 'close' }).end());
-  }).listen(0, '127.0.0.1');
-  context.after(() => bucket.close());
-  await once(bucket, 'listening');
-  return `http://127.0.0.1:${bucket.address().port}`;
-}
-
-async function fillBucket(endpoint) {
-  await fill('Endpoint', endpoint);
-  await fill('Bucket', 'lake');
-  await fill('Access key ID', 'shop');
-  await fill('Secret access key', 'not a real key');
-}
 
 test('a new sink is checked at once, and keeps its secret when it is edited', async context => {
   let status = 403;

@@ -24,23 +24,26 @@ export const SecretField = ({ isStored, ...more }) => html`
   />
 `;
 
-/** The bucket at `s3`, and its `secret`. @param {{ field: import('../../components/form.js').Binder, isStored?: boolean }} props */
-export const BucketFields = ({ field, isStored }) => html`
+/**
+ * The bucket whose fields begin with `at`, and its `secret`.
+ * @param {{ field: import('../../components/form.js').Binder, isStored?: boolean, at?: string, keyHelp?: string }} props
+ */
+export const BucketFields = ({ field, isStored, at = 's3/', keyHelp = t('The key needs s3:PutObject.') }) => html`
   <${Text}
-    ...${field('s3/endpoint', t('Endpoint'))}
+    ...${field(`${at}endpoint`, t('Endpoint'))}
     ...${VERBATIM}
     type="url"
     placeholder="https://s3.eu-west-1.amazonaws.com"
     help=${t('Of Amazon S3 or a compatible service, without the bucket.')}
   />
   <div class="inputs halves">
-    <${Text} ...${field('s3/bucket', t('Bucket'))} ...${VERBATIM} />
-    <${Text} ...${field('s3/region', t('Region of the bucket'))} ...${VERBATIM} />
-    <${Text} ...${field('s3/key_id', t('Access key ID'))} ...${VERBATIM} help=${t('The key needs s3:PutObject.')} />
+    <${Text} ...${field(`${at}bucket`, t('Bucket'))} ...${VERBATIM} />
+    <${Text} ...${field(`${at}region`, t('Region of the bucket'))} ...${VERBATIM} />
+    <${Text} ...${field(`${at}key_id`, t('Access key ID'))} ...${VERBATIM} help=${keyHelp} />
     <${SecretField} ...${field('secret', t('Secret access key'))} isStored=${isStored} />
-    <${Text} ...${field('s3/prefix', t('Prefix of the files'))} ...${VERBATIM} placeholder="agora/" />
+    <${Text} ...${field(`${at}prefix`, t('Prefix of the files'))} ...${VERBATIM} placeholder="agora/" />
     <${Select}
-      ...${field('s3/addressing', t('Place of the bucket’s name'))}
+      ...${field(`${at}addressing`, t('Place of the bucket’s name'))}
       options=${[
         ['AUTO', t('Automatic')],
         ['PATH', t('In the path')],
