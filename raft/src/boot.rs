@@ -163,6 +163,7 @@ pub(crate) async fn boot<A: Apply>(
         seen: seen.clone(),
         is_first_member,
         lone_lineage: first_start::lone_lineage(&boot),
+        superseded: config.superseded,
         fatal: fatal.clone(),
     });
     let keys = PeerKeys::default();

@@ -135,6 +135,8 @@ pub struct RaftConfig {
     /// Time for which the only founding member listens for former peers before it creates the
     /// cluster, in milliseconds.
     pub founder_listen_ms: u64,
+    /// The lineage that the restore of this node has ended. Its nodes are fenced when they connect.
+    pub superseded: Option<u128>,
 }
 
 impl Default for RaftConfig {
@@ -171,6 +173,7 @@ impl Default for RaftConfig {
             transfer_timeout_ms: 3_000,
             rebuild_timeout_ms: 30_000,
             founder_listen_ms: 0,
+            superseded: None,
         }
     }
 }

@@ -11,6 +11,7 @@ use tokio::time::Instant;
 use crate::error::Fatal;
 use crate::fencing::{FENCED, succeeds};
 use crate::log_store::LogHandle;
+use crate::status::REMOVED;
 use crate::transport::Lane;
 use crate::transport::hello::{Hello, PeerGate};
 use crate::types::MembershipRecord;
@@ -98,6 +99,8 @@ pub(crate) struct NodeGate {
     pub(crate) is_first_member: bool,
     /// The lineage in its configuration, if that names no other founding member.
     pub(crate) lone_lineage: Option<u128>,
+    /// See [`crate::RaftConfig::superseded`].
+    pub(crate) superseded: Option<u128>,
     pub(crate) fatal: Fatal,
 }
 
@@ -148,7 +151,7 @@ impl PeerGate for NodeGate {
         let (members, committed) = self.seen.members();
         let removed = members.used_ids.contains(&hello.node) && !members.nodes.contains_key(&hello.node);
         if removed {
-            return Err(format!("node {} was removed from the cluster: join under a new id", hello.node));
+            return Err(format!("node {} {REMOVED}", hello.node));
         }
         let is_voter = members.configs.iter().any(|config| config.contains(&hello.node));
         if is_voter && hello.last_log.index == 0 {
@@ -167,6 +170,11 @@ impl PeerGate for NodeGate {
     }
 
     fn admit_dialler(&self, hello: &Hello) -> Result<(), String> {
+        // No node dials a copy of its shop, because that has no member's address.
+        if self.superseded == Some(hello.lineage) {
+            return Err(FENCED.to_owned());
+        }
+
         let own = self.who.node();
         let is_meant = hello.cluster == self.who.cluster() && hello.to == own && hello.node != own;
         // The lineage of an emptied node is that of its file, even if the shop was restored since.
@@ -258,8 +266,21 @@ mod tests {
             seen: Arc::new(Alone),
             is_first_member: false,
             lone_lineage: None,
+            superseded: None,
             fatal: Fatal::new(),
         }
+    }
+
+    #[test]
+    fn a_restored_node_fences_only_superseded_nodes_that_dial_it() {
+        let restored = NodeGate { superseded: Some(7), ..gate(8) };
+        let hello = |lineage, node| Hello { node, ..gate(lineage).hello(1, Lane::Control) };
+        let fenced = Err(FENCED.to_owned());
+
+        assert_eq!(restored.admit_dialler(&hello(7, 2)), fenced);
+        assert_ne!(restored.admit(&hello(7, 2)), fenced);
+        assert_ne!(restored.admit_dialler(&hello(6, 2)), fenced);
+        assert_eq!(restored.admit_dialler(&hello(8, 2)), Ok(()));
     }
 
     /// The other node has a longer log and a later term, and no node remembers an earlier state of

@@ -95,5 +95,5 @@ pub use crate::lineage::{Restore, RestoreId, log_end, lost_seconds, read_log, su
 pub use crate::node::RaftNode;
 pub use crate::peer_service::PeerService;
 pub use crate::stages::{STAGE_BUCKETS, StageHistogram, Stages};
-pub use crate::status::{CheckpointReport, Health, MemberStatus, NodeReport, Role, Status};
+pub use crate::status::{CheckpointReport, Health, LAG_MAX, MemberStatus, NodeReport, Role, Status};
 pub use crate::world::{BoxFuture, Clock, Exec, Net, NetListener, NetStream, Random, TcpNet, World};

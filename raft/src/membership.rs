@@ -229,6 +229,40 @@ async fn promote(core: &Core, node: u64) -> Result<(), Refusal> {
     finish(result.map(|_| ()))
 }
 
+/// Replaces the voters `before` by those `after` in one change, on the leader only. New voters must
+/// respond, and those that leave must not.
+pub(crate) async fn change_voters(
+    core: &Core,
+    before: BTreeSet<u64>,
+    after: BTreeSet<u64>,
+) -> Result<(), MembershipError> {
+    let work = async {
+        let _one = core.changing.lock().await;
+        // Pings of dead nodes take long, so the others follow them.
+        let has_returned = !answering(core, &(&before - &after)).await.is_empty();
+        let alive = answering(core, &after).await;
+        let is_unchanged = metrics(&core.raft).membership_config.membership().get_joint_config().iter().eq([&before]);
+        if has_returned || !is_unchanged {
+            return Err(MembershipError::InProgress.into());
+        }
+        if let Some(silent) = after.difference(&before).find(|node| !alive.contains(node)) {
+            return Err(MembershipError::NotAnswering(*silent).into());
+        }
+        check_quorum(&before, |voter| alive.contains(&voter))?;
+        check_quorum(&after, |voter| alive.contains(&voter))?;
+
+        let result = core.raft.change_membership(ChangeMembers::ReplaceAllVoters(after.clone()), false).await;
+        tracing::info!(?before, ?after, ok = result.is_ok(), "change of voters processed");
+        finish(result.map(|_| ()))
+    };
+    match tokio::time::timeout(CHANGE_TIMEOUT, work).await {
+        Ok(Ok(())) => Ok(()),
+        Ok(Err(Refusal::NotLeader)) => Err(MembershipError::NoLeader),
+        Ok(Err(Refusal::Because(error))) => Err(error),
+        Err(_) => Err(MembershipError::Unknown("no response from a majority in time".to_owned())),
+    }
+}
+
 async fn remove(core: &Core, node: u64) -> Result<(), Refusal> {
     let _one = core.changing.lock().await;
     let metrics = metrics(&core.raft);

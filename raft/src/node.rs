@@ -4,6 +4,7 @@
 //! Callers use another runtime, and everything here works across the two. Dropping the last handle
 //! stops the node at once, like a crash; [`RaftNode::shutdown`] stops it properly.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use agora_storage::rows::Rows;
@@ -208,6 +209,25 @@ impl<A: Apply> RaftNode<A> {
         self.inner.change(Manage::Promote(node)).await
     }
 
+    /// Promotes learners and removes dead voters in one change, if the voters are still those `before`.
+    /// Works only on the leader, and the caller checks that the learners have caught up.
+    ///
+    /// # Errors
+    /// See [`MembershipError`].
+    pub async fn change_voters(&self, before: BTreeSet<u64>, after: BTreeSet<u64>) -> Result<(), MembershipError> {
+        self.inner.change_voters(before, after).await
+    }
+
+    /// Returns the ids of all present and former members, as far as this node has applied them.
+    pub fn used_ids(&self) -> BTreeSet<u64> {
+        self.core().apply.with_progress(|progress| progress.members.used_ids.clone())
+    }
+
+    /// Whether one member has recently reported that it reaches another.
+    pub fn reaches(&self, from: u64, to: u64) -> bool {
+        self.core().reach.lock().reaches(from, to, self.core().pulse.now_ms()) == Some(true)
+    }
+
     /// Corrects the addresses of a member on this node, durably, and sends them to the other nodes.
     /// Without `http_addr`, the HTTP address does not change. Works on any node, also without a
     /// leader; safe to repeat.
@@ -315,6 +335,10 @@ impl<A: Apply> RaftNode<A> {
 impl NodeHandles {
     fn change(&self, change: Manage) -> BoxFuture<'_, Result<(), MembershipError>> {
         Box::pin(membership::change(self.core.clone(), change))
+    }
+
+    fn change_voters(&self, before: BTreeSet<u64>, after: BTreeSet<u64>) -> BoxFuture<'_, Result<(), MembershipError>> {
+        Box::pin(membership::change_voters(&self.core, before, after))
     }
 
     fn correct_address(&self, node: u64, right: Right) -> BoxFuture<'_, Result<bool, MembershipError>> {

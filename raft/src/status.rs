@@ -8,7 +8,9 @@ use crate::disk_space::Disks;
 use crate::reach::LOST_MS;
 
 /// Maximum number of entries that a learner may lack to become a voter.
-pub(crate) const LAG_MAX: u64 = 1_000;
+pub const LAG_MAX: u64 = 1_000;
+/// The end of the rejection of a removed node.
+pub(crate) const REMOVED: &str = "was removed from the cluster: join under a new id, with `agora join TOKEN --replace`";
 
 /// A node's role in the cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -118,6 +120,11 @@ impl MemberStatus {
     pub fn is_reached(&self) -> bool {
         self.heard_ms.is_some_and(|age_ms| age_ms <= LOST_MS)
     }
+
+    /// Whether the member has answered the latest ping. This ends sooner than [`Self::is_reached`].
+    pub fn is_responding(&self) -> bool {
+        self.health != Health::Unreachable && self.failure.is_empty()
+    }
 }
 
 /// The cluster as this node sees it.
@@ -177,6 +184,11 @@ impl Status {
     /// Returns the number of voters that form a majority.
     pub fn quorum(&self) -> usize {
         self.voters().count() / 2 + 1
+    }
+
+    /// Whether a member rejects this node because it was removed.
+    pub fn is_removed(&self) -> bool {
+        self.refused.as_ref().is_some_and(|reason| reason.ends_with(REMOVED))
     }
 
     /// Whether this node leads or reaches the leader.

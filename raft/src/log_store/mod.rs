@@ -347,6 +347,7 @@ impl LogHandle {
             let changed = hard.state.members != *members;
             if changed {
                 hard.state.members.clone_from(members);
+                hard.state.peers.make_room(|node| members.contains_key(&node));
             }
             changed
         };

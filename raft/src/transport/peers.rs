@@ -120,6 +120,15 @@ impl Peers {
         self.by_id.is_empty()
     }
 
+    /// Forgets the oldest former member while the memory is half full, so that readers that come and go
+    /// do not displace the voters.
+    pub(crate) fn make_room(&mut self, is_member: impl Fn(u64) -> bool) {
+        let former = self.by_id.keys().copied().find(|node| !is_member(*node));
+        if let Some(node) = former.filter(|_| self.by_id.len() > PEERS_MAX / 2) {
+            self.by_id.remove(&node);
+        }
+    }
+
     fn entry(&mut self, node: u64) -> &mut PeerMemory {
         if !self.by_id.contains_key(&node) && self.by_id.len() >= PEERS_MAX {
             self.by_id.pop_first();
@@ -163,6 +172,16 @@ mod tests {
     #[test]
     fn a_restarted_node_is_admitted() {
         check(&[(hello(1, 7, 1, at(3, 5)), true), (hello(1, 7, 1, at(3, 5)), true), (hello(2, 9, 2, at(3, 6)), true)]);
+    }
+
+    #[test]
+    fn a_voter_is_remembered_however_many_nodes_come_and_go() {
+        let mut peers = Peers::default();
+        for node in 2..1_000 {
+            peers.make_room(|member| member == 2);
+            peers.admit(&Hello { node, ..hello(1, 7, 1, at(3, 5)) }, at(3, 5)).unwrap();
+        }
+        assert!(peers.get(2).is_some());
     }
 
     #[test]
