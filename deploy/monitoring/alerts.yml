@@ -236,6 +236,15 @@ groups:
       summary: "The standby is lost"
       description: "Probable cause: Its host or the link between the regions has failed. Start it, or repair the link. Until then, only backups protect against the loss of the region."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/StandbyLost'
+  - alert: SpareLost
+    expr: '(max without (instance) (agora_member_lost{role="spare"} == 1 or agora_member_lost{role="joining"} == 1)) unless on (job) min by (job) (last_over_time(agora_alerts_quiet[30m])) == 1'
+    for: 1m
+    keep_firing_for: 20s
+    labels: {severity: P2}
+    annotations:
+      summary: "A node that waits for a vote is lost"
+      description: "Probable cause: Its process, host or network has failed, or its join was interrupted. Start it, or repeat `agora join` on its host. If it will not return, take its address out of DNS, and run `agora cluster remove` with its id."
+      runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/SpareLost'
   - alert: FollowerLagHigh
     expr: '(max without (instance) (agora_member_lag_entries > 5000)) unless on (job) min by (job) (last_over_time(agora_alerts_quiet[30m])) == 1'
     for: 1m
@@ -416,6 +425,15 @@ groups:
       summary: "The newest backup lacks pictures"
       description: "Probable cause: No running node has them. Start the missing nodes. If all run, take the pictures from `data/media` of an earlier copy."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/BackupLacksPictures'
+  - alert: ReaderLost
+    expr: '(max without (instance) (agora_member_lost{role="reader"} == 1)) unless on (job) min by (job) (last_over_time(agora_alerts_quiet[30m])) == 1'
+    for: 1m
+    keep_firing_for: 20s
+    labels: {severity: P3}
+    annotations:
+      summary: "A reader is lost"
+      description: "Probable cause: Its process, host or network has failed, or its join was interrupted. Start it, or take its address out of DNS. If it stays away, the cluster removes it."
+      runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/ReaderLost'
   - alert: FollowerLag
     expr: '(max without (instance) (agora_member_lag_entries > 1000)) unless on (job) min by (job) (last_over_time(agora_alerts_quiet[30m])) == 1'
     for: 5m

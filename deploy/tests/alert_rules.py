@@ -63,7 +63,7 @@ def missing_series(scraped: list[dict[str, str]]) -> set[str]:
     missing = set()
     for name, text, _ in SERIES.findall("; ".join(example[2] for example in EXAMPLES)):
         labels = dict(re.findall(r'(\w+)="(.*?)"', text))
-        if OPTIONAL.match(name) or labels.get("role") == "standby":
+        if OPTIONAL.match(name) or labels.get("role") in ("standby", "spare", "joining", "reader"):
             exists = any(f'"{name}"' in code and all(f'{label}=\\"' in code for label in labels) for code in sources)
         else:
             exists = any(

@@ -10,6 +10,7 @@ pub mod components;
 pub mod config;
 pub mod cors;
 pub mod documents;
+pub mod duties;
 pub mod endpoint;
 pub mod forms;
 mod http_metrics;

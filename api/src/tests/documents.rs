@@ -59,7 +59,9 @@ fn every_kind_has_a_resource_and_every_resource_a_kind() {
     // These have only secrets.
     let kinds = kinds.filter(|kind| !["second_factor", "shared_settings"].contains(&kind.name));
     // Only the audit trail and the verifier of its chain read these.
-    let kinds = kinds.filter(|kind| !["backup_change", "redaction"].contains(&kind.name));
+    let kinds = kinds.filter(|kind| !["backup_change", "node_invitation", "redaction"].contains(&kind.name));
+    // The roster is shown with the members.
+    let kinds = kinds.filter(|kind| kind.name != "roster");
     // Staff only count the requests of buyers, and see reports to WeChat as dead letters. Links follow pages.
     for kind in kinds.filter(|kind| !["restock_request", "shipping_report", "page_link"].contains(&kind.name)) {
         let schema: String = kind.name.split('_').map(|word| word[..1].to_uppercase() + &word[1..]).collect();

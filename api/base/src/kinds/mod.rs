@@ -11,6 +11,7 @@ mod parked_delivery;
 mod recipient;
 mod redirect;
 mod restock_request;
+mod roster;
 mod sales_drop;
 mod scene;
 mod sink;
@@ -34,6 +35,7 @@ pub use self::{
     recipient::{MessageRecipient, RecipientAction},
     redirect::{FIXED_PAGES, REDIRECT_HOPS_MAX, Redirect},
     restock_request::{RestockAction, RestockRequest, RestockStatus},
+    roster::{Awaited, JoinedNode, JoinsAs, Roster},
     sales_drop::{DropEnd, DropMetric, SalesDrop},
     scene::{Audience, Scene},
     sink::{Sink, SinkAction},
@@ -61,6 +63,7 @@ pub(crate) static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<MessageRecipient>(),
     DocumentRules::of::<RestockRequest>(),
     DocumentRules::of::<SmsChallenge>(),
+    DocumentRules::of::<Roster>(),
     DocumentRules::of::<SalesDrop>(),
     DocumentRules::of::<SkuCost>(),
     DocumentRules::of::<KeyringState>(),

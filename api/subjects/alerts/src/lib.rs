@@ -30,7 +30,6 @@ use agora_domain::document::DocumentRules;
 pub use self::{
     jobs::{announce_stop, start_alerts},
     routes::{AlertOverview, AlertTest, ReceiverView},
-    signals::TRIAL_ID_MIN,
 };
 
 pub const SUBJECT: Subject = Subject {

@@ -1,7 +1,12 @@
 //! The metrics that exist for alerts. They already leave out what is expected, so Prometheus needs no
 //! knowledge of restarts and upgrades.
 
-use agora_api_base::{kinds::SalesDrop, prometheus::MetricsPage, state::ApiState};
+use agora_api_base::{
+    duties::{TRIAL_ID_MIN, duty, known_roster},
+    kinds::SalesDrop,
+    prometheus::MetricsPage,
+    state::ApiState,
+};
 use agora_domain::AUDIT_LEVEL;
 use agora_raft::{Health, MemberStatus, Role, Status};
 
@@ -9,8 +14,6 @@ use crate::board::{QUIET, board_of};
 
 /// Time that the nodes of a cluster have to find each other after a start.
 const START_MS: u64 = 60_000;
-/// Lowest id of the learner with which `agora upgrade` tries a release.
-pub const TRIAL_ID_MIN: u64 = 65_000;
 /// Maximum number of drops of sales that are counted.
 const COUNTED_MAX: usize = 100;
 
@@ -43,10 +46,11 @@ pub fn write_from_memory(api: &ApiState, status: &Status, page: &mut MetricsPage
     let help = "1 during the alert NoQuorum, and for five minutes after it.";
     page.gauge("agora_alerts_recent_outage", help, board.has_recent_outage(now_ms).into());
 
+    let roster = known_roster(api, status);
     let mut gauge = |name: &str, help: &str, value: &dyn Fn(&MemberStatus) -> u64| {
         page.head(name, "gauge", help);
         for member in &members {
-            let role = if member.role == Role::Learner { "standby" } else { "voter" };
+            let role = duty(member, &roster);
             page.sample(name, &format!("node=\"{}\",role=\"{role}\"", member.id), value(member));
         }
     };

@@ -23,7 +23,11 @@ mod unused;
 
 use agora_api_base::subject::{Chapter, Subject};
 
-pub use self::{copies::original, progress::check_removable, routes::router};
+pub use self::{
+    copies::original,
+    progress::{check_removable, has_copied},
+    routes::router,
+};
 
 pub const SUBJECT: Subject = Subject { chapter: CHAPTER, start: jobs::start, ..Subject::of(files::endpoints) };
 

@@ -11,6 +11,8 @@ use agora_api_base::{
 use agora_domain::{AUDIT_LEVEL, Uid, document::ListKey, media::MediaFile, time::MINUTE_MS};
 use tokio::{sync::watch, time::Instant};
 
+use crate::state::library;
+
 const SERVICE: &str = "copied pictures";
 const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -37,6 +39,22 @@ async fn copied_by(api: &ApiState, member: u64) -> Option<u128> {
     <[u8; 16]>::try_from(reply).ok().map(u128::from_be_bytes)
 }
 
+/// Whether a member has all pictures, except those of the last minute that were added after it had joined.
+pub async fn has_copied(api: &ApiState, member: u64, joined_ms: i64) -> bool {
+    if library(api).is_shared() {
+        return true;
+    }
+
+    let Some(copied) = copied_by(api, member).await else { return false };
+    covers(api, copied, joined_ms.max(api.shop.wall_ms() - MINUTE_MS)).unwrap_or(false)
+}
+
+/// Whether the files up to the id `copied` are all that were created until a time.
+fn covers(api: &ApiState, copied: u128, until_ms: i64) -> ApiResult<bool> {
+    let missing = api.shop.read_local()?.documents::<MediaFile>(ListKey::ALL, Some(Uid(copied)), 1)?;
+    Ok(missing.items.iter().all(|file| file.created_ms > until_ms))
+}
+
 /// Checks that another voter has the pictures of a running member.
 ///
 /// # Errors
@@ -55,9 +73,8 @@ pub async fn check_removable(api: &ApiState, member: u64) -> ApiResult<()> {
     }
     let own = copied_by(api, member).await;
     let Some(best) = best.filter(|best| Some(*best) < own) else { return Ok(()) };
-    let missing = api.shop.read_local()?.documents::<MediaFile>(ListKey::ALL, Some(Uid(best)), 1)?;
     // A recent picture got its second copy with the upload.
-    if missing.items.iter().all(|file| file.created_ms > api.shop.wall_ms() - MINUTE_MS) {
+    if covers(api, best, api.shop.wall_ms() - MINUTE_MS)? {
         return Ok(());
     }
     let detail =
