@@ -28,7 +28,7 @@ mod stream;
 mod tests;
 mod unread;
 
-pub use agora_api_alerts::{TRIAL_ID_MIN, announce_stop, start_alerts};
+pub use agora_api_alerts::{announce_stop, start_alerts};
 pub use agora_api_base::{
     access::{
         limits::{AddressRange, LimitsConfig},
@@ -50,6 +50,8 @@ pub use agora_api_cluster::backups::{archive_before_stop, is_backing_up, open_li
 pub use agora_api_cluster::configuration::{ConfigFile, ConfigFinding, ReloadOutcome, attach_config};
 pub use agora_api_cluster::health::withdraw_readiness;
 pub use agora_api_cluster::shared_settings::{self, SharedChanges, SharedValues};
+pub use agora_api_base::{config::AbsenceLimits, duties::TRIAL_ID_MIN};
+pub use agora_api_cluster::roster::await_removal;
 pub use agora_api_cluster::standby::watch_promotion;
 pub use agora_api_cluster::telemetry;
 pub use agora_api_people::{

@@ -18,7 +18,10 @@ use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::{NewMember, member_parameter, node_of, refused};
+use crate::{
+    cluster::{NewMember, member_parameter, node_of},
+    refusals::refused,
+};
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -66,7 +69,8 @@ async fn correct(mut call: Call) -> ApiResult<Reply> {
     // If the HTTP address is missing, the peer address is checked twice, so that there are no
     // additional errors.
     let checked =
-        NewMember { id, http_addr: http.clone().unwrap_or_else(|| peer.clone()), peer_addr: peer }.checked()?;
+        NewMember { id, http_addr: http.clone().unwrap_or_else(|| peer.clone()), peer_addr: peer, joins_as: None }
+            .checked()?;
     let cluster = call.api.shop.cluster();
     let http = http.map(|_| checked.http_addr);
     let replicated = cluster.correct_address(id, checked.peer_addr, http).await.map_err(refused)?;

@@ -5,19 +5,19 @@
 //! response is the status of the cluster after the action, as far as the node that received the
 //! request knows.
 
-use std::time::Duration;
-
-use agora_actors::{Member, MembershipError};
+use agora_actors::Member;
 use agora_api_base::{
     access::auth::Access,
+    duties::{JOINING, READER, SPARE, STANDBY, VOTER, duty, known_roster},
     endpoint::{Call, Endpoint},
+    kinds::{Awaited, JoinsAs, Roster},
     request::{
         body::{Nothing, parse, parse_or_empty},
         check::Check,
         fields::Whole,
     },
     response::{
-        problem::{ApiResult, Code, Details, Problem, Success, WasApplied},
+        problem::{ApiResult, Problem, Success},
         reply::Reply,
     },
 };
@@ -30,6 +30,8 @@ use serde_json::{Value, json};
 
 use crate::{
     health::{health_word, readiness, role_word},
+    refusals::refused,
+    roster::{self, Enrolment},
     wire::{HexText, variant_name},
 };
 
@@ -107,6 +109,10 @@ pub struct NewMember {
     /// `host:port` of the API. `http_addr` is accepted too.
     #[serde(rename = "http", alias = "http_addr")]
     pub http_addr: String,
+    /// A `voter` gets its vote from the leader when that is safe. A `reader` never votes, and is removed
+    /// when it stays away. Default: a standby, which only requests change.
+    #[serde(default)]
+    pub joins_as: Option<JoinsAs>,
 }
 
 /// Chooses the next leader.
@@ -211,6 +217,17 @@ pub struct MemberView {
     pub id: u64,
     #[schemars(extend("enum" = ROLES))]
     pub role: String,
+    /// Its purpose. A `spare` gets a vote together with another one, or when a voter is removed. A
+    /// `standby` was added by hand.
+    #[schemars(extend("enum" = [VOTER, JOINING, SPARE, READER, STANDBY]))]
+    pub duty: String,
+    /// The next condition of its join. Missing once that is complete.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<Awaited>")]
+    pub waits_for: Option<String>,
+    /// That condition and what to do, in English.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub waits_detail: String,
     /// `host:port` for connections between nodes.
     pub peer: String,
     /// `host:port` of the API.
@@ -307,6 +324,24 @@ impl MemberView {
         self.role != role_word(Role::Learner)
     }
 
+    pub fn is_spare(&self) -> bool {
+        self.duty == SPARE
+    }
+
+    pub fn is_reader(&self) -> bool {
+        self.duty == READER
+    }
+
+    /// Whether its join is complete. A node that has not copied its own record yet shows itself as a standby.
+    pub fn has_joined(&self) -> bool {
+        [VOTER, SPARE, READER].contains(&self.duty.as_str()) && self.waits_for.is_none()
+    }
+
+    /// Returns the duty of a learner that has joined, and otherwise the role.
+    pub fn shown_role(&self) -> &str {
+        if [JOINING, SPARE, READER].contains(&self.duty.as_str()) { &self.duty } else { &self.role }
+    }
+
     pub fn is_healthy(&self) -> bool {
         self.health == health_word(Health::Ok)
     }
@@ -315,12 +350,16 @@ impl MemberView {
         self.health == health_word(Health::Unreachable)
     }
 
-    fn new(member: &MemberStatus, status: &Status) -> Self {
+    fn new(member: &MemberStatus, status: &Status, roster: &Roster) -> Self {
+        let awaited = roster.node(member.id).and_then(|node| node.waits_for);
         let checkpoint = member.checkpoint.as_ref().map(CheckpointView::from);
         let disk = status.disks.reports.get(&member.id);
         Self {
             id: member.id,
             role: role_word(member.role).to_owned(),
+            duty: duty(member, roster).to_owned(),
+            waits_for: awaited.map(variant_name),
+            waits_detail: awaited.map(roster::describe).unwrap_or_default().to_owned(),
             peer: member.peer_addr.clone(),
             http: member.http_addr.clone(),
             term: member.term,
@@ -351,10 +390,8 @@ impl ClusterStatus {
     pub fn member(&self, id: u64) -> Option<&MemberView> {
         self.members.iter().find(|member| member.id == id)
     }
-}
 
-impl From<&Status> for ClusterStatus {
-    fn from(status: &Status) -> Self {
+    pub(crate) fn new(status: &Status, roster: &Roster) -> Self {
         Self {
             cluster: status.cluster.clone(),
             lineage: HexText::of(status.lineage),
@@ -379,7 +416,7 @@ impl From<&Status> for ClusterStatus {
             voters: status.voters().count(),
             voters_reached: status.voters_reached(),
             quorum: status.quorum(),
-            members: status.members.iter().map(|member| MemberView::new(member, status)).collect(),
+            members: status.members.iter().map(|member| MemberView::new(member, status, roster)).collect(),
         }
     }
 }
@@ -388,7 +425,8 @@ fn show(call: &Call) -> Reply {
     let status = call.api.status();
     let unlisted_proxy = call.api.limits.unlisted_proxy.address().map(|address| address.to_string());
     let (_, not_ready) = readiness(&call.api, &status);
-    let view = ClusterStatus { not_ready, unlisted_proxy, ..ClusterStatus::from(&status) };
+    let view =
+        ClusterStatus { not_ready, unlisted_proxy, ..ClusterStatus::new(&status, &known_roster(&call.api, &status)) };
     Reply::json(Success::Ok, &view).read(status.applied, None)
 }
 
@@ -398,7 +436,8 @@ async fn status(call: Call) -> ApiResult<Reply> {
 
 async fn members(call: Call) -> ApiResult<Reply> {
     let status = call.api.status();
-    let members = status.members.iter().map(|member| MemberView::new(member, &status)).collect();
+    let roster = known_roster(&call.api, &status);
+    let members = status.members.iter().map(|member| MemberView::new(member, &status, &roster)).collect();
     Ok(Reply::json(Success::Ok, &MemberList { leader: status.leader, members }))
 }
 
@@ -414,19 +453,26 @@ async fn member(call: Call) -> ApiResult<Reply> {
     let status = call.api.status();
     let member = status.members.iter().find(|member| member.id == id);
     let member = member.ok_or_else(|| Problem::not_found("member", id.to_string()))?;
-    Ok(Reply::json(Success::Ok, &MemberView::new(member, &status)))
+    Ok(Reply::json(Success::Ok, &MemberView::new(member, &status, &known_roster(&call.api, &status))))
 }
 
 async fn add(mut call: Call) -> ApiResult<Reply> {
     let body = call.body().await?;
-    let NewMember { id, peer_addr, http_addr } = parse::<NewMember>(&body)?.checked()?;
-    call.api.shop.cluster().add_learner(Member { id, peer_addr, http_addr }).await.map_err(refused)?;
+    let NewMember { id, peer_addr, http_addr, joins_as } = parse::<NewMember>(&body)?.checked()?;
+    if let Some(joins_as) = joins_as {
+        let new = Enrolment { ticket: format!("node {id}"), id: Some(id), peer_addr, http_addr, joins_as };
+        roster::enrol(&call.api, &new).await?;
+    } else {
+        roster::check_unreserved(&call.api, id)?;
+        call.api.shop.cluster().add_learner(Member { id, peer_addr, http_addr }).await.map_err(refused)?;
+    }
     Ok(show(&call))
 }
 
 async fn promote(mut call: Call) -> ApiResult<Reply> {
     let id = node_of(&call)?;
     let Nothing {} = parse_or_empty(&call.body().await?)?;
+    roster::check_may_vote(&call.api, id).await?;
     call.api.shop.cluster().promote(id).await.map_err(refused)?;
     Ok(show(&call))
 }
@@ -442,62 +488,4 @@ async fn transfer(mut call: Call) -> ApiResult<Reply> {
     let LeaderTransfer { to } = parse_or_empty(&call.body().await?)?;
     call.api.shop.cluster().transfer_leader(to).await.map_err(refused)?;
     Ok(show(&call))
-}
-
-const SOON: Duration = Duration::from_secs(1);
-
-pub(crate) fn refused(error: MembershipError) -> Box<Problem> {
-    let detail = error.to_string();
-    match error {
-        MembershipError::WouldLoseQuorum { .. } | MembershipError::NotAnswering(_) => {
-            Problem::new(Code::WouldLoseQuorum, detail)
-        }
-        MembershipError::NodeIdReused(id) => {
-            Problem::new(Code::NodeIdReused, detail).with(Details::Id { kind: "node", id: id.to_string() })
-        }
-        MembershipError::NotFound(id) => Problem::not_found("member", id.to_string()),
-        MembershipError::Learner(_) => Problem::new(Code::NotFound, detail),
-        MembershipError::OnlyVoter(_) => Problem::new(Code::InvalidTransition, detail),
-        MembershipError::InProgress => Problem::new(Code::ConfigChangeInProgress, detail).after(SOON),
-        MembershipError::NotCaughtUp { .. } | MembershipError::NotConnected { .. } => {
-            Problem::new(Code::Syncing, detail).after(SOON)
-        }
-        MembershipError::UpgradeBlocked(reasons) => {
-            Problem::new(Code::UpgradeBlocked, detail).with(Details::Reasons { reasons })
-        }
-        MembershipError::NoLeader => Problem::new(Code::NoLeader, detail).after(SOON),
-        MembershipError::NoQuorum => Problem::new(Code::NoQuorum, detail).after(SOON),
-        MembershipError::Unknown(_) => {
-            let mut problem = Problem::new(Code::OutcomeUnknown, detail).after(SOON);
-            problem.applied = WasApplied::Unknown;
-            problem
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn every_refusal_has_its_code_and_only_unknown_is_unknown() {
-        for (error, code) in [
-            (MembershipError::WouldLoseQuorum { live: 1, voters: 3, needed: 2 }, Code::WouldLoseQuorum),
-            (MembershipError::NotAnswering(3), Code::WouldLoseQuorum),
-            (MembershipError::NodeIdReused(3), Code::NodeIdReused),
-            (MembershipError::NotFound(9), Code::NotFound),
-            (MembershipError::Learner(9), Code::NotFound),
-            (MembershipError::OnlyVoter(1), Code::InvalidTransition),
-            (MembershipError::InProgress, Code::ConfigChangeInProgress),
-            (MembershipError::NotCaughtUp { node: 4, lag: 9, lag_max: 1 }, Code::Syncing),
-            (MembershipError::UpgradeBlocked(vec!["node 3 is older".into()]), Code::UpgradeBlocked),
-            (MembershipError::NoLeader, Code::NoLeader),
-            (MembershipError::NoQuorum, Code::NoQuorum),
-            (MembershipError::Unknown("lost".into()), Code::OutcomeUnknown),
-        ] {
-            let problem = refused(error);
-            assert_eq!(problem.code, code);
-            assert_eq!(problem.applied == WasApplied::Unknown, code == Code::OutcomeUnknown);
-        }
-    }
 }

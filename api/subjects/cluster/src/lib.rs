@@ -12,6 +12,8 @@ mod keys;
 mod maintenance;
 mod member_metrics;
 pub mod shared_settings;
+mod refusals;
+pub mod roster;
 pub mod standby;
 pub mod telemetry;
 mod upgrade;
@@ -57,6 +59,7 @@ fn start(api: &ApiState) {
     keys::start(api);
     acme::start(api);
     audit_chain::start(api);
+    roster::start(api);
 }
 
 fn write_metrics(api: &ApiState, page: &mut MetricsPage) {

@@ -16,7 +16,7 @@ use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{cluster::refused, health::health_word};
+use crate::{health::health_word, refusals::refused};
 
 pub fn endpoints() -> Vec<Endpoint> {
     vec![
