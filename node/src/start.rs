@@ -31,7 +31,7 @@ use crate::{
     recovery::backup,
     rehearsal,
     running::{
-        fence, guard::InspectedFile, limits::OpenFiles, media, peer_mark, ports::BoundPorts, reload::RunningConfig,
+        fence, guard::InspectedFile, later_voters, limits::OpenFiles, media, peer_mark, ports::BoundPorts, reload::RunningConfig,
     },
     setup::new_shop,
     terminal::{
@@ -130,6 +130,7 @@ async fn node(
     };
     let shop = started.with_context(|| cannot_start(config))?;
     peer_mark::watch(config, &shop);
+    later_voters::watch(config, &shop);
     let listeners = ports.listen()?;
     tracing::info!(
         node = config.node_id,
@@ -206,6 +207,7 @@ async fn serve(
         why = stop => why,
         Ok(()) = promotion.changed() => "this standby is being promoted",
         reason = shop.cluster().fatal() => return Err(fatal(config, &reason)),
+        () = agora_api::await_removal(&state) => return Err(fence::set_removed(config)),
         ended = &mut api => return Err(fatal(config, &format!("the HTTP server ended by itself: {ended:?}"))),
     };
     tracing::info!(why, "stopping");
@@ -365,6 +367,7 @@ fn raft_config(config: &Config) -> RaftConfig {
         free_bytes_min: config.storage.free_bytes_min,
         free_bytes_warning: config.storage.free_bytes_warning,
         founder_listen_ms: peer_mark::listen_ms(config),
+        superseded: fence::superseded(config),
         ..RaftConfig::default()
     }
 }
@@ -403,6 +406,7 @@ fn api_config(config: &Config) -> anyhow::Result<ApiConfig> {
         next_admin_key: config.next_keys.admin.as_ref().map(|key| key.reveal().to_owned()),
         keyring: keys::keyring(config)?,
         is_production: config.operation.is_production,
+        absence: config.operation.absence,
         first_owner: config.first_owner.clone(),
         cors_origins: config.http.cors_origins.clone(),
         body_bytes_max: config.http.body_bytes_max,
@@ -463,6 +467,7 @@ mod tests {
         );
         assert_eq!(ours.idle_timeout_ms, theirs.idle_timeout_ms);
         assert_eq!(ours.limits, theirs.limits);
+        assert_eq!(ours.absence, theirs.absence);
     }
 
     #[test]

@@ -1,4 +1,6 @@
-//! The profile, the delay of a stop, and the CDN.
+//! The profile, absent members, the delay of a stop, and the CDN.
+
+use agora_api::AbsenceLimits;
 
 pub use super::keys::operation::{PRODUCTION, PROFILES};
 use super::reader::ConfigReader;
@@ -6,6 +8,7 @@ use super::reader::ConfigReader;
 #[derive(Clone, Debug)]
 pub struct OperationSettings {
     pub is_production: bool,
+    pub absence: AbsenceLimits,
     pub stop_delay_ms: u64,
     pub cdn: Option<String>,
 }
@@ -20,7 +23,10 @@ pub fn operation(reader: &mut ConfigReader<'_>, env: &dyn Fn(&str) -> Option<Str
         reader.problem(format!("AGORA_PROFILE (environment) is {wrong:?}: give one of {}", PROFILES.join(", ")));
     }
     let (stop_delay_ms, cdn) = (reader.number("http", "stop_delay_ms"), cdn(reader));
-    Some(OperationSettings { is_production: profile? == PRODUCTION, stop_delay_ms: stop_delay_ms?, cdn })
+    let voter_ms = reader.number("cluster", "replace_after_ms");
+    let reader_ms = reader.number("cluster", "reader_absence_ms");
+    let absence = AbsenceLimits { voter_ms: voter_ms?, reader_ms: reader_ms? };
+    Some(OperationSettings { is_production: profile? == PRODUCTION, absence, stop_delay_ms: stop_delay_ms?, cdn })
 }
 
 fn cdn(reader: &mut ConfigReader<'_>) -> Option<String> {

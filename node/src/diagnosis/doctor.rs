@@ -213,20 +213,34 @@ fn of_quorum(statuses: &[&ClusterStatus]) -> Option<Finding> {
 
 fn of_members(status: &ClusterStatus, missing: &BTreeMap<u64, String>) -> Vec<Finding> {
     let mut found = Vec::new();
+    let has_spare = status.members.iter().any(|member| member.is_spare() && member.is_healthy());
     for (id, reason) in missing {
         let is_well = status.member(*id).is_some_and(MemberView::is_healthy);
         let (level, advice) = if is_well {
             (WARNING, "The other nodes reach it. Check http.advertise and its firewall, or run this on its host.")
+        } else if status.member(*id).is_some_and(MemberView::is_reader) {
+            (WARNING, "Start this reader, or take it out of DNS. If it stays away, it is removed: deploy/docs/roles.md")
+        } else if has_spare && status.member(*id).is_some_and(MemberView::is_voter) && status.voters > 1 {
+            (ERROR, "Start it, and read its log. If it is lost, `agora cluster remove` gives its vote to the spare.")
         } else {
             (ERROR, "Start it, and read its log. If its data is lost: deploy/docs/nodes.md#replace-a-node")
         };
         found.push(finding(level, "member", &format!("node {id} was not checked: {reason}"), advice));
     }
+    for member in status.members.iter().filter(|member| member.waits_for.is_some()) {
+        let problem = format!("node {} is joining: {}", member.id, member.waits_detail);
+        found.push(finding(WARNING, "joining", &problem, "The leader continues by itself: deploy/docs/roles.md"));
+    }
     let voters = status.voters as u64;
     if voters == 1 || voters.is_multiple_of(2) {
         let survived = counted(voters.saturating_sub(1) / 2, "node");
         let problem = format!("with {}, the shop survives the loss of {survived}", counted(voters, "voter"));
-        found.push(finding(WARNING, "voters", &problem, "Run three or five voters: deploy/docs/nodes.md"));
+        let advice = if has_spare {
+            "A spare gets its vote together with one more host. Run `agora cluster invite`: deploy/docs/roles.md"
+        } else {
+            "Run three or five voters. `agora cluster invite` adds a host: deploy/docs/nodes.md"
+        };
+        found.push(finding(WARNING, "voters", &problem, advice));
     }
     let versions = status.members.iter().map(|member| member.version.as_str());
     let versions: BTreeSet<&str> = versions.filter(|version| !version.is_empty()).collect();

@@ -10,7 +10,8 @@ use serde_json::Value;
 
 use crate::{
     cli::ClusterAccess,
-    operation::access::{address, resolve_admin},
+    config::Config,
+    operation::access::{address, resolve_admin, resolve_admin_in},
     terminal::output::typed,
 };
 
@@ -18,6 +19,9 @@ pub const ALERTS: &str = "/api/v2/cluster/alerts";
 pub const CONFIG: &str = "/api/v2/cluster/config";
 const STATUS: &str = "/api/v2/cluster/status";
 const READ_TIMEOUT: Duration = Duration::from_secs(5);
+/// Maximum number of times that the status of a node is read while it meets a new member.
+const READS_MAX: usize = 8;
+const READ_PAUSE: Duration = Duration::from_millis(200);
 
 pub struct ReachedNode {
     port: HttpPort,
@@ -28,7 +32,14 @@ pub struct ReachedNode {
 impl ReachedNode {
     async fn at(port: HttpPort, key: &str) -> anyhow::Result<(u64, Self)> {
         let mut node = Self { port, key: key.to_owned(), status: ClusterStatus::default() };
-        node.status = typed(&node.get(STATUS).await?).with_context(|| node.port.to_string())?;
+        for _ in 0..READS_MAX {
+            node.status = typed(&node.get(STATUS).await?).with_context(|| node.port.to_string())?;
+            if !is_meeting(&node.status) {
+                break;
+            }
+            tokio::time::sleep(READ_PAUSE).await;
+        }
+
         let id = node.status.node;
         ensure!(id > 0, "{} is not a node of Agora", node.port);
         Ok((id, node))
@@ -41,6 +52,14 @@ impl ReachedNode {
     pub async fn get(&self, path: &str) -> anyhow::Result<Value> {
         Ok(self.client(READ_TIMEOUT)?.get(path).await?.body)
     }
+}
+
+/// Whether the first pings between a new member and the others may be pending. Until then, they show each
+/// other as unreachable.
+fn is_meeting(status: &ClusterStatus) -> bool {
+    let is_learner = status.member(status.node).is_some_and(|own| !own.is_voter());
+    let has_untried = status.members.iter().any(|member| member.heard_ms.is_none() && member.failure.is_empty());
+    has_untried || is_learner && !status.not_ready.is_empty()
 }
 
 #[derive(Default)]
@@ -56,8 +75,8 @@ pub struct Survey {
 
 impl Survey {
     /// Fails if no node responds.
-    pub async fn take(access: &ClusterAccess) -> anyhow::Result<Self> {
-        let (ports, key) = resolve_admin(access)?;
+    pub async fn take(access: &ClusterAccess, loaded: Option<&Config>) -> anyhow::Result<Self> {
+        let (ports, key) = loaded.map_or_else(|| resolve_admin(access), |config| resolve_admin_in(config, access))?;
         let (mut given, mut failures) = (BTreeMap::new(), Vec::new());
         for reached in join_all(ports.into_iter().map(|port| ReachedNode::at(port, &key))).await {
             match reached {

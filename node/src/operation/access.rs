@@ -11,6 +11,7 @@ use anyhow::{Context, anyhow, bail};
 use crate::{
     cli::ClusterAccess,
     config::{Address, Config, TlsSettings},
+    running::later_voters,
     terminal::stderr,
     tls,
 };
@@ -154,7 +155,13 @@ pub fn connect(access: &ClusterAccess, deadline: Duration) -> anyhow::Result<Cli
 /// Returns the addresses of all members, beginning with the node to which the file belongs.
 fn from_config(config: &Config) -> Vec<Address> {
     let others = config.members.iter().filter(|member| member.id != config.node_id).map(|member| member.http.clone());
-    std::iter::once(config.http.advertise.clone()).chain(others).collect()
+    let mut addresses = vec![config.http.advertise.clone()];
+    for address in later_voters::read(config).into_iter().chain(others) {
+        if !addresses.contains(&address) {
+            addresses.push(address);
+        }
+    }
+    addresses
 }
 
 #[cfg(test)]

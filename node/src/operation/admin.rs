@@ -196,7 +196,7 @@ fn status_text(status: &ClusterStatus) -> String {
             vec![
                 node_name(member),
                 member.http.clone(),
-                member.role.clone(),
+                member.shown_role().to_owned(),
                 grouped(member.term),
                 grouped(member.commit_index),
                 grouped(member.applied_index),
@@ -224,11 +224,13 @@ fn shown_health(member: &MemberView) -> String {
     if member.cut_off && member.is_healthy() { "cut_off".to_owned() } else { member.health.clone() }
 }
 
-/// Returns a line for each missing connection, and for each reason why the responding node is not ready.
+/// Returns a line for each missing connection and unfinished join, and for each reason why the responding node is not ready.
 fn problems_text(status: &ClusterStatus) -> String {
     let links = status.broken_links.iter().map(|link| format!("{}\n", link.detail));
     let reasons = status.not_ready.iter().map(|reason| format!("n{} is not ready: {reason}\n", status.node));
-    links.chain(reasons).collect()
+    let joining = status.members.iter().filter(|member| member.waits_for.is_some());
+    let joins = joining.map(|member| format!("n{} is joining: {}\n", member.id, member.waits_detail));
+    links.chain(joins).chain(reasons).collect()
 }
 
 /// Returns a line for each member that is short of disk space.
@@ -310,7 +312,7 @@ fn members_text(answer: &MemberList) -> String {
     let rows: Vec<Vec<String>> = answer
         .members
         .iter()
-        .map(|member| vec![node_name(member), member.role.clone(), member.peer.clone(), member.http.clone()])
+        .map(|member| vec![node_name(member), member.shown_role().to_owned(), member.peer.clone(), member.http.clone()])
         .collect();
     table::render(&COLUMNS, &rows)
 }

@@ -9,4 +9,5 @@ pub mod recover;
 pub mod restore;
 pub mod revocations;
 pub mod standby;
+mod superseded;
 pub mod verify;

@@ -1,7 +1,7 @@
 //! The other nodes of a cluster, as seen by a command on the host of a stopped node: which of them
 //! run, and with which data.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{collections::BTreeSet, io::ErrorKind, time::Duration};
 
 use agora_api::responses::ClusterStatus;
 use agora_client::Client;
@@ -92,7 +92,13 @@ pub async fn running(config: &Config, members: &[Member], stored: &[Member]) -> 
 }
 
 async fn accepts(addr: &str) -> bool {
-    matches!(timeout(CONNECT_TIMEOUT, TcpStream::connect(addr)).await, Ok(Ok(_)))
+    probe(addr).await.is_ok()
+}
+
+/// Returns why an address accepts no connection.
+pub async fn probe(addr: &str) -> Result<(), ErrorKind> {
+    let connected = timeout(CONNECT_TIMEOUT, TcpStream::connect(addr)).await.map_err(|_| ErrorKind::TimedOut)?;
+    connected.map(drop).map_err(|error| error.kind())
 }
 
 async fn status(config: &Config, addr: &str) -> anyhow::Result<ClusterStatus> {

@@ -2,6 +2,7 @@
 
 pub mod fence;
 pub mod guard;
+pub mod later_voters;
 pub mod limits;
 pub mod media;
 pub mod peer_mark;

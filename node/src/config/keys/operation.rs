@@ -1,4 +1,4 @@
-//! The keys of the profile, the stop, the CDN, and the limits by endpoint and SKU.
+//! The keys of the profile, absent members, the stop, the CDN, and the limits by endpoint and SKU.
 
 use super::{Key, REQUESTS_MAX, Rule, key, number};
 
@@ -12,6 +12,24 @@ pub const KEYS: &[Key] = &[
         Rule::Choice { default: PROFILES[0], allowed: &PROFILES },
         "production refuses weak settings and the mock provider. Try it first with `agora config check --profile \
          production`. Environment: AGORA_PROFILE.",
+    ),
+    number(
+        "cluster",
+        "replace_after_ms",
+        300_000,
+        1_000,
+        86_400_000,
+        "ms",
+        "Silence of a voter after which a node that has joined meanwhile takes its place. A reboot must be shorter.",
+    ),
+    number(
+        "cluster",
+        "reader_absence_ms",
+        3_600_000,
+        1_000,
+        2_592_000_000,
+        "ms",
+        "Silence after which a reader is removed.",
     ),
     number(
         "http",
