@@ -15,9 +15,10 @@ pub(crate) fn longest_feed(data: &RunData) -> &[FeedEvent] {
     longest.map(Vec::as_slice).unwrap_or_default()
 }
 
-/// Returns whether an event only records webhooks or notifications, which C14 and C15 judge.
-pub(crate) fn is_about_messages(event: &FeedEvent) -> bool {
-    ["webhook", "parked_delivery", "notification_channel", "notification", "feed_cursor"]
+/// Returns whether an event only records webhooks or notifications, which C14 and C15 judge, or the
+/// members and configuration of the cluster.
+pub(crate) fn is_bookkeeping(event: &FeedEvent) -> bool {
+    ["webhook", "parked_delivery", "notification_channel", "notification", "feed_cursor", "roster", "shared_settings"]
         .contains(&event.aggregate.as_str())
 }
 

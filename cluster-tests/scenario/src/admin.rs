@@ -138,6 +138,16 @@ impl Admin {
         self.act(via, Method::POST, "/api/v2/cluster/members".to_owned(), Some(body)).await.map(drop)
     }
 
+    /// Adds a provisioned node that the leader promotes by itself.
+    ///
+    /// # Errors
+    /// The response.
+    pub async fn join(&self, via: NodeId, node: NodeId) -> Result<(), String> {
+        let (peer, http) = self.cluster.addresses(node);
+        let body = serde_json::json!({"id": node, "peer": peer, "http": http, "joins_as": "voter"});
+        self.act(via, Method::POST, "/api/v2/cluster/members".to_owned(), Some(body)).await.map(drop)
+    }
+
     /// Promotes a learner to a voter.
     ///
     /// # Errors

@@ -228,6 +228,7 @@ impl Machine {
             admin_key: ADMIN_KEY.to_owned(),
             request_timeout_ms: pick::request_timeout_ms(self.plan.seed),
             net,
+            absence: agora_api::AbsenceLimits { voter_ms: 2_000, ..Default::default() },
             ..ApiConfig::default()
         };
         let serving = tokio::spawn(serve(listener, agora_api::start(shop.clone(), config)));

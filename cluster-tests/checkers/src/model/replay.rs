@@ -7,7 +7,7 @@ use agora_history::{FeedEvent, Operation, Outcome, Run};
 
 use super::{Transaction, Window, World, floor::Floor, log_time::time_ms};
 use crate::{
-    feed::{NO_REQUEST, due, is_about_messages},
+    feed::{NO_REQUEST, due, is_bookkeeping},
     report::Report,
 };
 
@@ -68,7 +68,7 @@ fn transaction_end(feed: &[FeedEvent], from: usize) -> usize {
     let is_returned = |at: usize| matches!(feed[at].aggregate.as_str(), "quota" | "coupon");
     // The end of a query for a captured payment can share its entry with a refund of that payment.
     let ends_query = |at: usize| feed[at].kind == "payment.attempt.changed" && feed[at].data["paid_at"].is_string();
-    let is_alone = |at: usize| ends_query(at) || is_about_messages(&feed[at]);
+    let is_alone = |at: usize| ends_query(at) || is_bookkeeping(&feed[at]);
     let is_related =
         |at: usize| at == from || (object(at) == object(from) || is_returned(at)) && !is_alone(at) && !is_alone(from);
     let continues = |at: usize| same(&feed[at]) && (first.trace_id != NO_REQUEST || is_related(at));
@@ -93,8 +93,8 @@ impl<'a> Replay<'a, '_> {
         self.report.looked_at(events.len() as u64);
         events.iter().for_each(|event| self.in_order(event, op.as_slice()));
         // A channel also claims its medium.
-        let is_of_shop = |event: &FeedEvent| !is_about_messages(event) && event.aggregate != "claim";
-        if events.iter().any(is_about_messages) && !events.iter().any(is_of_shop) {
+        let is_of_shop = |event: &FeedEvent| !is_bookkeeping(event) && event.aggregate != "claim";
+        if events.iter().any(is_bookkeeping) && !events.iter().any(is_of_shop) {
             return;
         }
         let timeline = &mut self.world.timeline;

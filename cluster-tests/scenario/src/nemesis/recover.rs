@@ -246,6 +246,8 @@ fn has_leader(statuses: &[Status], nodes: &[NodeId]) -> bool {
 pub enum OperatorTask {
     /// Add this node as a learner.
     Add(NodeId),
+    /// Add it as a learner that the leader promotes.
+    Join(NodeId),
     /// Promote it to a voter.
     Promote(NodeId),
     /// Remove it.
@@ -258,6 +260,7 @@ pub enum OperatorTask {
 async fn run(admin: &Admin, via: NodeId, errand: OperatorTask) -> Result<u64, String> {
     let done = match errand {
         OperatorTask::Add(node) => admin.add(via, node).await,
+        OperatorTask::Join(node) => admin.join(via, node).await,
         OperatorTask::Promote(node) => admin.promote(via, node).await,
         OperatorTask::Remove(node) => match admin.remove(via, node).await {
             // An earlier attempt may have succeeded without a response.
