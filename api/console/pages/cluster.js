@@ -35,6 +35,7 @@ export default function Cluster() {
   const status = /** @type {Status} */ (data);
   const full = status.members.filter(one => one.role !== 'learner' && one.health !== 'unreachable' && isFull(one));
   const spare = status.voters_reached - full.length - status.quorum;
+  const isWhole = !status.broken_links && !status.not_ready && status.members.every(one => one.health !== 'unreachable');
   const digests = status.members.map(member => member.checkpoint).filter(one => !!one);
   const checked = Math.min(...digests.map(one => one.index));
   const isSame = new Set(digests.filter(one => one.index === checked).map(one => one.digest)).size === 1;
@@ -46,7 +47,7 @@ export default function Cluster() {
         status.disk_guard
           ? t('Too few nodes have disk space. Data can be read, and orders can be paid.')
           : spare > 0
-            ? !status.broken_links && !status.not_ready && t('Everything is working. If one node fails, the shop stays online.')
+            ? isWhole && t('Everything is working. If one node fails, the shop stays online.')
             : spare === 0
               ? t('The shop is online, but one more failure would stop new orders and changes.')
               : t('Too few nodes are reachable. Data can be read, but nothing can be changed.')
@@ -153,9 +154,31 @@ const Lane = ({ member, head }) => html`
   </div>
 `;
 
+/** Returns the name and the explanation of a joined node without a vote. */
+const dutyTexts = (/** @type {Member} */ { duty }) =>
+  ({
+    joining: [t('Joining')],
+    spare: [t('Spare'), t('Nodes get their votes in pairs, up to five, because an even number survives no more failures.')],
+    reader: [t('Reader'), t('It serves buyers and never votes. If it stays away, it is removed.')],
+    voter: [],
+    standby: [],
+  })[duty] ?? [];
+
+const awaited = (/** @type {NonNullable<Member['waits_for']>} */ condition) =>
+  ({
+    contact: t('contact with the leader'),
+    log: t('its copy of the data'),
+    health: t('a correct clock and a working disk'),
+    connections: t('connections with all nodes'),
+    pictures: t('its copy of the pictures'),
+    dead_voter: t('the place of a lost node'),
+    promotion: t('its vote'),
+  })[condition];
+
 /** @param {{ member: Member, status: Status }} props */
 function Node({ member, status }) {
   const [removing, setRemoving] = useState(false);
+  const [duty, explanation] = dutyTexts(member);
   const isLeader = member.id === status.leader;
   const { problem, run } = useWrite(() => {});
   const lead = () =>
@@ -170,7 +193,7 @@ function Node({ member, status }) {
       title=${
         html`<span class="line">
           ${name(member.id)}
-          <${Badge} of=${member.role} />
+          ${duty ? html`<${Badge} glyph="half">${duty}<//>` : html`<${Badge} of=${member.role} />`}
         </span>`
       }
       label=${name(member.id)}
@@ -183,7 +206,7 @@ function Node({ member, status }) {
             title=${t('Actions for {name}', { name: name(member.id) })}
             label=${html`<${Icon} name="ellipsis" />`}>
             ${member.role === 'learner' ? html`
-              <${Item} icon="check" onClick=${promote}>
+              <${Item} icon="check" disabled=${!!duty} onClick=${promote}>
                 ${t('Let it vote')}
               <//>
             ` : html`
@@ -209,6 +232,7 @@ function Node({ member, status }) {
               <span class="bad strong">${member.failure || (member.cut_off ? t('cut off from the leader') : member.health)}</span>
             `,
           ],
+          member.waits_for && [t('Waits for'), awaited(member.waits_for)],
           [t('Applied'), html`<${Index} of=${member.applied_index} />`],
           [t('Lag'), member.lag ? t('{n} entry|{n} entries', { n: member.lag }) : t('none')],
           member.disk && [
@@ -228,7 +252,8 @@ function Node({ member, status }) {
           [t('Version'), member.version],
         ]}
       />
-      ${member.role === 'learner' && html`
+      ${explanation && html`<p class="small dim standby-note">${explanation}</p>`}
+      ${member.role === 'learner' && (!duty || member.duty === 'spare') && html`
         <p class="small dim standby-note">
           ${t('No order waits for this copy. If all voting nodes are lost, run this on its host:')}${' '}
           <code class="nowrap">agora standby promote</code>
@@ -284,6 +309,10 @@ function Add({ onClose }) {
       ready=${!!(values.id && values.peer && values.http)}
       problem=${problem}
       onRun=${save}>
+      <${Banner}
+        text=${t('The easier way: run “sudo agora cluster invite” on a host of this shop.')}
+        detail=${t('It prints one line, which sets up the new host and adds it. You then do not need this form.')}
+      />
       ${
         /** @type {[keyof typeof values, string, string, string][]} */ ([
           ['id', t('Number'), t('A number that no other node has ever had.'), '4'],
