@@ -102,8 +102,11 @@ impl Apply for ShopMachine {
         self.machine = Machine::open(rows.as_ref()).map_err(stop)?;
         self.settings.load(rows.as_ref()).map_err(ApplyError::new)?;
         self.hosts.rules.replaced(rows.view().map_err(ApplyError::new)?.applied());
-        self.hosts.watches.replaced();
         self.stock.reset(rows.as_ref());
         Ok(())
+    }
+
+    fn installed(&mut self) {
+        self.hosts.watches.replaced();
     }
 }

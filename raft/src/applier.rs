@@ -350,6 +350,7 @@ impl<A: Apply> Work for Worker<A> {
         match &result {
             Ok(()) => {
                 shared.rows.replace(generation, rows);
+                self.apply.installed();
                 self.journal.on_installed();
             }
             Err(message) => self.fatal.report(format!("installed rows cannot be read: {message}")),

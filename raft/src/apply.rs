@@ -35,6 +35,9 @@ pub trait Apply: Send + 'static {
     /// # Errors
     /// If the rows cannot be read: the node stops.
     fn reset(&mut self, rows: &Arc<dyn Rows>) -> Result<(), ApplyError>;
+
+    /// Called when readers see the rows of a snapshot. During [`Self::reset`], they still see the old ones.
+    fn installed(&mut self) {}
 }
 
 /// A committed log entry.
