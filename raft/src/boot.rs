@@ -190,12 +190,18 @@ pub(crate) async fn boot<A: Apply>(
         }
         Err((reason, need_index)) => {
             serves_from = log.durable_end();
-            let rebuilt =
-                rebuild_rows(&config, &log, &links, &template, directory.identity.generation, &reason, need_index)
-                    .await;
-            let rows = match rebuilt {
+            let generation = directory.identity.generation;
+            let rows = match rebuild_rows(&config, &log, &links, &template, generation, &reason, need_index).await {
                 Ok(rows) => Ok(rows),
                 Err(error) => what_is_left(&world, &log, &directory.identity, need_index, error).await,
+            };
+
+            // If all nodes were damaged at once, the peers have waited as long, and open their own rows only now.
+            let rows = if matches!(rows, Err(StartError::RowsLost { .. })) {
+                let briefly = RaftConfig { rebuild_timeout_ms: config.rebuild_timeout_ms / 5, ..config.clone() };
+                rebuild_rows(&briefly, &log, &links, &template, generation, &reason, need_index).await.or(rows)
+            } else {
+                rows
             };
             match rows {
                 Ok(rows) => rows,
@@ -409,17 +415,32 @@ async fn what_is_left(
     // continues from their end, unless it was purged.
     let rows = match world.disk.open_damaged_rows(identity.generation, need_index) {
         Ok(OpenedRows::Ready(rows)) if rows.applied() >= need_index => rows,
-        Ok(_) | Err(_) => return Err(error),
+        Ok(OpenedRows::Ready(rows)) => return Err(unusable(error, &format!("it ends at index {}", rows.applied()))),
+        Ok(OpenedRows::Lost { reason }) => return Err(unusable(error, &reason)),
+        Err(failure) => return Err(unusable(error, &failure.to_string())),
     };
     // The rows may be ahead of the log, so they are synced first: only they contain those changes.
     // They may also end before the index recorded as synced, which is corrected, so that the log is
     // not purged past them.
-    let Ok(synced) = rows.sync() else { return Err(error) };
+    let synced = match rows.sync() {
+        Ok(synced) => synced,
+        Err(failure) => return Err(unusable(error, &failure.to_string())),
+    };
     if let Err(failure) = log.rows_taken_back(identity.generation, synced).await {
         return Err(StartError::Other(format!("log: {failure}")));
     }
     tracing::error!(%error, "rows are damaged and no peer has newer ones; continuing with the readable rows");
     Ok((identity.generation, rows))
+}
+
+/// Adds to the error of a rebuild why the damaged rows cannot be used either.
+fn unusable(error: StartError, why: &str) -> StartError {
+    let extended =
+        |text: String| if text.contains(why) { text } else { format!("{text}; what is left is unusable: {why}") };
+    match error {
+        StartError::RowsLost { reason, need_index } => StartError::RowsLost { reason: extended(reason), need_index },
+        other => StartError::Other(extended(other.to_string())),
+    }
 }
 
 /// Truncates the log if it contradicts the snapshot: such entries were never committed.

@@ -118,8 +118,8 @@ pub struct Report {
 
 const FINDINGS_MAX: usize = 10;
 const SETTLE_TIMEOUT: Duration = Duration::from_secs(60);
-/// Time for a damaged node to serve, refuse or be shunned. Fetching rows is abandoned after 30 s.
-const JUDGE_TIMEOUT: Duration = Duration::from_secs(45);
+/// Time for a damaged node to serve, refuse or be shunned. Fetching rows is abandoned after 36 s.
+const JUDGE_TIMEOUT: Duration = Duration::from_secs(51);
 /// Time after which a node that runs and reaches its peers, but is not ready, is shunned.
 const SHUNNED_AFTER: Duration = Duration::from_secs(6);
 /// Time for a node to report the end of its log while its peers are paused.
@@ -668,7 +668,9 @@ impl Bench {
         let mut restarts = 0;
         loop {
             for (node, since) in nodes.iter().zip(&since) {
-                if !refused.contains(node) && self.lab.exited(*node, Duration::ZERO).await.is_some() {
+                // `settled` may have taken the exit status.
+                let has_exited = self.lab.left(*node).is_some() || self.lab.pid(*node).is_none();
+                if has_exited && !refused.contains(node) {
                     let output = self.lab.output_since(*node, *since);
                     // Rows with damage are discarded at the next start, and rebuilt from a complete
                     // log.
