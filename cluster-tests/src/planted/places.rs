@@ -159,12 +159,13 @@ pub fn places(bug: &str) -> Vec<Place> {
         "expiry-by-local-clock" => &["time_is_the_logs", "N15"],
         "paid-order-expires" => &["money_is_conserved@N3", "unknown_is_not_no@N3", "never_oversell@N3"],
         "admin-route-open" => &["N17"],
-        "feed-resumes-one-too-far" | "feed-from-uncommitted-tail" => &["feed_has_no_gaps@calm", "feed_has_no_gaps"],
-        "give-before-commit" => &["never_oversell@calm", "money_is_conserved@calm", "never_oversell@N3"],
-        "check-outside-the-actor"
-        | "false-refusal-by-open-grant"
-        | "partial-take-left-after-refusal"
-        | "actors-reloaded-in-flight" => &["never_oversell@calm", "never_oversell@N3", "never_oversell"],
+        "feed-resumes-one-too-far" => &["feed_has_no_gaps@calm", "feed_has_no_gaps"],
+        "feed-from-uncommitted-tail" => &["feed_has_no_gaps", "feed_has_no_gaps@calm"],
+        "give-before-commit" => &["never_oversell@N3", "never_oversell@calm", "money_is_conserved@calm"],
+        "false-refusal-by-open-grant" => &["never_oversell@N3", "never_oversell@calm", "never_oversell"],
+        "check-outside-the-actor" | "partial-take-left-after-refusal" | "actors-reloaded-in-flight" => {
+            &["never_oversell@calm", "never_oversell@N3", "never_oversell"]
+        }
         "second-status-change-in-flight" | "refund-beyond-capture" | "hold-left-after-cancel" => {
             &["money_is_conserved@calm", "money_is_conserved@N3"]
         }
