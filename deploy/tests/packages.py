@@ -19,11 +19,10 @@ import tomllib
 from pathlib import Path
 from typing import Any
 
-from hosts import AS_AGORA, BINARY, NODES, PODS, ROOT, Client, Host, isolated, run, wait
+from hosts import AS_AGORA, MAKE, NODES, PODS, ROOT, Client, Host, isolated, run, wait
 from manual import an_operator_repairs_upgrades_and_goes_back
 from release import a_ready_binary_is_packed_without_cargo, only_a_whole_and_signed_release_is_published
 
-MAKE = [ROOT / "deploy/package/make.py", "--binary", BINARY, "--level=1", "--maintainer=Test <test@example.com>"]
 CHART = ROOT / "deploy/helm/agora"
 TOOLS = ROOT / "target/tools/validators"
 VALIDATORS = ["cyclonedx-python-lib[json-validation]==11.12.0", "spdx-tools==0.8.5", "kubernetes-validate==1.37.0"]
@@ -72,8 +71,9 @@ def the_sbom_describes_the_binary() -> None:
 
 def the_manual_is_whole() -> None:
     manual = Path("unpacked/share/agora/deploy")
-    for page in manual.glob("docs/*.md"):
-        assert f"(docs/{page.name}" in (manual / "README.md").read_text(), f"the contents lack {page.name}"
+    contents = manual / "docs/README.md"
+    for page in set(manual.glob("docs/*.md")) - {contents}:
+        assert f"({page.name}" in contents.read_text(), f"the contents lack {page.name}"
     for page in manual.rglob("*.md"):
         for path, anchor in re.findall(r"\]\(([\w./-]+\.md)(?:#([\w-]+))?\)", page.read_text()):
             titles = re.findall(r"(?m)^#+ (.*)", (page.parent / path).read_text().lower())
