@@ -11,6 +11,7 @@ import { Banner, Empty, Reason } from '../components/state.js';
 import { SearchField } from '../components/table.js';
 
 const PATH = '/cluster/config';
+const SET_COMMAND = 'sudo agora config set KEY=VALUE';
 /** Interval between reads, in ms. The feed does not report a reload. */
 const POLL_MS = 15_000;
 
@@ -68,6 +69,7 @@ function valueRow({ key, value, source, reloadable, overrides_shared: overrides 
         <div class="pre">${key}</div>
         <div class="tiny dim">
           ${from}
+          ${key === 'cluster.members' && ` · ${t('Only for the first start. Cluster shows the present nodes.')}`}
           ${overrides && ` · ${t('Overrides the shared value')}`}
           ${reloadable && ` · ${t('Changes without a restart')}`}
         </div>
@@ -85,6 +87,7 @@ function NodeValues({ node: { values, findings, needs_restart: waiting, reload_p
   const shown = values.filter(({ key }) => key.includes(wanted));
   const overriding = values.filter(one => one.overrides_shared).map(one => one.key);
   return html`
+    <p class="dim">${t('To change a value on all nodes, run this on one host: {command}', { command: SET_COMMAND })}</p>
     ${problems.length > 0 && html`
       <${Banner} tone="bad" text=${t('The file has problems, so nothing was changed.')} detail=${problems.join('\n')} />
     `}

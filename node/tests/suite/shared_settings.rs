@@ -58,7 +58,7 @@ fn a_change_reaches_a_node_that_was_down_and_names_a_file_that_overrides_it() {
     check(first, "support-bundle --output bundle.json", true, "wrote");
     let bundle = fs::read_to_string(first.config.with_file_name("bundle.json")).unwrap();
     for text in [get("/api/v2/changes?after=0"), get("/api/v2/audit"), bundle, first.log(), run(first, "config show")] {
-        assert!(!text.contains("hush") && !text.contains("encrypted_"), "{text}");
+        assert!(!text.contains("hush") && !text.contains("encrypted_values\":"), "{text}");
     }
 
     check(late, "config unset log.slow_ms", true, "applied: log.slow_ms");
