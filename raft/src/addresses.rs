@@ -26,6 +26,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
+use crate::broken_link::is_loopback;
 use crate::config::Member;
 use crate::types::MemberAddr;
 
@@ -134,6 +135,16 @@ impl KnownAddresses {
             }
         }
         candidates
+    }
+
+    /// The file of a lone founder keeps its loopback address after a correction. There, other hosts
+    /// would reach themselves.
+    fn forget_outgrown_loopback(&mut self, members: &BTreeMap<u64, MemberAddr>) {
+        let is_local = |addr: &MemberAddr| is_loopback(&addr.peer_addr);
+        let was_local = self.file.len() == 1 && self.file.get(&self.own).is_some_and(is_local);
+        if was_local && members.get(&self.own).is_some_and(|addr| !is_local(addr)) {
+            self.file.clear();
+        }
     }
 
     /// Adopts a correction, unless a later one is known or the membership is newer. Returns whether
@@ -286,6 +297,7 @@ impl Addresses {
         let known = &mut *known;
         known.is_led = is_led;
         known.own_is_settled |= members.get(&known.own) == known.file.get(&known.own);
+        known.forget_outgrown_loopback(members);
         known.said.retain(|node, addr| members.get(node).is_some_and(|replicated| replicated != addr));
         known.found.retain(|node, addr| members.get(node).is_some_and(|replicated| replicated.peer_addr != *addr));
         known.dials.retain(|node, _| members.contains_key(node) || known.file.contains_key(node));
