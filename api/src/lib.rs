@@ -49,6 +49,7 @@ pub use agora_api_base::{
 pub use agora_api_cluster::backups::{archive_before_stop, is_backing_up, open_library};
 pub use agora_api_cluster::configuration::{ConfigFile, ConfigFinding, ReloadOutcome, attach_config};
 pub use agora_api_cluster::health::withdraw_readiness;
+pub use agora_api_cluster::invitations;
 pub use agora_api_cluster::shared_settings::{self, SharedChanges, SharedValues};
 pub use agora_api_base::{config::AbsenceLimits, duties::TRIAL_ID_MIN};
 pub use agora_api_cluster::roster::await_removal;

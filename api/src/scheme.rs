@@ -48,6 +48,12 @@ pub async fn mark(mut request: Request, next: Next) -> Response {
     response
 }
 
+/// Also marks that a request has arrived at `http.listen`.
+pub async fn mark_inner(mut request: Request, next: Next) -> Response {
+    request.extensions_mut().insert(agora_api_cluster::invitations::AtInnerPort);
+    mark(request, next).await
+}
+
 /// Whether clients reach the shop at port 443. Browsers apply `Strict-Transport-Security` to all
 /// ports of a host, and on the host of a node with another port there may be services without HTTPS.
 fn is_at_standard_port(headers: &HeaderMap) -> bool {

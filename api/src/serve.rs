@@ -77,6 +77,8 @@ impl From<TcpListener> for HttpListeners {
 #[derive(Clone)]
 struct Services {
     plain: TowerToHyperService<axum::Router>,
+    /// Replaces `plain` for clients on a loopback address.
+    local_plain: Option<TowerToHyperService<axum::Router>>,
     encrypted: TowerToHyperService<axum::Router>,
     http2: Arc<Http2Server>,
     tls: Option<Arc<dyn TlsServer>>,
@@ -95,21 +97,30 @@ impl Services {
             _ => api.clone(),
         };
         let encrypted = TowerToHyperService::new(api.clone().layer(from_fn(scheme::mark)));
+        let accepts_local_plain = config.https.as_ref().is_some_and(|https| https.accepts_local_plain());
 
         let own = Self {
             plain: TowerToHyperService::new(plain),
+            local_plain: accepts_local_plain.then(|| TowerToHyperService::new(api.clone())),
             http2: Http2Server::new(state, encrypted.clone()),
-            encrypted,
+            encrypted: TowerToHyperService::new(api.clone().layer(from_fn(scheme::mark_inner))),
             tls: config.https.clone().map(|https| https as Arc<dyn TlsServer>),
             is_for_balancers: config.public_addresses.is_empty(),
         };
         let public = Self {
             plain: TowerToHyperService::new(scheme::redirection(state, api)),
+            local_plain: None,
+            encrypted,
             tls: config.public_tls.clone(),
             is_for_balancers: true,
             ..own.clone()
         };
         [own, public].map(Arc::new)
+    }
+
+    fn plain_for(&self, stream: &TcpStream) -> TowerToHyperService<axum::Router> {
+        let is_local = || stream.peer_addr().is_ok_and(|from| from.ip().to_canonical().is_loopback());
+        self.local_plain.as_ref().filter(|_| is_local()).unwrap_or(&self.plain).clone()
     }
 }
 
@@ -201,8 +212,9 @@ async fn connection(
     if first == HANDSHAKE && services.tls.is_some() {
         return Box::pin(encrypted(stream, state, progress, remote, services, phase)).await;
     }
+    let service = services.plain_for(&stream);
     let stream = ClientStream::new(stream, progress.clone(), Timeouts::of(&state.config));
-    Box::pin(talk(stream, progress, remote, state, services.plain.clone(), phase)).await
+    Box::pin(talk(stream, progress, remote, state, service, phase)).await
 }
 
 /// Waits for the client's first byte, and returns it unread. A balancer's header precedes it.

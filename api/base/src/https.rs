@@ -33,6 +33,10 @@ pub trait Https: TlsServer {
     fn connect(&self, address: &str) -> BoxFuture<'static, io::Result<Box<dyn NetStream>>>;
     /// Whether clients may also speak plain HTTP.
     fn accepts_plain(&self) -> bool;
+    /// Whether clients on a loopback address may do so in any case.
+    fn accepts_local_plain(&self) -> bool {
+        false
+    }
 }
 
 /// Uses the certificates that the cluster orders by ACME. Chains and keys are in PEM.

@@ -188,6 +188,7 @@ export const otherFields = () => ({
   figure: t('Stock figure'),
   file_name: t('File'),
   filters: t('Filters'),
+  used_by: t('Joining host'),
   restored_state_at: t('Restored state'),
   deleted_backups: t('Deleted backups'),
   schedule_changes: t('Changes of the schedule'),

@@ -352,6 +352,8 @@ export const names = () =>
     'billing.details.changed': t('Billing details changed'),
     'agent.payout_guard.changed': t('Payouts to agents allowed'),
     'shop.backup_change.created': t('Backups changed or restored'),
+    'shop.node_invitation.created': t('Host invited'),
+    'shop.node_invitation.changed': t('Keys given to an invited host'),
     'shop.export.created': t('File exported'),
     'shop.sales_drop.began': t('Unusual drop in sales'),
     'shop.sales_drop.ended': t('Drop in sales ended'),

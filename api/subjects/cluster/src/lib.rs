@@ -8,6 +8,7 @@ pub mod backups;
 mod cluster;
 pub mod configuration;
 pub mod health;
+pub mod invitations;
 mod keys;
 mod maintenance;
 mod member_metrics;
@@ -43,6 +44,7 @@ pub const SUBJECT: Subject = Subject { kinds: KINDS, chapter: CHAPTER, start, wr
 static KINDS: &[DocumentRules] = &[
     DocumentRules::of::<backups::feed_retention::kind::FeedRetention>(),
     DocumentRules::of::<acme::certificate::PublicCertificate>(),
+    DocumentRules::of::<invitations::NodeInvitation>(),
     DocumentRules::of::<shared_settings::SharedSettings>(),
 ];
 
@@ -78,6 +80,7 @@ fn endpoints() -> Vec<Endpoint> {
     [
         cluster::endpoints(),
         addresses::endpoints(),
+        invitations::endpoints(),
         acme::endpoints(),
         actors::endpoints(),
         audit_chain::endpoints(),
