@@ -65,6 +65,7 @@ pub fn run(args: &StartArgs, prepare: fn(&Config) -> anyhow::Result<()>) -> anyh
         warn_if_public(&args.config);
     }
     [&config.tls.http, &config.tls.peer].into_iter().flatten().for_each(|port| warn_if_public(&port.key));
+    config.tls.issuer.iter().for_each(|issuer| warn_if_public(&issuer.ca_key));
     let files = OpenFiles::reserve(config.http.connections_max)?;
     config.http.connections_max = files.connections;
     let runtime = tokio::runtime::Builder::new_multi_thread()
@@ -138,8 +139,8 @@ async fn node(
         http = %config.http.listen,
         public = config.values.revealed("http.public"),
         peers = %config.peer_listen,
-        https = config.tls.http.is_some(),
-        encrypts_peers = config.tls.peer.is_some(),
+        https = config.tls.encrypts_http(),
+        encrypts_peers = config.tls.encrypts_peers(),
         data_dir = %config.data_dir.display(),
         version = env!("CARGO_PKG_VERSION"),
         pid = process::id(),

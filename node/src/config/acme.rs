@@ -45,7 +45,7 @@ pub fn acme(
         reader.problem(format!("acme.domains has {} names: give at most {DOMAINS_MAX}", domains.len()));
     }
     let lacks_file = tls.is_some_and(|tls| tls.http.is_none());
-    if lacks_file && !domains.is_empty() && has_public == Some(false) {
+    if tls.is_some_and(|tls| !tls.encrypts_http()) && !domains.is_empty() && has_public == Some(false) {
         reader.problem(format!(
             "acme.domains is given, but no port speaks HTTPS: set http.public = {EXAMPLE}, or give http.listen a \
              tls.http_certificate; make one with `agora certificate`"

@@ -259,6 +259,13 @@ const KEYS: &[Key] = &[
         "CA of the nodes. It signs peer_certificate and nothing outside this cluster. Nodes and commands also accept \
          it for https://, besides the CAs of the system.",
     ),
+    key(
+        "tls",
+        "ca_key",
+        Rule::Text { default: "" },
+        "Private key of the CA of the nodes. With it, this node can invite hosts, and issues its own certificate for \
+         each port that has none. Programs on this host may still speak plain HTTP to such a port.",
+    ),
     key("tls", "peer_certificate", Rule::Text { default: "" }, "Certificate for connections between nodes."),
     key("tls", "peer_key", Rule::Text { default: "" }, "Private key of peer_certificate."),
     key(
@@ -623,6 +630,13 @@ const KEYS: &[Key] = &[
     key("backup", "secret", Rule::OptionalSecret, "Secret of that key. Environment: AGORA_BACKUP_S3_SECRET."),
     key("backup", "credentials", CREDENTIALS, "The key above, or temporary credentials of a role."),
     key("backup", "credentials_url", Rule::Text { default: "" }, "Address of the service that issues those of a role."),
+    key(
+        "backup",
+        "private_networks",
+        Rule::Choice { default: "auto", allowed: &["auto", "allow", "deny"] },
+        "Whether the endpoint may be in a private network. auto: yes, unless it is entered in the console, which \
+         then sets deny.",
+    ),
     number("backup", "archive_interval_ms", 60_000, 500, HOUR_MS, "ms", "Time within which a write is archived."),
     key("backup", "copy", Rule::Flag, "Set by `agora backup restore --into`: the node is only read and calls nobody."),
     key(

@@ -13,6 +13,16 @@ pub struct PortTls {
     pub accepts_plain: bool,
 }
 
+/// How a node with `tls.ca_key` encrypts the ports that have no certificate in a file.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct IssuerSettings {
+    pub ca_key: PathBuf,
+    /// The host in the node's advertised address.
+    pub host: String,
+    pub accepts_plain_clients: bool,
+    pub accepts_plain_peers: bool,
+}
+
 /// Section `[tls]`. Without certificates, a port does not use TLS.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TlsSettings {
@@ -24,13 +34,30 @@ pub struct TlsSettings {
     pub ca: Option<PathBuf>,
     /// The certificate for other nodes.
     pub peer: Option<PortTls>,
+    pub issuer: Option<IssuerSettings>,
+}
+
+impl TlsSettings {
+    pub fn encrypts_http(&self) -> bool {
+        self.http.is_some() || self.issuer.is_some()
+    }
+
+    pub fn encrypts_peers(&self) -> bool {
+        self.peer.is_some() || self.issuer.is_some()
+    }
+
+    pub fn accepts_plain_clients(&self) -> bool {
+        self.http.as_ref().is_some_and(|port| port.accepts_plain)
+            || self.issuer.as_ref().is_some_and(|issuer| issuer.accepts_plain_clients)
+    }
 }
 
 /// Reads the section. Paths are relative to `folder`.
-pub fn tls(reader: &mut ConfigReader<'_>, folder: &Path) -> Option<TlsSettings> {
+pub fn tls(reader: &mut ConfigReader<'_>, folder: &Path, host: Option<&str>) -> Option<TlsSettings> {
     let before = reader.problem_count();
     let http = port(reader, folder, "http");
     let peer = port(reader, folder, "peer");
+    let issuer = issuer(reader, folder, host);
     let (ca, http_name) = (reader.text("tls", "ca")?, reader.text("tls", "http_name")?);
     if peer.is_some() && ca.is_empty() {
         reader.problem("tls.ca is empty, but tls.peer_certificate is given: give the file with the CA of the nodes");
@@ -43,6 +70,16 @@ pub fn tls(reader: &mut ConfigReader<'_>, folder: &Path) -> Option<TlsSettings> 
         http_name: Some(http_name).filter(|name| !name.is_empty()),
         ca: Some(ca).filter(|path| !path.is_empty()).map(|path| folder.join(path)),
         peer,
+        issuer,
+    })
+}
+
+fn issuer(reader: &mut ConfigReader<'_>, folder: &Path, host: Option<&str>) -> Option<IssuerSettings> {
+    Some(IssuerSettings {
+        ca_key: folder.join(reader.text("tls", "ca_key").filter(|path| !path.is_empty())?),
+        host: host?.to_owned(),
+        accepts_plain_clients: reader.text("tls", "http_plain")? == "accept",
+        accepts_plain_peers: reader.text("tls", "peer_plain")? == "accept",
     })
 }
 

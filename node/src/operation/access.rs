@@ -58,7 +58,7 @@ impl Endpoints<'_> {
 
     /// An address without a scheme uses TLS if the configuration or the options say so.
     fn of(&mut self, address: Address) -> anyhow::Result<HttpPort> {
-        match self.settings.http.is_some() || self.ca.is_some() {
+        match self.settings.encrypts_http() || self.ca.is_some() {
             true => Ok(HttpPort::new(address, Some(self.client()?))),
             false => Ok(address.into()),
         }
@@ -76,6 +76,24 @@ impl Endpoints<'_> {
 /// Returns the endpoint of another node of a configured cluster.
 pub fn member(config: &Config, address: &str) -> anyhow::Result<HttpPort> {
     Endpoints { settings: &config.tls, ca: None, client: None }.parse(address)
+}
+
+/// Returns where this host reaches its own node. A router may not lead the advertised address back.
+pub fn local_address(config: &Config) -> anyhow::Result<Address> {
+    let listen = &config.http.listen;
+    let host = match listen.host() {
+        "0.0.0.0" => "127.0.0.1",
+        "::" => "::1",
+        host => host,
+    };
+    Ok(Address::of_host(host, listen.port())?)
+}
+
+/// Returns the endpoint of the node of this file.
+pub fn own_port(config: &Config) -> anyhow::Result<HttpPort> {
+    // A certificate in a file may have only the advertised name.
+    let address = if config.tls.http.is_some() { config.http.advertise.clone() } else { local_address(config)? };
+    member(config, &address.to_string())
 }
 
 /// The bearer key that a command needs.
@@ -96,11 +114,21 @@ pub fn resolve(
     env: &dyn Fn(&str) -> Option<String>,
 ) -> anyhow::Result<(Vec<HttpPort>, String)> {
     let config = access.config.as_deref().map(load).transpose()?;
+    resolve_in(config.as_ref(), access, given, key_of, env)
+}
+
+fn resolve_in(
+    config: Option<&Config>,
+    access: &ClusterAccess,
+    given: Option<&str>,
+    key_of: KeyOf,
+    env: &dyn Fn(&str) -> Option<String>,
+) -> anyhow::Result<(Vec<HttpPort>, String)> {
     let without_config = TlsSettings::default();
-    let settings = config.as_ref().map_or(&without_config, |config| &config.tls);
+    let settings = config.map_or(&without_config, |config| &config.tls);
     let mut make = Endpoints { settings, ca: access.ca.as_deref(), client: None };
     let variable = env("AGORA_ENDPOINTS").filter(|list| !list.trim().is_empty());
-    let endpoints = match (&config, variable) {
+    let endpoints = match (config, variable) {
         _ if !access.endpoints.is_empty() => {
             access.endpoints.iter().map(|text| make.parse(text)).collect::<Result<_, _>>()?
         }
@@ -116,7 +144,7 @@ pub fn resolve(
         KeyOf::Admin => ("--admin-key", "AGORA_ADMIN_KEY"),
         KeyOf::Shop => ("--shop-key", "AGORA_SHOP_KEY"),
     };
-    let from_config = config.as_ref().map(|config| match key_of {
+    let from_config = config.map(|config| match key_of {
         KeyOf::Admin => config.admin_key.reveal().to_owned(),
         KeyOf::Shop => config.shop_key.reveal().to_owned(),
     });
@@ -144,6 +172,11 @@ fn load(path: &Path) -> anyhow::Result<Config> {
 pub fn resolve_admin(access: &ClusterAccess) -> anyhow::Result<(Vec<HttpPort>, String)> {
     let env = |name: &str| std::env::var(name).ok();
     resolve(access, access.admin_key.as_deref(), KeyOf::Admin, &env)
+}
+
+/// [`resolve_admin`] for a command that has read its file. Reading it again would run the commands of its secrets again.
+pub fn resolve_admin_in(config: &Config, access: &ClusterAccess) -> anyhow::Result<(Vec<HttpPort>, String)> {
+    resolve_in(Some(config), access, access.admin_key.as_deref(), KeyOf::Admin, &|name| std::env::var(name).ok())
 }
 
 /// Returns a client for cluster administration.

@@ -87,6 +87,7 @@ fn judge(values: &EffectiveValues, host: Option<&HostFacts>) -> (Vec<ConfigFindi
 }
 
 pub fn weak_settings(values: &EffectiveValues) -> Vec<ConfigFinding> {
+    let encrypts_peers = ["tls.peer_certificate", "tls.ca_key"].iter().any(|key| !values.revealed(key).is_empty());
     let mut found = Vec::new();
     for value in values.0.iter().filter(|value| !value.revealed.is_empty()) {
         let (key, text) = (value.key.as_str(), value.revealed.as_str());
@@ -98,7 +99,7 @@ pub fn weak_settings(values: &EffectiveValues) -> Vec<ConfigFinding> {
             "keys.shop" | "keys.admin" if text.eq_ignore_ascii_case(values.revealed("keys.peer")) => {
                 ("keys", "equals keys.peer: make another one with `agora keys generate`")
             }
-            "peer.listen" if !agora_raft::is_loopback(text) && values.revealed("tls.peer_certificate").is_empty() => {
+            "peer.listen" if !agora_raft::is_loopback(text) && !encrypts_peers => {
                 ("peer_tls", "is open to other hosts without TLS: set tls.peer_certificate, see `agora certificate`")
             }
             "tls.peer_plain" if text == "accept" => ("peer_tls", "accepts nodes without TLS: set it to refuse"),

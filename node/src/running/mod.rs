@@ -8,3 +8,4 @@ pub mod media;
 pub mod peer_mark;
 pub mod ports;
 pub mod reload;
+pub mod routes;

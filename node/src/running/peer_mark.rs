@@ -34,15 +34,19 @@ pub fn check(config: &Config) -> anyhow::Result<()> {
     let would_found = config.own_member().is_some() && is_empty(&config.data_dir);
     if would_found && !marks.is_empty() {
         bail!(
-            "node {} has had peers, but the directory {} has no data, so a new shop is refused: mount its disk, \
-             add this host under a new id, or restore a backup (deploy/docs/nodes.md); to start over with an empty \
-             shop, stop all other nodes and delete {}",
+            "node {} has had peers, but its data directory {} is empty, so a new shop is refused: mount its disk, \
+             join under a new id with `agora join TOKEN --replace`, or restore a backup (deploy/docs/nodes.md); to \
+             start over with an empty shop, stop all other nodes and delete {}",
             config.node_id,
             config.data_dir.display(),
             marks.join(" and ")
         );
     }
     Ok(())
+}
+
+pub fn is_set(config: &Config) -> bool {
+    paths(config).iter().any(|path| path.exists())
 }
 
 /// Returns how long a node without a mark listens for former peers before it founds a shop alone.
@@ -101,7 +105,7 @@ pub fn has_data(data_dir: &Path) -> io::Result<bool> {
 }
 
 /// A directory that cannot be read does not count as empty: opening it reports the better error.
-fn is_empty(data_dir: &Path) -> bool {
+pub fn is_empty(data_dir: &Path) -> bool {
     has_data(data_dir).map_or_else(|error| error.kind() == io::ErrorKind::NotFound, |has_data| !has_data)
 }
 

@@ -69,6 +69,15 @@ impl Authority {
 
     /// Makes a certificate for a node with these host names and IP addresses.
     pub fn issue(&self, hosts: &[String]) -> anyhow::Result<Issued> {
+        self.issue_for(hosts, NODE_DAYS.days())
+    }
+
+    /// Makes a certificate that outlives any process. Its key must stay in memory.
+    pub fn issue_for_this_process(&self, hosts: &[String]) -> anyhow::Result<Issued> {
+        self.issue_for(hosts, CA_YEARS.years())
+    }
+
+    fn issue_for(&self, hosts: &[String], lifetime: Span) -> anyhow::Result<Issued> {
         let first = hosts.first().context("no host: name the host of the node")?;
         for host in hosts {
             ensure!(ServerName::try_from(host.as_str()).is_ok(), "{host:?} is no host name and no IP address");
@@ -84,7 +93,7 @@ impl Authority {
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
         params.use_authority_key_identifier_extension = true;
-        set_validity(&mut params, NODE_DAYS.days())?;
+        set_validity(&mut params, lifetime)?;
         let key = new_key()?;
         let issuer = Issuer::from_params(&self.params, &self.key);
         let certificate = params.signed_by(&key, &issuer).context("cannot sign the certificate")?;

@@ -65,6 +65,15 @@ impl PemFile {
         Ok(file)
     }
 
+    pub fn text(&self) -> String {
+        String::from_utf8_lossy(&self.bytes).into_owned()
+    }
+
+    /// Returns content that was made from this file, and whose problems name it.
+    pub fn derived(&self, text: String) -> PemFile {
+        PemFile { bytes: text.into_bytes(), ..self.clone() }
+    }
+
     /// Describes what is wrong with this file.
     pub fn problem(&self, what: &str) -> String {
         format!("{}: {} {what}", self.named_by, self.path.display())

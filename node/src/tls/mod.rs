@@ -8,7 +8,9 @@ mod authority;
 mod client;
 mod files;
 mod http;
+mod issuer;
 mod peers;
+mod preparation;
 mod public;
 mod reload;
 mod trust;
@@ -17,7 +19,12 @@ use std::sync::Arc;
 
 use agora_api::{AcmeConfig, Expiry, TlsServer};
 
-pub use self::{authority::Authority, client::client};
+pub use self::{
+    authority::Authority,
+    client::{client, pinned_client},
+    issuer::pin,
+    preparation::{CA_FILE, CA_KEY_FILE, can_prepare, prepare, write_authority},
+};
 use self::{http::HttpTls, peers::PeerNet, public::PublicTls};
 use crate::config::{AcmeSettings, TlsSettings};
 
@@ -35,14 +42,16 @@ impl NodeTls {
     /// The problems of all files.
     pub fn load(settings: &TlsSettings) -> Result<NodeTls, Vec<String>> {
         let peers = settings.peer.as_ref().zip(settings.ca.as_deref());
-        let peers = peers.map(|(port, ca)| PeerNet::new(port, ca, settings)).transpose();
+        let peers = peers.map(|(port, ca)| PeerNet::new(port, ca, settings));
+        let peers = peers.or_else(|| Some(PeerNet::issued(settings.issuer.as_ref()?, settings))).transpose();
         let known = peers.as_ref().ok().and_then(Option::as_ref);
-        let https = settings.http.as_ref().map(|port| HttpTls::new(port, settings, known)).transpose();
+        let https = HttpTls::new(settings, known);
         match (https, peers) {
             (Ok(https), Ok(peers)) => {
                 let public = https.as_ref().map(|port| port.public.clone()).unwrap_or_default();
                 Ok(NodeTls { https: https.map(Arc::new), peers: peers.map(Arc::new), public })
             }
+            (Err(one), Err(other)) if one == other => Err(vec![one]),
             (https, peers) => Err(https.err().into_iter().chain(peers.err()).collect()),
         }
     }
@@ -60,18 +69,23 @@ impl NodeTls {
     /// Returns the encryption of `http.public`.
     pub fn for_public(&self) -> Arc<dyn TlsServer> {
         match &self.https {
-            Some(port) => port.clone(),
-            None => self.public.clone(),
+            Some(port) if port.has_file => port.clone(),
+            _ => self.public.clone(),
         }
     }
 
     pub fn can_serve_https(&self) -> bool {
-        self.https.is_some() || self.public.get().is_some()
+        self.https.as_ref().is_some_and(|port| port.has_file) || self.public.get().is_some()
+    }
+
+    /// Returns the content of `tls.ca_key`.
+    pub fn ca_key(&self) -> Option<String> {
+        self.https.as_ref()?.issued.as_ref()?.get().ca_key.clone()
     }
 
     /// Keeps reading files that change. Must be called within a runtime.
     pub fn watch(&self) {
-        self.https.iter().for_each(|port| port.certificate.watch());
+        self.https.iter().for_each(|port| port.watch());
         self.peers.iter().for_each(|net| net.certificate.watch());
     }
 }

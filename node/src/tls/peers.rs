@@ -23,11 +23,12 @@ use tokio_rustls::TlsAcceptor;
 
 use super::{
     client::client_of,
-    files::{FileValidity, KeyedCertificate, unusable},
+    files::{FileValidity, KeyedCertificate, PemFile, unusable},
+    issuer::IssuedFiles,
     reload::{Certified, Reloaded},
     trust,
 };
-use crate::config::{PortTls, TlsSettings};
+use crate::config::{IssuerSettings, PortTls, TlsSettings};
 
 /// The connections between nodes, with the certificate in use.
 pub struct PeerNet {
@@ -54,23 +55,46 @@ impl PeerNet {
     pub fn new(port: &PortTls, ca: &Path, settings: &TlsSettings) -> Result<PeerNet, String> {
         let files = [("tls.peer_certificate", &*port.certificate), ("tls.peer_key", &port.key), ("tls.ca", ca)];
         let (accepts_plain, settings) = (port.accepts_plain, settings.clone());
-        let certificate = Reloaded::new(&files, move |files| {
-            let (own, ca) = (KeyedCertificate::new(&files[0], &files[1])?, files[2].authorities()?);
-            let https = client_of(&settings, Some(&files[2]))?;
-            let made = trust::peers(&own, ca.roots);
-            let (server, client) = made.map_err(|error| match error {
-                rustls::Error::InvalidCertificate(_) => files[0].problem(&format!(
-                    "would be rejected by the other nodes: give a certificate for servers and clients that the CA in \
-                     tls.ca has signed ({error})"
-                )),
-                error => unusable(&files[0], &files[1], &error),
-            })?;
-            let fallback = if accepts_plain { PlainFallback::IfClosed } else { PlainFallback::Never };
-            let client = TlsClient::new(Arc::new(client), None, fallback);
-            let (server, validity, ca_expires_s) = (Arc::new(server), own.validity, ca.expires_s);
-            Ok(PeerCertificate { server, client, https, validity, ca_expires_s })
+        let certificate = Reloaded::new(&files, move |files| PeerCertificate::new(files, accepts_plain, &settings))?;
+        Ok(PeerNet { certificate: Arc::new(certificate), accepts_plain })
+    }
+
+    pub fn issued(issuer: &IssuerSettings, settings: &TlsSettings) -> Result<PeerNet, String> {
+        let sources = IssuedFiles::sources(issuer, settings);
+        let accepts_plain = issuer.accepts_plain_peers;
+        let settings = settings.clone();
+
+        let certificate = Reloaded::new(&sources, move |sources| {
+            let IssuedFiles { certificate, key, ca } = IssuedFiles::new(sources, &settings)?;
+            PeerCertificate::new(&[certificate, key, ca], accepts_plain, &settings)
         })?;
         Ok(PeerNet { certificate: Arc::new(certificate), accepts_plain })
+    }
+}
+
+impl PeerCertificate {
+    /// `files` are the certificate, its key and the CA.
+    fn new(files: &[PemFile], accepts_plain: bool, settings: &TlsSettings) -> Result<Self, String> {
+        let own = KeyedCertificate::new(&files[0], &files[1])?;
+        let ca = files[2].authorities()?;
+        let https = client_of(settings, Some(&files[2]))?;
+        let made = trust::peers(&own, ca.roots);
+        let (server, client) = made.map_err(|error| match error {
+            rustls::Error::InvalidCertificate(_) => files[0].problem(&format!(
+                "would be rejected by the other nodes: give a certificate for servers and clients that the CA in \
+                 tls.ca has signed ({error})"
+            )),
+            error => unusable(&files[0], &files[1], &error),
+        })?;
+        let fallback = if accepts_plain { PlainFallback::IfClosed } else { PlainFallback::Never };
+        let client = TlsClient::new(Arc::new(client), None, fallback);
+        Ok(PeerCertificate {
+            server: Arc::new(server),
+            client,
+            https,
+            validity: own.validity,
+            ca_expires_s: ca.expires_s,
+        })
     }
 }
 

@@ -46,10 +46,13 @@ impl PublicTls {
         &self,
         stream: TcpStream,
         own: Option<Arc<ServerConfig>>,
+        for_joining: Option<Arc<ServerConfig>>,
     ) -> BoxFuture<'static, io::Result<EncryptedStream>> {
         let public = self.get();
         Box::pin(async move {
             let handshake = LazyConfigAcceptor::new(Acceptor::default(), stream).await?;
+            let is_joining = handshake.client_hello().server_name() == Some(trust::JOINING_NAME);
+            let own = for_joining.filter(|_| is_joining).or(own);
             let public = public.filter(|public| {
                 own.is_none() || handshake.client_hello().server_name().is_some_and(|name| public.has_name(name))
             });
@@ -64,7 +67,7 @@ impl PublicTls {
 
 impl TlsServer for PublicTls {
     fn accept(&self, stream: TcpStream) -> BoxFuture<'static, io::Result<EncryptedStream>> {
-        self.handshake(stream, None)
+        self.handshake(stream, None, None)
     }
 }
 

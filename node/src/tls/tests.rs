@@ -94,7 +94,7 @@ fn a_node_starts_with_expired_certificates_and_says_so() {
     folder.write("old.crt", &params.signed_by(&key, &Issuer::from_params(&ca, &ca_key)).unwrap().pem());
     folder.write("old.key", &key.serialize_pem());
     let (port, ca) = (|| Some(folder.port("old", false)), Some(folder.path("old-ca.crt")));
-    let tls = NodeTls::load(&TlsSettings { http: port(), peer: port(), ca, http_name: None }).unwrap();
+    let tls = NodeTls::load(&TlsSettings { http: port(), peer: port(), ca, ..TlsSettings::default() }).unwrap();
     let problems = [
         tls.https.unwrap().certificate.get().validity.problem(),
         tls.peers.unwrap().certificate.get().validity.problem(),

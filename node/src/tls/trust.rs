@@ -7,13 +7,14 @@ use std::{
 };
 
 use rustls::{
-    ClientConfig, DigitallySignedStruct, Error, RootCertStore, ServerConfig, SignatureScheme,
+    CertificateError, ClientConfig, DigitallySignedStruct, Error, RootCertStore, ServerConfig, SignatureScheme,
     client::{
+        WebPkiServerVerifier,
         danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier},
         verify_server_cert_signed_by_trust_anchor,
     },
     crypto::{CryptoProvider, ring, verify_tls12_signature, verify_tls13_signature},
-    pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime, pem::PemObject},
+    pki_types::{CertificateDer, PrivateKeyDer, ServerName, TrustAnchor, UnixTime, pem::PemObject},
     server::{ParsedCertificate, WebPkiClientVerifier},
 };
 
@@ -32,6 +33,8 @@ const SYSTEM_CAS: [&str; 4] = [
 
 /// The name of HTTP/2 in a handshake (ALPN).
 pub const HTTP2: &[u8] = b"h2";
+/// The name that a joining host requests (SNI), to get a certificate of the nodes' CA. It is never resolved.
+pub const JOINING_NAME: &str = "join.agora.invalid";
 
 /// Returns the configuration of a port that accepts all clients.
 pub fn server(chain: Vec<CertificateDer<'static>>, key: PrivateKeyDer<'static>) -> Result<ServerConfig, Error> {
@@ -47,15 +50,37 @@ pub fn server(chain: Vec<CertificateDer<'static>>, key: PrivateKeyDer<'static>) 
 }
 
 /// Returns the configuration for clients of nodes, which accepts the given CAs and those of the
-/// system.
-pub fn client(mut roots: RootCertStore) -> Result<ClientConfig, Error> {
+/// system. It accepts certificates of `own_ca` under any address.
+pub fn client(mut roots: RootCertStore, own_ca: Option<RootCertStore>) -> Result<ClientConfig, Error> {
     let given = std::env::var_os("SSL_CERT_FILE").filter(|path| !path.is_empty());
     let mut files = given.iter().map(Path::new).chain(SYSTEM_CAS.iter().map(Path::new));
     if let Some(certificates) = files.find_map(|path| CertificateDer::pem_file_iter(path).ok()) {
         roots.add_parsable_certificates(certificates.filter_map(Result::ok));
     }
     let builder = ClientConfig::builder_with_provider(PROVIDER.clone()).with_safe_default_protocol_versions()?;
-    Ok(builder.with_root_certificates(roots).with_no_client_auth())
+    let Some(own_ca) = own_ca else { return Ok(builder.with_root_certificates(roots).with_no_client_auth()) };
+
+    roots.extend(own_ca.roots.clone());
+    let others = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), PROVIDER.clone()).build();
+    let others = others.map_err(|error| Error::General(error.to_string()))?;
+    client_with(NodeVerifier::BesideOthers(Arc::new(own_ca), others))
+}
+
+/// Returns the configuration of a client that accepts only the CA with this [`pin`].
+pub fn pinned_client(pin: u128) -> Result<ClientConfig, Error> {
+    client_with(NodeVerifier::Pinned(pin))
+}
+
+fn client_with(verifier: NodeVerifier) -> Result<ClientConfig, Error> {
+    let builder = ClientConfig::builder_with_provider(PROVIDER.clone()).with_safe_default_protocol_versions()?;
+    Ok(builder.dangerous().with_custom_certificate_verifier(Arc::new(verifier)).with_no_client_auth())
+}
+
+/// Returns a hash of the CA's public key.
+pub fn pin(ca: &TrustAnchor<'_>) -> u128 {
+    let mut pin = [0; 16];
+    blake3::Hasher::new().update(&ca.subject_public_key_info).finalize_xof().fill(&mut pin);
+    u128::from_be_bytes(pin)
 }
 
 /// Returns the configurations for both ends of connections between nodes. Each side requires a
@@ -67,7 +92,7 @@ pub fn peers(own: &KeyedCertificate, roots: RootCertStore) -> Result<(ServerConf
     let roots = Arc::new(roots);
     let clients = WebPkiClientVerifier::builder_with_provider(roots.clone(), PROVIDER.clone()).build();
     let clients = clients.map_err(|error| Error::General(error.to_string()))?;
-    let servers = Arc::new(NodeVerifier(roots));
+    let servers = Arc::new(NodeVerifier::Known(roots));
     let (first, intermediates) = own.chain.split_first().ok_or(Error::NoCertificatesPresented)?;
     let valid = own.validity.time;
     let nearest_s = UnixTime::now().as_secs().cast_signed().min(valid.until_s).max(valid.from_s);
@@ -89,7 +114,13 @@ pub fn peers(own: &KeyedCertificate, roots: RootCertStore) -> Result<(ServerConf
 /// Accepts every server whose certificate is signed by the CA of the nodes, under any address. The
 /// CA signs nothing but nodes, and the handshake inside the stream proves which node answers.
 #[derive(Debug)]
-struct NodeVerifier(Arc<RootCertStore>);
+enum NodeVerifier {
+    Known(Arc<RootCertStore>),
+    /// The certificates of other CAs must contain the requested name.
+    BesideOthers(Arc<RootCertStore>, Arc<WebPkiServerVerifier>),
+    /// The server sends the CA at the end of its chain.
+    Pinned(u128),
+}
 
 impl NodeVerifier {
     fn verify(
@@ -98,9 +129,19 @@ impl NodeVerifier {
         intermediates: &[CertificateDer<'_>],
         now: UnixTime,
     ) -> Result<(), Error> {
+        let roots = match self {
+            Self::Known(roots) | Self::BesideOthers(roots, _) => roots.clone(),
+            Self::Pinned(wanted) => {
+                let mut sent = RootCertStore::empty();
+                sent.add(intermediates.last().ok_or(CertificateError::UnknownIssuer)?.clone())?;
+                sent.roots.retain(|ca| pin(ca) == *wanted);
+                Arc::new(sent)
+            }
+        };
+
         let certificate = ParsedCertificate::try_from(certificate)?;
         let algorithms = PROVIDER.signature_verification_algorithms.all;
-        verify_server_cert_signed_by_trust_anchor(&certificate, &self.0, intermediates, now, algorithms)
+        verify_server_cert_signed_by_trust_anchor(&certificate, &roots, intermediates, now, algorithms)
     }
 }
 
@@ -109,11 +150,16 @@ impl ServerCertVerifier for NodeVerifier {
         &self,
         certificate: &CertificateDer<'_>,
         intermediates: &[CertificateDer<'_>],
-        _name: &ServerName<'_>,
-        _ocsp_response: &[u8],
+        name: &ServerName<'_>,
+        ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        self.verify(certificate, intermediates, now).map(|()| ServerCertVerified::assertion())
+        match (self.verify(certificate, intermediates, now), self) {
+            (Err(_), Self::BesideOthers(_, others)) => {
+                others.verify_server_cert(certificate, intermediates, name, ocsp_response, now)
+            }
+            (verified, _) => verified.map(|()| ServerCertVerified::assertion()),
+        }
     }
 
     fn verify_tls12_signature(
