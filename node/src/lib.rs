@@ -13,6 +13,7 @@ mod config;
 mod demo;
 mod diagnosis;
 mod import;
+mod joining;
 mod logs;
 mod operation;
 mod recovery;
@@ -67,6 +68,7 @@ fn run(command: CliCommand) -> anyhow::Result<()> {
         CliCommand::Certificate(args) => setup::certificate::run(&args),
         CliCommand::Dev(args) => on_one_thread(setup::dev::run(&args)),
         CliCommand::Cluster(command) => on_one_thread(operation::admin::cluster(&command)),
+        CliCommand::Join(args) => joining::join::run(&args)?.as_ref().map_or(Ok(()), start_node),
         CliCommand::Upgrade(args) => on_one_thread(upgrade::upgrade(&args)),
         CliCommand::Actors(command) => on_one_thread(operation::actors::run(&command)),
         CliCommand::Config(command) => on_one_thread(operation::configure::run(&command)),

@@ -28,6 +28,11 @@ impl Address {
         format!("{}:{port}", host.into()).parse()
     }
 
+    /// Takes a host as [`Self::host`] returns it.
+    pub fn of_host(host: &str, port: u16) -> Result<Address, BadAddress> {
+        if host.contains(':') { Address::new(format!("[{host}]"), port) } else { Address::new(host, port) }
+    }
+
     /// Returns the host, without the brackets of an IPv6 address.
     pub fn host(&self) -> &str {
         self.host.trim_start_matches('[').trim_end_matches(']')

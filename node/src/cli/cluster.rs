@@ -2,7 +2,7 @@
 
 use clap::Subcommand;
 
-use super::{ClusterAccess, UpgradeArgs};
+use super::{ClusterAccess, InviteArgs, UpgradeArgs};
 
 /// `agora cluster …`.
 #[derive(Debug, Subcommand)]
@@ -20,6 +20,8 @@ pub enum ClusterCommand {
         #[command(flatten)]
         access: ClusterAccess,
     },
+    /// Print the line that adds another host, or replaces a dead one
+    Invite(InviteArgs),
     /// Add a node as a learner: it catches up, and is a standby without a vote until it is promoted
     Add {
         /// Id of the new node, which must never have been used in this cluster

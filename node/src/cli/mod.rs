@@ -14,6 +14,7 @@ mod demo;
 mod export;
 mod groups;
 mod import;
+mod joining;
 mod keys;
 mod operation;
 mod owner;
@@ -37,6 +38,7 @@ pub use self::config::{ConfigCheckArgs, ConfigCommand};
 pub use self::demo::DemoDataArgs;
 pub use self::export::{ExportArgs, ExportedFormat, ExportedTable};
 pub use self::import::ImportArgs;
+pub use self::joining::{InviteArgs, JoinArgs};
 pub use self::keys::KeysCommand;
 pub use self::operation::{BundleArgs, MaintenanceCommand, SmokeArgs, WindowArgs};
 pub use self::owner::{OwnerCommand, ResetPasswordArgs};
@@ -87,6 +89,8 @@ pub enum CliCommand {
     /// Show the state of a cluster and change its members
     #[command(subcommand)]
     Cluster(ClusterCommand),
+    /// Add this host to a shop, with the token of `agora cluster invite`
+    Join(JoinArgs),
     /// Show the release of each node, roll out a new one, go back, or finish an upgrade
     Upgrade(UpgradeArgs),
     /// Show the busiest SKUs, orders and accounts, and what they decide

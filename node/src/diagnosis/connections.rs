@@ -5,7 +5,7 @@ use agora_raft::{BrokenLink, is_loopback};
 
 use super::finding::{ERROR, Finding, WARNING, finding};
 
-const GROWING: &str = "deploy/docs/nodes.md#grow-from-one-node";
+const GROWING: &str = "deploy/docs/nodes.md#change-addresses";
 
 /// Returns what one node's own status shows.
 pub(super) fn of_node(status: &ClusterStatus) -> Vec<Finding> {

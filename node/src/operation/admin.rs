@@ -19,6 +19,7 @@ use tokio::task::JoinSet;
 
 use crate::{
     cli::{ClusterAccess, ClusterCommand},
+    joining::invite,
     operation::access::{TIMEOUT, address, connect, resolve_admin},
     running::peer_mark,
     setup::init,
@@ -43,6 +44,7 @@ pub async fn cluster(command: &ClusterCommand) -> anyhow::Result<()> {
             let members = connect(access, TIMEOUT)?.get("/api/v2/cluster/members").await?;
             show(access, &members, members_text)
         }
+        ClusterCommand::Invite(args) => invite::run(args).await,
         ClusterCommand::Add { id, peer, http, access } => {
             let body = json!({"id": id, "peer": address(peer)?.to_string(), "http": address(http)?.to_string()});
             let answer = change(access, Method::POST, "/api/v2/cluster/members", Some(body)).await?;

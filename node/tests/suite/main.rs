@@ -5,6 +5,7 @@ mod cli;
 mod config;
 mod diagnosis;
 mod growth;
+mod joining;
 mod machine;
 mod new_shop;
 mod process;
