@@ -23,6 +23,7 @@ pub mod long_work;
 pub mod parts;
 pub mod paused;
 pub mod prometheus;
+pub mod recovery;
 pub mod request;
 pub mod response;
 pub mod shared;

@@ -7,6 +7,7 @@ use agora_api_base::{
     endpoint::{Call, Endpoint},
     kinds::{AlertRouting, NotificationChannel, Scene},
     long_work::WorkTurn,
+    recovery::RecoveryFileState,
     request::headers::Reading,
     response::{
         problem::{ApiResult, Success},
@@ -90,6 +91,7 @@ enum SetupTopic {
     Seller,
     SenderAddress,
     ReturnAddress,
+    RecoveryFile,
     Open,
 }
 
@@ -151,6 +153,7 @@ fn checklist(api: &ApiState, rows: &StoreRows) -> ApiResult<SetupChecklist> {
         (SetupTopic::Seller, false, invoices.seller_name.is_some() && invoices.seller_address.is_some()),
         (SetupTopic::SenderAddress, false, has_sender),
         (SetupTopic::ReturnAddress, false, !view.return_address(rules)?.is_empty()),
+        (SetupTopic::RecoveryFile, false, RecoveryFileState::read(api, view)?.protects()),
         (SetupTopic::Open, true, rules.opening.is_open() && rows.takes_orders),
     ];
     let is_ready = steps.iter().all(|(_, is_required, is_done)| *is_done || !is_required);

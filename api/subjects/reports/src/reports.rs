@@ -12,6 +12,7 @@ use agora_api_base::{
     endpoint::{Call, Endpoint, disk_guard::disk_warning},
     kinds::{BackupChange, Webhook},
     parts::Part,
+    recovery::RecoveryFileState,
     request::{
         headers::{self, Reading},
         parameters,
@@ -115,6 +116,9 @@ struct TasksView {
     /// The number of items in `/paused-work`, if there are any.
     #[serde(skip_serializing_if = "Option::is_none")]
     paused_work: Option<usize>,
+    /// Present until a new recovery file is saved, after a change that outdates the last one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    recovery_file_outdated: Option<bool>,
     /// Orders that are `CREATED` or `PAYING`.
     #[serde(skip_serializing_if = "Option::is_none")]
     unpaid: Option<u64>,
@@ -309,6 +313,7 @@ async fn tasks(call: Call) -> ApiResult<Reply> {
         in_maintenance: call.api.shop.is_in_maintenance().then_some(true),
         is_copy: call.api.config.backups.is_copy.then_some(true),
         restored_state_at: restore.and_then(|(_, restore)| restore.restored_state_at),
+        recovery_file_outdated: RecoveryFileState::read(&call.api, &rows)?.is_outdated().then_some(true),
         paused_work: Some(call.api.paused_work(&rows)?.len()).filter(|count| *count > 0),
         unpaid,
         uncollected,
