@@ -41,7 +41,12 @@ export const Mark = () => html`
 export function Shell({ children }) {
   const { data: tasks } = useResource(may('settings:read') && '/reports/tasks');
   const hasWarning =
-    tasks?.disk_space || tasks?.in_maintenance || tasks?.is_copy || tasks?.restored_state_at || tasks?.paused_work;
+    tasks?.disk_space ||
+    tasks?.in_maintenance ||
+    tasks?.is_copy ||
+    tasks?.restored_state_at ||
+    tasks?.paused_work ||
+    (tasks?.recovery_file_outdated && may('cluster:read'));
   const unread = useResource('/me/inbox/unread').data?.unread;
   const unreadText = unread > 99 ? '99+' : unread;
   const open = places();

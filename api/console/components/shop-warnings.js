@@ -9,7 +9,7 @@ import { Banner } from './state.js';
 
 /**
  * @param {{ tasks: { disk_space?: string, in_maintenance?: boolean, is_copy?: boolean, restored_state_at?: string,
- *   paused_work?: number } }} props
+ *   paused_work?: number, recovery_file_outdated?: boolean } }} props
  */
 export default function ShopWarnings({ tasks }) {
   return html`
@@ -28,6 +28,13 @@ export default function ShopWarnings({ tasks }) {
         <${Banner} tone="warn" text=${t('Some of the shop’s work is paused after a restore.')}>
           <a class="nowrap" href=${href('/paused')}>
             ${t('Show paused work')}
+          </a>
+        <//>
+      `}
+      ${tasks.recovery_file_outdated && may('cluster:read') && route.value.path !== '/backups' && html`
+        <${Banner} tone="bad" text=${t('The recovery file is outdated.')}>
+          <a class="nowrap" href=${href('/backups')}>
+            ${t('Save a new one')}
           </a>
         <//>
       `}

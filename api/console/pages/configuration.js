@@ -41,6 +41,9 @@ const checkTitle = check =>
     backup_stores: t('The nodes do not share one store for backups.'),
     backup_lost: t('The newest backup is incomplete.'),
     backup_history: t('An older backup is incomplete.'),
+    backup_move: t('Earlier backups cannot be copied to the bucket.'),
+    recovery_file: t('No recovery file is saved.'),
+    recovery_file_outdated: t('The recovery file is outdated.'),
     backup_disk: t('The backups are on the same disk as the data.'),
   })[check] ?? t('A check could not be made.');
 
@@ -49,7 +52,14 @@ export const Findings = ({ findings }) =>
   [...new Set(findings.map(one => one.check))].map(check => {
     const own = findings.filter(one => one.check === check);
     const tone = own.some(one => one.level === 'error') ? 'bad' : 'warn';
-    return html`<${Banner} tone=${tone} text=${checkTitle(check)} detail=${own.map(one => one.message).join('\n')} />`;
+    // The server's message would repeat the title.
+    const advice = {
+      backup_disk: t('Connect a bucket under Backups.'),
+      recovery_file: t('An owner saves it under Backups.'),
+      recovery_file_outdated: t('The place of the backups or one of their keys has changed. Save a new file under Backups.'),
+    }[check];
+    const detail = advice ?? own.map(one => one.message).join('\n');
+    return html`<${Banner} tone=${tone} text=${checkTitle(check)} detail=${detail} />`;
   });
 
 /** @param {import('../types').ConfigValue} one */

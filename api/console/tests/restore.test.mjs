@@ -1,6 +1,7 @@
 // An owner finds and resumes what a restore has paused. The shop itself was never restored.
 
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { PHONE, assertAccessible, dialog, page, signIn, visit } from './browser.mjs';
 
@@ -32,4 +33,18 @@ test('a banner leads to the paused work, and stays while invoices wait for their
 
   await page.getByRole('link', { name: 'Enter the last numbers' }).click();
   await banner.waitFor();
+});
+
+test('a banner leads the owner to a new recovery file', async () => {
+  await visit({ ...PHONE, bypassCSP: true, reducedMotion: 'reduce' });
+  await page.route('**/api/v2/reports/tasks', route => route.fulfill({ json: { recovery_file_outdated: true, as_of_index: 1 } }));
+  await signIn();
+  await page.getByRole('link', { name: 'Save a new one' }).click();
+  await page.getByText('The file is no protection yet').waitFor();
+
+  const download = page.waitForEvent('download');
+  await page.getByRole('button', { name: 'Save the recovery file' }).click();
+  const text = readFileSync(await (await download).path(), 'utf8');
+  await page.getByText(text.match(/Fingerprint: +(\S+)/)?.[1] ?? 'no fingerprint').waitFor();
+  await assertAccessible('the recovery file');
 });

@@ -190,6 +190,8 @@ export const otherFields = () => ({
   filters: t('Filters'),
   used_by: t('Joining host'),
   restored_state_at: t('Restored state'),
+  saved_recovery_file: t('Recovery file saved'),
+  node: t('Node'),
   deleted_backups: t('Deleted backups'),
   schedule_changes: t('Changes of the schedule'),
   finish_overtime: t('Close completed orders after'),

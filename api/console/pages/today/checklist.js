@@ -50,6 +50,7 @@ const stepTexts = list => ({
   SELLER: ['/settings/invoices', t('Enter your details for invoices'), t('The name and address of your business.')],
   SENDER_ADDRESS: ['/settings/locations', t('Enter the address you ship from'), t('It is printed on slips and labels.')],
   RETURN_ADDRESS: ['/settings/aftersales', t('Enter your address for returns'), t('Buyers see it when you approve a return.')],
+  RECOVERY_FILE: ['/backups', t('Save the recovery file'), t('With backups in a bucket, it brings a lost shop back.')],
 });
 
 /** @param {{ isNew: boolean }} props `isNew`: the shop has no orders yet. */
