@@ -97,6 +97,15 @@ pub enum OnlineCommand {
         #[command(flatten)]
         access: ClusterAccess,
     },
+    /// Save the file with which `agora restore` brings the shop back on an empty host
+    RecoveryFile {
+        /// The file to write
+        #[arg(long, value_name = "FILE", default_value = "agora-recovery.txt")]
+        output: PathBuf,
+        /// How to reach the cluster.
+        #[command(flatten)]
+        access: ClusterAccess,
+    },
     /// Delete a backup
     Delete {
         /// Name of the backup
@@ -109,7 +118,7 @@ pub enum OnlineCommand {
 }
 
 /// `agora backup restore`.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 pub struct RestoreArgs {
     /// Name of a backup, or the path of a file, which must contain a slash [default with --to: the
     /// newest one before that point]
@@ -123,11 +132,26 @@ pub struct RestoreArgs {
     #[arg(long)]
     pub yes: bool,
     /// Leave the cluster alone, and make a copy for reading in this new directory
-    #[arg(long, value_name = "DIR", conflicts_with = "restore_id")]
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["restore_id", "skip_revocations"])]
     pub into: Option<PathBuf>,
     /// HTTP port of the copy; it also uses the next one
     #[arg(long, value_name = "PORT", default_value_t = 8091, requires = "into")]
     pub http_port: u16,
+    /// Configuration file of the node on this host
+    #[arg(long, value_name = "FILE")]
+    pub config: PathBuf,
+    /// Restore id printed on the first host: makes this node a member of the same new cluster
+    #[arg(long, value_name = "ID")]
+    pub restore_id: Option<RestoreId>,
+    #[command(flatten)]
+    pub exceptions: RestoreExceptions,
+    /// Print JSON
+    #[arg(long)]
+    pub json: bool,
+}
+
+#[derive(Clone, Debug, Default, Args)]
+pub struct RestoreExceptions {
     /// Restore even if pictures in the backup are damaged
     #[arg(long)]
     pub ignore_damaged_pictures: bool,
@@ -136,21 +160,12 @@ pub struct RestoreArgs {
     pub ignore_feed_archive: bool,
     /// Do not repeat the later revocations and erasures by these actors; `of:ID` names a key or
     /// person that they concern, and `all` repeats none
-    #[arg(long, value_name = "ACTOR,...", value_delimiter = ',', conflicts_with = "into")]
+    #[arg(long, value_name = "ACTOR,...", value_delimiter = ',')]
     pub skip_revocations: Vec<String>,
-    /// Configuration file of the node on this host
-    #[arg(long, value_name = "FILE")]
-    pub config: PathBuf,
-    /// Restore id printed on the first host: makes this node a member of the same new cluster
-    #[arg(long, value_name = "ID")]
-    pub restore_id: Option<RestoreId>,
     /// Restore even if nodes of the old cluster are running: they cannot join the new one, but
     /// clients may still write to them
     #[arg(long)]
     pub ignore_running: bool,
-    /// Print JSON
-    #[arg(long)]
-    pub json: bool,
 }
 
 /// `agora recover`.

@@ -133,6 +133,7 @@ async fn request(command: &OnlineCommand) -> anyhow::Result<()> {
             }
             show(access, &answer, verified_text)
         }
+        OnlineCommand::RecoveryFile { output, access } => super::file::save(output, access).await,
         OnlineCommand::Delete { backup, access } => {
             let client = connect(access, TIMEOUT)?.first_only();
             let answer = client.send(Method::DELETE, &format!("{PATH}/{backup}"), None, None).await?.success()?;

@@ -10,7 +10,7 @@
 
 use std::{
     cell::Cell,
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     fs,
     io::{self, Write},
     os::unix::fs::MetadataExt,
@@ -36,8 +36,8 @@ use crate::{
     config::Config,
     on_one_thread,
     operation::keys,
-    recovery::{backup_texts::plan_text, local_copy, neighbours, opened_backup, revocations},
-    running::media,
+    recovery::{backup_texts::plan_text, local_copy, neighbours, opened_backup, revocations, superseded},
+    running::{fence, media},
     setup::init,
     start,
     terminal::output::counted,
@@ -46,12 +46,17 @@ use crate::{
 /// Interval between progress messages.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
+/// Returns the configuration for pictures and keys, which may depend on the restored rows.
+type Configure<'a> = &'a mut dyn FnMut(&dyn Rows) -> anyhow::Result<Config>;
+
 /// Restores the backup on this host.
 pub fn run(args: &RestoreArgs) -> anyhow::Result<()> {
     let config = Config::load(&args.config)?;
     let source = source(args, &config)?;
     if let Some(dir) = &args.into {
-        let restore = |copy: &Config| restore_node(args, copy, &source, Revocations::default());
+        let restore = |copy: &Config| {
+            restore_node(args, copy, &source, Revocations::default(), &mut |_| Ok(copy.clone())).map(drop)
+        };
         return local_copy::create(dir, args.http_port, &source.header().cluster, &config, restore);
     }
 
@@ -73,10 +78,16 @@ pub fn run(args: &RestoreArgs) -> anyhow::Result<()> {
     } else if args.restore_id.is_none() && !args.json {
         say(&revocations::preview_text(&revocations));
     }
-    restore_node(args, &config, &source, revocations)
+
+    let omitted = restore_node(args, &config, &source, revocations, &mut |_| Ok(config.clone()))?;
+    if !args.json {
+        say(crate::operation::resume::HINT);
+        say(&neighbours::omitted_text(&omitted));
+    }
+    Ok(())
 }
 
-fn source(args: &RestoreArgs, config: &Config) -> anyhow::Result<BackupSource> {
+pub fn source(args: &RestoreArgs, config: &Config) -> anyhow::Result<BackupSource> {
     let (backup, Some(to)) = (args.backup.as_deref(), &args.to) else {
         return opened_backup::source(args.backup.as_deref().unwrap_or_default(), Some(config));
     };
@@ -97,19 +108,21 @@ fn command(args: &RestoreArgs, source: &BackupSource) -> String {
         Some(point) => format!("{} --to {}", point.name(), point.header.index),
         None => args.backup.clone().unwrap_or_default(),
     };
-    let pictures = if args.ignore_damaged_pictures { " --ignore-damaged-pictures" } else { "" };
-    let feed = if args.ignore_feed_archive { " --ignore-feed-archive" } else { "" };
-    let skipped = args.skip_revocations.join(",");
+    let pictures = if args.exceptions.ignore_damaged_pictures { " --ignore-damaged-pictures" } else { "" };
+    let feed = if args.exceptions.ignore_feed_archive { " --ignore-feed-archive" } else { "" };
+    let skipped = args.exceptions.skip_revocations.join(",");
     let skip = if skipped.is_empty() { "" } else { " --skip-revocations " };
     format!("agora backup restore {state} --config {}{pictures}{feed}{skip}{skipped}", args.config.display())
 }
 
-fn restore_node(
+/// Returns the former voters that the new cluster lacks.
+pub fn restore_node(
     args: &RestoreArgs,
     config: &Config,
     source: &BackupSource,
     mut revocations: Revocations,
-) -> anyhow::Result<()> {
+    configure: Configure<'_>,
+) -> anyhow::Result<BTreeSet<u64>> {
     ensure!(
         config.own_member().is_some(),
         "node {} is not in cluster.members of {}: a restored cluster begins with these nodes, so write the same list, with this node in \
@@ -136,11 +149,19 @@ fn restore_node(
         bail!("node {} was restored already: start it", config.node_id);
     }
     let stored = stored_members(&home);
-    if !args.ignore_running {
+    if !args.exceptions.ignore_running {
         refuse_old_nodes(config, &stored, restore.lineage)?;
     }
     let omitted = neighbours::omitted(config, stored.iter().map(|voter| voter.id).chain(voters_in(header)));
-    let build = |disk: &FileDisk| fill(args, config, source, &restore, &revocations, disk);
+    let may_leave_nodes = !omitted.is_empty() || members.len() == 1;
+    let may_fence = may_leave_nodes && !args.exceptions.ignore_running && !config.backup.is_copy;
+    let fenced = if may_fence { superseded::lineage(config, lineage_of(&home), &stored, now_ms()?)? } else { None };
+    let build = |disk: &FileDisk| {
+        if let Some(lineage) = fenced {
+            fence::supersede(disk.dir(), lineage)?;
+        }
+        fill(args, configure, source, &restore, &revocations, disk)
+    };
     let (Filled { rows, digest, pictures, repeated }, aside) =
         succeed(&home, config, restore.lineage, restore.beginning.at, build)?;
     let (digest, missing) = (format!("{digest:032x}"), pictures.damaged + pictures.never_stored);
@@ -152,7 +173,7 @@ fn restore_node(
             "omitted_voters": omitted,
         });
         say(&format!("{done}\n"));
-        return Ok(());
+        return Ok(omitted);
     }
     let mut text = format!(
         "node {} has the shop as of {}: index {}, digest {digest}, {}\n{}",
@@ -186,12 +207,8 @@ fn restore_node(
             restore.id
         );
     }
-    if args.into.is_none() {
-        text += crate::operation::resume::HINT;
-        text += &neighbours::omitted_text(&omitted);
-    }
     say(&text);
-    Ok(())
+    Ok(omitted)
 }
 
 struct Filled {
@@ -207,7 +224,7 @@ struct Filled {
 /// Creates the rows of the new node, and adds its pictures to those that the node has.
 fn fill(
     args: &RestoreArgs,
-    config: &Config,
+    configure: Configure<'_>,
     source: &BackupSource,
     restore: &Restore,
     revocations: &Revocations,
@@ -226,6 +243,7 @@ fn fill(
         Ok(())
     };
     let replayed = source.replay(rows.clone(), &progress)?;
+    let config = &configure(&*rows)?;
     let (store, runtime) =
         (media::settings(config)?.store, tokio::runtime::Builder::new_current_thread().enable_all().build()?);
     let pictures = source.pictures(&*rows, &replayed, &mut |hash, picture| {
@@ -233,7 +251,7 @@ fn fill(
         runtime.block_on(store.write(&hash.to_hex(), picture.into())).map_err(ArchiveError::failed)
     })?;
     ensure!(
-        pictures.damaged == 0 || args.ignore_damaged_pictures,
+        pictures.damaged == 0 || args.exceptions.ignore_damaged_pictures,
         "the backup has {}: use an intact copy, or add --ignore-damaged-pictures",
         counted(pictures.damaged, "missing or altered picture")
     );
@@ -243,7 +261,10 @@ fn fill(
         Err(error) => Some(format!("the archive of the feed was not copied ({error})")),
     };
     if let Some(fault) = fault {
-        ensure!(args.ignore_feed_archive, "{fault}: repair the store and try again, or add --ignore-feed-archive");
+        ensure!(
+            args.exceptions.ignore_feed_archive,
+            "{fault}: repair the store and try again, or add --ignore-feed-archive"
+        );
         eprintln!(
             "{fault}: keep this backup; reports and erasures wait until feed/ is complete or its loss is accepted"
         );
@@ -334,7 +355,7 @@ fn lineage_of(home: &FileDisk) -> Option<u128> {
 
 /// Returns the voters that the node in a directory has stored, or none if there is no readable
 /// node.
-fn stored_members(home: &FileDisk) -> Vec<Member> {
+pub fn stored_members(home: &FileDisk) -> Vec<Member> {
     let read = || {
         if !home.dir().join("log.redb").exists() {
             return None;

@@ -21,7 +21,7 @@ const PARTIAL: &str = "the archive after this point was not read completely, or 
 
 /// Returns the revocations after a point, and marks those that the operator skips.
 pub fn chosen(args: &RestoreArgs, config: &Config, point: &SnapshotHeader) -> anyhow::Result<Revocations> {
-    let skipped = &args.skip_revocations;
+    let skipped = &args.exceptions.skip_revocations;
     let mut revocations = Revocations::default();
     if skipped.iter().any(|id| id == "all") {
         return Ok(revocations);
@@ -111,7 +111,7 @@ fn line(revocation: &Revocation) -> Option<String> {
         RevocationKind::SignedOut => return None,
         RevocationKind::PasswordChanged if staff.is_none() && by == object_id => return None,
         RevocationKind::PasswordChanged => "given a new password",
-        RevocationKind::KeyDeleted | RevocationKind::IdentityRemoved => "deleted",
+        RevocationKind::KeyDeleted | RevocationKind::IdentityRemoved | RevocationKind::ConnectionDeleted => "deleted",
         RevocationKind::Disabled => "disabled",
         RevocationKind::AccessChanged => "changed",
         RevocationKind::Erased => "erased",
