@@ -229,7 +229,9 @@ function Node({ member, status }) {
             member.health === 'ok' && !member.cut_off ? html`
               <span class="good">${t('working')}</span>
             ` : html`
-              <span class="bad strong">${member.failure || (member.cut_off ? t('cut off from the leader') : member.health)}</span>
+              <span class="bad strong" title=${member.failure}>
+                ${member.health === 'unreachable' ? t('No response') : member.cut_off ? t('cut off from the leader') : member.health}
+              </span>
             `,
           ],
           member.waits_for && [t('Waits for'), awaited(member.waits_for)],

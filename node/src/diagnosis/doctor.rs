@@ -19,6 +19,7 @@ use serde_json::{Value, json};
 use super::{
     connections,
     finding::{ERROR, Finding, WARNING, finding},
+    reachability,
     survey::{ALERTS, CONFIG, Survey},
 };
 use crate::{
@@ -26,6 +27,7 @@ use crate::{
     config::ConfigError,
     operation::configure::findings_of_file,
     operation::resume::pause_text,
+    running::guard::InspectedFile,
     terminal::{
         output::{counted, print, typed},
         stderr,
@@ -33,6 +35,8 @@ use crate::{
 };
 
 const MANUAL: &str = "deploy/docs";
+const LOST_NODE: &str = "Start it, and read its log.
+If it is lost, delete its A record, and run `agora cluster invite` for a new host: deploy/docs/nodes.md#replace-a-node";
 const DEEPER_CHECKS: &str = "deeper checks, which this command does not run:
   agora smoke          can a customer buy?
   agora backup drill   can the latest backup be restored?
@@ -66,8 +70,10 @@ const OF_EACH_NODE: [(&str, Examine); 4] = [
 ];
 
 pub async fn run(access: &ClusterAccess) -> anyhow::Result<()> {
-    let in_file = access.config.as_deref().map(findings_of_file).unwrap_or_default();
-    let survey = Survey::take(access).await.inspect_err(|error| {
+    let file = access.config.as_deref().map(InspectedFile::read);
+    let loaded = file.as_ref().and_then(|file| file.loaded.as_ref().ok()).map(|(config, _)| config);
+    let in_file = file.as_ref().map(findings_of_file).unwrap_or_default();
+    let survey = Survey::take(access, loaded).await.inspect_err(|error| {
         // They may be the reason why no node runs.
         for problem in in_file.iter().filter(|_| !error.is::<ConfigError>()) {
             stderr::say(&format!("warning: {problem}"));
@@ -123,6 +129,7 @@ pub(super) async fn examine(survey: &Survey) -> Vec<ReportedFinding> {
         of_quorum(&statuses).into_iter().chain(of_members(&survey.status, &survey.missing)).collect()
     };
     let of_all = of_all.into_iter().chain(statuses.iter().copied().filter_map(of_proxy));
+    let of_all = of_all.chain(reachability::of_shop(survey).await);
     let mut found: BTreeMap<Finding, BTreeSet<u64>> = of_all.map(|one| (one, BTreeSet::new())).collect();
     let mut profiles = BTreeSet::new();
     for (id, node) in &survey.nodes {
@@ -223,7 +230,7 @@ fn of_members(status: &ClusterStatus, missing: &BTreeMap<u64, String>) -> Vec<Fi
         } else if has_spare && status.member(*id).is_some_and(MemberView::is_voter) && status.voters > 1 {
             (ERROR, "Start it, and read its log. If it is lost, `agora cluster remove` gives its vote to the spare.")
         } else {
-            (ERROR, "Start it, and read its log. If its data is lost: deploy/docs/nodes.md#replace-a-node")
+            (ERROR, LOST_NODE)
         };
         found.push(finding(level, "member", &format!("node {id} was not checked: {reason}"), advice));
     }
