@@ -43,26 +43,30 @@ pub use agora_api_base::{
     https::{EncryptedStream, Expiry, HANDSHAKE, Https, PublicAddress, PublicPort, TlsServer},
     keyring::{KeyUse, Keyring},
     prometheus,
+    recovery::{NodeRecovery, RecoveryFile},
     response::time::time_zone_name,
     state::ApiState,
+    vault::KeyVault,
 };
-pub use agora_api_cluster::backups::{archive_before_stop, is_backing_up, open_library};
+pub use agora_api_base::{config::AbsenceLimits, duties::TRIAL_ID_MIN};
+pub use agora_api_cluster::backups::{archive_before_stop, is_backing_up, open_library, set_backups};
 pub use agora_api_cluster::configuration::{ConfigFile, ConfigFinding, ReloadOutcome, attach_config};
 pub use agora_api_cluster::health::withdraw_readiness;
 pub use agora_api_cluster::invitations;
-pub use agora_api_cluster::shared_settings::{self, SharedChanges, SharedValues};
-pub use agora_api_base::{config::AbsenceLimits, duties::TRIAL_ID_MIN};
 pub use agora_api_cluster::roster::await_removal;
+pub use agora_api_cluster::shared_settings::{self, SharedChanges, SharedValues};
 pub use agora_api_cluster::standby::watch_promotion;
 pub use agora_api_cluster::telemetry;
+pub use agora_api_cluster::{probe, reachability::public_origin};
 pub use agora_api_people::{
-    new_shop::prepare_new_shop,
+    new_shop::{first_owner_token, prepare_new_shop},
     passwords::{hash_password, is_password_hash},
 };
 pub use agora_api_pricing::rehearsals::{Rehearsal, RehearsalBoard, RehearsalRequest, RehearsalStatus};
 pub use agora_api_storefront::cdn::set_cdn;
 pub use agora_connectors::{
-    ALIPAY_URL, ALIYUN_SMS_URL, KUAIDI100_URL, OutboundClient, SF_URL, STRIPE_URL, WECHAT_MESSAGES_URL, WECHAT_URL,
+    ALIPAY_URL, ALIYUN_SMS_URL, KUAIDI100_URL, OutboundClient, SF_URL, STRIPE_URL, TargetRules, WECHAT_MESSAGES_URL,
+    WECHAT_URL,
 };
 pub use agora_media::{
     download::DownloadRules,

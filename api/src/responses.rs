@@ -15,6 +15,7 @@ pub use agora_api_cluster::{
         BackupCheck, BackupDrill, BackupList, BackupStatus, BackupView, RestorePlan, SnapshotList, SnapshotView,
     },
     configuration::{ConfigReload, ConfigValue, NodeConfiguration},
+    reachability::Reachability,
     standby::StandbyPromotion,
     variant_name,
 };

@@ -34,6 +34,28 @@ async fn acme_is_off_without_domains() {
     bench.send(renew()).await.problem(409, "INVALID_TRANSITION");
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_shop_counts_as_reachable_only_with_evidence() {
+    let reach = || get("/api/v2/cluster/reachability");
+    let bench = Bench::start().await;
+    assert_eq!(bench.send(reach()).await.expect(200)["status"], "LOCAL");
+
+    let address = ask(Method::PATCH, "/api/v2/settings").json(&json!({"public_url": "https://shop.test"}));
+    bench.write(address.header("if-match", "*")).await.expect(200);
+    for (host, client, expected) in [
+        ("shop.test", "127.0.0.1", "UNCONFIRMED"),
+        ("other.test", "203.0.113.1", "UNCONFIRMED"),
+        ("shop.test", "203.0.113.1", "REACHABLE"),
+    ] {
+        let request = reach().header("host", host).header("x-forwarded-proto", "https").from(client);
+        assert_eq!(bench.send(request).await.expect(200)["status"], expected, "{host} {client}");
+    }
+
+    let bench = with_busy_authority("0").await;
+    let found = bench.until("/api/v2/cluster/reachability", |found| found.to_string().contains("slow down")).await;
+    assert_eq!(found["status"], "UNREACHABLE");
+}
+
 async fn with_busy_authority(pause: &'static str) -> Bench {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let directory = format!("http://{}/dir", listener.local_addr().unwrap());

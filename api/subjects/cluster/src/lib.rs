@@ -4,6 +4,7 @@ mod acme;
 mod actors;
 mod addresses;
 pub mod audit_chain;
+mod backup_bucket;
 pub mod backups;
 mod cluster;
 pub mod configuration;
@@ -12,9 +13,10 @@ pub mod invitations;
 mod keys;
 mod maintenance;
 mod member_metrics;
-pub mod shared_settings;
+mod recovery_file;
 mod refusals;
 pub mod roster;
+pub mod shared_settings;
 pub mod standby;
 pub mod telemetry;
 mod upgrade;
@@ -29,7 +31,7 @@ use agora_api_base::{
 use agora_domain::document::DocumentRules;
 
 pub use self::{
-    acme::challenge_router,
+    acme::{challenge_router, probe, reachability},
     actors::view::{ActorActivity, ActorCommand, BusyActors},
     addresses::MemberAddress,
     cluster::{CheckpointView, ClusterStatus, MemberList, MemberView},
@@ -82,10 +84,13 @@ fn endpoints() -> Vec<Endpoint> {
         addresses::endpoints(),
         invitations::endpoints(),
         acme::endpoints(),
+        reachability::endpoints(),
         actors::endpoints(),
         audit_chain::endpoints(),
         backups::endpoints(),
+        backup_bucket::endpoints(),
         backups::feed_retention::endpoints(),
+        recovery_file::endpoints(),
         upgrade::endpoints(),
         telemetry::endpoints(),
         keys::endpoints(),

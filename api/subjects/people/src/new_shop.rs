@@ -14,6 +14,7 @@ use agora_api_base::{
         own_writes::{accepted, write_once},
     },
     endpoint::{Call, Endpoint},
+    keyring::Keyring,
     request::{
         body::parse,
         check::Check,
@@ -82,7 +83,12 @@ fn token(api: &ApiState, view: &ReadView) -> ApiResult<Option<blake3::Hash>> {
             return Ok(None);
         }
     }
-    Ok(is_complete.then(|| api.tokens.secret("first owner", 0).into()))
+    Ok(is_complete.then(|| first_owner_token(&api.config.keyring)))
+}
+
+/// Returns the token of the link, whether or not it still works.
+pub fn first_owner_token(keyring: &Keyring) -> blake3::Hash {
+    keyring.keys().in_use().secret("first owner", 0).into()
 }
 
 /// Returns the token of the link, if the shop has no owner yet. Closes such a shop, unless it has chosen

@@ -1,9 +1,9 @@
 //! HTTP to the authority, through the proxy and with the CAs of `[outbound]`.
 
-use std::{error::Error as _, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use agora_api_base::response::time::pause_ms;
-use agora_connectors::OutboundClient;
+use agora_connectors::{OutboundClient, root_cause};
 use agora_raft::BoxFuture;
 use bytes::Bytes;
 use http::{Request, Response, StatusCode, header::RETRY_AFTER};
@@ -35,10 +35,12 @@ impl AcmeClient {
         let (head, body) = request.into_parts();
         let Ok(body) = body.collect().await;
         let request = self.client.request(head.method, head.uri.to_string()).headers(head.headers);
-        let response = request.body(body.to_bytes()).timeout(REQUEST_TIMEOUT).send().await.map_err(|error| {
-            let cause = std::iter::successors(error.source(), |&cause| cause.source()).last();
-            Error::Other(format!("cannot reach {}: {}", head.uri, cause.unwrap_or(&error)).into())
-        })?;
+        let response = request
+            .body(body.to_bytes())
+            .timeout(REQUEST_TIMEOUT)
+            .send()
+            .await
+            .map_err(|error| Error::Other(format!("cannot reach {}: {}", head.uri, root_cause(&error)).into()))?;
         let (parts, body) = Response::<reqwest::Body>::from(response).into_parts();
         let body = Limited::new(body, RESPONSE_BYTES_MAX).collect().await.map_err(Error::Other)?.to_bytes();
         // These say nothing about the order or the account, so they must not become an `Error::Api`.

@@ -5,6 +5,8 @@
 
 mod authority;
 pub mod certificate;
+pub mod probe;
+pub mod reachability;
 mod renewal;
 mod routes;
 mod serving;

@@ -11,6 +11,7 @@ use tokio::time::Instant;
 
 use super::{
     certificate::PublicCertificate,
+    probe,
     stored::{CERTIFICATE_KEY, StoredCertificate, content},
 };
 
@@ -39,16 +40,24 @@ fn present(api: &ApiState, config: &AcmeConfig) -> JobResult {
 /// Needs neither a key nor TLS. A node without `[acme]` answers too, so that the section can be added
 /// to one node after the other.
 pub fn challenge_router(api: &ApiState) -> Router {
+    let probed = api.clone();
+    let identify = move || async move { ([(CACHE_CONTROL, "no-store")], mark(&probed)) };
+
     let api = api.clone();
     let answer = move |Path(token): Path<String>| async move {
         let (status, text) = match response_to(&api, &token).await {
             Ok(Some(response)) => (StatusCode::OK, response),
-            Ok(None) => (StatusCode::NOT_FOUND, "this shop has no such challenge".to_owned()),
+            Ok(None) => (StatusCode::NOT_FOUND, probe::NO_CHALLENGE.to_owned()),
             Err(_) => (StatusCode::SERVICE_UNAVAILABLE, "this node cannot read the challenges".to_owned()),
         };
         (status, [(CACHE_CONTROL, "no-store")], text)
     };
-    Router::new().route("/.well-known/acme-challenge/{token}", get(answer))
+    Router::new().route("/.well-known/acme-challenge/{token}", get(answer)).route(probe::PATH, get(identify))
+}
+
+/// Returns the response to a probe, which is the same on all nodes of a shop.
+pub fn mark(api: &ApiState) -> String {
+    blake3::hash(&api.status().lineage.to_be_bytes()).to_string()
 }
 
 async fn response_to(api: &ApiState, token: &str) -> ApiResult<Option<String>> {
