@@ -7,6 +7,7 @@ import { html } from '../lib/ui.js';
 import { ActionButtons } from '../components/actions.js';
 import { Card, Page, Pairs, UnloadedCard } from '../components/page.js';
 import { Banner } from '../components/state.js';
+import Reachability from './shop/reachability.js';
 
 const PATH = '/cluster/certificate';
 /** Interval at which an open order is read, in ms. */
@@ -56,6 +57,7 @@ export default function CertificatePage() {
       title=${t('Certificate')}
       call=${{ path: PATH }}
       actions=${html`<${ActionButtons} of=${[renew]} path=${PATH} needs="cluster:write" />`}>
+      <${Reachability} />
       <${Banner} tone=${tone} text=${text} detail=${reason} />
       ${next && html`
         <${Card} title=${t('Details')}>

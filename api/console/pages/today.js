@@ -140,10 +140,13 @@ function Beginning() {
   const hasOffer = !!setup?.protections.some((/** @type {import('../types').Protection} */ one) => one.is_offered);
   const protections = useLater(hasOffer || !!route.value.query.checklist, () => import('./today/protections.js'));
   const checklist = useLater(hasList, () => import('./today/checklist.js'));
+  const isAtRisk = useResource(may('cluster:read') && '/cluster/reachability').data?.problems.length > 0;
+  const reachability = useLater(isAtRisk || (isNew && hasList), () => import('./shop/reachability.js'));
   useEffect(() => {
     if (isEmpty && !sessionStorage.getItem('agora.welcomed')) location.replace('#/welcome');
   }, [isEmpty]);
   return html`
+    ${reachability && html`<${reachability.default} />`}
     ${protections && html`<${protections.Protections} isEmpty=${isEmpty} />`}
     ${checklist && html`<${checklist.default} isNew=${isNew} />`}
   `;

@@ -34,5 +34,6 @@ test('the page of the certificate says how to turn it on', async () => {
   await signIn();
   await open('/certificate');
   await see('set acme.domains');
+  await see('no public address for buyers');
   await assertAccessible('the certificate');
 });

@@ -12,6 +12,7 @@ import { Group } from '../../components/inputs.js';
 import { Card, Page, UnloadedCard } from '../../components/page.js';
 import { Banner } from '../../components/state.js';
 import { useSettings } from '../settings/frame.js';
+import Reachability from './reachability.js';
 
 const PATH = '/config/opening';
 
@@ -42,6 +43,7 @@ export default function Opening() {
       }
       call=${{ path: PATH }}
       actions=${!n && toList && html`<span class="small">${toList}</span>`}>
+      <${Reachability} />
       ${n > 0 && html`
         <${Banner}
           tone="warn"
