@@ -2,5 +2,6 @@
 
 pub mod help_files;
 pub mod output;
+pub mod runtime;
 pub mod signals;
 pub mod stderr;

@@ -1,0 +1,138 @@
+//! The place of this host's node: that of the service, or a folder as for `agora run`.
+
+use std::{
+    fs,
+    os::unix::fs::MetadataExt,
+    path::{Path, PathBuf},
+    process::Command,
+};
+
+use anyhow::Context;
+use rustix::process::geteuid;
+
+use super::systemd;
+use crate::{
+    cli::StartArgs,
+    config::{
+        Config,
+        keys::{self, Setting},
+    },
+    tls::CA_KEY_FILE,
+};
+
+/// The value of `http.public` for a shop with a domain.
+pub const PUBLIC_PORTS: &str = "http://*:80 https://*:443";
+/// The value of `log.level` that keeps a terminal quiet.
+pub const TERMINAL_LOG_LEVEL: &str = "warn,openraft=error";
+pub const SERVICE_BACKUPS: &str = "/var/lib/agora/backups";
+/// Exists while the service takes over the shop of a folder, and names that shop.
+pub const TAKEOVER_FILE: &str = "/etc/agora/takeover.json";
+
+#[derive(Clone, Debug)]
+pub enum Home {
+    Service,
+    Folder(PathBuf),
+}
+
+impl Home {
+    pub fn choose(dir: Option<&Path>) -> Self {
+        match dir {
+            None if geteuid().is_root() && systemd::is_present() => Self::Service,
+            dir => Self::Folder(dir.unwrap_or(Path::new("agora-shop")).to_owned()),
+        }
+    }
+
+    pub fn is_service(&self) -> bool {
+        matches!(self, Self::Service)
+    }
+
+    /// Returns the folder of the configuration.
+    pub fn folder(&self) -> &Path {
+        match self {
+            Self::Service => Path::new("/etc/agora"),
+            Self::Folder(dir) => dir,
+        }
+    }
+
+    pub fn config(&self) -> PathBuf {
+        self.folder().join(if self.is_service() { "node.toml" } else { "shop.toml" })
+    }
+
+    /// Returns the file in which a configuration is completed before [`Self::publish_draft`].
+    pub fn draft(&self) -> PathBuf {
+        self.config().with_extension("draft")
+    }
+
+    pub fn publish_draft(&self) -> anyhow::Result<()> {
+        fs::rename(self.draft(), self.config()).with_context(|| format!("cannot write {}", self.config().display()))?;
+        Ok(fs::File::open(self.folder())?.sync_all()?)
+    }
+
+    pub fn has_shop(&self) -> bool {
+        self.config().exists() || self.is_service() && Path::new(TAKEOVER_FILE).exists()
+    }
+
+    /// Returns `node.data_dir` for a new file.
+    pub fn data_dir_setting(&self) -> &'static str {
+        if self.is_service() { "/var/lib/agora" } else { "data" }
+    }
+
+    pub fn data_dir(&self) -> PathBuf {
+        self.folder().join(self.data_dir_setting())
+    }
+
+    /// Returns the other keys of a new file that depend on the place.
+    pub fn settings(&self) -> Vec<Setting> {
+        match self {
+            Self::Service => vec![("backup", "dir", SERVICE_BACKUPS.into())],
+            Self::Folder(_) => vec![
+                ("backup", "dir", "backups".into()),
+                ("log", "format", "text".into()),
+                ("log", "level", TERMINAL_LOG_LEVEL.into()),
+            ],
+        }
+    }
+
+    /// Creates the folders, and for the service its user and unit. It can be repeated.
+    pub fn create(&self) -> anyhow::Result<()> {
+        match self {
+            Self::Service => systemd::install(),
+            Self::Folder(dir) => fs::create_dir_all(dir).with_context(|| format!("cannot create {}", dir.display())),
+        }
+    }
+
+    pub fn stop(&self) -> anyhow::Result<()> {
+        if self.is_service() { systemd::stop() } else { Ok(()) }
+    }
+
+    /// Starts the service and waits until it listens. For a folder, returns how the caller runs the node.
+    pub fn start(&self) -> anyhow::Result<Option<StartArgs>> {
+        if !self.is_service() {
+            return Ok(Some(self.in_foreground()));
+        }
+
+        let config = Config::load(&self.config())?;
+        if !systemd::is_active() {
+            self.give_to_service(&config.data_dir)?;
+        }
+        systemd::start(&config.http.listen)?;
+        Ok(None)
+    }
+
+    pub fn in_foreground(&self) -> StartArgs {
+        StartArgs { config: self.config(), exit_with_stdin: false, greets: true, origin: None }
+    }
+
+    /// Changes the owner only of what commands write. Links within the folders are not followed.
+    fn give_to_service(&self, data_dir: &Path) -> anyhow::Result<()> {
+        let mut paths = vec![self.config(), self.folder().join(CA_KEY_FILE), fs::canonicalize(self.data_dir())?];
+        // A takeover names its copies after their keys.
+        paths.extend(keys::all().map(|key| self.folder().join(format!("{}.{}", key.section, key.name))));
+        paths.retain(|path| path.exists());
+
+        // The service's user can edit the file, and name any folder there.
+        let user: u32 = systemd::execute(Command::new("id").args(["-u", "agora"]))?.parse()?;
+        paths.extend(fs::canonicalize(data_dir).ok().filter(|dir| dir.metadata().is_ok_and(|dir| dir.uid() == user)));
+        systemd::execute(Command::new("chown").args(["-RPh", "agora:agora"]).args(paths)).map(drop)
+    }
+}
