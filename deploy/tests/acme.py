@@ -286,12 +286,22 @@ def a_shop_of_run_needs_no_certificate_file() -> None:
     until("the shop", lambda: get(http.client.HTTPConnection(HOST, FIRST), "/readyz")[0] == 200)
     kill("one")
 
-    assert Path(file).exists()
-    configure("http", {"public": f"http://{HOST}:{plain} https://{HOST}:{encrypted}"}, file)
-    configure("acme", {"domains": NAMES[0], "directory": f"https://{HOST}:{DIRECTORY}/dir"} | BINDING, file)
-    configure("outbound", {"ca_file": "../ca.crt"}, file)
+    settings = {f"acme.{key}": value for key, value in BINDING.items()} | {
+        "acme.directory": f"https://{HOST}:{DIRECTORY}/dir",
+        "http.public": f"http://{HOST}:{plain} https://{HOST}:{encrypted}",
+        "outbound.ca_file": "ca.crt",
+    }
+    command = [AGORA, "run", "--dir=one", f"--domain={NAMES[0]}:{encrypted}", "--skip-dns-check"]
+    command += [f"--set={key}={value}" for key, value in settings.items()]
+    printed = Path("one.log").read_text
+    start("one", *command)
+    until("the failure in the terminal", lambda: "cannot get its certificate: cannot reach" in printed())
+    kill("one")
+
     start_authority(plain, 86_400)
-    start("one", AGORA, "run", "--dir=one")
+    start("one", *command)
+    until("the success in the terminal", lambda: "the certificate is ready" in printed())
+    assert f"https://{NAMES[0]}:{encrypted}/console/#/password?owner=" in printed()
     until("HTTPS", lambda: get(connect(encrypted, NAMES[0]), "/console/")[0] == 200)
 
     context = ssl.create_default_context(cafile="public.crt")

@@ -5,5 +5,6 @@ pub mod bundle;
 mod connections;
 pub mod doctor;
 mod finding;
+mod reachability;
 pub mod smoke;
 mod survey;

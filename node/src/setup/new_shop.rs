@@ -2,20 +2,28 @@
 //!
 //! Its configuration is an ordinary one without an owner, and is written at the first start.
 
-use std::{net::TcpListener, time::Duration};
+use std::{fs, net::TcpListener, time::Duration};
 
 use agora_api::ApiState;
-use anyhow::{Context, anyhow};
+use anyhow::{Context, anyhow, ensure};
 use tokio::time::{Instant, sleep};
 
+use super::{
+    going_live::StartedNode,
+    home::Home,
+    host_change::{HostChange, lock_stopped},
+    init::{Plan, Secrets, backup_key},
+};
 use crate::{
-    cli::{RunArgs, StartArgs},
-    config::Config,
+    cli::{HostArgs, RunArgs, StartArgs},
+    config::{Config, moved, private_file, shared},
     recovery::backup_texts::place_text,
-    setup::init::{Plan, Secrets, local_backups, write_new},
-    terminal::output,
+    running::peer_mark::has_data,
+    terminal::{output, stderr},
+    tls,
 };
 
+const HEADER: &str = "One Agora node. This file holds secrets. `agora config show` lists all keys.";
 /// Time within which a single node must be able to write.
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
 /// Time for which a node of a grown shop waits for a majority before it serves requests.
@@ -23,27 +31,73 @@ const MAJORITY_TIMEOUT: Duration = Duration::from_secs(1);
 /// Interval between two attempts to prepare the shop.
 const RETRY_INTERVAL: Duration = Duration::from_millis(50);
 
-/// Writes the configuration unless it exists, and returns how to start its node.
+/// Writes or changes the configuration as the options say, and returns how to start its node.
 pub fn configure(args: &RunArgs) -> anyhow::Result<StartArgs> {
-    let config = args.dir.join("shop.toml");
-    if !config.exists() {
-        let mut plan = Plan::new(1);
-        plan.http_port = args.http_port;
-        plan.peer_port = args.http_port.checked_add(1).context("--http-port must be below 65535")?;
-        // Once a port is in the file, the option no longer changes it.
-        for port in [plan.http_port, plan.peer_port] {
-            TcpListener::bind(("127.0.0.1", port))
-                .with_context(|| format!("cannot listen on port {port}: choose another with --http-port"))?;
+    let home = Home::Folder(args.dir.clone());
+    let file = home.config();
+    ensure!(!moved::has_moved(&file), moved::NOTE);
+
+    let origin = args.host.origin();
+    if !home.has_shop() {
+        create(&home, &args.host)?;
+    } else if origin.is_some() || !args.host.settings.is_empty() {
+        let config = Config::load(&file)?;
+        let _lock = lock_stopped(&config.data_dir)?;
+        HostChange::check(&args.host, &config, &fs::read_to_string(&file)?, false)?.apply(&file)?;
+        if origin.is_some() {
+            tls::prepare(&file)?;
         }
-        plan.header = plan.header.replace("agora init", "agora run");
-        plan.changed = vec![("log", "format", "text".into()), ("log", "level", "warn,openraft=error".into())];
-        plan.changed.extend(local_backups()?);
-        let text = plan.drafts(&Secrets::fresh()?)?[0].render();
-        Config::parse(&config, &text, &|_| None)?;
-        std::fs::create_dir_all(&args.dir).with_context(|| format!("cannot create {}", args.dir.display()))?;
-        write_new(&[(config.clone(), text)])?;
     }
-    Ok(StartArgs { config, exit_with_stdin: false, greets: true })
+    Ok(StartArgs { origin, ..home.in_foreground() })
+}
+
+/// Writes the configuration of a new shop, which appears only when it is complete.
+pub fn create(home: &Home, args: &HostArgs) -> anyhow::Result<()> {
+    let text = first_text(home, args.http_port)?;
+    let config = Config::parse(&home.config(), &text, &|_| None)?;
+    ensure!(
+        !has_data(&config.data_dir).unwrap_or(false),
+        "{} has the data of a shop: put its {} back, or move the data aside",
+        config.data_dir.display(),
+        home.config().display()
+    );
+    let change = HostChange::check(args, &config, &text, false)?;
+
+    home.create()?;
+    let draft = home.draft();
+    private_file::replace(&draft, &text)?;
+    // Only an interrupted attempt leaves this file.
+    let _ = fs::remove_file(config.data_dir.join(shared::CACHE_FILE));
+    // In the file, this would override a bucket that the owner connects.
+    shared::propose(&draft, &[("backup.store".to_owned(), "directory".to_owned())].into())?;
+
+    let may_grow = home.is_service() || !args.domains.is_empty();
+    if may_grow || !change.is_empty() {
+        change.apply_to_draft(&draft)?;
+        fs::remove_file(shared::former_file(&draft))?;
+    }
+    if may_grow {
+        tls::prepare(&draft)?;
+    }
+    home.publish_draft()
+}
+
+fn first_text(home: &Home, http_port: u16) -> anyhow::Result<String> {
+    let mut plan = Plan::new(1);
+    plan.http_port = http_port;
+    plan.peer_port = http_port.checked_add(1).context("--http-port must be below 65535")?;
+    // Once a port is in the file, the option no longer changes it.
+    for port in [plan.http_port, plan.peer_port] {
+        TcpListener::bind(("127.0.0.1", port)).with_context(|| {
+            format!("cannot listen on port {port}: choose another with --http-port, or stop the shop that uses it")
+        })?;
+    }
+
+    HEADER.clone_into(&mut plan.header);
+    plan.data_dir = home.is_service().then(|| home.data_dir_setting().to_owned());
+    plan.changed = home.settings();
+    plan.changed.push(backup_key()?);
+    Ok(plan.drafts(&Secrets::fresh()?)?[0].render_short())
 }
 
 /// Returns the token of the first owner, unless the shop has one.
@@ -68,31 +122,58 @@ async fn wait_as_one_of_several(api: &ApiState) {
     sleep(MAJORITY_TIMEOUT).await;
 }
 
-/// Closes a new shop before its first request, and prints where to continue.
-pub async fn greet(config: &Config, api: &ApiState) -> anyhow::Result<()> {
+/// Closes a new shop before its first request, and prints where to continue. `origin` is that of `--domain`.
+pub async fn greet(config: &Config, api: &ApiState, origin: Option<String>) -> anyhow::Result<()> {
     let token = tokio::select! {
         token = prepare(api) => token?,
         () = wait_as_one_of_several(api) => {
             output::print("this node is running, and sells when it reaches a majority: see `agora cluster status`\n")?;
-            return Ok(());
+            return follow_certificate(config, origin);
         }
     };
 
-    let home = format!("{}://{}", if config.tls.http.is_some() { "https" } else { "http" }, config.http.advertise);
-    let mut text = format!(
-        "your shop is running; Ctrl-C stops it, and the same command continues it\n\n  \
-         shop      {home}/\n  console   {home}/console/\n  data      {}\n",
-        config.data_dir.display()
-    );
-    let https = config.http.public.iter().find(|address| address.is_https);
-    if let Some((domain, https)) = config.acme.terms.domains.first().zip(https) {
-        text.push_str(&format!("  public    https://{domain}:{}/\n", https.socket.port()).replace(":443/", "/"));
+    let known = agora_api::public_origin(api).ok().flatten().filter(|_| has_domain(config));
+    let links = links(config, origin.clone().or(known), token.as_deref());
+    let dir = config.path.parent().unwrap_or(&config.path).display();
+    output::print(&format!(
+        "your shop is running; Ctrl-C stops it, and `agora run --dir {dir}` continues it\n\n{links}"
+    ))?;
+    follow_certificate(config, origin)
+}
+
+fn has_domain(config: &Config) -> bool {
+    !config.acme.terms.domains.is_empty() && !config.http.public.is_empty()
+}
+
+/// Continues in the background, because the node must answer the authority.
+fn follow_certificate(config: &Config, origin: Option<String>) -> anyhow::Result<()> {
+    if !has_domain(config) {
+        return Ok(());
     }
+
+    output::print("\nwaiting for the certificate, which can take a few minutes …\n")?;
+    let node = StartedNode::of(config)?;
+    let steps = async move {
+        if origin.is_some() {
+            node.go_live(origin.as_deref()).await?;
+        }
+        node.report_certificate().await
+    };
+    tokio::spawn(async move { steps.await.inspect_err(|error| stderr::say(&format!("agora: {error:#}"))) });
+    Ok(())
+}
+
+/// Returns the addresses and places of a shop. `token` is that of the first owner.
+pub fn links(config: &Config, origin: Option<String>, token: Option<&str>) -> String {
+    let scheme = if config.tls.http.is_some() { "https" } else { "http" };
+    let home = origin.unwrap_or_else(|| format!("{scheme}://{}", config.http.advertise));
+    let mut text =
+        format!("  shop      {home}/\n  console   {home}/console/\n  data      {}\n", config.data_dir.display());
+
     text.push_str(&place_text(&config.backup));
     if let Some(token) = token {
         text.push_str("\nopen this link to choose your e-mail address and password; it works once:\n\n  ");
-        text.push_str(&[home.as_str(), "/console/#/password?owner=", token.as_str(), "\n"].concat());
+        text.push_str(&[home.as_str(), "/console/#/password?owner=", token, "\n"].concat());
     }
-    output::print(&text)?;
-    Ok(())
+    text
 }
