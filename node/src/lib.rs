@@ -26,11 +26,10 @@ mod tls;
 mod upgrade;
 mod webhooks;
 
-use std::{ffi::OsString, future::Future, process::ExitCode};
+use std::{ffi::OsString, process::ExitCode};
 
-use anyhow::Context;
 use cli::{BackupCommand, BenchCommand, CliCommand, StandbyCommand};
-use tokio::task::LocalSet;
+use terminal::runtime::on_one_thread;
 
 /// Exit code for a configuration that is not valid, `EX_CONFIG` of sysexits.
 const EXIT_CONFIG: u8 = 78;
@@ -60,10 +59,12 @@ pub fn main_of(words: impl IntoIterator<Item = OsString>) -> ExitCode {
 
 fn run(command: CliCommand) -> anyhow::Result<()> {
     match command {
-        CliCommand::Run(args) => {
-            setup::new_shop::configure(&args).and_then(|node| start::run(&node, recovery::standby::finish_promotion))
+        CliCommand::Run(args) => start_node(&setup::new_shop::configure(&args)?),
+        CliCommand::Service(cli::ServiceCommand::Install(args)) => {
+            setup::service::install(&args)?;
+            on_one_thread(setup::service::greet(&args.host))
         }
-        CliCommand::Start(args) => start::run(&args, recovery::standby::finish_promotion),
+        CliCommand::Start(args) => start_node(&args),
         CliCommand::Init(args) => setup::init::run(&args),
         CliCommand::Certificate(args) => setup::certificate::run(&args),
         CliCommand::Dev(args) => on_one_thread(setup::dev::run(&args)),
@@ -88,6 +89,7 @@ fn run(command: CliCommand) -> anyhow::Result<()> {
         CliCommand::Backup(BackupCommand::Online(command)) => recovery::backup::run(&command),
         CliCommand::Standby(StandbyCommand::Promote(args)) => on_one_thread(recovery::standby::promote(&args)),
         CliCommand::Alerts(command) => on_one_thread(operation::alerts::run(&command)),
+        CliCommand::Restore(args) => recovery::from_file::run(&args)?.as_ref().map_or(Ok(()), start_node),
         CliCommand::Resume(args) => on_one_thread(operation::resume::run(&args)),
         CliCommand::Recover(args) => recovery::recover::run(&args),
         CliCommand::Snapshot(command) => on_one_thread(recovery::backup::snapshot(&command)),
@@ -107,6 +109,10 @@ fn run(command: CliCommand) -> anyhow::Result<()> {
     }
 }
 
+fn start_node(args: &cli::StartArgs) -> anyhow::Result<()> {
+    start::run(args, recovery::standby::finish_promotion)
+}
+
 /// Formats an error and its causes in one line. Some errors already end with the text of their
 /// cause, which is not repeated.
 fn explain(error: &anyhow::Error) -> String {
@@ -120,14 +126,6 @@ fn explain(error: &anyhow::Error) -> String {
         }
         line
     })
-}
-
-/// Runs a command on a single-threaded runtime, because commands mostly wait. Local tasks may be
-/// spawned on it.
-fn on_one_thread(command: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<()> {
-    let runtime =
-        tokio::runtime::Builder::new_current_thread().enable_all().build().context("cannot start a runtime")?;
-    LocalSet::new().block_on(&runtime, command)
 }
 
 #[cfg(test)]

@@ -31,7 +31,8 @@ use crate::{
     recovery::backup,
     rehearsal,
     running::{
-        fence, guard::InspectedFile, later_voters, limits::OpenFiles, media, peer_mark, ports::BoundPorts, reload::RunningConfig,
+        fence, guard::InspectedFile, later_voters, limits::OpenFiles, media, peer_mark, ports::BoundPorts,
+        reload::RunningConfig,
     },
     setup::new_shop,
     terminal::{
@@ -183,10 +184,11 @@ async fn serve(
     allocator::start(&state);
     agora_api::start_alerts(&state, config.data_dir.join("alerts.json"));
     agora_api::set_cdn(&state, config.operation.cdn.as_deref());
+    crate::recovery::former_store::watch(&state, config);
     running.clone().attach(state.clone());
     if args.greets {
         tokio::select! {
-            greeted = new_shop::greet(config, &state) => greeted?,
+            greeted = new_shop::greet(config, &state, args.origin.clone()) => greeted?,
             reason = shop.cluster().fatal() => return Err(fatal(config, &reason)),
         }
     }

@@ -16,7 +16,7 @@ use clap::{ArgMatches, CommandFactory};
 use rustix::process::geteuid;
 
 use super::Cli;
-use crate::terminal::stderr;
+use crate::{config::moved::has_moved, terminal::stderr};
 
 const INSTALLED: &str = "/etc/agora/node.toml";
 /// The files of `agora run` and `agora dev`, relative to the working directory.
@@ -98,7 +98,7 @@ fn find(folder: &Path, installed: &Path) -> anyhow::Result<Option<PathBuf>> {
     let mut places = vec![installed.to_owned()];
     places.extend(IN_FOLDER.map(|name| folder.join(name)));
 
-    let mut found = Vec::from_iter(places.iter().filter(|file| file.is_file()));
+    let mut found = Vec::from_iter(places.iter().filter(|file| file.is_file() && !has_moved(file)));
     found.dedup_by_key(|file| fs::canonicalize(file).ok());
     if found.is_empty() {
         // A closed folder may be empty, as /etc/agora is after the installation, so it counts last.

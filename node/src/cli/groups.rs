@@ -8,8 +8,11 @@ use super::Cli;
 
 const GROUPS: [(&str, &[&str]); 6] = [
     ("Every day", &["run", "doctor", "backup", "alerts", "maintenance", "import", "export"]),
-    ("Set up and change", &["init", "start", "cluster", "config", "upgrade", "keys", "certificate", "completions"]),
-    ("After a loss (see also `backup restore`)", &["resume", "owner", "standby", "recover"]),
+    (
+        "Set up and change",
+        &["service", "init", "start", "cluster", "join", "config", "upgrade", "keys", "certificate", "completions"],
+    ),
+    ("After a loss", &["restore", "resume", "owner", "standby", "recover"]),
     ("Deeper checks", &["smoke", "audit", "verify", "actors", "support-bundle"]),
     ("Try and develop", &["dev", "demo-data", "webhooks"]),
     ("Measure", &["rehearse", "bench"]),

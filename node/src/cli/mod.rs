@@ -13,12 +13,14 @@ mod default_config;
 mod demo;
 mod export;
 mod groups;
+mod host;
 mod import;
 mod joining;
 mod keys;
 mod operation;
 mod owner;
 mod rehearse;
+mod restore;
 mod resume;
 mod standby;
 mod upgrade;
@@ -37,12 +39,14 @@ pub use self::cluster::ClusterCommand;
 pub use self::config::{ConfigCheckArgs, ConfigCommand};
 pub use self::demo::DemoDataArgs;
 pub use self::export::{ExportArgs, ExportedFormat, ExportedTable};
+pub use self::host::{HostArgs, InstallArgs, ServiceCommand};
 pub use self::import::ImportArgs;
 pub use self::joining::{InviteArgs, JoinArgs};
 pub use self::keys::KeysCommand;
 pub use self::operation::{BundleArgs, MaintenanceCommand, SmokeArgs, WindowArgs};
 pub use self::owner::{OwnerCommand, ResetPasswordArgs};
 pub use self::rehearse::{RehearsalBenchArgs, RehearseArgs};
+pub use self::restore::RestoreFileArgs;
 pub use self::resume::ResumeArgs;
 pub use self::standby::{PromoteArgs, StandbyCommand};
 pub use self::upgrade::UpgradeArgs;
@@ -74,6 +78,9 @@ pub struct Cli {
 pub enum CliCommand {
     /// Run your own shop on this machine: the first start makes an empty one
     Run(RunArgs),
+    /// Run the shop as a service that survives a reboot
+    #[command(subcommand)]
+    Service(ServiceCommand),
     /// Run one node
     #[command(override_usage = "agora start [OPTIONS]")]
     Start(StartArgs),
@@ -133,6 +140,8 @@ pub enum CliCommand {
     Standby(StandbyCommand),
     /// Last resort: turn one surviving node into a new cluster after a majority is lost permanently
     Recover(RecoverArgs),
+    /// Bring the shop back from its recovery file, or return it to a point in time
+    Restore(RestoreFileArgs),
     /// After a restore, let the shop send messages, alerts and webhooks again
     Resume(ResumeArgs),
     /// Older name of `agora backup create` and `agora backup list`
@@ -184,6 +193,9 @@ pub struct StartArgs {
     /// Whether this is `agora run`.
     #[arg(skip)]
     pub greets: bool,
+    /// The address of `agora run --domain`.
+    #[arg(skip)]
+    pub origin: Option<String>,
 }
 
 /// `agora run`.
@@ -192,9 +204,8 @@ pub struct RunArgs {
     /// Directory for the shop's data and for its configuration, shop.toml
     #[arg(long, value_name = "DIR", default_value = "agora-shop")]
     pub dir: PathBuf,
-    /// HTTP port of a new shop, which also uses the following port. Later, change them in shop.toml
-    #[arg(long, value_name = "PORT", default_value_t = 8081)]
-    pub http_port: u16,
+    #[command(flatten)]
+    pub host: HostArgs,
 }
 
 /// `agora init`.

@@ -65,7 +65,7 @@ async fn find_owner(client: &Client, email: Option<String>) -> anyhow::Result<Va
     Ok(answer.success()?.body)
 }
 
-async fn all_staff(client: &Client) -> anyhow::Result<Vec<Value>> {
+pub async fn all_staff(client: &Client) -> anyhow::Result<Vec<Value>> {
     let (mut staff, mut cursor) = (Vec::new(), String::new());
     for _ in 0..PAGES_MAX {
         let body = client.get(&format!("{STAFF}?limit=200&cursor={cursor}")).await?.success()?.body;
