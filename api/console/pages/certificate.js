@@ -30,7 +30,7 @@ export default function CertificatePage() {
     last_error: reason,
   } = /** @type {import('../types').PublicCertificate} */ (data);
   const [tone, text] = {
-    OFF: [undefined, t('The shop orders no certificate. To turn this on, set acme.domains in the configuration of every node.')],
+    OFF: [undefined, t('The shop orders no certificate. To turn this on, start it with --domain, or set acme.domains with agora config set.')],
     ORDERING: [undefined, t('A certificate is being ordered.')],
     VALID: ['good', t('The certificate is valid, and is renewed automatically.')],
     FAILING: ['bad', t('The certificate could not be ordered. Check that port 80 of each name leads to the shop.')],
