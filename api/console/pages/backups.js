@@ -53,7 +53,7 @@ export default function Backups() {
       call=${{ path: '/cluster/backup-status' }}
       note=${
         !may('cluster:write') &&
-        t('Schedule, drills and downloads need the role Cluster administrator. An owner adds such a member under Staff.')
+        t('The schedule, drills and single backups need the role Cluster administrator. An owner adds such a member under Staff.')
       }
       actions=${
         may('cluster:write') && html`
@@ -130,11 +130,11 @@ function Warnings({ status }) {
       <${Banner}
         tone="warn"
         text=${t('Backups are not encrypted and have no pictures.')}
-        detail=${t('Connect a bucket under Backups.')}
+        detail=${t('Connect a bucket at another site.')}
       />
     `}
     ${status.store === 'node' && html`
-      <${Banner} tone="warn" text=${t('The shop does not back itself up.')} detail=${t('Connect a bucket under Backups.')} />
+      <${Banner} tone="warn" text=${t('The shop does not back itself up.')} detail=${t('Connect a bucket at another site.')} />
     `}
     <${Findings} findings=${status.findings ?? []} />
     ${status.failures.map(({ work, problem }) => html`

@@ -54,7 +54,7 @@ export const Findings = ({ findings }) =>
     const tone = own.some(one => one.level === 'error') ? 'bad' : 'warn';
     // The server's message would repeat the title.
     const advice = {
-      backup_disk: t('Connect a bucket under Backups.'),
+      backup_disk: t('Connect a bucket at another site.'),
       recovery_file: t('An owner saves it under Backups.'),
       recovery_file_outdated: t('The place of the backups or one of their keys has changed. Save a new file under Backups.'),
     }[check];

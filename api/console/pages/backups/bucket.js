@@ -58,6 +58,12 @@ function Progress({ status }) {
   return html`<${Banner} tone="warn" text=${text} detail=${status.is_moving && t('Keep the former store until this notice disappears.')} />`;
 }
 
+/** Providers print their endpoints without a scheme. @param {{ endpoint: string }} values */
+function connect(values) {
+  const endpoint = values.endpoint.includes('://') ? values.endpoint : `https://${values.endpoint.trim()}`;
+  return send('PUT', '/cluster/backup-bucket', { ...values, endpoint }, { retries: 0 });
+}
+
 /** @param {{ bucket: Status['bucket'], onClose: () => void }} props */
 const BucketDialog = ({ bucket, onClose }) => html`
   <${FormDialog}
@@ -66,7 +72,7 @@ const BucketDialog = ({ bucket, onClose }) => html`
     verb=${t('Test and save')}
     initial=${{ ...(bucket ?? NEW_BUCKET), secret: '' }}
     required=${['endpoint', 'bucket', 'key_id', 'secret']}
-    write=${(/** @type {object} */ values) => send('PUT', '/cluster/backup-bucket', values, { retries: 0 })}
+    write=${connect}
     onClose=${onClose}>
     ${(/** @type {import('../../components/form.js').Binder} */ field) => html`
       <${BucketFields} field=${field} at="" keyHelp=${t('The key must get, put, list and delete objects.')} />
