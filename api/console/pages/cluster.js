@@ -66,7 +66,7 @@ export default function Cluster() {
           text=${t('The proxy at {address} is not configured, so all visitors share the limits of one.', {
             address: status.unlisted_proxy,
           })}
-          detail=${t('Add its address to limits.proxies in the configuration of each node, and restart them one by one.')}
+          detail=${t('List all proxies on one host: sudo agora config set limits.proxies=ADDRESSES')}
         />
       `}
       ${status.broken_links?.map(link => html`

@@ -10,9 +10,7 @@ use crate::machine::{Client, Machine, Process, agora, free_ports, wait_for};
 
 /// Returns all that a command has printed.
 pub fn run(machine: &Machine, line: &str) -> String {
-    let words: Vec<&str> = line.split(' ').collect();
-    let done = agora(&[], &words).arg("--config").arg(&machine.config).output().unwrap();
-    String::from_utf8([done.stdout, done.stderr].concat()).unwrap()
+    crate::diagnosis::run(machine, line).1
 }
 
 /// Returns machines whose files name only the first as a member, and their peer addresses.
