@@ -38,7 +38,7 @@ pub struct JoinArgs {
     /// Addresses for buyers, as in http.public; "" for none [default: those of the inviting host]
     #[arg(long, value_name = "ADDRESSES")]
     pub public: Option<String>,
-    /// Keep the node in this folder, and run it in the foreground [default: the service for root, else agora-shop]
+    /// Keep the node in this folder, and run it in the foreground [default: the service; without systemd, agora-shop]
     #[arg(long, value_name = "DIR")]
     pub dir: Option<PathBuf>,
     /// Move this host's former node aside; nothing is deleted

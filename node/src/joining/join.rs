@@ -41,7 +41,7 @@ pub fn run(args: &JoinArgs) -> anyhow::Result<Option<StartArgs>> {
     let given =
         if args.token == "-" { read_input().ok().context("standard input has no token")? } else { args.token.clone() };
     let token = JoinToken::parse(&given)?;
-    let place = JoinPlace::read(Home::choose(args.dir.as_deref()));
+    let place = JoinPlace::read(Home::choose(args.dir.as_deref())?);
 
     let record = next_record(args, &token, &place)?;
     if !is_installed(args, &token, &place) {

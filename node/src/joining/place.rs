@@ -93,8 +93,7 @@ impl JoinPlace {
 
     /// Creates the folders, and keeps a second `agora join` out while the result lives.
     pub fn lock(&self) -> anyhow::Result<File> {
-        let advice = "run the command with sudo, or give a --dir that you can write";
-        self.home.create().map_err(|error| if self.home.is_service() { error } else { error.context(advice) })?;
+        self.home.create()?;
         create_private(&self.data_dir())?;
 
         let lock = File::open(self.home.folder())?;

@@ -35,11 +35,14 @@ pub enum Home {
 }
 
 impl Home {
-    pub fn choose(dir: Option<&Path>) -> Self {
-        match dir {
-            None if geteuid().is_root() && systemd::is_present() => Self::Service,
-            dir => Self::Folder(dir.unwrap_or(Path::new("agora-shop")).to_owned()),
+    /// Refuses a forgotten `sudo`, which would leave the shop's keys or data in the working directory.
+    pub fn choose(dir: Option<&Path>) -> anyhow::Result<Self> {
+        if dir.is_some() || !systemd::is_present() {
+            return Ok(Self::Folder(dir.unwrap_or(Path::new("agora-shop")).to_owned()));
         }
+
+        anyhow::ensure!(geteuid().is_root(), "repeat the command with sudo, or give --dir to run the shop in a folder");
+        Ok(Self::Service)
     }
 
     pub fn is_service(&self) -> bool {

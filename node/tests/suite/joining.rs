@@ -117,6 +117,7 @@ fn invited_hosts_join_once_and_replace_a_dead_one() {
     let _third = third.join(&[&next], "one of 3 voters");
     third.refused(&[&third.invite(), "--replace"], "is running");
 
+    let client = first.wait_ready(&mut founder);
     let (_, events) = client.request("GET", "/api/v2/changes?limit=100", Some(&first.shop_key), "").unwrap();
     assert!(events.contains("shop.node_invitation.changed"), "{events}");
     for text in [events, first.log(), second.log()] {
