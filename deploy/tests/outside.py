@@ -19,7 +19,7 @@ BUCKET = {
     "endpoint": f"https://{NAME}:9000",
     "region": "us-east-1",
     "bucket": "backups",
-    "addressing": "path",
+    "addressing": "PATH",
     "key_id": "shop",
     "secret": "secret-of-the-bucket",
 }
