@@ -2,6 +2,9 @@
 
 pub mod backup;
 pub mod backup_texts;
+pub mod file;
+pub mod former_store;
+pub mod from_file;
 pub mod local_copy;
 pub mod neighbours;
 pub mod opened_backup;
