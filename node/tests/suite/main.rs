@@ -9,6 +9,7 @@ mod joining;
 mod machine;
 mod new_shop;
 mod process;
+mod recovery_file;
 mod rehearsal;
 mod revocations;
 mod shared_settings;

@@ -5,10 +5,10 @@ use serde_json::{Value, json};
 
 use crate::machine::{Client, Machine, Process, agora, wait_for};
 
-struct Shop(Machine);
+pub struct Shop(pub Machine);
 
 impl Shop {
-    fn new() -> Self {
+    pub fn new() -> Self {
         let machine = Machine::new();
         machine.edit(|table| {
             let backup = table["backup"].as_table_mut().unwrap();
@@ -19,7 +19,7 @@ impl Shop {
         Self(machine)
     }
 
-    fn start(&self) -> Process {
+    pub fn start(&self) -> Process {
         let mut node = Process::start(&mut self.0.start(&[]));
         self.0.wait_ready(&mut node);
         node
@@ -32,19 +32,19 @@ impl Shop {
     }
 
     #[track_caller]
-    fn call(&self, method: &str, path: &str, body: &Value) -> Value {
+    pub fn call(&self, method: &str, path: &str, body: &Value) -> Value {
         let body = if body.is_null() { String::new() } else { body.to_string() };
         let (status, text) = self.send(&self.0.shop_key, method, path, &body);
         assert!(status < 300, "{path}: {text}");
         text.parse().unwrap_or_default()
     }
 
-    fn get(&self, path: &str) -> Value {
+    pub fn get(&self, path: &str) -> Value {
         self.call("GET", path, &Value::Null)
     }
 
     /// Returns all that `agora backup` prints.
-    fn backup(&self, words: &str) -> String {
+    pub fn backup(&self, words: &str) -> String {
         let output = agora(&[], &["backup"]).args(words.split(' ')).arg("--config").arg(&self.0.config).output();
         let output = output.unwrap();
         String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
@@ -56,7 +56,7 @@ impl Shop {
         printed.lines().next().unwrap().parse().expect(&printed)
     }
 
-    fn wait_archived(&self, written: &Value) {
+    pub fn wait_archived(&self, written: &Value) {
         let words = format!("restore --to {}", written["log_index"]);
         wait_for("the archive", || self.backup(&words).contains("nothing was changed"));
     }
@@ -87,6 +87,8 @@ fn revocations_and_erasures_outlast_restores() {
     let sku = shop.call("POST", "/skus", &sku);
     let items = json!([{"sku_id": sku["id"], "quantity": 1}]);
     shop.call("POST", "/stock/receive", &json!({"lines": items}));
+    let provider = json!({"name": "SSO", "issuer": "https://sso.example", "client_id": "a", "client_secret": "b"});
+    let provider = format!("/identity-providers/{}", text(&shop.call("POST", "/identity-providers", &provider), "id"));
     shop.backup("create");
     let order = shop.call("POST", "/orders", &json!({"user_id": customer, "items": items}));
     let point = format!("--to {}", order["log_index"]);
@@ -94,6 +96,7 @@ fn revocations_and_erasures_outlast_restores() {
     let cancel = format!("/orders/{}/cancel", text(&order, "order_no"));
     shop.call("POST", &cancel, &json!({}));
     shop.call("DELETE", &format!("/api-keys/{}", text(&key, "id")), &Value::Null);
+    shop.call("DELETE", &provider, &Value::Null);
     shop.call("PATCH", &member, &json!({"status": "DISABLED"}));
     let erasure = shop.call("POST", &format!("/customers/{customer}/erase"), &json!({}));
     shop.wait_archived(&erasure);
@@ -104,7 +107,7 @@ fn revocations_and_erasures_outlast_restores() {
     assert!([text(&key, "id"), "bob@example.com", customer].iter().all(|name| preview.contains(name)), "{preview}");
     assert!(shop.backup(&format!("restore {point} --skip-revocations bob")).contains("no revocation names"));
     let skipping = shop.restore(&format!("{point} --skip-revocations of:{customer}"));
-    assert_eq!(skipping["repeated"].as_object().unwrap().len(), 2);
+    assert_eq!(skipping["repeated"].as_object().unwrap().len(), 3);
     let other_host = |first: &Value| format!("{point} --restore-id {}", text(first, "restore_id"));
     let first = shop.restore(&point);
     let digest = shop.digest();
@@ -114,6 +117,7 @@ fn revocations_and_erasures_outlast_restores() {
 
     let node = shop.start();
     assert_eq!(shop.send(text(&key, "secret"), "GET", "/customers", "").0, 401);
+    assert_eq!(shop.send(&shop.0.shop_key, "GET", &provider, "").0, 404);
     assert_eq!(shop.get(&member)["status"], "DISABLED");
     assert!(shop.get("/audit?topic_in=access").to_string().contains("people.api_key.deleted"));
     wait_for("a waiting erasure", || shop.get(&erasure)["waits_for"] == "OPEN_ORDER");
