@@ -229,7 +229,7 @@ function Node({ member, status }) {
             member.health === 'ok' && !member.cut_off ? html`
               <span class="good">${t('working')}</span>
             ` : html`
-              <span class="bad strong" title=${member.failure}>
+              <span class="bad strong">
                 ${member.health === 'unreachable' ? t('No response') : member.cut_off ? t('cut off from the leader') : member.health}
               </span>
             `,
@@ -254,6 +254,7 @@ function Node({ member, status }) {
           [t('Version'), member.version],
         ]}
       />
+      ${member.failure && html`<p class="tiny dim standby-note">${member.failure}</p>`}
       ${explanation && html`<p class="small dim standby-note">${explanation}</p>`}
       ${member.role === 'learner' && (!duty || member.duty === 'spare') && html`
         <p class="small dim standby-note">
