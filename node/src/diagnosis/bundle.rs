@@ -37,7 +37,7 @@ pub async fn run(args: &BundleArgs) -> anyhow::Result<()> {
         args.output.clone().unwrap_or_else(|| now.strftime("agora-support-%Y%m%d-%H%M%S.json").to_string().into());
     ensure!(!path.exists(), "{} exists: name a new file with --output", path.display());
     let config = args.access.config.as_deref().map(Config::load);
-    let survey = match Survey::take(&args.access).await {
+    let survey = match Survey::take(&args.access, None).await {
         Err(error) if config.is_some() => {
             stderr::say(&format!("agora: {error:#}"));
             Survey::default()

@@ -21,7 +21,7 @@ A branch continues the live data in the node's memory, and is discarded with its
 Not tested: payment providers, carriers, messages, webhooks, pages in a browser, the load balancer.\n";
 
 pub async fn run(args: &SmokeArgs) -> anyhow::Result<()> {
-    let survey = Survey::take(&args.access).await?;
+    let survey = Survey::take(&args.access, None).await?;
     let is_wanted = |id: u64| args.node.is_none_or(|wanted| wanted == id);
     let mut results = Vec::new();
     for (id, node) in survey.nodes.iter().filter(|(id, _)| is_wanted(**id)) {
