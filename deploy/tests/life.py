@@ -20,8 +20,8 @@ from typing import Any
 
 from hosts import ADDRESSES, MORE_NODES, NODES, ROOT, SHOP, Host, spawn, wait
 from live_shop import OWNER, LiveShop, curl, has_mail, owner, without_key
-from outside import BUCKET, FLAGS, MINIO, point_domain_at, start_services
-from servers import MEMORY_BYTES_MAX, SHARED, Server, make_package, with_servers
+from outside import ADDRESS, BUCKET, FLAGS, MINIO, point_domain_at, start_services
+from servers import MEMORY_BYTES_MAX, SHARED, Server, make_package, not_checked, with_servers
 
 FIRST_PAGE = (ROOT / "deploy/README.md").read_text()
 FIRST_PAGE_WORDS_MAX = 599
@@ -68,8 +68,12 @@ def kill_until_done(server: Server, command: str, success: str) -> None:
     print(f"  the command was killed {kills} times")
 
 
+def await_success(server: Server, command: str) -> None:
+    wait(f"`{command}`", lambda: spawn(Path("waiting.log"), server.door, command).wait() == 0)
+
+
 def await_health(server: Server) -> None:
-    wait("`agora doctor` to pass", lambda: spawn(Path("doctor.log"), server.door, "sudo agora doctor").wait() == 0)
+    await_success(server, "sudo agora doctor")
 
 
 def certificates_ordered() -> int:
@@ -256,8 +260,8 @@ class Life:
 
     def the_file_brings_back_a_shop_that_sells_and_sends_mail(self) -> None:
         ordered = certificates_ordered()
-        point_domain_at(self.heir.name)
         assert "agora resume" in self.type(self.heir, f"sudo agora restore {RECOVERY_FILE}")
+        point_domain_at(self.heir.name)
         self.shop.check_pages(self.heir.name)
         assert certificates_ordered() == ordered
 
@@ -301,7 +305,7 @@ class Life:
         if peak:
             print(f"  peaks: the node {node_bytes // 10**6} MB, the host {int(peak.read_text()) // 10**6} MB")
         else:
-            print("NOT CHECKED: an enforced limit of memory, which this process's control group does not delegate")
+            not_checked("an enforced limit of memory, which this process's control group does not delegate")
 
     def a_former_host_joins_the_restored_shop(self) -> None:
         self.second.boot()
@@ -310,6 +314,37 @@ class Life:
 
         self.join(self.second, token)
         await_duties(self.heir, shop6="voter", shop2="spare")
+
+    def both_hosts_return_to_a_point_in_time(self) -> None:
+        index = self.shop.order()["log_index"]
+        kept = len(self.shop.orders)
+        self.await_archive()
+        for server in [self.second, self.heir]:
+            server.sh("systemctl stop agora")
+
+        self.heir.sh(f"sudo agora restore {RECOVERY_FILE} --replace --to {index} --yes; sudo agora resume")
+        del self.shop.orders[kept:]
+        self.join(self.second, f"{self.invite(self.heir)} --replace")
+        self.shop.check_orders()
+
+    def the_spare_takes_over_from_the_only_voter(self) -> None:
+        self.heir.kill()
+        await_success(self.second, f"sudo agora standby promote --config {CONFIG} --yes")
+        self.second.sh("sudo agora resume; systemctl restart agora")
+        point_domain_at(self.second.name)
+        self.shop.order()
+        self.shop.check_orders()
+
+        self.third.boot()
+        self.join(self.third, f"{self.invite(self.second)} --replace")
+        await_duties(self.second, shop2="voter", shop3="spare")
+        await_health(self.second)
+
+    def a_shop_that_has_only_lost_its_bucket_is_not_restored(self) -> None:
+        self.await_archive()
+        self.second.sh(f"ip route add unreachable {ADDRESS}")
+        self.third.sh("systemctl stop agora")
+        self.third.sh(f"agora restore /mnt/{RECOVERY_FILE} --dir copy", refusal=f"still runs at {SHOP}")
 
     def step(self, action: Callable[[], None], commands: int = 0) -> None:
         began = time.monotonic()
@@ -342,6 +377,9 @@ class Life:
         self.step(self.a_lost_disk_is_restored_although_the_command_is_killed)
         self.step(self.a_large_catalogue_fits_a_small_host)
         self.step(self.a_former_host_joins_the_restored_shop, commands=2)
+        self.step(self.both_hosts_return_to_a_point_in_time, commands=2)
+        self.step(self.the_spare_takes_over_from_the_only_voter, commands=2)
+        self.step(self.a_shop_that_has_only_lost_its_bucket_is_not_restored)
 
 
 def main() -> None:

@@ -18,6 +18,7 @@ from hosts import ENVIRONMENT, MAKE, NETWORK, Host, isolated, run, spawn, wait
 SHARED = Path("mnt")
 GROUPS = "/sys/fs/cgroup"
 UNIFIED = next((at for at in [GROUPS, f"{GROUPS}/unified"] if Path(at, "cgroup.controllers").exists()), "")
+COMMAND_TIMEOUT_S = 240
 MEMORY_BYTES_MAX = 10**9
 # The limit and the peak, in versions 1 and 2 of control groups.
 MEMORY_FILES = {"memory.limit_in_bytes": "memory.max_usage_in_bytes", "memory.max": "memory.peak"}
@@ -54,6 +55,11 @@ exec nsenter -t "$(head -n 1 {init})" --mount --uts --ipc --net --pid \
 REBOOT = 133
 
 
+def not_checked(what: str) -> None:
+    print(f"NOT CHECKED: {what}")
+    assert not os.environ.get("AGORA_LONG"), "a long run must check everything"
+
+
 def own_group(controller: str) -> Path:
     """Returns this process's group for a controller of version 1, or else its group of version 2."""
     paths = dict(line.split(":", 2)[1:] for line in Path("/proc/self/cgroup").read_text().splitlines())
@@ -76,7 +82,7 @@ def with_servers(main: Callable[[], None], *programs: str) -> None:
     with ExitStack() as cleanup:
         if "--inside" not in sys.argv:
             if os.geteuid() != 0 or not UNIFIED or not os.access(own_group("unified"), os.W_OK):
-                print("NOT CHECKED: hosts with systemd, which need root and writable control groups of version 2")
+                not_checked("hosts with systemd, which need root and writable control groups of version 2")
                 return
 
             name = f"agora-{uuid.uuid4().hex}"
@@ -112,7 +118,7 @@ class Server:
         self.sh("dpkg --no-triggers --force-unsafe-io --install /mnt/agora_*.deb")
 
     def sh(self, script: str, refusal: str = "") -> str:
-        return run(self.door, script, refusal=refusal)
+        return run("timeout", "--verbose", COMMAND_TIMEOUT_S, self.door, script, refusal=refusal)
 
     def killed_at_rename(self, number: int, command: str) -> str:
         """Returns the output of a command that is killed before this rename of its main thread, if it gets so far."""
