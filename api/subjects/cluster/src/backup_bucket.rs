@@ -60,7 +60,7 @@ struct BackupBucket {
     #[schemars(example = &"shop")]
     key_id: String,
     /// The secret of that key. It is stored encrypted, and never returned.
-    #[schemars(example = &"not a real key")]
+    #[schemars(example = &"not a real key", length(min = 1, max = SECRET_CHARS_MAX))]
     secret: String,
 }
 
