@@ -67,7 +67,7 @@ async fn neither_a_restored_shop_nor_the_one_with_the_longer_log_is_stopped() {
     restored.start(1, Boot::Create { lineage: LINEAGE, members: vec![member(1)] }).await;
 
     let longer = two_shops(LINEAGE).await;
-    while longer.node(1).applied_index() <= longer.node(2).status().last_log {
+    while longer.node(1).applied_index() <= longer.node(2).applied_index() {
         longer.write("more").await;
     }
 
