@@ -271,7 +271,15 @@ function ClosedSign({ onClick }) {
 
 /** One dot per node, and the latest log index. A merchant sees the dots only while a node is down. */
 function Pulse() {
-  const { data } = useResource(may('cluster:read') && '/cluster/status');
+  const { data, isCutOff } = useResource(may('cluster:read') && '/cluster/status');
+  if (isCutOff)
+    return html`
+      <a class="pulse" href=${href('/cluster')} data-tone="bad">
+        <${Icon} name="wifi-off" size="s" />
+        <span class="cut">${t('No response')}</span>
+      </a>
+    `;
+
   if (!isTechnical() && !(data?.voters_reached < data?.voters)) return null;
   const index = html`
     <span class="end">

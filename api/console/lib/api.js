@@ -284,9 +284,9 @@ export function useRefreshEvery(ms) {
 /**
  * Reads a resource and keeps it up to date. The previous response is returned until the next one
  * arrives, so the page does not flicker. Without a path, nothing is read. `asked` changes with each response
- * that the person has caused, and not with the changes of others.
+ * that the person has caused, and not with the changes of others. `isCutOff` says that the latest read met an outage.
  * @param {string | null | false} path @param {Record<string, any>} [query]
- * @returns {{ data: any, error?: Problem, loading: boolean, old: boolean, asked: number }}
+ * @returns {{ data: any, error?: Problem, loading: boolean, old: boolean, asked: number, isCutOff: boolean }}
  */
 export function useResource(path, query = {}, read = get) {
   const key = path ? lang.value + read.name + url(path, query) : '';
@@ -294,6 +294,7 @@ export function useResource(path, query = {}, read = get) {
   const last = useRef(/** @type {any} */ (undefined));
   const failed = useRef(/** @type {{ key: string, error: Problem } | null} */ (null));
   const asked = useRef(0);
+  const isCutOff = useRef(false);
   const turn = changed.value;
 
   useEffect(() => {
@@ -319,6 +320,7 @@ export function useResource(path, query = {}, read = get) {
         if (isAsked || isRead) failed.current = { key, error: /** @type {Problem} */ (error) };
       }
       mine = undefined;
+      isCutOff.current = !isRead;
       asked.current += Number(isAsked);
       redraw(n => n + 1);
       return isRead;
@@ -343,6 +345,7 @@ export function useResource(path, query = {}, read = get) {
     loading: !fresh && !error,
     old: !fresh && !!last.current,
     asked: asked.current,
+    isCutOff: isCutOff.current,
   };
 }
 

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { assertAccessible, open, page, signIn, visit } from './browser.mjs';
-import { fill, press, see } from './buyer.mjs';
+import { expectFailures, fill, press, see } from './buyer.mjs';
 import { api, run, signInApi } from './shop.mjs';
 
 /** @param {string} name */
@@ -71,4 +71,20 @@ test('every page says that the shop is a copy, or was restored', async () => {
     await signIn();
     await see(words);
   }
+});
+
+test('an open page stops saying that the nodes are up when none responds', async () => {
+  const catchUp = () => page.evaluate(async () => (await import('/console/lib/api.js')).catchUp(0));
+  await signInAsAdministrator('outage');
+  await open('/backups');
+  await page.locator('.pulse').getByText('nodes up').waitFor();
+
+  await page.route('**/cluster/status', route => route.abort());
+  await catchUp();
+  await page.locator('.pulse').getByText('No response').waitFor();
+
+  await page.unrouteAll();
+  await catchUp();
+  await page.locator('.pulse').getByText('nodes up').waitFor();
+  expectFailures(/ERR_FAILED/);
 });
