@@ -64,6 +64,7 @@ struct RecoveryFileText {
 #[serde(deny_unknown_fields)]
 struct SavedRecoveryFile {
     /// The fingerprint that is printed in the file.
+    #[schemars(example = &"0f8fc9d5-5e451112")]
     fingerprint: String,
 }
 

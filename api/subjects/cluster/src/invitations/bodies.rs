@@ -45,8 +45,10 @@ pub struct JoinRequest {
     /// The secret in the token.
     pub secret: String,
     /// A random text that the host has stored, the same in each attempt.
+    #[schemars(example = &"5d41402abc4b2a76b9719d911017c592")]
     pub nonce: String,
     /// The version of the host's program.
+    #[schemars(example = &"0.9.0")]
     pub release: String,
     /// `host:port` for connections between nodes. `CHECK` ignores it.
     pub peer: String,
