@@ -108,7 +108,7 @@ groups:
     labels: {severity: P2, yields_to: NoQuorum}
     annotations:
       summary: "A node is lost"
-      description: "Probable cause: Its process, host or network has failed, or it was stopped more than five minutes ago. Run `agora cluster status`. The shop still sells: stop no other node. On its host, read `journalctl -u agora -n 50`, remove the cause, and run `systemctl reset-failed agora; systemctl start agora`. If its data is lost, replace it under a new id."
+      description: "Probable cause: Its process, host or network has failed, or it was stopped more than five minutes ago. Run `agora cluster status`. The shop still sells: stop no other node. On its host, read `journalctl -u agora -n 50`, remove the cause, and run `systemctl reset-failed agora; systemctl start agora`. If its data is lost, replace it: see `agora cluster invite`."
       runbook_url: '{{ $externalLabels.shop_url }}/console/#/alerts/NodeLost'
   - alert: DiskFailing
     expr: 'max without (instance) (agora_member_fault == 2 or agora_member_fault == 3)'

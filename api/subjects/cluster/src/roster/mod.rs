@@ -38,10 +38,7 @@ pub(crate) fn describe(awaited: Awaited) -> &'static str {
         Awaited::Health => "it is not healthy: check its clock, its free disk space and its log",
         Awaited::Connections => "it and the other nodes do not all reach each other yet: their peer ports must be open",
         Awaited::Pictures => "it is copying the pictures from the HTTP ports of the other nodes",
-        Awaited::DeadVoter => {
-            "it replaces a silent voter, unless that returns within cluster.replace_after_ms: `agora cluster remove` \
-             ends the wait"
-        }
+        Awaited::DeadVoter => "it takes the place of a silent voter, unless that returns",
         Awaited::Promotion => "it is getting its vote",
     }
 }
