@@ -3,7 +3,7 @@
 
 use std::{error::Error as _, iter::successors, time::Duration};
 
-use agora_connectors::{OutboundClient, OutletError, OutletFault, TargetClient, root_cause};
+use agora_connectors::{OutletError, OutletFault, TargetClient, root_cause};
 use agora_domain::bucket::{BucketAddressing, BucketTarget};
 use futures_util::future::{BoxFuture, FutureExt};
 use object_store::{Error, path::Path};
@@ -33,19 +33,8 @@ impl BucketWriter {
         };
         let endpoint = Some(client.rules().check_url(&endpoint)?.as_str().trim_end_matches('/').to_owned());
         let secret = secret.to_owned();
-        let outbound = OutboundClient::default();
-        let settings = S3Settings {
-            bucket,
-            endpoint,
-            addressing,
-            region,
-            prefix,
-            key_id,
-            secret,
-            role: None,
-            outbound,
-            guard: None,
-        };
+        let settings =
+            S3Settings { bucket, endpoint, addressing, region, prefix, key_id, secret, ..S3Settings::default() };
         let http = client.direct_to(&settings.request_endpoint().unwrap_or_default())?;
         Ok(Self { store: settings.store(StoreRoutes::direct(http))?, prefix: settings.prefix })
     }

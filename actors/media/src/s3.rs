@@ -48,10 +48,11 @@ const RETRIES_MAX: usize = 2;
 pub const PATH_REFUSALS: [&str; 2] = ["SecondLevelDomainForbidden", "PathStyleDomainForbidden"];
 
 /// Where a request names the bucket.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum S3Addressing {
     /// In the host for the regional endpoints of Aliyun OSS and Tencent COS, which reject anything
     /// else. Otherwise in the path.
+    #[default]
     Auto,
     Path,
     Host,
@@ -69,7 +70,7 @@ impl S3Addressing {
 }
 
 /// Where the object store is, and the key for it.
-#[derive(Clone, PartialEq)]
+#[derive(Clone, Default, PartialEq)]
 pub struct S3Settings {
     pub bucket: String,
     /// Address of the service, such as `https://s3.example.com`. `None` means Amazon.
@@ -308,19 +309,7 @@ mod tests {
     fn settings(endpoint: &str) -> S3Settings {
         let [bucket, region, prefix, key_id, secret] = ["shop", "cn-test", "", "id", "secret"].map(str::to_owned);
         let endpoint = Some(endpoint.to_owned());
-        let outbound = OutboundClient::default();
-        S3Settings {
-            bucket,
-            endpoint,
-            addressing: S3Addressing::Auto,
-            region,
-            prefix,
-            key_id,
-            secret,
-            role: None,
-            outbound,
-            guard: None,
-        }
+        S3Settings { bucket, endpoint, region, prefix, key_id, secret, ..S3Settings::default() }
     }
 
     /// apache/arrow-rs-object-store #190 and zmanda/amanda #275: locked buckets refused every object.

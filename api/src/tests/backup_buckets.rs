@@ -10,24 +10,12 @@ use super::{
     sign_in::with,
     *,
 };
-use crate::{OutboundClient, S3Addressing, S3Settings, TargetRules};
+use crate::{S3Settings, TargetRules};
 
 fn settings(fake: &FakeBucket) -> S3Settings {
     let [bucket, region, prefix, key_id, secret] = ["safe", "test", "shop", "first", "secret"].map(str::to_owned);
     let endpoint = Some(fake.url().to_owned());
-    let outbound = OutboundClient::default();
-    S3Settings {
-        bucket,
-        endpoint,
-        addressing: S3Addressing::Auto,
-        region,
-        prefix,
-        key_id,
-        secret,
-        role: None,
-        outbound,
-        guard: None,
-    }
+    S3Settings { bucket, endpoint, region, prefix, key_id, secret, ..S3Settings::default() }
 }
 
 /// Takes the steps of the endpoint, which needs a node with a file.
