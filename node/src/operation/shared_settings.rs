@@ -4,7 +4,7 @@
 //! file, and also work while it is stopped.
 
 use std::{
-    io::{self, Read},
+    io::{self, IsTerminal, Read},
     path::Path,
     sync::mpsc,
     thread,
@@ -34,16 +34,31 @@ const STORE_TIMEOUT: Duration = Duration::from_secs(5);
 pub async fn set(file: &Path, settings: &[String]) -> anyhow::Result<()> {
     let mut changes = SharedChanges::new();
     for setting in settings {
-        // The word is not quoted, because it may be a secret.
-        let (key, value) = setting.split_once('=').context("give KEY=VALUE, as in log.level=debug")?;
+        let (key, value) = split_setting(setting)?;
         require_shared(key, file)?;
 
-        let value = if value == "-" { read_input()? } else { value.trim().to_owned() };
+        let value = read_value(key, value)?;
         let is_table = value.parse().is_ok_and(|value: toml::Value| value.is_table());
         ensure!(!is_table, "a shared {key} cannot name a file or a command: give its value, or write it in each file");
         changes.insert(key.to_owned(), Some(value));
     }
     apply(file, changes).await
+}
+
+pub fn split_setting(setting: &str) -> anyhow::Result<(&str, &str)> {
+    // The word is not quoted, because it may be a secret.
+    setting.split_once('=').context("give KEY=VALUE, as in log.level=debug")
+}
+
+pub fn read_value(key: &str, value: &str) -> anyhow::Result<String> {
+    if value != "-" {
+        return Ok(value.trim().to_owned());
+    }
+
+    if io::stdin().is_terminal() {
+        eprintln!("reading {key} from standard input; Enter and Ctrl-D end it");
+    }
+    read_input()
 }
 
 pub async fn unset(file: &Path, keys: &[String]) -> anyhow::Result<()> {

@@ -21,7 +21,10 @@ use crate::{
         shared::{self, SharedValues},
         write::with_keys,
     },
-    operation::{access, shared_settings::read_input},
+    operation::{
+        access,
+        shared_settings::{read_value, split_setting},
+    },
     running::ports::BoundPorts,
     terminal::{output::print, runtime::on_one_thread},
 };
@@ -56,14 +59,14 @@ impl HostChange {
         }
 
         for setting in &args.settings {
-            let (key, value) = setting.split_once('=').context("--set takes KEY=VALUE, as in log.level=info")?;
+            let (key, value) = split_setting(setting)?;
             if key == "outbound.ca_file" {
                 // Neither the service nor a later host could read the file.
                 let content = fs::read_to_string(value).with_context(|| format!("{key}: cannot read {value}"))?;
                 ensure!(!content.contains("PRIVATE KEY"), "{value} has a private key: give only certificates");
                 values.insert("outbound.ca".to_owned(), content.trim().to_owned());
             } else {
-                let value = if value == "-" { read_input()? } else { value.trim().to_owned() };
+                let value = read_value(key, value)?;
                 typed_value(key, &value)?;
                 values.insert(key.to_owned(), value);
             }

@@ -18,7 +18,7 @@ use crate::{
         shared::{self, SharedValues},
         write::with_keys,
     },
-    operation::shared_settings::read_input,
+    operation::shared_settings::{read_value, split_setting},
     setup::{
         home::{Home, PUBLIC_PORTS},
         init::random_hex,
@@ -31,17 +31,13 @@ pub fn given(settings: &[String]) -> anyhow::Result<SharedValues> {
     let mut values = SharedValues::from_iter(secret.map(|secret| ("backup.secret".to_owned(), secret)));
 
     for setting in settings {
-        let (key, value) = setting.split_once('=').context("--set takes KEY=VALUE, as in backup.key_id=ID")?;
+        let (key, value) = split_setting(setting)?;
         ensure!(keys::is_portable(key), "--set takes no {key}: give a setting of the shop, backup.dir or http.public");
 
-        let value = match (key, value.trim()) {
-            (_, "-") => {
-                eprintln!("reading {key} from standard input; Enter and Ctrl-D end it");
-                read_input()?
-            }
-            ("backup.dir", dir) => absolute(dir).context("backup.dir")?.display().to_string(),
-            (_, value) => value.to_owned(),
-        };
+        let mut value = read_value(key, value)?;
+        if key == "backup.dir" {
+            value = absolute(value).context("backup.dir")?.display().to_string();
+        }
         values.insert(key.to_owned(), value);
     }
     Ok(values)
