@@ -49,6 +49,8 @@ use crate::{address_sync, disk_watch, first_start, journal, observer, ping};
 
 /// Pause between two rounds of requests for a snapshot.
 const PULL_PAUSE: Duration = Duration::from_millis(200);
+/// The second wait for a snapshot is this many times shorter than the first.
+const SECOND_WAIT_DIVISOR: u64 = 5;
 
 /// A booted node.
 pub(crate) struct BootedNode<O> {
@@ -198,7 +200,8 @@ pub(crate) async fn boot<A: Apply>(
 
             // If all nodes were damaged at once, the peers have waited as long, and open their own rows only now.
             let rows = if matches!(rows, Err(StartError::RowsLost { .. })) {
-                let briefly = RaftConfig { rebuild_timeout_ms: config.rebuild_timeout_ms / 5, ..config.clone() };
+                let rebuild_timeout_ms = config.rebuild_timeout_ms / SECOND_WAIT_DIVISOR;
+                let briefly = RaftConfig { rebuild_timeout_ms, ..config.clone() };
                 rebuild_rows(&briefly, &log, &links, &template, generation, &reason, need_index).await.or(rows)
             } else {
                 rows

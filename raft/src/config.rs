@@ -131,6 +131,7 @@ pub struct RaftConfig {
     /// Time after which a leader ends its term if no successor was elected, in milliseconds.
     pub transfer_timeout_ms: u64,
     /// Time for which a start waits for a peer's snapshot when the rows are lost, in milliseconds.
+    /// A node that cannot use what is left of them waits a fifth longer.
     pub rebuild_timeout_ms: u64,
     /// Time for which the only founding member listens for former peers before it creates the
     /// cluster, in milliseconds.
