@@ -80,7 +80,7 @@ export default function Cluster() {
         <header class="line" data-wrap data-gap="l">
           <h2>${status.members.length > 1 ? t('One log, {n} copies', { n: status.members.length }) : t('The log')}</h2>
           <span class="small dim">${t('{n} entries per second', { n: Math.round(speed.at(-1)?.[1] ?? 0) })}</span>
-          ${digests.length > 1 && isSame && html`
+          ${digests.length > 1 && isSame && isWhole && html`
             <span class="end small good line">
               <${Icon} name="shield-check" size="s" />
               ${t('all nodes match at')} <${Index} of=${checked} />
@@ -255,6 +255,12 @@ function Node({ member, status }) {
         ]}
       />
       ${member.failure && html`<p class="tiny dim standby-note">${member.failure}</p>`}
+      ${member.health === 'unreachable' && html`
+        <p class="small dim standby-note">
+          ${t('Check its host and its service. If the host is lost, run this on another one to replace it:')}${' '}
+          <code class="nowrap">sudo agora cluster invite</code>
+        </p>
+      `}
       ${explanation && html`<p class="small dim standby-note">${explanation}</p>`}
       ${member.role === 'learner' && (!duty || member.duty === 'spare') && html`
         <p class="small dim standby-note">
