@@ -309,6 +309,8 @@ class Life:
 
     def a_former_host_joins_the_restored_shop(self) -> None:
         self.second.boot()
+        wait("the fence", lambda: "is fenced" in self.second.journal())
+
         token = f"{self.invite(self.heir)} --replace"
         kill_until_done(self.second, f"agora join {token}", "has joined")
 

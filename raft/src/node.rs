@@ -312,7 +312,7 @@ impl<A: Apply> RaftNode<A> {
         Fatal::wait(self.core().fatal.clone())
     }
 
-    /// Stops this node permanently, because its standby was promoted.
+    /// Stops this node permanently, because a promoted standby or a restored node is the shop.
     pub fn fence(&self) {
         self.core().fatal.report(crate::FENCED);
     }

@@ -66,7 +66,7 @@ impl ArchiveHead {
         Some(self.joins.iter().rfold(from, |from, join| if join.name() == *from { &join.from } else { from }))
     }
 
-    pub(crate) fn ends(&self) -> Vec<ArchiveEnd> {
+    pub fn ends(&self) -> Vec<ArchiveEnd> {
         self.earlier.iter().copied().chain([self.end]).collect()
     }
 }

@@ -13,6 +13,7 @@
 //! files/{xx}/{keyed hash}               one picture, shared by all backups with that key
 //! log/{lineage}/{first}-{last}-{time}   applied entries, each with the digest after it
 //! promotions/{lineage}/{successor}      a standby has become the shop
+//! replaced/{lineage}                    a restore has replaced its hosts
 //! moves/{former store}                  objects are still to be copied from there
 //! state/{head, schedule, drills}        who writes here and how far; when; the last drills
 //! state/left                            the shop has moved to another store
@@ -41,6 +42,7 @@ mod origin;
 mod plan;
 mod promotion;
 mod renumbered;
+mod replacement;
 mod replay;
 mod repository;
 mod retention;

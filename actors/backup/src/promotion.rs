@@ -1,7 +1,7 @@
 //! The notice of a promotion, for old nodes that reach the store but not their standby.
 //!
-//! Only a promoted standby writes one, so no restore can stop a shop. A copy of a standby's disk can
-//! be promoted too. The shop then still reaches the real one, and marks the notice as void.
+//! Only a promoted standby writes one. A copy of a standby's disk can be promoted too. The shop then
+//! still reaches the real one, and marks the notice as void.
 
 use serde::{Deserialize, Serialize};
 

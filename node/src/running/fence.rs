@@ -91,8 +91,8 @@ pub fn check(config: &Config) -> anyhow::Result<()> {
 fn fenced(config: &Config) -> anyhow::Error {
     anyhow!(
         "node {} is fenced: a promoted standby or a restored node is the shop now; {} may have the last orders; to \
-         move it aside and use this host again, {JOIN_AGAIN}; to undo a mistaken restore instead, stop the restored \
-         node and delete the file {FENCED_FILE}",
+         move it aside and use this host again, {JOIN_AGAIN}; to undo a mistaken restore instead, see \
+         deploy/docs/standby.md#fencing",
         config.node_id,
         config.data_dir.display()
     )

@@ -124,7 +124,7 @@ fn the_first_node_starts_without_a_majority_but_not_without_its_data() {
     assert!(refused_start(first).contains("second shop"));
 }
 
-fn refused_start(machine: &Machine) -> String {
+pub fn refused_start(machine: &Machine) -> String {
     assert_eq!(Process::start(&mut machine.start(&[])).wait().code(), Some(1));
     machine.log()
 }

@@ -1,12 +1,16 @@
 //! From a recovery file to a running shop, and the refusals on the way.
 
-use std::{fs, process::Command};
+use std::{fs, os::unix::fs::symlink, process::Command};
 
-use rustix::process::Signal;
+use rustix::{
+    fs::{CWD, RenameFlags, renameat_with},
+    process::Signal,
+};
 use serde_json::{Value, json};
 
 use crate::{
     diagnosis::{check, run},
+    growth::refused_start,
     machine::{Machine, Process, agora, wait_for},
     revocations::Shop,
 };
@@ -129,4 +133,37 @@ fn an_outdated_file_is_refused_until_the_new_store_and_key_are_given() {
     node.stop(Signal::TERM);
     assert!(!waiting.wait().success() && host.0.log().contains("still runs"), "{}", host.0.log());
     assert!(!host.0.config.exists());
+}
+
+#[test]
+fn a_replaced_host_is_fenced_when_it_starts_but_not_while_it_sells() {
+    let old = Shop::new();
+    let silent = old.start();
+    check(&old.0, "backup recovery-file --output file", true, "");
+    old.backup("create");
+    archived_write(&old, "/customers", &json!({"name": "Ada", "email": "ada@example.com"}));
+
+    // The old shop loses its store, and keeps running.
+    let beside = |name: &str| old.0.config.with_file_name(name);
+    symlink("nowhere", beside("moved")).unwrap();
+    renameat_with(CWD, beside("backups"), CWD, beside("moved"), RenameFlags::EXCHANGE).unwrap();
+
+    let host = empty_host(&old);
+    let node = restored(&old, &host, "file --set backup.dir=moved");
+    archived_write(&host, "/categories", &json!({"name": "Cups"}));
+
+    symlink("moved", beside("nowhere")).unwrap();
+    wait_for("the report", || old.backup("status").contains("another cluster of this shop"));
+    old.call("POST", "/categories", &json!({"name": "Pots"}));
+
+    silent.stop(Signal::KILL);
+    assert!(refused_start(&old.0).contains("is fenced"), "{}", old.0.log());
+
+    node.stop(Signal::KILL);
+    fs::remove_file(beside("moved/state/head")).unwrap();
+    fs::remove_dir_all(beside("moved/replaced")).unwrap();
+    fs::remove_file(beside("data/n1/log.fenced")).unwrap();
+    let _node = old.start();
+    assert_eq!(old.get("/categories")["data"][0]["name"], "Pots");
+    wait_for("its archive", || beside("moved/state/head").exists());
 }

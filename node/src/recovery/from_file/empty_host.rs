@@ -131,6 +131,7 @@ fn fill(
         if !plan.args.exceptions.ignore_running {
             old_shop::require_offline(&config)?;
             old_shop::require_unchanged(store, head)?;
+            old_shop::leave_notice(store, head, now_ms()?);
         }
         Ok(config)
     };

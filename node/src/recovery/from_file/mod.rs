@@ -90,7 +90,7 @@ fn next_steps(home: &Home, config: &Config, is_in_place: bool) -> String {
     format!(
         "new order numbers continue far above the old ones, so that none is used twice\n\n\
          next:\n  1. {address}\n  2. messages, alerts and webhooks are paused; if this is the real shop: {}\n  \
-         3. keep all former hosts off, or they sell as a second shop; `agora join TOKEN --replace` reuses one\n  \
+         3. keep all former hosts off, or they may sell as a second shop; `agora join TOKEN --replace` reuses one\n  \
          4. check it: {}\n\n",
         command("resume"),
         command("doctor")

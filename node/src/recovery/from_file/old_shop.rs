@@ -97,3 +97,10 @@ pub fn require_offline(config: &Config) -> anyhow::Result<()> {
         Ok(())
     })
 }
+
+/// A store that can only be read must not prevent a restore.
+pub fn leave_notice(store: &Repository, head: Option<&ArchiveHead>, now_ms: i64) {
+    if let Some(Err(error)) = head.map(|head| store.record_replacement(head.end.lineage, now_ms)) {
+        say(&format!("warning: former hosts will not stop by themselves, because the store took no notice: {error}\n"));
+    }
+}

@@ -37,6 +37,8 @@ const REPLACEMENT_PAUSE_MAX: Duration = Duration::from_secs(4 * 3_600);
 const STOP_TIMEOUT: Duration = Duration::from_secs(3);
 /// The name under which the leader reports its failures.
 pub const SERVICE: &str = "backups";
+/// First pause after a failed read of the store at the start.
+const FIRST_READ_PAUSE: Duration = Duration::from_secs(1);
 
 pub fn start(api: &ApiState) {
     if api.config.backups.dir.is_none() {
@@ -60,9 +62,15 @@ pub fn start(api: &ApiState) {
 
 /// Keeps the metrics of every node current.
 async fn watch(api: ApiState) -> JobResult {
+    // The store may fence this node, and the network of a host that boots can be late.
+    let mut pause = FIRST_READ_PAUSE;
     loop {
-        refresh(&api).await;
-        sleep(interval(&api)).await;
+        if refresh(&api).await.is_some() {
+            pause = Duration::MAX;
+        }
+
+        sleep(pause.min(interval(&api))).await;
+        pause = pause.saturating_mul(2);
     }
 }
 

@@ -84,6 +84,7 @@ pub struct NodeBackups {
     /// The problem of each kind of work whose last attempt has failed.
     pub failures: Arc<Mutex<BTreeMap<String, String>>>,
     turns: [Arc<Semaphore>; 6],
+    started: Instant,
 }
 
 impl Part for NodeBackups {
@@ -93,6 +94,7 @@ impl Part for NodeBackups {
             feed: Arc::new(CurrentFeed::new(store.library.feed_store())),
             store: watch::Sender::new(Arc::new(store)),
             archived: Notify::new(),
+            started: Instant::now(),
             failures: Arc::default(),
             turns: THREADS_MAX.map(|threads| Arc::new(Semaphore::new(threads))),
         }
@@ -264,10 +266,21 @@ impl BackupWorker {
         Ok(())
     }
 
+    fn started_ms(&self) -> i64 {
+        let uptime = self.api.part::<NodeBackups>().started.elapsed();
+        self.now_ms() - i64::try_from(uptime.as_millis()).unwrap_or(i64::MAX)
+    }
+
     pub fn read_overview(&self) -> Result<BackupOverview> {
         let mut overview = BackupOverview { drills: self.library().drills()?, ..BackupOverview::default() };
         if let Ok(store) = self.library().store() {
             (overview.head, overview.schedule) = (store.head()?, Some(store.schedule()?));
+            if let Some(head) = &overview.head
+                && store.is_replaced(self, head, self.started_ms())?
+            {
+                self.api.shop.cluster().fence();
+            }
+
             overview.moves = store.moves()?;
             overview.backups = store.backups()?;
         } else {
