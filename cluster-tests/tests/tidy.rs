@@ -61,6 +61,7 @@ const ONE_WAY: &[(&str, &str, &[&str])] = &[
             "agora-files",
             "agora-client",
             "agora-load",
+            "agora-fake-providers",
         ],
     ),
     // Deliberate bugs. Only the copy for the hunt contains them.

@@ -31,8 +31,8 @@ use crate::{
     recovery::backup,
     rehearsal,
     running::{
-        fence, guard::InspectedFile, later_voters, limits::OpenFiles, media, peer_mark, ports::BoundPorts,
-        reload::RunningConfig,
+        archived_shop, fence, guard::InspectedFile, later_voters, limits::OpenFiles, media, peer_mark,
+        ports::BoundPorts, reload::RunningConfig,
     },
     setup::new_shop,
     terminal::{
@@ -55,6 +55,7 @@ pub fn run(args: &StartArgs, prepare: fn(&Config) -> anyhow::Result<()>) -> anyh
     let (mut config, tls, findings) = InspectedFile::read(&args.config).admit()?;
     fence::check(&config)?;
     peer_mark::check(&config)?;
+    archived_shop::check(&config)?;
     prepare(&config)?;
     logs::start(&config);
     abort_on_panic();

@@ -1,5 +1,6 @@
 //! The parts of a running node that belong to its process. [`crate::start`] connects them.
 
+pub mod archived_shop;
 pub mod fence;
 pub mod guard;
 pub mod later_voters;

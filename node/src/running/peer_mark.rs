@@ -116,7 +116,7 @@ fn write_all(paths: &[PathBuf]) {
         tracing::info!(
             file = %paths[0].display(),
             error = %errors[0],
-            "cannot record that this node has peers; only running nodes keep it from founding a new shop on an empty disk"
+            "cannot record that this node has peers; on an empty disk, only they or a bucket keep it from founding a shop"
         );
     }
 }

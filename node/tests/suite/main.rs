@@ -1,5 +1,6 @@
 //! The binary `agora`, started as a process.
 
+mod archived_shop;
 mod backup_stores;
 mod cli;
 mod config;
