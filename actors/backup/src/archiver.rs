@@ -142,7 +142,7 @@ impl Archiver {
     ) -> Result<ArchiveHead> {
         let lineage = head.end.lineage;
         let origin = LineageOrigin::load(&self.data_dir);
-        let origin = origin.filter(|_| old.earlier.iter().all(|end| end.lineage != lineage)).ok_or_else(superseded)?;
+        let origin = origin.filter(|_| !old.follows(lineage)).ok_or_else(superseded)?;
         // A shop that began beside a running one is a test, and must not take over in an outage.
         let is_successor = match origin.standby.filter(|_| origin.parent == old.end.lineage) {
             Some(standby) => {

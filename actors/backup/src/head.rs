@@ -66,6 +66,11 @@ impl ArchiveHead {
         Some(self.joins.iter().rfold(from, |from, join| if join.name() == *from { &join.from } else { from }))
     }
 
+    /// Returns whether a lineage wrote here before the present writer.
+    pub(crate) fn follows(&self, lineage: u128) -> bool {
+        self.earlier.iter().any(|end| end.lineage == lineage)
+    }
+
     pub fn ends(&self) -> Vec<ArchiveEnd> {
         self.earlier.iter().copied().chain([self.end]).collect()
     }
@@ -112,7 +117,7 @@ impl Repository {
     /// Refuses unless this cluster may change the store.
     pub(crate) fn require_owner(&self, shop: &dyn LiveShop) -> Result<()> {
         match self.head_of_shop(shop)? {
-            Some(head) if head.earlier.iter().any(|end| end.lineage == shop.lineage()) => Err(superseded()),
+            Some(head) if head.follows(shop.lineage()) => Err(superseded()),
             Some(head) if head.end.lineage != shop.lineage() => Err(ArchiveError::Predecessor),
             _ => Ok(()),
         }

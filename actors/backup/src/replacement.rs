@@ -15,8 +15,7 @@ impl Repository {
     }
 
     pub fn is_replaced(&self, shop: &dyn LiveShop, head: &ArchiveHead, started_ms: i64) -> Result<bool> {
-        let has_successor = head.earlier.iter().any(|end| end.lineage == shop.lineage());
-        if !has_successor || shop.now_ms() >= head.alive_until_ms {
+        if !head.follows(shop.lineage()) || shop.now_ms() >= head.alive_until_ms {
             return Ok(false);
         }
 
