@@ -108,7 +108,8 @@ pub fn peer_secret(
 
 /// Returns the section `[owner]`, which may be empty.
 pub fn first_owner(reader: &mut ConfigReader<'_>) -> Option<Option<FirstOwner>> {
-    let (email, password_hash) = (reader.text("owner", "email")?, reader.text("owner", "password_hash")?);
+    let email = reader.text("owner", "email")?;
+    let password_hash = reader.text("owner", "password_hash")?;
     if email.is_empty() && password_hash.is_empty() {
         return Some(None);
     }

@@ -21,8 +21,9 @@ use crate::{
     operation::{
         access::{TIMEOUT, connect, resolve_admin},
         reloading::{self, remarks},
-        shared_settings::{self, store_fault},
+        shared_settings,
     },
+    recovery::store_probe::store_fault,
     running::guard::{HostFacts, InspectedFile, weak_settings},
     terminal::{
         output::{print, typed},

@@ -6,13 +6,10 @@
 use std::{
     io::{self, IsTerminal, Read},
     path::Path,
-    sync::mpsc,
-    thread,
-    time::Duration,
 };
 
 use agora_api::{
-    BackupPlace, open_library,
+    BackupPlace,
     shared_settings::{VALUES_BYTES_MAX, keep_former_keys},
 };
 use anyhow::{Context, bail, ensure};
@@ -23,13 +20,10 @@ use crate::{
         shared::{self, NodeFiles, SharedChanges},
     },
     operation::{access, reloading},
-    recovery::backup::why_not_writable,
+    recovery::store_probe::store_fault,
     running::guard::weak_settings,
     terminal::output::{counted, print, typed},
 };
-
-/// Time within which the store of backups must respond.
-const STORE_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub async fn set(file: &Path, settings: &[String]) -> anyhow::Result<()> {
     let mut changes = SharedChanges::new();
@@ -138,22 +132,6 @@ fn refuse_useless(config: &Config, changes: &SharedChanges) -> anyhow::Result<()
         bail!("nothing was changed: {fault}");
     }
     Ok(())
-}
-
-pub fn store_fault(config: &Config) -> Option<String> {
-    let backup = config.backup.clone();
-    let (sender, receiver) = mpsc::channel();
-    // A file server that does not respond blocks its thread permanently.
-    thread::spawn(move || {
-        sender.send(match &backup.place {
-            BackupPlace::Bucket(_) => open_library(&backup).list().err().map(|error| error.to_string()),
-            BackupPlace::Node | BackupPlace::Directory => backup.dir.as_deref().and_then(why_not_writable),
-        })
-    });
-
-    let failure =
-        receiver.recv_timeout(STORE_TIMEOUT).unwrap_or_else(|_| Some(format!("no response within {STORE_TIMEOUT:?}")));
-    failure.map(|reason| format!("the store of backups cannot be used ({reason}): check [backup]"))
 }
 
 /// Calls `withdraw` if the node refuses the change.

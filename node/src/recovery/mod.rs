@@ -12,5 +12,6 @@ pub mod recover;
 pub mod restore;
 pub mod revocations;
 pub mod standby;
+pub mod store_probe;
 mod superseded;
 pub mod verify;

@@ -2,24 +2,19 @@
 //!
 //! A new host or container has no [mark](super::peer_mark), and stopped members cannot object.
 
-use std::{sync::mpsc, thread, time::Duration};
-
 use agora_api::{BackupPlace, open_library};
 use agora_backup::Repository;
 use anyhow::ensure;
 
-use super::peer_mark::is_empty;
+use super::peer_mark::would_found;
 use crate::{
     config::Config,
-    recovery::neighbours,
+    recovery::{neighbours, store_probe::with_timeout},
     terminal::{runtime::on_one_thread, stderr},
 };
 
-/// A new shop must start even if its bucket does not respond.
-const BUCKET_TIMEOUT: Duration = Duration::from_secs(5);
-
 pub fn check(config: &Config) -> anyhow::Result<()> {
-    if config.own_member().is_none() || !is_empty(&config.data_dir) || !is_in_bucket(config) {
+    if !would_found(config) || !is_in_bucket(config) {
         return Ok(());
     }
 
@@ -41,10 +36,8 @@ fn is_in_bucket(config: &Config) -> bool {
     }
 
     let backup = config.backup.clone();
-    let (sender, receiver) = mpsc::channel();
-    thread::spawn(move || sender.send(open_library(&backup).store().and_then(Repository::head)).is_ok());
-
-    let Ok(Ok(head)) = receiver.recv_timeout(BUCKET_TIMEOUT) else {
+    // A new shop must start even if its bucket does not respond.
+    let Some(Ok(head)) = with_timeout(move || open_library(&backup).store().and_then(Repository::head)) else {
         stderr::say("warning: the bucket cannot be read, so this empty node does not know whether its shop exists");
         return false;
     };

@@ -31,8 +31,7 @@ const NEW_FILE_AGE_MAX: Duration = Duration::from_secs(60);
 pub fn check(config: &Config) -> anyhow::Result<()> {
     let marks = paths(config).into_iter().filter(|path| path.exists());
     let marks: Vec<String> = marks.map(|path| path.display().to_string()).collect();
-    let would_found = config.own_member().is_some() && is_empty(&config.data_dir);
-    if would_found && !marks.is_empty() {
+    if would_found(config) && !marks.is_empty() {
         bail!(
             "node {} has had peers, but its data directory {} is empty, so a new shop is refused: mount its disk, \
              join under a new id with `agora join TOKEN --replace`, or restore a backup (deploy/docs/nodes.md); to \
@@ -43,6 +42,10 @@ pub fn check(config: &Config) -> anyhow::Result<()> {
         );
     }
     Ok(())
+}
+
+pub fn would_found(config: &Config) -> bool {
+    config.own_member().is_some() && is_empty(&config.data_dir)
 }
 
 pub fn is_set(config: &Config) -> bool {
