@@ -182,3 +182,14 @@ test('a name above the length that the API declares is marked before it is saved
   await name.fill('🍵'.repeat(200));
   await page.getByText('Use at most 200 characters').waitFor({ state: 'hidden' });
 });
+
+test('the save bar does not move sideways while it appears', async () => {
+  await start('/products/new');
+  await page.emulateMedia({ reducedMotion: 'no-preference' });
+  await page.addStyleTag({ content: '.save-bar { animation-play-state: paused }' });
+  await page.getByRole('textbox', { name: 'Description' }).fill('Green');
+  const first = await button('Save').boundingBox();
+
+  await page.locator('.save-bar').evaluate(bar => bar.getAnimations()[0].finish());
+  assert.equal((await button('Save').boundingBox()).x, first.x);
+});
