@@ -25,9 +25,17 @@ test('a save succeeds although the leader fails', { skip: !nodes.length && 'set 
   await open(path);
   const { version } = await api('GET', path);
   await page.getByRole('textbox', { name: 'Description' }).fill('Saved by the others.');
+  const attempts = [];
+  page.on('request', request => request.method() === 'PATCH' && attempts.push(`${new Date().toISOString()} sent`));
+  page.on('response', async response => {
+    if (response.request().method() === 'PATCH') attempts.push(await response.text().catch(String));
+  });
+
   process.kill(leader.pid, 'SIGKILL');
   await page.getByRole('button', { name: 'Save' }).click();
-  await page.getByRole('region', { name: 'Unsaved changes' }).waitFor({ state: 'detached', timeout: 20_000 });
+  const bar = page.getByRole('region', { name: 'Unsaved changes' });
+  await bar.waitFor({ state: 'detached' }).catch(async () => assert.fail([await bar.innerText(), ...attempts, ...trouble].join('\n')));
+
   const saved = await api('GET', path);
   assert.deepEqual([saved.description, saved.version], ['Saved by the others.', version + 1], 'it is saved once');
   trouble.splice(0);
