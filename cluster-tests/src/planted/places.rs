@@ -161,7 +161,7 @@ pub fn places(bug: &str) -> Vec<Place> {
         "admin-route-open" => &["N17"],
         "feed-resumes-one-too-far" => &["feed_has_no_gaps@calm", "feed_has_no_gaps"],
         "feed-from-uncommitted-tail" => &["feed_has_no_gaps", "feed_has_no_gaps@calm"],
-        "give-before-commit" => &["never_oversell@N3", "never_oversell@calm", "money_is_conserved@calm"],
+        "give-before-commit" => &["never_oversell@calm", "never_oversell@N3"],
         "false-refusal-by-open-grant" => &["never_oversell@N3", "never_oversell@calm", "never_oversell"],
         "check-outside-the-actor" | "partial-take-left-after-refusal" | "actors-reloaded-in-flight" => {
             &["never_oversell@calm", "never_oversell@N3", "never_oversell"]

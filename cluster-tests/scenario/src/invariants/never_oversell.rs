@@ -28,6 +28,7 @@ pub const SCENARIO: Scenario = Scenario {
             size.load(Kind::Rush, (8, 24), (40, 10)),
             size.load(Kind::Baskets, (3, 8), (60, 15)),
             size.load(Kind::Receiving, (1, 2), (250, 100)),
+            size.load(Kind::RefusedReceipts, (10, 10), (150, 500)),
         ]
     },
 };

@@ -3,7 +3,7 @@
 
 use agora_history::{Basket, Op};
 
-use super::Task;
+use super::{Task, UNKNOWN_SKU};
 
 /// Number of orders in a batch.
 const BATCH: u64 = 6;
@@ -38,7 +38,7 @@ fn some_basket(task: &mut Task) -> Basket {
     let goods = task.shop.wide.clone();
     let mut basket = task.basket(account, &goods, 5, 4, hold);
     match task.client.rng().below(200) {
-        0 => basket.items.push(("sku_00000000000000000000000001".to_owned(), 1)),
+        0 => basket.items.push((UNKNOWN_SKU.to_owned(), 1)),
         1 => basket.account = "acc_00000000000000000000000001".to_owned(),
         2..6 => basket.items.iter_mut().for_each(|(_, quantity)| *quantity = 100_000),
         _ => {}

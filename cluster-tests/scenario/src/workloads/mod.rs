@@ -20,6 +20,7 @@
 //! | W13 [`Kind::ApiKeys`] | API keys that are created, used and deleted |
 //! | W14 [`Kind::Books`] | refunds and disputes at the provider, removed units, cash in parts |
 //! | W15 [`Kind::Agents`] | commissions, withdrawals, moves, restocks and deliveries of agents |
+//! | W16 [`Kind::RefusedReceipts`] | receipts that are refused, and orders for their units |
 //! | [`Kind::Bulk`] | batches, to get many orders acknowledged quickly |
 //!
 //! Each client is a task with its own random stream. Clients share the orders that they know, so
@@ -38,6 +39,7 @@ mod providers;
 mod reads;
 mod receiving;
 mod recent;
+mod refused_receipts;
 mod rush;
 mod selling;
 mod shop;
@@ -71,6 +73,8 @@ use crate::{
     rng::Rng,
 };
 
+const UNKNOWN_SKU: &str = "sku_00000000000000000000000001";
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Kind {
     Rush,
@@ -88,11 +92,12 @@ pub enum Kind {
     ApiKeys,
     Books,
     Agents,
+    RefusedReceipts,
     Bulk,
 }
 
 impl Kind {
-    pub const ALL: [Kind; 16] = [
+    pub const ALL: [Kind; 17] = [
         Kind::Rush,
         Kind::Baskets,
         Kind::Payments,
@@ -108,6 +113,7 @@ impl Kind {
         Kind::ApiKeys,
         Kind::Books,
         Kind::Agents,
+        Kind::RefusedReceipts,
         Kind::Bulk,
     ];
 
@@ -129,6 +135,7 @@ impl Kind {
             Kind::ApiKeys => "W13",
             Kind::Books => "W14",
             Kind::Agents => "W15",
+            Kind::RefusedReceipts => "W16",
             Kind::Bulk => "bulk",
         }
     }
@@ -215,6 +222,7 @@ fn run(kind: Kind, task: Task) -> BoxFuture<'static, ()> {
         Kind::ApiKeys => Box::pin(api_keys::run(task)),
         Kind::Books => Box::pin(books::run(task)),
         Kind::Agents => Box::pin(agents::run(task)),
+        Kind::RefusedReceipts => Box::pin(refused_receipts::run(task)),
         Kind::Bulk => Box::pin(bulk::run(task)),
     }
 }

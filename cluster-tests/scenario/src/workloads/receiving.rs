@@ -4,7 +4,7 @@
 
 use agora_history::{Answer, Level, Op, Reply};
 
-use super::{Goods, Task};
+use super::{Goods, Task, UNKNOWN_SKU};
 
 pub(super) async fn run(mut task: Task) {
     let mut created = 0u32;
@@ -39,7 +39,7 @@ async fn receive(task: &mut Task) {
         lines.extend(rng.pick(&shop.wide).map(|goods| (goods.id.clone(), units)));
     }
     if rng.per_mille(10) {
-        lines.push(("sku_00000000000000000000000001".to_owned(), 1));
+        lines.push((UNKNOWN_SKU.to_owned(), 1));
     }
     if !lines.is_empty() {
         task.write(Op::Receive { lines }).await;

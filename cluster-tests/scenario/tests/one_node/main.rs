@@ -487,6 +487,13 @@ async fn repeated_requests_get_the_same_result() {
 }
 
 #[tokio::test]
+async fn no_order_gets_the_units_of_a_refused_receipt() {
+    let data = calm(&[Load::new(Kind::RefusedReceipts, 20, QUICK).at_most(100)]).await;
+    sound(&data);
+    expect(&data, &[("Receive: NOT_FOUND", 5), ("Place: INVENTORY_SHORTAGE", 5), ("Place: yes", 5)]);
+}
+
+#[tokio::test]
 async fn stock_and_prices_change_while_orders_are_placed() {
     let data = calm(&[Load::new(Kind::Receiving, 8, QUICK).at_most(1_500)]).await;
     sound(&data);
