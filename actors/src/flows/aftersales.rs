@@ -130,7 +130,8 @@ async fn open(checkout: &Checkout<'_>, request: &NewCase, by: &str, may_approve:
     let mut change = CaseChange { checkout, id, case, version: None, orders, context };
     let is_approved = may_approve
         && !approval.needs_second_person()
-        && change.case.is_approved_by(&settings, &change.orders, change.coupons_minor()?);
+        && change.case.is_approved_by(&settings, &change.orders, change.coupons_minor()?)
+        && !takes_back_excepted_goods(&change)?;
     change.set_hold(change.case.hold(id), &mut decided).await?;
     if is_approved {
         change.context.by = SYSTEM.to_owned();
@@ -138,6 +139,17 @@ async fn open(checkout: &Checkout<'_>, request: &NewCase, by: &str, may_approve:
     }
     change.write(&mut decided).await?;
     Ok(decided)
+}
+
+/// A claim is about a defect, for which a product's exception from returns does not matter.
+fn takes_back_excepted_goods(change: &CaseChange<'_>) -> FlowResult<bool> {
+    let view = ReadView::of(change.checkout.rows.as_ref())?;
+    for line in change.case.lines.iter().filter(|_| change.case.kind != CaseType::Claim) {
+        if view.has_excepted_goods(&change.orders, line.line_id)? {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 pub(super) fn halt(checkout: &Checkout<'_>, error: CaseError) -> Halt {
