@@ -112,6 +112,11 @@ impl Checkout<'_> {
             if let (Some(details), &Outcome::Order(order)) = (billing, &decided.outcome) {
                 Box::pin(billing::store(self, order, None, details, &mut decided)).await?;
             }
+            if let Some(order) = revocations::readied_in(&decided)
+                && self.applied_rules()?.consumer.withdrawal.is_some()
+            {
+                Box::pin(revocations::hold_readied(self, order, &mut decided)).await?;
+            }
             if order_links::changed_in(&decided).next().is_some() {
                 Box::pin(order_links::follow(self, &mut decided)).await?;
             }

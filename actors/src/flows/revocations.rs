@@ -103,22 +103,20 @@ async fn process_due(checkout: &Checkout<'_>, id: Uid, at_ms: i64) -> FlowResult
 }
 
 async fn effects_or_hold(checkout: &Checkout<'_>, id: Uid, statement: &mut OrderRevocation) -> FlowResult<Decided> {
-    use RevocationDoubt::{Blocked, Business, ItemsInWords};
     let hold = statement.order_id.zip(statement.held_version);
     let result = Box::pin(effects(checkout, id, statement, hold)).await;
     let mut decided = match result {
         Err(Halt::Refuse(..)) => {
-            statement.refer(Blocked);
+            statement.refer(RevocationDoubt::Blocked);
             Decided::nothing(Outcome::Document(id), 0)
         }
         result => result?,
     };
 
-    // No parcel should leave until the statement is decided. An order with nothing to ship refuses.
-    let stops_parcels = statement.status == RevocationStatus::Open
-        && !statement.needs_confirmation
-        && matches!(statement.doubt, Some(Blocked | Business | ItemsInWords));
-    if let Some(order) = statement.order_id.filter(|_| stops_parcels) {
+    if let Some(order) = statement.order_id.filter(|_| statement.stops_parcels()) {
+        // An order that cannot be shipped refuses the hold. Its payment must then wait for this statement.
+        Box::pin(add_step(checkout, order, OrderCommand::Use, &mut decided)).await?;
+
         let command = OrderCommand::Staff(StaffOrderAction::Hold(None));
         match Box::pin(add_step(checkout, order, command, &mut decided)).await {
             Ok(step) if step.before.status() != OrderStatus::OnHold => {
@@ -133,6 +131,34 @@ async fn effects_or_hold(checkout: &Checkout<'_>, id: Uid, statement: &mut Order
         }
     }
     Ok(decided)
+}
+
+/// Returns the order that a transaction makes ready for its shipment, other than by a release. Reads no rows.
+pub(super) fn readied_in(decided: &Decided) -> Option<OrderId> {
+    let is_ready = |status| status == OrderStatus::OnHold || OrderStatus::TO_SHIP.contains(&status);
+    let mut waiting = decided.grants.orders.iter().filter(|grant| !is_ready(grant.terms.status()));
+    waiting.find(|grant| grant.events.iter().any(|event| is_ready(event.status()))).map(|grant| grant.terms.id)
+}
+
+/// Puts an order on hold for the statements that arrived while it was unpaid.
+pub(super) async fn hold_readied(checkout: &Checkout<'_>, order: OrderId, decided: &mut Decided) -> FlowResult<()> {
+    let mut open = ReadView::of(checkout.rows.as_ref())?.stopping_revocations(order)?;
+    open.retain(|(id, ..)| decided.grants.documents.iter().all(|grant| grant.id != id.0));
+    if open.is_empty() {
+        return Ok(());
+    }
+
+    let command = OrderCommand::Staff(StaffOrderAction::Hold(None));
+    let held_version = match Box::pin(add_step(checkout, order, command, decided)).await {
+        Ok(step) if step.before.status() != OrderStatus::OnHold => Some(step.after.version()),
+        Ok(_) | Err(Halt::Refuse(..)) => return Ok(()),
+        Err(other) => return Err(other),
+    };
+    for (id, version, statement) in open {
+        let next = OrderRevocation { held_version, ..statement };
+        documents::perform_on::<OrderRevocation>(checkout, id, version, &next, decided).await?;
+    }
+    Ok(())
 }
 
 /// A later hold of staff stays, and so does one that a dispute or another statement needs.

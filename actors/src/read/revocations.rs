@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use agora_domain::{
-    Money, Order, SkuId, Uid,
+    Money, Order, OrderId, SkuId, Uid,
     aftersales::{Aftersale, CaseType, OrderRevocation, RevocationStatus, line_history},
     buyers::{ExceptionConsent, VatResult},
     catalogue::{Product, WithdrawalException},
@@ -101,6 +101,18 @@ impl ReadView {
             }
         }
         Ok(None)
+    }
+
+    /// Returns the statements that stop an order's parcels, with their ids and versions.
+    pub(crate) fn stopping_revocations(&self, order: OrderId) -> Result<Vec<(Uid, u64, OrderRevocation)>> {
+        let mut stopping = Vec::new();
+        for id in self.document_ids::<OrderRevocation>(OrderRevocation::of_order(order), None, true).take(READS_MAX) {
+            let id = id?;
+            if let Some(statement) = self.content(id.uid())?.filter(OrderRevocation::stops_parcels) {
+                stopping.extend(self.document(id)?.map(|document| (id.uid(), document.version, statement)));
+            }
+        }
+        Ok(stopping)
     }
 
     /// A company's name alone is not enough, because consumers have parcels sent to their office.

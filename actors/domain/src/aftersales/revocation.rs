@@ -140,6 +140,14 @@ impl OrderRevocation {
         self.status == RevocationStatus::Open && self.needs_confirmation
     }
 
+    /// Whether no parcel should leave until staff have decided it.
+    pub fn stops_parcels(&self) -> bool {
+        use RevocationDoubt::{Blocked, Business, ItemsInWords};
+        self.status == RevocationStatus::Open
+            && !self.needs_confirmation
+            && matches!(self.doubt, Some(Blocked | Business | ItemsInWords))
+    }
+
     /// Treats the statement as the buyer's own. Any other doubt stays.
     pub fn confirm(&mut self) {
         self.needs_confirmation = false;
