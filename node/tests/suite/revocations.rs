@@ -1,4 +1,4 @@
-//! Revocations and erasures after a restore to an earlier point.
+//! Revocations, erasures and the duties toward consumers after a restore to an earlier point.
 
 use rustix::process::Signal;
 use serde_json::{Value, json};
@@ -26,7 +26,7 @@ impl Shop {
     }
 
     fn send(&self, key: &str, method: &str, path: &str, body: &str) -> (u16, String) {
-        let version = if matches!(method, "PATCH" | "DELETE") { "if-match: *\r\n" } else { "" };
+        let version = if matches!(method, "PATCH" | "PUT" | "DELETE") { "if-match: *\r\n" } else { "" };
         let headers = format!("authorization: Bearer {key}\r\n{version}");
         Client::connect(&self.0.http).unwrap().request_with(method, &format!("/api/v2{path}"), &headers, body).unwrap()
     }
@@ -131,4 +131,43 @@ fn revocations_and_erasures_outlast_restores() {
     // A host that is restored late ignores what the new cluster has archived since.
     shop.restore(&other_host(&first));
     assert_eq!(shop.digest(), digest);
+}
+
+#[test]
+fn a_restore_keeps_prior_prices_and_the_right_under_which_an_order_was_placed() {
+    let shop = Shop::new();
+    let node = shop.start();
+    let money = |minor: i64| json!({"amount": minor, "currency": "CNY"});
+    let duties = json!({"prior_price_days": 30, "withdrawal": {"days": 14, "return_days": 14}});
+    shop.call("PUT", "/config/consumer-rules", &duties);
+    let variant = json!({"code": "LAMP", "price": money(6_999), "on_hand": 9});
+    let lamp = shop.call("POST", "/products", &json!({"title": "Lamp", "status": "ACTIVE", "variants": [variant]}));
+    let sku = &lamp["variants"][0]["sku_id"];
+    let lamp = format!("/products/{}", text(&lamp, "id"));
+
+    // The path is the idempotency key, so each change needs its own.
+    let reduce = |path: &str, minor: i64, prior_minor: i64| {
+        shop.call("PATCH", path, &json!({"variants": [{"sku_id": sku, "sale": {"price": money(minor)}}]}));
+        let prior = || shop.get(&format!("{lamp}/prior-prices"))["variants"][0]["prior_price"].take();
+        wait_for("the prior price", || prior() == money(prior_minor));
+    };
+    let ada = shop.call("POST", "/customers", &json!({"name": "Ada", "email": "ada@example.com"}));
+    let order = shop.call("POST", "/orders", &json!({"user_id": ada["id"], "items": [{"sku_id": sku, "quantity": 1}]}));
+    shop.backup("create");
+
+    reduce(&lamp, 5_000, 6_999);
+    let form = json!({"name": "Ada", "order_no": order["order_no"], "email": "ada@example.com"});
+    shop.call("POST", "/revocations", &form);
+    let last = shop.call("PUT", "/config/consumer-rules?", &json!({"prior_price_days": 30}));
+    shop.wait_archived(&last);
+    node.stop(Signal::KILL);
+
+    shop.restore(&format!("--to {}", last["log_index"]));
+    let _node = shop.start();
+    reduce(&format!("{lamp}?"), 4_000, 5_000);
+
+    let order = format!("/orders/{}", text(&order, "order_no"));
+    assert_eq!(shop.get(&format!("{order}/returnable"))["withdrawal"]["needs_confirmation"], true);
+    shop.call("POST", &format!("{order}/confirm-revocation"), &json!({}));
+    assert_eq!(shop.get(&order)["status"], "CANCELLED");
 }
