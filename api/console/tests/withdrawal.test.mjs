@@ -73,6 +73,6 @@ test('the form cancels an unshipped order only after its buyer has confirmed tha
 
   await visit({ ...PHONE, bypassCSP: true, reducedMotion: 'reduce' }, `/o/${order_no}?withdrawal=1#${order_token}`);
   await see('Did you send it?');
-  await press('Confirm withdrawal');
+  await press('Yes, I sent it');
   await see('Your payment has been refunded.');
 });

@@ -18,7 +18,7 @@ import { Failure, Loaded, Notice, link, starter, useAction } from './page.js';
 import { Parcels, TrackingNo } from './parcels.js';
 import { Due } from './pay.js';
 import { lateTransferText, paymentMethod } from './payment.js';
-import { Refunds } from './refunds.js';
+import { AccountRequest, Refunds } from './refunds.js';
 import { OrderWithdrawal, WithdrawalNotice, WithdrawalPeriod } from './withdrawal.js';
 
 /** A notice about another order of the same purchase. @param {{ no: string, label: string, text: (string | false)[] }} props */
@@ -149,7 +149,7 @@ function Order({ first, bank, transfers, cash, methods, regions, country, destin
             class="btn"
             data-kind="main"
             onClick=${on(() => send('POST', `${path}/confirm-revocation`, {}, token).finally(reloadAll))}>
-            ${t('Confirm withdrawal from the contract')}
+            ${t('Yes, I sent it')}
           </button>
           <button class="btn" onClick=${on(() => send('POST', `${path}/keep`, {}, token).finally(reloadAll))}>
             ${t('Keep my order')}
@@ -199,6 +199,7 @@ function Order({ first, bank, transfers, cash, methods, regions, country, destin
         `)}
         <${Parcels} of=${order.parcels} order=${order} />
       </div>
+      <${AccountRequest} order=${order} />
       <${Refunds} of=${order.refunds} order=${order} />
       ${canRequest && returnable.withheld && keepsFreeItem && html`
         <${Notice}

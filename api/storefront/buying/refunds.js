@@ -5,6 +5,7 @@ import { money, time } from '../../console/lib/format.js';
 import { t } from '../../console/lib/i18n.js';
 import { lineOf } from '../../console/lib/orders.js';
 import { html } from '../../console/lib/ui.js';
+import { Notice } from './page.js';
 import { paymentMethod } from './payment.js';
 
 /** @typedef {import('../../console/types').Refund} Refund */
@@ -16,6 +17,14 @@ function subject({ cause, lines, reason, amount, payouts }, order) {
   const debt = { ...amount, amount: payouts.reduce((sum, one) => sum + (one.debt_minor ?? 0), 0) };
   const kept = debt.amount > 0 && t('We kept {amount} of this for commission that you owed.', { amount: money(debt) });
   return [...items, reason, kept].filter(Boolean).join(' · ');
+}
+
+/** @param {{ order: import('../../console/types').Order & { refunds: Refund[] } }} props */
+export function AccountRequest({ order }) {
+  const open = order.refunds.flatMap(refund => refund.payouts).filter(payout => payout.status !== 'SUCCEEDED');
+  const methods = order.refund_due && !open.length ? [order.payment_provider] : open.map(payout => payout.provider);
+  const isByHand = methods.some(method => method === 'bank_transfer' || method === 'cash_on_delivery');
+  return isByHand && html`<${Notice} text=${t('For your refund, please send us your bank account and the name of its holder.')} />`;
 }
 
 /** A failed refund is shown as in progress: the shop still owes it. @param {{ of: Refund[], order: any }} props */

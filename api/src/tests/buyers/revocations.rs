@@ -527,11 +527,21 @@ async fn only_staff_cancel_excepted_goods_deposits_and_the_orders_of_businesses(
     let set = bench.sku("SET", 900, 0).await;
     let policy = ask(Method::PUT, &format!("/api/v2/skus/{set}/policy")).json(&json!({"bundle": items(&[(&seal, 1)])}));
     bench.write(policy.header("if-match", "*")).await.expect(200);
+
+    let approval = json!({"auto_approve_types": ["REFUND_ONLY"]});
+    bench.write(change("/api/v2/config/aftersales", approval).header("if-match", "*")).await.expect(200);
+    let ordinary = shop.open_case(&shop.sell(&tea, 0, "pay").await, "REFUND_ONLY").await;
+    assert_ne!(shop.read(&ordinary).await["status"], "REQUESTED");
+
     let mut sales = Vec::new();
     for sku in [&seal, &set] {
         let sale = shop.sell(&[sku], 0, "pay").await;
         bench.write(sale.step("cancel")).await.problem(409, "INVALID_TRANSITION");
         assert_eq!(shop.right(&sale).await["staff_line_ids"], json!([1]));
+
+        let case = shop.open_case(&sale, "REFUND_ONLY").await;
+        assert_eq!(shop.read(&case).await["status"], "REQUESTED");
+        shop.act(&format!("{case}/cancel"), json!({})).await;
         sales.push((sale, "EXCEPTED", "PAID"));
     }
 
@@ -573,5 +583,31 @@ async fn only_staff_cancel_excepted_goods_deposits_and_the_orders_of_businesses(
 
         bench.write(decision(&statement, "accept", json!({}))).await.expect(200);
         bench.until(&format!("/api/v2/orders/{}", sale.no), |order| order["payment_status"] == "REFUNDED").await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_order_that_is_withdrawn_before_its_transfer_arrives_is_held_and_its_buyer_is_asked_for_an_account() {
+    let shop = DistanceShop::new(Bench::with(Mailbox::config()).await).await;
+    let bench = &shop.bench;
+    let checkout = json!({"payment_methods": ["bank_transfer"], "bank_details": "Tea Bank 123"});
+    bench.write(change("/api/v2/config/checkout", checkout).header("if-match", "*")).await.expect(200);
+
+    for (step, status, scene) in [("accept", "REFUNDING", "order.cancelled"), ("close", "PAID", "aftersale.updated")] {
+        let sale = shop.sell_with(&[&shop.tea], 0, "", json!({"payment_provider": "bank_transfer"})).await;
+        let statement = shop.declare(&sale, json!({"items": "The tea"})).await;
+        bench.write(sale.step("confirm-revocation")).await.expect(200);
+        shop.act(&format!("orders/{}/confirm-payment", sale.no), json!({"provider": "bank_transfer"})).await;
+        assert_eq!(shop.status(&sale).await, "ON_HOLD");
+
+        bench.write(decision(&statement, step, json!({}))).await.expect(200);
+        assert_eq!(shop.status(&sale).await, status);
+        if step == "close" {
+            shop.act(&format!("orders/{}/ship", sale.no), json!({})).await;
+            bench.write(sale.revoke(json!({}))).await.expect(201);
+        }
+
+        let mail = text(&shop.mail(scene, "order_no", &json!(sale.no)).await["content"]["text"]);
+        assert_eq!(mail.matches("your bank account").count(), 1, "{mail}");
     }
 }

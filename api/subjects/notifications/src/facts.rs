@@ -31,7 +31,7 @@ use crate::{
     demands::{awaits_transfer, can_demand},
     invoices::with_invoice,
     recipients::{customer_of, staff_of},
-    remarks::remarks,
+    remarks::{account_request, remarks},
     restock,
     templates::{MessageLine, MessageOrder, MessageParcel, Variables, default_text},
     typed_text,
@@ -116,9 +116,13 @@ pub fn facts(
             about::<Refund>(view, message)?.map(|refund| with_refund(refund, order.as_ref(), facts))
         }
         Scene::InvoiceIssued => about::<Invoice>(view, message)?.map(|invoice| with_invoice(&invoice, language, facts)),
-        Scene::AftersaleUpdated => {
-            about::<Aftersale>(view, message)?.and_then(|case| with_case(message, &case, language, facts))
-        }
+        Scene::AftersaleUpdated => about::<Aftersale>(view, message)?.and_then(|case| {
+            let mut facts = with_case(message, &case, language, facts)?;
+            let expects_refund = facts.amount.is_some();
+            let request = order.filter(|_| expects_refund).and_then(|order| account_request(&order, language));
+            facts.remarks.extend(request.filter(|request| !facts.remarks.contains(request)));
+            Some(facts)
+        }),
         Scene::AftersaleRequested => {
             about::<Aftersale>(view, message)?.map(|case| requested_case(message, &case, language, facts))
         }
