@@ -27,6 +27,7 @@ export function useForm(initial) {
   const [faults, setFaults] = useState(/** @type {Record<string, string | undefined>} */ ({}));
   const [rejections, setRejections] = useState(0);
   const ref = useRef(/** @type {any} */ (null));
+  const marked = useRef(/** @type {unknown} */ (null));
   const { isBusy, problem, on } = useAction();
   useLayoutEffect(() => ref.current?.querySelector('[aria-invalid="true"]')?.focus(), [rejections]);
 
@@ -63,11 +64,13 @@ export function useForm(initial) {
             return [name, code === 'REQUIRED' && !isMalformed ? t('Please fill this in') : REJECTED];
           }) ?? [],
         );
+        marked.current = rejection;
         throw rejection;
       });
     }),
   });
-  return { values, set, field, submits, on, isBusy, problem };
+  const isCorrected = problem === marked.current && !!problem?.errors?.length && !Object.values(faults).some(Boolean);
+  return { values, set, field, submits, on, isBusy, problem: isCorrected ? null : problem };
 }
 
 /** @param {{ form: ReturnType<typeof useForm>, onSave: () => Promise<unknown>, onCancel: () => void, children: any }} props */
