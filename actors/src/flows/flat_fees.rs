@@ -59,6 +59,7 @@ pub(super) async fn write(
     if earlier.is_none() && tax.policy.as_ref().is_some_and(|policy| policy.fees_like_goods == Some(false)) {
         template.tax_like_goods = None;
     }
+    template.overseas_apart |= earlier.is_none() && tax.policy.is_some();
 
     let carrier = fee.carrier.clone().or_else(|| method_id.map(|id| set.shipping_methods[&id].carrier.clone()));
     let method = ShippingMethod {

@@ -104,6 +104,7 @@ impl FlatFee {
                 tax_class: STANDARD_TAX_CLASS.to_owned(),
                 zones: Vec::new(),
                 tax_like_goods: Some(true),
+                overseas_apart: false,
             });
         let delivery_days = template.zone(country, None, "").and_then(|zone| zone.delivery_days);
         for zone in template.zones.iter_mut().filter(|zone| zone.postcodes.is_empty()) {

@@ -518,6 +518,7 @@ export const otherFields = () => ({
   tax_calculation: t('Round tax'),
   tax_exemptions: t('Tax exemptions'),
   tax_class: t('Tax class'),
+  overseas_apart: t('Overseas territories need their own zone'),
   tax_like_goods: t('Tax the fee like the goods'),
   tax_rate_ppm: t('Tax rate'),
   template_id: t('Fee template'),

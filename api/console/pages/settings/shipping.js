@@ -157,7 +157,9 @@ function RemotePlaces({ country = '', templates }) {
   /** @type {{ name: string, country: string, postcodes?: string[] }[]} */
   const territories = useSetting('/config/tax')?.policy?.territories ?? [];
   const remote = territories.filter(one => one.country === country && one.postcodes);
-  const zones = templates.flatMap(one => one.zones).filter(zone => zone.regions.includes(country));
+  const hasOverseas = ['AU', 'ES', 'FR', 'GB', 'NO'].includes(country);
+  const inclusive = templates.filter(one => !(hasOverseas && one.overseas_apart));
+  const zones = inclusive.flatMap(one => one.zones).filter(zone => zone.regions.includes(country));
   if (!remote.length || !zones.length || zones.some(zone => zone.postcodes)) return null;
 
   const places = remote.map(one => `${one.name} (${one.postcodes?.join(comma())})`).join(comma());
@@ -351,6 +353,10 @@ function EditTemplate({ old, code, likeGoods, onClose }) {
         <${Check}
           ...${field('tax_like_goods', t('Tax the fee like the goods'))}
           help=${t('With several tax rates in an order, the fee is split in proportion to the goods.')}
+        />
+        <${Check}
+          ...${field('overseas_apart', t('Overseas territories need their own zone'))}
+          help=${t('France then excludes Réunion, Spain the Canary Islands, and the United Kingdom Jersey.')}
         />
         <hr />
         <${Rows}

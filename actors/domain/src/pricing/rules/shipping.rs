@@ -8,12 +8,13 @@ use serde::{Deserialize, Serialize};
 use super::{
     faults::CheckedRule,
     place::{canonical_place, country_of_region, is_country, place_codes},
-    postcode::{bounds, closeness, is_postcode_pattern, sort_key},
+    postcode::{bounds, closeness, is_postcode_pattern, postcode_matches, sort_key},
     status::RuleStatus,
     tax::STANDARD_TAX_CLASS,
 };
 use crate::{
     check::{Check, FieldFault},
+    country::iso_code,
     document::{
         AUDIT_LEVEL, DocumentBody, DocumentId, DocumentKind, DocumentList, DocumentReference, ListKey, NoAction,
         SELLING_LEVEL, TERMS_LEVEL,
@@ -35,6 +36,33 @@ const ZONE_POSTCODES_MAX: usize = 500;
 const DELIVERY_DAYS_MAX: u16 = 365;
 /// The list of the methods that use a template. The value is the id of the template.
 const BY_TEMPLATE: u8 = 1;
+/// Places behind a customs border whose addresses can name the mother country: that country, the beginning of the
+/// postcode, and the place's own code. The first match counts.
+const OVERSEAS: &[(&str, &str, &str)] = &[
+    ("AU", "2899", "NF"),
+    ("AU", "6798", "CX"),
+    ("AU", "6799", "CC"),
+    ("ES", "35", "ES-CN"),
+    ("ES", "38", "ES-CN"),
+    ("ES", "51", "ES-CE"),
+    ("ES", "52", "ES-ML"),
+    ("FR", "97133", "BL"),
+    ("FR", "97150", "MF"),
+    ("FR", "970...971", "GP"),
+    ("FR", "972", "MQ"),
+    ("FR", "973", "GF"),
+    ("FR", "975", "PM"),
+    ("FR", "976", "YT"),
+    ("FR", "97", "RE"),
+    ("FR", "984", "TF"),
+    ("FR", "986", "WF"),
+    ("FR", "987", "PF"),
+    ("FR", "988", "NC"),
+    ("GB", "GY", "GG"),
+    ("GB", "JE", "JE"),
+    ("NO", "8099", "SJ"),
+    ("NO", "917", "SJ"),
+];
 
 /// The size of a shipment is its weight in grams or its number of units.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -163,6 +191,9 @@ pub struct ShippingTemplate {
     /// Whether the fee has the tax rates of the goods, in proportion to them, instead of `tax_class`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tax_like_goods: Option<bool>,
+    /// Whether a country's zone leaves out its overseas territories. `FR` with the postcode 97400 then counts as `RE`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub overseas_apart: bool,
 }
 
 fn standard_class() -> String {
@@ -177,6 +208,8 @@ impl ShippingTemplate {
             return Some(zone).filter(|zone| !zone.no_delivery);
         }
 
+        let mut overseas = OVERSEAS.iter().take_while(|_| self.overseas_apart).filter(|one| one.0 == iso_code(country));
+        let country = overseas.find(|one| postcode_matches(one.0, one.1, postcode)).map_or(country, |one| one.2);
         let listing = |place: &str| self.zones.iter().find(|zone| zone.postcodes.is_empty() && zone.lists(place));
         place_codes(country, region).chain([EVERYWHERE]).find_map(listing)
     }
@@ -239,6 +272,7 @@ impl DocumentBody for ShippingTemplate {
         level: SELLING_LEVEL,
         additions: &[
             ("tax_like_goods", AUDIT_LEVEL),
+            ("overseas_apart", TERMS_LEVEL),
             ("zones/postcodes", TERMS_LEVEL),
             ("zones/no_delivery", TERMS_LEVEL),
             ("zones/delivery_days", TERMS_LEVEL),
