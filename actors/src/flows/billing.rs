@@ -31,7 +31,9 @@ pub(super) async fn store(
     };
     let Some(mut check) = latest else { return Ok(()) };
 
-    let is_doubtful = parts(decided).any(is_untaxed_by_id) && check.has_other_holder(&buyer_names(details, decided));
+    // No register has confirmed a British number.
+    let is_unproven = check.country == "GB" || check.has_other_holder(&buyer_names(details, decided));
+    let is_doubtful = is_unproven && parts(decided).any(is_untaxed_by_id);
     check.vat_id = Some(vat_id.clone());
     check.follow_up = match check.result {
         VatResult::Unavailable => Some(VatFollowUp::Retry),

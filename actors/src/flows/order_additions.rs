@@ -154,6 +154,7 @@ fn with_shared_parcel(
     let net_minor: i64 = billed.map(|line| line.payable_minor - line.tax_minor).sum();
     for registration in set.tax.policy.iter_mut().flat_map(|policy| &mut policy.collects_in) {
         registration.order_max_minor = registration.order_max_minor.map(|max_minor| max_minor - net_minor);
+        registration.other_maxima.iter_mut().for_each(|other| other.order_max_minor -= net_minor);
     }
     rules.pricing = PricingRules::new(set);
     Ok(rules)

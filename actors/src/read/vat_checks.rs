@@ -11,9 +11,18 @@ use agora_storage::Result;
 use super::ReadView;
 
 impl ReadView {
-    pub(crate) fn latest_vat_check(&self, concealed_id: &str) -> Result<Option<VatCheck>> {
+    /// Whether no VAT id of a buyer can remove a tax, because such an invoice needs the ids of both parties:
+    /// Directive 2006/112/EC, article 226.
+    ///
+    /// # Errors
+    /// Storage errors.
+    pub fn seller_lacks_vat_id(&self) -> Result<bool> {
         let settings = self.content::<InvoiceSettings>(InvoiceSettings::KIND.only_id())?;
-        if settings.is_some_and(|settings| settings.lacks_vat_id()) {
+        Ok(settings.is_some_and(|settings| settings.enabled && settings.vat_id.is_none()))
+    }
+
+    pub(crate) fn latest_vat_check(&self, concealed_id: &str) -> Result<Option<VatCheck>> {
+        if self.seller_lacks_vat_id()? {
             return Ok(None);
         }
 

@@ -10,15 +10,17 @@ import { Empty } from '../components/state.js';
 import { vatResultText } from './order/vat-check.js';
 
 /** @param {import('../types').VatCheck} check */
-function row({ id, order_id, result, checked_at, confirmed_by_hand, follow_up }) {
+function row({ id, order_id, result, checked_at, confirmed_by_hand, follow_up, country }) {
   const no = order_id?.replace('ord_', '');
   return html`
     <li class="card-part line" data-wrap key=${id}>
       <a href=${href(`/orders/${no}`)}>
         <${OrderNo} of=${no} short />
       </a>
-      <span>${confirmed_by_hand ? t('Confirmed by hand') : vatResultText(result)}</span>
-      ${follow_up === 'NAME' && html`<span class="warn">${t('Registered under another name')}</span>`}
+      <span>${confirmed_by_hand ? t('Confirmed by hand') : vatResultText(result, country)}</span>
+      ${follow_up === 'NAME' && html`
+        <span class="warn">${country === 'GB' ? t('Look it up on GOV.UK') : t('Registered under another name')}</span>
+      `}
       <span class="end dim">
         <${Time} at=${checked_at} />
       </span>

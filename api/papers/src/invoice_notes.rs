@@ -57,7 +57,9 @@ pub fn exemption(invoice: &Invoice, category: TaxCategory, language: &Language) 
 }
 
 fn note(invoice: &Invoice, reason: TaxReason, language: &Language) -> Option<String> {
+    let is_british = invoice.buyer.vat_id.as_deref().is_some_and(|id| id.starts_with("GB"));
     let key = match reason {
+        TaxReason::ReverseCharge if is_british => "Reverse charge: customer to account for VAT to HMRC",
         TaxReason::Export => "Tax-exempt export",
         TaxReason::OutOfScope => "Not taxable in the seller's country",
         TaxReason::IntraCommunity => "Tax-exempt intra-Community supply (Article 138 of Directive 2006/112/EC)",

@@ -8,6 +8,9 @@ import { Notice } from './page.js';
 const isTaxedAs = (bill, ...reasons) =>
   !!bill?.taxes?.some((/** @type {any} */ tax) => tax.tax_minor > 0 && reasons.includes(tax.reason));
 
+/** VIES does not know British numbers. @param {any} bill */
+const isBritish = bill => bill.taxes.some((/** @type {any} */ tax) => tax.place === 'GB');
+
 /** @param {{ result: string, bill: any }} props */
 export function VatAtCheckout({ result, bill }) {
   const notice = (/** @type {string} */ text, tone = '') => html`<${Notice} tone=${tone || undefined} text=${text} />`;
@@ -16,6 +19,8 @@ export function VatAtCheckout({ result, bill }) {
   if (isTaxedAs(bill, 'DOMESTIC')) return notice(t('Sales within our own country have VAT, also with a foreign VAT ID.'));
   if (result === 'VALID') return notice(t('Your VAT ID is confirmed.'), 'good');
   if (!isTaxedAs(bill, 'HOME_RATE', 'DESTINATION')) return null;
+  if (result === 'INVALID' && isBritish(bill))
+    return notice(t('This is no British VAT number. Correct it, or order with VAT.'), 'warn');
 
   return notice(
     result === 'INVALID'
@@ -27,7 +32,7 @@ export function VatAtCheckout({ result, bill }) {
 
 /** @param {{ check?: { result: string, follow_up: string | null }, order: any }} props */
 export function VatOfOrder({ check, order }) {
-  if (!check || !isTaxedAs(order, 'HOME_RATE', 'DESTINATION')) return null;
+  if (!check || !isTaxedAs(order, 'HOME_RATE', 'DESTINATION') || isBritish(order)) return null;
 
   const text = {
     INVALID: t('The EU’s register (VIES) does not list your VAT ID, so this order has VAT.'),

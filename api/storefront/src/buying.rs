@@ -6,9 +6,8 @@ use std::collections::BTreeSet;
 use agora_actors::ShopRules;
 use agora_api_base::response::problem::ApiResult;
 use agora_domain::{
-    document::{DocumentBody, DocumentId},
+    document::DocumentId,
     fulfilment::{CarrierCode, KNOWN_CARRIERS, TrackingNo},
-    invoices::InvoiceSettings,
     order::PaymentMethod,
     pricing::{FlashSale, RuleSet, SAME_PLACES, ShippingZone},
 };
@@ -130,8 +129,7 @@ fn country_rules(rows: &StoreRows) -> ApiResult<String> {
         let is_registered = |country: &str| policy.collects_in.iter().any(|one| one.place.starts_with(country));
         by_postcode.extend(["CA", "US"].into_iter().filter(|code| set.trade.country == *code || is_registered(code)));
 
-        let invoices = rows.view().content::<InvoiceSettings>(InvoiceSettings::KIND.only_id())?;
-        let lacks_vat_id = invoices.is_some_and(|settings| settings.lacks_vat_id());
+        let lacks_vat_id = rows.view().seller_lacks_vat_id()?;
         untaxes_businesses = !lacks_vat_id && !policy.is_small_business_at(rows.api.shop.wall_ms());
     }
 

@@ -20,4 +20,4 @@ pub use invoice::{
 };
 pub use invoicing::{OrderInvoicing, invoice_refusal, valid_invoice};
 pub use settings::{FIRST_INVOICE_NUMBER_MAX, InvoiceSettings, InvoiceTrigger};
-pub use tax_ids::{chinese_tax_no, issues_eu_vat_ids, official_vat_id, vat_id};
+pub use tax_ids::{chinese_tax_no, is_british_vat_number, issues_eu_vat_ids, official_vat_id, vat_id};

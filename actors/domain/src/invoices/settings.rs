@@ -111,12 +111,6 @@ impl Default for InvoiceSettings {
 }
 
 impl InvoiceSettings {
-    /// Whether no VAT id of a buyer can remove a tax, because such an invoice needs the ids of both parties:
-    /// Directive 2006/112/EC, article 226.
-    pub fn lacks_vat_id(&self) -> bool {
-        self.enabled && self.vat_id.is_none()
-    }
-
     fn address_parts(&self) -> [(&'static str, &Option<String>); 3] {
         [
             ("/seller_street", &self.seller_street),

@@ -64,6 +64,13 @@ pub fn issues_eu_vat_ids(country: &str) -> bool {
     country == "GR" || VAT_DIGITS.iter().chain(VAT_CHARACTERS).any(|(prefix, ..)| prefix[..2] == *country)
 }
 
+/// Whether nine digits, or twelve of a branch, have the check digits of the old or the new series.
+pub fn is_british_vat_number(number: &str) -> bool {
+    let digits: Vec<u32> = number.chars().filter_map(|sign| sign.to_digit(10)).collect();
+    let sum: u32 = digits.iter().zip([8, 7, 6, 5, 4, 3, 2, 10, 1]).map(|(digit, weight)| digit * weight).sum();
+    digits.len() == number.len() && [9, 12].contains(&digits.len()) && sum > 0 && [0, 42].contains(&(sum % 97))
+}
+
 /// Returns a 税号: a credit code with the right check character, or an older number of 15 or 20
 /// characters, which has none.
 pub fn chinese_tax_no(typed: &str) -> Option<String> {

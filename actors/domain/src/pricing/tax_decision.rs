@@ -13,7 +13,7 @@ use super::{
     },
     tax_basis::{TaxBasis, TaxBuyer, TaxComponent, TaxFlag, TaxReason},
 };
-use crate::{address::PricedPlace, country::iso_code};
+use crate::{address::PricedPlace, country::iso_code, money::Money};
 
 /// Everything but the rules and the delivery address that a tax depends on. Only a policy uses it.
 #[derive(Clone, Debug, Default)]
@@ -41,8 +41,8 @@ pub struct TaxDecision {
     pub(super) rounds_each_component: bool,
     /// Rate and basis of shipping, if a registration leaves its own tax off the fee.
     pub(super) fee: Option<(u32, TaxBasis)>,
-    /// The value of the goods up to which the decision holds.
-    pub(super) order_max_minor: Option<i64>,
+    /// The value of the goods up to which the decision holds, in each currency that has one.
+    pub(super) maxima: Vec<Money>,
 }
 
 impl TaxDecision {
@@ -54,7 +54,7 @@ impl TaxDecision {
             flags: Vec::new(),
             rounds_each_component: false,
             fee: None,
-            order_max_minor: None,
+            maxima: Vec::new(),
         }
     }
 
@@ -137,8 +137,8 @@ impl<'a> TaxedSale<'a> {
 
         let registration = self.registration(place);
         let has_maximum = !self.is_digital() && !self.is_in_area(place);
-        let order_max_minor = registration.and_then(|one| one.order_max_minor).filter(|_| has_maximum);
-        let is_above_maximum = facts.is_above_maximum && order_max_minor.is_some();
+        let maxima = registration.filter(|_| has_maximum).map(|one| one.maxima(self.set.currency)).unwrap_or_default();
+        let is_above_maximum = facts.is_above_maximum && !maxima.is_empty();
         let reason = self.reason(place, registration.is_some() && !is_above_maximum);
 
         let mut decision = match reason {
@@ -154,7 +154,7 @@ impl<'a> TaxedSale<'a> {
             decision.fee = Some((fee.rate_ppm, fee.basis));
         }
         decision.basis.digital = self.is_digital();
-        decision.order_max_minor = order_max_minor;
+        decision.maxima = maxima;
 
         let countries_differ = billing.is_some_and(|billing| iso_code(billing.0) != iso_code(delivery.0));
         decision.flags.extend(countries_differ.then_some(TaxFlag::CountriesDiffer));
@@ -172,12 +172,14 @@ impl<'a> TaxedSale<'a> {
         let is_outside = !self.is_in_area(place);
         let is_abroad = place.state != self.home().state;
         let is_business = is_abroad && self.has_foreign_vat_id();
+        let is_local_business = self.facts.buyer.vat_country.as_deref() == Some(place.state);
         let uses_destination = self.policy.destination_from.is_some_and(|from| from.ms() <= self.now_ms);
         let is_small = self.policy.is_small_business_at(self.now_ms);
         let unless_small = |reason| if is_small { TaxReason::SmallBusiness } else { reason };
 
         let table = [
             (is_exempt && (is_registered || !is_outside), TaxReason::ExemptCustomer),
+            (is_outside && is_registered && is_local_business, TaxReason::ReverseCharge),
             (is_outside && is_registered, TaxReason::Destination),
             (is_outside && self.is_digital(), TaxReason::OutOfScope),
             (is_outside, TaxReason::Export),

@@ -13,7 +13,7 @@ use agora_domain::{
     Document,
     buyers::{VatCheck, VatResult},
     document::{DocumentBody, DocumentOperation, TERMS_LEVEL},
-    invoices::{InvoiceSettings, issues_eu_vat_ids, official_vat_id, vat_id},
+    invoices::{InvoiceSettings, is_british_vat_number, issues_eu_vat_ids, official_vat_id, vat_id},
     time::Timestamp,
 };
 
@@ -60,7 +60,8 @@ pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     page.counter("agora_vies_failures_total", "Requests to VIES without an answer.", counts.failures.load(Relaxed));
 }
 
-/// The id of another member state than the shop's. No other id can change a tax, so no other is checked.
+/// The id of another member state than the shop's, or a British one in a shop that collects British VAT from
+/// abroad. No other id can change a tax, so no other is checked.
 pub struct ForeignVatId {
     plain: String,
     pub concealed: String,
@@ -73,12 +74,14 @@ impl ForeignVatId {
         let country = plain.get(..2)?.replace("EL", "GR");
         let rules = api.shop.rules().ok()?;
         let set = rules.pricing.set();
-        let is_member = set.tax.policy.as_ref()?.members.contains(&country) && issues_eu_vat_ids(&country);
-        if !is_member || country == set.trade.country {
+        let policy = set.tax.policy.as_ref()?;
+        let is_member = policy.members.contains(&country) && issues_eu_vat_ids(&country);
+        let is_british = country == "GB" && policy.registration_at("GB", api.shop.wall_ms()).is_some();
+        if !(is_member || is_british) || country == set.trade.country {
             return None;
         }
 
-        if invoice_settings(api).is_some_and(|settings| settings.lacks_vat_id()) {
+        if api.shop.read_local().ok()?.seller_lacks_vat_id().ok()? {
             return None;
         }
 
@@ -115,6 +118,12 @@ impl ForeignVatId {
     }
 
     async fn request(&self, api: &ApiState) -> Result<ViesAnswer, String> {
+        // HMRC's register is not asked. Staff look the number up before they ship.
+        if let Some(number) = self.plain.strip_prefix("GB") {
+            let is_valid = is_british_vat_number(number);
+            return Ok(ViesAnswer { is_valid, consultation_number: None, holder: None, name: None });
+        }
+
         let _slot = CALL_SLOTS.take(api).await;
         let own_id = own_vat_id(api);
         api.part::<ViesClient>().check(&self.plain, own_id.as_deref()).await
@@ -180,12 +189,9 @@ impl ForeignVatId {
     }
 }
 
-fn invoice_settings(api: &ApiState) -> Option<InvoiceSettings> {
-    api.shop.read_local().ok()?.content(InvoiceSettings::KIND.only_id()).ok()?
-}
-
 fn own_vat_id(api: &ApiState) -> Option<String> {
-    official_vat_id(&invoice_settings(api)?.vat_id?).filter(|id| issues_eu_vat_ids(&id[..2]))
+    let settings: InvoiceSettings = api.shop.read_local().ok()?.content(InvoiceSettings::KIND.only_id()).ok()??;
+    official_vat_id(&settings.vat_id?).filter(|id| issues_eu_vat_ids(&id[..2]))
 }
 
 /// Prepares a quote for a buyer with a VAT id. After a failure, the quote has tax.

@@ -10,13 +10,21 @@ import { useWrite } from '../../components/edit.js';
 import { Text } from '../../components/fields.js';
 import { Card, Pairs } from '../../components/page.js';
 
-/** @param {string} [result] */
-export const vatResultText = result =>
-  ({ VALID: t('Confirmed by VIES'), INVALID: t('Not listed in VIES'), UNAVAILABLE: t('VIES has not answered') })[result ?? ''] ??
-  t('Not checked');
+/** @param {string} [result] @param {string} [country] the issuer of the id */
+export function vatResultText(result = '', country = '') {
+  if (country === 'GB')
+    return { VALID: t('Check digits are right'), INVALID: t('Check digits are wrong') }[result] ?? t('Not checked');
+
+  const texts = { VALID: t('Confirmed by VIES'), INVALID: t('Not listed in VIES'), UNAVAILABLE: t('VIES has not answered') };
+  return /** @type {Record<string, string>} */ (texts)[result] ?? t('Not checked');
+}
 
 /** @param {import('../../types').VatCheck} check */
-function nextStep({ result, follow_up }) {
+function nextStep({ result, follow_up, country }) {
+  if (follow_up === 'NAME' && country === 'GB')
+    return t(
+      'This order has no VAT. Before you ship it, look up its number with “Check a UK VAT number” on GOV.UK, and compare the name.',
+    );
   if (follow_up === 'RETRY') return t('The buyer was charged VAT. The shop keeps asking VIES for a week.');
   if (follow_up === 'NAME')
     return t('This order has no VAT, but its VAT ID is registered under another name. Ask VIES for that name, and compare.');
@@ -48,10 +56,12 @@ export function VatCheck({ order }) {
   const isUntaxed = order.taxes?.some(one => ['K', 'AE'].includes(one.category));
   const isOpen = check?.follow_up === 'NAME' || (!!check?.follow_up && !isUntaxed);
   const facts = [
-    check?.confirmed_by_hand ? [t('Confirmed by hand'), check.confirmed_by_hand] : [t('Result'), vatResultText(check?.result)],
+    check?.confirmed_by_hand
+      ? [t('Confirmed by hand'), check.confirmed_by_hand]
+      : [t('Result'), vatResultText(check?.result, check?.country)],
     [t('Time'), check && html`<${Time} at=${check.checked_at} />`],
     [t('Consultation number'), check?.consultation_number],
-    [t('Answer just now'), answer && [vatResultText(answer.result), answer.holder].filter(Boolean).join(' · ')],
+    [t('Answer just now'), answer && [vatResultText(answer.result, check?.country), answer.holder].filter(Boolean).join(' · ')],
   ];
   return html`
     <${Card} title=${t('VAT ID check')}>
@@ -71,7 +81,7 @@ export function VatCheck({ order }) {
               data-size="s"
               disabled=${busy}
               onClick=${() => run(() => send('POST', path, {}).then(setAnswer))}>
-              ${t('Ask VIES now')}
+              ${check?.country === 'GB' ? t('Check again') : t('Ask VIES now')}
             </button>
             ${check?.result !== 'VALID' && may('payments:write') && html`
               <button type="button" class="btn" data-size="s" onClick=${() => setConfirming(true)}>

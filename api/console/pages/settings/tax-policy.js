@@ -6,7 +6,7 @@ import { countries, EU, placeName, regionsOf } from '../../lib/regions.js';
 import { taxPlaceName } from '../../lib/tax-reasons.js';
 import { html, useState } from '../../lib/ui.js';
 import { Check, Text } from '../../components/fields.js';
-import { Chips, Group, Minor, Moment, Optional, Rows } from '../../components/inputs.js';
+import { Chips, Code, Group, Minor, Moment, Optional, Rows } from '../../components/inputs.js';
 import { ScheduleFields, scheduleText } from '../../components/rule.js';
 import { FieldCard } from './frame.js';
 import { Postcodes } from './postcodes.js';
@@ -120,6 +120,23 @@ function Registration({ field, at, country }) {
       />
     `}
     ${own !== country && html`<${Minor} ...${field(`${at}/order_max_minor`, t('Only for goods up to'))} placeholder=${t('No limit')} />`}
+    ${!!(inner('order_max_minor', '').value || inner('other_maxima', '').value?.length) && html`
+      <div class="whole">
+        <${Rows}
+          ...${field(`${at}/other_maxima`, t('The limit in other currencies'))}
+          value=${inner('other_maxima', '').value ?? []}
+          add=${t('Add a currency')}
+          blank=${{ currency: 'GBP' }}>
+          ${(/** @type {number} */ n) => html`
+            <${Code} ...${field(`${at}/other_maxima/${n}/currency`, t('Currency'))} />
+            <${Minor}
+              currency=${inner(`other_maxima/${n}/currency`, '').value?.match(/^[A-Z]{3}$/)?.[0]}
+              ...${field(`${at}/other_maxima/${n}/order_max_minor`, t('Only for goods up to'))}
+            />
+          `}
+        <//>
+      </div>
+    `}
     <div class="whole">
       <${Check} ...${field(`${at}/shipping_untaxed`, t('Shipping is not taxed there'))} />
     </div>

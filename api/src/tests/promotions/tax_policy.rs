@@ -417,3 +417,37 @@ async fn a_service_on_site_has_the_home_tax_for_every_buyer() {
     let edited = shop.step(&placed, "lines:edit", json!({"items": items(&[(&ticket, 1), (&lamp, 1)])})).await;
     assert_eq!(taxes(&edited), format!("G EXPORT CH 0: 10000 + 0; {at_home}"));
 }
+
+#[tokio::test]
+async fn british_businesses_owe_their_own_vat_and_pounds_have_their_own_maximum() {
+    let (shop, lamp) = lamp_shop().await;
+    let pounds = json!([{"currency": "GBP", "order_max_minor": 13_500}]);
+    shop.bench.change_tax_policy(json!({"collects_in": [{"place": "GB", "other_maxima": pounds}]})).await;
+
+    let mistyped = shop.quote(&[(&lamp, 1)], business("GB N1 9GU", "GB339072748")).await;
+    assert_eq!(taxes(&mistyped), "Z NO_RATE GB 0: 11900 + 0");
+    let placed = shop.buy(&[(&lamp, 1)], business("GB N1 9GU", "GB 339 0727 47")).await;
+    assert_eq!(taxes(&placed), "AE REVERSE_CHARGE GB 0: 10000 + 0");
+    let billing = shop.read(&format!("/api/v2/orders/{}/billing", text(&placed["order_no"]))).await;
+    assert_eq!(billing["vat_check"]["follow_up"], "NAME");
+
+    let variant = json!({"code": "POT", "price": {"amount": 13_500, "currency": "GBP"}, "on_hand": 9});
+    let pot = post("/api/v2/products", json!({"title": "Pot", "status": "ACTIVE", "variants": [variant]}));
+    let pot = text(&shop.bench.write(pot).await.expect(201)["variants"][0]["sku_id"]);
+    for (units, flags) in [(1, json!([])), (2, json!(["ABOVE_MAXIMUM"]))] {
+        let body = merge([json!({"items": items(&[(&pot, units)]), "currency": "GBP"}), to("GB N1 9GU")]);
+        assert_eq!(shop.bench.send(post("/api/v2/quotes", body)).await.expect(200)["tax_flags"], flags);
+    }
+}
+
+#[tokio::test]
+async fn a_flat_fee_serves_only_the_overseas_territories_that_it_names() {
+    let (shop, lamp) = lamp_shop().await;
+    let fee = json!({"name": "Post", "fee_minor": 500, "regions": ["FR", "JE"]});
+    let method = shop.bench.write(post("/api/v2/shipping-methods/flat", fee)).await.expect(201);
+
+    for (place, is_served) in [("FR 75001", true), ("FR 97400", false), ("GB JE2 3AB", true), ("GB N1 9GU", false)] {
+        let body = merge([order(&shop.buyer, &[(&lamp, 1)]), to(place), json!({"shipping_method_id": method["id"]})]);
+        shop.bench.send(post("/api/v2/quotes", body)).await.expect(if is_served { 200 } else { 409 });
+    }
+}

@@ -71,7 +71,7 @@ pub(super) fn price_with(
     sheet.apply_all(&offers[after_gifts..], &coupons)?;
     sheet.add_own_discount();
     let agent_prices = sheet.agent_prices();
-    let decided = sheet.tax.take().map(|tax| tax.finish(rules.set(), &mut sheet.bill, &sheet.totals, &basket.tax));
+    let decided = sheet.tax.take().map(|tax| tax.finish(&mut sheet.bill, &sheet.totals, &basket.tax));
     let (fee_parts, tax) = decided.unzip();
     let fee_parts = fee_parts.unwrap_or_else(|| sheet.add_tax());
 

@@ -138,13 +138,7 @@ impl Worksheet<'_> {
 
 impl TaxSheet {
     /// Writes the taxes into a bill whose purchased lines have these `totals` after discounts.
-    pub fn finish(
-        mut self,
-        set: &RuleSet,
-        bill: &mut Bill,
-        totals: &[i64],
-        facts: &TaxFacts,
-    ) -> (Vec<FeePart>, OrderTax) {
+    pub fn finish(mut self, bill: &mut Bill, totals: &[i64], facts: &TaxFacts) -> (Vec<FeePart>, OrderTax) {
         let are_free = self.shipped.iter().all(|at| totals[*at] == 0);
         let weight = |at: usize| if are_free { i64::from(bill.lines[at].quantity) } else { totals[at] };
         let of_goods = self.shipped.iter().map(|at| (self.lines[*at].for_fee(), weight(*at)));
@@ -163,9 +157,9 @@ impl TaxSheet {
         let mut limited_minor = 0;
         for (decision, line) in self.lines.iter().zip(&bill.lines) {
             flags.extend(decision.flags.iter().copied());
-            if let Some(max_minor) = decision.order_max_minor.filter(|_| bill.currency == set.currency) {
+            if let Some(maximum) = decision.maxima.iter().find(|one| one.currency == bill.currency) {
                 limited_minor += line.payable_minor - line.tax_minor;
-                flags.extend((limited_minor > max_minor).then_some(TaxFlag::AboveMaximum));
+                flags.extend((limited_minor > maximum.minor).then_some(TaxFlag::AboveMaximum));
             }
         }
 
@@ -260,7 +254,7 @@ impl RuleSet {
             }
         }
 
-        let (fee_parts, tax) = sheet.finish(self, &mut bill, &totals, facts);
+        let (fee_parts, tax) = sheet.finish(&mut bill, &totals, facts);
         if tax.flags.contains(&TaxFlag::AboveMaximum) && !facts.is_above_maximum {
             return self.tax_again(sold, classes, place, &TaxFacts { is_above_maximum: true, ..facts.clone() }, now_ms);
         }

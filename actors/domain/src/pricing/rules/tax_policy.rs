@@ -10,7 +10,14 @@ use super::{
     postcode::is_postcode_pattern,
     status::RuleWindow,
 };
-use crate::{check::Check, form, lengths::NAME_CHARS_MAX, time::Timestamp};
+use crate::{
+    check::Check,
+    form,
+    json_text::currency_text,
+    lengths::NAME_CHARS_MAX,
+    money::{Currency, Money},
+    time::Timestamp,
+};
 
 /// Maximum length of each list in a policy.
 const POLICY_PLACES_MAX: usize = 100;
@@ -42,6 +49,18 @@ pub struct TaxTerritory {
     pub goods_only: bool,
 }
 
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(inline)]
+pub struct OrderMaximum {
+    #[serde(with = "currency_text")]
+    #[schemars(with = "Currency")]
+    pub currency: Currency,
+    /// In minor units.
+    #[schemars(transform = form::positive_amount)]
+    pub order_max_minor: i64,
+}
+
 /// A place in which the merchant is registered to collect tax.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -58,6 +77,10 @@ pub struct TaxRegistration {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(transform = form::positive_amount)]
     pub order_max_minor: Option<i64>,
+    /// The same limit for orders in other currencies.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = POLICY_PLACES_MAX))]
+    pub other_maxima: Vec<OrderMaximum>,
     /// The time in which the registration applies.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub starts_at: Option<Timestamp>,
@@ -138,6 +161,11 @@ impl TaxPolicy {
             check_place(check, &format!("{at}/place"), &registration.place);
             check.amount(format_args!("{at}/order_max_minor"), registration.order_max_minor, 1);
             check.window(format_args!("{at}/"), registration.window());
+            for (row, other) in
+                check.list(format_args!("{at}/other_maxima"), &registration.other_maxima, POLICY_PLACES_MAX)
+            {
+                check.amount(format_args!("{at}/other_maxima/{row}/order_max_minor"), other.order_max_minor, 1);
+            }
 
             let collides = |other: &TaxRegistration| {
                 other.place == registration.place && other.window().overlaps(registration.window())
@@ -160,6 +188,12 @@ impl TaxPolicy {
 }
 
 impl TaxRegistration {
+    pub(crate) fn maxima(&self, shop_currency: Currency) -> Vec<Money> {
+        let own = self.order_max_minor.map(|minor| Money::new(minor, shop_currency));
+        let others = self.other_maxima.iter().map(|one| Money::new(one.order_max_minor, one.currency));
+        own.into_iter().chain(others).collect()
+    }
+
     fn window(&self) -> RuleWindow {
         RuleWindow(self.starts_at, self.ends_at)
     }

@@ -15,9 +15,9 @@ use agora_api_base::{
 use agora_domain::{
     Command, Document, Order, OrderId,
     buyers::{VatCheck, VatFollowUp, VatResult},
-    document::{DocumentBody, DocumentRequest},
+    document::DocumentRequest,
     id::PrefixedId,
-    invoices::{InvoiceSettings, OrderBilling},
+    invoices::OrderBilling,
     pricing::{TaxBasis, TaxCategory, TaxPolicy, TaxReason},
     time::{DAY_MS, HOUR_MS},
 };
@@ -132,8 +132,7 @@ fn is_suspended(api: &ApiState, id: OrderId) -> ApiResult<bool> {
         return Ok(order.before_expiry().is_some() && api.shop.wall_ms() - order.expire_ms <= REVIVAL_MS_MAX);
     }
 
-    let settings = view.content::<InvoiceSettings>(InvoiceSettings::KIND.only_id())?;
-    Ok(settings.is_some_and(|settings| settings.lacks_vat_id()))
+    Ok(view.seller_lacks_vat_id()?)
 }
 
 /// `hanging` has the time until which each state is skipped.

@@ -208,6 +208,7 @@ fn key_of(
 ) -> ApiResult<TaxReturnKey> {
     let basis = &charge.basis;
     let is_business = matches!(basis.category, TaxCategory::IntraCommunity | TaxCategory::ReverseCharge);
+    let is_eu_business = is_business && basis.place != "GB";
     let is_destination = basis.reason == TaxReason::Destination;
     let sale = order.sale_version().filter(|_| is_destination).map(|version| &order.steps[version - 1]);
     Ok(TaxReturnKey {
@@ -219,7 +220,7 @@ fn key_of(
         rate_ppm: charge.rate_ppm,
         digital: is_destination.then_some(basis.digital),
         sold_in: sale.map(|step| reading.zone.written(step.at_ms, "%Y-Q%q")),
-        vat_id: vault.filter(|_| is_business).map_or(Ok(None), |vault| vat_id_of(vault, reading, order))?,
+        vat_id: vault.filter(|_| is_eu_business).map_or(Ok(None), |vault| vat_id_of(vault, reading, order))?,
     })
 }
 
