@@ -164,6 +164,15 @@ fn select(
     })
 }
 
+/// Without `lacks`, the name is that of release 0.8, whose cursors must stay valid during an upgrade.
+fn cursor_name(filter: &ProductFilter, sorting: &str) -> String {
+    let ProductFilter { statuses, category, sku, text, is_low, lacks } = filter;
+    let fields =
+        format!("statuses: {statuses:?}, category: {category:?}, sku: {sku:?}, text: {text:?}, is_low: {is_low}");
+    let gap = lacks.as_ref().map(|gap| format!(" {gap:?}")).unwrap_or_default();
+    format!("products ProductFilter {{ {fields} }} {sorting}{gap}")
+}
+
 async fn list(call: Call) -> ApiResult<Reply> {
     let query = call.query()?;
     let (limit, is_counted, filter) = (query.limit()?, is_counted(&query)?, read_filter(&query)?);
@@ -174,8 +183,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
         ("-updated_at", ((ProductSorting::LastChanged, true), "LastChanged")),
         ("title", ((ProductSorting::Title, false), "Title")),
     ])?;
-    // Release 0.8 has no `lacks` in this name, and its cursors must stay valid during an upgrade.
-    let name = format!("products {filter:?} {sorting_name}").replace(", lacks: None", "");
+    let name = cursor_name(&filter, sorting_name);
     let cursor = call.cursor(&query, &name)?;
     let rows = call.view_from(Reading::Many, cursor.map_or(0, |cursor| cursor.index)).await?;
     let (index, staleness) = (rows.index(), rows.staleness());
