@@ -394,6 +394,15 @@ async fn a_product_names_its_manufacturer_warnings_and_delivery_time() {
         .await
         .expect(200);
     assert_eq!(read(bench, &format!("translations/{id}/en")).await["status"], "OUTDATED");
+
+    for (texts, status, warnings) in [
+        (json!({"name": "Teapot"}), "OUTDATED", "Gets hot (*)\n易碎"),
+        (json!({"safety_warnings": "Fragile"}), "INCOMPLETE", "Fragile"),
+    ] {
+        bench.write(ask(Method::PUT, &translation).json(&texts).header("if-match", "*")).await.expect(200);
+        assert_eq!(read(bench, &format!("translations/{id}/en")).await["status"], status);
+        assert_eq!(read(bench, "storefront/products/pot").await["safety_warnings"], warnings);
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -48,6 +48,10 @@ pub struct Translation {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(transform = form::example("Nicht für Kinder unter 3 Jahren."))]
     pub safety_warnings: Option<String>,
+    /// Identifies the warnings that were translated. While the product has others, buyers read both.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(skip_deserializing)]
+    pub warnings_digest: Option<String>,
 }
 
 /// The name of an option or one of its values.
@@ -70,6 +74,10 @@ pub struct TranslatedOption {
 impl Translation {
     pub fn id_of(object: Uid, language: ShopLanguage) -> Uid {
         Uid::hash_of(format!("translation:{object}:{}", language.tag()).as_bytes())
+    }
+
+    pub fn digest_of(warnings: &str) -> String {
+        Uid::hash_of(warnings.as_bytes()).to_string()
     }
 
     pub fn listed(language: ShopLanguage) -> ListKey {
@@ -107,7 +115,8 @@ impl Translation {
             product.description_format = DescriptionFormat::Markdown;
         }
         if let (Some(own), Some(translated)) = (&mut product.safety_warnings, &self.safety_warnings) {
-            own.clone_from(translated);
+            let is_current = self.warnings_digest == Some(Self::digest_of(own));
+            *own = if is_current { translated.clone() } else { format!("{translated}\n{own}") };
         }
         let mut are_distinct = true;
         for (at, option) in product.options.iter_mut().enumerate() {
@@ -143,7 +152,7 @@ impl DocumentBody for Translation {
         read_permission: Permission::CatalogRead,
         audit_topic: AuditTopic::Catalog,
         level: AUDIT_LEVEL,
-        additions: &[("safety_warnings", TERMS_LEVEL)],
+        additions: &[("safety_warnings", TERMS_LEVEL), ("warnings_digest", TERMS_LEVEL)],
         personal_data: None,
     };
     type Action = NoAction;

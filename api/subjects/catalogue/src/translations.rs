@@ -40,7 +40,7 @@ use serde_json::{Value, json};
 const ONE: &str = "/api/v2/translations/{object_id}/{language}";
 const STATUSES: &[&str] = &["MISSING", "OUTDATED", "INCOMPLETE", "CURRENT"];
 /// Fields of responses that a request may contain, so that a client can send back what it has read.
-const IGNORED: [&str; 4] = ["object_id", "language", "status", "original"];
+const IGNORED: [&str; 5] = ["object_id", "language", "status", "original", "warnings_digest"];
 static FORM: Form<Translation> = Form::new(checked);
 
 pub fn endpoints() -> Vec<Endpoint> {
@@ -188,7 +188,12 @@ impl OriginalTexts {
             && (translation.description.is_some() || self.description.is_empty())
             && (translation.safety_warnings.is_some() || self.safety_warnings.is_none())
             && self.options.iter().all(|option| translation.option_name(&option.name).is_some());
-        if translation.original_digest.as_ref() != Some(&self.digest) {
+        let has_old_warnings = translation.safety_warnings.is_some()
+            && self
+                .safety_warnings
+                .as_ref()
+                .is_some_and(|own| translation.warnings_digest != Some(Translation::digest_of(own)));
+        if has_old_warnings || translation.original_digest.as_ref() != Some(&self.digest) {
             "OUTDATED"
         } else if is_complete {
             "CURRENT"
@@ -292,19 +297,23 @@ async fn put(mut call: Call) -> ApiResult<Reply> {
         let mut translation = write.content(&FORM)?;
         let original = write.read(|reader| {
             let original = place.original(reader.rows)?;
+            let texts = OriginalTexts::of(&original)?;
+            let stored = reader.rows.translation(place.object, place.language)?.unwrap_or_default();
+            let is_current = *translation.original_digest.get_or_insert_with(|| texts.digest.clone()) == texts.digest;
+
+            translation.warnings_digest = stored.warnings_digest;
             if write.given.get("safety_warnings").is_none() {
-                let stored = reader.rows.translation(place.object, place.language)?;
-                translation.safety_warnings = stored.and_then(|stored| stored.safety_warnings);
+                translation.safety_warnings = stored.safety_warnings;
+            } else if is_current {
+                translation.warnings_digest = texts.safety_warnings.as_deref().map(Translation::digest_of);
             }
+
             if !place.is_category && !translation.apply(&mut original.read::<Product>()?) {
                 reader.wrong("/options", "DUPLICATE", "must give each value of an option another text");
             }
             Ok(Some(original))
         })?;
         (translation.object_id, translation.language) = (id_text(&original), place.language);
-        if translation.original_digest.is_none() {
-            translation.original_digest = Some(OriginalTexts::of(&original)?.digest);
-        }
         write.request::<Translation>(DocumentOperation::Put(json_text(&translation))).map(Command::Document)
     };
     replace::show_written::<Translation>(&write.submit(&call, command).await?, ())
