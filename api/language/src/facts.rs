@@ -45,6 +45,8 @@ pub struct LanguageFacts {
     pub regions: Vec<RegionFormats>,
     #[serde(skip_serializing)]
     pub countries: Vec<String>,
+    #[serde(skip_serializing)]
+    pub country_names: BTreeMap<String, String>,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]

@@ -9,6 +9,8 @@ use std::{
 
 use agora_domain::{
     Uid,
+    address::Address,
+    country::{Country, iso_code},
     invoices::InvoiceWording,
     shop::{LanguageFile, ShopLanguage},
 };
@@ -157,6 +159,23 @@ impl Language {
             decimal: self.facts.formats.decimal,
             point_without_euro: self.facts.point_without_euro,
         }
+    }
+
+    /// Returns the name in capital letters, as the last line of an address has it.
+    pub fn country_name(&self, code: &str) -> Option<String> {
+        let own = self.sources.iter().find_map(|source| source.facts.country_names.get(iso_code(code)));
+        own.or(Country::of(code).map(|country| &country.name)).map(|name| name.to_uppercase())
+    }
+
+    /// Returns [`Address::lines_seen_from`] with the country in this language.
+    pub fn address_lines(&self, address: &Address, other: &str) -> Vec<String> {
+        let mut lines = address.lines_seen_from(other);
+        let english = Country::of(&address.country).map(|country| &country.name);
+        if lines.last() == english {
+            lines.pop();
+            lines.extend(self.country_name(&address.country));
+        }
+        lines
     }
 
     pub fn find(&self, area: TextArea, key: &str) -> Option<&CatalogueText> {

@@ -160,8 +160,9 @@ impl<'a> InvoiceLayout<'a, '_> {
     fn seller(&self) -> InvoiceParty {
         let Invoice { seller, buyer, details, .. } = self.invoice;
         let is_abroad = details.is_some() && !buyer.country.is_empty() && buyer.country != seller.country;
-        let country = Country::of(&seller.country).filter(|_| is_abroad).map(|country| country.name.clone());
         let typed = seller.address_lines.concat().to_uppercase();
+        let has_english_name = Country::of(&seller.country).is_some_and(|country| typed.contains(&country.name));
+        let country = self.language.country_name(&seller.country).filter(|_| is_abroad && !has_english_name);
 
         let mut seller = seller.clone();
         seller.address_lines.extend(country.filter(|name| !typed.contains(name)));
@@ -189,7 +190,9 @@ impl<'a> InvoiceLayout<'a, '_> {
             invoice.paid_on.as_ref().map(|day| (self.say("Payment received"), local_day(day, language))),
             Some((self.say("Order"), invoice.order_number.clone())),
         ];
-        let (title, buyer, seller) = (self.title(), self.party(&invoice.buyer), self.party(&self.seller()));
+        let title = self.title();
+        let buyer = self.party(&invoice.buyer);
+        let seller = self.party(&self.seller());
         let headings = [(self.say("Bill to"), 0.55), (self.say("Seller"), 0.45)];
         let sheets = &mut *self.sheets;
         sheets.begin_parcel(&invoice.buyer.country);

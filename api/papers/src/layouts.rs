@@ -173,8 +173,8 @@ fn label(sheets: &mut Sheets, parcel: &ParcelPapers, language: &Language) {
     let number = parcel.tracking_no().unwrap_or(&parcel.order_no);
     // The carrier has the names and numbers of its own waybills.
     let shown = |address: &Address, other: &str| match parcel.tracking.waybill() {
-        Some(_) => address_text(&masked(address), other),
-        None => address_text(address, other),
+        Some(_) => address_text(&masked(address), &address.lines_seen_from(other)),
+        None => address_text(address, &address.lines_seen_from(other)),
     };
     sheets.fitted_text(parcel.carrier(language), LatinBold, 18.0, 24.0);
     sheets.rule();
@@ -213,7 +213,9 @@ fn packing_slip(sheets: &mut Sheets, parcel: &ParcelPapers, language: &Language)
     let (to, from) = (&parcel.recipient, &parcel.sender);
     let heading = if to.name.is_empty() && to.line1.is_empty() { "" } else { language.text(Papers, "To") };
     sheets.row(&[(heading, 0.55), (language.text(Papers, "From"), 0.45)], LatinBold, 9.0);
-    sheets.row(&[(&address_text(to, &parcel.origin), 0.55), (&address_text(from, &to.country), 0.45)], Latin, 10.0);
+    let recipient = address_text(to, &language.address_lines(to, &parcel.origin));
+    let sender = address_text(from, &language.address_lines(from, &to.country));
+    sheets.row(&[(&recipient, 0.55), (&sender, 0.45)], Latin, 10.0);
     table_head(sheets);
     for line in &parcel.lines {
         let quantity = line.quantity.to_string();
@@ -252,8 +254,8 @@ fn masked(address: &Address) -> Address {
     Address { name: format!("{:.1}*", address.name), phone, ..address.clone() }
 }
 
-fn address_text(address: &Address, other_country: &str) -> String {
-    [address.name.clone(), address.lines_seen_from(other_country).join("\n"), address.phone.clone()].join("\n")
+fn address_text(address: &Address, place: &[String]) -> String {
+    [address.name.clone(), place.join("\n"), address.phone.clone()].join("\n")
 }
 
 #[cfg(test)]

@@ -48,9 +48,9 @@ fn only_a_parcel_for_abroad_names_its_country() {
     for (origin, is_named) in [("DE", false), ("AT", true), ("", true)] {
         let [parcel] = parcel("Ada", "DE");
         let parcels = [ParcelPapers { origin: origin.into(), sender: Address::default(), ..parcel }];
-        for print in [labels, packing_slips] {
+        for (print, name) in [labels, packing_slips].into_iter().zip(["GERMANY", "DEUTSCHLAND"]) {
             let papers = print(&parcels, install().get(ShopLanguage::GERMAN), &FontFiles::default());
-            assert_eq!(has(&papers, "GERMANY"), is_named, "{origin}");
+            assert_eq!(has(&papers, name), is_named, "{origin}");
         }
     }
 }

@@ -27,7 +27,7 @@ use agora_domain::{
         BillingDetails, FapiaoHolder, Invoice, InvoiceCounter, InvoiceParty, InvoiceSettings, InvoiceType,
         OrderBilling, OrderInvoicing, invoice_refusal, issues_eu_vat_ids,
     },
-    shop::{AppliedCountry, InvoiceTerms, OfferedLanguages},
+    shop::{AppliedCountry, InvoiceTerms, OfferedLanguages, ShopLanguage},
 };
 use agora_papers::xml_obstacle;
 
@@ -183,7 +183,7 @@ impl<'a> InvoiceIssuer<'a> {
             chargebacks: &chargebacks,
             order_number: self.view.short_number(order.id)?,
             seller_country: &self.languages.country,
-            buyer: self.buyer(order, billing.details.clone())?,
+            buyer: self.buyer(order, billing.details.clone(), language)?,
             language,
             wording: self.api.languages().invoice_wording(language),
             stores_details: self.is_upgraded(),
@@ -232,11 +232,13 @@ impl<'a> InvoiceIssuer<'a> {
         Ok(self.view.chargebacks(order)?)
     }
 
-    fn buyer(&self, order: &Order, details: BillingDetails) -> ApiResult<InvoiceParty> {
+    fn buyer(&self, order: &Order, details: BillingDetails, language: ShopLanguage) -> ApiResult<InvoiceParty> {
         let address = details.address.or_else(|| order.address().cloned()).unwrap_or_default();
+        // An older leader must arrive at the same buyer, or it would repeat a correction.
+        let language = if self.is_upgraded() { language } else { ShopLanguage::ENGLISH };
+        let lines = self.api.languages().get(language).address_lines(&address, &self.languages.country);
         // A place without a street is only that of the tax.
-        let address_lines =
-            if address.line1.is_empty() { Vec::new() } else { address.lines_seen_from(&self.languages.country) };
+        let address_lines = if address.line1.is_empty() { Vec::new() } else { lines };
         let has_fields = self.is_upgraded() && !address_lines.is_empty();
         let fields = has_fields.then(|| Address { name: String::new(), phone: String::new(), ..address.clone() });
         let name = if address.name.is_empty() && details.company.is_none() {

@@ -228,7 +228,7 @@ fn parcel_blocks(parcel: &MessageParcel, wording: &Wording<'_>) -> Vec<LetterBlo
 
 fn address_panel(order: &MessageOrder, wording: &Wording<'_>) -> Option<LetterBlock> {
     let address = order.address.as_ref()?;
-    let place = address.lines_seen_from(&wording.shop.country);
+    let place = wording.texts().address_lines(address, &wording.shop.country);
     let all = std::iter::once(&address.name).chain(&place).chain([&address.phone]);
     let lines = all.map(|line| one_line(line)).filter(|line| !line.is_empty()).collect();
     Some(LetterBlock::Panel { title: wording.word("address").to_owned(), lines })
