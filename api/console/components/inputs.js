@@ -13,7 +13,7 @@ import { Check, Field, Parsed, Select, Text } from './fields.js';
  * so that the API rejects it: as `null`, a mistyped limit would be saved as no limit.
  * @param {Props & { places: number, padded?: boolean }} props
  */
-function Decimal({ value = null, places, padded, fault, ...more }) {
+export function Decimal({ value = null, places, padded, fault, ...more }) {
   const wrong = places ? t('Enter a number with up to {n} decimals', { n: places }) : t('Enter a whole number');
   /** @param {number | string | null} units */
   const show = units => {

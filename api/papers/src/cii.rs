@@ -344,10 +344,15 @@ impl CiiWriter<'_> {
             Some(details) => details.paid_minor,
             None => invoice.paid_on.as_ref().map_or(0, |_| invoice.gross_minor),
         };
+        let national_tax = invoice.national_tax().map(|(_, tax)| tax);
+        let tax_total = |tax: Money| {
+            text(&format!(r#"ram:TaxTotalAmount currencyID="{}""#, tax.currency), &tax.major().to_string())
+        };
         let sums = [
             self.amount("ram:LineTotalAmount", invoice.net_minor),
             self.amount("ram:TaxBasisTotalAmount", invoice.net_minor),
-            self.amount(&format!(r#"ram:TaxTotalAmount currencyID="{}""#, invoice.currency), invoice.tax_minor),
+            tax_total(Money::new(invoice.tax_minor, invoice.currency)),
+            national_tax.map(tax_total).unwrap_or_default(),
             self.amount("ram:GrandTotalAmount", invoice.gross_minor),
             self.amount("ram:TotalPrepaidAmount", paid_minor),
             self.amount("ram:DuePayableAmount", invoice.gross_minor - paid_minor),
@@ -365,6 +370,7 @@ impl CiiWriter<'_> {
         });
 
         let fields = [
+            national_tax.map(|tax| text("ram:TaxCurrencyCode", tax.currency.as_str())).unwrap_or_default(),
             text("ram:InvoiceCurrencyCode", invoice.currency.as_str()),
             invoice.breakdown().iter().map(|(category, total)| self.tax(*category, total)).collect(),
             self.period(),

@@ -296,10 +296,20 @@ impl<'a> InvoiceLayout<'a, '_> {
         self.sheets.text(total, LatinBold, TOTAL_SIZE);
     }
 
+    fn national_tax(&self) -> Option<String> {
+        let (rate, tax) = self.invoice.national_tax()?;
+        let signed = Money::new(tax.minor * self.invoice.kind.sign(), tax.currency);
+        let amount = self.decimal(&signed.major().to_string());
+
+        let conversion = format!("1 {} = {} {}", rate.currency, self.decimal(&rate.decimal()), tax.currency);
+        Some(format!("{}: {amount} {} ({conversion})", self.say("Tax"), tax.currency))
+    }
+
     fn notes(&mut self) {
         let invoice = self.invoice;
         let mut footnotes =
             Vec::from_iter(self.footnotes.iter().zip(1..).map(|(note, number)| format!("({number}) {note}")));
+        footnotes.extend(self.national_tax());
         footnotes.extend(remarks(invoice, self.language));
 
         let is_chinese = invoice.seller.country == "CN" || invoice.language == ShopLanguage::CHINESE;

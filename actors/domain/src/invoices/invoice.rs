@@ -5,12 +5,13 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::conversion::ConversionRate;
 use crate::{
     address::Address,
     document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentKind, ListKey, NoAction, PersonalData, TERMS_LEVEL},
     id::{AccountId, OrderId, Uid, as_text},
     json_text::currency_text,
-    money::Currency,
+    money::{Currency, Money},
     payments::Refund,
     people::{AuditTopic, Permission},
     pricing::{TaxBasis, TaxCategory, TaxComponent, TaxReason},
@@ -221,6 +222,9 @@ pub struct InvoiceDetails {
     /// The places abroad whose tax is charged, such as AT.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub taxed_in: Vec<String>,
+    /// The rate at which the tax is also stated in the national currency. A credit note has that of its invoice.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub exchange_rate: Option<ConversionRate>,
 }
 
 /// An invoice or a credit note. It never changes. The amounts of a credit note are those that it takes back.
@@ -310,6 +314,11 @@ impl Invoice {
 
     pub fn terms(&self) -> Option<&InvoiceTerms> {
         self.details.as_ref()?.terms.as_ref()
+    }
+
+    pub fn national_tax(&self) -> Option<(&ConversionRate, Money)> {
+        let rate = self.details.as_ref()?.exchange_rate.as_ref().filter(|_| self.tax_minor != 0)?;
+        Some((rate, rate.convert(self.tax_minor)?))
     }
 
     pub fn lacks_xml(&self) -> bool {

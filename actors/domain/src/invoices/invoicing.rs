@@ -10,6 +10,7 @@ use serde_json::json;
 
 use super::{
     charges::{add_components, less},
+    conversion::ConversionRate,
     counter::InvoiceCounter,
     invoice::{
         CorrectedInvoice, Invoice, InvoiceDetails, InvoiceLine, InvoiceParty, InvoiceReplacement, InvoiceType,
@@ -226,6 +227,17 @@ impl OrderInvoicing<'_> {
         }
     }
 
+    /// Returns the rate of the day on which the tax became chargeable: by payment, by supply, or by this invoice.
+    fn exchange_rate(&self, then: &Order) -> Option<ConversionRate> {
+        let rates = self.settings.exchange_rates.as_ref()?;
+        let paid_ms = then.receipts().map(|(step, _)| step.at_ms);
+        let day = (self.day_of)(paid_ms.chain(supplied_ms(then)).min().unwrap_or(self.now_ms));
+
+        let currency = then.total.currency;
+        let converting = rates.iter().filter(|rate| rate.currency == currency && rate.tax_currency != currency);
+        converting.filter(|rate| rate.starts_on <= day).max_by_key(|rate| &rate.starts_on).cloned()
+    }
+
     fn details(&self, then: &Order, gross_minor: i64) -> InvoiceDetails {
         let includes_tax = then.bill().is_some_and(|bill| bill.settings.prices_include_tax);
         let unpaid_minor = then.payable().minor - then.received_minor().unwrap_or(0);
@@ -237,6 +249,7 @@ impl OrderInvoicing<'_> {
             logo: self.logo.clone(),
             terms: self.terms.clone(),
             lacks_xml: false,
+            exchange_rate: self.exchange_rate(then),
             taxed_in: BTreeSet::from_iter(abroad).into_iter().collect(),
             delivered_to: then.address().map(|address| address.country.clone()),
             paid_minor: (gross_minor - unpaid_minor.max(0)).max(0),

@@ -5,6 +5,7 @@
 
 mod billing;
 mod charges;
+mod conversion;
 mod counter;
 mod invoice;
 mod invoicing;
@@ -13,6 +14,7 @@ mod tax_ids;
 
 pub use billing::{BillingDetails, FapiaoHolder, FapiaoKind, FapiaoTitle, OrderBilling};
 pub use charges::RatedCharge;
+pub use conversion::ConversionRate;
 pub use counter::{InvoiceCounter, InvoiceSeries};
 pub use invoice::{
     CorrectedInvoice, Invoice, InvoiceDetails, InvoiceLine, InvoiceLineType, InvoiceParty, InvoiceReplacement,

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::tax_ids::vat_id;
+use super::{conversion::ConversionRate, tax_ids::vat_id};
 use crate::{
     address::Address,
     check::{Check, FieldFault},
@@ -84,6 +84,10 @@ pub struct InvoiceSettings {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(transform = form::name)]
     pub seller_city: Option<String>,
+    /// The rates at which invoices in other currencies also state their tax in the national one. A request
+    /// without this field keeps them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub exchange_rates: Option<Vec<ConversionRate>>,
 }
 
 impl Default for InvoiceSettings {
@@ -106,6 +110,7 @@ impl Default for InvoiceSettings {
             seller_street: None,
             seller_postal_code: None,
             seller_city: None,
+            exchange_rates: None,
         }
     }
 }
@@ -200,6 +205,10 @@ impl CheckedRule for InvoiceSettings {
                 format_args!("must be up to {PREFIX_CHARS_MAX} of A-Z a-z 0-9 - _ / and not end in a digit"),
             );
         }
+        for (row, rate) in self.exchange_rates.iter().flatten().enumerate() {
+            let at = format!("/exchange_rates/{row}/starts_on");
+            check.require(rate.has_valid_start(), at, "must be a day such as 2027-01-31");
+        }
         let differs = self.invoice_prefix != self.credit_note_prefix;
         check.require(differs, "/credit_note_prefix", "must differ from the prefix of invoices");
         check.faults
@@ -208,7 +217,12 @@ impl CheckedRule for InvoiceSettings {
 
 impl DocumentBody for InvoiceSettings {
     const KIND: DocumentKind = DocumentKind {
-        additions: &[("seller_street", TERMS_LEVEL), ("seller_postal_code", TERMS_LEVEL), ("seller_city", TERMS_LEVEL)],
+        additions: &[
+            ("seller_street", TERMS_LEVEL),
+            ("seller_postal_code", TERMS_LEVEL),
+            ("seller_city", TERMS_LEVEL),
+            ("exchange_rates", TERMS_LEVEL),
+        ],
         ..DocumentKind::settings(84, "invoice_settings", "ivs_", "billing.settings", AUDIT_LEVEL)
     };
     type Action = NoAction;

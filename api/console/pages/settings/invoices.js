@@ -9,6 +9,7 @@ import { href } from '../../lib/router.js';
 import { may } from '../../lib/session.js';
 import { html } from '../../lib/ui.js';
 import { useSetting } from '../../components/choices.js';
+import { Decimal } from '../../components/inputs.js';
 import { Card, Pairs } from '../../components/page.js';
 import { HeldNotice, useInvoiceCounter } from '../invoices/frame.js';
 import { editorPage, FieldCard } from './frame.js';
@@ -26,6 +27,35 @@ function MailStatus() {
       </p>
     `
   );
+}
+
+/** @param {Pick<import('./frame.js').Editor, 'values' | 'input' | 'field'>} editor */
+function ExchangeRates({ values, input, field }) {
+  const rates = values.exchange_rates ?? [];
+  const row = (/** @type {number} */ at) => html`
+    <div class="stack">
+      ${input(`exchange_rates/${at}/starts_on`, t('First day'), { type: 'date' })}
+      ${input(`exchange_rates/${at}/currency`, t('Currency of the invoice'))}
+      ${input(`exchange_rates/${at}/tax_currency`, t('National currency'))}
+      <${Decimal}
+        places=${9}
+        unit=${rates[at].tax_currency}
+        ...${field(`exchange_rates/${at}/rate_ppb`, `1 ${rates[at].currency} =`)}
+      />
+    </div>
+  `;
+
+  return html`
+    <${FieldCard} title=${t('Invoices in other currencies')}>
+      ${input('exchange_rates', t('Exchange rates'), {
+        value: rates,
+        help: t('With a rate, an invoice also states its tax in your national currency. Add each new rate with its first day.'),
+        add: t('Add an exchange rate'),
+        blank: { currency: 'USD', tax_currency: home.value, ...rates.at(-1), starts_on: '', rate_ppb: null },
+        children: row,
+      })}
+    <//>
+  `;
 }
 
 /** @param {import('./frame.js').Editor} editor */
@@ -129,6 +159,7 @@ function Form({ values, input, field, set, changed }) {
           help: t('To continue the numbers of another system. Both count only for a prefix that you have never used.'),
         })}
       <//>
+      ${values.enabled && !isChinese && html`<${ExchangeRates} ...${{ values, input, field }} />`}
       ${!isChinese && (showsChina() || values.collects_fapiao || changed.includes('collects_fapiao')) && fapiao}
     </div>
   `;

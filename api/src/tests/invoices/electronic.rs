@@ -209,6 +209,32 @@ async fn an_invoice_says_why_it_has_no_tax() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_invoice_and_its_credit_note_state_their_tax_in_the_national_currency() {
+    let seller = NationalSeller { place: "converted", ..NationalSeller::german().await };
+    let rate =
+        |day: &str, ppb: i64| json!({"starts_on": day, "currency": "EUR", "tax_currency": "PLN", "rate_ppb": ppb});
+    let save = async |rates: Value| {
+        seller.shop.bench.write(settings(json!({"vat_id": "DE123456789", "exchange_rates": rates}))).await
+    };
+
+    check_invalid(&save(json!([rate("1.1.2001", 1)])).await, "/exchange_rates/0/starts_on");
+    save(json!([rate("2001-02-01", 4_250_000_000), rate("2001-01-01", 1), rate("2999-01-01", 1)])).await.expect(200);
+    // A released client keeps the rates.
+    save(Value::Null).await.expect(200);
+    let invoice = seller.invoice("DE 10115", "standard", Value::Null).await;
+    save(json!([])).await.expect(200);
+    let credit_note = seller.credit_one_unit(&invoice, 2).await;
+
+    for (paper, extension, expected) in [
+        (&invoice, "pdf", "21.72 PLN|1 EUR = 4.25 PLN"),
+        (&invoice, "xml", "TaxCurrencyCode>PLN<|\"EUR\">5.11<|\"PLN\">21.72<"),
+        (&credit_note, "pdf", ": -10.8|1 EUR = 4.25 PLN"),
+    ] {
+        assert_has(&file(&seller.shop.bench, paper, extension, seller.place).await, expected);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_supply_to_a_business_abroad_is_invoiced_at_shipping_and_mailed_with_logo_and_xml() {
     let seller = NationalSeller { place: "mailed", ..NationalSeller::german().await };
     let shop = &seller.shop;

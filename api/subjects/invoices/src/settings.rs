@@ -37,7 +37,10 @@ static FORM: Form<InvoiceSettings> = Form::new(checked);
 fn checked(mut settings: InvoiceSettings, reader: &mut RuleReader<'_>) -> ApiResult<InvoiceSettings> {
     let tax: TaxSettings = reader.rows.content(TaxSettings::KIND.only_id())?.unwrap_or_default();
     let trade: TradeSettings = reader.rows.content(TradeSettings::KIND.only_id())?.unwrap_or_default();
-    settings.align_address(invoice_settings(reader.rows)?, &trade.country);
+    let mut stored = invoice_settings(reader.rows)?;
+    settings.exchange_rates =
+        settings.exchange_rates.or(stored.exchange_rates.take()).filter(|rates| !rates.is_empty());
+    settings.align_address(stored, &trade.country);
 
     let needs_number = settings.enabled && tax.policy.is_some() && issues_eu_vat_ids(&trade.country);
     if needs_number && settings.vat_id.is_none() && settings.tax_no.is_none() {
