@@ -1,0 +1,88 @@
+//! PayPal's approval and capture, its rules for orders, and the rights of its apps.
+
+use agora_connectors::{DayFile, ProviderError, ProviderPayment};
+use agora_domain::{
+    address::Address,
+    payments::{PaymentReport, RefundReport},
+};
+use agora_fake_providers::{Brand, Forgery, Quirk};
+use jiff::civil::date;
+
+use crate::setup::{DAY_MS, NOW_MS, Setup, fen, paid_amount, refund};
+
+/// umbraco/Umbraco.Commerce.Issues#395: a capture without a response was shown as a failure.
+#[tokio::test]
+async fn only_collecting_captures_and_lost_responses_move_money_once() {
+    let setup = Setup::new(Brand::Paypal);
+    let Setup { fake, provider, .. } = &setup;
+    fake.add_quirk(Quirk::LosesResponsesToWrites);
+    assert!(provider.create(&setup.payment(), NOW_MS).await.is_err());
+    fake.remove_quirk(Quirk::LosesResponsesToWrites);
+    let mut payment = setup.open(setup.payment()).await;
+    assert_eq!(provider.collect(&payment, NOW_MS).await, Ok(PaymentReport::StillOpen));
+
+    fake.approve(&payment.pay_no);
+    let dearer = ProviderPayment { amount: fen(9_901), ..payment.clone() };
+    assert!(matches!(provider.collect(&dearer, NOW_MS).await, Ok(PaymentReport::Failed { .. })));
+    assert_eq!(provider.query(&payment, NOW_MS).await, Ok(PaymentReport::StillOpen));
+    assert_eq!(provider.close(&payment, NOW_MS).await, Ok(PaymentReport::StillOpen));
+    assert_eq!(provider.close(&payment, NOW_MS + DAY_MS).await, Ok(PaymentReport::Closed));
+    assert_eq!(fake.balance_minor(), 0);
+
+    fake.add_quirk(Quirk::LosesResponsesToWrites);
+    assert!(provider.collect(&payment, NOW_MS).await.is_err());
+    assert_eq!(paid_amount(&provider.collect(&payment, NOW_MS).await.unwrap()), Some(payment.amount));
+
+    payment.transaction_id = Some(fake.trade(&payment.pay_no).unwrap().transaction_id);
+    let refund = refund(&payment, "R1", 110);
+    assert!(provider.refund(&refund, NOW_MS).await.is_err());
+    assert!(matches!(provider.refund(&refund, NOW_MS).await, Ok(RefundReport::Succeeded { .. })));
+    assert_eq!(fake.balance_minor(), 9_790);
+}
+
+/// woocommerce/woocommerce-gateway-paypal-express-checkout#586: an incomplete address was sent.
+#[tokio::test]
+async fn a_refused_address_is_left_out_and_a_discarded_order_is_closed() {
+    for postal_code in ["10001", ""] {
+        let setup = Setup::new(Brand::Paypal);
+        let address = Address {
+            country: "US".into(),
+            region: Some("US-NY".into()),
+            postal_code: postal_code.into(),
+            ..Address::default()
+        };
+        let payment = setup.open(ProviderPayment { address: Some(address), ..setup.payment() }).await;
+        let sent = setup.fake.trade(&payment.pay_no).unwrap().address.unwrap_or_default();
+        assert_eq!(sent["admin_area_1"] == "NY", !postal_code.is_empty());
+
+        setup.fake.set_clock(NOW_MS + DAY_MS);
+        assert_eq!(setup.provider.collect(&payment, NOW_MS + DAY_MS).await, Ok(PaymentReport::Closed));
+    }
+}
+
+#[tokio::test]
+async fn a_day_waits_for_its_last_hours_and_a_missing_right_stops_no_payment() {
+    let setup = Setup::new(Brand::Paypal);
+    let payment = setup.paid().await;
+    setup.fake.add_quirk(Quirk::SlowReports);
+    assert_eq!(setup.provider.day_file(date(2024, 12, 31), NOW_MS).await, Ok(DayFile::NotReady));
+    assert_eq!(setup.provider.day_file(date(2024, 12, 30), NOW_MS).await, Ok(DayFile::Empty));
+
+    setup.fake.add_quirk(Quirk::OnlyPayments);
+    assert_eq!(setup.provider.reversals(&payment, NOW_MS).await, Ok(Vec::new()));
+    let checked = setup.provider.check_keys(NOW_MS).await;
+    assert!(matches!(checked, Err(ProviderError::Keys(text)) if text.contains("Customer disputes")));
+}
+
+#[tokio::test]
+async fn forged_events_cause_a_limited_number_of_calls() {
+    let setup = Setup::new(Brand::Paypal);
+    let forged = setup.fake.forged(&setup.paid().await.pay_no, Forgery::UnknownKey);
+    let headers = forged.headers.iter().map(|(name, value)| (name.parse().unwrap(), value.parse().unwrap())).collect();
+
+    let before = setup.fake.requests();
+    for now_ms in [NOW_MS; 60].into_iter().chain([NOW_MS + 10_000]) {
+        assert!(!matches!(setup.provider.read_callback(&headers, &forged.body, now_ms).await, Ok(Ok(_))));
+    }
+    assert_eq!(setup.fake.requests() - before, 51);
+}
