@@ -44,7 +44,8 @@ export default function Warnings() {
   const { data: page, error } = useResource('/warnings');
   // Today has tasks of their own for the public address and for tax rates.
   const names = page?.data.filter(
-    (/** @type {Warning} */ one) => !['NO_PUBLIC_URL', 'NO_TAX_RATE', 'OLD_TAX_TABLE', 'NO_WEIGHT'].includes(one.code),
+    (/** @type {Warning} */ one) =>
+      !['NO_PUBLIC_URL', 'NO_TAX_RATE', 'OLD_TAX_TABLE', 'NO_EXCHANGE_RATE', 'NO_WEIGHT'].includes(one.code),
   );
   const weights = page?.data.filter((/** @type {Warning} */ one) => one.code === 'NO_WEIGHT') ?? [];
   const hasOnlyWeights = weights.length > 0 && !names.length;

@@ -3,13 +3,17 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::tax_ids::issues_eu_vat_ids;
 use crate::{
     form,
     json_text::currency_text,
     money::{Currency, Money},
+    time::{DAY_MS, Timestamp},
 };
 
 const BILLION: i64 = 1_000_000_000;
+/// Allows for monthly rates that are entered late.
+const RECENT_MS: i64 = 45 * DAY_MS;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -31,9 +35,19 @@ pub struct ConversionRate {
 }
 
 impl ConversionRate {
-    /// Days are compared as texts, so only their form matters.
     pub(super) fn has_valid_start(&self) -> bool {
-        self.starts_on.replace(|sign: char| sign.is_ascii_digit(), "9") == "9999-99-99"
+        start_ms(&self.starts_on).is_some()
+    }
+
+    pub fn is_recent_on(&self, day: &str) -> bool {
+        start_ms(day).zip(start_ms(&self.starts_on)).is_some_and(|(then, start)| then - start <= RECENT_MS)
+    }
+
+    /// Returns the rate of a day from `currency` into that of a country or region.
+    pub fn find<'a>(rates: &'a [Self], currency: Currency, place: &str, day: &str) -> Option<&'a Self> {
+        let converting = rates.iter().filter(|rate| rate.currency == currency && rate.tax_currency != currency);
+        let national = converting.filter(|rate| is_used_in(rate.tax_currency.as_str(), place));
+        national.filter(|rate| rate.starts_on.as_str() <= day).max_by_key(|rate| &rate.starts_on)
     }
 
     /// Rounds half away from zero. Returns `None` if the result is too large.
@@ -51,4 +65,26 @@ impl ConversionRate {
         let text = format!("{}.{:09}", self.rate_ppb / BILLION, self.rate_ppb % BILLION);
         text.trim_end_matches('0').trim_end_matches('.').to_owned()
     }
+}
+
+fn start_ms(day: &str) -> Option<i64> {
+    format!("{day}T00:00:00.000Z").parse().ok().map(Timestamp::ms)
+}
+
+/// Returns `None` outside the EU.
+pub(super) fn national_currency(country: &str) -> Option<&'static str> {
+    let own = ["CZK", "DKK", "HUF", "PLN", "RON", "SEK"].into_iter().find(|code| code.starts_with(country));
+    issues_eu_vat_ids(country).then_some(own.unwrap_or("EUR"))
+}
+
+/// The code of a currency begins with that of its country, or with X if several share it.
+fn is_used_in(code: &str, place: &str) -> bool {
+    let country = place.get(..2).unwrap_or(place);
+    let known = match country {
+        "AD" | "MC" | "ME" | "SM" | "XK" => Some("EUR"),
+        "IM" | "XI" => Some("GBP"),
+        "LI" => Some("CHF"),
+        _ => national_currency(country),
+    };
+    known.map_or(code.starts_with(country) || code.starts_with('X'), |own| own == code)
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::conversion::ConversionRate;
+use super::conversion::{ConversionRate, national_currency};
 use crate::{
     address::Address,
     document::{AUDIT_LEVEL, DocumentBody, DocumentId, DocumentKind, ListKey, NoAction, PersonalData, TERMS_LEVEL},
@@ -23,6 +23,7 @@ const BY_TYPE: u8 = 2;
 const BY_NUMBER: u8 = 3;
 const BY_CANCELLED_NUMBER: u8 = 4;
 const BY_MISSING_XML: u8 = 5;
+const BY_MISSING_RATE: u8 = 6;
 
 /// The numbers are stored in list keys: append only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -294,6 +295,7 @@ impl Invoice {
     /// Maximum number of documents of one order. Its steps allow far fewer credit notes.
     pub const PER_ORDER_MAX: usize = 1_000;
     pub const WITHOUT_XML: ListKey = ListKey { list: BY_MISSING_XML, value: 0 };
+    pub const WITHOUT_RATE: ListKey = ListKey { list: BY_MISSING_RATE, value: 0 };
 
     pub fn of_order(order: OrderId) -> ListKey {
         ListKey { list: BY_ORDER, value: order.0.0 }
@@ -319,6 +321,13 @@ impl Invoice {
     pub fn national_tax(&self) -> Option<(&ConversionRate, Money)> {
         let rate = self.details.as_ref()?.exchange_rate.as_ref().filter(|_| self.tax_minor != 0)?;
         Some((rate, rate.convert(self.tax_minor)?))
+    }
+
+    fn lacks_rate(&self) -> bool {
+        let is_foreign = national_currency(&self.seller.country).is_some_and(|own| own != self.currency.as_str());
+        let Some(details) = &self.details else { return false };
+        let has_recent = details.exchange_rate.as_ref().is_some_and(|rate| rate.is_recent_on(&self.issued_on));
+        is_foreign && self.tax_minor != 0 && !has_recent
     }
 
     pub fn lacks_xml(&self) -> bool {
@@ -397,6 +406,7 @@ impl DocumentBody for Invoice {
             vec![ListKey::ALL, Self::of_order(self.order_id), self.kind.list(), Self::with_number(&self.number)];
         keys.extend(self.cancelled().map(|invoice| Self::cancelling(&invoice.number)));
         keys.extend(self.lacks_xml().then_some(Self::WITHOUT_XML));
+        keys.extend(self.lacks_rate().then_some(Self::WITHOUT_RATE));
         keys
     }
 }

@@ -233,9 +233,10 @@ impl OrderInvoicing<'_> {
         let paid_ms = then.receipts().map(|(step, _)| step.at_ms);
         let day = (self.day_of)(paid_ms.chain(supplied_ms(then)).min().unwrap_or(self.now_ms));
 
-        let currency = then.total.currency;
-        let converting = rates.iter().filter(|rate| rate.currency == currency && rate.tax_currency != currency);
-        converting.filter(|rate| rate.starts_on <= day).max_by_key(|rate| &rate.starts_on).cloned()
+        let bases = then.tax().into_iter().flat_map(|tax| &tax.lines);
+        let abroad = bases.filter(|basis| basis.reason == TaxReason::Destination).map(|basis| basis.place.as_str());
+        let mut places = abroad.take(1).chain([self.seller_country]);
+        places.find_map(|place| ConversionRate::find(rates, then.total.currency, place, &day)).cloned()
     }
 
     fn details(&self, then: &Order, gross_minor: i64) -> InvoiceDetails {

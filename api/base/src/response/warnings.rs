@@ -236,6 +236,7 @@ fn no_tax_rate(set: &RuleSet, template: &Value, now_ms: i64) -> Option<NameWarni
 pub const HIDDEN_CATEGORY: &str = "HIDDEN_CATEGORY";
 const NO_PUBLIC_URL: &str = "NO_PUBLIC_URL";
 const OLD_TAX_TABLE: &str = "OLD_TAX_TABLE";
+const NO_EXCHANGE_RATE: &str = "NO_EXCHANGE_RATE";
 const NO_WEIGHT: &str = "NO_WEIGHT";
 const NO_TAX_RATE: &str = "NO_TAX_RATE";
 
@@ -257,11 +258,18 @@ fn codes() -> Vec<&'static str> {
     checks
         .iter()
         .map(|one| one.warning("", "").code)
-        .chain([NO_PUBLIC_URL, NO_WEIGHT, NO_TAX_RATE, OLD_TAX_TABLE])
+        .chain([NO_PUBLIC_URL, NO_WEIGHT, NO_TAX_RATE, OLD_TAX_TABLE, NO_EXCHANGE_RATE])
         .collect()
 }
 
 impl NameWarning {
+    /// `value` is a currency.
+    pub fn no_exchange_rate(value: String) -> Self {
+        let message =
+            format!("invoices in {value} lack a recent rate to the national currency: add one, and correct them");
+        Self { code: NO_EXCHANGE_RATE, pointer: "/exchange_rates".to_owned(), value, message }
+    }
+
     /// `value` lists the states.
     pub fn old_tax_table(value: String) -> Self {
         let message = format!("the rates by ZIP code of {value} may have changed: import a current table");

@@ -377,9 +377,16 @@ export function Tasks({ of }) {
   const weights = warnings?.data.filter((/** @type {import('../../types').Warning} */ one) => one.code === 'NO_WEIGHT').length;
   const unrated = warnings?.data.filter((/** @type {import('../../types').Warning} */ one) => one.code === 'NO_TAX_RATE') ?? [];
   const oldTable = warnings?.data.find((/** @type {import('../../types').Warning} */ one) => one.code === 'OLD_TAX_TABLE');
+  const noRate = warnings?.data.some((/** @type {import('../../types').Warning} */ one) => one.code === 'NO_EXCHANGE_RATE');
   const oldTables = oldTable?.value.split(', ').length;
   const names =
-    warnings?.data.length - unrated.length - Number(!!oldTable) - Number(!!noFees) - Number(noAddress) - weights || undefined;
+    warnings?.data.length -
+      unrated.length -
+      Number(!!oldTable) -
+      Number(!!noFees) -
+      Number(noAddress) -
+      Number(noRate) -
+      weights || undefined;
   /** @type {{ count?: number, label: string, more?: any, to?: string, icon: string }[]} */
   const rows = [
     {
@@ -392,6 +399,12 @@ export function Tasks({ of }) {
       count: of.underpriced,
       label: t('very low price to check before shipping|very low prices to check before shipping', { n: of.underpriced }),
       to: href(`/orders/${of.underpriced_orders?.[0].order_no}`),
+      icon: 'triangle-alert',
+    },
+    {
+      count: noRate ? 1 : undefined,
+      label: t('exchange rate missing on invoices'),
+      to: href('/settings/invoices'),
       icon: 'triangle-alert',
     },
     {

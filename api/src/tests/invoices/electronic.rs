@@ -210,15 +210,18 @@ async fn an_invoice_says_why_it_has_no_tax() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_invoice_and_its_credit_note_state_their_tax_in_the_national_currency() {
-    let seller = NationalSeller { place: "converted", ..NationalSeller::german().await };
+    let seller = NationalSeller::start("DE", "USD", &["standard"], json!({"vat_id": "DE123456789"})).await;
+    let seller = NationalSeller { place: "converted", ..seller };
     let rate =
-        |day: &str, ppb: i64| json!({"starts_on": day, "currency": "EUR", "tax_currency": "PLN", "rate_ppb": ppb});
+        |day: &str, ppb: i64| json!({"starts_on": day, "currency": "USD", "tax_currency": "EUR", "rate_ppb": ppb});
     let save = async |rates: Value| {
         seller.shop.bench.write(settings(json!({"vat_id": "DE123456789", "exchange_rates": rates}))).await
     };
 
-    check_invalid(&save(json!([rate("1.1.2001", 1)])).await, "/exchange_rates/0/starts_on");
-    save(json!([rate("2001-02-01", 4_250_000_000), rate("2001-01-01", 1), rate("2999-01-01", 1)])).await.expect(200);
+    check_invalid(&save(json!([rate("2001-31-01", 1)])).await, "/exchange_rates/0/starts_on");
+    let british = merge([rate("2001-03-01", 1), json!({"tax_currency": "GBP"})]);
+    let rates = json!([rate("2001-02-01", 920_000_000), rate("2001-01-01", 1), rate("2999-01-01", 1), british]);
+    save(rates).await.expect(200);
     // A released client keeps the rates.
     save(Value::Null).await.expect(200);
     let invoice = seller.invoice("DE 10115", "standard", Value::Null).await;
@@ -226,11 +229,31 @@ async fn an_invoice_and_its_credit_note_state_their_tax_in_the_national_currency
     let credit_note = seller.credit_one_unit(&invoice, 2).await;
 
     for (paper, extension, expected) in [
-        (&invoice, "pdf", "21.72 PLN|1 EUR = 4.25 PLN"),
-        (&invoice, "xml", "TaxCurrencyCode>PLN<|\"EUR\">5.11<|\"PLN\">21.72<"),
-        (&credit_note, "pdf", ": -10.8|1 EUR = 4.25 PLN"),
+        (&invoice, "pdf", "4.70 EUR|1 USD = 0.92 EUR"),
+        (&invoice, "xml", "TaxCurrencyCode>EUR<|\"USD\">5.11<|\"EUR\">4.70<"),
+        (&credit_note, "pdf", ": -2.3|1 USD = 0.92 EUR"),
     ] {
         assert_has(&file(&seller.shop.bench, paper, extension, seller.place).await, expected);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_invoice_in_a_foreign_currency_warns_until_it_has_a_rate() {
+    let seller = NationalSeller::start("DE", "USD", &["digital"], json!({"vat_id": "DE123456789"})).await;
+    let bench = &seller.shop.bench;
+    let warnings = async || bench.send(get("/api/v2/warnings")).await.expect(200).to_string();
+    let today = text(&seller.invoice("DE 10115", "digital", Value::Null).await["issued_on"]);
+    assert_has(&warnings().await, "NO_EXCHANGE_RATE|invoices in USD");
+
+    for (day, national, expected) in [
+        ("2999-01-01", "EUR", "NO_EXCHANGE_RATE"),
+        ("2001-01-01", "EUR", "NO_EXCHANGE_RATE"),
+        (today.as_str(), "GBP", "NO_EXCHANGE_RATE"),
+        (today.as_str(), "EUR", "!NO_EXCHANGE_RATE"),
+    ] {
+        let rate = json!({"starts_on": day, "currency": "USD", "tax_currency": national, "rate_ppb": 920_000_000});
+        bench.write(settings(json!({"vat_id": "DE123456789", "exchange_rates": [rate]}))).await.expect(200);
+        assert_has(&warnings().await, expected);
     }
 }
 

@@ -25,6 +25,7 @@ use agora_domain::{
     catalogue::ProductStatus,
     country::Country,
     document::{DocumentBody, DocumentId},
+    invoices::{ConversionRate, Invoice, InvoiceSettings},
     messages::Medium,
     people::Permission,
     pricing::TaxPolicy,
@@ -102,6 +103,7 @@ fn in_rules(call: &Call, rules: &ShopRules, rows: &ReadView) -> ApiResult<Vec<Li
     if let Some(policy) = &set.tax.policy {
         listed.extend(in_tax_tables(policy, rows, call.api.shop.wall_ms())?);
     }
+    listed.extend(in_invoices(rows)?);
     for (resource, id, content) in resources {
         if content["status"].as_str().is_some_and(|status| status != "ACTIVE") {
             continue;
@@ -113,6 +115,20 @@ fn in_rules(call: &Call, rules: &ShopRules, rows: &ReadView) -> ApiResult<Vec<Li
         listed.extend(found.map(|warning| ListedWarning { warning, resource, id: id.clone(), name: name.clone() }));
     }
     Ok(listed)
+}
+
+/// Warns until there is a recent rate for the day of the latest invoice that lacks one.
+fn in_invoices(rows: &ReadView) -> ApiResult<Option<ListedWarning>> {
+    let latest = rows.document_ids::<Invoice>(Invoice::WITHOUT_RATE, None, true).next().transpose()?;
+    let Some(document) = latest.map_or(Ok(None), |id| rows.document::<Invoice>(id))? else { return Ok(None) };
+    let Invoice { currency, seller, issued_on, .. } = document.read::<Invoice>()?;
+
+    let settings: InvoiceSettings = rows.content(InvoiceSettings::KIND.only_id())?.unwrap_or_default();
+    let rates = settings.exchange_rates.as_deref().unwrap_or_default();
+    let rate = ConversionRate::find(rates, currency, &seller.country, &issued_on);
+    let has_rate = rate.is_some_and(|rate| rate.is_recent_on(&issued_on));
+    let warning = (settings.enabled && !has_rate).then(|| NameWarning::no_exchange_rate(currency.to_string()));
+    Ok(warning.map(|warning| ListedWarning { warning, resource: "InvoiceSettings", id: None, name: None }))
 }
 
 /// Returns one warning with the states in which the shop collects tax by an old table.
