@@ -6,6 +6,7 @@ use agora_domain::{
     document::DocumentBody,
     id::PrefixedId,
     people::{Credential, Session, SessionDocument, SessionStatus, Staff, StaffSettings},
+    shop::ConsoleSettings,
 };
 use agora_storage::{Error, Result};
 
@@ -15,7 +16,9 @@ pub(crate) fn is_valid(credential: Credential, load: &dyn Fn(Uid) -> Result<Opti
         Credential::Permanent => true,
         Credential::Key(id) => load(id)?.is_some(),
         Credential::StaffSession { id, .. } | Credential::ScopedSession { id, .. } => {
-            let Some(session) = content::<Session>(load(id)?)? else { return Ok(false) };
+            let console = load(ConsoleSettings::KIND.only_id())?;
+            let session = load(id)?.filter(|session| !ConsoleSettings::has_moved(console.as_ref(), session));
+            let Some(session) = content::<Session>(session)? else { return Ok(false) };
             let settings = content::<StaffSettings>(load(StaffSettings::KIND.only_id())?)?.unwrap_or_default();
             content::<Staff>(load(session.staff_id.uid())?)?
                 .filter(|staff| settings.admits(staff))

@@ -25,7 +25,8 @@ use agora_domain::{
         TaxSettings, TradeSettings, UnitPrices,
     },
     shop::{
-        CheckoutSettings, ConsumerRules, GeneralSettings, LanguageFile, OfferedLanguages, OpeningSettings, Rounding,
+        CheckoutSettings, ConsoleSettings, ConsumerRules, FrontEnd, GeneralSettings, LanguageFile, OfferedLanguages,
+        OpeningSettings, Rounding, ShopCss, ShopScript, WebRules,
     },
     sku::LocationId,
     stock::{Location, SkuPolicies, SkuPolicy, StockSettings},
@@ -53,6 +54,10 @@ const RULE_KINDS: &[u16] = &[
     CheckoutSettings::KIND.number,
     OpeningSettings::KIND.number,
     ConsumerRules::KIND.number,
+    ConsoleSettings::KIND.number,
+    FrontEnd::KIND.number,
+    ShopScript::KIND.number,
+    ShopCss::KIND.number,
     CustomerLevels::KIND.number,
     CommissionSettings::KIND.number,
     StockSettings::KIND.number,
@@ -75,6 +80,7 @@ pub struct ShopRules {
     pub checkout: CheckoutSettings,
     pub opening: OpeningSettings,
     pub consumer: ConsumerRules,
+    pub web: Arc<WebRules>,
     pub levels: CustomerLevels,
     /// Log index of the last change of the levels, so that a later order reads no history.
     pub(crate) levels_index: u64,
@@ -246,6 +252,7 @@ impl RuleLoader<'_> {
             checkout: self.only()?,
             opening: self.only()?,
             consumer: self.only()?,
+            web: Arc::new(self.web(general.public_url.clone())?),
             levels: self.only()?,
             levels_index: levels.map_or(0, |stored| stored.index),
             commission: self.only()?,
@@ -256,6 +263,18 @@ impl RuleLoader<'_> {
             is_set_up: general.set_up_at.is_some(),
             languages,
             unit_prices: Arc::default(),
+        })
+    }
+
+    fn web(&self, public_url: Option<String>) -> Result<WebRules> {
+        let console: ConsoleSettings = self.only()?;
+        let shares_host = public_url.as_deref().is_some_and(|shop| console.is_at(shop));
+        Ok(WebRules {
+            public_url,
+            console: if shares_host { ConsoleSettings::default() } else { console },
+            front_end: self.only()?,
+            css: self.only()?,
+            scripts: self.many(|rules| &rules.web.scripts)?,
         })
     }
 

@@ -37,8 +37,8 @@ use crate::{
     },
     privacy::{Erasure, Redaction},
     shop::{
-        AppliedCountry, CheckoutSettings, ConsumerRules, GeneralSettings, LanguageFile, MaintenancePlan,
-        OpeningSettings, OrderNumbering, QueuePlace, VisitCount,
+        AppliedCountry, CheckoutSettings, ConsoleSettings, ConsumerRules, FrontEnd, GeneralSettings, LanguageFile,
+        MaintenancePlan, OpeningSettings, OrderNumbering, QueuePlace, ShopCss, ShopScript, VisitCount,
     },
     stock::{
         AlertSettings, Location, Reservation, SafetyPolicy, SkuPolicy, StockAlert, StockCheck, StockSettings, Transfer,
@@ -121,6 +121,10 @@ const KINDS: &[DocumentRules] = &[
     DocumentRules::of::<LanguageFile>(),
     DocumentRules::of::<OpeningSettings>(),
     DocumentRules::of::<ConsumerRules>(),
+    DocumentRules::of::<ConsoleSettings>(),
+    DocumentRules::of::<FrontEnd>(),
+    DocumentRules::of::<ShopScript>(),
+    DocumentRules::of::<ShopCss>(),
     DocumentRules::of::<AppliedCountry>(),
     DocumentRules::of::<MaintenancePlan>(),
     DocumentRules::of::<OrderNumbering>(),

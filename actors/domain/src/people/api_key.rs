@@ -13,7 +13,7 @@ use super::{
 use crate::{
     document::{
         AUDIT_LEVEL, DOCUMENTS_LEVEL, DocumentBody, DocumentId, DocumentKind, FULFILMENT_LEVEL, NoAction,
-        PAYMENTS_LEVEL, SELLING_LEVEL,
+        PAYMENTS_LEVEL, SELLING_LEVEL, TERMS_LEVEL,
     },
     id::AccountId,
     time::Timestamp,
@@ -78,6 +78,7 @@ impl DocumentBody for ApiKey {
             ("permissions=agents:write", AUDIT_LEVEL),
             ("permissions=withdrawals:approve", AUDIT_LEVEL),
             ("permissions=reports:read", AUDIT_LEVEL),
+            ("permissions=themes:write", TERMS_LEVEL),
             ("report_scope", AUDIT_LEVEL),
         ],
         personal_data: None,

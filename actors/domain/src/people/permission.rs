@@ -78,10 +78,12 @@ pub enum Permission {
     WithdrawalsApprove,
     #[serde(rename = "reports:read")]
     ReportsRead,
+    #[serde(rename = "themes:write")]
+    ThemesWrite,
 }
 
 impl Permission {
-    pub const ALL: [Self; 36] = [
+    pub const ALL: [Self; 37] = [
         Self::OrdersRead,
         Self::OrdersWrite,
         Self::ShipmentsWrite,
@@ -118,6 +120,7 @@ impl Permission {
         Self::AgentsWrite,
         Self::WithdrawalsApprove,
         Self::ReportsRead,
+        Self::ThemesWrite,
     ];
 
     /// Returns the name that the API uses.
@@ -159,6 +162,7 @@ impl Permission {
             Self::AgentsWrite => "agents:write",
             Self::WithdrawalsApprove => "withdrawals:approve",
             Self::ReportsRead => "reports:read",
+            Self::ThemesWrite => "themes:write",
         }
     }
 
