@@ -5,7 +5,6 @@ use agora_api_base::{
     access::auth::Access,
     components,
     config::ApiConfig,
-    cors,
     endpoint::{self, Endpoint},
     integrators,
     response::warnings,
@@ -109,10 +108,6 @@ pub fn document() -> Value {
 pub fn router(state: ApiState) -> axum::Router {
     let storefront = Storefront::new(&state);
     let api = storefront.as_fallback_of(endpoint::router(&endpoints(), &state));
-    let api = match cors::layer(&state.config.cors_origins) {
-        Some(layer) => api.layer(layer),
-        None => api,
-    };
     let files = agora_api_pictures::router(&state)
         .merge(agora_api_console::router(&state))
         .merge(agora_api_reference::router(&state));

@@ -1,57 +1,44 @@
 //! Which pages of other sites may use the API from a browser.
 
-use std::time::Duration;
+use axum::response::Response;
+use http::{HeaderMap, HeaderValue, header};
 
-use http::{HeaderName, HeaderValue, Method, header};
-use tower_http::cors::{AllowOrigin, CorsLayer};
+const REQUEST_HEADERS: &str = "accept-language,authorization,content-type,if-match,if-none-match,consistency,\
+    idempotency-key,last-event-id,max-staleness,min-index,traceparent,x-idempotency-key";
+const RESPONSE_HEADERS: &str = "etag,location,retry-after,idempotent-replayed,ratelimit-limit,ratelimit-remaining,\
+    ratelimit-reset,x-log-index,x-missing-fonts,x-node,x-replaced-labels,x-staleness-ms,x-trace-id,x-unprintable-orders";
 
-/// Time for which a browser remembers the permission.
-const REMEMBERED: Duration = Duration::from_secs(3_600);
+/// The decision about one request. Cookies are never allowed, so a page needs a bearer key of its own.
+pub struct CrossOrigin {
+    /// The request's origin, if it is listed.
+    pub allowed: Option<HeaderValue>,
+}
 
-/// Returns a layer that allows pages of these origins, such as `https://shop.example`, or `None`
-/// if there are none. Cookies are never allowed, so a page needs a bearer key of its own.
-pub fn layer(origins: &[String]) -> Option<CorsLayer> {
-    let origins: Vec<HeaderValue> = origins.iter().filter_map(|origin| HeaderValue::try_from(origin).ok()).collect();
-    if origins.is_empty() {
-        return None;
+impl CrossOrigin {
+    pub(crate) fn write(self, headers: &mut HeaderMap) {
+        headers.append(header::VARY, HeaderValue::from_static("origin"));
+        if let Some(origin) = self.allowed {
+            headers.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, origin);
+            headers.insert(header::ACCESS_CONTROL_EXPOSE_HEADERS, HeaderValue::from_static(RESPONSE_HEADERS));
+        }
     }
-    let requests = [
-        header::ACCEPT_LANGUAGE,
-        header::AUTHORIZATION,
-        header::CONTENT_TYPE,
-        header::IF_MATCH,
-        header::IF_NONE_MATCH,
-        HeaderName::from_static("consistency"),
-        HeaderName::from_static("idempotency-key"),
-        HeaderName::from_static("last-event-id"),
-        HeaderName::from_static("max-staleness"),
-        HeaderName::from_static("min-index"),
-        HeaderName::from_static("traceparent"),
-        HeaderName::from_static("x-idempotency-key"),
-    ];
-    let responses = [
-        header::ETAG,
-        header::LOCATION,
-        header::RETRY_AFTER,
-        HeaderName::from_static("idempotent-replayed"),
-        HeaderName::from_static("ratelimit-limit"),
-        HeaderName::from_static("ratelimit-remaining"),
-        HeaderName::from_static("ratelimit-reset"),
-        HeaderName::from_static("x-log-index"),
-        HeaderName::from_static("x-missing-fonts"),
-        HeaderName::from_static("x-node"),
-        HeaderName::from_static("x-replaced-labels"),
-        HeaderName::from_static("x-staleness-ms"),
-        HeaderName::from_static("x-trace-id"),
-        HeaderName::from_static("x-unprintable-orders"),
-    ];
-    let layer = CorsLayer::new()
-        .allow_origin(AllowOrigin::list(origins))
-        .allow_methods([Method::GET, Method::POST, Method::PUT, Method::PATCH, Method::DELETE])
-        .allow_headers(requests)
-        .expose_headers(responses)
-        .max_age(REMEMBERED);
-    Some(layer)
+
+    pub(crate) fn preflight(self) -> Response {
+        let mut response: Response = Response::default();
+        let headers = response.headers_mut();
+        headers.insert(header::ACCESS_CONTROL_ALLOW_METHODS, HeaderValue::from_static("GET,POST,PUT,PATCH,DELETE"));
+        headers.insert(header::ACCESS_CONTROL_ALLOW_HEADERS, HeaderValue::from_static(REQUEST_HEADERS));
+        headers.insert(header::ACCESS_CONTROL_MAX_AGE, HeaderValue::from_static("3600"));
+        self.write(headers);
+        response
+    }
+}
+
+/// Returns the origin of an address, if it is [secure](is_secure_origin) and has no spaces.
+pub fn secure_origin_of(address: &str) -> Option<&str> {
+    let end = address.match_indices(['/', '?', '#']).nth(2).map_or(address.len(), |(at, _)| at);
+    let is_plain = address.len() <= 2_000 && address.bytes().all(|byte| byte.is_ascii_graphic());
+    Some(&address[..end]).filter(|origin| is_plain && is_secure_origin(origin))
 }
 
 /// Whether a text is the origin of pages, as browsers send it.

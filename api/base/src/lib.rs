@@ -13,6 +13,7 @@ pub mod documents;
 pub mod duties;
 pub mod endpoint;
 pub mod forms;
+pub mod hosts;
 mod http_metrics;
 pub mod https;
 pub mod integrators;

@@ -54,9 +54,10 @@ const HEADERS: [(HeaderName, &str); 8] = [
     (VARY, "accept-encoding"),
 ];
 
-/// Those of [`HEADERS`] that browsers ignore unless they show the response as a page. A third of what the
-/// first visit to the console loads would otherwise be headers.
-const OF_PAGES: [HeaderName; 5] = [
+/// Those of [`HEADERS`] that protect nothing in a public file, unless browsers show it as a page. A third of
+/// what the first visit to the console loads would otherwise be headers.
+const OF_PAGES: [HeaderName; 6] = [
+    HeaderName::from_static("cross-origin-resource-policy"),
     CONTENT_SECURITY_POLICY,
     X_FRAME_OPTIONS,
     REFERRER_POLICY,

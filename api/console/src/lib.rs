@@ -8,6 +8,7 @@ use std::sync::LazyLock;
 
 use agora_api_base::{
     access_log::AccessEntry,
+    hosts,
     state::ApiState,
     text_files,
     web::{EmbeddedFile, EmbeddedFiles, by_path, refuse_writing, respond, serve_file},
@@ -53,6 +54,11 @@ fn serve(api: &ApiState, request: &Request) -> Response {
         return texts;
     }
     let path = request.uri().path().strip_prefix("/console/").unwrap_or_default();
+    if matches!(path, "" | "index.html")
+        && let Some(moved) = hosts::to_console(api, request)
+    {
+        return moved;
+    }
     match BY_PATH.get(if path.is_empty() { "index.html" } else { path }) {
         Some((file, tag)) => serve_file(request.headers(), file, tag),
         None => respond(StatusCode::NOT_FOUND, "the console has no such file: open /console/\n".into()),

@@ -16,16 +16,34 @@ use agora_api_base::{
 use http::HeaderValue;
 use serde_json::{Value, json};
 
+use crate::buyers::for_buyers;
+
 /// `document` builds the document. It is a parameter because the document describes all subjects,
 /// and this crate does not know them.
 pub fn endpoints(document: fn() -> Value) -> Vec<Endpoint> {
+    let audience = |name: &str| {
+        let description = "`buyers` selects what a storefront needs: the operations that require no key.";
+        (name == "audience").then(|| json!({"type": "string", "enum": ["buyers"], "description": description}))
+    };
     let handler = move |call| show(call, document);
-    vec![Endpoint::get("/api/v2/openapi.json", Access::Public, "getOpenApi", handler).about("Returns this document.")]
+    vec![
+        Endpoint::get("/api/v2/openapi.json", Access::Public, "getOpenApi", handler)
+            .about("Returns this document.")
+            .reads(&["audience"])
+            .describes(audience),
+    ]
 }
 
 async fn show(call: Call, document: fn() -> Value) -> ApiResult<Reply> {
     static FILE: OnceLock<(EmbeddedFile, HeaderValue)> = OnceLock::new();
-    let (file, tag) = made_once(&FILE, move || prepare_file("openapi.json", document().to_string())).await?;
+    static BUYERS_FILE: OnceLock<(EmbeddedFile, HeaderValue)> = OnceLock::new();
+    let is_for_buyers = call.query()?.read("audience", "buyers", |text| (text == "buyers").then_some(()))?.is_some();
+
+    let make = move || {
+        let shown = if is_for_buyers { for_buyers(document()) } else { document() };
+        prepare_file("openapi.json", shown.to_string())
+    };
+    let (file, tag) = made_once(if is_for_buyers { &BUYERS_FILE } else { &FILE }, make).await?;
     Ok(Reply::file(serve_file(&call.headers, file, tag)))
 }
 

@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 use agora_api_base::{
     access::auth::Principal,
     access_log::AccessEntry,
+    hosts,
     response::reply::write_retry_headers,
     state::ApiState,
     web::{EmbeddedFile, EmbeddedFiles, by_path, refuse_writing, respond, serve_file},
@@ -41,6 +42,9 @@ fn answer(api: &ApiState, request: &Request) -> Response {
         let mut response = respond(problem.code.status(), "too many requests: try again in a moment\n".into());
         write_retry_headers(&problem, response.headers_mut());
         return response;
+    }
+    if let Some(moved) = hosts::to_console(api, request) {
+        return moved;
     }
     let path = match request.uri().path().strip_prefix("/api-docs/") {
         None => "index.html",

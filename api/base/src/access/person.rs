@@ -2,10 +2,11 @@
 
 use agora_actors::ReadView;
 use agora_domain::{
-    AccountId, Uid,
+    AccountId, Document, Uid,
     buyers::{Customer, CustomerAction, CustomerSession, CustomerStatus},
     document::DocumentBody,
     people::{Actor, Session, SessionDocument, SessionStatus, Staff, StaffAction, StaffSettings, StaffStatus},
+    shop::ConsoleSettings,
 };
 
 use crate::{
@@ -106,8 +107,12 @@ impl Person for Customer {
 /// # Errors
 /// 401 when the session has ended.
 pub fn person_of<P: Person>(view: &ReadView, session: Uid) -> ApiResult<(Uid, P)> {
-    let session: P::Session = view.content(session)?.ok_or_else(session_ended)?;
-    let (id, state) = session.into_parts();
+    let session = view.document::<P::Session>(session.into())?.ok_or_else(session_ended)?;
+    if P::AUDIENCE == Audience::Staff && has_console_moved(view, &session)? {
+        return Err(session_ended());
+    }
+
+    let (id, state) = session.read::<P::Session>()?.into_parts();
     // After an outage or a restore, the timer that removes it may be behind.
     if state.expires_at.ms() <= view.state().log_time_ms {
         return Err(session_ended());
@@ -119,6 +124,13 @@ pub fn person_of<P: Person>(view: &ReadView, session: Uid) -> ApiResult<(Uid, P)
         return Err(unauthenticated("the shop requires a second factor: sign in again to set it up"));
     }
     if is_current && person.may_sign_in() { Ok((id, person)) } else { Err(session_ended()) }
+}
+
+/// # Errors
+/// 500 when the settings cannot be read.
+pub fn has_console_moved(view: &ReadView, session: &Document) -> ApiResult<bool> {
+    let settings = view.document::<ConsoleSettings>(ConsoleSettings::KIND.only_id().into())?;
+    Ok(ConsoleSettings::has_moved(settings.as_ref(), session))
 }
 
 /// Returns a refresh token, or `None` for any other text. That of a retired key must be of a

@@ -249,12 +249,15 @@ impl Call {
     }
 
     /// Receives the body like [`Self::body`], and keeps it for the handler.
-    pub(crate) async fn peek_body(&mut self) -> ApiResult<&[u8]> {
+    ///
+    /// # Errors
+    /// The same as [`Self::body`].
+    pub async fn peek_body(&mut self) -> ApiResult<&[u8]> {
         let bytes = self.receive().await?;
         Ok(&self.received.insert(bytes)[..])
     }
 
-    pub(crate) fn replace_body(&mut self, json: String) {
+    pub fn replace_body(&mut self, json: String) {
         self.received = Some(json.into());
     }
 

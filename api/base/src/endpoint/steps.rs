@@ -31,6 +31,7 @@ use crate::{
         revocation,
     },
     access_log::AccessEntry,
+    hosts,
     http_metrics::RouteMetrics,
     request::{headers, language::request_language},
     response::{
@@ -83,6 +84,11 @@ pub async fn unknown_path(api: ApiState, request: Request) -> Response {
 /// Responds to a request that matches no endpoint. It also needs a valid key, so that clients without
 /// one cannot find out which paths exist.
 async fn nowhere(api: ApiState, request: Request, problem: Box<Problem>) -> Response {
+    let cross_origin = match hosts::cross_origin(&api, request.headers(), false) {
+        Some(cross_origin) if request.method() == Method::OPTIONS => return cross_origin.preflight(),
+        other => other,
+    };
+
     let started = Instant::now();
     let mut entry = AccessEntry::begin(&api, "unmatched", &request);
     let (parts, _) = request.into_parts();
@@ -93,7 +99,10 @@ async fn nowhere(api: ApiState, request: Request, problem: Box<Problem>) -> Resp
         Err(refused) => refused,
     };
     entry.code = Some(problem.code);
-    let response = finish(&api, Err(problem), parts.uri.path(), trace, &request_language(&api, &parts.headers));
+    let mut response = finish(&api, Err(problem), parts.uri.path(), trace, &request_language(&api, &parts.headers));
+    if let Some(cross_origin) = cross_origin {
+        cross_origin.write(response.headers_mut());
+    }
     entry.end(response.status());
     api.metrics.unmatched.observe(response.status(), started.elapsed());
     response
@@ -108,6 +117,8 @@ async fn answer(api: ApiState, measured: Arc<MeasuredEndpoint>, request: Request
     let language = request_language(&api, &parts.headers);
     let uri = parts.uri.clone();
     let is_packed = endpoint.is_packed && crate::web::accepts_gzip(&parts.headers);
+    let is_public = matches!(endpoint.access, Access::Visitor | Access::Public) && endpoint.method == Method::GET;
+    let cross_origin = hosts::cross_origin(&api, &parts.headers, is_public);
     let admitted = admitted(&api, endpoint, &parts).await;
     let allowance = admitted.as_ref().ok().and_then(|(_, allowance)| *allowance);
     let result = match admitted {
@@ -120,6 +131,9 @@ async fn answer(api: ApiState, measured: Arc<MeasuredEndpoint>, request: Request
     entry.code = result.as_ref().err().map(|problem| problem.code);
     let is_early = result.as_ref().is_err_and(|problem| is_too_early(problem));
     let mut response = finish(&api, result, uri.path(), trace, &language);
+    if let Some(cross_origin) = cross_origin {
+        cross_origin.write(response.headers_mut());
+    }
     if let Some(allowance) = allowance {
         allowance.write(response.headers_mut());
     }

@@ -30,7 +30,7 @@ use crate::{
         inputs::{GivenCurrency, GivenSpan, GivenZone, Label, Omittable},
     },
     response::{
-        problem::{ApiResult, Code, Problem},
+        problem::{ApiResult, Code, FieldError, Problem},
         text::Text,
     },
 };
@@ -44,6 +44,15 @@ pub fn endpoints() -> Vec<Endpoint> {
         let given: SettingsPatch = parse(&call.body().await?)?;
         if given.public_url.0.is_some() {
             check_may_set_public_url(&call)?;
+        }
+        if let Some(Some(url)) = &given.public_url.0
+            && call.api.shop.rules()?.web.console.is_at(url.trim_end_matches('/'))
+        {
+            return Err(Problem::invalid(FieldError::body(
+                "/public_url",
+                "INVALID",
+                "must not be the host of console_url",
+            )));
         }
         let mut named = given.further_languages.0.clone().flatten().unwrap_or_default();
         named.extend(given.language.0.flatten());

@@ -22,6 +22,7 @@ pub mod passwords;
 pub mod privacy;
 mod report_scopes;
 mod second_factor;
+mod session_hosts;
 mod session_steps;
 mod sessions;
 mod sign_in;
@@ -98,6 +99,7 @@ fn endpoints() -> Vec<Endpoint> {
     ]
     .into_iter()
     .flatten()
+    .map(session_hosts::wrap)
     .map(access_counts::counted)
     .collect()
 }

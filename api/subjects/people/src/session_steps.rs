@@ -42,6 +42,7 @@ use serde_json::json;
 
 use crate::{
     passwords::Passwords,
+    session_hosts::{HostCookies, TokenSession},
     wrong_passwords::{KNOWN_FOR, PasswordAttempt, PasswordSource, WrongPasswords},
 };
 
@@ -92,6 +93,15 @@ pub struct AccessTokenView {
     access_token: String,
     /// Seconds for which the token is valid.
     expires_in: u64,
+    #[serde(skip)]
+    pub refresh_token: Option<String>,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SessionProof {
+    /// That of the latest sign-in or refresh, for a session that began with `"session": "token"`.
+    refresh_token: Option<String>,
 }
 
 impl Credentials {
@@ -234,10 +244,17 @@ async fn continued<P: DescribedPerson>(
     let browser = call.api.tokens.browser_text(account, document.id.0, call.api.shop.wall_s() + KNOWN_FOR.as_secs());
     let name = browser_cookie(P::AUDIENCE);
     let browser = named_cookie(call, (name, cookie_place(P::AUDIENCE).1), &browser, KNOWN_FOR.as_secs().cast_signed());
-    let token = AccessTokenView { access_token: keys.access_text(access), expires_in: ACCESS_TOKEN_S };
+
+    let is_in_body = call.extensions.get::<TokenSession>().is_some();
+    let refresh_token = is_in_body.then(|| keys.refresh_text(refresh));
+    let token = AccessTokenView { access_token: keys.access_text(access), expires_in: ACCESS_TOKEN_S, refresh_token };
     let body = person.describe(id, call, &view, token, addition)?;
-    let cookie = cookie(call, P::AUDIENCE, &keys.refresh_text(refresh), SESSION_MS / 1_000);
-    Ok(Reply::json(success, &body).written(written.index, false).cookie(cookie).cookie(browser))
+
+    let mut reply = Reply::json(success, &body).written(written.index, false);
+    if !is_in_body {
+        reply = reply.cookie(cookie(call, P::AUDIENCE, &keys.refresh_text(refresh), SESSION_MS / 1_000));
+    }
+    Ok(reply.cookie(browser))
 }
 
 /// Returns the name and the path of the cookie. One browser can have both.
@@ -262,21 +279,36 @@ fn cookie(call: &Call, audience: Audience, token: &str, max_age_s: i64) -> Strin
 }
 
 pub fn named_cookie(call: &Call, (name, path): (&str, &str), token: &str, max_age_s: i64) -> String {
+    if call.extensions.get::<HostCookies>().is_some() {
+        return format!("__Host-{name}={token}; Path=/; Max-Age={max_age_s}; HttpOnly; SameSite=Strict; Secure");
+    }
+
     let is_https = call.headers.get("x-forwarded-proto").is_some_and(|scheme| scheme == "https");
     let secure = if is_https { "; Secure" } else { "" };
     format!("{name}={token}; Path={path}; Max-Age={max_age_s}; HttpOnly; SameSite=Strict{secure}")
 }
 
 pub fn cookie_value<'a>(call: &'a Call, name: &str) -> Option<&'a str> {
+    let prefix = if call.extensions.get::<HostCookies>().is_some() { "__Host-" } else { "" };
     let cookies = call.headers.get_all(COOKIE).iter().filter_map(|value| value.to_str().ok());
-    cookies.flat_map(|value| value.split(';')).find_map(|cookie| cookie.trim().strip_prefix(name)?.strip_prefix('='))
+    cookies
+        .flat_map(|value| value.split(';'))
+        .find_map(|cookie| cookie.trim().strip_prefix(prefix)?.strip_prefix(name)?.strip_prefix('='))
 }
 
-/// Returns the session in the cookie. The body must be JSON, which a form of another site cannot
-/// send.
+/// Returns the session in the body or in the cookie. The body must be JSON, which a form of another
+/// site cannot send.
 async fn refresh_token(call: &mut Call, audience: Audience) -> ApiResult<RefreshToken> {
-    let Nothing {} = parse::<Nothing>(&call.body().await?)?;
-    let text = cookie_value(call, cookie_place(audience).0);
+    let body = call.body().await?;
+    let given = match audience {
+        Audience::Staff => parse::<Nothing>(&body).map(|_| None)?,
+        Audience::Customers => parse::<SessionProof>(&body)?.refresh_token,
+    };
+    if given.is_some() {
+        call.extensions.insert(TokenSession);
+    }
+
+    let text = given.as_deref().or(cookie_value(call, cookie_place(audience).0));
     let token = read_refresh_token(&call.api, audience, text.unwrap_or_default())?;
     token.ok_or_else(|| unauthenticated("there is no session: sign in"))
 }

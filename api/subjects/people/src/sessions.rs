@@ -2,7 +2,7 @@
 
 use agora_actors::ReadView;
 use agora_api_base::{
-    access::auth::Access,
+    access::{auth::Access, person::has_console_moved},
     documents::{self, DocumentView},
     endpoint::{Call, Endpoint},
     request::{headers::Reading, query::Query},
@@ -63,6 +63,7 @@ impl SessionView {
         let staff = view.document(session.staff_id)?;
         let staff: Option<Staff> = staff.map(|staff| staff.read()).transpose()?;
         let end = staff.and_then(|staff| session.end(&staff));
+        let end = end.or(has_console_moved(view, document)?.then_some(SessionEnd::AllEnded));
         let status = if end.is_some() { SessionStatus::Revoked } else { session.status };
         Ok(Self {
             document: DocumentView::with(Session { status, ..session }, document, document.index),

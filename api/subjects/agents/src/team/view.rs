@@ -97,7 +97,9 @@ impl AgentView {
             }
         }
         let origin = settings_in(rows, &call.api.shop)?.public_url.unwrap_or_default();
-        let invite_link = agent.is_active().then(|| format!("{origin}/?invite={}", agent.invite_code));
+        let rules = call.api.shop.rules()?;
+        let invite_link =
+            agent.is_active().then(|| rules.web.address(&origin, &format!("/?invite={}", agent.invite_code)));
         Ok(Self { stored: DocumentView::with(agent, document, index), invite_link, relations: None })
     }
 

@@ -10,6 +10,7 @@ use agora_api_base::{
     access::auth::Access,
     config::ApiConfig,
     endpoint::{Call, Endpoint},
+    hosts::is_console_host,
     parts::Part,
     response::{
         problem::{ApiResult, Success},
@@ -99,7 +100,8 @@ fn domains(api: &ApiState) -> &[String] {
 async fn read(call: Call) -> ApiResult<Reply> {
     let url = public_origin(&call.api)?;
     let is_from_outside = || call.requester().address.is_some_and(|address| !is_of_this_host(address));
-    let is_witness = url.is_some() && web::shop_address(&call.headers) == url && is_from_outside();
+    let is_at_shop = web::shop_address(&call.headers) == url || is_console_host(&call.api, &call.headers);
+    let is_witness = url.is_some() && is_at_shop && is_from_outside();
 
     let found = match url.as_deref().and_then(|url| Url::parse(url).ok()) {
         Some(origin) => check(&call.api, &origin, is_witness).await?,

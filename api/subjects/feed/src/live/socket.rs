@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use agora_api_base::{
     endpoint::Call,
+    hosts::cross_origin,
     response::{
         problem::{ApiResult, Code, FieldError, Problem},
         reply::Reply,
@@ -54,7 +55,8 @@ const SIGNED_OUT: u16 = 4_401;
 /// 400 if it is none, 403 if it comes from the page of another site.
 pub async fn handshake(call: &mut Call) -> ApiResult<WebSocketUpgrade> {
     if !is_own_page(call) {
-        let detail = "the origin of the page is neither the request's host nor in http.cors_origins";
+        let detail =
+            "the origin of the page is neither the request's host nor in http.cors_origins or /config/front-end";
         return Err(Problem::new(Code::Forbidden, detail));
     }
     let (mut parts, ()) = http::Request::new(()).into_parts();
@@ -70,11 +72,11 @@ pub async fn handshake(call: &mut Call) -> ApiResult<WebSocketUpgrade> {
 
 /// Browsers do not apply CORS to sockets. Ports are not compared, because proxies often omit them.
 fn is_own_page(call: &Call) -> bool {
-    let Some(origin) = call.headers.get(ORIGIN) else { return true };
     let host = |name: HeaderName| -> Option<String> {
         Some(call.headers.get(name)?.to_str().ok()?.parse::<Uri>().ok()?.host()?.to_ascii_lowercase())
     };
-    call.api.config.cors_origins.iter().any(|allowed| allowed.as_bytes() == origin.as_bytes())
+    !call.headers.contains_key(ORIGIN)
+        || cross_origin(&call.api, &call.headers, false).is_some_and(|page| page.allowed.is_some())
         || host(ORIGIN).is_some_and(|page| Some(page) == host(HOST))
 }
 

@@ -53,9 +53,9 @@ pub(super) fn page(letter: &Letter, subject: &str, wording: &Wording<'_>) -> Str
     let foot = html! {
         tr { td class="dim" style={ (FONT) (DIM) (BREAKS) "padding:16px 4px 0;" } {
             (letter.footer)
-            @if let Some(url) = &shop.public_url {
+            @if let Some(url) = shop.home() {
                 br;
-                a class="dim" href=(url) style="color:#56534b;" { (url.rsplit('/').next().unwrap_or_default()) }
+                a class="dim" href=(url) style="color:#56534b;" { (url.split('/').nth(2).unwrap_or_default()) }
             }
             @for (at, (title, url)) in letter.legal_links.iter().enumerate() {
                 @if at == 0 { br; } @else { " · " }

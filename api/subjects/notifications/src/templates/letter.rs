@@ -99,7 +99,10 @@ impl Letter {
             blocks.push(LetterBlock::Link { label: wording.word("fallback").to_owned(), url });
         }
         if let (Some(start), Some(path)) = (&wording.shop.public_url, &facts.stop_link) {
-            blocks.push(LetterBlock::Link { label: wording.word("stop").to_owned(), url: format!("{start}{path}") });
+            blocks.push(LetterBlock::Link {
+                label: wording.word("stop").to_owned(),
+                url: wording.shop.web.address(start, path),
+            });
         }
         blocks.extend(facts.legal_texts.iter().map(|(title, text)| LetterBlock::Legal(title.clone(), text.clone())));
         let footer = match scene.audience() {
@@ -145,7 +148,12 @@ fn legal_links(wording: &Wording<'_>) -> Vec<(String, String)> {
     let Some(start) = &shop.public_url else { return Vec::new() };
     let pages = shop.legal_pages.iter();
     pages
-        .map(|page| (page.title_in(language).to_owned(), format!("{start}{}?lang={}", page.path(), language.code())))
+        .map(|page| {
+            (
+                page.title_in(language).to_owned(),
+                shop.web.address(start, &format!("{}?lang={}", page.path(), language.code())),
+            )
+        })
         .collect()
 }
 

@@ -136,7 +136,7 @@ pub(super) fn render_template(
     let subject = shortened(&one_line(&wording.filled(&template.subject)), SUBJECT_CHARS_MAX);
     let (text, html) = if template.medium == Medium::Email {
         let letter = Letter::new(template.scene, &template.body, &wording);
-        (letter.text(shop.public_url.as_deref()), Some(html::page(&letter, &subject, &wording)))
+        (letter.text(shop.home()), Some(html::page(&letter, &subject, &wording)))
     } else {
         (wording.filled_lines(&template.body), None)
     };

@@ -44,6 +44,7 @@ fn shop() -> SendingShop {
     SendingShop {
         colours: LookColours::default(),
         logo: None,
+        web: std::sync::Arc::default(),
         languages: install().clone(),
         sends_through_aliyun: false,
         name: "Tom & Ann's".to_owned(),

@@ -17,7 +17,7 @@ use agora_domain::{
     media::MediaFile,
     messages::{ChannelService, Medium},
     pricing::TradeSettings,
-    shop::ShopLanguage,
+    shop::{ShopLanguage, WebRules},
 };
 use agora_language::{AmountFormat, Language, Languages, SymbolPlace};
 
@@ -33,6 +33,7 @@ const ITEMS_CHARS_MAX: usize = 120;
 pub(super) struct SendingShop {
     pub name: String,
     pub public_url: Option<String>,
+    pub web: Arc<WebRules>,
     pub currency: Option<Currency>,
     pub country: String,
     pub zone: ShopZone,
@@ -45,6 +46,10 @@ pub(super) struct SendingShop {
 }
 
 impl SendingShop {
+    pub fn home(&self) -> Option<&str> {
+        self.web.front_end.links.get("home").or(self.public_url.as_ref()).map(|url| url.trim_end_matches('/'))
+    }
+
     pub fn read(api: &ApiState, view: &ReadView) -> ApiResult<Self> {
         let settings = settings_in(view, &api.shop)?;
         let country = view.content::<TradeSettings>(TradeSettings::KIND.only_id())?.unwrap_or_default().country;
@@ -59,6 +64,7 @@ impl SendingShop {
             logo: logo.map(|document| document.read::<MediaFile>()).transpose()?,
             name: settings.name.unwrap_or_default(),
             public_url: settings.public_url,
+            web: Arc::clone(&api.shop.rules()?.web),
             currency: settings.currency,
             zone: ShopZone::named(settings.time_zone.as_deref()),
             legal_pages: view.legal_pages()?,
@@ -107,10 +113,10 @@ impl Wording<'_> {
         self.shop.zone.written(time_ms, &format!("{pattern} %Z"))
     }
 
-    /// Returns the main link. It never leaves the shop's address.
+    /// Returns the main link. It never leaves the shop's addresses.
     pub fn link(&self) -> Option<String> {
         let path = self.facts.link.as_ref().filter(|path| path.starts_with('/'))?;
-        Some(format!("{}{}", self.shop.public_url.as_ref()?, one_line(path).replace(' ', "%20")))
+        Some(self.shop.web.address(self.shop.public_url.as_ref()?, &one_line(path).replace(' ', "%20")))
     }
 
     /// Returns the value of a variable, which is empty if the message has no such fact.

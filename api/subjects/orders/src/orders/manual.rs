@@ -259,5 +259,6 @@ fn url_for_staff(call: &Call, view: &ReadView, order: &Order) -> ApiResult<Optio
     let may_copy = !has_hidden_code(call, &codes_of(order))?;
 
     let start = settings_in(view, &call.api.shop)?.public_url.unwrap_or_default();
-    Ok(token.filter(|_| may_copy).map(|token| format!("{start}/o/{}#{token}", id.number())))
+    let rules = call.api.shop.rules()?;
+    Ok(token.filter(|_| may_copy).map(|token| rules.web.address(&start, &format!("/o/{}#{token}", id.number()))))
 }

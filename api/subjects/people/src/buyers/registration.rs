@@ -39,8 +39,8 @@ use crate::{
     mails::{Mails, action_on, busy_account},
     passwords::Passwords,
     session_steps::{
-        AccessTokenView, Credentials, DescribedPerson, PasswordChange, begin, change_password, confirm_customer,
-        refresh, salted_hash, sign_out, sign_out_everywhere,
+        AccessTokenView, Credentials, DescribedPerson, PasswordChange, SessionProof, begin, change_password,
+        confirm_customer, refresh, salted_hash, sign_out, sign_out_everywhere,
     },
 };
 
@@ -55,20 +55,20 @@ pub fn endpoints() -> Vec<Endpoint> {
             .body::<Credentials>()
             .returns::<SignedInCustomerView>(),
         Endpoint::sign_in("/api/v2/auth/customer/refresh", "refreshCustomerSession", refresh::<Customer>)
-            .about("Returns a new access token for the customer's session in the cookie.")
-            .body::<Nothing>()
+            .about("Returns a new access token for the customer's session in the cookie or in the body.")
+            .body::<SessionProof>()
             .returns::<SignedInCustomerView>(),
         Endpoint::sign_in("/api/v2/auth/customer/logout", "signOutCustomer", sign_out::<Customer>)
-            .about("Ends the customer's session in the cookie.")
-            .body::<Nothing>()
+            .about("Ends the customer's session in the cookie or in the body.")
+            .body::<SessionProof>()
             .returns::<Nothing>(),
         Endpoint::sign_in(
             "/api/v2/auth/customer/logout-all",
             "signOutCustomerEverywhere",
             sign_out_everywhere::<Customer>,
         )
-        .about("Ends all sessions of the customer whose session is in the cookie.")
-        .body::<Nothing>()
+        .about("Ends all sessions of the customer whose session is in the cookie or in the body.")
+        .body::<SessionProof>()
         .returns::<Nothing>(),
         Endpoint::write(
             Method::POST,
@@ -111,6 +111,9 @@ struct FirstPassword {
 pub struct SignedInCustomerView {
     #[serde(flatten)]
     token: AccessTokenView,
+    /// Only with `"session": "token"`. It gets the next tokens once, within 30 days.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    refresh_token: Option<String>,
     customer: ProfileView,
     /// Only after a sign-in by SMS or WeChat with an `invite_code`. After `TRY_LATER`, keep the
     /// code and send it to `POST /me/referrer` in a minute.
@@ -130,7 +133,8 @@ impl DescribedPerson for Customer {
         token: AccessTokenView,
         invitation: Self::Addition,
     ) -> ApiResult<Self::View> {
-        Ok(SignedInCustomerView { token, customer: ProfileView::new(call, view, self)?, invitation })
+        let refresh_token = token.refresh_token.clone();
+        Ok(SignedInCustomerView { token, refresh_token, customer: ProfileView::new(call, view, self)?, invitation })
     }
 }
 

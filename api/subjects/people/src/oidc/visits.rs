@@ -14,6 +14,7 @@ use agora_api_base::{
     },
     documents::{find, path_id},
     endpoint::{Call, Endpoint},
+    hosts::console_url,
     request::body::parse,
     response::{
         problem::{ApiResult, Code, Details, FieldError, Problem, Success},
@@ -108,7 +109,8 @@ struct OidcCallback {
 }
 
 fn redirect_uri(call: &Call, view: &ReadView) -> ApiResult<Option<String>> {
-    Ok(settings_in(view, &call.api.shop)?.public_url.map(|origin| format!("{origin}/console/")))
+    let origin = console_url(&call.api).or(settings_in(view, &call.api.shop)?.public_url);
+    Ok(origin.map(|origin| format!("{origin}/console/")))
 }
 
 /// Some browsers withhold strict cookies from a page to which another site has led.
