@@ -5,6 +5,7 @@ import { t } from '../../console/lib/i18n.js';
 import { html, useEffect, useRef, useState } from '../../console/lib/ui.js';
 import { addLine, cart, prepareToAdd } from './cart.js';
 import { Failure, Notice, link, starter, useAction } from './page.js';
+import { reportAdded } from './shop-events.js';
 
 /** Outlives the form, which is rebuilt for each variant. */
 let latestQuantity = 1;
@@ -29,6 +30,7 @@ function AddToCart({ sku, most }) {
     before.current ??= await prepareToAdd(sku);
     const wanted = before.current + quantity;
     await addLine(sku, Math.min(wanted, max));
+    reportAdded(cart.value.lines, sku, Math.min(wanted, max) - (wanted - quantity));
     setOutcome(
       wanted > max
         ? { tone: 'warn', text: t('Your cart has {n}, the most you can order.', { n: max }) }

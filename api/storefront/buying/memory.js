@@ -37,6 +37,12 @@ export const memory = {
   pendingCheckout: slot(sessionStorage, 'checkout'),
   /** The response to a checkout, and the time until which the page of the order may take it. */
   placedOrder: slot(sessionStorage, 'placed'),
+  /** The visitor's choice about each of the merchant's scripts, and the time until which it counts. */
+  consent: slot(localStorage, 'consent'),
+  /** Whether any of them ran on the latest page that has some. */
+  hasScripts: slot(localStorage, 'has-scripts'),
+  /** The purchase that `/checkout/thanks` has yet to report to them. */
+  purchase: slot(sessionStorage, 'purchase'),
   /** An agent's withdrawal, delivery or restock whose outcome is unknown, with its key. */
   unsettled: slot(sessionStorage, 'unsettled'),
 };

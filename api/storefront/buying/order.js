@@ -5,7 +5,7 @@ import { deadline, money, time } from '../../console/lib/format.js';
 import { kindsFor, unitsOf } from '../../console/lib/fulfilment.js';
 import { t } from '../../console/lib/i18n.js';
 import { hasOpenCase, hasRecipient, shortNumber, wholeShipment } from '../../console/lib/orders.js';
-import { html, useEffect, useRef, useState } from '../../console/lib/ui.js';
+import { html, useEffect, useLayoutEffect, useRef, useState } from '../../console/lib/ui.js';
 import { Address, AddressEditor, addressIn } from './address.js';
 import { send } from './api.js';
 import { Items, Totals } from './bill.js';
@@ -19,6 +19,7 @@ import { Parcels, TrackingNo } from './parcels.js';
 import { Due } from './pay.js';
 import { lateTransferText, paymentMethod } from './payment.js';
 import { AccountRequest, Refunds } from './refunds.js';
+import { reportPurchase } from './shop-events.js';
 import { OrderWithdrawal, WithdrawalNotice, WithdrawalPeriod } from './withdrawal.js';
 
 /** A notice about another order of the same purchase. @param {{ no: string, label: string, text: (string | false)[] }} props */
@@ -69,6 +70,7 @@ function refundText({ refund_due, payment_status, payment_provider, history }) {
 /** @param {{ first: any, bank: string, transfers?: string, cash?: string, methods: string, regions: string, country: string, destinations: string, billing?: string }} props */
 function Order({ first, bank, transfers, cash, methods, regions, country, destinations, billing }) {
   const { order, reload, reloadAll, catchUp, isLive } = useLiveOrder(first);
+  useLayoutEffect(() => reportPurchase(order), [order]);
   const { isBusy, problem, on } = useAction();
   /** What could be returned when the form was opened. */
   const [requesting, setRequesting] = useState(null);

@@ -33,12 +33,15 @@ pub enum BuyingPage {
     Account,
     Agent,
     Withdrawal,
+    /// Reports a purchase to the merchant's scripts, which must not run on the page of the order.
+    Thanks,
 }
 
 pub fn page(visit: &Visit, which: BuyingPage, rows: &StoreRows) -> ApiResult<(PageHead, Markup)> {
     let (module, title) = match which {
         BuyingPage::Cart => ("cart-page", visit.say("Cart")),
         BuyingPage::Checkout => ("checkout", visit.say("Checkout")),
+        BuyingPage::Thanks => ("thanks", visit.say("Your order")),
         BuyingPage::Order => ("order", visit.say("Your order")),
         BuyingPage::Account => ("account", visit.say("Your account")),
         BuyingPage::Agent => ("agent", visit.say("Agent portal")),

@@ -90,6 +90,8 @@ pub struct PageHead {
     pub style_sheet: Option<&'static str>,
     /// Whether `shop.js` requests the page again with the token of a customer.
     pub has_member_prices: bool,
+    /// Loads the merchant's scripts.
+    pub scripts: Option<Markup>,
 }
 
 impl PageHead {
@@ -107,6 +109,7 @@ impl PageHead {
             news: String::new(),
             style_sheet: None,
             has_member_prices: false,
+            scripts: None,
         }
     }
 }
@@ -206,6 +209,7 @@ fn meta(visit: &Visit, shop: &ShopFrame, head: &PageHead) -> Markup {
                 link rel="stylesheet" href=(look.theme);
             }
             script type="module" src=(assets::address("shop.js")) {}
+            @if let Some(loader) = &head.scripts { (loader) }
             @if let Some(subject) = &head.subject {
                 script type="application/ld+json" { (PreEscaped(json_in_html(subject))) }
             }

@@ -20,6 +20,7 @@
 //! | [`json`] | the same catalogue for other front ends, at `/api/v2/storefront` |
 //! | [`gate`], [`checklist`] | a shop that is not open, and what it needs before it opens |
 //! | [`root_files`] | the files that verify the domain |
+//! | [`scripts`], [`hosts`] | the merchant's scripts and CSS; the hosts of the console and of another front end |
 //! | [`assets`] | style sheets, scripts, typeface |
 
 mod assets;
@@ -30,6 +31,7 @@ mod filters;
 mod finding;
 mod gate;
 mod home;
+mod hosts;
 mod json;
 mod language;
 mod layout;
@@ -51,6 +53,7 @@ mod product;
 mod product_facts;
 mod root_files;
 mod rows;
+mod scripts;
 mod shop_words;
 mod sitemap;
 mod status;
@@ -66,6 +69,7 @@ use agora_api_base::{
     access::{auth::Principal, identity::identify, shop_pass::may_enter},
     access_log::AccessEntry,
     endpoint::unknown_path,
+    hosts::to_storefront,
     long_work::WorkTurn,
     request::query::SEARCH_CHARS_MAX,
     response::{
@@ -111,7 +115,16 @@ use self::{
 
 pub const SUBJECT: Subject = Subject {
     kinds: KINDS,
-    endpoints: || [(json::SUBJECT.endpoints)(), preview::endpoints(make_requested), root_files::endpoints()].concat(),
+    endpoints: || {
+        [
+            (json::SUBJECT.endpoints)(),
+            preview::endpoints(make_requested),
+            root_files::endpoints(),
+            scripts::routes::endpoints(),
+            hosts::endpoints(),
+        ]
+        .concat()
+    },
     ..json::SUBJECT
 };
 
@@ -142,7 +155,7 @@ enum StorePage {
 /// Longer paths that no route has are counted under this template, too.
 const ANY_PAGE: &str = "/{page}";
 /// Path templates of the storefront. The metrics count requests under them.
-const PAGES: [(&str, StorePage); 17] = [
+const PAGES: [(&str, StorePage); 18] = [
     ("/", StorePage::Home),
     ("/c/{category}", StorePage::Category),
     ("/p/{slug}", StorePage::Product),
@@ -150,6 +163,7 @@ const PAGES: [(&str, StorePage); 17] = [
     ("/pages/{slug}", StorePage::Written),
     ("/cart", StorePage::Buying(BuyingPage::Cart)),
     ("/checkout", StorePage::Buying(BuyingPage::Checkout)),
+    ("/checkout/thanks", StorePage::Buying(BuyingPage::Thanks)),
     ("/o/{order_no}", StorePage::Buying(BuyingPage::Order)),
     ("/account", StorePage::Buying(BuyingPage::Account)),
     ("/agent", StorePage::Buying(BuyingPage::Agent)),
@@ -163,6 +177,11 @@ const PAGES: [(&str, StorePage); 17] = [
 ];
 
 impl StorePage {
+    /// The other pages have personal data, or a token in their address.
+    fn has_scripts(self) -> bool {
+        self.has_prices() || matches!(self, Self::Written | Self::Buying(BuyingPage::Cart | BuyingPage::Thanks))
+    }
+
     fn has_prices(self) -> bool {
         matches!(self, Self::Home | Self::Category | Self::Product | Self::Search)
     }
@@ -266,8 +285,15 @@ async fn answer(api: &ApiState, kind: StorePage, request: Request) -> Response {
     {
         return refusal;
     }
+    // The console's preview of a look needs the built-in files.
+    let is_built_in_file = kind == StorePage::Asset && !accepts_page(&request);
+    if !is_built_in_file && let Some(moved) = to_storefront(api, &request) {
+        return moved;
+    }
     if kind == StorePage::Asset {
-        let file = text_files::serve(api, &request).unwrap_or_else(|| assets::serve(&request));
+        let file = text_files::serve(api, &request)
+            .or_else(|| scripts::serve(api, &request))
+            .unwrap_or_else(|| assets::serve(&request));
         if file.status() != StatusCode::NOT_FOUND || !accepts_page(&request) {
             return file;
         }
@@ -285,6 +311,9 @@ async fn answer(api: &ApiState, kind: StorePage, request: Request) -> Response {
     let offered = api.shop.rules().map(|rules| rules.languages.clone()).unwrap_or_default();
     let mut visit = Visit::new(parts, offered, api.languages());
     visit.cdn = cdn::origin(api);
+    if kind.has_scripts() {
+        visit.scripts = scripts::active(api, &visit.headers);
+    }
     if kind == StorePage::Robots {
         let is_closed = api.shop.rules().is_ok_and(|rules| !rules.opening.is_open());
         let robots = if is_closed { gate::CLOSED_ROBOTS.to_owned() } else { sitemap::robots(&visit) };
@@ -433,6 +462,7 @@ fn make(api: &ApiState, kind: StorePage, name: &str, visit: &Visit, rows: &Store
     }
     Ok(match shown {
         Shown::Page(status, mut head, main) => {
+            head.scripts = scripts::loader(visit, rows)?;
             head.has_member_prices = kind.has_prices() && rows.offers.has_member_prices;
             let main = match kind {
                 StorePage::Buying(_) => {
@@ -577,6 +607,7 @@ fn respond(visit: &Visit, status: StatusCode, page: String) -> Response {
     let mut response = cached(web::serve_text(&visit.headers, status, "text/html; charset=utf-8", page));
     let headers = response.headers_mut();
     headers.insert(CONTENT_SECURITY_POLICY, web::storefront_policy(visit.cdn.as_deref(), visit.path() == "/agent"));
+    scripts::widen_policy(visit, headers);
     headers.insert(CONTENT_LANGUAGE, HeaderValue::from_str(visit.language.tag()).expect("a tag is ASCII"));
     headers.insert(VARY, HeaderValue::from_static("accept-encoding, accept-language, authorization, cookie"));
     if let Some(cookie) = visit.new_cookie().and_then(|cookie| HeaderValue::try_from(cookie).ok()) {

@@ -10,7 +10,10 @@ use std::{
 };
 
 use agora_api_base::{request::query::Query, response::time::ShopZone, web::shop_address};
-use agora_domain::shop::{OfferedLanguages, ShopLanguage, WebLink};
+use agora_domain::{
+    Uid,
+    shop::{OfferedLanguages, ShopLanguage, ShopScript, WebLink},
+};
 use agora_language::{AmountFormat, Language, Languages, TextArea, TextValues};
 use http::{HeaderMap, Uri, request::Parts};
 
@@ -43,6 +46,8 @@ pub struct Visit {
     pub words: OnceLock<Arc<ShopWords>>,
     /// `None` in a preview, because the console's policy allows no other host.
     pub cdn: Option<Arc<str>>,
+    /// The merchant's scripts, if this page may have them. A preview in the console has none.
+    pub scripts: Vec<(Uid, Arc<ShopScript>)>,
     /// Whether the address names the language.
     is_language_given: bool,
     /// Scheme and host, such as `https://shop.example`. Empty if the client did not send a valid
@@ -66,6 +71,7 @@ impl Visit {
             languages,
             words: OnceLock::new(),
             cdn: None,
+            scripts: Vec::new(),
             offered,
             is_language_given: given.is_some(),
             origin: shop_address(&parts.headers).unwrap_or_default(),
