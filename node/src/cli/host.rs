@@ -23,7 +23,7 @@ pub struct InstallArgs {
 #[derive(Debug, Args)]
 pub struct HostArgs {
     /// Serve buyers under these names on ports 80 and 443; links use the first. Orders a certificate
-    /// from Let's Encrypt, whose terms you thereby accept
+    /// from Let's Encrypt, whose terms you thereby accept. Themes and scripts need one more name, for the console
     #[arg(long = "domain", value_name = "NAME,…", value_delimiter = ',', value_parser = domain)]
     pub domains: Vec<Url>,
     /// Do not check that the names lead here, which a host behind a router or balancer may not see

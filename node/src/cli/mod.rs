@@ -288,6 +288,9 @@ pub struct DevArgs {
     /// Delete the cluster in the data directory and start with a new one
     #[arg(long)]
     pub fresh: bool,
+    /// Move the console to the host `localhost`, which themes and scripts need. It then stays there
+    #[arg(long)]
+    pub console_host: bool,
     /// Print one line of JSON when ready, and nothing else
     #[arg(long)]
     pub json: bool,

@@ -19,6 +19,7 @@ mod payments;
 mod rules;
 mod sales;
 mod visitors;
+pub mod web;
 
 use std::{
     collections::BTreeMap,
@@ -161,6 +162,7 @@ async fn create_today(
         goods::translate(&own, translations).await?;
         goods::set_costs(&own, skus).await?;
         look::create(&own, categories).await?;
+        web::create(&own).await?;
         office::create(&own, customers, skus).await
     };
     let ((), (), team) =

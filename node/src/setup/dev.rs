@@ -87,6 +87,9 @@ async fn serve(
     let admin = Client::new(endpoints.clone(), Some(config.admin_key.reveal()), fleet::READY_TIMEOUT)?;
     upgrade::finish_after_start(&admin).await.context("cannot finish the upgrade of this directory")?;
     let demo = demo::load(dir, endpoints, config.shop_key.reveal()).await?;
+    if args.console_host {
+        demo::web::move_console(&places[0].http, config.shop_key.reveal()).await?;
+    }
     let pids = fleet.pids();
     let text =
         if args.json { announcement(places, &pids, config, &demo, dir) } else { welcome(places, &pids, config, &demo) };
@@ -325,7 +328,14 @@ mod tests {
     use super::*;
 
     fn args(dir: &Path) -> DevArgs {
-        DevArgs { nodes: None, http_port: None, data_dir: dir.to_owned(), fresh: false, json: false }
+        DevArgs {
+            nodes: None,
+            http_port: None,
+            data_dir: dir.to_owned(),
+            fresh: false,
+            console_host: false,
+            json: false,
+        }
     }
 
     #[test]

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use agora_api::responses::UpgradeView;
 use agora_client::Client;
+use agora_domain::shop::ConsoleSettings;
 use anyhow::bail;
 use serde_json::json;
 use tokio::time::{Instant, sleep};
@@ -18,6 +19,7 @@ use crate::{
 };
 
 const CERTIFICATE: &str = "/api/v2/cluster/certificate";
+const CONSOLE: &str = "/api/v2/config/console";
 const SETTINGS: &str = "/api/v2/settings";
 /// Longer than a node waits for the authority's validation and signature.
 const ORDER_TIMEOUT: Duration = Duration::from_secs(420);
@@ -28,12 +30,17 @@ const FAILURE_INTERVAL: Duration = Duration::from_secs(5);
 pub struct StartedNode {
     pub admin: Client,
     pub shop: Client,
+    domains: Vec<String>,
 }
 
 impl StartedNode {
     pub fn of(config: &Config) -> anyhow::Result<Self> {
         let admin = own_node(config, config.admin_key.reveal())?;
-        Ok(Self { admin, shop: own_node(config, config.shop_key.reveal())? })
+        Ok(Self {
+            admin,
+            shop: own_node(config, config.shop_key.reveal())?,
+            domains: config.acme.terms.domains.clone(),
+        })
     }
 
     /// `origin` is that of `--domain`.
@@ -50,12 +57,30 @@ impl StartedNode {
             }
         }
 
+        if let Some(origin) = origin {
+            self.offer_console_host(origin).await?;
+        }
+
         // The cause may have been corrected since. A pause that the authority demands stays.
         let state = self.admin.get(CERTIFICATE).await?.body;
         if state["status"] == "FAILING" && state["renewable_at"].is_null() {
             self.admin.post(&format!("{CERTIFICATE}/renew"), &random_hex(16)?, &json!({})).await?;
         }
         self.finish_lone_upgrade().await
+    }
+
+    /// Only an owner moves the console, through the new name. A name that is no longer served would lock staff out.
+    async fn offer_console_host(&self, origin: &str) -> anyhow::Result<()> {
+        let settings = self.shop.get(CONSOLE).await?.body;
+        let console = ConsoleSettings { console_url: settings["console_url"].as_str().map(str::to_owned) };
+        let advice = match &console.console_url {
+            Some(_) if self.domains.iter().any(|name| console.is_at(name)) => return Ok(()),
+            Some(url) => format!("warning: staff sign in only at {url}: add its name to --domain\n"),
+            None => format!(
+                "themes and scripts need a second name in --domain, for the console: see {origin}/console/#/settings/console\n"
+            ),
+        };
+        print(&advice).map(drop)
     }
 
     /// Joining, the bucket and the recovery file need the new level. A cluster keeps its way back.
