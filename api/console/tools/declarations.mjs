@@ -13,6 +13,8 @@ const SETTINGS = {
   '/config/agents': [],
   '/config/checkout': [],
   '/config/consumer-rules': ['tax_name'], // The country's file sets it.
+  '/config/css': [],
+  '/config/front-end': ['links'], // Each link is bound by its name.
   '/config/invoices': [],
   '/config/levels': [],
   '/config/opening': [],

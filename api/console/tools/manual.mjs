@@ -5,12 +5,13 @@
 
 import { readFileSync } from 'node:fs';
 import { topicsOf } from '../lib/manual.js';
+import { pages } from '../lib/routes.js';
 import { readTexts, root } from './sources.mjs';
 
 const WORDS_MAX = 120;
 
 const read = file => readFileSync(new URL(file, root), 'utf8');
-const routes = [...read('app.js').matchAll(/^ {2}\['(\/[^']*)'/gm)].map(([, path]) => path);
+const routes = ['/', ...pages.map(([path]) => path)];
 /** The places whose pages have a button for help. */
 const places = [...read('lib/places.js').matchAll(/path: '([^']+)'([^}]*)/g)]
   .filter(([, , rest]) => !rest.includes('isTechnical'))

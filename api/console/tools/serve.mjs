@@ -41,8 +41,9 @@ const server = createServer(async (request, reply) => {
     const texts = await withLocalTexts(tag, area).catch(console.error);
     return reply.writeHead(texts ? 200 : 502, { 'Content-Type': types['.json'], 'Cache-Control': 'no-store' }).end(texts);
   }
-  // Only a node has the list of languages, the module that the build makes, and the colours of a look.
-  if (!base || name.endsWith('texts/languages.json') || name.endsWith('vendor/countries.js') || name.startsWith('theme/')) {
+  // Only a node has the list of languages, the module that the build makes, and the shop's own styles and scripts.
+  const isOfShop = /^\/assets\/(themes?\/|scripts\/|own\.css)/.test(path);
+  if (!base || name.endsWith('texts/languages.json') || name.endsWith('vendor/countries.js') || isOfShop) {
     const { method, headers } = request;
     const forwarded = send(new URL(request.url ?? '/', AGORA), { method, headers }, answer => {
       reply.writeHead(answer.statusCode ?? 502, answer.headers);

@@ -3,20 +3,24 @@
 import { send, useResource } from '../../lib/api.js';
 import { requests } from '../../lib/declarations.js';
 import { t } from '../../lib/i18n.js';
+import { route } from '../../lib/router.js';
 import { may } from '../../lib/session.js';
 import { html, useRef } from '../../lib/ui.js';
 import { withInputs } from '../../components/declared.js';
 import { tidy, useEditor } from '../../components/edit.js';
 import { Card, Page, Tabs, UnloadedCard } from '../../components/page.js';
-import { sections } from './sections.js';
+import { sectionGroups } from './sections.js';
 
 /** @typedef {import('../../components/declared.js').Editor} Editor */
 
 /** @param {{ path: string, editNeeds?: string, children: any }} props `path` is that of the API. */
 export function SettingsPage({ path, editNeeds = 'settings:write', children }) {
+  const [general, extensions] = sectionGroups();
+  const current = extensions.find(([to]) => to === route.value.path);
   return html`
     <${Page} editNeeds=${editNeeds} width="narrow" title=${t('Settings')} call=${{ path }}>
-      <${Tabs} of=${sections()} label=${t('Settings')} />
+      <${Tabs} of=${[...general, [(current ?? extensions[0])[0], t('Extensions')]]} label=${t('Settings')} />
+      ${current && html`<${Tabs} of=${extensions} label=${t('Extensions')} />`}
       ${children}
     <//>
   `;
@@ -58,15 +62,19 @@ export function useSettings(...paths) {
   return { data, error: documents.find(one => one.error)?.error, editor: withInputs(editor, ...paths) };
 }
 
+/** The documents that need more than `settings:write`. @type {Record<string, string>} */
+const EDIT_NEEDS = { '/config/css': 'themes:write', '/config/front-end': 'staff:write' };
+
 /** Returns a page that edits some documents. @param {(editor: Editor) => any} Form @param {string[]} paths */
 export const editorPage =
   (Form, ...paths) =>
   () => {
     const { data, error, editor } = useSettings(...paths);
+    const needs = EDIT_NEEDS[paths[0]] ?? 'settings:write';
     return html`
-      <${SettingsPage} path=${paths[0]}>
+      <${SettingsPage} path=${paths[0]} editNeeds=${needs}>
         ${data ? html`
-          <fieldset class="beside bare" disabled=${!may('settings:write')}>
+          <fieldset class="beside bare" disabled=${!may(needs)}>
             <${Form} ...${editor} />
           </fieldset>
         ` : html`

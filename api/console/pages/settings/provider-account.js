@@ -1,6 +1,6 @@
 // The dialog for the keys of an account at a provider. Secrets are only ever sent: the API never returns them.
 
-import { send } from '../../lib/api.js';
+import { send, useResource } from '../../lib/api.js';
 import { t } from '../../lib/i18n.js';
 import { html, useRef } from '../../lib/ui.js';
 import { FormDialog } from '../../components/dialog-form.js';
@@ -78,7 +78,9 @@ const keysByProvider = () => ({
 /** @param {{ service: Service, old?: Account, onSaved: (account: Account) => void, onClose: () => void }} props */
 export function EditAccount({ service, old, onSaved, onClose }) {
   const { provider, path, urlHelp, statusHelp } = service;
-  const { name = t('Main account'), public_url = location.origin, status = 'ACTIVE', ids = {} } = old ?? {};
+  const hasOwnHost = !!useResource(!old && '/config/console').data?.console_url;
+  const shopUrl = useResource(hasOwnHost && '/settings').data?.public_url ?? location.origin;
+  const { name = t('Main account'), public_url = shopUrl, status = 'ACTIVE', ids = {} } = old ?? {};
   /** @param {any} values */
   const write = async values => {
     // An empty secret stays as it is. Anything else that was emptied is removed.
@@ -92,6 +94,7 @@ export function EditAccount({ service, old, onSaved, onClose }) {
   };
   return html`
     <${FormDialog}
+      key=${shopUrl}
       size="l"
       title=${service.name}
       note=${t('The keys are checked when you save. Secrets are stored encrypted and never shown again.')}

@@ -6,10 +6,13 @@ import { may } from '../../lib/session.js';
 /** @type {Record<string, string>} */
 const NEEDS = { '/settings/locations': 'stock:read', '/settings/staff-sign-in': 'staff:read' };
 
-/** The pages that the person may open. */
-export const sections = () => all().filter(([path]) => !NEEDS[path] || may(NEEDS[path]));
+/** @typedef {[path: string, label: string, words: string]} Section */
 
-/** @returns {[path: string, label: string, words: string][]} */
+/** The pages that the person may open, in their two groups. */
+export const sectionGroups = () => [all(), extensions()].map(group => group.filter(([path]) => !NEEDS[path] || may(NEEDS[path])));
+export const sections = () => sectionGroups().flat();
+
+/** @returns {Section[]} */
 const all = () => [
   ['/settings', t('General'), t('name, currency, time zone, language, domain, order number, unusual drops')],
   [
@@ -32,4 +35,12 @@ const all = () => [
   ['/settings/levels', t('Customer levels'), t('members, VIP')],
   ['/settings/privacy', t('Data retention'), t('personal data, privacy, GDPR, erase')],
   ['/settings/visits', t('Visitor counting'), t('analytics, statistics, privacy, cookies')],
+];
+
+/** @returns {Section[]} */
+const extensions = () => [
+  ['/settings/scripts', t('Scripts'), t('Google Analytics, Meta pixel, Plausible, Baidu Tongji, chat, consent')],
+  ['/settings/css', t('Own CSS'), t('style sheet, design')],
+  ['/settings/front-end', t('Own front end'), t('headless, CORS, links in e-mails')],
+  ['/settings/console', t('Console address'), t('host name, admin domain')],
 ];

@@ -23,6 +23,7 @@ const subjects = () => ({
   shipments: t('Shipments'),
   staff: t('Staff'),
   stock: t('Stock'),
+  themes: t('Themes and scripts'),
   wallets: t('Wallet'),
   webhooks: t('Webhooks'),
   withdrawals: t('Withdrawals'),

@@ -51,9 +51,10 @@ export function DeadMark({ look, link = '' }) {
   );
 }
 
-/** Returns the address that a typed text stands for, if any. @param {string} text */
-function addressIn(text) {
-  const own = text.startsWith(`${location.origin}/`) ? text.slice(location.origin.length) : text;
+/** Returns the address that a typed text stands for, if any. @param {string} text @param {string} [shop] */
+function addressIn(text, shop = location.origin) {
+  const origin = [shop, location.origin].find(one => text.startsWith(`${one}/`));
+  const own = text.slice(origin?.length);
   if (isAddress(own)) return own;
   return /^(http:\/\/)?[\w-]+(\.[\w-]+)*\.[a-z]{2,}(\/\S*)?$/i.test(own) ? `https://${own.replace(/^http:\/\//i, '')}` : '';
 }
@@ -81,7 +82,8 @@ function Picker({ look, title, only, taken = [], heading, onPick, onClose }) {
     { id: '/search', name: t('All products'), label: firstText(look.shop, 'All products') },
     { id: '/', name: t('Home page'), label: firstText(look.shop, 'Home') },
   ];
-  const address = !only && addressIn(wanted);
+  const settings = useResource('/settings').data;
+  const address = !only && addressIn(wanted, settings?.public_url);
   const label = wanted || firstText(look.shop, 'More');
   /** @type {[string, string, Pick[]][]} */
   const groups = [
