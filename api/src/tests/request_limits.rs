@@ -286,6 +286,9 @@ async fn resources(bench: &ProviderBench) -> Samples {
         if path.ends_with("promotions") {
             body = json!({"code": "FIVE", "type": "FIXED", "off_minor": 5, "needs_coupon": true});
         }
+        if path.ends_with("scripts") {
+            body = json!({"name": "Chat", "source": "run()", "paused": true});
+        }
         if path.ends_with("identity-providers") {
             // The bench refuses private addresses, so no sign-in connects to it.
             body["issuer"] = "https://localhost".into();

@@ -155,6 +155,29 @@ async fn an_order_is_found_by_its_whole_and_by_its_short_number() {
 }
 
 /// contao #7510
+/// The link led to the back end: bigcommerce/storefront-data-hooks#14. That of staff ignored the address of
+/// the console: magento/magento2#15264.
+#[tokio::test(flavor = "multi_thread")]
+async fn links_lead_buyers_to_the_front_end_and_staff_to_the_console() {
+    let (bench, mut inboxes, _) = mailing_shop().await;
+    for (path, body) in [
+        ("/api/v2/config/front-end", json!({"links": {"password": "https://www.example/reset#{token}"}})),
+        ("/api/v2/config/console", json!({"console_url": "https://admin.example"})),
+    ] {
+        bench.write(ask(Method::PUT, path).json(&body).header("if-match", "*")).await.expect(200);
+    }
+
+    Shopper::customer(&bench, ADA).await;
+    inboxes.token(ADA, "https://shop.example/account#verify=").await;
+    bench.send(auth(RESET, json!({"email": ADA}))).await.expect(202);
+    let token = inboxes.token(ADA, "https://www.example/reset#").await;
+    bench.send(choose(RESET, &token)).await.expect(200);
+
+    bench.staff(NEW, "OWNER").await;
+    bench.send(auth("password-reset", json!({"email": NEW})).header("host", "admin.example")).await.expect(202);
+    inboxes.token(NEW, "https://admin.example/console/#/password?token=").await;
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_new_password_ends_a_reset_link() {
     let (bench, mut inboxes, _) = mailing_shop().await;

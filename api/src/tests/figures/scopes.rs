@@ -115,6 +115,7 @@ const WITHOUT_SALES: &str = "\
     getShippingTemplate listSkus getSkuByCode getSku getSkuAnnotation getSkuPolicy listStorefrontCategories \
     listStorefrontPages getStorefrontPage listStorefrontProducts getStorefrontProduct getStorefrontShop \
     listStorefrontVariants listPostcodeRates listTranslations getTranslation listWarnings getShopWords listStorefrontTexts \
+    getConsoleSettings getFrontEnd getCss listScripts getScript \
     listLanguages getLanguageTemplate getRootFiles createSocketTicket getPausedWork";
 
 #[tokio::test(flavor = "multi_thread")]

@@ -1,5 +1,6 @@
 //! The public catalogue: only what is published, with the prices that the caller would pay.
 
+mod hosts;
 mod manual;
 mod prices;
 
