@@ -15,6 +15,16 @@ export async function pages(tour) {
   await tour.call('deletePage');
   await tour.call('getOrderConsent');
 
+  await tour.create('createScript', 'shop_script_id', { service: 'GOOGLE_ANALYTICS', site_id: 'G-AB12CD34EF', paused: true });
+  await tour.call('changeScript', { purpose: 'MARKETING' });
+  await tour.call('getScript');
+  await tour.call('deleteScript');
+  await tour.call('replaceCss', { css: '.store-head .name { text-transform: uppercase }' });
+  const links = { product: 'https://www.shop.example/products/{slug}' };
+  await tour.call('replaceFrontEnd', { origins: ['https://www.shop.example'], links });
+  // It would end the sessions of the tour.
+  tour.describe('replaceConsoleSettings', { body: { console_url: 'https://admin.shop.example' }, version: '"v1"' });
+
   tour.ids.language = 'de';
   await tour.call('replaceRootFiles', { files: [{ name: 'MP_verify_a1B2c3.txt', text: 'a1B2c3' }] });
   await tour.call('replaceShopWords', { texts: { Cart: 'Einkaufskorb' } });
