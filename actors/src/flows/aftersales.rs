@@ -143,8 +143,12 @@ async fn open(checkout: &Checkout<'_>, request: &NewCase, by: &str, may_approve:
 
 /// A claim is about a defect, for which a product's exception from returns does not matter.
 fn takes_back_excepted_goods(change: &CaseChange<'_>) -> FlowResult<bool> {
+    if change.case.kind == CaseType::Claim {
+        return Ok(false);
+    }
+
     let view = ReadView::of(change.checkout.rows.as_ref())?;
-    for line in change.case.lines.iter().filter(|_| change.case.kind != CaseType::Claim) {
+    for line in &change.case.lines {
         if view.has_excepted_goods(&change.orders, line.line_id)? {
             return Ok(true);
         }
