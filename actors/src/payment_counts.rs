@@ -13,9 +13,9 @@ use serde::Deserialize;
 const PAYMENT_RESULTS: [&str; 5] = ["created", "confirmed", "surplus", "failed", "closed"];
 const REFUND_RESULTS: [&str; 4] = ["requested", "rejected", "succeeded", "failed"];
 
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug)]
 pub struct PaymentCounts {
-    payments: [[u64; PAYMENT_RESULTS.len()]; PaymentMethod::ALL.len()],
+    payments: [[u64; PAYMENT_RESULTS.len()]; PaymentMethod::NUMBERS],
     refunds: [u64; REFUND_RESULTS.len()],
     /// Withdrawals that their provider has refused or failed to pay.
     pub payouts_failed: u64,
@@ -33,6 +33,13 @@ struct ClosedByField {
     closed_by: Option<String>,
 }
 
+impl Default for PaymentCounts {
+    fn default() -> Self {
+        let payments = [[0; PAYMENT_RESULTS.len()]; PaymentMethod::NUMBERS];
+        Self { payments, refunds: Default::default(), payouts_failed: 0 }
+    }
+}
+
 impl PaymentCounts {
     pub(crate) fn add(&mut self, event: &DocumentEvent) {
         let DocumentEvent::Written { kind, event_type, body, .. } = event else { return };
@@ -41,7 +48,7 @@ impl PaymentCounts {
             && let Some(result) = among(&PAYMENT_RESULTS)
             && let Ok(ProviderField { provider }) = serde_json::from_str(body)
         {
-            self.payments[provider as usize][result] += 1;
+            self.payments[provider.number()][result] += 1;
         } else if *kind == Refund::KIND.number
             && let Some(result) = among(&REFUND_RESULTS)
         {
@@ -56,7 +63,7 @@ impl PaymentCounts {
 
     /// Returns each result with its number of payments.
     pub fn payments(&self, provider: PaymentMethod) -> impl Iterator<Item = (&'static str, u64)> {
-        PAYMENT_RESULTS.into_iter().zip(self.payments[provider as usize])
+        PAYMENT_RESULTS.into_iter().zip(self.payments[provider.number()])
     }
 
     /// Returns each result with its number of refunds.

@@ -7,6 +7,7 @@ use agora_domain::order::PaymentMethod;
 use crate::{
     alipay::{Alipay, AlipayKeys},
     keys::{KeyFault, KeyField, KeyReader, ProviderKeys},
+    paypal::{Paypal, PaypalKeys},
     provider::{PaymentProvider, ProviderUrls},
     stripe::{Stripe, StripeKeys},
     wechat::{Wechat, WechatKeys},
@@ -16,6 +17,7 @@ enum ParsedKeys {
     Wechat(Box<WechatKeys>),
     Alipay(Box<AlipayKeys>),
     Stripe(StripeKeys),
+    Paypal(PaypalKeys),
 }
 
 /// Returns the fields of an account. There are none if the method needs no account.
@@ -24,6 +26,7 @@ pub fn key_fields(method: PaymentMethod) -> &'static [KeyField] {
         PaymentMethod::Wechat => WechatKeys::FIELDS,
         PaymentMethod::Alipay => AlipayKeys::FIELDS,
         PaymentMethod::Stripe => StripeKeys::FIELDS,
+        PaymentMethod::Paypal => PaypalKeys::FIELDS,
         _ => &[],
     }
 }
@@ -39,6 +42,7 @@ pub fn connect(
         ParsedKeys::Wechat(keys) => Arc::new(Wechat::new(*keys, urls)),
         ParsedKeys::Alipay(keys) => Arc::new(Alipay::new(*keys, urls)),
         ParsedKeys::Stripe(keys) => Arc::new(Stripe::new(keys, urls)),
+        ParsedKeys::Paypal(keys) => Arc::new(Paypal::new(keys, urls)),
     })
 }
 
@@ -57,10 +61,11 @@ fn parse(method: PaymentMethod, keys: &ProviderKeys) -> Result<ParsedKeys, Vec<K
         PaymentMethod::Wechat => WechatKeys::read(&mut reader).map(Box::new).map(ParsedKeys::Wechat),
         PaymentMethod::Alipay => AlipayKeys::read(&mut reader).map(Box::new).map(ParsedKeys::Alipay),
         PaymentMethod::Stripe => StripeKeys::read(&mut reader).map(ParsedKeys::Stripe),
+        PaymentMethod::Paypal => PaypalKeys::read(&mut reader).map(ParsedKeys::Paypal),
         _ => {
             return Err(vec![KeyFault {
                 field: "provider".into(),
-                message: "expected wechat, alipay or stripe".into(),
+                message: "expected wechat, alipay, stripe or paypal".into(),
             }]);
         }
     };

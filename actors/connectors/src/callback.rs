@@ -40,6 +40,8 @@ pub enum ProviderNotice {
     Refunded {
         transaction_id: String,
     },
+    /// An app has news of the payment or the refund with this number, which only a query describes.
+    ChangedAtApp(String),
     /// The event does not concern the shop. It must be accepted, or the provider repeats it.
     Ignored,
 }

@@ -26,9 +26,10 @@ impl PaymentFailure {
     /// Classifies the reason of a report. That of a refused request begins with a code and a colon.
     pub fn of(reason: &str) -> Self {
         match reason.split_once(':').map(|(code, _)| code).filter(|code| !code.contains(' ')) {
-            None | Some("card_declined") => Self::Declined,
+            None | Some("card_declined" | "INSTRUMENT_DECLINED" | "TRANSACTION_REFUSED") => Self::Declined,
+            Some(code) if code.starts_with("PAYER_") || code.starts_with("REDIRECT_PAYER_") => Self::Declined,
             Some("amount_too_small") => Self::AmountTooSmall,
-            Some("amount_too_large" | "ACQ.TOTAL_FEE_EXCEED") => Self::AmountTooLarge,
+            Some("amount_too_large" | "ACQ.TOTAL_FEE_EXCEED" | "TRANSACTION_LIMIT_EXCEEDED") => Self::AmountTooLarge,
             Some(STORED_ERROR) => Self::ProviderFault,
             Some(_) => Self::NotAccepted,
         }

@@ -8,6 +8,7 @@
 mod accounts;
 mod address_scope;
 mod alipay;
+mod app_client;
 mod callback;
 mod carriers;
 mod cause;
@@ -20,6 +21,8 @@ mod messages;
 mod mock;
 mod oidc;
 mod outlet;
+mod payment_app;
+mod paypal;
 mod provider;
 mod rsa;
 mod standard_webhooks;
@@ -32,6 +35,7 @@ mod x509;
 pub use accounts::{connect, key_faults, key_fields};
 pub use address_scope::AddressScope;
 pub use alipay::ALIPAY_URL;
+pub use app_client::{AppClient, read_answer};
 pub use callback::{CallbackRefusal, ProviderNotice, callback_reply};
 pub use carriers::{
     CARRIER_LABELS_MAX, CarrierClient, CarrierNotice, KUAIDI100_URL, SF_URL, TrackedParcel, WaybillRequest,
@@ -48,6 +52,8 @@ pub use messages::{
 pub use mock::{MockCallback, MockCharge, MockProvider};
 pub use oidc::{OidcClient, OidcUser, OidcVisit};
 pub use outlet::{OutletError, OutletFault};
+pub use payment_app::{AppPayment, AppPaymentState, AppRefund, AppRefundState, PaymentApp};
+pub use paypal::PAYPAL_URL;
 pub use provider::{
     DayFile, PaymentProvider, ProviderCall, ProviderError, ProviderPayment, ProviderRefund, ProviderTransfer,
     ProviderUrls,

@@ -7,6 +7,7 @@ use std::future::ready;
 
 use agora_domain::{
     Money, Uid,
+    address::Address,
     agents::{PayeeAccount, PayoutReport},
     payments::{
         HuabeiPlan, Payer, Payment, PaymentReport, PaymentScene, Payout, RefundReport, ReversalReport, TransferScene,
@@ -35,6 +36,11 @@ pub trait PaymentProvider: Send + Sync {
     /// Reports `StillOpen` also for a payment that the provider does not know, and `Paid` also for
     /// one that has been refunded.
     fn query<'a>(&'a self, payment: &'a ProviderPayment, now_ms: i64) -> ProviderCall<'a, PaymentReport>;
+
+    /// Queries a payment that the shop still wants, and takes money that the buyer has only approved.
+    fn collect<'a>(&'a self, payment: &'a ProviderPayment, now_ms: i64) -> ProviderCall<'a, PaymentReport> {
+        self.query(payment, now_ms)
+    }
 
     /// Reports `Paid` if the buyer was faster, and `StillOpen` if the payment cannot be closed yet.
     fn close<'a>(&'a self, payment: &'a ProviderPayment, now_ms: i64) -> ProviderCall<'a, PaymentReport>;
@@ -79,7 +85,17 @@ pub trait PaymentProvider: Send + Sync {
     fn verify_callback(&self, headers: &HeaderMap, body: &[u8], now_ms: i64)
     -> Result<ProviderNotice, CallbackRefusal>;
 
-    /// Downloads the records of a day, which is in UTC at Stripe and in China time elsewhere.
+    /// Verifies a callback, also if that needs a call to the provider.
+    fn read_callback<'a>(
+        &'a self,
+        headers: &'a HeaderMap,
+        body: &'a [u8],
+        now_ms: i64,
+    ) -> ProviderCall<'a, Result<ProviderNotice, CallbackRefusal>> {
+        Box::pin(ready(Ok(self.verify_callback(headers, body, now_ms))))
+    }
+
+    /// Downloads the records of a day, which is in UTC at Stripe and PayPal, and in China time elsewhere.
     fn day_file(&self, date: Date, now_ms: i64) -> ProviderCall<'_, DayFile>;
 
     /// Tests the keys with calls that move no money.
@@ -111,6 +127,8 @@ pub struct ProviderPayment {
     pub expires_ms: i64,
     pub provider_ref: Option<String>,
     pub transaction_id: Option<String>,
+    /// The place of the delivery, for PayPal's protection of sellers.
+    pub address: Option<Address>,
     pub huabei: Option<HuabeiPlan>,
     /// See [`agora_domain::payments::AccountOptions::order_codes`].
     pub is_order_code: bool,
@@ -132,6 +150,7 @@ impl ProviderPayment {
             expires_ms: payment.expires_at.ms(),
             provider_ref: payment.provider_ref.clone(),
             transaction_id: payment.transaction_id.clone(),
+            address: None,
             huabei: payment.huabei,
             is_order_code: false,
             app_id: payment.app_id.clone(),

@@ -1,9 +1,14 @@
 //! The signatures of Standard Webhooks (<https://www.standardwebhooks.com>).
 
 use base64::{Engine, engine::general_purpose::STANDARD};
-use ring::hmac::{Context, HMAC_SHA256, Key};
+use http::HeaderMap;
+use ring::hmac::{self, Context, HMAC_SHA256, Key};
+
+use crate::callback::{CallbackRefusal, check_fresh, required_header};
 
 const PREFIX: &str = "whsec_";
+/// Maximum number of signatures of a received message that are tried.
+const SIGNATURES_MAX: usize = 4;
 
 /// The key that a sender and a receiver share.
 #[derive(Clone, Debug)]
@@ -26,6 +31,19 @@ impl WebhookSecret {
         signed.update(format!("{id}.{timestamp_s}.").as_bytes());
         signed.update(body);
         format!("v1,{}", STANDARD.encode(signed.sign()))
+    }
+
+    /// Checks that a message is recent, and signed with one of the secrets.
+    pub fn verify(secrets: &[Self], headers: &HeaderMap, body: &[u8], now_ms: i64) -> Result<(), CallbackRefusal> {
+        let id = required_header(headers, "webhook-id")?;
+        let time = required_header(headers, "webhook-timestamp")?;
+        let signatures = required_header(headers, "webhook-signature")?.split(' ').take(SIGNATURES_MAX);
+        check_fresh(time, now_ms)?;
+
+        let message = [id.as_bytes(), time.as_bytes(), body].join(&b'.');
+        let mut tags = signatures.filter_map(|signature| STANDARD.decode(signature.strip_prefix("v1,")?).ok());
+        let is_signed = tags.any(|tag| secrets.iter().any(|secret| hmac::verify(&secret.0, &message, &tag).is_ok()));
+        if is_signed { Ok(()) } else { Err(CallbackRefusal::Signature) }
     }
 
     /// Returns the headers of a message, with one signature for each secret.

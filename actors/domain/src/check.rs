@@ -141,9 +141,9 @@ impl Check {
     }
 
     pub fn payment_method(&mut self, at: fmt::Arguments<'_>, text: &str) -> Option<PaymentMethod> {
-        let method = PaymentMethod::ALL.into_iter().find(|method| text.eq_ignore_ascii_case(method.as_str()));
+        let method = PaymentMethod::every().find(|method| text.eq_ignore_ascii_case(method.as_str()));
         if method.is_none() {
-            let names = PaymentMethod::ALL.map(PaymentMethod::as_str).join(", ");
+            let names = PaymentMethod::choices();
             self.wrong(at, "INVALID", format_args!("must be one of {names}"));
         }
         method

@@ -105,7 +105,7 @@ impl LedgerAccount {
             Self::Cash => 8 << 32 | letters,
             Self::Bank => 9 << 32 | letters,
             Self::MockPayments => 10 << 32 | letters,
-            Self::ProviderClearing(provider) => 11 << 32 | (provider as u128) << 24 | letters,
+            Self::ProviderClearing(provider) => 11 << 32 | (provider.number() as u128) << 24 | letters,
             Self::RefundClearing => 12 << 32 | letters,
             Self::ProviderFee => 13 << 32 | letters,
             Self::DisputedFunds => 14 << 32 | letters,
@@ -145,7 +145,9 @@ impl PaymentMethod {
             Self::Balance => LedgerAccount::Wallet(buyer),
             Self::CashOnDelivery => LedgerAccount::Cash,
             Self::BankTransfer => LedgerAccount::Bank,
-            Self::Mock | Self::Wechat | Self::Alipay | Self::Stripe => LedgerAccount::ProviderClearing(self),
+            Self::Mock | Self::Wechat | Self::Alipay | Self::Stripe | Self::Paypal | Self::App(_) | Self::Manual(_) => {
+                LedgerAccount::ProviderClearing(self)
+            }
         }
     }
 }

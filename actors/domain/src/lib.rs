@@ -14,6 +14,7 @@ pub mod address;
 pub mod aftersales;
 pub mod agents;
 pub mod annotation;
+pub mod app;
 pub mod books;
 pub mod bucket;
 pub mod buyers;

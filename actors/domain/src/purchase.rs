@@ -196,11 +196,13 @@ impl PurchaseRequest {
             Self::PlaceMany(purchases) => purchases.iter().map(Purchase::required_level).fold(SELLING_LEVEL, u32::max),
             Self::Edit(_) => SELLING_LEVEL,
             Self::Reprice(_) | Self::Add(_) => TERMS_LEVEL,
-            Self::PlaceReserved { .. } => FULFILMENT_LEVEL,
-            Self::PlaceAnnotated { .. }
-            | Self::PlaceWithAgent { .. }
-            | Self::PlaceManyWithAgents { .. }
-            | Self::PlaceManual { .. } => AUDIT_LEVEL,
+            Self::PlaceReserved { purchase, .. } => purchase.required_level().max(FULFILMENT_LEVEL),
+            Self::PlaceAnnotated { purchases, .. } | Self::PlaceManyWithAgents { purchases, .. } => {
+                purchases.iter().map(Purchase::required_level).fold(AUDIT_LEVEL, u32::max)
+            }
+            Self::PlaceWithAgent { purchase, .. } | Self::PlaceManual { purchase, .. } => {
+                purchase.required_level().max(AUDIT_LEVEL)
+            }
         }
     }
 }

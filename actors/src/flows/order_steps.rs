@@ -79,8 +79,9 @@ pub(super) async fn ship(checkout: &Checkout<'_>, order: OrderId, details: Shipp
 pub(super) async fn move_order(checkout: &Checkout<'_>, id: OrderId, command: OrderCommand) -> FlowResult<Decided> {
     let mut decided = Decided::nothing(Outcome::Order(id), 0);
     if let OrderCommand::Pay { payment, .. } | OrderCommand::Receive { payment, .. } = &command
-        && payment.method == PaymentMethod::BankTransfer
+        && payment.method.is_like_transfer()
     {
+        super::rule_checks::check_own_method(checkout, payment.method)?;
         Box::pin(lock_if_expired(checkout, id, &mut decided)).await?;
     }
     let cancellation = command.cancellation_reason().map(str::to_owned);
@@ -196,7 +197,7 @@ fn add_transfer_grace(checkout: &Checkout<'_>, order: &Order, events: &mut Vec<O
     let method = Part::receipt_in(parts).map(|receipt| receipt.method).or(order.payment_method());
     let is_in_time = order.presale().is_some_and(|presale| checkout.now_ms < presale.balance_until_ms);
     let opens_balance = *from != OrderStatus::AwaitingBalance && is_in_time;
-    let expects_transfer = opens_balance && method == Some(PaymentMethod::BankTransfer);
+    let expects_transfer = opens_balance && method.is_some_and(PaymentMethod::is_like_transfer);
     if expects_transfer && checkout.journal.feature_level() >= TERMS_LEVEL {
         let status = OrderStatus::AwaitingBalance;
         let parts = vec![Part::TransferGrace(agreed_settings(checkout, order.id)?.bank_transfer_overtime.ms)];

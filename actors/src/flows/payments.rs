@@ -26,6 +26,7 @@ use crate::{
         documents::{create, perform},
         order_payments::{self, Captured},
         order_steps::{add_step, agreed_settings},
+        rule_checks::check_own_method,
         unpaid::would_exceed_share,
     },
     read::ReadView,
@@ -61,6 +62,7 @@ async fn start(checkout: &Checkout<'_>, request: &NewPayment, choices: &AttemptC
     let (request, choices) =
         if is_free { (&without_provider(request), &AttemptChoices::default()) } else { (request, choices) };
     let NewPayment { order, provider, scene, expected_total, instalment, .. } = *request;
+    check_own_method(checkout, provider)?;
     let (account, content) = active_account(checkout, provider)?.unzip();
     let app = content.as_ref().zip(choices.app_id.as_deref());
     let app_id = app.map_or(Ok(None), |(content, app_id)| content.other_app(app_id)).map_err(refused)?;
@@ -80,7 +82,7 @@ async fn start(checkout: &Checkout<'_>, request: &NewPayment, choices: &AttemptC
         return Err(Halt::NotNow(Kind::Order, order.id.0.0));
     }
     let may_wait = order.status() == OrderStatus::AwaitingBalance && checkout.journal.feature_level() >= AUDIT_LEVEL;
-    if may_wait && provider == PaymentMethod::BankTransfer {
+    if may_wait && provider.is_like_transfer() {
         let grace_ms = agreed_settings(checkout, order.id)?.bank_transfer_overtime.ms;
         Box::pin(add_step(checkout, order.id, OrderCommand::AwaitTransfer { grace_ms }, &mut decided)).await?;
     }

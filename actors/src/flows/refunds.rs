@@ -165,6 +165,9 @@ async fn add_effects(
                 approvals::check_refund_payout(checkout, id, before)?;
             }
             let by = before.payouts[at].manual_method(payout.method);
+            if by.is_manual() {
+                super::rule_checks::check_own_method(checkout, by)?;
+            }
             Box::pin(check_hand_payment(checkout, &before.payouts[at], by)).await?;
             pay_out(checkout, id, before, at, by, decided).await?;
         }

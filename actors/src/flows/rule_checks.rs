@@ -6,10 +6,12 @@ use std::{collections::BTreeMap, sync::Arc};
 use agora_domain::{
     AccountId, Rejection, Uid,
     catalogue::PriceList,
-    document::{CodedRefusal, DocumentBody, DocumentId},
+    document::{CodedRefusal, DocumentBody, DocumentId, RefusalCode},
+    order::PaymentMethod,
     pricing::{CouponBatch, FlashSale, Promotion, ShippingMethod, ShippingTemplate},
     stock::{Location, SkuPolicy},
 };
+use serde_json::json;
 
 use crate::{
     checkout::{Checkout, FlowResult, Halt},
@@ -50,6 +52,18 @@ pub(super) fn check_customer(checkout: &Checkout<'_>, customer: AccountId) -> Fl
         Some(_) => Ok(()),
         None => Err(Halt::Refuse(Rejection::AccountNotFound(customer), rows.index())),
     }
+}
+
+/// Checks that an own payment method can be used. Methods are never removed, so no grant is needed.
+pub(super) fn check_own_method(checkout: &Checkout<'_>, method: PaymentMethod) -> FlowResult<()> {
+    if !method.is_own() || ReadView::of(checkout.rows.as_ref())?.is_own_method_usable(method)? {
+        return Ok(());
+    }
+    let detail = format!("{} is not defined, or its app is disabled: choose another payment method", method.as_str());
+    Err(refuse(
+        checkout,
+        CodedRefusal::new(RefusalCode::PaymentMethodUnavailable, detail, &json!({"provider": method})),
+    ))
 }
 
 /// Checks that there may be another rule of a kind. A shop that has more can still change them.

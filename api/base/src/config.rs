@@ -183,6 +183,7 @@ pub struct ServiceUrls {
     pub wechat: String,
     pub alipay: String,
     pub stripe: String,
+    pub paypal: String,
     pub sf: String,
     pub kuaidi100: String,
     pub aliyun_sms: String,

@@ -158,6 +158,7 @@ async fn list(call: Call) -> ApiResult<Reply> {
 
 fn lane_names() -> Vec<&'static str> {
     PaymentMethod::providers()
+        .chain(PaymentMethod::apps())
         .map(PaymentMethod::as_str)
         .chain(CarrierService::ALL.map(CarrierService::as_str))
         .chain([ShippingReport::LANE_NAME])

@@ -289,6 +289,10 @@ async fn resources(bench: &ProviderBench) -> Samples {
         if path.ends_with("scripts") {
             body = json!({"name": "Chat", "source": "run()", "paused": true});
         }
+        if path.ends_with("/apps") {
+            // The bench refuses private addresses, so no call connects to it.
+            body["url"] = "https://localhost".into();
+        }
         if path.ends_with("identity-providers") {
             // The bench refuses private addresses, so no sign-in connects to it.
             body["issuer"] = "https://localhost".into();

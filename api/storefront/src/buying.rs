@@ -54,8 +54,8 @@ pub fn page(visit: &Visit, which: BuyingPage, rows: &StoreRows) -> ApiResult<(Pa
     let methods = if has_methods { Some(rows.instant_payment_methods()?.join(" ")) } else { None };
     let offers = |method| has_methods && rules.checkout.payment_methods.contains(&method);
     let (has_transfers, has_cash) = (offers(PaymentMethod::BankTransfer), offers(PaymentMethod::CashOnDelivery));
-    let has_payment = has_methods || which == BuyingPage::Checkout;
-    let options = if has_payment { Some(rows.payment_options()?.to_string()) } else { None };
+    let has_payment = has_methods || matches!(which, BuyingPage::Cart | BuyingPage::Checkout);
+    let options = if has_payment { Some(rows.payment_options(visit.language)?.to_string()) } else { None };
     let languages = Vec::from_iter(visit.offered.all().map(|language| language.tag().to_owned())).join(" ");
     let billing = if is_order || which == BuyingPage::Checkout { rows.billing_offer()? } else { None };
     let set = rules.pricing.set();

@@ -292,9 +292,12 @@ fn can_guests_pay(rows: &StoreRows) -> ApiResult<bool> {
             PaymentMethod::Balance | PaymentMethod::Mock => false,
             PaymentMethod::CashOnDelivery => checkout.cash_on_delivery_max_minor > 0,
             PaymentMethod::BankTransfer => !checkout.bank_details.trim().is_empty(),
-            PaymentMethod::Wechat | PaymentMethod::Alipay | PaymentMethod::Stripe => {
-                is_connected(&rows.api, rows.view(), method)?
-            }
+            PaymentMethod::Wechat
+            | PaymentMethod::Alipay
+            | PaymentMethod::Stripe
+            | PaymentMethod::Paypal
+            | PaymentMethod::App(_)
+            | PaymentMethod::Manual(_) => is_connected(&rows.api, rows.view(), method)?,
         };
         if works {
             return Ok(true);

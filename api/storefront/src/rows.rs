@@ -324,9 +324,15 @@ impl StoreRows {
         }))
     }
 
-    /// Returns the options of the active accounts that concern buyers, by provider.
-    pub fn payment_options(&self) -> ApiResult<Value> {
+    /// Returns the options of the active accounts that concern buyers, and the texts of own methods, by method.
+    pub fn payment_options(&self, language: ShopLanguage) -> ApiResult<Value> {
         let mut options = json!({});
+        for own in self.rows.own_methods()? {
+            let shown = own.shown_in(language.tag());
+            let is_offered = self.offers.rules.checkout.payment_methods.iter().any(|one| one.as_str() == shown.code);
+            options[&shown.code] =
+                json!({"label": shown.label, "instructions": shown.instructions, "offered": is_offered});
+        }
         for method in PaymentMethod::ALL.into_iter().filter(|method| method.needs_account()) {
             let Some(document) = active_account(&self.rows, method)? else { continue };
             let account: ProviderAccount = document.read()?;

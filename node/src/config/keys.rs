@@ -13,7 +13,8 @@ use agora_actors::hosts::HOSTS_MAX;
 use agora_domain::shop::{ORDER_OVERTIME_MAX, ORDER_OVERTIME_MIN};
 
 use agora_api::{
-    ALIPAY_URL, ALIYUN_SMS_URL, KUAIDI100_URL, SF_URL, STRIPE_URL, VIES_URL, WECHAT_MESSAGES_URL, WECHAT_URL,
+    ALIPAY_URL, ALIYUN_SMS_URL, KUAIDI100_URL, PAYPAL_URL, SF_URL, STRIPE_URL, VIES_URL, WECHAT_MESSAGES_URL,
+    WECHAT_URL,
 };
 
 pub use self::scope::{is_portable, is_shared, named};
@@ -602,6 +603,7 @@ const KEYS: &[Key] = &[
     key("payments", "wechat_url", Rule::Text { default: WECHAT_URL }, "Address of WeChat Pay."),
     key("payments", "alipay_url", Rule::Text { default: ALIPAY_URL }, "Address of Alipay or its sandbox."),
     key("payments", "stripe_url", Rule::Text { default: STRIPE_URL }, "Address of Stripe."),
+    key("payments", "paypal_url", Rule::Text { default: PAYPAL_URL }, "Address of PayPal."),
     number(
         "payments",
         "calls_max",

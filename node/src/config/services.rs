@@ -8,8 +8,8 @@ use rustls::pki_types::{CertificateDer, pem::PemObject};
 use super::reader::ConfigReader;
 
 pub fn urls(reader: &mut ConfigReader<'_>, folder: &Path) -> Option<ServiceUrls> {
-    let [wechat, alipay, stripe] =
-        ["wechat_url", "alipay_url", "stripe_url"].map(|name| origin(reader, "payments", name));
+    let [wechat, alipay, stripe, paypal] =
+        ["wechat_url", "alipay_url", "stripe_url", "paypal_url"].map(|name| origin(reader, "payments", name));
     let [sf, kuaidi100] = ["sf_url", "kuaidi100_url"].map(|name| origin(reader, "carriers", name));
     let [aliyun, messages] = ["aliyun_url", "mini_program_url"].map(|name| origin(reader, "notifications", name));
     let vies = origin(reader, "outbound", "vies_url");
@@ -18,6 +18,7 @@ pub fn urls(reader: &mut ConfigReader<'_>, folder: &Path) -> Option<ServiceUrls>
         wechat: wechat?,
         alipay: alipay?,
         stripe: stripe?,
+        paypal: paypal?,
         sf: sf?,
         kuaidi100: kuaidi100?,
         aliyun_sms: aliyun?,

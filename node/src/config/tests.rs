@@ -578,6 +578,7 @@ fn a_rollback_to_0_8_allows_its_keys_and_fetched_secrets() {
         "media.credentials_url",
         "outbound.ca",
         "outbound.vies_url",
+        "payments.paypal_url",
         "tls.ca_key",
     ];
     let refused = newer.map(|key| format!("release 0.8 does not know {key}: remove it"));

@@ -59,7 +59,7 @@ pub struct DocumentKind {
     /// Fields and actions that were added after the kind was released, each with the feature level
     /// from which requests may contain it. Older releases cannot read a document with a field that
     /// they do not know. `field=value` names a new value of a field or in a list, and `list/field` a
-    /// new field of the items of a list, or of an action.
+    /// new field of the items of a list, or of an action. `list=start*` names all items that begin so.
     pub additions: &'static [(&'static str, u32)],
     /// `None` if it has at most the id of a buyer, or a keyed hash.
     pub personal_data: Option<&'static PersonalData>,

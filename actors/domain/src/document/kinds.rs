@@ -18,6 +18,7 @@ use crate::{
         Commission, CommissionSettings, PayoutGuard, Withdrawal,
     },
     annotation::Annotation,
+    app::App,
     buyers::{
         Cart, Customer, CustomerIdentity, CustomerLevels, CustomerSession, ExceptionConsent, PastOrder, SignInSettings,
         VatCheck,
@@ -29,7 +30,10 @@ use crate::{
     id::Uid,
     invoices::{Invoice, InvoiceCounter, InvoiceSettings, OrderBilling},
     media::MediaFile,
-    payments::{Difference, Payment, ProviderAccount, Reconciliation, Refund, RefundSettings, Reversal, WalletCredit},
+    payments::{
+        Difference, OwnPaymentMethod, Payment, ProviderAccount, Reconciliation, Refund, RefundSettings, Reversal,
+        WalletCredit,
+    },
     people::{ApiKey, Session, Staff, StaffSettings},
     pricing::{
         Coupon, CouponBatch, FlashSale, PostcodeRates, Promotion, ShippingMethod, ShippingTemplate, TaxSettings,
@@ -79,6 +83,8 @@ const KINDS: &[DocumentRules] = &[
     DocumentRules::of::<Refund>(),
     DocumentRules::of::<RefundSettings>(),
     DocumentRules::of::<ProviderAccount>(),
+    DocumentRules::of::<App>(),
+    DocumentRules::of::<OwnPaymentMethod>(),
     DocumentRules::of::<Reconciliation>(),
     DocumentRules::of::<Difference>(),
     DocumentRules::of::<StockSettings>(),
@@ -305,6 +311,9 @@ pub fn level_of(kind: &DocumentKind, operation: &DocumentOperation) -> u32 {
     let given: Value = serde_json::from_str(json).unwrap_or_default();
     let items = |list: &str| given[list].as_array().into_iter().flatten();
     let has = |name: &str| match name.split_once('=') {
+        Some((field, value)) if value.ends_with('*') => {
+            items(field).filter_map(Value::as_str).any(|item| item.starts_with(value.trim_end_matches('*')))
+        }
         Some((field, value)) => given[field] == value || items(field).any(|item| item == value),
         None if name.contains('/') => name
             .split_once('/')

@@ -39,7 +39,8 @@ pub enum OrderAction {
 impl OrderAction {
     pub(crate) fn required_level(&self) -> u32 {
         match self {
-            Self::Pay(_) | Self::PayOnDelivery { .. } | Self::ChangeAddress(_) | Self::ProcessDue => SELLING_LEVEL,
+            Self::Pay(payment) => payment.method.required_level(),
+            Self::PayOnDelivery { .. } | Self::ChangeAddress(_) | Self::ProcessDue => SELLING_LEVEL,
             Self::Staff(action) => action.required_level(),
             Self::Correct(correction) => correction.required_level(),
         }
@@ -68,8 +69,9 @@ pub enum OrderCorrection {
 impl OrderCorrection {
     pub(crate) fn required_level(&self) -> u32 {
         match self {
-            Self::Remove(_) | Self::Receive(..) | Self::ChangeAddressAtSamePrice(_) | Self::ReceiveShared(..) => {
-                AUDIT_LEVEL
+            Self::Remove(_) | Self::ChangeAddressAtSamePrice(_) => AUDIT_LEVEL,
+            Self::Receive(payment, _) | Self::ReceiveShared(payment, _) => {
+                payment.method.required_level().max(AUDIT_LEVEL)
             }
             Self::Tax { .. } => TERMS_LEVEL,
         }

@@ -17,13 +17,13 @@ pub const ATTEMPTS_MAX: usize = 20;
 /// Pays without a provider. Cash or a transfer completes the open attempt that has announced it.
 pub(super) fn pay(order: &Order, request: &PaymentRequest, now_ms: i64, levels: &CustomerLevels) -> OrderDecision {
     let method = request.method;
-    if method.needs_account() {
+    if method.needs_account() || method.is_app() {
         return Err(not_allowed(
             order,
             &format!("is paid by {} only when that provider confirms a payment", method.as_str()),
         ));
     }
-    if let Some(unpaid) = order.awaiting_transfer(now_ms).filter(|_| method == PaymentMethod::BankTransfer) {
+    if let Some(unpaid) = order.awaiting_transfer(now_ms).filter(|_| method.is_like_transfer()) {
         return Ok(extended(order, receive(&unpaid, request, now_ms, levels)?, Part::PaymentMethod(method)));
     }
     let events = receive(order, request, now_ms, levels)?;
@@ -63,7 +63,7 @@ pub(super) fn open_attempt(
         }
         PaymentMethod::CashOnDelivery => pay_on_delivery(order, request.expected_total)?,
         _ if due.minor == 0 => return Err(not_allowed(order, "costs nothing: pay it with the provider balance")),
-        PaymentMethod::BankTransfer if from.awaits_payment() => amend(order, "", vec![Part::PaymentMethod(method)]),
+        _ if method.is_like_transfer() && from.awaits_payment() => amend(order, "", vec![Part::PaymentMethod(method)]),
         _ if from == OrderStatus::Created => transition(order, OrderStatus::Paying, Cause::Request, "", Vec::new())?,
         _ => Vec::new(),
     };

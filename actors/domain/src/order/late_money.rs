@@ -4,7 +4,6 @@
 use super::{
     decision::{NO_CHANGE, OrderDecision, amend},
     parts::Part,
-    payment::PaymentMethod,
     state::Order,
 };
 use crate::id::Uid;
@@ -63,7 +62,8 @@ impl Order {
 
     /// The buyer of a manual order may have the bank details from staff, and never open its link.
     fn may_get_transfer(&self) -> bool {
-        self.has_part(&Part::PaymentMethod(PaymentMethod::BankTransfer)) || self.manual_terms().is_some()
+        let is_transfer = |part: &Part| matches!(part, Part::PaymentMethod(method) if method.is_like_transfer());
+        self.parts.iter().any(|(_, part)| is_transfer(part)) || self.manual_terms().is_some()
     }
 
     pub(super) fn has_part(&self, wanted: &Part) -> bool {

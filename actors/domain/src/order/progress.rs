@@ -219,7 +219,7 @@ impl Order {
     fn balance_grace_ms(&self) -> i64 {
         let of_transfer = self.latest(|part| if let Part::TransferGrace(ms) = part { Some(*ms) } else { None });
         let grace_ms = |open: &OpenAttempt| match open.method {
-            PaymentMethod::BankTransfer => of_transfer?.try_into().ok(),
+            method if method.is_like_transfer() => of_transfer?.try_into().ok(),
             method => method.lane().map(|_| BALANCE_GRACE_MS),
         };
         self.open_attempts().iter().filter_map(grace_ms).chain(self.unannounced_grace_ms()).max().unwrap_or(0)

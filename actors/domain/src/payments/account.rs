@@ -15,9 +15,10 @@ use crate::{
 pub type ProviderAccount = ExternalAccount<PaymentMethod>;
 
 impl ProviderAccount {
-    /// Only Stripe's keys show this. Alipay's sandbox is a setting of the nodes.
+    /// Alipay's sandbox is a setting of the nodes.
     pub fn has_test_keys(&self) -> bool {
         self.ids.get("publishable_key").is_some_and(|key| key.starts_with("pk_test_"))
+            || self.ids.get("sandbox").is_some_and(|flag| flag == "true")
     }
 
     /// Returns the AppIDs of a merchant at WeChat Pay, that of its keys first.
@@ -48,7 +49,11 @@ impl ExternalService for PaymentMethod {
         read_permission: Permission::PaymentsRead,
         audit_topic: AuditTopic::Money,
         level: PAYMENTS_LEVEL,
-        additions: &[("options", AUDIT_LEVEL), ("options/transfer_limits", TERMS_LEVEL)],
+        additions: &[
+            ("provider=paypal", TERMS_LEVEL),
+            ("options", AUDIT_LEVEL),
+            ("options/transfer_limits", TERMS_LEVEL),
+        ],
         personal_data: None,
     };
     const HAS_OPTIONS: bool = true;

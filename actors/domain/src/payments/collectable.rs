@@ -9,6 +9,10 @@ use crate::{
     shop::MethodObstacle,
 };
 
+/// From developer.paypal.com/docs/api/reference/currency-codes. Some need an account in their country.
+const PAYPAL_CURRENCIES: &str =
+    "AUD BRL CAD CHF CNY CZK DKK EUR GBP HKD HUF ILS JPY MXN MYR NOK NZD PHP PLN RUB SEK SGD THB TWD USD";
+
 impl PaymentMethod {
     /// Returns the part of an amount that is below the provider's smallest step, in minor units.
     pub fn remainder_minor(self, amount: Money) -> i64 {
@@ -21,15 +25,17 @@ impl PaymentMethod {
         match self {
             _ if amount.minor == 0 => None,
             Self::Wechat | Self::Alipay if amount.currency != Currency::CNY => Some(MethodObstacle::Currency),
+            Self::Paypal if !PAYPAL_CURRENCIES.contains(amount.currency.as_str()) => Some(MethodObstacle::Currency),
             _ => (amount.minor < minimum.minor).then_some(MethodObstacle::BelowMinimum(minimum)),
         }
     }
 
     /// Stripe takes at most two decimals, and none of the ariary (docs.stripe.com/currencies).
+    /// PayPal takes none of the forint and the Taiwan dollar.
     fn step_minor(self, currency: Currency) -> i64 {
         match (self, currency.as_str()) {
             (Self::Stripe, "BHD" | "JOD" | "KWD" | "OMR" | "TND") => 10,
-            (Self::Stripe, "MGA") => 100,
+            (Self::Stripe, "MGA") | (Self::Paypal, "HUF" | "TWD") => 100,
             _ => 1,
         }
     }
@@ -38,7 +44,7 @@ impl PaymentMethod {
     /// that it has to convert into the currency of the merchant's bank account.
     fn minimum_minor(self, currency: Currency) -> i64 {
         match currency.as_str() {
-            _ if self != Self::Stripe => 1,
+            _ if self != Self::Stripe => self.step_minor(currency),
             "GBP" => 30,
             "ARS" | "AUD" | "BRL" | "CAD" | "CHF" | "COP" | "EUR" | "IDR" | "ILS" | "INR" | "JPY" | "KRW" | "NZD"
             | "PHP" | "RUB" | "SGD" | "USD" | "ZAR" => 50,
@@ -66,6 +72,7 @@ mod tests {
             let found =
                 [0, least_minor - 1, least_minor].map(|minor| PaymentMethod::Stripe.cannot_collect(money(minor)));
             assert_eq!(found, [None, below, None], "{code}");
+            assert_eq!(PaymentMethod::Paypal.cannot_collect(money(100)).is_some(), code == "KWD");
             assert_eq!(PaymentMethod::BankTransfer.cannot_collect(money(1)), None);
             assert_eq!(PaymentMethod::Alipay.cannot_collect(money(least_minor)), Some(MethodObstacle::Currency));
         }

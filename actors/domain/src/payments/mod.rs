@@ -7,6 +7,7 @@ mod approval;
 mod collectable;
 mod comparison;
 mod difference;
+mod own_method;
 mod payment;
 mod payment_request;
 mod payment_status;
@@ -31,6 +32,7 @@ pub use account_options::{AccountOptions, HUABEI_MONTHS, HuabeiPlan, SceneDetail
 pub use approval::{ApprovalRules, own_request};
 pub use comparison::{Comparison, LocalBooks, LocalTransfer, StatementSource, TOLERANCE_MS, TransferProgress};
 pub use difference::{DIFFERENCES_MAX, Difference, DifferenceStatus, OPEN_DIFFERENCES_MAX};
+pub use own_method::{OwnPaymentMethod, ShownPaymentMethod};
 pub use payment::{Payment, PaymentAction, PaymentCall};
 pub use payment_request::{
     AttemptChoices, NewPayment, Payer, PayerAction, PaymentCommand, PaymentReport, PaymentScene,

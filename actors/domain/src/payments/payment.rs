@@ -253,7 +253,7 @@ impl Payment {
     pub fn paid_key(provider: PaymentMethod, paid_ms: i64) -> ListKey {
         ListKey {
             list: Self::BY_PAID_TIME,
-            value: (provider as u128) << 64 | u128::from(paid_ms.max(0).unsigned_abs()),
+            value: (provider.number() as u128) << 64 | u128::from(paid_ms.max(0).unsigned_abs()),
         }
     }
 
@@ -283,6 +283,7 @@ impl Payment {
             (PaymentMethod::Wechat, _) | (PaymentMethod::Alipay, PaymentScene::Native) => 120 * MINUTE_MS,
             (PaymentMethod::Alipay, _) => 7 * 24 * 60 * MINUTE_MS,
             (PaymentMethod::Stripe, PaymentScene::Page) => 24 * 60 * MINUTE_MS,
+            (PaymentMethod::Paypal, _) => 3 * 60 * MINUTE_MS,
             _ => return self.expires_at.ms(),
         };
         self.expires_at.ms().min(created_ms + lifetime_ms)
@@ -320,7 +321,10 @@ impl Payment {
         match report {
             PaymentReport::Opened { action, provider_ref } if self.status == AttemptStatus::Created => {
                 let status = AttemptStatus::Pending;
-                (Self { status, action, provider_ref, calls: later, ..self }, "opened")
+                // The bank has such a payment already, and only a query makes the order wait for it.
+                let is_processed = self.provider.is_app() && action.is_none();
+                let calls = if is_processed { CallAttempts::at(now_ms + 1) } else { later };
+                (Self { status, action, provider_ref, calls, ..self }, "opened")
             }
             // The attempt was closed while the provider created it.
             PaymentReport::Opened { provider_ref, .. } if self.status == AttemptStatus::Closed => {

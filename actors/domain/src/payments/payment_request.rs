@@ -37,9 +37,10 @@ pub enum PaymentCommand {
 impl PaymentCommand {
     pub(crate) fn required_level(&self) -> u32 {
         match self {
-            Self::Start(_) | Self::CallNow { .. } | Self::Close { .. } => PAYMENTS_LEVEL,
+            Self::Start(new) => new.provider.required_level().max(PAYMENTS_LEVEL),
+            Self::CallNow { .. } | Self::Close { .. } => PAYMENTS_LEVEL,
             Self::Report { report, .. } => report.required_level(),
-            Self::StartWith(..) => AUDIT_LEVEL,
+            Self::StartWith(new, _) => new.provider.required_level().max(AUDIT_LEVEL),
         }
     }
 }
@@ -97,9 +98,11 @@ impl PaymentScene {
             PaymentMethod::Wechat => &[Self::Native, Self::Jsapi, Self::H5, Self::App],
             PaymentMethod::Alipay => &[Self::Page, Self::H5, Self::App, Self::Native],
             PaymentMethod::Stripe => &[Self::Card, Self::Page],
+            PaymentMethod::Paypal => &[Self::Page],
+            PaymentMethod::App(_) => &[Self::Page, Self::H5, Self::Native],
             PaymentMethod::Mock => &[Self::Native, Self::Jsapi, Self::H5, Self::App, Self::Page, Self::Card],
             PaymentMethod::Balance => &[Self::Balance],
-            PaymentMethod::CashOnDelivery | PaymentMethod::BankTransfer => &[Self::Offline],
+            PaymentMethod::CashOnDelivery | PaymentMethod::BankTransfer | PaymentMethod::Manual(_) => &[Self::Offline],
         }
     }
 

@@ -52,8 +52,8 @@ impl RefundRequest {
             | Self::Reject { .. }
             | Self::Retry { .. }
             | Self::Redeliver { .. }
-            | Self::Confirm { .. }
             | Self::Report { .. } => PAYMENTS_LEVEL,
+            Self::Confirm { payout, .. } => payout.method.map_or(0, PaymentMethod::required_level).max(PAYMENTS_LEVEL),
         }
     }
 }

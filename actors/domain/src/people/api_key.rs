@@ -79,6 +79,7 @@ impl DocumentBody for ApiKey {
             ("permissions=withdrawals:approve", AUDIT_LEVEL),
             ("permissions=reports:read", AUDIT_LEVEL),
             ("permissions=themes:write", TERMS_LEVEL),
+            ("permissions=payments:confirm", TERMS_LEVEL),
             ("report_scope", AUDIT_LEVEL),
         ],
         personal_data: None,

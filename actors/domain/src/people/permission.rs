@@ -78,12 +78,14 @@ pub enum Permission {
     WithdrawalsApprove,
     #[serde(rename = "reports:read")]
     ReportsRead,
+    #[serde(rename = "payments:confirm")]
+    PaymentsConfirm,
     #[serde(rename = "themes:write")]
     ThemesWrite,
 }
 
 impl Permission {
-    pub const ALL: [Self; 37] = [
+    pub const ALL: [Self; 38] = [
         Self::OrdersRead,
         Self::OrdersWrite,
         Self::ShipmentsWrite,
@@ -120,6 +122,7 @@ impl Permission {
         Self::AgentsWrite,
         Self::WithdrawalsApprove,
         Self::ReportsRead,
+        Self::PaymentsConfirm,
         Self::ThemesWrite,
     ];
 
@@ -162,6 +165,7 @@ impl Permission {
             Self::AgentsWrite => "agents:write",
             Self::WithdrawalsApprove => "withdrawals:approve",
             Self::ReportsRead => "reports:read",
+            Self::PaymentsConfirm => "payments:confirm",
             Self::ThemesWrite => "themes:write",
         }
     }
@@ -198,9 +202,12 @@ impl Permissions {
         Self(self.0 & other.0)
     }
 
-    /// Returns this set with what follows from it: the readers of orders may read their sums.
+    /// Returns this set with what follows from it: the readers of orders may read their sums, and
+    /// those who adjust wallets may confirm payments.
     pub fn with_implied(self) -> Self {
-        if self.has(Permission::OrdersRead) { Self(self.0 | Self::of(&[Permission::ReportsRead]).0) } else { self }
+        let implied = |given, further| if self.has(given) { Self::of(&[further]).0 } else { 0 };
+        let reports = implied(Permission::OrdersRead, Permission::ReportsRead);
+        Self(self.0 | reports | implied(Permission::WalletsWrite, Permission::PaymentsConfirm))
     }
 
     pub fn has(self, permission: Permission) -> bool {

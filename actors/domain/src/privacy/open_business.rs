@@ -85,7 +85,9 @@ impl OpenBusiness for Commission {
 
 /// Returns the time until which the shop may have to prove a delivery to the buyer's bank.
 pub fn disputable_until_ms(order: &Order, days: u32) -> Option<i64> {
-    let is_by_card = order.receipts().any(|(_, receipt)| receipt.method == PaymentMethod::Stripe);
+    let is_disputable = order.receipts().any(|(_, receipt)| {
+        matches!(receipt.method, PaymentMethod::Stripe | PaymentMethod::Paypal | PaymentMethod::App(_))
+    });
     let shipped = order.steps.iter().find(|step| step.status.is_shipped())?;
-    (is_by_card && !order.status().is_cancelled()).then(|| shipped.at_ms + i64::from(days) * DAY_MS)
+    (is_disputable && !order.status().is_cancelled()).then(|| shipped.at_ms + i64::from(days) * DAY_MS)
 }

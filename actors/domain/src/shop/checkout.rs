@@ -143,7 +143,7 @@ impl CheckoutSettings {
     pub fn time_to_pay_ms(&self, normal_ms: u64, method: Option<PaymentMethod>, has_flash_sale: bool) -> u64 {
         match method {
             _ if has_flash_sale => self.flash_order_overtime.ms.min(normal_ms),
-            Some(PaymentMethod::BankTransfer) => self.bank_transfer_overtime.ms,
+            Some(method) if method.is_like_transfer() => self.bank_transfer_overtime.ms,
             _ => normal_ms,
         }
     }
@@ -171,6 +171,9 @@ impl DocumentBody for CheckoutSettings {
             ("payment_methods=wechat", PAYMENTS_LEVEL),
             ("payment_methods=alipay", PAYMENTS_LEVEL),
             ("payment_methods=stripe", PAYMENTS_LEVEL),
+            ("payment_methods=paypal", TERMS_LEVEL),
+            ("payment_methods=app_*", TERMS_LEVEL),
+            ("payment_methods=manual_*", TERMS_LEVEL),
             ("cash_on_delivery_max", AUDIT_LEVEL),
             ("cash_on_delivery_listed_only", AUDIT_LEVEL),
             ("early_cash_needs_amount", TERMS_LEVEL),

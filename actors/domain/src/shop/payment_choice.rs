@@ -137,12 +137,12 @@ impl CheckoutSettings {
                 self.cash_max_minor(case).map_or(Some(MethodObstacle::Currency), above).or(unpaid_stock)
             }
             // A transfer arrives after such an order has expired, when its units may be sold.
-            PaymentMethod::BankTransfer
+            PaymentMethod::BankTransfer | PaymentMethod::Manual(_)
                 if case.is_visitor && case.is_shop_set_up && has_flash_sale() && self.accepts_online(case) =>
             {
                 Some(MethodObstacle::FlashSale)
             }
-            PaymentMethod::BankTransfer if case.is_visitor => {
+            PaymentMethod::BankTransfer | PaymentMethod::Manual(_) if case.is_visitor => {
                 let max = self.bank_transfer_max_minor.filter(|_| total.currency == case.shop_currency);
                 let is_long = self.bank_transfer_overtime.ms > SHORT_HOLD_MS && !has_flash_sale();
                 max.and_then(above).or(unpaid_stock.filter(|_| is_long))

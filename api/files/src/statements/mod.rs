@@ -5,6 +5,7 @@
 
 mod alipay;
 mod error;
+mod paypal;
 mod rows;
 mod stripe;
 #[cfg(test)]
@@ -41,6 +42,7 @@ pub fn read_statement(bytes: &[u8], expected: &ExpectedStatement<'_>) -> Result<
         PaymentMethod::Wechat => (wechat::read, wechat::NEEDED),
         PaymentMethod::Alipay => (alipay::read, alipay::NEEDED),
         PaymentMethod::Stripe => (stripe::read, stripe::NEEDED),
+        PaymentMethod::Paypal => (paypal::read, paypal::NEEDED),
         _ => return Err(StatementError::NoFiles),
     };
     let (mut statement, mut found) = (None, "not a known daily file");

@@ -102,6 +102,7 @@ const SCOPED: &str = "\
 const WITHOUT_SALES: &str = "\
     getAppliedCountry getConsumerRules listBulkChanges getBulkChange listBulkFailures \
     listManufacturers getManufacturer getPriorPrices \
+    listApps getApp getAppProtocol listPaymentMethods getPaymentMethod \
     listCarrierAccounts getCarrierAccount listCategories listCategoryTree getCategory \
     getAftersaleSettings getCheckoutSettings getCommissionSettings getInvoiceSettings getCustomerLevels getLook \
     listLookLinks listLookPresets previewLook getOpeningSettings getOrderNumbering getPrivacySettings getRefundSettings \

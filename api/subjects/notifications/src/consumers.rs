@@ -35,7 +35,8 @@ const QUOTED_NUMBER_BYTES_MAX: usize = 26;
 /// Returns the number of the step from which an order is more than a checkout that may be abandoned.
 pub fn confirming_step(order: &Order) -> Option<usize> {
     let step = order.steps.iter().zip(1..).find(|(step, number)| {
-        order.parts_of(*number).any(is_bank_transfer) || !(step.status.awaits_payment() || step.status.is_cancelled())
+        let is_transfer = |part: &Part| matches!(part, Part::PaymentMethod(method) if method.is_like_transfer());
+        order.parts_of(*number).any(is_transfer) || !(step.status.awaits_payment() || step.status.is_cancelled())
     });
     step.map(|(_, number)| number)
 }

@@ -26,7 +26,7 @@ pub fn is_needless(view: &ReadView, message: &Notification, now_ms: i64) -> ApiR
 
 /// The balance of a presale is not due until its time begins.
 pub fn awaits_transfer(order: &Order) -> bool {
-    order.payment_method() == Some(PaymentMethod::BankTransfer)
+    order.payment_method().is_some_and(PaymentMethod::is_like_transfer)
         && order.status() != OrderStatus::DepositPaid
         && order.amount_due().is_some_and(|due| due.minor > 0)
 }

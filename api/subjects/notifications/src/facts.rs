@@ -91,7 +91,7 @@ pub fn facts(
     }
     Ok(match message.scene {
         Scene::OrderConfirmed | Scene::OrderBankDetails | Scene::OrderReminder => {
-            order.map(|order| with_payment(api, &order, facts)).transpose()?
+            order.map(|order| with_payment(api, view, &order, language, facts)).transpose()?
         }
         Scene::PaymentLink => {
             // A buyer's own exchange causes this message, so an account still needs its password.
@@ -291,9 +291,21 @@ fn deadline_ms(order: &Order) -> Option<i64> {
     order.pay_until_ms().filter(|_| order.replaces().is_none())
 }
 
-fn with_payment(api: &ApiState, order: &Order, mut facts: Variables) -> ApiResult<Variables> {
+fn with_payment(
+    api: &ApiState,
+    view: &ReadView,
+    order: &Order,
+    language: &Language,
+    mut facts: Variables,
+) -> ApiResult<Variables> {
     (facts.amount, facts.deadline_ms) = (order.amount_due(), deadline_ms(order));
-    if awaits_transfer(order) {
+    let Some(method) = order.payment_method().filter(|_| awaits_transfer(order)) else { return Ok(facts) };
+
+    if let Some(own) = view.own_method(method)? {
+        let shown = own.shown_in(language.id.tag());
+        facts.bank_details = shown.instructions;
+        facts.own_method = Some(shown.label);
+    } else {
         facts.bank_details.clone_from(&api.shop.rules()?.checkout.bank_details);
     }
     Ok(facts)

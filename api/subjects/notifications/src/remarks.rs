@@ -31,7 +31,7 @@ pub fn remarks(message: &Notification, order: &Order, numbers: &OrderNumbering, 
 
 /// Not every bank shows the account from which a transfer came, and cash has none.
 pub fn account_request(order: &Order, language: &Language) -> Option<String> {
-    let is_by_hand = order.receipts().any(|(_, receipt)| receipt.method.is_manual());
+    let is_by_hand = order.receipts().any(|(_, receipt)| receipt.method.is_manual() && !receipt.method.is_own());
     let request = "For your refund, please send us your bank account and the name of its holder.";
     is_by_hand.then(|| language.text(Storefront, request).to_owned())
 }

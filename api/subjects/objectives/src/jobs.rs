@@ -114,7 +114,7 @@ fn observation(api: &ApiState, elapsed: Duration) -> SelfObservation {
 }
 
 fn is_provider_down(api: &ApiState) -> bool {
-    let takes_payments = |lane: &str| PaymentMethod::providers().any(|one| one.as_str() == lane);
+    let takes_payments = |lane: &str| PaymentMethod::named(lane).is_some();
     let lanes = api.shop.local_lanes().unwrap_or_default();
     lanes.iter().any(|lane| matches!(lane.breaker, BreakerState::Open) && takes_payments(&lane.name))
 }

@@ -132,7 +132,7 @@ fn proposal(country: &str, region: Option<&str>, now_ms: i64) -> ApiResult<Setup
     let (method, providers) = if country == "CN" {
         (PaymentMethod::CashOnDelivery, vec![PaymentMethod::Wechat, PaymentMethod::Alipay])
     } else {
-        (PaymentMethod::BankTransfer, vec![PaymentMethod::Stripe])
+        (PaymentMethod::BankTransfer, vec![PaymentMethod::Stripe, PaymentMethod::Paypal])
     };
     let mut body = SetupProposal {
         country: country.to_owned(),

@@ -190,7 +190,7 @@ fn change_keys<S: ServiceFamily>(
 /// Whether the provider would no longer find the account's payments after a change.
 fn is_other_merchant(field: &str, stored: &str, new: &str) -> bool {
     match field {
-        "app_id" | "merchant_id" | "seller_id" => stored != new,
+        "app_id" | "client_id" | "merchant_id" | "seller_id" => stored != new,
         "publishable_key" => stored.starts_with("pk_live_") != new.starts_with("pk_live_"),
         _ => false,
     }

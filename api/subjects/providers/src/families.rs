@@ -88,6 +88,7 @@ impl ServiceFamily for PaymentMethod {
             Self::Wechat => &urls.wechat,
             Self::Alipay => &urls.alipay,
             Self::Stripe => &urls.stripe,
+            Self::Paypal => &urls.paypal,
             _ => return None,
         };
         connect(self, keys, ProviderUrls { base_url: base_url.clone(), notify_url, client: urls.client.clone() }).ok()

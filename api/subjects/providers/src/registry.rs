@@ -8,17 +8,19 @@ use agora_api_base::{
     keyring::{KeyUse, Keyring},
     parts::Part,
     response::problem::{ApiResult, Code, Problem},
+    shared::{app_clients::app_client, settings::settings_in},
     state::ApiState,
     vault::KeyVault,
 };
-use agora_connectors::{CarrierClient, MockProvider, PaymentProvider};
+use agora_connectors::{CarrierClient, MockProvider, PaymentApp, PaymentProvider};
 use agora_domain::{
     Document, Uid,
     document::{DocumentBody, DocumentId},
     external_account::ExternalAccount,
     fulfilment::CarrierService,
+    id::PrefixedId,
     order::PaymentMethod,
-    payments::ProviderAccount,
+    payments::{OwnPaymentMethod, ProviderAccount},
 };
 use parking_lot::Mutex;
 
@@ -118,6 +120,29 @@ impl ProviderRegistry {
     }
 }
 
+/// Returns the client of a built-in provider's account, or of a method's app.
+///
+/// # Errors
+/// 404 if there is none, 502 if its keys cannot be read.
+pub fn payment_provider(
+    api: &ApiState,
+    view: &ReadView,
+    method: PaymentMethod,
+    account: Option<Uid>,
+) -> ApiResult<Arc<dyn PaymentProvider>> {
+    if !method.is_app() {
+        return api.part::<ProviderRegistry>().get(view, method, account);
+    }
+
+    let code = method.as_str();
+    let id = view.own_method(method)?.and_then(|own| own.app_id);
+    let id = id.ok_or_else(|| Problem::not_found(OwnPaymentMethod::KIND.name, code))?;
+    let (_, client) = app_client(api, view, id.uid())?;
+    let callback_url =
+        settings_in(view, &api.shop)?.public_url.map(|url| format!("{url}/api/v2/callbacks/{code}/{id}"));
+    Ok(Arc::new(PaymentApp { client, method, callback_url }))
+}
+
 /// Whether a method has an active account, or needs none. The mock is not connected in production.
 ///
 /// # Errors
@@ -125,6 +150,9 @@ impl ProviderRegistry {
 pub fn is_connected(api: &ApiState, view: &ReadView, method: PaymentMethod) -> ApiResult<bool> {
     if method == PaymentMethod::Mock {
         return Ok(!api.config.is_production);
+    }
+    if method.is_own() {
+        return Ok(view.is_own_method_usable(method)?);
     }
     Ok(!method.needs_account() || active_account(view, method)?.is_some())
 }

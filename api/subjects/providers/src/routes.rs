@@ -277,7 +277,7 @@ pub fn account_faults(api: &ApiState, view: &ReadView) -> ApiResult<Vec<String>>
         for (is_so, fault) in [
             (status == KeysStatus::Unreadable, "has keys that cannot be read: enter them again"),
             (status == KeysStatus::Expired, "has an expired certificate: enter a new one"),
-            (account.ids.values().any(|id| id.starts_with("pk_test_")), "has test keys: enter the live ones"),
+            (account.has_test_keys(), "has test keys: enter the live ones"),
             (!account.public_url.starts_with("https://"), "gets callbacks without https://: change its public_url"),
         ] {
             faults.extend(is_so.then(|| format!("the account at {} {fault}", method.as_str())));

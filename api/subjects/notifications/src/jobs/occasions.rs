@@ -173,7 +173,13 @@ fn of_order(
     }
     let has_new_total =
         order.parts_of(step).any(|part| matches!(part, Part::Replaced { total, .. } if *total != order.total));
-    if has_new_total && chose_transfer_before && awaits_transfer(&order) {
+    if let Some(own) = order.payment_method().filter(|method| method.is_own() && awaits_transfer(&order)) {
+        // The text of the bank details would be wrong, so a confirmation has the method's instructions.
+        let chosen = (1..=step).find(|at| order.parts_of(*at).any(|part| *part == Part::PaymentMethod(own)));
+        if (has_new_total || chosen == Some(step)) && all.is_empty() {
+            all.push(occasion(Scene::OrderConfirmed));
+        }
+    } else if has_new_total && chose_transfer_before && awaits_transfer(&order) {
         all.push(occasion(Scene::OrderBankDetails));
     }
     all.extend(payment.map(occasion));

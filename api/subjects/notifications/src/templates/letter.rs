@@ -202,11 +202,12 @@ fn labelled(pairs: &[(&'static str, &str)], wording: &Wording<'_>) -> Vec<String
 
 fn bank_panel(wording: &Wording<'_>) -> Option<LetterBlock> {
     let mut lines: Vec<String> = wording.value("bank_details").lines().map(str::to_owned).collect();
-    if lines.is_empty() {
+    let own_method = wording.facts.own_method.as_deref();
+    if lines.is_empty() && own_method.is_none() {
         return None;
     }
     lines.extend(labelled(&[("amount", "amount"), ("reference", "reference"), ("deadline", "deadline")], wording));
-    Some(LetterBlock::Panel { title: wording.word("bank").to_owned(), lines })
+    Some(LetterBlock::Panel { title: own_method.unwrap_or(wording.word("bank")).to_owned(), lines })
 }
 
 fn statement_panel(wording: &Wording<'_>) -> Option<LetterBlock> {

@@ -69,6 +69,7 @@ pub(super) fn sample(scene: Scene, language: ShopLanguage, shop: &SendingShop) -
         has_invoice: false,
         remarks: Vec::new(),
         deadline_ms: Some(PLACED_MS + 3 * DAY_MS),
+        own_method: None,
         bank_details: if is_transfer { "Example Bank\n0000 0000 0000 0000".to_owned() } else { String::new() },
         parcel,
         case_no: "01m7vzb9ad0000000100000009".to_owned(),

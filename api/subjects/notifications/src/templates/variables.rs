@@ -29,6 +29,8 @@ pub struct Variables {
     pub deadline_ms: Option<i64>,
     /// The shop's bank details, if the amount is to be transferred.
     pub bank_details: String,
+    /// The label of an own payment method, whose instructions are then in `bank_details`.
+    pub own_method: Option<String>,
     pub parcel: Option<MessageParcel>,
     /// The number of an after-sales case.
     pub case_no: String,

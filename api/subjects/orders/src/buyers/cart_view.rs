@@ -23,6 +23,7 @@ use agora_domain::{
     buyers::{Cart, CartArea, CartLine, CartStatus},
     document::DocumentId,
     order::PaymentMethod,
+    payments::ShownPaymentMethod,
     pricing::ShippingMethod,
     shop::{MethodObstacle, ShippedGoods},
     time::Timestamp,
@@ -84,6 +85,9 @@ pub struct CartView<'a> {
     payment_methods: Vec<PaymentMethod>,
     /// Those that the shop offers, but not for this cart.
     unavailable_payment_methods: Vec<UnavailablePaymentMethod>,
+    /// The texts of the methods in both lists that the shop has defined.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    own_payment_methods: Vec<ShownPaymentMethod>,
     /// What the buyer should know before the checkout. Exceeded limits are in `quote.warnings`.
     warnings: Vec<CartWarning>,
 }
@@ -185,9 +189,14 @@ pub fn show_priced(call: &Call, prices: CartPrices, stored: StoredCart, success:
     let order = order.filter(|_| call.principal() == Principal::GuestCart(id));
     let case = priced.quote.as_ref().map(|quote| quote.payment_case(&rules));
     let (mut payment_methods, mut unavailable_payment_methods) = (Vec::new(), Vec::new());
+    let mut own_payment_methods = Vec::new();
     for &method in &rules.checkout.payment_methods {
         if (is_guest && method == PaymentMethod::Balance) || !is_connected(&call.api, view, method)? {
             continue;
+        }
+        if let Some(own) = view.own_method(method)? {
+            own_payment_methods
+                .push(own.shown_in(buyer_language(call)?.as_ref().map_or("", |language| language.tag())));
         }
         match case.and_then(|case| rules.checkout.obstacle(method, &case)) {
             Some(obstacle) => unavailable_payment_methods.push(show_obstacle(obstacle, method, &priced)),
@@ -218,6 +227,7 @@ pub fn show_priced(call: &Call, prices: CartPrices, stored: StoredCart, success:
         shipping_methods: deliveries,
         payment_methods,
         unavailable_payment_methods,
+        own_payment_methods,
         warnings,
         status: cart.status,
         email: cart.email.and_then(|email| call.caller.shown_cart_email(email)),

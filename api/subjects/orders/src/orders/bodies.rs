@@ -85,14 +85,15 @@ impl Payment {
                 action(OrderAction::Pay(PaymentRequest { expected_total, instalment: self.kind, ..method.into() }))
             }
             Some(PaymentMethod::CashOnDelivery) => action(OrderAction::PayOnDelivery { expected_total }),
-            Some(PaymentMethod::BankTransfer) => {
-                let message = format_args!("must not be bank_transfer: staff confirm a transfer with /confirm-payment");
+            Some(method @ (PaymentMethod::BankTransfer | PaymentMethod::Manual(_))) => {
+                let name = method.as_str();
+                let message = format_args!("must not be {name}: staff confirm a transfer with /confirm-payment");
                 check.wrong(format_args!("/provider"), "INVALID", message);
                 None
             }
-            Some(PaymentMethod::Wechat | PaymentMethod::Alipay | PaymentMethod::Stripe) => {
-                let message =
-                    format_args!("must not be wechat, alipay or stripe: begin such a payment with POST /payments");
+            Some(method) => {
+                let name = method.as_str();
+                let message = format_args!("must not be {name}: begin such a payment with POST /payments");
                 check.wrong(format_args!("/provider"), "INVALID", message);
                 None
             }

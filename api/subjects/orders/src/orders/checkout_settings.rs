@@ -89,7 +89,7 @@ impl CheckoutPatch {
     fn into_changes(self) -> ApiResult<FieldChanges> {
         let (mut check, mut changes) = (Check::default(), FieldChanges::default());
         if let Some(Some(methods)) = &self.payment_methods.0 {
-            let distinct = PaymentMethod::ALL.iter().filter(|method| methods.contains(method)).count();
+            let distinct = PaymentMethod::every().filter(|method| methods.contains(method)).count();
             if distinct == 0 || distinct < methods.len() {
                 check.wrong(
                     format_args!("/payment_methods"),

@@ -9,7 +9,7 @@ use agora_api_base::{
 };
 use agora_domain::{
     Command, OrderId,
-    order::{Instalment, OrderAction, OrderCorrection, PaymentRequest, StaffNote, StaffOrderAction},
+    order::{Instalment, OrderAction, OrderCorrection, PaymentMethod, PaymentRequest, StaffNote, StaffOrderAction},
 };
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -31,7 +31,7 @@ fn note(text: String) -> Option<StaffNote> {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PaymentConfirmation {
-    #[schemars(extend("enum" = ["cash_on_delivery", "bank_transfer"]))]
+    #[schemars(extend("enum" = Vec::from_iter(PaymentMethod::every().filter(|method| method.is_manual()))))]
     provider: String,
     /// The money that has arrived. Default: all of `amount_due`.
     amount: Option<GivenMoney<1>>,
@@ -53,7 +53,7 @@ impl PaymentConfirmation {
             check.wrong(
                 format_args!("/provider"),
                 "INVALID",
-                format_args!("must be cash_on_delivery or bank_transfer; use /pay or /payments for other methods"),
+                format_args!("must be cash_on_delivery, bank_transfer or manual_N; use /pay or /payments for others"),
             );
         }
         let amount = check.value("/amount", self.amount);

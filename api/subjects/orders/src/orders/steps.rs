@@ -41,8 +41,8 @@ pub fn endpoints() -> Vec<Endpoint> {
         .body::<Payment>(),
         raw_step("/api/v2/orders/{order_no}/confirm-payment", "confirmPayment", |body, order| {
             parse::<PaymentConfirmation>(body)?.into_command(order)
-        }).needs(Permission::WalletsWrite)
-        .about("Confirms that the amount that is due, or a part of it, has arrived in cash or by bank transfer.")
+        }).needs(Permission::PaymentsConfirm)
+        .about("Confirms that the amount that is due, or a part of it, has arrived in cash, by transfer or by a manual method.")
         .body::<PaymentConfirmation>(),
         step("/api/v2/orders/{order_no}/confirm-refund", "confirmRefund", RefundConfirmation::into_command).needs(Permission::WalletsWrite)
             .about("Confirms that the cash or bank transfer of a cancelled order has been paid back.")

@@ -1,16 +1,17 @@
 //! Turns payments and refunds that are due into calls to their provider.
 
-use std::{fmt::Display, sync::Arc, time::Duration};
+use std::{collections::BTreeSet, fmt::Display, sync::Arc, time::Duration};
 
 use agora_actors::{
     ReadView,
     external::{CallFailure, CallRefusal, CallResult, Connector, LaneConfig},
 };
 use agora_api_base::state::ApiState;
-use agora_api_providers::registry::ProviderRegistry;
+use agora_api_providers::registry::{ProviderRegistry, payment_provider};
 use agora_connectors::{PaymentFailure, PaymentProvider, ProviderError, ProviderPayment, ProviderRefund};
 use agora_domain::{
     Command, Document,
+    address::Address,
     agents::Withdrawal,
     calls::CallAttempts,
     document::{AUDIT_LEVEL, DocumentBody},
@@ -23,7 +24,8 @@ use agora_domain::{
     },
 };
 use futures_util::future::{BoxFuture, TryFutureExt};
-use tokio::time::Instant;
+use parking_lot::Mutex;
+use tokio::time::{Instant, sleep};
 
 use super::{
     mock_callbacks::MockCallbacks,
@@ -38,13 +40,37 @@ const MOCK_CALLS_MAX: usize = 512;
 const UNCOMMITTED_MAX: usize = 2_048;
 /// Maximum time for a call, which can consist of several requests.
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);
+/// Maximum time for a call to PayPal, whose capture takes five requests.
+const PAYPAL_TIMEOUT: Duration = Duration::from_secs(30);
+/// Interval between searches for new methods with an app.
+const APPS_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Starts the lane of each payment provider.
+/// Starts the lane of each payment provider. That of an app starts when the leader finds its method.
 pub fn start(api: &ApiState) {
-    for method in PaymentMethod::ALL {
-        let Some(number) = method.lane() else { continue };
+    PaymentMethod::providers().for_each(|method| start_lane(api, method));
+
+    let state = api.clone();
+    let started = Arc::new(Mutex::new(BTreeSet::new()));
+    api.shop.start_job("lanes of apps", move |_| start_app_lanes(state.clone(), Arc::clone(&started)));
+}
+
+async fn start_app_lanes(api: ApiState, started: Arc<Mutex<BTreeSet<PaymentMethod>>>) -> Result<(), String> {
+    loop {
+        let defined = api.shop.read_local().map_err(|error| error.to_string())?.own_methods();
+        for own in defined.map_err(|error| error.to_string())? {
+            if let Some(method) = PaymentMethod::named(&own.code).filter(|method| started.lock().insert(*method)) {
+                start_lane(&api, method);
+            }
+        }
+        sleep(APPS_INTERVAL).await;
+    }
+}
+
+fn start_lane(api: &ApiState, method: PaymentMethod) {
+    if let Some(number) = method.lane() {
         let calls_max = if method == PaymentMethod::Mock { MOCK_CALLS_MAX } else { api.config.payment_calls_max };
-        let config = LaneConfig { number, name: method.as_str(), calls_max, timeout: CALL_TIMEOUT };
+        let timeout = if method == PaymentMethod::Paypal { PAYPAL_TIMEOUT } else { CALL_TIMEOUT };
+        let config = LaneConfig { number, name: method.as_str(), calls_max, timeout };
         api.shop.start_lane(config, PaymentConnector { api: api.clone(), mock_callbacks: MockCallbacks::default() });
     }
 }
@@ -95,9 +121,13 @@ impl PaymentConnector {
         let provider = self.provider(&payment)?;
         let is_order_code = self.account(&payment).is_some_and(|account| account.options.order_codes);
         let shown_no = self.api.shop.short_no(payment.order_id).unwrap_or_else(|| payment.order_id.number());
-        let request = ProviderPayment { shown_no, is_order_code, ..ProviderPayment::new(document.id, &payment) };
+        let address = self.address(&payment)?;
+        let request =
+            ProviderPayment { shown_no, address, is_order_code, ..ProviderPayment::new(document.id, &payment) };
+        let is_wanted = payment.status.is_open() && now_ms < payment.expires_at.ms();
         let call = match payment.next_call() {
             PaymentCall::Create => provider.create(&request, now_ms),
+            PaymentCall::Query if is_wanted => provider.collect(&request, now_ms),
             PaymentCall::Query => provider.query(&request, now_ms),
             PaymentCall::Close => provider.close(&request, now_ms),
         };
@@ -156,7 +186,9 @@ impl PaymentConnector {
             return Ok(reported(RefundReport::Succeeded { provider_ref: None, at_ms: now_ms }));
         }
         let provider = self.provider(&payment)?;
-        let request = ProviderRefund::new(ProviderPayment::new(payment_id, &payment), payout);
+        let shown_no = self.api.shop.short_no(payment.order_id).unwrap_or_else(|| payment.order_id.number());
+        let request =
+            ProviderRefund::new(ProviderPayment { shown_no, ..ProviderPayment::new(payment_id, &payment) }, payout);
         let call = match next_call {
             PayoutCall::Create => provider.refund(&request, now_ms),
             PayoutCall::Query => provider.query_refund(&request, now_ms),
@@ -165,13 +197,21 @@ impl PaymentConnector {
         // The number was used before the approval, for example in the time that a restored backup lacks.
         if let RefundReport::Succeeded { provider_ref: Some(found), .. }
         | RefundReport::Processing { provider_ref: Some(found) } = &report
-            && payment.provider == PaymentMethod::Stripe
+            && matches!(payment.provider, PaymentMethod::Stripe | PaymentMethod::Paypal | PaymentMethod::App(_))
             && self.has_reversal(&payment, |booked| booked.provider_ref == *found)?
         {
             let reason = format!("its number belongs to {found}, which is already booked as a refund at the provider");
             return Ok(reported(RefundReport::Failed { reason }));
         }
         Ok(reported(report.at_level(self.api.shop.cluster().journal().feature_level())))
+    }
+
+    fn address(&self, payment: &Payment) -> Result<Option<Address>, CallFailure> {
+        if payment.provider != PaymentMethod::Paypal {
+            return Ok(None);
+        }
+        let order = self.view()?.order(payment.order_id).map_err(single_failure)?;
+        Ok(order.and_then(|order| order.address().cloned()))
     }
 
     fn has_reversal(&self, payment: &Payment, is_meant: impl Fn(&Reversal) -> bool) -> Result<bool, CallFailure> {
@@ -190,7 +230,7 @@ impl PaymentConnector {
 
     fn provider(&self, payment: &Payment) -> Result<Arc<dyn PaymentProvider>, CallFailure> {
         let account = payment.provider_account_id.map(PrefixedId::uid);
-        let provider = self.api.part::<ProviderRegistry>().get(&self.view()?, payment.provider, account);
+        let provider = payment_provider(&self.api, &self.view()?, payment.provider, account);
         provider.map_err(|problem| CallFailure {
             message: problem.detail.into_owned(),
             is_outage: self.has_active_account(payment),
@@ -207,9 +247,10 @@ impl PaymentConnector {
     }
 
     /// Bad keys of the active account are an outage, so all calls resume when they are corrected.
-    /// Those of a disabled account must not stop the lane.
+    /// Those of a disabled account must not stop the lane. An app shares its lane with no other.
     fn has_active_account(&self, payment: &Payment) -> bool {
-        self.account(payment).is_some_and(|account| account.status == ProviderStatus::Active)
+        payment.provider.is_app()
+            || self.account(payment).is_some_and(|account| account.status == ProviderStatus::Active)
     }
 
     fn account(&self, payment: &Payment) -> Option<ProviderAccount> {

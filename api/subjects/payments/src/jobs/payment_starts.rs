@@ -9,12 +9,11 @@ use agora_domain::{order::PaymentMethod, payments::PaymentReport};
 
 const RESULTS: [&str; 2] = ["answered", "failed"];
 
-#[derive(Default)]
-struct PaymentStarts([[AtomicU64; RESULTS.len()]; PaymentMethod::ALL.len()]);
+struct PaymentStarts([[AtomicU64; RESULTS.len()]; PaymentMethod::NUMBERS]);
 
 impl Part for PaymentStarts {
     fn new(_: &ApiConfig) -> Self {
-        Self::default()
+        Self(std::array::from_fn(|_| Default::default()))
     }
 }
 
@@ -26,7 +25,7 @@ pub(super) struct PaymentStart<'a> {
 
 impl<'a> PaymentStart<'a> {
     pub(super) fn begin(api: &'a ApiState, provider: PaymentMethod) -> Self {
-        Self { counts: &api.part::<PaymentStarts>().0[provider as usize], has_failed: true }
+        Self { counts: &api.part::<PaymentStarts>().0[provider.number()], has_failed: true }
     }
 
     pub(super) fn finish(&mut self, report: &PaymentReport) {
@@ -41,11 +40,17 @@ impl Drop for PaymentStart<'_> {
     }
 }
 
+/// Returns the methods that have metrics: those that are built in, and the shop's own.
+pub fn defined_methods(api: &ApiState) -> impl Iterator<Item = PaymentMethod> {
+    let own = api.shop.read_local().ok().and_then(|view| view.own_methods().ok()).unwrap_or_default();
+    PaymentMethod::ALL.into_iter().chain(own.into_iter().filter_map(|own| PaymentMethod::named(&own.code)))
+}
+
 pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     const NAME: &str = "agora_payment_starts_total";
     page.head(NAME, "counter", "Calls of this node that start a payment. A declined card is an answer.");
-    for provider in PaymentMethod::ALL.into_iter().filter(|provider| provider.lane().is_some()) {
-        for (result, count) in RESULTS.iter().zip(&api.part::<PaymentStarts>().0[provider as usize]) {
+    for provider in defined_methods(api).filter(|provider| provider.lane().is_some()) {
+        for (result, count) in RESULTS.iter().zip(&api.part::<PaymentStarts>().0[provider.number()]) {
             let labels = format!("dep=\"{}\",result=\"{result}\"", provider.as_str());
             page.sample(NAME, &labels, count.load(Ordering::Relaxed));
         }

@@ -62,5 +62,5 @@ pub fn is_account(name: &str) -> bool {
         WithdrawalInProgress(Uid(0)),
         AgentReceivable(Uid(0)),
     ];
-    fixed.into_iter().chain(PaymentMethod::ALL.map(ProviderClearing)).any(|account| describe(account).0 == name)
+    fixed.into_iter().chain(PaymentMethod::every().map(ProviderClearing)).any(|account| describe(account).0 == name)
 }

@@ -71,8 +71,12 @@ pub fn endpoints() -> Vec<Endpoint> {
 }
 
 fn parameter(name: &str) -> Option<Value> {
-    (name == "provider_in")
-        .then(|| parameters::choices(&PaymentMethod::ALL.map(PaymentMethod::as_str), "Selects by payment method."))
+    (name == "provider_in").then(|| {
+        parameters::choices(
+            &Vec::from_iter(PaymentMethod::every().map(PaymentMethod::as_str)),
+            "Selects by payment method.",
+        )
+    })
 }
 
 /// Money that an order has received, also if it was refunded later.
@@ -111,9 +115,10 @@ struct ReceiptSelection {
 
 impl ReceiptSelection {
     fn read(call: &Call) -> ApiResult<Self> {
-        let mut methods = call.query()?.read_choices("provider_in", &PaymentMethod::ALL, PaymentMethod::as_str)?;
+        let choices = format!("a list of {}", PaymentMethod::choices());
+        let mut methods = call.query()?.read_list("provider_in", &choices, PaymentMethod::named)?;
         if methods.is_empty() {
-            methods = PaymentMethod::ALL.into();
+            methods = PaymentMethod::every().collect();
         }
         Ok(Self { postings: PostingSelection::read(call)?, methods, has_names: call.may(Permission::CustomersRead) })
     }

@@ -33,11 +33,12 @@ pub fn endpoints() -> Vec<Endpoint> {
 fn parameter(name: &str) -> Option<Value> {
     Some(match name {
         "provider" => {
-            let names = Vec::from_iter(PaymentMethod::providers().map(PaymentMethod::as_str));
+            let names =
+                Vec::from_iter(PaymentMethod::providers().chain(PaymentMethod::apps()).map(PaymentMethod::as_str));
             about(one_of(&names), "The provider that sends the callback.")
         }
         "account" => {
-            about(string(), "The id of the provider account, as in its `callback_url`. Any text for the mock.")
+            about(string(), "The id of the provider account, as in its `callback_url`. Any text for the mock and apps.")
         }
         _ => return None,
     })
@@ -45,7 +46,8 @@ fn parameter(name: &str) -> Option<Value> {
 
 async fn for_account(call: Call) -> ApiResult<Reply> {
     let unknown = || Problem::new(Code::NotFound, "the provider does not exist: use the callback_url of the account");
-    let provider = PaymentMethod::provider_named(call.param("provider")).ok_or_else(unknown)?;
+    let provider =
+        PaymentMethod::named(call.param("provider")).filter(|method| method.lane().is_some()).ok_or_else(unknown)?;
     let account = provider.needs_account().then(|| call.id::<DocumentId<ProviderAccount>>("account")).transpose()?;
     respond(call, provider, account.map(PrefixedId::uid)).await
 }

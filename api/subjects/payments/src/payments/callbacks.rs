@@ -16,9 +16,9 @@ use agora_api_base::{
 use agora_api_providers::{
     callback_counts::CallbackMetric,
     callback_steps::{CallbackFailure, refused},
-    registry::ProviderRegistry,
+    registry::payment_provider,
 };
-use agora_connectors::{CallbackRefusal, PaymentProvider, ProviderNotice};
+use agora_connectors::{CallbackRefusal, ProviderNotice};
 use agora_domain::{
     Command, KeyRef, Money, Uid,
     agents::{PayoutReport, Withdrawal, WithdrawalStatus},
@@ -31,14 +31,16 @@ use agora_domain::{
 use http::HeaderMap;
 use tokio::time::{Instant, timeout_at};
 
-use super::{reversal_callbacks::ReversalCallback, view::StoredPayment};
+use super::{app_callbacks::query_app, reversal_callbacks::ReversalCallback, view::StoredPayment};
 
 /// Maximum time to record a callback. WeChat Pay waits five seconds for the response.
 const CALLBACK_TIMEOUT: Duration = Duration::from_secs(4);
+/// Maximum time to record a callback of PayPal, which takes several calls to it.
+const PAYPAL_TIMEOUT: Duration = Duration::from_secs(20);
 
 pub struct ReceivedCallback<'a> {
     pub provider: PaymentMethod,
-    /// `None` for the mock provider.
+    /// `None` for the mock provider and for apps.
     pub account: Option<Uid>,
     pub headers: &'a HeaderMap,
     /// The bytes exactly as they were received.
@@ -78,20 +80,31 @@ pub async fn receive_callback(api: &ApiState, callback: &ReceivedCallback<'_>) -
 impl ReceivedCallback<'_> {
     /// Returns the `result` in the metrics.
     async fn process(&self, api: &ApiState) -> Result<&'static str, CallbackFailure> {
-        let deadline = Instant::now() + CALLBACK_TIMEOUT;
-        let provider = api.part::<ProviderRegistry>().get(&api.shop.read_local()?, self.provider, self.account)?;
-        let notice = self.verify(provider.as_ref(), deadline).await?;
-        let mut view = api.shop.read_local()?;
+        let is_paypal = self.provider == PaymentMethod::Paypal;
+        let deadline = Instant::now() + if is_paypal { PAYPAL_TIMEOUT } else { CALLBACK_TIMEOUT };
+        let provider = payment_provider(api, &api.shop.read_local()?, self.provider, self.account)?;
         let callback = ReversalCallback { api, provider: provider.as_ref(), now_ms: self.now_ms, deadline };
+        let notice = self.verify(&callback).await?;
+        let notice = match notice {
+            ProviderNotice::ChangedAtApp(number) => {
+                Box::pin(query_app(api, provider.as_ref(), self.provider, number, deadline)).await?
+            }
+            ProviderNotice::Refund { refund_no, .. } if is_paypal => {
+                Box::pin(query_app(api, provider.as_ref(), self.provider, refund_no, deadline)).await?
+            }
+            other => other,
+        };
+        let mut view = api.shop.read_local()?;
         // This node's rows may be old. They suffice for a payment that they contain, because it
         // never returns to an earlier status. A refund does when it is retried.
         let report = match notice {
-            ProviderNotice::Ignored => return Ok("ignored"),
+            ProviderNotice::Ignored | ProviderNotice::ChangedAtApp(_) => return Ok("ignored"),
             ProviderNotice::Payment { pay_no, report: PaymentReport::StillOpen, .. } => {
                 let stored = pay_no.parse().map_or(Ok(None), |id| StoredPayment::find(&view, id))?;
-                let stored = stored.filter(|stored| stored.payment.in_transit && self.is_about(&stored.payment));
+                let has_news = |payment: &Payment| payment.in_transit || (is_paypal && payment.status.is_open());
+                let stored = stored.filter(|stored| has_news(&stored.payment) && self.is_about(&stored.payment));
                 let Some(stored) = stored else { return Ok("ignored") };
-                // The debit has failed, unless this is an earlier callback. A query shows which.
+                // A debit has failed or a buyer has approved, unless this is an earlier callback. A query shows which.
                 Some(NewReport::query(&stored))
             }
             ProviderNotice::Payment { report: PaymentReport::Processing, .. }
@@ -118,7 +131,14 @@ impl ReceivedCallback<'_> {
                     view = api.shop.read(Consistency::Linearizable, None, deadline).await?;
                     stored = StoredPayment::find(&view, id)?;
                 }
-                self.of_payment(stored, report, app_id.as_deref()).inspect_err(|failure| self.warn(&pay_no, failure))?
+                let checked = |report| {
+                    let news = self.of_payment(stored.as_ref(), report, app_id.as_deref());
+                    news.inspect_err(|failure| self.warn(&pay_no, failure))
+                };
+                match (checked(report)?, &stored) {
+                    (Some(_), Some(stored)) if is_paypal => checked(callback.own_report(stored).await?)?,
+                    (news, _) => news,
+                }
             }
             ProviderNotice::Refund { refund_no, amount, report } => {
                 view = api.shop.read(Consistency::Linearizable, None, deadline).await?;
@@ -136,12 +156,9 @@ impl ReceivedCallback<'_> {
         Ok(if self.record(api, report, deadline).await? { "accepted" } else { "repeated" })
     }
 
-    async fn verify(
-        &self,
-        provider: &dyn PaymentProvider,
-        deadline: Instant,
-    ) -> Result<ProviderNotice, CallbackFailure> {
-        let mut notice = provider.verify_callback(self.headers, self.body, self.now_ms);
+    async fn verify(&self, callback: &ReversalCallback<'_>) -> Result<ProviderNotice, CallbackFailure> {
+        let ReversalCallback { provider, deadline, .. } = *callback;
+        let mut notice = callback.query(provider.read_callback(self.headers, self.body, self.now_ms)).await?;
         if matches!(notice, Err(CallbackRefusal::UnknownKey))
             && timeout_at(deadline, provider.refresh_keys(self.now_ms)).await == Ok(Ok(()))
         {
@@ -163,7 +180,7 @@ impl ReceivedCallback<'_> {
 
     fn of_payment(
         &self,
-        stored: Option<StoredPayment>,
+        stored: Option<&StoredPayment>,
         report: PaymentReport,
         app_id: Option<&str>,
     ) -> Result<Option<NewReport>, CallbackFailure> {

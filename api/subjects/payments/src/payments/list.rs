@@ -35,7 +35,8 @@ impl PaymentSelection {
         let query = call.query()?;
         let order = call.order_in_query()?;
         let statuses = query.read_choices("status_in", &AttemptStatus::ALL, AttemptStatus::as_str)?;
-        let provider = query.read_choice("provider", &PaymentMethod::ALL, PaymentMethod::as_str)?;
+        let provider =
+            query.read_given("provider", &format!("one of {}", PaymentMethod::choices()), PaymentMethod::named)?;
         match order {
             Some(order) => call.check_order(order).await?,
             None if call.caller.account.is_some() => {

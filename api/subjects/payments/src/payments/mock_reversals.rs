@@ -1,4 +1,5 @@
 //! `POST /payments/{pay_no}/reversals`: plays the dashboard of the mock provider and the buyer's bank.
+//! Apps report their real reversals here.
 
 use agora_actors::Consistency;
 use agora_api_base::{
@@ -32,7 +33,7 @@ use crate::reversals::{ReversalView, show_reversal};
 pub fn endpoint() -> Endpoint {
     Endpoint::write(Method::POST, "/api/v2/payments/{pay_no}/reversals", "reverseMockPayment", reverse)
         .needs(Permission::PaymentsWrite)
-        .about("Lets the mock provider report a refund from its dashboard, or a step of a dispute.")
+        .about("Lets an app or the mock provider report a refund from its dashboard, or a step of a dispute.")
         .body::<MockReversalBody>()
         .returns::<ReversalView>()
 }
@@ -41,7 +42,7 @@ pub fn endpoint() -> Endpoint {
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "MockReversal")]
 struct MockReversalBody {
-    /// Any name. Reports with the same one are about the same reversal.
+    /// The provider's id, or any name. Reports with the same one are about the same reversal.
     provider_ref: Label<CODE_CHARS_MAX>,
     status: ReversalStatus,
     /// Default: the whole payment.
@@ -68,8 +69,9 @@ async fn reverse(mut call: Call) -> ApiResult<Reply> {
     let stored = StoredPayment::find(&view, payment)?;
     let stored = stored.ok_or_else(|| Problem::not_found(Payment::KIND.name, payment.to_string()))?;
     drop(view);
-    if stored.payment.provider != PaymentMethod::Mock {
-        let detail = "only payments of the mock can be reversed by a request: a real provider reports that itself";
+    if stored.payment.provider != PaymentMethod::Mock && !stored.payment.provider.is_app() {
+        let detail =
+            "only payments of the mock or an app can be reversed by a request: a real provider reports that itself";
         return Err(Problem::new(Code::InvalidTransition, detail));
     }
     show_reversal(&call.write(Command::Reversal(Box::new(ReversalRequest::Report { payment, report }))).await?)

@@ -1,5 +1,6 @@
 //! `/payments` and `/callbacks`: attempts to pay an order, and the providers' reports about them.
 
+mod app_callbacks;
 mod body;
 mod callback_routes;
 mod callbacks;
@@ -14,7 +15,8 @@ mod view;
 mod waiting;
 
 use agora_api_base::{endpoint::Endpoint, prometheus::MetricsPage, state::ApiState};
-use agora_domain::order::PaymentMethod;
+
+use crate::jobs::payment_starts::defined_methods;
 
 pub use callbacks::{ReceivedCallback, receive_callback};
 
@@ -27,7 +29,7 @@ pub fn write_metrics(api: &ApiState, page: &mut MetricsPage) {
     const REFUNDS: &str = "agora_refunds_total";
     let counts = api.shop.metrics().payments;
     page.head(PAYMENTS, "counter", "Attempts to pay and their results, as applied on this node.");
-    for provider in PaymentMethod::ALL {
+    for provider in defined_methods(api) {
         for (result, count) in counts.payments(provider) {
             page.sample(PAYMENTS, &format!("provider=\"{}\",result=\"{result}\"", provider.as_str()), count);
         }

@@ -7,7 +7,10 @@ use agora_api_base::{
     state::ApiState,
 };
 use agora_connectors::{PaymentProvider, ProviderCall, ProviderPayment};
-use agora_domain::payments::{Payment, PaymentReport, ReversalReport};
+use agora_domain::{
+    order::PaymentMethod,
+    payments::{Payment, PaymentReport, ReversalReport},
+};
 use tokio::time::{Instant, timeout_at};
 
 use super::view::StoredPayment;
@@ -45,9 +48,43 @@ impl ReversalCallback<'_> {
                 _ => return Err(Problem::new(Code::ProviderError, "the provider does not confirm the payment yet")),
             }
         }
-        let report = self.query(self.provider.complete_reversal(&request, report, self.now_ms)).await?;
-        let has_news = record_reversals(self.api, document.id, capture, vec![report], self.deadline).await?;
+        let reports = if payment.provider == PaymentMethod::Paypal {
+            self.all_reversals(request, capture.as_ref(), &report.provider_ref).await?
+        } else {
+            vec![self.query(self.provider.complete_reversal(&request, report, self.now_ms)).await?]
+        };
+        let has_news = record_reversals(self.api, document.id, capture, reports, self.deadline).await?;
         Ok(if has_news { "accepted" } else { "repeated" })
+    }
+
+    /// Returns the state of the order that the shop has created at PayPal. Anybody who knows the public client id
+    /// can create another one with the shop's number and their own payee, and its events are genuine.
+    pub async fn own_report(&self, stored: &StoredPayment) -> ApiResult<PaymentReport> {
+        let request = ProviderPayment::new(stored.document.id, &stored.payment);
+        match self.query(self.provider.query(&request, self.now_ms)).await? {
+            PaymentReport::StillOpen | PaymentReport::Closed => {
+                Err(Problem::new(Code::ProviderError, "the provider does not confirm the payment yet"))
+            }
+            report => Ok(report),
+        }
+    }
+
+    /// Fails until the provider lists the `named` one, so that it repeats its callback.
+    async fn all_reversals(
+        &self,
+        mut request: ProviderPayment,
+        capture: Option<&PaymentReport>,
+        named: &str,
+    ) -> ApiResult<Vec<ReversalReport>> {
+        if let Some(PaymentReport::Paid { transaction_id, .. }) = capture {
+            request.transaction_id = Some(transaction_id.clone());
+        }
+
+        let reports = self.query(self.provider.reversals(&request, self.now_ms)).await?;
+        if reports.iter().all(|report| report.provider_ref != named) {
+            return Err(Problem::new(Code::ProviderError, format!("the provider does not list {named} yet")));
+        }
+        Ok(reports)
     }
 
     async fn stored(&self, name: &str) -> ApiResult<Option<StoredPayment>> {
@@ -58,7 +95,7 @@ impl ReversalCallback<'_> {
         }
     }
 
-    async fn query<T>(&self, call: ProviderCall<'_, T>) -> ApiResult<T> {
+    pub async fn query<T>(&self, call: ProviderCall<'_, T>) -> ApiResult<T> {
         let silent = |_| Problem::new(Code::ProviderUnavailable, "the provider has not responded in time");
         let result = timeout_at(self.deadline, call).await.map_err(silent)?;
         result.map_err(|error| Problem::new(Code::ProviderError, error.to_string()))

@@ -21,7 +21,7 @@ use agora_domain::{
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-pub const PROVIDERS: &str = "one of wechat, alipay, stripe, mock";
+pub const PROVIDERS: &str = "one of wechat, alipay, stripe, paypal, mock";
 const WINDOW_MS_MIN: u64 = 60_000;
 const WINDOW_MS_MAX: u64 = 24 * 3_600_000;
 const DATE_CHARS: usize = "2026-11-20".len();
@@ -42,7 +42,7 @@ impl ProviderDays {
     ) -> ApiResult<Self> {
         let zone = match provider {
             PaymentMethod::Wechat | PaymentMethod::Alipay => ShopZone::named(Some("Asia/Shanghai")),
-            PaymentMethod::Stripe => ShopZone::named(Some("UTC")),
+            PaymentMethod::Stripe | PaymentMethod::Paypal => ShopZone::named(Some("UTC")),
             _ => ShopZone::named(settings_in(view, &api.shop)?.time_zone.as_deref()),
         };
         Ok(Self { provider, account, zone })

@@ -51,7 +51,8 @@ impl RefundSelection {
         let query = call.query()?;
         let order = call.order_in_query()?;
         let statuses = query.read_choices("status_in", &RefundStatus::ALL, RefundStatus::as_str)?;
-        let provider = query.read_choice("provider", &PaymentMethod::ALL, PaymentMethod::as_str)?;
+        let provider =
+            query.read_given("provider", &format!("one of {}", PaymentMethod::choices()), PaymentMethod::named)?;
         let only_to_pay = query.read_switch("to_pay", "refunds that staff have to pay")?;
         let key = match (order, statuses.as_slice()) {
             (Some(order), _) => Refund::of_order(order),

@@ -8,6 +8,7 @@ use agora_domain::{
     Money, Uid,
     document::DocumentId,
     id::PrefixedId,
+    order::PaymentMethod,
     payments::{
         Comparison, LocalBooks, LocalTransfer, Payment, Payout, PayoutStatus, Refund, Reversal, ReversalKind,
         ReversalStatus, RowReversal, StatementRow, TransferKind, TransferProgress,
@@ -29,6 +30,7 @@ impl PeriodBooks<'_> {
         let mut transfers = Vec::new();
         for id in bounded(ids).collect::<ApiResult<BTreeSet<Uid>>>()? {
             let listed = self.reversal(id)?.filter(|found| found.status != ReversalStatus::Failed && !found.is_rest());
+            let listed = listed.filter(|found| !is_listed_as_refund(found));
             let steps = listed.iter().flat_map(|reversal| [false, true].map(|returns| step(id, reversal, returns)));
             transfers.extend(steps.flatten().filter(
                 |step| matches!(step.progress, TransferProgress::Booked { at_ms } if period_ms.contains(&at_ms)),
@@ -114,6 +116,17 @@ impl PeriodBooks<'_> {
         let reversals = self.reversals_of(payment)?;
         let named = reversals.iter().find(|(_, known)| known.provider_ref == reported.provider_ref);
         let named = named.and_then(|(id, known)| step(*id, known, reported.status.is_returned()));
+        let named = named.or_else(|| {
+            let is_owed = |known: &Reversal| matches!(known.status, ReversalStatus::Open | ReversalStatus::Lost);
+            let (id, dispute) = reversals.iter().rfind(|(_, known)| is_listed_as_refund(known) && is_owed(known))?;
+            let whole = step(*id, dispute, false).filter(|whole| whole.amount.minor > dispute.won_minor)?;
+            Some(LocalTransfer {
+                kind: row.kind,
+                amount: Money::new(whole.amount.minor - dispute.won_minor, whole.amount.currency),
+                progress: TransferProgress::Booked { at_ms: row.at_ms },
+                ..whole
+            })
+        });
         let rest = reversals.iter().find(|(_, known)| known.is_rest() && reported.status == ReversalStatus::Refunded);
         Ok(named.or(rest.and_then(|(id, known)| step(*id, known, false)).map(|whole| LocalTransfer {
             number: format!("{} {}", whole.number, reported.provider_ref),
@@ -133,6 +146,11 @@ impl PeriodBooks<'_> {
         let Some(reversal) = self.content::<Reversal>(Some(id))? else { return Ok(None) };
         Ok(self.payment(reversal.payment_id.uid())?.map(|_| reversal))
     }
+}
+
+/// PayPal's transactions do not name their dispute. Only its loss is compared, as a refund of its payment on any day.
+fn is_listed_as_refund(reversal: &Reversal) -> bool {
+    reversal.provider == PaymentMethod::Paypal && reversal.kind == ReversalKind::Dispute
 }
 
 /// Returns the withdrawal of a reversal's money, or its return, if that has happened.

@@ -1,0 +1,75 @@
+//! The calls to apps: their types for the reference, and what a check expects. `protocol.json` has a
+//! sample of each.
+
+use agora_api_base::{
+    access::auth::Access,
+    endpoint::Endpoint,
+    response::{problem::Success, reply::Reply},
+};
+use agora_connectors::{AppPayment, AppPaymentState, AppRefund, AppRefundState, ProviderError, read_answer};
+use agora_domain::{app::AppCapability, order::PaymentMethod, payments::PaymentReport, people::Permission};
+use schemars::JsonSchema;
+use serde_json::Value;
+
+#[derive(JsonSchema)]
+#[schemars(inline)]
+#[allow(dead_code, reason = "it only declares a schema")]
+struct AppCall<Question, Answer> {
+    /// The `type` in the body of the call.
+    r#type: String,
+    /// The `data` in the body of the call.
+    data: Question,
+    /// The body of the app's response, with status 200.
+    answer: Answer,
+}
+
+#[derive(JsonSchema)]
+#[allow(dead_code, reason = "it only declares a schema")]
+struct AppProtocol {
+    /// Begins a payment. For a known `pay_no`, the app returns its present state.
+    payment_create: AppCall<AppPayment<'static>, AppPaymentState>,
+    /// Requests the state of a payment, after a callback and every five minutes. An unknown one is `OPEN`.
+    payment_query: AppCall<AppPayment<'static>, AppPaymentState>,
+    /// Ends a payment. It is `CLOSED`, also if it is unknown, or `PAID` if the buyer was faster. After
+    /// `OPEN`, the call is repeated.
+    payment_close: AppCall<AppPayment<'static>, AppPaymentState>,
+    /// Returns money to the buyer. For a known `refund_no`, the app returns its present state.
+    refund_create: AppCall<AppRefund<'static>, AppRefundState>,
+    /// Requests the state of a refund. An unknown one gets the status 404.
+    refund_query: AppCall<AppRefund<'static>, AppRefundState>,
+}
+
+/// Judges the answer to a sample. Receives the `data` and the answer.
+type AnswerCheck = fn(&Value, &Value) -> Result<(), ProviderError>;
+
+/// The calls of a check, in their order. Refunds are missing, because they need a real payment.
+pub const CHECKED_CALLS: &[(&str, AppCapability, AnswerCheck)] = &[
+    ("payment.create", AppCapability::Payments, |_, answer| expect_payment(answer, true, "OPEN")),
+    ("payment.query", AppCapability::Payments, |_, answer| expect_payment(answer, false, "OPEN")),
+    ("payment.close", AppCapability::Payments, |_, answer| expect_payment(answer, false, "CLOSED")),
+];
+
+/// Some providers cannot close a payment before it expires, so it may always stay open.
+fn expect_payment(answer: &Value, is_new: bool, status: &str) -> Result<(), ProviderError> {
+    let report = read_answer::<AppPaymentState>(answer)?.report(PaymentMethod::App(1), is_new, 0)?;
+    if answer["status"] == status || report == PaymentReport::StillOpen {
+        return Ok(());
+    }
+    Err(ProviderError::Refused(format!("nobody has paid the sample: expected {status}, received {}", answer["status"])))
+}
+
+pub fn samples() -> Value {
+    include_str!("protocol.json").parse().expect("the samples are JSON")
+}
+
+pub fn endpoint() -> Endpoint {
+    Endpoint::get("/api/v2/app-protocol", Access::Shop, "getAppProtocol", |_| async {
+        Ok(Reply::json(Success::Ok, &samples()))
+    })
+    .needs(Permission::SettingsRead)
+    .about(
+        "Returns a sample of each call to an app. The shop posts `{type, version, test, data}`, signed according to \
+         Standard Webhooks.",
+    )
+    .returns::<AppProtocol>()
+}
