@@ -65,7 +65,7 @@ async fn secrets_are_in_no_response_event_or_row() {
     for brand in Brand::ALL {
         let shop = ProviderBench::start(brand).await;
         let checked = shop.check_account().await.expect(200);
-        assert_eq!(checked["unproven"].as_array().unwrap().contains(&json!("PRODUCTS")), brand != Brand::Stripe);
+        assert_eq!(checked["unproven"].as_array().unwrap().contains(&json!("PRODUCTS")), brand.is_chinese());
         let keys = shop.fake.keys();
         let row = shop.state.shop.read_local().unwrap().document(shop.account_uid()).unwrap().unwrap();
         let account: ProviderAccount = row.read().unwrap();

@@ -53,7 +53,13 @@ impl ProviderBench {
 
     pub async fn among(brand: Brand, mut config: ApiConfig, world: World) -> Self {
         let fake = FakeProvider::start(brand);
-        config.services = ServiceUrls { wechat: fake.url(), alipay: fake.url(), stripe: fake.url(), ..config.services };
+        config.services = ServiceUrls {
+            wechat: fake.url(),
+            alipay: fake.url(),
+            stripe: fake.url(),
+            paypal: fake.url(),
+            ..config.services
+        };
         let bench = Bench::in_world(config, world).await;
         let account = new_account(brand, json!(fake.keys()));
         let account_id = text(&bench.write(post("/api/v2/payment-providers", account)).await.expect(201)["id"]);
@@ -117,7 +123,9 @@ impl Bench {
     }
 
     pub async fn offer_all_methods(&self) {
-        let methods = json!({"payment_methods": PaymentMethod::ALL});
+        let level = self.state.shop.cluster().journal().feature_level();
+        let methods = Vec::from_iter(PaymentMethod::ALL.into_iter().filter(|method| method.required_level() <= level));
+        let methods = json!({"payment_methods": methods});
         self.write(ask(Method::PATCH, "/api/v2/config/checkout").json(&methods).header("if-match", "*"))
             .await
             .expect(200);

@@ -35,6 +35,16 @@ pub enum Quirk {
     SignsUnescaped,
     /// A firewall blocks the address of plain HTTP that Alipay gives for a file by default.
     PlainHttpBlocked,
+    /// PayPal executes orders, captures and refunds, and then a proxy responds with 504.
+    LosesResponsesToWrites,
+    /// The card behind the buyer's account at PayPal is declined.
+    DeclinesCaptures,
+    /// PayPal leaves captures pending.
+    ReviewsCaptures,
+    /// PayPal lists a transaction after three hours.
+    SlowReports,
+    /// The merchant's app at PayPal may read neither disputes nor transactions.
+    OnlyPayments,
 }
 
 /// The result of new refunds.

@@ -1,4 +1,4 @@
-//! Servers that behave like WeChat Pay, Alipay and Stripe, including their failures. `carriers` has
+//! Servers that behave like WeChat Pay, Alipay, Stripe and PayPal, with their failures. `carriers` has
 //! one for Kuaidi100 and SF Express, `bucket` an object store, `mail` a mail server, `messages` one
 //! for SMS, WeChat's messages and chat robots, `order_shipping` one for the shipments of mini programs,
 //! and `receiver` one for webhooks.
@@ -9,6 +9,7 @@
 //! `actors/connectors/check-sdks.sh` checks it against client libraries that others wrote.
 
 mod alipay;
+mod app;
 mod bucket;
 mod carriers;
 mod faults;
@@ -16,6 +17,7 @@ mod keys;
 mod mail;
 mod messages;
 mod order_shipping;
+mod paypal;
 mod protocol;
 mod provider;
 mod receiver;
@@ -28,6 +30,7 @@ mod wechat;
 mod wechat_users;
 mod zip;
 
+pub use app::FakeApp;
 pub use bucket::FakeBucket;
 pub use carriers::{FakeCarriers, SfSignature};
 pub use faults::{Forgery, Outage, Quirk, RefundMode};

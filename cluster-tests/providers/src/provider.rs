@@ -10,6 +10,7 @@ use crate::{
     alipay::{self, Alipay},
     faults::{Forgery, Outage, Quirk, RefundMode},
     keys::{MERCHANT, PLATFORM},
+    paypal::{self, Paypal},
     protocol::{Callback, Form, Protocol, Request, Response, response},
     records::{CHINA, DASHBOARD, Records, Trade, TradeStatus, TransferBill, local_time},
     server::Server,
@@ -25,16 +26,31 @@ pub enum Brand {
     Wechat,
     Alipay,
     Stripe,
+    Paypal,
 }
 
 impl Brand {
-    pub const ALL: [Brand; 3] = [Brand::Wechat, Brand::Alipay, Brand::Stripe];
+    pub const ALL: [Brand; 4] = [Brand::Wechat, Brand::Alipay, Brand::Stripe, Brand::Paypal];
 
     pub fn name(self) -> &'static str {
         match self {
             Brand::Wechat => "wechat",
             Brand::Alipay => "alipay",
             Brand::Stripe => "stripe",
+            Brand::Paypal => "paypal",
+        }
+    }
+
+    pub fn is_chinese(self) -> bool {
+        matches!(self, Brand::Wechat | Brand::Alipay)
+    }
+
+    /// Returns a scene in which the provider knows a payment as soon as it is created.
+    pub fn scene(self) -> &'static str {
+        match self {
+            Brand::Wechat | Brand::Alipay => "NATIVE",
+            Brand::Stripe => "CARD",
+            Brand::Paypal => "PAGE",
         }
     }
 
@@ -43,6 +59,7 @@ impl Brand {
             Brand::Wechat => &Wechat,
             Brand::Alipay => &Alipay,
             Brand::Stripe => &Stripe,
+            Brand::Paypal => &Paypal,
         }
     }
 }
@@ -86,6 +103,7 @@ impl FakeProvider {
             Brand::Wechat => ("merchant_private_key", PLATFORM.private_pem()),
             Brand::Alipay => ("alipay_public_key", MERCHANT.public_pem()),
             Brand::Stripe => ("publishable_key", "pk_live_fake".into()),
+            Brand::Paypal => ("client_secret", paypal::CLIENT_ID.into()),
         }])
     }
 
@@ -149,6 +167,18 @@ impl FakeProvider {
         self.try_pay(pay_no).expect("a trade that can be paid")
     }
 
+    /// Plays the buyer at PayPal, which moves no money. [`Self::pay`] also plays the shop's capture.
+    pub fn approve(&self, pay_no: &str) -> Callback {
+        approve(&mut self.records.lock(), pay_no).expect("a known trade")
+    }
+
+    /// Returns the genuine callback of another order at PayPal that has the number and the amount of a trade.
+    pub fn pay_twin(&self, pay_no: &str) -> Callback {
+        let records = self.records.lock();
+        let twin = Trade { status: TradeStatus::Paid, transaction_id: "TWIN".into(), ..records.trades[pay_no].clone() };
+        Paypal.payment_callback(&records, &twin, None)
+    }
+
     /// Pays a trade, unless it is unknown or closed.
     pub fn try_pay(&self, pay_no: &str) -> Option<Callback> {
         pay(self.brand, &mut self.records.lock(), pay_no)
@@ -190,7 +220,7 @@ impl FakeProvider {
         match self.brand {
             Brand::Wechat => status == 200 || status == 204,
             Brand::Alipay => status == 200 && body == b"success",
-            Brand::Stripe => (200..300).contains(&status),
+            Brand::Stripe | Brand::Paypal => (200..300).contains(&status),
         }
     }
 
@@ -223,11 +253,14 @@ impl FakeProvider {
         stripe::charge_refunded_event(&records, &records.trades[pay_no])
     }
 
-    /// Gives the dispute of a trade at Stripe a status such as `needs_response`, and returns the event.
+    /// Gives the dispute of a trade a status of Stripe such as `needs_response`, and returns the event.
     pub fn dispute(&self, pay_no: &str, status: &str) -> Callback {
         let mut records = self.records.lock();
         let is_new = records.dispute(pay_no).is_none();
         let dispute = records.set_dispute(pay_no, status);
+        if self.brand == Brand::Paypal {
+            return paypal::dispute_event(&records, &dispute);
+        }
         stripe::dispute_event(&records, &dispute, is_new)
     }
 
@@ -274,7 +307,7 @@ impl FakeProvider {
 }
 
 fn today(brand: Brand, records: &Records) -> String {
-    local_time(records.now_s(), if brand == Brand::Stripe { Offset::UTC } else { CHINA })[..10].to_owned()
+    local_time(records.now_s(), if brand.is_chinese() { CHINA } else { Offset::UTC })[..10].to_owned()
 }
 
 fn pay(brand: Brand, records: &mut Records, pay_no: &str) -> Option<Callback> {
@@ -284,6 +317,11 @@ fn pay(brand: Brand, records: &mut Records, pay_no: &str) -> Option<Callback> {
         (trade.status, trade.paid_s) = (TradeStatus::Paid, now_s);
     }
     Some(brand.protocol().payment_callback(records, &records.trades[pay_no], None))
+}
+
+fn approve(records: &mut Records, pay_no: &str) -> Option<Callback> {
+    records.trades.get_mut(pay_no)?.is_approved = true;
+    Some(Paypal.payment_callback(records, &records.trades[pay_no], None))
 }
 
 fn confirm_transfer(records: &mut Records, package: &str, fail_reason: Option<&'static str>) -> Option<Callback> {
@@ -317,6 +355,7 @@ fn respond_to_test(brand: Brand, records: &mut Records, path: &str) -> Response 
     }
     let callback = match path.split_once('/') {
         Some(("pay", pay_no)) => pay(brand, records, pay_no),
+        Some(("approve", pay_no)) => approve(records, pay_no),
         Some(("confirm-transfer", package)) => confirm_transfer(records, package, None),
         _ => return response(200, "text/html", "<h1>Cashier</h1>"),
     };

@@ -35,6 +35,10 @@ pub struct Trade {
     /// The AppID at WeChat Pay, and the payer of its JSAPI.
     pub app_id: String,
     pub openid: Option<String>,
+    /// The place of the delivery at PayPal.
+    pub address: Option<Value>,
+    /// Whether PayPal would let the merchant capture it.
+    pub(crate) is_approved: bool,
     pub(crate) opened_s: i64,
     pub(crate) paid_s: i64,
     pub(crate) scene: String,
@@ -64,7 +68,7 @@ pub struct TransferBill {
     pub(crate) created_s: i64,
 }
 
-/// A dispute at Stripe. A trade has at most one.
+/// A dispute at Stripe or PayPal. A trade has at most one.
 #[derive(Clone, Debug)]
 pub struct TradeDispute {
     pub id: String,
@@ -99,6 +103,8 @@ impl Movement<'_> {
 #[derive(Default)]
 pub struct Records {
     pub url: String,
+    /// The address that the merchant has registered at PayPal.
+    pub webhook_url: Option<String>,
     pub clock_offset_ms: i64,
     pub outage: Option<Outage>,
     pub quirks: Vec<Quirk>,

@@ -16,8 +16,8 @@ struct Signed {
     body: String,
 }
 
-#[test]
-fn callbacks_signed_by_other_programs_are_read() {
+#[tokio::test]
+async fn callbacks_signed_by_other_programs_are_read() {
     let mut signed: BTreeMap<String, Signed> = serde_json::from_str(include_str!("signed.json")).unwrap();
     for (brand, pay_no, transaction_id, paid_ms) in [
         (Brand::Wechat, "ORD2025010100001", "4200000000202501010000000001", NOW_MS),
@@ -28,7 +28,7 @@ fn callbacks_signed_by_other_programs_are_read() {
         let setup = Setup::with_keys(brand, keys.iter().map(|(name, value)| (name.as_str(), value.as_str())));
         let callback = Callback { headers: headers.into_iter().collect(), body: body.into() };
         let paid = PaymentReport::Paid { transaction_id: transaction_id.into(), amount: fen(9_900), paid_ms };
-        assert_eq!(setup.reported(&callback), (pay_no.into(), paid));
+        assert_eq!(setup.reported(&callback).await, (pay_no.into(), paid));
     }
 }
 
@@ -43,13 +43,13 @@ async fn no_forgery_reports_the_expected_payment() {
                 (Forgery::UnknownKey, Brand::Wechat) => "unknown_key",
                 (Forgery::Probe, Brand::Wechat) => "probe",
                 (Forgery::BadTag | Forgery::BadAssociatedData, Brand::Wechat) => "undecryptable",
-                (Forgery::OtherMerchant, _) => "other_merchant",
+                (Forgery::OtherMerchant, brand) if brand != Brand::Paypal => "other_merchant",
                 (Forgery::MissingSignature, _) => "missing_header",
                 (Forgery::OtherAmount | Forgery::OtherCurrency, _) => "another amount",
                 (Forgery::UnknownPayment, _) => "another payment",
                 _ => "signature",
             };
-            let found = match setup.verify(&setup.fake.forged(&payment.pay_no, forgery)) {
+            let found = match setup.read(&setup.fake.forged(&payment.pay_no, forgery)).await {
                 Err(refusal) => refusal.label(),
                 Ok(ProviderNotice::Payment { pay_no, .. }) if pay_no != payment.pay_no => "another payment",
                 Ok(ProviderNotice::Payment { report, .. }) if paid_amount(&report) != Some(payment.amount) => {
@@ -69,7 +69,7 @@ async fn truncated_or_extended_callback_is_unauthenticated() {
         let truncated = (0..body.len()).map(|length| body[..length].to_vec());
         let extended = [[&b"total_amount=0.01&"[..], &body].concat(), [&body, &b"&a=\xff%"[..]].concat()];
         for body in truncated.chain(extended) {
-            assert!(setup.verify(&Callback { headers: headers.clone(), body }).unwrap_err().is_unauthenticated());
+            assert!(setup.read(&Callback { headers: headers.clone(), body }).await.unwrap_err().is_unauthenticated());
         }
     }
 }
@@ -78,7 +78,7 @@ async fn truncated_or_extended_callback_is_unauthenticated() {
 async fn declined_try_leaves_the_payment_open() {
     for setup in Brand::ALL.map(Setup::new) {
         let pay_no = setup.open(setup.payment()).await.pay_no;
-        assert_eq!(setup.reported(&setup.fake.unpaid_callback(&pay_no)), (pay_no, PaymentReport::StillOpen));
+        assert_eq!(setup.reported(&setup.fake.unpaid_callback(&pay_no)).await, (pay_no, PaymentReport::StillOpen));
     }
 }
 

@@ -8,6 +8,7 @@ mod mock;
 mod order_shipping;
 mod outbound;
 mod payments;
+mod paypal;
 mod quirks;
 mod refunds;
 mod setup;

@@ -23,7 +23,7 @@ async fn callback_query_and_close_report_the_same_payment_in_every_scene() {
         let payment = setup.open(payment).await;
         assert_eq!(provider.query(&payment, NOW_MS).await, Ok(PaymentReport::StillOpen));
         assert_eq!(fake.notify_url(&payment.pay_no).as_deref(), (*brand != Brand::Stripe).then_some(NOTIFY_URL));
-        let (pay_no, paid) = setup.reported(&fake.pay(&payment.pay_no));
+        let (pay_no, paid) = setup.reported(&fake.pay(&payment.pay_no)).await;
         assert_eq!((&pay_no, paid_amount(&paid)), (&payment.pay_no, Some(payment.amount)));
         assert_eq!(provider.query(&payment, NOW_MS + 7_000).await.unwrap(), paid);
         assert_eq!(provider.close(&payment, NOW_MS).await.unwrap(), paid);
@@ -32,7 +32,8 @@ async fn callback_query_and_close_report_the_same_payment_in_every_scene() {
 
 #[tokio::test]
 async fn closed_payment_cannot_be_paid() {
-    for (setup, payment) in scenes() {
+    // At PayPal, only the shop can complete a payment.
+    for (setup, payment) in scenes().filter(|(setup, _)| setup.brand != Brand::Paypal) {
         let payment = setup.open(payment).await;
         for now_ms in [NOW_MS, NOW_MS + 1] {
             assert_eq!(setup.provider.close(&payment, now_ms).await, Ok(PaymentReport::Closed));
@@ -104,6 +105,7 @@ async fn payment_that_the_provider_cannot_take_fails_with_the_reason() {
         (Brand::Wechat, fen(0), "PARAM_ERROR"),
         (Brand::Alipay, fen(0), "ACQ.INVALID_PARAMETER"),
         (Brand::Stripe, fen(1), "amount_too_small"),
+        (Brand::Paypal, fen(0), "CANNOT_BE_ZERO_OR_NEGATIVE"),
     ] {
         let setup = Setup::new(brand);
         let report = setup.provider.create(&ProviderPayment { amount, ..setup.payment() }, NOW_MS).await.unwrap();
@@ -116,7 +118,7 @@ async fn daily_file_is_downloaded_completely() {
     for setup in Brand::ALL.map(Setup::new) {
         let Setup { brand, fake, provider } = &setup;
         assert_eq!(provider.day_file(date(2024, 12, 31), NOW_MS).await, Ok(DayFile::Empty));
-        if *brand != Brand::Stripe {
+        if brand.is_chinese() {
             assert_eq!(provider.day_file(date(2024, 12, 31), NOW_MS - 1).await, Ok(DayFile::NotReady));
         }
         let payment = setup.paid().await;

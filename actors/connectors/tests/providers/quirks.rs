@@ -42,7 +42,7 @@ async fn platform_certificates_are_downloaded_when_they_are_missing_or_replaced(
     setup.fake.add_quirk(Quirk::NewCertificate);
     let created = setup.provider.create(&setup.payment(), NOW_MS + 60_000).await;
     assert!(matches!(created, Ok(PaymentReport::Opened { .. })), "{created:?}");
-    setup.reported(&setup.fake.pay(&setup.payment().pay_no));
+    setup.reported(&setup.fake.pay(&setup.payment().pay_no)).await;
 
     let setup = Setup::with_keys(Brand::Wechat, without.into_iter().chain([("api_v3_key", &*"0".repeat(32))]));
     let result = setup.provider.check_keys(NOW_MS).await;

@@ -39,7 +39,7 @@ impl Setup {
 
     /// Returns a payment whose creation calls the provider.
     pub fn payment(&self) -> ProviderPayment {
-        payment(if self.brand == Brand::Stripe { PaymentScene::Card } else { PaymentScene::Native })
+        payment(serde_json::from_value(self.brand.scene().into()).unwrap())
     }
 
     /// Creates a payment and opens its link, if it has one.
@@ -71,9 +71,14 @@ impl Setup {
         self.provider.verify_callback(&headers.collect(), &callback.body, NOW_MS)
     }
 
-    #[track_caller]
-    pub fn reported(&self, callback: &Callback) -> (String, PaymentReport) {
-        match self.verify(callback) {
+    /// Verifies a callback also of a provider that has to be called for that.
+    pub async fn read(&self, callback: &Callback) -> Result<ProviderNotice, CallbackRefusal> {
+        let headers = callback.headers.iter().map(|(name, value)| (name.parse().unwrap(), value.parse().unwrap()));
+        self.provider.read_callback(&headers.collect(), &callback.body, NOW_MS).await.unwrap()
+    }
+
+    pub async fn reported(&self, callback: &Callback) -> (String, PaymentReport) {
+        match self.read(callback).await {
             Ok(ProviderNotice::Payment { pay_no, report, app_id: None }) => (pay_no, report),
             other => panic!("{:?}: {other:?}", self.brand),
         }
@@ -106,6 +111,7 @@ pub fn payment(scene: PaymentScene) -> ProviderPayment {
         expires_ms: NOW_MS + 900_000,
         provider_ref: None,
         transaction_id: None,
+        address: None,
         huabei: None,
         is_order_code: false,
         app_id: None,

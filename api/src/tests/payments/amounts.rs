@@ -148,3 +148,18 @@ async fn cancelled_and_surplus_payments_return_what_stripe_has_collected() {
         assert_eq!((shop.fake.refunded_minor(&pay_no), shop.books().await), (5_120, json!({})));
     }
 }
+
+/// magento/community-features#22: PayPal refused forints with decimals.
+#[tokio::test]
+async fn paypal_collects_and_refunds_whole_forints() {
+    let shop = shop_in("HUF", Brand::Paypal).await;
+    let (sale, _) = Guest::wanting(&shop, of("HUF", 299_033)).await.order("paypal").await;
+    let pay_no = sale.start("paypal").await;
+    shop.deliver(&shop.fake.approve(&pay_no)).await.expect(200);
+    assert_eq!(reaches(&shop, &pay_no, "CAPTURED").await["rounding"], of("HUF", 33));
+
+    for (body, left) in [(json!({"amount": of("HUF", 1_050)}), 298_000), (json!({"all": true}), 0)] {
+        shop.until(&refund(&sale, body).await, |refund| refund["status"] == "SUCCEEDED").await;
+        assert_eq!([shop.fake.balance_minor(), collected(&shop).await], [left; 2]);
+    }
+}

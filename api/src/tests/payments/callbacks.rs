@@ -1,4 +1,4 @@
-//! Payments through the protocols of WeChat Pay, Alipay and Stripe.
+//! Payments through the protocols of WeChat Pay, Alipay, Stripe and PayPal.
 
 use agora_fake_providers::{Brand, Callback, Forgery, Outage, RefundMode, TradeStatus};
 use futures_util::future::join_all;
@@ -55,6 +55,7 @@ async fn every_scene_has_its_action_which_the_feed_does_not_show() {
         (Brand::Wechat, &[("NATIVE", "QR"), ("JSAPI", "JSAPI_PARAMS"), ("H5", "REDIRECT"), ("APP", "APP_PARAMS")][..]),
         (Brand::Alipay, &[("PAGE", "REDIRECT"), ("H5", "REDIRECT"), ("APP", "APP_PARAMS"), ("NATIVE", "QR")]),
         (Brand::Stripe, &[("CARD", "CLIENT_SECRET"), ("PAGE", "REDIRECT")]),
+        (Brand::Paypal, &[("PAGE", "REDIRECT")]),
     ] {
         let shop = ProviderBench::start(brand).await;
         let sale = Sale::of(&shop, 1_000).await;
@@ -87,7 +88,8 @@ async fn a_query_finds_a_payment_and_an_abandoned_attempt_is_closed_or_refunded(
 
         assert_eq!(shop.write(act(unpaid, "close")).await.expect(200)["status"], "CLOSED");
         shop.until(&path(unpaid), |payment| payment["calls"].is_null()).await;
-        assert_eq!(shop.fake.trade(unpaid).unwrap().status, TradeStatus::Closed);
+        let left = if brand == Brand::Paypal { TradeStatus::Open } else { TradeStatus::Closed };
+        assert_eq!(shop.fake.trade(unpaid).unwrap().status, left);
 
         shop.fake.pay(raced);
         sales[2].step("cancel", json!({})).await;

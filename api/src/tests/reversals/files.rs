@@ -209,7 +209,7 @@ async fn a_window_is_provisional_if_its_queries_cannot_show_every_refund() {
         let sale = Sale::paid(&shop, brand).await;
         shop.fake.refund_in_dashboard(&sale.pay_no, 2_000);
         let (_, window) = compare(&shop, brand.name(), "window", "1h").await;
-        assert_eq!(window["provisional"], brand != Brand::Stripe, "{window}");
+        assert_eq!(window["provisional"], brand.is_chinese(), "{window}");
         let is_booked = sale.state().await == "ON_HOLD 2000";
         assert!(is_booked || window["provisional"] == true, "{window}");
     }

@@ -44,7 +44,7 @@ pub async fn upgrading_shop(brand: Brand) -> ProviderBench {
 
 #[tokio::test]
 async fn a_window_with_a_refund_of_the_shop_matches_during_an_upgrade() {
-    for brand in Brand::ALL {
+    for brand in [Brand::Wechat, Brand::Alipay, Brand::Stripe] {
         let shop = upgrading_shop(brand).await;
         let sale = Sale::paid(&shop, brand).await;
         sale.step("cancel", json!({})).await.expect(200);

@@ -1,4 +1,4 @@
-//! WeChat Pay, Alipay and Stripe deliver every callback five times, in random order and to any node,
+//! All payment providers deliver every callback five times, in random order and to any node,
 //! while the leader is killed twice. One delivery in a hundred has an invalid signature.
 //!
 //! Some orders are paid at two providers, and some at none. The providers' servers decide what is
@@ -74,9 +74,9 @@ impl Attempt<'_> {
         let refund = |minor| server.refund_in_dashboard(&self.pay_no, minor).1.expect("a callback");
         let dispute = |status| server.dispute(&self.pay_no, status);
         match (brand, choice) {
-            (Brand::Stripe, 0) => vec![dispute("needs_response")],
-            (Brand::Stripe, 1) => vec![dispute("needs_response"), dispute("won")],
-            (Brand::Stripe, 2) => vec![dispute("needs_response"), dispute("lost")],
+            (Brand::Stripe | Brand::Paypal, 0) => vec![dispute("needs_response")],
+            (Brand::Stripe | Brand::Paypal, 1) => vec![dispute("needs_response"), dispute("won")],
+            (Brand::Stripe | Brand::Paypal, 2) => vec![dispute("needs_response"), dispute("lost")],
             _ => vec![refund(PRICE / 2), refund(PRICE / 4)],
         }
     }
@@ -108,8 +108,7 @@ async fn open_attempts<'a>(client: &Client, providers: &'a [Provider], buyer: &s
         );
     }
     let starts = wanted.iter().map(|(Provider { brand, .. }, order_no, _)| {
-        let scene = if matches!(brand, Brand::Stripe) { "CARD" } else { "NATIVE" };
-        Call::post("/payments", json!({"order_no": order_no, "provider": brand.name(), "scene": scene}))
+        Call::post("/payments", json!({"order_no": order_no, "provider": brand.name(), "scene": brand.scene()}))
     });
     let started = settle_all(client, starts.collect(), &Arc::default()).await;
     wait_empty(client, "/payments?status_in=CREATED").await;
