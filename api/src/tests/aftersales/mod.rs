@@ -3,6 +3,7 @@
 mod access;
 mod amounts;
 mod approvals;
+mod apps;
 mod exchanges;
 mod losses;
 mod previews;

@@ -1,9 +1,11 @@
 //! Attempts to pay an order, through the mock and through fake servers of the real providers.
 
 mod amounts;
+mod apps;
 mod callbacks;
 mod exports;
 mod faults;
+mod manual_methods;
 mod mock;
 mod options;
 mod payouts;

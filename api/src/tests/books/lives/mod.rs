@@ -110,6 +110,13 @@ impl RandomShop {
         let create = async |path: &str, body: Value| rules::create(&bench, &format!("/api/v2/{path}"), body).await;
         let put = async |path: &str, body: Value| change(&bench, Method::PUT, &format!("/api/v2/{path}"), body).await;
 
+        let has_cheques = !seed.is_multiple_of(2) && bench.state.shop.cluster().journal().feature_level() >= 9;
+        if has_cheques {
+            create("payment-methods", json!({"label": "Cheque"})).await;
+            let methods =
+                json!({"payment_methods": ["balance", "mock", "cash_on_delivery", "bank_transfer", "manual_1"]});
+            change(&bench, Method::PATCH, "/api/v2/config/checkout", methods).await;
+        }
         put("config/tax", markets::tax_settings(seed, 190_000)).await;
         let calculation = ["LINE_ITEM_LEVEL", "RATE_LEVEL", "UNIT_PRICE_LEVEL"][seed as usize % 3];
         let trade = json!({"prices_include_tax": seed.is_multiple_of(2), "tax_calculation": calculation});

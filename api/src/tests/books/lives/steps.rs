@@ -75,6 +75,10 @@ fn has_revisions_left(order: &Order) -> bool {
 impl RandomShop {
     /// Places the order of a new buyer, who is an agent or was referred by one.
     pub(super) async fn place(&self, method: &str) -> Life {
+        let has_cheques =
+            self.bench.state.shop.rules().unwrap().checkout.payment_methods.contains(&PaymentMethod::Manual(1));
+        let method = if has_cheques && method == "bank_transfer" { "manual_1" } else { method };
+
         let buyer = self.bench.account(10_000_000).await;
         let buyer_is_agent = self.below(2) == 0;
         let agent = if buyer_is_agent { new_agent(&self.bench, &buyer).await } else { self.agent.clone() };
