@@ -16,9 +16,11 @@ pub(crate) fn longest_feed(data: &RunData) -> &[FeedEvent] {
 }
 
 /// Returns whether an event only records webhooks or notifications, which C14 and C15 judge, or the
-/// members and configuration of the cluster, or earlier prices.
+/// members and configuration of the cluster, earlier prices, or apps and their methods.
 pub(crate) fn is_bookkeeping(event: &FeedEvent) -> bool {
     [
+        "app",
+        "own_payment_method",
         "webhook",
         "parked_delivery",
         "notification_channel",

@@ -28,7 +28,11 @@ use agora_scenario::{
 };
 
 use crate::{
-    Inside, NodeProgram, Overrides, Processes, Settings, exits, net::RECEIVERS_ADDRESS, receivers::Receivers, reports,
+    Inside, NodeProgram, Overrides, Processes, Settings, exits,
+    net::RECEIVERS_ADDRESS,
+    payment_app::{IN_RESPONSES, WithPaymentApp},
+    receivers::Receivers,
+    reports,
 };
 
 /// Minimum duration of a batch.
@@ -72,6 +76,8 @@ pub struct ChaosArgs {
     pub overrides: Overrides,
     /// A Python with DuckDB, which then recomputes the reports after each batch.
     pub duckdb: Option<PathBuf>,
+    /// Whether an app collects the payments in place of the mock provider.
+    pub payment_app: bool,
 }
 
 impl ChaosArgs {
@@ -89,6 +95,7 @@ impl ChaosArgs {
             other: None,
             overrides: Overrides::none(),
             duckdb: None,
+            payment_app: false,
         }
     }
 }
@@ -339,6 +346,9 @@ impl Batch<'_> {
             Some(other) => line.push_str(&format!(" --other-agora {}", quoted(&other.exe))),
             None => line.push_str(" --no-other-agora"),
         }
+        if self.args.payment_app {
+            line.push_str(" --payment-app");
+        }
         if let Some(python) = &self.args.duckdb {
             let _ = write!(line, " --duckdb {}", quoted(python));
         }
@@ -375,14 +385,21 @@ impl Batch<'_> {
         if let Some(receivers) = &receivers {
             receivers.subscribe(&*cluster).await?;
         }
+        let mut attacked: Arc<dyn Cluster> = cluster.clone();
+        if self.args.payment_app {
+            attacked = WithPaymentApp::start(attacked, RECEIVERS_ADDRESS).await?;
+        }
         reports::start(&cluster).await?;
         let (nemesis, attacks) = self.nemesis(&loads, &cluster, report)?;
         let plan = self.plan(loads, nemesis);
-        let ended = runner::run(cluster.clone(), &plan).await;
+        let ended = runner::run(attacked, &plan).await;
         let mut of_messages = Vec::new();
         if let Some(mut receivers) = receivers
             && let Some(feed) = ended.as_ref().ok().and_then(|data| data.feeds.values().next())
         {
+            if self.args.payment_app {
+                receivers.renamed = &IN_RESPONSES;
+            }
             of_messages.extend(receivers.judge(feed).await);
         }
         // After the messages, because this restarts a node, and downloads add to the log.
@@ -461,7 +478,8 @@ impl Batch<'_> {
     /// Returns the last release if it creates this cluster.
     fn other(&self) -> Option<&NodeProgram> {
         let is_requested = self.args.nemeses.iter().any(|nemesis| nemesis.eq_ignore_ascii_case("N14"));
-        let is_able = || !Loads::named(&self.scenario).is_ok_and(|loads| loads.need_newest_level());
+        let is_able =
+            || !self.args.payment_app && !Loads::named(&self.scenario).is_ok_and(|loads| loads.need_newest_level());
         self.args.other.as_ref().filter(|_| (is_requested || self.seed.is_multiple_of(2)) && is_able())
     }
 
@@ -478,7 +496,7 @@ impl Batch<'_> {
         settings.other = self.other().cloned();
         settings.new_keys = reports::overrides();
         settings.overrides = loads.overrides().and(&self.args.overrides);
-        if self.has_receivers(loads) {
+        if self.has_receivers(loads) || self.args.payment_app {
             settings.overrides = Receivers::overrides().and(&settings.overrides);
         }
         settings

@@ -18,6 +18,7 @@
 //!   scenarios attack.
 //! - [`released`]: the binary of the last release.
 //! - [`receivers`]: the servers to which a cluster sends webhooks and mail.
+//! - [`payment_app`]: an app in the place of the mock provider.
 //! - [`reports`]: compares the nodes' reports with their ledger, and with DuckDB.
 //! - [`chaos`]: attacks for a given time.
 //!
@@ -36,6 +37,7 @@ mod kernel;
 pub mod lab;
 pub mod machine;
 pub mod net;
+pub mod payment_app;
 pub mod ports;
 pub mod probe;
 pub mod processes;

@@ -31,6 +31,8 @@ pub struct Receivers {
     pub mail: FakeMailServer,
     /// The bodies that the webhook's receiver has accepted.
     pub bodies: Vec<String>,
+    /// Texts that are replaced in the bodies, because the feed was read with the same replacements.
+    pub renamed: &'static [(&'static str, &'static str)],
     /// The id of each mail's notification, and its recipient.
     pub mails: Vec<(String, String)>,
 }
@@ -45,7 +47,7 @@ impl Receivers {
     pub fn start(host: Ipv4Addr) -> Receivers {
         let webhook = FakeReceiver::start(host, ReceiverMode::Accepting);
         let mail = FakeMailServer::start_on(host, MailSecurity::None);
-        Receivers { webhook, mail, bodies: Vec::new(), mails: Vec::new() }
+        Receivers { webhook, mail, bodies: Vec::new(), renamed: &[], mails: Vec::new() }
     }
 
     /// Returns the path below `/api/v2` and the body of the requests that create the webhook and the channel.
@@ -62,22 +64,8 @@ impl Receivers {
     /// # Errors
     /// The last response, if one of them is not created in time.
     pub async fn subscribe(&self, cluster: &dyn Cluster) -> Result<(), String> {
-        let until = Instant::now() + SUBSCRIBE_MAX;
         for (path, body) in self.subscriptions() {
-            let headers = vec![
-                ("authorization".to_owned(), format!("Bearer {}", cluster.keys().0)),
-                ("content-type".to_owned(), "application/json".to_owned()),
-                ("idempotency-key".to_owned(), format!("first-of-{}", &path[1..])),
-            ];
-            let (method, path) = (http::Method::POST, format!("/api/v2{path}"));
-            let request = HttpRequest { method, path, headers, body: body.to_string().into() };
-            loop {
-                match cluster.send(1, request.clone(), REQUEST_TIMEOUT).await {
-                    Ok(response) if response.status == 201 => break,
-                    other if Instant::now() > until => return Err(format!("{}: {other:?}", request.path)),
-                    _ => tokio::time::sleep(POLL).await,
-                }
-            }
+            create_first(cluster, path, &body).await?;
         }
         Ok(())
     }
@@ -85,7 +73,9 @@ impl Receivers {
     /// Takes what the servers have received, and returns whether there was something.
     pub fn collect(&mut self) -> bool {
         let before = self.bodies.len() + self.mails.len();
-        self.bodies.extend(self.webhook.take_accepted());
+        for body in self.webhook.take_accepted() {
+            self.bodies.push(self.renamed.iter().fold(body, |body, &(from, to)| body.replace(from, to)));
+        }
         while let Ok(mail) = self.mail.mails.try_recv() {
             let id = mail.headers.get("message-id").and_then(|header| header.split(['<', '@']).nth(1));
             self.mails.push((id.unwrap_or_default().to_owned(), mail.recipient));
@@ -108,6 +98,27 @@ impl Receivers {
             if verdicts.iter().all(|one| one.findings.is_empty()) || is_late || last_arrival.elapsed() > SILENCE_MAX {
                 return verdicts;
             }
+        }
+    }
+}
+
+/// Creates the first resource of a collection in a cluster that is starting, and returns it.
+pub(crate) async fn create_first(cluster: &dyn Cluster, path: &str, body: &Value) -> Result<Value, String> {
+    let until = Instant::now() + SUBSCRIBE_MAX;
+    let headers = vec![
+        ("authorization".to_owned(), format!("Bearer {}", cluster.keys().0)),
+        ("content-type".to_owned(), "application/json".to_owned()),
+        ("idempotency-key".to_owned(), format!("first-of-{}", &path[1..])),
+    ];
+    let path = format!("/api/v2{path}");
+    let request = HttpRequest { method: http::Method::POST, path, headers, body: body.to_string().into() };
+    loop {
+        match cluster.send(1, request.clone(), REQUEST_TIMEOUT).await {
+            Ok(response) if response.status == 201 => {
+                return serde_json::from_slice(&response.body).map_err(|error| error.to_string());
+            }
+            other if Instant::now() > until => return Err(format!("{}: {other:?}", request.path)),
+            _ => tokio::time::sleep(POLL).await,
         }
     }
 }

@@ -93,6 +93,9 @@ pub struct ChaosArgs {
     /// A Python with DuckDB, which then recomputes the reports from the Parquet files after each batch
     #[arg(long, value_name = "PYTHON")]
     pub duckdb: Option<PathBuf>,
+    /// Lets an app collect the payments of the scenario refunds_match_payments, in place of the mock provider
+    #[arg(long, requires = "scenario")]
+    pub payment_app: bool,
     #[command(flatten)]
     pub program: Program,
     #[command(flatten)]

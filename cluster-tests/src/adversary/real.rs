@@ -83,6 +83,7 @@ async fn chaos_inside(inside: Inside, args: &ChaosArgs, last: Option<NodeProgram
     all.keep = args.keep;
     all.dir = place(&args.output, &args.name)?;
     all.other = last;
+    all.payment_app = args.payment_app;
     all.duckdb.clone_from(&args.duckdb);
     let report = chaos::chaos(inside, &all).await?;
     verdict::publish(&args.output, &args.name, "Real processes under attack", &report.summary)?;
