@@ -2,7 +2,7 @@
 
 import { useResource } from '../lib/api.js';
 import { t } from '../lib/i18n.js';
-import { MANUAL } from '../lib/payments.js';
+import { isManual } from '../lib/payments.js';
 import { may, session } from '../lib/session.js';
 import { html } from '../lib/ui.js';
 import { useSetting } from './choices.js';
@@ -30,7 +30,7 @@ export function useNeedsOther() {
  */
 export function useIsOwnReceipt(order) {
   const me = session.value?.staff;
-  const byHand = order?.receipts?.filter(one => MANUAL.includes(one.provider)) ?? [];
+  const byHand = order?.receipts?.filter(one => isManual(one.provider)) ?? [];
   const isOwn = order?.history.some(step => step.actor === me?.id && byHand.some(one => one.time === step.time));
   return !!useSetting('/config/refunds')?.four_eyes && me?.role !== 'OWNER' && !!isOwn;
 }

@@ -1,9 +1,10 @@
 // The options that settings offer to other pages. They are empty for people who may not read settings.
 
-import { useList, useResource } from '../lib/api.js';
+import { get, useList, useResource } from '../lib/api.js';
 import { number } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
 import { may, session } from '../lib/session.js';
+import { signal } from '../lib/ui.js';
 
 /** @typedef {[value: string, label: string][]} Options */
 
@@ -50,11 +51,38 @@ export const taxClassName = code =>
 /** @param {Options} options @param {string} value */
 export const labelOf = (options, value) => options.find(([one]) => one === value)?.[1] ?? value;
 
-/** @returns {Record<string, { name: string, icon: string, help: string }>} */
-export const paymentMethods = () => ({
+/** Time after which the shop's own payment methods are read again. */
+const OWN_METHODS_MS = 60_000;
+const ownMethods = signal(/** @type {import('../types').OwnPaymentMethod[]} */ ([]));
+let ownMethodsAt = 0;
+
+/** Pages show the codes of own methods if this fails. */
+export async function readOwnMethods() {
+  ownMethodsAt = Date.now();
+  const reply = await get('/payment-methods', { limit: 100 }).catch(() => null);
+  if (reply) ownMethods.value = reply.body.data;
+}
+
+/** @typedef {Record<string, { name: string, icon: string, help: string }>} PaymentMethods */
+
+/** A component that calls it is rendered again when the shop's own methods have arrived. @returns {PaymentMethods} */
+export function paymentMethods() {
+  if (Date.now() - ownMethodsAt > OWN_METHODS_MS && may('settings:read')) readOwnMethods();
+
+  const all = builtInMethods();
+  for (const { code, label: name, app_id } of ownMethods.value)
+    all[code] = app_id
+      ? { name, icon: 'credit-card', help: t('An app collects the money.') }
+      : { ...all.bank_transfer, name, icon: 'banknote' };
+  return all;
+}
+
+/** @returns {PaymentMethods} */
+const builtInMethods = () => ({
   wechat: { name: t('WeChat Pay'), icon: 'qr-code', help: t('Buyers scan a QR code, or continue in WeChat. Only in CNY.') },
   alipay: { name: t('Alipay'), icon: 'smartphone', help: t('Buyers pay on Alipay’s page or in its app. Only in CNY.') },
   stripe: { name: 'Stripe', icon: 'credit-card', help: t('Buyers pay by card on Stripe’s page.') },
+  paypal: { name: 'PayPal', icon: 'wallet', help: t('Buyers pay on PayPal’s page.') },
   balance: { name: t('Wallet'), icon: 'wallet', help: t('Paid from the customer’s balance in your shop.') },
   bank_transfer: {
     name: t('Bank transfer'),

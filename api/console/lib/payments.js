@@ -14,11 +14,14 @@ export const REVERSAL_EVENTS = events('reversal', 'suspected refunded failed inq
 export const RECONCILIATION_EVENTS = events('reconciliation', 'created changed closed');
 
 /** Methods that need an account at their provider. */
-export const PROVIDERS = ['wechat', 'alipay', 'stripe'];
+export const PROVIDERS = ['wechat', 'alipay', 'stripe', 'paypal'];
 /** Methods for which the shop calls a provider. */
 export const ONLINE = [...PROVIDERS, 'mock'];
-/** Methods whose money staff receive and pay back themselves. */
-export const MANUAL = ['bank_transfer', 'cash_on_delivery'];
+/** Whether staff receive and pay back the money themselves. */
+export const isManual = (/** @type {string | null | undefined} */ method) =>
+  /^(bank_transfer|cash_on_delivery|manual_)/.test(method ?? '');
+/** Includes the methods of apps. @param {string} method */
+export const isOnline = method => ONLINE.includes(method) || method.startsWith('app_');
 
 /** @typedef {Record<string, [label: string, tone: string, glyph: string]>} Statuses */
 

@@ -142,6 +142,7 @@ export const pages = [
   ['/settings/levels', () => import('../pages/settings/levels.js')],
   ['/settings/privacy', () => import('../pages/settings/privacy.js')],
   ['/settings/root-files', () => import('../pages/settings/root-files.js')],
+  ['/settings/apps', () => import('../pages/settings/apps.js')],
   ['/settings/visits', () => import('../pages/settings/visits.js')],
   ['/settings/scripts', () => import('../pages/settings/scripts.js')],
   ['/settings/css', () => import('../pages/settings/css.js')],

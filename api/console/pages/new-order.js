@@ -4,7 +4,7 @@ import { isTemporary, send, useResource } from '../lib/api.js';
 import { rejection } from '../lib/faults.js';
 import { major, money, split } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
-import { ONLINE } from '../lib/payments.js';
+import { isOnline } from '../lib/payments.js';
 import { beforeLeaving, go, route } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html, useState } from '../lib/ui.js';
@@ -184,7 +184,7 @@ function Draft({ restock }) {
             <${Optional}
               ...${field('payment_provider', t('Payment method'))}
               none=${restock ? t('Decide later') : t('The buyer chooses')}
-              options=${providers.filter(one => !ONLINE.includes(one)).map(one => [one, paymentMethods()[one].name])}
+              options=${providers.filter(one => !isOnline(one)).map(one => [one, paymentMethods()[one]?.name ?? one])}
               help=${
                 payment_provider === 'balance'
                   ? t('The amount is taken from the customer’s wallet right away.')

@@ -3,7 +3,7 @@
 import { useResource } from '../lib/api.js';
 import { money, time } from '../lib/format.js';
 import { t } from '../lib/i18n.js';
-import { MANUAL, ONLINE, reversalStatuses } from '../lib/payments.js';
+import { isManual, isOnline, reversalStatuses } from '../lib/payments.js';
 import { may } from '../lib/session.js';
 import { html } from '../lib/ui.js';
 import { ActionButtons, Button, usePost } from '../components/actions.js';
@@ -20,7 +20,7 @@ export default function PaymentPage({ no }) {
   const { data, error } = useResource(path);
   /** @type {import('../types').Refund[]} */
   const ofOrder = useOfOrder('/refunds', data?.order_no) ?? [];
-  const awaitsStaff = MANUAL.includes(data?.provider) && !data.paid_at && may('orders:read');
+  const awaitsStaff = isManual(data?.provider) && !data.paid_at && may('orders:read');
   const order = useResource(awaitsStaff && `/orders/${data.order_no}`).data;
   const { busy, post, failure } = usePost();
   if (!data) return html`<${UnloadedPage} back=${back} error=${error} />`;
@@ -70,7 +70,7 @@ export default function PaymentPage({ no }) {
       note=${time(payment.created_at)}
       actions=${
         html`
-          ${ONLINE.includes(payment.provider) && may('payments:write') && html`
+          ${isOnline(payment.provider) && may('payments:write') && html`
             <${Button} icon="refresh-cw" busy=${busy} onClick=${() => post(`${path}/query`, t('Status requested'))}>
               ${t('Ask the provider')}
             <//>

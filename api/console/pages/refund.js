@@ -4,7 +4,7 @@ import { useResource } from '../lib/api.js';
 import { money, time } from '../lib/format.js';
 import { comma, t } from '../lib/i18n.js';
 import { lineOf } from '../lib/orders.js';
-import { isDeferred, MANUAL, refundStatuses } from '../lib/payments.js';
+import { isDeferred, isManual, refundStatuses } from '../lib/payments.js';
 import { href } from '../lib/router.js';
 import { may } from '../lib/session.js';
 import { html } from '../lib/ui.js';
@@ -53,9 +53,7 @@ const keptForDebt = ({ amount, payouts }) => ({
 
 /** Returns the first payout that waits for staff. @param {Refund} refund */
 const stuckPayout = ({ payouts }) =>
-  payouts.find(
-    ({ status, provider }) => ['FAILED', 'ABNORMAL'].includes(status) || (status === 'PENDING' && MANUAL.includes(provider)),
-  );
+  payouts.find(({ status, provider }) => ['FAILED', 'ABNORMAL'].includes(status) || (status === 'PENDING' && isManual(provider)));
 
 /** Explains a refund that is owed after a won dispute; undefined for others. @param {Refund} [refund] @param {import('../types').Order} [order] */
 function useDebt(refund, order) {
@@ -83,8 +81,8 @@ function actions(refund, debt) {
   const can = (/** @type {string} */ step) => refund.allowed_actions?.some(one => one === step);
   // The payout of a dead letter has no result.
   const payout = stuckPayout(refund) ?? refund.payouts.find(one => one.status !== 'SUCCEEDED');
-  const ownProvider = payout && !MANUAL.includes(payout.provider) ? payout.provider : undefined;
-  const provider = (refund.needs_check ? ownProvider : undefined) ?? MANUAL.find(one => one === payout?.provider) ?? MANUAL[0];
+  const ownProvider = payout && !['bank_transfer', 'cash_on_delivery'].includes(payout.provider) ? payout.provider : undefined;
+  const provider = (refund.needs_check ? ownProvider : undefined) ?? [payout?.provider].find(isManual) ?? 'bank_transfer';
   const confirmAdvice = stuckPayout(refund)
     ? t('Do this when you have paid the money back to the buyer.')
     : t('The result at the provider is unknown. Check there that it has not paid, or the buyer gets the money twice.');
@@ -253,7 +251,7 @@ export default function RefundPage({ id }) {
               ${refund.payouts.map(one => html`
                 <${MoneyRow}
                   key=${one.refund_no}
-                  icon=${paymentMethods()[one.provider].icon}
+                  icon=${paymentMethods()[one.provider]?.icon ?? 'credit-card'}
                   name=${methodName(one.provider)}
                   to=${one.payment_id && pageOfDocument(one.payment_id)}
                   note=${[one.by_hand && t('Paid back outside the shop'), one.provider_ref ?? one.refund_no]

@@ -16,7 +16,7 @@ import { OwedNotices, reversalAdvice, reversalTitle } from '../components/revers
 import { Banner } from '../components/state.js';
 import { OrderBadge, useNeedsNoParcel } from './order/status.js';
 
-/** Returns the usual reasons of Stripe in words, and all others as they are. @param {string} reason */
+/** Returns the usual reasons of Stripe and PayPal in words, and all others as they are. @param {string} reason */
 const reasonText = reason =>
   ({
     fraudulent: t('The cardholder did not make this payment'),
@@ -26,6 +26,11 @@ const reasonText = reason =>
     product_unacceptable: t('The goods were not as described'),
     credit_not_processed: t('A promised refund did not arrive'),
     requested_by_customer: t('The buyer asked for it'),
+    UNAUTHORISED: t('The cardholder did not make this payment'),
+    DUPLICATE_TRANSACTION: t('Paid twice'),
+    MERCHANDISE_OR_SERVICE_NOT_RECEIVED: t('The goods did not arrive'),
+    MERCHANDISE_OR_SERVICE_NOT_AS_DESCRIBED: t('The goods were not as described'),
+    CREDIT_NOT_PROCESSED: t('A promised refund did not arrive'),
   })[reason] ?? reason;
 
 /** @param {{ id: string }} props */

@@ -1,4 +1,4 @@
-// Connecting WeChat Pay, Alipay and Stripe, and paying there. The tests need a new shop whose nodes have the
+// Connecting WeChat Pay, Alipay, Stripe and PayPal, and paying. The tests need a new shop whose nodes have the
 // addresses of the fake providers, as `check.sh` starts it. Each builds on the one before.
 
 import assert from 'node:assert/strict';
@@ -46,9 +46,9 @@ describe('providers', { skip: !fakes && 'set AGORA_PROVIDERS' }, () => {
     await avoidMidnight();
     await signInApi();
     methods = (await api('GET', '/config/checkout')).payment_methods;
-    for (const provider of ['alipay', 'stripe'])
+    for (const provider of ['alipay', 'stripe', 'paypal'])
       await api('POST', '/payment-providers', { provider, name: 'Main account', public_url: home, keys: fakes[provider].keys });
-    await offer([...methods, 'alipay', 'stripe']);
+    await offer([...methods, 'alipay', 'stripe', 'paypal']);
   });
   after(() => offer(methods));
 
@@ -104,6 +104,21 @@ describe('providers', { skip: !fakes && 'set AGORA_PROVIDERS' }, () => {
       await see('no need to pay again');
       await payAtProvider(path);
       await see('We’re packing your order');
+      expectFailures(/asked another host/);
+    });
+  }
+
+  for (const isLate of [false, true]) {
+    test(`a buyer who returns from PayPal ${isLate ? 'too late is not charged' : 'pays without a callback'}`, async () => {
+      const path = await startToPay('PayPal', PHONE);
+      await see(/^From /);
+      const [id] = (await api('GET', path)).open_payment_ids;
+      await fetch(`${fakes.paypal.url}/fake/approve/${id.replace('pay_', '')}`, { method: 'POST' });
+      if (isLate) await api('POST', `${path}/cancel`, {});
+
+      await page.goto(`${home}${path.replace('/orders/', '/o/')}?returned=1&token=ORD1&PayerID=BUYER`);
+      assert.equal((await api('GET', `/payments/${id}?wait=20s`)).status, isLate ? 'CLOSED' : 'CAPTURED');
+      await see(isLate ? 'we have not taken your PayPal payment' : 'We’re packing your order');
       expectFailures(/asked another host/);
     });
   }

@@ -36,7 +36,7 @@ const elsewhere = {
   'bodies.rs': [
     /^must be one of/,
     /^is not (a medium|one of the service's)|^PREVIEW needs|cannot be sent through|^is only for EMAIL/,
-    /^must not be (bank_transfer|wechat)/,
+    /^must not be .*: (staff confirm|begin such)/,
     /^needs (no account|lines)/,
     /^may only have the fields/,
     /^must be (an object|text in quotes)$/,
@@ -71,7 +71,7 @@ const elsewhere = {
   'simulator.rs': [/^another promotion has/, /^must name only codes/],
   'sku_policies.rs': [/^is the bundle itself/],
   'sms.rs': [/^must be a (whole )?mobile number/],
-  'staff_bodies.rs': [/^must be cash_on_delivery or/],
+  'staff_bodies.rs': [/^must be cash_on_delivery, /],
   'step_bodies.rs': [/^must have exactly one of/],
   'template.rs': [/^must be one of/, /^is not used by/],
   'webhooks.rs': [/^must be ACTIVE or PAUSED/],
@@ -96,9 +96,7 @@ const messages = sources.flatMap(([folder, pattern, onlyFile]) =>
     ),
 );
 const missing = messages.filter(
-  ({ file, text }) =>
-    !isKnown(text) &&
-    !elsewhere[/** @type {keyof typeof elsewhere} */ (file)]?.some(one => one.test(text)),
+  ({ file, text }) => !isKnown(text) && !elsewhere[/** @type {keyof typeof elsewhere} */ (file)]?.some(one => one.test(text)),
 );
 for (const { file, text } of missing) console.log(`missing  ${JSON.stringify(text)}   ${file}`);
 console.log(`${messages.length - missing.length} errors of fields passed, ${missing.length} failed`);

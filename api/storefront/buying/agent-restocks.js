@@ -19,7 +19,7 @@ import { Failure, Loaded, Notice, link } from './page.js';
 import { paymentMethod } from './payment.js';
 import { obstacleText } from './reasons.js';
 import { Records } from './records.js';
-import { hasWayToPay } from './scenes.js';
+import { hasWayToPay, manualMethods } from './scenes.js';
 import { sendOnce } from './send-once.js';
 import { isObstacle } from './summary.js';
 
@@ -115,7 +115,12 @@ function Order({ path, lines, saved, country, regions, destinations, methods, tr
     lines.some(line => line.needs_shipping),
   );
   const { method, quote } = offers.find(offer => offer.method?.shipping_method_id === values.method) ?? offers[0] ?? {};
-  const ids = [...methods.split(' '), transfers !== undefined && 'bank_transfer', cash !== undefined && 'cash_on_delivery'];
+  const ids = [
+    ...methods.split(' '),
+    transfers !== undefined && 'bank_transfer',
+    cash !== undefined && 'cash_on_delivery',
+    ...manualMethods(),
+  ];
   const payments = ids.flatMap(id => (id && hasWayToPay(id) ? [paymentMethod(id, quote)] : []));
   const payment = payments.find(({ id }) => id === values.provider) ?? payments.find(one => !one.isShort) ?? payments[0];
   const obstacle = quote?.warnings?.map((/** @type {any} */ one) => ({ ...one.details, ...one })).find(isObstacle);
@@ -170,11 +175,7 @@ function Order({ path, lines, saved, country, regions, destinations, methods, tr
           <${Items} bill=${quote} />
           <${Totals} bill=${quote} />
         `}
-        ${obstacle ? html`
-          <${Notice} tone="bad" text=${obstacleText(obstacle, quote.lines)} />
-        ` : html`
-          <${Failure} of=${problem ?? form.problem} />
-        `}
+        ${obstacle ? html`<${Notice} tone="bad" text=${obstacleText(obstacle, quote.lines)} />` : html`<${Failure} of=${problem ?? form.problem} />`}
         ${problem?.isTemporary && html`
           <button type="button" class="btn" onClick=${again}>
             ${t('Try again')}

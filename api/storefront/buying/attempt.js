@@ -13,6 +13,11 @@ const WAIT = '10s';
 const PAUSE_MS = 1_000;
 /** Maximum pause. It doubles with each failed read in a row. */
 const PAUSE_MS_MAX = 15_000;
+/** Time after which the shop accepts another query from a buyer. */
+const QUERY_PAUSE_MS = 6_000;
+
+/** Whether the buyer has returned from PayPal with an approval, which moves no money yet. */
+export const hasApproved = new URLSearchParams(location.search).has('PayerID');
 
 /** @typedef {import('../../console/types').PaymentAttempt} Payment */
 
@@ -54,7 +59,13 @@ export function useAttempt(order, token, onEnd) {
   useEffect(() => {
     const id = order.open_payment_ids?.at(-1);
     // If this fails, the order still updates itself.
-    if (id) query(id).catch(() => {});
+    const ask = () => id && query(id).catch(() => {});
+    ask();
+    if (!hasApproved && !new URLSearchParams(location.search).has('returned')) return;
+
+    // Without a callback, only a query makes the shop take or find the money.
+    const timer = setTimeout(ask, QUERY_PAUSE_MS);
+    return () => clearTimeout(timer);
   }, []);
 
   useEffect(() => {

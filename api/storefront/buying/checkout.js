@@ -22,6 +22,7 @@ import { useConsent } from './legal.js';
 import { memory } from './memory.js';
 import { Countdown, EmptyCart, Failure, Loaded, Notice, link, starter } from './page.js';
 import { flashSalesIn, paymentChoice, paymentMethod, slowTransferText } from './payment.js';
+import { isLikeTransfer } from './scenes.js';
 import { methodReason, obstacleText, warningText } from './reasons.js';
 import { shopRules } from './shop-rules.js';
 import { Summary, isObstacle, isRejected, warnings } from './summary.js';
@@ -279,7 +280,7 @@ function Checkout({
           ` : html`
             <${Choices} ...${form.field('provider')} value=${payment?.id} options=${payments} />
           `}
-          ${payment?.id === 'bank_transfer' && !isFree && html`<${TransferTerms} quote=${quote} ms=${Number(transferMs)} />`}
+          ${isLikeTransfer(payment?.id) && !isFree && html`<${TransferTerms} quote=${quote} ms=${Number(transferMs)} />`}
           ${unavailable.map(one => html`
             <p class="small dim" key=${one.provider}>
               <b>${paymentMethod(one.provider, quote).title}</b>

@@ -8,6 +8,7 @@ import { hasOpenCase, hasRecipient, shortNumber, wholeShipment } from '../../con
 import { html, useEffect, useLayoutEffect, useRef, useState } from '../../console/lib/ui.js';
 import { Address, AddressEditor, addressIn } from './address.js';
 import { send } from './api.js';
+import { hasApproved } from './attempt.js';
 import { Items, Totals } from './bill.js';
 import { Invoices } from './billing.js';
 import { CaseRequest } from './case-request.js';
@@ -18,6 +19,7 @@ import { Failure, Loaded, Notice, link, starter, useAction } from './page.js';
 import { Parcels, TrackingNo } from './parcels.js';
 import { Due } from './pay.js';
 import { lateTransferText, paymentMethod } from './payment.js';
+import { isLikeTransfer } from './scenes.js';
 import { AccountRequest, Refunds } from './refunds.js';
 import { reportPurchase } from './shop-events.js';
 import { OrderWithdrawal, WithdrawalNotice, WithdrawalPeriod } from './withdrawal.js';
@@ -62,7 +64,8 @@ function refundText({ refund_due, payment_status, payment_provider, history }) {
   if (refund_due) return t('We’ll pay {amount} back to you.', { amount: money(refund_due) });
   if (payment_status === 'PARTIALLY_PAID') return t('The deposit is not refunded.');
   if (payment_status === 'REFUNDED') return t('Your payment has been refunded.');
-  return payment_provider === 'bank_transfer' && history.at(-1).cause === 'EXPIRED'
+  if (hasApproved) return t('This order had already ended, so we have not taken your PayPal payment.');
+  return isLikeTransfer(payment_provider) && history.at(-1).cause === 'EXPIRED'
     ? lateTransferText()
     : t('Nothing was charged.');
 }

@@ -15,7 +15,18 @@ import { Countdown, Failure, Notice, useAction } from './page.js';
 import { flashSalesIn, paymentMethod, slowTransferText } from './payment.js';
 import { QrCode } from './qr-code.js';
 import { failureText } from './reasons.js';
-import { hasScene, hasWayToPay, huabeiPlans, isBlockedByWechat, isPhone, needsWechat, sceneOf } from './scenes.js';
+import {
+  hasScene,
+  hasWayToPay,
+  huabeiPlans,
+  isBlockedByWechat,
+  isLikeTransfer,
+  isPhone,
+  manualMethods,
+  needsWechat,
+  ownMethod,
+  sceneOf,
+} from './scenes.js';
 import { ensureOpenid, isBackFromWechat } from './wechat.js';
 
 /** Later deadlines are shown as a date. */
@@ -65,19 +76,25 @@ export function Due({ bank, transfers, cash, ...props }) {
   const mayTransfer = !!order.replaces && transfers !== undefined;
   const reference = order.short_no ?? order.order_no;
   // Nor has a manual order. Its buyer chooses among all methods here.
+  /** @type {(string | false)[]} */
   const later =
     order.manual && isFirst
       ? [transfers !== undefined && 'bank_transfer', cash !== undefined && !kind && 'cash_on_delivery']
       : [];
+  if ((order.manual && isFirst) || order.replaces) later.push(...manualMethods());
   const methods = [props.methods, ...later].filter(Boolean).join(' ');
-  const iban = ibanIn(bank ?? '');
+  const own = isLikeTransfer(provider) ? ownMethod(provider) : {};
+  const details = own.instructions ?? bank ?? '';
+  const iban = ibanIn(details);
   const transfer = html`
     <div class="transfer">
-      <b>${t('Transfer {amount}', { amount })}</b>
-      <p class="as-typed">${splitAtIbans(bank ?? '').map((part, at) => (at % 2 ? html`<span class="iban">${part}</span>` : part))}</p>
+      <b>${own.label ? `${own.label} · ${amount}` : t('Transfer {amount}', { amount })}</b>
+      <p class="as-typed">${splitAtIbans(details).map((part, at) => (at % 2 ? html`<span class="iban">${part}</span>` : part))}</p>
       <p>${t('Reference: {no}', { no: reference })}</p>
       <div class="btn-row">
-        ${bank && html`<${CopyButton} text=${iban ?? bank} label=${iban ? t('Copy the IBAN') : t('Copy the bank details')} />`}
+        ${(own.label ? iban : bank) && html`
+          <${CopyButton} text=${iban ?? bank} label=${iban ? t('Copy the IBAN') : t('Copy the bank details')} />
+        `}
         <${CopyButton} text=${reference} label=${t('Copy the reference')} />
       </div>
     </div>
@@ -97,11 +114,11 @@ export function Due({ bank, transfers, cash, ...props }) {
           <p class="small">${t('We have received part of the total. Please pay the rest.')}</p>
         `}
         ${!order.replaces && html`<p class="small dim">${kind ? terms : t('We’ll hold your items until then.')}</p>`}
-        ${provider === 'bank_transfer' && flashSalesIn(order).length > 0 && html`<p class="small">${slowTransferText()}</p>`}
+        ${isLikeTransfer(provider) && flashSalesIn(order).length > 0 && html`<p class="small">${slowTransferText()}</p>`}
       </div>
       ${due.amount === 0 ? html`
         <${ConfirmFree} kind=${kind} ...${props} />
-      ` : provider === 'bank_transfer' || (mayTransfer && !offeredBy(props).length) ? (
+      ` : isLikeTransfer(provider) || (mayTransfer && !offeredBy({ methods, order }).length) ? (
         transfer
       ) : html`
         <${PayNow} key=${kind} kind=${kind} due=${due} ...${props} methods=${methods} />
@@ -178,7 +195,7 @@ function PayNow({ order, token, methods, onChange, onAttemptEnd, kind, due }) {
   }, [!latest]);
   if (!provider) return html`<${Notice} tone="warn" text=${t('This order can’t be paid here. Please contact the shop to pay it.')} />`;
 
-  const paysLater = ['bank_transfer', 'cash_on_delivery'].includes(provider);
+  const paysLater = isLikeTransfer(provider) || provider === 'cash_on_delivery';
   const pay = (scene = sceneOf(provider), more = {}) =>
     on(() => {
       if (paysLater) return send('POST', '/payments', { ...request, order_no: order.order_no }, token).then(onChange);

@@ -3,7 +3,7 @@
 import { home, money } from '../../console/lib/format.js';
 import { t } from '../../console/lib/i18n.js';
 import { customer } from './api.js';
-import { hasWayToPay, huabeiPlans, isBlockedByWechat } from './scenes.js';
+import { hasWayToPay, huabeiPlans, isBlockedByWechat, isLikeTransfer, ownMethod } from './scenes.js';
 
 /** Returns the money that the customer can spend. */
 export const walletBalance = (currency = home.value) =>
@@ -29,7 +29,7 @@ export const slowTransferText = () => `${t('A transfer usually takes longer than
  */
 export function paymentChoice({ quote, payment_methods, unavailable_payment_methods, has_goods_to_ship }) {
   const lacksParcel = (/** @type {string} */ id) => id === 'cash_on_delivery' && !has_goods_to_ship;
-  const isSlow = (/** @type {string} */ id) => id === 'bank_transfer' && flashSalesIn(quote).length > 0;
+  const isSlow = (/** @type {string} */ id) => isLikeTransfer(id) && flashSalesIn(quote).length > 0;
   /** @type {ReturnType<typeof paymentMethod>[]} */
   const all = payment_methods.filter(hasWayToPay).map((/** @type {string} */ id) => paymentMethod(id, quote, has_goods_to_ship));
   const fitting = all.filter(({ id }) => !lacksParcel(id) && !isSlow(id));
@@ -45,6 +45,7 @@ export function paymentMethod(id, bill, isShipped = true) {
   const deposit = bill?.payments?.[0]?.amount;
   const due = deposit ?? bill?.totals.grand_total;
   const balance = walletBalance(due?.currency);
+  const { label = id, instructions = '' } = ownMethod(id);
   const [icon, title, note] = {
     balance: ['wallet', t('Wallet'), t('balance {amount}', { amount: money(balance) })],
     cash_on_delivery: isShipped
@@ -58,8 +59,9 @@ export function paymentMethod(id, bill, isShipped = true) {
       huabeiPlans(id, due).length ? t('in full, or in Huabei instalments') : t('continue to Alipay'),
     ],
     stripe: ['credit-card', t('Card'), t('on a secure page of Stripe')],
+    paypal: ['wallet', 'PayPal', t('continue to PayPal')],
     mock: ['credit-card', t('Demo payment'), t('nothing is charged')],
-  }[id] ?? ['credit-card', id, ''];
+  }[id] ?? [isLikeTransfer(id) ? 'banknote' : 'credit-card', label, instructions.split('\n')[0]];
   return {
     id,
     icon,

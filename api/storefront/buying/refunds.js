@@ -19,7 +19,7 @@ function subject({ cause, lines, reason, amount, payouts }, order) {
   return [...items, reason, kept].filter(Boolean).join(' · ');
 }
 
-/** @param {{ order: import('../../console/types').Order & { refunds: Refund[] } }} props */
+/** @param {{ order: Omit<import('../../console/types').Order, 'refunds'> & { refunds: Refund[] } }} props */
 export function AccountRequest({ order }) {
   const open = order.refunds.flatMap(refund => refund.payouts).filter(payout => payout.status !== 'SUCCEEDED');
   const methods = order.refund_due && !open.length ? [order.payment_provider] : open.map(payout => payout.provider);

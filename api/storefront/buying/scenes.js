@@ -2,7 +2,8 @@
 
 import { isInWechat } from './wechat.js';
 
-/** @type {Record<string, import('../../console/types').AccountOptions | undefined>} */
+/** @typedef {{ label?: string, instructions?: string, offered?: boolean }} OwnMethod */
+/** @type {Record<string, (import('../../console/types').AccountOptions & OwnMethod) | undefined>} */
 const options = JSON.parse(document.querySelector('[data-options]')?.getAttribute('data-options') ?? '{}');
 const { userAgent } = navigator;
 
@@ -21,13 +22,23 @@ const PREFERRED = {
   wechat: wechatScenes(),
   alipay: isPhone ? ['H5', 'PAGE', 'NATIVE'] : ['PAGE', 'NATIVE'],
   stripe: ['PAGE'],
+  app: [isPhone ? 'H5' : 'PAGE'],
+  paypal: ['PAGE'],
 };
+
+/** Returns the texts of a method that the shop has defined. Other methods have none. @param {string} id @returns {OwnMethod} */
+export const ownMethod = id => options[id] ?? {};
+
+/** Whether the order waits until staff confirm the money. @param {string} [id] */
+export const isLikeTransfer = id => id === 'bank_transfer' || !!id?.startsWith('manual_');
+
+export const manualMethods = () => Object.keys(options).filter(id => isLikeTransfer(id) && ownMethod(id).offered);
 
 /** @param {string} provider @param {string} scene */
 export const hasScene = (provider, scene) => options[provider]?.scenes?.some(one => one === scene) ?? true;
 
 /** @param {string} provider */
-export const sceneOf = provider => PREFERRED[provider]?.find(scene => hasScene(provider, scene));
+export const sceneOf = provider => PREFERRED[provider?.replace(/_\d+$/, '')]?.find(scene => hasScene(provider, scene));
 
 /** Whether a method has a scene for this device, or needs none. @param {string} provider */
 export const hasWayToPay = provider => !PREFERRED[provider] || !!sceneOf(provider);

@@ -4,7 +4,7 @@ import { get, refresh, send, useResource } from '../../lib/api.js';
 import { home, money } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
 import { isRefundable } from '../../lib/orders.js';
-import { MANUAL } from '../../lib/payments.js';
+import { isManual } from '../../lib/payments.js';
 import { go } from '../../lib/router.js';
 import { may, session } from '../../lib/session.js';
 import { html } from '../../lib/ui.js';
@@ -79,7 +79,7 @@ function useOutlook(one, order, worksAlone) {
 /** @param {{ one: Case, order: Order, onClose: () => void }} props */
 function ReceiveAndRefund({ one, order, onClose }) {
   const isOwnReceipt = useIsOwnReceipt(order);
-  const isPaidByHand = order.receipts?.length === 1 && MANUAL.includes(order.receipts[0].provider) && !order.replaces;
+  const isPaidByHand = order.receipts?.length === 1 && isManual(order.receipts[0].provider) && !order.replaces;
   const worksAlone = useWorksAlone();
   const { isFinal, needsApproval } = useOutlook(one, order, worksAlone);
   const mayRecord = isPaidByHand && isFinal && may('wallets:write') && !isOwnReceipt;

@@ -251,6 +251,8 @@ export const names = () =>
     ...edits('shop.postcode_rates', t('Rates by ZIP code')),
     ...edits('shop.shipping_template', t('Fee template')),
     ...edits('shop.shipping_method', t('Shipping method')),
+    ...edits('shop.app', t('App')),
+    ...edits('shop.payment_method', t('Payment method')),
     ...edits('shop.annotation', t('Data of other systems')),
     ...edits('catalog.manufacturer', t('Manufacturer')),
     ...edits('catalog.price_history', t('Price history')),

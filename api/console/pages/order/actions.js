@@ -5,7 +5,7 @@ import { useResource } from '../../lib/api.js';
 import { money, now } from '../../lib/format.js';
 import { t } from '../../lib/i18n.js';
 import { hasOpenCase, isRefundable, isToShip, isUnpaid, mayHaveCase } from '../../lib/orders.js';
-import { MANUAL } from '../../lib/payments.js';
+import { isManual } from '../../lib/payments.js';
 import { href } from '../../lib/router.js';
 import { may } from '../../lib/session.js';
 import { html, useState } from '../../lib/ui.js';
@@ -51,7 +51,7 @@ function payments(order, methods = []) {
   const expected = { expected_total: order.totals.grand_total, kind: order.payments?.[isUnpaid(order) ? 0 : 1]?.kind };
   const isDue = due && order.status !== 'DEPOSIT_PAID';
   const isInParts = !order.payments?.length && !!due?.amount;
-  const provider = MANUAL.find(one => one === order.payment_provider);
+  const provider = [order.payment_provider].find(isManual);
   const collectsLater = provider === 'cash_on_delivery' && isToShip(order);
   return [
     {
@@ -65,7 +65,11 @@ function payments(order, methods = []) {
       verbOf: ({ amount: entered = due }) =>
         entered.amount >= 0 ? t('Confirm {amount}', { amount: money(entered) }) : undefined,
       done: t('Payment received'),
-      initial: { ...expected, provider: provider ?? MANUAL[0], amount: isInParts ? (order.due_for_shipped ?? due) : undefined },
+      initial: {
+        ...expected,
+        provider: provider ?? 'bank_transfer',
+        amount: isInParts ? (order.due_for_shipped ?? due) : undefined,
+      },
       // The same amount with the same reference is the same money, which the server does not count again.
       unchanged: t('This payment is already recorded. For a further one, enter another reference.'),
       form: field => html`
@@ -81,7 +85,12 @@ function payments(order, methods = []) {
             help=${t('{amount} is due. If less has arrived, the rest stays due.', { amount })}
           />
         `}
-        <${Select} ...${field('provider', t('Payment method'))} options=${MANUAL.map(one => [one, paymentMethods()[one].name])} />
+        <${Select}
+          ...${field('provider', t('Payment method'))}
+          options=${Object.keys(paymentMethods())
+            .filter(isManual)
+            .map(one => [one, paymentMethods()[one].name])}
+        />
         ${referenceFields(field)}
       `,
     },
@@ -95,7 +104,11 @@ function payments(order, methods = []) {
       note: t('Reopens the order at its old prices, if its items are still available. Otherwise send the money back.'),
       verb: t('Confirm {amount}', { amount: money(order.payments?.[0]?.amount ?? order.totals.grand_total) }),
       done: t('Payment received'),
-      initial: { ...expected, kind: order.payments?.[0]?.kind, provider: 'bank_transfer' },
+      initial: {
+        ...expected,
+        kind: order.payments?.[0]?.kind,
+        provider: provider?.startsWith('manual_') ? provider : 'bank_transfer',
+      },
       form: referenceFields,
     },
     {
@@ -314,7 +327,7 @@ function actions(order, onShipped, needsNoParcel, methods) {
       done: t('Cancelled'),
       note: order.disputed
         ? t('Its stock is released, and the refund waits for the result of the dispute. This cannot be undone.')
-        : order.receipts?.some(one => MANUAL.includes(one.provider))
+        : order.receipts?.some(one => isManual(one.provider))
           ? t('Its stock is released. You have to pay back cash or a transfer yourself. This cannot be undone.')
           : t('Its stock is released, and a payment goes back the way it came. This cannot be undone.'),
       initial: keepsDeposit ? { refund_deposit: !order.deposit_kept_on_cancel } : {},
@@ -337,7 +350,7 @@ export function Actions({ order, needsNoParcel }) {
   const [refunding, setRefunding] = useState(false);
   const isOwnReceipt = useIsOwnReceipt(order);
   const checkout = useResource(isUnpaid(order) && may('settings:read') && '/config/checkout').data;
-  const methods = checkout?.payment_methods ?? MANUAL;
+  const methods = checkout?.payment_methods ?? ['bank_transfer', 'cash_on_delivery'];
   const hasWithdrawal = !!useSetting('/config/consumer-rules')?.withdrawal;
   const isDone = shipped && !isToShip(order);
   return html`

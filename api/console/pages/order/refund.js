@@ -6,7 +6,7 @@ import { money } from '../../lib/format.js';
 import { chosenLines, unitsOf } from '../../lib/fulfilment.js';
 import { comma, t } from '../../lib/i18n.js';
 import { hasOpenCase, lineOf } from '../../lib/orders.js';
-import { MANUAL } from '../../lib/payments.js';
+import { isManual } from '../../lib/payments.js';
 import { may } from '../../lib/session.js';
 import { html } from '../../lib/ui.js';
 import { OrderNo } from '../../components/basic.js';
@@ -184,7 +184,7 @@ function Outcome({ of: refund, order }) {
         );
   const notes = [
     n > 0 && t('{n} unit will not be shipped.|{n} units will not be shipped.', { n }),
-    refund.payouts.some(one => MANUAL.includes(one.provider)) && t('Pay it back, then confirm the refund.'),
+    refund.payouts.some(one => isManual(one.provider)) && t('Pay it back, then confirm the refund.'),
     refund.status === 'REQUESTED'
       ? t('Nothing is paid until a second person approves this refund.')
       : t('A refund cannot be undone.'),

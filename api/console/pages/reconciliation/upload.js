@@ -14,6 +14,7 @@ const expected = () => ({
   wechat: t('The trade bill with all transactions, as CSV or gzip.'),
   alipay: t('The trade bill, as the ZIP file that Alipay provides.'),
   stripe: t('The itemized report of balance changes, as CSV.'),
+  paypal: t('The result of PayPal’s transaction search, as JSON. The shop fetches it by itself.'),
 });
 
 /** @returns {Record<string, string>} */
@@ -40,7 +41,7 @@ export function Upload({ path, provider }) {
   return html`
     <${Card} title=${t('Upload the statement')}>
       <div class="stack">
-        <${DropFile} accept=".csv,.txt,.zip,.gz" hint=${expected()[provider]} busy=${busy} onPick=${upload} />
+        <${DropFile} accept=".csv,.txt,.json,.zip,.gz" hint=${expected()[provider]} busy=${busy} onPick=${upload} />
         ${faults()[code] ? html`<${Banner} tone="bad" text=${faults()[code]} detail=${message} />` : html`<${Reason} of=${problem} />`}
         ${latest && (code === 'TIME_ZONE_REQUIRED' || latest.time_zone) && html`
           <${Optional}

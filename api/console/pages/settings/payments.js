@@ -39,7 +39,9 @@ export default function PaymentSettings() {
                     (/** @type {import('../../types').ProviderAccount} */ one) =>
                       one.provider === provider &&
                       one.status === 'ACTIVE' &&
-                      provider !== 'stripe' && html`<${ProviderOptions} key=${one.id} of=${one} name=${paymentMethods()[provider].name} />`,
+                      ['wechat', 'alipay'].includes(provider) && html`
+                        <${ProviderOptions} key=${one.id} of=${one} name=${paymentMethods()[provider].name} />
+                      `,
                   )}
                   <${CheckoutOffer} provider=${provider} />
                 <//>
@@ -99,7 +101,7 @@ export default function PaymentSettings() {
 /** @param {import('./frame.js').Editor} editor */
 const Methods = ({ values, field, input, set }) => html`
   <fieldset class="stack bare" disabled=${!may('settings:write')}>
-    <${Card} title=${t('Payment methods')}>
+    <${Card} title=${t('Payment methods')} end=${html`<a href="#/settings/apps">${t('Add your own')}</a>`}>
       <${Choices}
         unseen
         ...${field('payment_methods', t('Payment methods'))}
@@ -117,7 +119,7 @@ const Methods = ({ values, field, input, set }) => html`
         <${CashCurrencies} ...${{ values, field, input, set }} />
       <//>
     `}
-    ${values.payment_methods.includes('bank_transfer') && html`
+    ${values.payment_methods.some((/** @type {string} */ one) => /^(bank|manual)_/.test(one)) && html`
       <${Card} title=${t('Bank transfer')}>
         <div class="grid-2" data-wide>
           ${input('bank_details', t('Bank details'), { lines: 4, help: t('Shown to buyers after they order.') })}
@@ -129,7 +131,7 @@ const Methods = ({ values, field, input, set }) => html`
 `;
 
 /** @param {string} provider */
-async function offerAtCheckout(provider) {
+export async function offerAtCheckout(provider) {
   const { payment_methods, version } = (await get('/config/checkout')).body;
   await send('PATCH', '/config/checkout', { payment_methods: [...new Set([provider, ...payment_methods])] }, { version });
 }

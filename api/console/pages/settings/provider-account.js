@@ -9,7 +9,7 @@ import { Check, Select, Text } from '../../components/fields.js';
 /** @typedef {import('../../types').ProviderAccount} Account */
 /** @typedef {Record<'provider' | 'path' | 'name' | 'help' | 'urlHelp' | 'statusHelp', string>} Service */
 /**
- * @typedef {{ name: string, label: string, help?: string, pem?: boolean, secret?: boolean, removable?: boolean }} Key
+ * @typedef {{ name: string, label: string, help?: string, pem?: boolean, secret?: boolean, removable?: boolean, flag?: boolean }} Key
  *   `removable`: a secret that the account works without.
  */
 
@@ -55,6 +55,15 @@ const keysByProvider = () => ({
       secret: true,
       removable: true,
     },
+  ],
+  paypal: [
+    {
+      name: 'client_id',
+      label: t('Client ID'),
+      help: t('Create a live app at developer.paypal.com, with Transaction search and Customer disputes.'),
+    },
+    { name: 'client_secret', label: t('Secret key'), secret: true },
+    { name: 'sandbox', label: t('Sandbox keys, which move no money'), flag: true },
   ],
   sf: [
     { name: 'partner_id', label: t('Partner ID') },
@@ -129,7 +138,7 @@ export function EditAccount({ service, old, onSaved, onClose }) {
 }
 
 /** @param {{ of: Key, isStored?: boolean, bound: import('../../components/form.js').Bound }} props */
-export function KeyField({ of: { help, pem, secret, removable }, isStored, bound }) {
+export function KeyField({ of: { help, pem, secret, removable, flag }, isStored, bound }) {
   const picker = useRef(/** @type {HTMLInputElement | null} */ (null));
   /** @param {any} event */
   const read = async ({ target }) => {
@@ -137,6 +146,9 @@ export function KeyField({ of: { help, pem, secret, removable }, isStored, bound
     if (file) bound.onInput(await file.slice(0, FILE_BYTES_MAX).text());
     target.value = '';
   };
+  const tick = (/** @type {boolean} */ on) => bound.onInput(on ? 'true' : '');
+  if (flag) return html`<${Check} label=${bound.label} value=${bound.value === 'true'} onInput=${tick} />`;
+
   return html`
     <div class="stack key-field" data-gap="s" data-secret=${secret}>
       <${Text}

@@ -112,6 +112,9 @@ function AccountFacts({ of: account, children }) {
     ${account.provider === 'stripe' && html`
       <p class="small dim">${t('At Stripe, set the URL of your webhook endpoint to this address.')}</p>
     `}
+    ${account.provider === 'paypal' && html`
+      <p class="small dim">${t('The shop registers this address at PayPal by itself. It must begin with https://.')}</p>
+    `}
     ${fault && html`<${Banner} tone="bad" text=${fault} />`}
   `;
 }

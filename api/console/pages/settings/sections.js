@@ -18,7 +18,7 @@ const all = () => [
   [
     '/settings/payments',
     t('Payments'),
-    t('bank details, IBAN, cash on delivery, Stripe, WeChat Pay, Alipay, time to pay, approval'),
+    t('bank details, IBAN, cash on delivery, Stripe, PayPal, WeChat Pay, Alipay, time to pay, approval'),
   ],
   ['/settings/shipping', t('Shipping'), t('shipping fees, delivery, free shipping, zones')],
   ['/settings/country', t('Country rules'), t('consumer law, right of withdrawal, prior price, guarantee, sources')],
@@ -39,6 +39,7 @@ const all = () => [
 
 /** @returns {Section[]} */
 const extensions = () => [
+  ['/settings/apps', t('Apps'), t('own payment methods, cheque, other providers, live rates')],
   ['/settings/scripts', t('Scripts'), t('Google Analytics, Meta pixel, Plausible, Baidu Tongji, chat, consent')],
   ['/settings/css', t('Own CSS'), t('style sheet, design')],
   ['/settings/front-end', t('Own front end'), t('headless, CORS, links in e-mails')],

@@ -36,6 +36,7 @@ export function permissionName(permission) {
   const names = {
     read: t('{what}: see', { what }),
     write: t('{what}: change', { what }),
+    confirm: t('{what}: confirm', { what }),
     approve: t('{what}: approve', { what }),
   };
   return (what && /** @type {Record<string, string>} */ (names)[verb]) || permission;
