@@ -78,6 +78,9 @@ openapi-typescript openapi.json --output agora.ts
 tsc
 node shop.js "$url" "$shop_key"
 
+cp "$here/../examples/payment-app/app.mts" .
+tsc --noEmit --strict --skipLibCheck --module nodenext --types node app.mts
+
 echo "both clients placed an order, met a shortage and placed a batch"
 
 python3 reports_in_duckdb.py "$url" "$shop_key"
