@@ -30,10 +30,19 @@ async fn create_promotion(client: &Client, mut promotion: Value) -> anyhow::Resu
 
 pub async fn configure(client: &Client) -> anyhow::Result<()> {
     let checkout = json!({
-        "payment_methods": ["mock", "balance", "cash_on_delivery", "bank_transfer"],
+        "payment_methods": ["mock", "balance", "cash_on_delivery", "bank_transfer", "manual_1"],
         "bank_details": "Example Bank, account 0000 0000 0000\nThis is a demo: do not transfer any money.",
     });
     client.patch("/api/v2/config/checkout", "demo-checkout", "*", &checkout).await?.success()?;
+    // The app is disabled, so the demo calls no server.
+    let app = json!({"name": "Example Pay", "url": "https://localhost:8787/", "capabilities": ["PAYMENTS"], "status": "DISABLED"});
+    let app_id = client.post("/api/v2/apps", "demo-payment-app", &app).await?.id()?;
+    create(client, "payment-methods", &json!({"code": "app_1", "label": "Example Pay", "app_id": app_id})).await?;
+    let cheque = json!({
+        "code": "manual_1", "label": "Cheque", "instructions": "Send it to 1 Tea Street. This is a demo: send nothing.",
+        "translations": {"zh-CN": {"label": "支票", "instructions": "请寄至茶街 1 号。这是演示店铺，请勿寄送。"}},
+    });
+    create(client, "payment-methods", &cheque).await?;
     let levels = json!({"levels": [
         {"code": "SILVER", "name": "Silver", "min_growth": 500},
         {"code": "GOLD", "name": "Gold", "min_growth": 5_000},
