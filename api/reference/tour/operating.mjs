@@ -16,6 +16,15 @@ export async function services(tour) {
   tour.describe('checkProviderAccount', { response: { accepted: true, unproven: ['CALLBACKS'] } });
   tour.describe('checkCarrierAccount', { response: { accepted: true, unproven: ['WAYBILLS'] } });
 
+  const app = { name: 'Bank payments', url: 'https://pay.example.com/agora', capabilities: ['PAYMENTS'], status: 'DISABLED' };
+  await tour.create('createApp', 'app_id', app);
+  await tour.call('changeApp', { name: 'Online banking' });
+  await tour.call('rotateAppSecret');
+  const calls = ['payment.create', 'payment.query', 'payment.close', 'signature'].map(type => ({ type, fault: null }));
+  tour.describe('checkApp', { response: { passed: true, calls } });
+  await tour.create('createPaymentMethod', 'own_payment_method_id', { label: 'Online banking', app_id: ids.app_id });
+  await tour.call('changePaymentMethod', { instructions: 'Continue at your bank.' });
+
   Object.assign(ids, { provider: 'stripe', account: stripe.callback_url.split('/').at(-1), carrier: 'kuaidi100' });
   const callback = { file: 'signed-event.json', type: 'application/json', text: '{"received":true}' };
   for (const name of ['receiveCallback', 'receiveCallbackByAlias']) tour.describe(name, callback);
