@@ -33,6 +33,7 @@ mod event_id;
 pub mod external_account;
 pub mod fact;
 pub mod feed_cursor;
+pub mod fields;
 pub mod form;
 pub mod fulfilment;
 pub mod id;

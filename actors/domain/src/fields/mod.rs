@@ -1,0 +1,17 @@
+//! Own fields: values that a merchant adds to products, variants, categories, customers, orders and lines.
+//!
+//! The values are stored in their object. The key and the type of a definition never change, and it is
+//! never removed, so no value needs migrating.
+//!
+//! Invariant: nothing that is sent to a buyer depends on the value of a `STAFF` field, or on its existence,
+//! unless a condition reads it.
+
+mod definition;
+mod set;
+mod value;
+
+pub use self::{
+    definition::{FIELDS_MAX, FieldAccess, FieldOwner, OwnField, OwnFieldTexts},
+    set::{OwnFields, ShownField},
+    value::{FIELD_PREFIX, FieldType, FieldValue, FieldValues, GivenValues, ValueRule},
+};
